@@ -159,3 +159,9 @@ foreach(test released_build_${first} released_build_${last} s3_clients s3_protoc
     math(EXPR cost "${cost} - 100")
   endif()
 endforeach()
+
+# A topic with several tests has a file of its own.
+file(GLOB topics CONFIGURE_DEPENDS *.cmake)
+foreach(topic ${topics})
+  include(${topic})
+endforeach()
