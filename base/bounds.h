@@ -7,13 +7,26 @@
 #define BOUND_BUCKET_NAME_MIN 3u
 #define BOUND_BUCKET_NAME_MAX 63u
 #define BOUND_BUCKETS 100000u
-#define BOUND_META_BYTES 8192u     /* client metadata with each object */
-#define BOUND_INLINE_BYTES 65536u  /* larger values are chunked */
-#define BOUND_CHUNK_BYTES 1048576u /* one chunk */
-#define BOUND_CHUNKS 16777216u     /* per object: 16 TiB at the full chunk size */
-#define BOUND_LIST_ITEMS 1000u     /* per list reply */
-#define BOUND_PARTS 10000u         /* of a multipart upload; numbers 1 to this */
-#define BOUND_PART_META_BYTES 64u  /* client metadata with each part */
+#define BOUND_META_BYTES 8192u      /* client metadata with each object */
+#define BOUND_INLINE_BYTES 65536u   /* larger values are chunked */
+#define BOUND_CHUNK_BYTES 1048576u  /* one chunk */
+#define BOUND_CHUNKS 16777216u      /* per object: 16 TiB at the full chunk size */
+#define BOUND_LIST_ITEMS 1000u      /* per list reply */
+#define BOUND_PARTS 10000u          /* of a multipart upload; numbers 1 to this */
+#define BOUND_PART_META_BYTES 64u   /* client metadata with each part */
+#define BOUND_RETENTION_DAYS 36525u /* of a bucket's default retention: a hundred years */
+
+/* Locks (R57). */
+#define BOUND_LOCK_CLAIMS 256u    /* holders and waiters of one lock */
+#define BOUND_NODE_CLAIMS 262144u /* of all locks of the chains that one node heads */
+#define BOUND_LOCK_NOTE_BYTES 64u /* what a claim says of its owner */
+#define BOUND_LOCK_TTL_MS_MIN 100u
+#define BOUND_LOCK_TTL_MS_MAX 86400000u
+
+/* The history of watched buckets, for each chain (R56). */
+#define BOUND_HISTORY_MS 86400000u
+#define BOUND_HISTORY_BYTES 1073741824u
+#define BOUND_POLL_MS 60000u /* a node lets a request for changes or for a lock wait so long */
 
 /* Access keys and bucket configuration, kept by the masters: all of it is in memory and in each
  * snapshot, hence the totals. */
@@ -46,7 +59,8 @@
 #define BOUND_FRAME_HEADER_BYTES 1048576u
 #define BOUND_FRAME_PAYLOAD_BYTES (BOUND_CHUNK_BYTES + 65536u)
 #define BOUND_ROWS_PER_MESSAGE 1024u
-#define BOUND_USAGES 1000u /* usages, rooms and quotas in one message (R51) */
+#define BOUND_VACANCIES 1000u /* in one heartbeat (R54) */
+#define BOUND_USAGES 1000u    /* usages, rooms and quotas in one message (R51) */
 
 /* Chain protocol windows. */
 #define BOUND_CHAIN_PENDING_ENTRIES 512u    /* per chain: admitted at the head, not committed */

@@ -54,7 +54,11 @@
     X(NO_PART, "a part of the multipart upload is not there")                                      \
     X(SHORTAGE, "no file descriptor or memory was left: raise the limit of open files (ulimit "    \
                 "-n)")                                                                             \
-    X(QUOTA, "a quota is reached")
+    X(QUOTA, "a quota is reached")                                                                 \
+    X(PROTECTED, "the version is under retention or legal hold")                                   \
+    X(HELD, "somebody else holds the lock")                                                        \
+    X(FENCED, "the lock is not held with this token any more")                                     \
+    X(HISTORY_GONE, "the changes since that position are not kept any more")
 
 enum err {
 #define X(name, text) ERR_##name,

@@ -50,7 +50,16 @@
 /* Stores of nodes have a journal (base/store/journal.h); builds before refuse such a store. */
 #define FEATURES_JOURNAL 4u
 
+/* Versions are protected by retention and legal holds, and the masters keep a time (R54, R55). */
+#define FEATURES_OBJECT_LOCK 5u
+/* Chains keep the history of buckets that are watched (R56). */
+#define FEATURES_HISTORY 5u
+/* Locks with leases and fencing tokens (R57). */
+#define FEATURES_LOCKS 5u
+/* Records are appended to objects (R58). */
+#define FEATURES_APPEND 5u
+
 /* What this build can do. */
-#define FEATURES_KNOWN FEATURES_QUOTAS
+#define FEATURES_KNOWN FEATURES_OBJECT_LOCK
 
 #endif

@@ -132,6 +132,21 @@
     X(R52_NOBODY_ASKED, "R52", "client", "a client without masters asks no node for rows")         \
     X(R52_ROW_GOES_BACK, "R52", "client", "a client takes an older row from a node that is late")  \
     X(R52_OLDER_ADDRESS, "R52", "client", "a client takes a node's former address from one that is late") \
+    X(R54_REMOVED_THOUGH_KEPT, "R54", "chain", "a head removes a version that is retained or held") \
+    X(R54_SHORTENED, "R54", "chain", "a retention is shortened") \
+    X(R54_MEMBER_BELIEVES, "R54", "chain", "a member takes the removal of a protected version from its head") \
+    X(R54_VACANT_UNSEEN, "R54", "chain", "a head calls a bucket vacant that has versions") \
+    X(R54_CLIENT_BELIEVED, "R54", "master", "a bucket with object lock is deleted on its client's word") \
+    X(R55_OWN_CLOCK, "R55", "chain", "a head judges retention by its own clock") \
+    X(R55_TIME_JUMPS, "R55", "master", "the committed time jumps to the masters' clocks") \
+    X(R56_UNDECIDED_TOLD, "R56", "chain", "a change is told before it is committed") \
+    X(R56_GAP_PASSED, "R56", "chain", "a watcher goes on behind changes that were dropped") \
+    X(R56_HALF_WITHOUT, "R56", "chain", "the half of a chain gets no history of the other half's keys") \
+    X(R57_FENCE_IGNORED, "R57", "chain", "an update with the token of a former holder is taken") \
+    X(R57_LEASE_NOT_ANEW, "R57", "chain", "a new head ends the leases that it finds") \
+    X(R57_QUEUE_JUMPED, "R57", "chain", "a shared claim passes those that wait") \
+    X(R58_CHUNKS_GIVEN_AWAY, "R58", "chain", "an append gives the earlier chunks of its object away") \
+    X(R58_LIVE_SPILL_DROPPED, "R58", "chain", "a copy deletes the chunks of an append that came meanwhile") \
     X(D18_PART_AFTER_THE_END, "D18", "chain", "a part is taken by an upload that has ended")       \
     X(D18_ENDED_TWICE, "D18", "chain", "an upload that has ended is completed again")              \
     X(D18_OTHER_VERSION, "D18", "chain", "a part that was replaced is taken for the chosen one")   \

@@ -53,6 +53,13 @@ enum wire_admin_op {
     /* D42. name = the serial number, 16 bytes; text = its holder, a = when it ends, if known */
     WIRE_ADMIN_CERTIFICATE_REVOKE = 30,
     WIRE_ADMIN_CERTIFICATE_LIST = 31, /* -> revocations; linearizable */
+    /* R54. name; switches object lock on, for good. a = mode of the default retention
+       (WIRE_PROTECT_*, 0: none), b = its period, text = "days" or "years". CONDITION: versioning is
+       not on. Replies when the heads of all chains know it */
+    WIRE_ADMIN_BUCKET_OBJECT_LOCK = 32,
+    /* R56. name, a = 1: its history is kept, 0: no more -> value = bucket id, buckets = the bucket.
+       Replies when the heads of all chains know it, also if nothing was changed */
+    WIRE_ADMIN_BUCKET_HISTORY = 33,
 };
 
 #define WIRE_QUOTA_KEEP UINT64_MAX

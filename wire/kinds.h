@@ -39,6 +39,62 @@ enum wire_put_step {
                           (wire/manifest.h) */
     WIRE_PUT_RESTAMP,  /* the same bytes with other metadata, as a new version; D47: its id stays */
     WIRE_PUT_AMEND,    /* the same for the version whose id is `multi` */
+    WIRE_PUT_PROTECT,  /* retention or legal hold of the version `multi` (none: the newest), as
+                          `protection` says; all else stays (R54) */
+    WIRE_PUT_APPEND,   /* the payload, or the chunks of an upload, go behind the object's bytes;
+                          `size` and `checksum` are the record's (R58) */
+};
+
+/* What keeps a version (R54): flags. At most one of the two modes; a mode goes with a date. */
+enum {
+    WIRE_PROTECT_GOVERNANCE = 1u,
+    WIRE_PROTECT_COMPLIANCE = 2u,
+    WIRE_PROTECT_HOLD = 4u,
+    WIRE_PROTECT_MODES = WIRE_PROTECT_GOVERNANCE | WIRE_PROTECT_COMPLIANCE,
+    WIRE_PROTECT_KEPT = WIRE_PROTECT_MODES | WIRE_PROTECT_HOLD,
+    /* Only in a PUT with WIRE_PUT_PROTECT: which of them it sets, or takes away. */
+    WIRE_PROTECT_SET_RETENTION = 8u,
+    WIRE_PROTECT_SET_HOLD = 16u,
+};
+
+/* What else an entry is: flags. */
+enum {
+    WIRE_ENTRY_BYPASSES = 1u, /* retention in governance mode does not bind it (R54) */
+    WIRE_ENTRY_ANSWERS = 2u,  /* `current` is for the client, and names no version */
+};
+
+/* What a LOCK does (R57). All but RENEW have a session. The answer is UPDATED; where its outcome is
+ * OK, `current` is the claim's token, or none while the claim waits. */
+enum wire_lock_step {
+    WIRE_LOCK_CLAIM,   /* `owner` takes the lock, or its place in the queue. HELD: without
+                          WIRE_CLAIM_WAITS. TOO_LARGE: the queue is full */
+    WIRE_LOCK_RENEW,   /* its lease begins anew. A claim that waits is answered as soon as it holds,
+                          or after `wait_ms` (at most half of its lease). FENCED: there is no such
+                          claim any more */
+    WIRE_LOCK_RELEASE, /* it gives the lock up, or its place. FENCED: it had none any more */
+    /* To every chain, by a holder whose token is to guard all keys of the bucket. */
+    WIRE_LOCK_FENCE,   /* updates with `token` are taken from now on, older ones are not. FENCED: a
+                          newer one is there */
+    WIRE_LOCK_UNFENCE, /* nor are those with `token` */
+};
+
+enum {
+    WIRE_CLAIM_SHARED = 1u, /* held together with others of this kind; its token guards nothing */
+    WIRE_CLAIM_EPHEMERAL = 2u, /* the object of that key is deleted when the holder's lease ends */
+    WIRE_CLAIM_WAITS = 4u,
+};
+
+/* What happened to a key (R56). */
+enum wire_change_kind {
+    WIRE_CHANGE_NONE,
+    WIRE_CHANGE_PUT,
+    WIRE_CHANGE_COMPLETED, /* a multipart upload */
+    WIRE_CHANGE_APPENDED,
+    WIRE_CHANGE_RESTAMPED, /* other metadata */
+    WIRE_CHANGE_PROTECTED, /* another retention or legal hold */
+    WIRE_CHANGE_DELETED,
+    WIRE_CHANGE_MARKED,  /* a delete marker was put */
+    WIRE_CHANGE_REMOVED, /* a version or a delete marker went for good */
 };
 
 enum wire_node_state { WIRE_NODE_ALIVE, WIRE_NODE_SUSPECT, WIRE_NODE_DOWN };

@@ -47,7 +47,10 @@ size_t wire_part_encode(const struct wire_part *part, uint8_t *out)
     out[44] = (uint8_t)part->meta.length;
     if (part->meta.length > 0)
         memcpy(out + WIRE_PART_FIXED_BYTES, part->meta.data, part->meta.length);
-    return WIRE_PART_FIXED_BYTES + part->meta.length;
+    size_t used = WIRE_PART_FIXED_BYTES + part->meta.length;
+    if (part->tail.length > 0)
+        memcpy(out + used, part->tail.data, part->tail.length);
+    return used + part->tail.length;
 }
 
 struct wire_manifest wire_manifest_of(struct slice bytes)
@@ -59,7 +62,8 @@ struct wire_manifest wire_manifest_of(struct slice bytes)
 static bool is_sound(const struct wire_part *part)
 {
     if (id128_is_none(part->upload))
-        return part->size == 0 && part->chunk_count == 0 && part->chunk_bytes == 0;
+        return part->size < WIRE_GROWN_CHUNK_BYTES && part->chunk_count == 0 &&
+               part->chunk_bytes == 0;
     if (part->chunk_bytes == 0 || part->chunk_bytes > BOUND_CHUNK_BYTES || part->size == 0)
         return false;
     uint64_t count = (part->size - 1) / part->chunk_bytes + 1;
@@ -88,6 +92,12 @@ enum err wire_manifest_next(struct wire_manifest *manifest, struct wire_part *re
         part.size > UINT64_MAX - manifest->size)
         return ERR_CORRUPT;
     size_t used = WIRE_PART_FIXED_BYTES + part.meta.length;
+    if (id128_is_none(part.upload) && part.size > 0) {
+        if (length - used != part.size)
+            return ERR_CORRUPT;
+        part.tail = slice_of(in + used, length - used);
+        used = length;
+    }
     manifest->rest = slice_of(in + used, length - used);
     manifest->last = part.number;
     manifest->count++;

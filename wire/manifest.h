@@ -8,6 +8,10 @@
  * grow strictly from 1 to BOUND_PARTS. An empty part has no upload and no chunks. The checksum of
  * an assembled object is that of its manifest; the checksum in a COMPLETE is that of the choices.
  *
+ * An object that records were appended to (R58) has a manifest too. Its last part may be a *tail*:
+ * a size and no upload, and its bytes follow its metadata. A part of it that has metadata is
+ * *grown* from tails, chunk by chunk: it has no checksum but those of its chunks.
+ *
  * Both come from outside: checks refuse bytes after the end, numbers that do not grow, sizes that
  * contradict the chunks, and sums that overflow. What was encoded here passes them. */
 #ifndef CATENA_WIRE_MANIFEST_H
@@ -20,7 +24,17 @@ enum {
     WIRE_CHOICE_BYTES = 20,
     WIRE_PART_FIXED_BYTES = 45, /* and the metadata */
     WIRE_PART_BYTES_MAX = WIRE_PART_FIXED_BYTES + (int)BOUND_PART_META_BYTES,
+    WIRE_GROWN_CHUNK_BYTES = 16384, /* a tail is shorter */
 };
+
+/* `multi.high` of an object that records were appended to. `multi.low` is the lsn of the first: it
+ * tells an object that has grown from one that was replaced. */
+#define WIRE_APPENDED UINT64_C(0x617070656e646564)
+
+static inline bool wire_is_appended(struct id128 multi)
+{
+    return multi.high == WIRE_APPENDED;
+}
 
 _Static_assert(BOUND_PARTS *WIRE_PART_BYTES_MAX <= BOUND_FRAME_PAYLOAD_BYTES,
                "the longest manifest fits one message");
@@ -40,15 +54,16 @@ struct wire_choice wire_choice_at(struct slice choices, uint32_t index);
 /* One part as an object names it. */
 struct wire_part {
     uint32_t number;
-    struct id128 upload; /* both zero: empty, no chunks */
+    struct id128 upload; /* both zero: no chunks */
     uint32_t chunk_count;
     uint32_t chunk_bytes; /* size of all chunks but the last */
     uint64_t size;
     uint64_t checksum; /* XXH3-64 of the part */
     struct slice meta; /* decoded: points into the manifest */
+    struct slice tail; /* the same: the bytes of a part without chunks */
 };
 
-/* `out` has room for WIRE_PART_BYTES_MAX. Returns the bytes written. */
+/* `out` has room for WIRE_PART_BYTES_MAX and the tail. Returns the bytes written. */
 size_t wire_part_encode(const struct wire_part *part, uint8_t *out);
 
 /* A walk over a manifest. */

@@ -22,7 +22,9 @@
 #include "base/slice.h"
 #include "base/uuid.h"
 #include "wire/admin.h"
+#include "wire/coordination_fields.h"
 #include "wire/kinds.h"
+#include "wire/raft_fields.h"
 #include "wire/status_fields.h"
 
 #define WIRE_VERSION 1u
@@ -97,7 +99,12 @@ static inline bool origin_is_none(struct origin a)
     F(U8, state, 0) /* enum wire_bucket_state */                                                   \
     F(U64, created_ms, 0)                                                                          \
     F(U64, version, 0)                                                                             \
-    F(U8, versioning, 0) /* enum wire_versioning */
+    F(U8, versioning, 0)      /* enum wire_versioning */                                           \
+    F(BOOL, object_lock, 0)   /* R54 */                                                            \
+    F(U8, retention, 0)       /* of new versions: a mode of WIRE_PROTECT_*, 0: none */             \
+    F(U32, retention_days, 0) /* one of these two */                                               \
+    F(U32, retention_years, 0)                                                                     \
+    F(U64, history, 0) /* not 0: changes are kept since the map of this version (R56) */
 
 #define WIRE_FIELDS_chain_at(F) F(U32, chain, 0) F(U64, epoch, 0)
 
@@ -135,8 +142,9 @@ static inline bool origin_is_none(struct origin a)
 #define WIRE_FIELDS_link_report(F)                                                                 \
     F(U32, chain, 0) F(U64, epoch, 0) F(U32, peer, 0) F(U64, silent_ms, 0) F(BOOL, refused, 0)
 
-#define WIRE_FIELDS_raft_entry(F)                                                                  \
-    F(U64, term, 0) F(U8, kind, 0) F(BYTES, data, BOUND_FRAME_HEADER_BYTES)
+/* A bucket with object lock that is being deleted, and has no version in the chains that the sender
+ * heads (R54). */
+#define WIRE_FIELDS_vacancy(F) F(U64, bucket, 0)
 
 /* ---- messages ----
  * First on every connection, both ways. */
@@ -168,6 +176,12 @@ static inline bool origin_is_none(struct origin a)
     F(U32, chain_count, 0) /* with a row: of the sender's map; 0: not told (R52) */                \
     F(U32, chains_founded, 0)
 
+/* What PUT and DELETE may say besides. */
+#define WIRE_GUARDS(F)                                                                             \
+    F(BOOL, bypass, 0)              /* of retention in governance mode (R54) */                    \
+    F(BYTES, lock, BOUND_KEY_BYTES) /* not empty: only while this lock of the bucket */            \
+    F(ORIGIN, fence, 0)             /* is held with this token (R57) */
+
 /* client -> head */
 #define WIRE_FIELDS_put(F)                                                                         \
     F(U64, request, 0)                                                                             \
@@ -191,7 +205,10 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, multi, 0)     /* OPEN, PART, COMPLETE: the multipart upload, chosen by the client */  \
     F(U32, part, 0)        /* PART: its number, from 1; COMPLETE: how many are chosen */           \
     F(BOOL, keep_mtime, 0) /* RESTAMP: mtime_ms stays */                                           \
-    F(ID128, token, 0)     /* not zero: one effect for all requests with this token (D19) */
+    F(ID128, token, 0)     /* not zero: one effect for all requests with this token (D19) */       \
+    F(U8, protection, 0)   /* WIRE_PROTECT_*; a new value without a mode gets the default */       \
+    F(U64, retain_ms, 0)   /* until then, since 1970 */                                            \
+    WIRE_GUARDS(F)
 
 #define WIRE_FIELDS_delete(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -205,7 +222,8 @@ static inline bool origin_is_none(struct origin a)
     F(BYTES, key, BOUND_KEY_BYTES)                                                                 \
     F(U8, condition, 0)                                                                            \
     F(ORIGIN, match, 0)                                                                            \
-    F(ID128, multi, 0) /* not zero: drops this upload, not the object; THAT: wire/version_id.h */
+    F(ID128, multi, 0) /* not zero: drops this upload, not the object; THAT: wire/version_id.h */  \
+    WIRE_GUARDS(F)
 
 /* One chunk of an upload; chunks of one upload arrive in index order (any may be repeated). */
 #define WIRE_FIELDS_stage(F)                                                                       \
@@ -228,7 +246,9 @@ static inline bool origin_is_none(struct origin a)
     F(BYTES, key, BOUND_KEY_BYTES)                                                                 \
     F(ID128, upload, 0)
 
-/* head -> client, when the entry is committed: the one outcome of (session, seq). */
+/* head -> client, when the entry is committed: the one outcome of (session, seq). Of an append
+ * `current` is {1, where the record begins}; with the outcome PROTECTED it is {WIRE_PROTECT_* that
+ * forbid it, retain_ms}. */
 #define WIRE_FIELDS_updated(F)                                                                     \
     F(U64, request, 0)                                                                             \
     F(U32, chain, 0)                                                                               \
@@ -237,7 +257,8 @@ static inline bool origin_is_none(struct origin a)
     F(ORIGIN, version, 0) /* OK: of the new object */                                              \
     F(ORIGIN, current, 0) /* CONDITION: the version that was there, none = absent. OK, in a bucket \
                              with versions: the id of the one that was made or changed */          \
-    F(U32, replicas_durable, 0)
+    F(U32, replicas_durable, 0)                                                                    \
+    F(U32, exactly, 0) /* not 0: the outcome; `outcome` is what older releases know instead */
 
 /* client -> tail: object and, if inline, its value. */
 #define WIRE_FIELDS_get(F)                                                                         \
@@ -248,9 +269,11 @@ static inline bool origin_is_none(struct origin a)
     F(U64, bucket, 0)                                                                              \
     F(BYTES, key, BOUND_KEY_BYTES)                                                                 \
     F(BOOL, want_value, 0)                                                                         \
-    F(BOOL, knows_sealed, 0) /* the reader does not take an encrypted object's bytes for content   \
-                              */                                                                   \
-    F(ORIGIN, id, 0)         /* of the version that is wanted (wire/version_id.h) */
+    F(BOOL, knows_sealed, 0)   /* the reader does not take an encrypted object's bytes for content \
+                                */                                                                 \
+    F(ORIGIN, id, 0)           /* of the version that is wanted (wire/version_id.h) */             \
+    F(BOOL, knows_appended, 0) /* it can read a manifest with a tail (wire/manifest.h) */          \
+    F(BOOL, want_lock, 0)      /* not the object, but the claims to its lock (wire/claims.h) */
 
 #define WIRE_FIELDS_object(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -266,7 +289,9 @@ static inline bool origin_is_none(struct origin a)
     F(U32, chunk_bytes, 0)                                                                         \
     F(U32, part_count, 0) /* not zero: the payload is a manifest (wire/manifest.h) */              \
     F(ID128, multi, 0)    /* the multipart upload that it came from */                             \
-    F(ORIGIN, id, 0)      /* in a bucket with versions: of this one (wire/version_id.h) */
+    F(ORIGIN, id, 0)      /* in a bucket with versions: of this one (wire/version_id.h) */         \
+    F(U8, protection, 0)  /* WIRE_PROTECT_* */                                                     \
+    F(U64, retain_ms, 0)
 
 /* client -> any member: an immutable chunk named by an object reply. Needs no lease. */
 #define WIRE_FIELDS_chunk_get(F)                                                                   \
@@ -352,7 +377,21 @@ static inline bool origin_is_none(struct origin a)
     F(U64, token_ms, 0)    /* with a token: the head's clock */                                    \
     F(U64, token_floor, 0) /* not zero: tokens of entries below are forgotten */                   \
     F(ORIGIN, made, 0)     /* bucket with versions: the entry that made the value; none: this */   \
-    F(U8, shown, 0)        /* UNCOVER: WIRE_VERSION_* of the next version; 0: there is none */
+    F(U8, shown, 0)        /* UNCOVER: WIRE_VERSION_* of the next version; 0: there is none */     \
+    F(U8, flags, 0)        /* WIRE_ENTRY_BYPASSES, ... */                                          \
+    F(U8, change, 0)       /* enum wire_change_kind; not NONE: the history gets it (R56) */        \
+    F(U64, history_first, 0) /* not 0: what the history of the bucket has afterwards, */           \
+    F(U64, history_next, 0)                                                                        \
+    F(U64, history_bytes, 0)                                                                       \
+    F(U32, history_dropped, 0) /* and how many changes before the first go with this entry */      \
+    F(U8, protection, 0)       /* of the version that it carries (R54) */                          \
+    F(U64, retain_ms, 0)                                                                           \
+    F(U64, time_ms, 0)  /* the committed time by which the head has judged (R55) */                \
+    F(ID128, record, 0) /* R58: the staged upload that is appended */                              \
+    F(BYTES, spill, 2 * BOUND_INLINE_BYTES) /* R58: bytes that become chunks of */                 \
+    F(ID128, spill_upload, 0)               /* this upload, */                                     \
+    F(U32, spill_index, 0)                  /* from this one on */                                 \
+    F(U64, spill_checksum, 0)
 
 /* base/content_sum.h */
 #define WIRE_CONTENT_SUM(F) F(U64, sum_rows, 0) F(U64, sum_high, 0) F(U64, sum_low, 0)
@@ -464,7 +503,8 @@ static inline bool origin_is_none(struct origin a)
     F(U64, quotas_heard, 0)      /* up to this change, */                                          \
     F(U64, quotas_used, 0)       /* and up to this one it has told what its chains have */         \
     F(ARRAY, usages, usage, BOUND_USAGES)                                                          \
-    F(U8, tls, 0) /* WIRE_TLS_* */
+    F(U8, tls, 0)                                 /* WIRE_TLS_* */                                 \
+    F(ARRAY, vacancies, vacancy, BOUND_VACANCIES) /* as of map_version */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -488,7 +528,9 @@ static inline bool origin_is_none(struct origin a)
     F(U64, quotas_term, 0) /* of this leader; 0: no bucket has a quota (R51) */                    \
     F(U64, quotas_told, 0) /* `rooms` are all that changed up to this change */                    \
     F(BOOL, quotas_all, 0) /* and there is no later one */                                         \
-    F(ARRAY, rooms, room, BOUND_USAGES)
+    F(ARRAY, rooms, room, BOUND_USAGES)                                                            \
+    F(U64, time_ms, 0)  /* the committed time (R55); 0: no bucket has object lock */               \
+    F(U64, clock_ms, 0) /* with it: the median of the masters' clocks */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */
@@ -563,56 +605,8 @@ static inline bool origin_is_none(struct origin a)
     F(U32, quotas_reached, 0)             /* and how many of them are full */                      \
     F(ARRAY, revocations, revocation, BOUND_REVOCATIONS) /* CERTIFICATE_LIST */                    \
     F(BOOL, tls_only, 0)      /* STATUS: plain connections are refused */                          \
-    F(BYTES, plain_text, 512) /* STATUS: who takes plain connections from other hosts */
-
-/* master <-> master: Raft (Ongaro's dissertation; config_master/raft). `sender` is a master's id.
- */
-#define WIRE_FIELDS_raft_vote(F)                                                                   \
-    F(U64, term, 0)                                                                                \
-    F(U32, sender, 0)                                                                              \
-    F(U64, last_index, 0)                                                                          \
-    F(U64, last_term, 0)                                                                           \
-    F(BOOL, is_prevote, 0)                                                                         \
-    F(BOOL, is_transfer, 0) /* started by TimeoutNow: voters do not hold it off */
-
-#define WIRE_FIELDS_raft_voted(F)                                                                  \
-    F(U64, term, 0) F(U32, sender, 0) F(BOOL, granted, 0) F(BOOL, is_prevote, 0)
-
-#define WIRE_FIELDS_raft_append(F)                                                                 \
-    F(U64, term, 0)                                                                                \
-    F(U32, sender, 0)                                                                              \
-    F(U64, previous_index, 0)                                                                      \
-    F(U64, previous_term, 0)                                                                       \
-    F(U64, commit, 0)                                                                              \
-    F(U64, round, 0) /* of leadership confirmation, echoed: read index and leases (R31) */         \
-    F(ARRAY, entries, raft_entry, 4096)
-
-#define WIRE_FIELDS_raft_appended(F)                                                               \
-    F(U64, term, 0)                                                                                \
-    F(U32, sender, 0)                                                                              \
-    F(BOOL, success, 0)                                                                            \
-    F(U64, match_index, 0)    /* success: durable up to here */                                    \
-    F(U64, conflict_term, 0)  /* failure: term of the conflicting entry, 0 = log too short */      \
-    F(U64, conflict_index, 0) /* failure: first index of that term, or last index + 1 */           \
-    F(U64, round, 0)                                                                               \
-    F(U64, certificate_end_s, 0) /* of the sender, since 1970; 0: it has none */                   \
-    F(U8, tls, 0)                /* WIRE_TLS_* of the sender */
-
-#define WIRE_FIELDS_raft_snapshot(F)                                                               \
-    F(U64, term, 0)                                                                                \
-    F(U32, sender, 0)                                                                              \
-    F(U64, last_index, 0)                                                                          \
-    F(U64, last_term, 0)                                                                           \
-    F(BYTES, configuration, 8192)                                                                  \
-    F(U64, offset, 0) /* of the payload in the snapshot */                                         \
-    F(U64, total, 0)                                                                               \
-    F(BOOL, last, 0)                                                                               \
-    F(U64, round, 0)
-
-#define WIRE_FIELDS_raft_snapshot_ack(F)                                                           \
-    F(U64, term, 0) F(U32, sender, 0) F(U64, last_index, 0) F(U64, received, 0) F(U64, round, 0)
-
-#define WIRE_FIELDS_raft_timeout_now(F) F(U64, term, 0) F(U32, sender, 0)
+    F(BYTES, plain_text, 512) /* STATUS: who takes plain connections from other hosts */           \
+    F(U64, time_ms, 0)        /* STATUS: the committed time (R55) */
 
 /* X(name, NAME, number) */
 #define WIRE_STRUCTS(X)                                                                            \
@@ -639,6 +633,9 @@ static inline bool origin_is_none(struct origin a)
     X(quota)                                                                                       \
     X(serial)                                                                                      \
     X(revocation)                                                                                  \
+    X(vacancy)                                                                                     \
+    X(cursor)                                                                                      \
+    X(change)                                                                                      \
     X(raft_entry)
 
 #define WIRE_MESSAGES(X)                                                                           \
@@ -657,6 +654,9 @@ static inline bool origin_is_none(struct origin a)
     X(listed, LISTED, 20)                                                                          \
     X(parts_list, PARTS_LIST, 21)                                                                  \
     X(parts_listed, PARTS_LISTED, 22)                                                              \
+    X(lock, LOCK, 23)                                                                              \
+    X(changes, CHANGES, 24)                                                                        \
+    X(changed, CHANGED, 25)                                                                        \
     X(forward, FORWARD, 30)                                                                        \
     X(mark, MARK, 31)                                                                              \
     X(ack, ACK, 32)                                                                                \

@@ -31,7 +31,8 @@ enum {
 /* Does the entry make, change or remove a version? */
 static inline bool wire_entry_has_version(const struct wire_forward *f)
 {
-    return !origin_is_none(f->current) && f->outcome == ERR_OK;
+    return !origin_is_none(f->current) && f->outcome == ERR_OK &&
+           (f->flags & WIRE_ENTRY_ANSWERS) == 0;
 }
 
 /* Does it carry an object's value, or what names it? */

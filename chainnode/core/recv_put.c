@@ -65,6 +65,9 @@ static enum err check_shape(const struct cn_admission *admission, unsigned step)
     case WIRE_PUT_RESTAMP:
     case WIRE_PUT_AMEND:
         return has_chunks || f->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
+    case WIRE_PUT_PROTECT:
+    case WIRE_PUT_APPEND:
+        break;
     }
     return ERR_INVALID;
 }
@@ -96,6 +99,9 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
         return cn_decide_restamp(admission, newest, put->keep_mtime);
     case WIRE_PUT_AMEND:
         return cn_decide_amend(core, chain, admission, id, put->keep_mtime, newest, ret_older);
+    case WIRE_PUT_PROTECT:
+    case WIRE_PUT_APPEND:
+        break;
     }
     IMPOSSIBLE("the shape was checked");
 }

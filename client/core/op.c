@@ -103,6 +103,8 @@ static enum err check_put(const struct cl_submit *in, const char **ret_why)
     case WIRE_PUT_OPEN:
     case WIRE_PUT_RESTAMP:
         return ERR_OK;
+    case WIRE_PUT_PROTECT:
+    case WIRE_PUT_APPEND:
     case WIRE_PUT_AMEND:
         break; /* a RESTAMP with an id becomes one */
     }

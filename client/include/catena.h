@@ -60,8 +60,12 @@ enum catena_status {
     CATENA_NO_UPLOAD, /* the multipart upload is unknown: completed, aborted or never begun */
     CATENA_NO_PART,   /* a part that was named is not there, or not in that version */
     CATENA_NO_ACCESS_KEY,
-    CATENA_EXISTS, /* an access key of that name exists */
-    CATENA_QUOTA,  /* a quota is reached; nothing was changed */
+    CATENA_EXISTS,    /* an access key of that name exists */
+    CATENA_QUOTA,     /* a quota is reached; nothing was changed */
+    CATENA_PROTECTED, /* the version is under retention or legal hold; the text says until when */
+    CATENA_HELD,      /* somebody else holds the lock */
+    CATENA_FENCED,    /* the lock is not held with that token any more; nothing was changed */
+    CATENA_HISTORY_GONE, /* changes since that position are not kept: watch anew, then list */
 };
 
 /* Constant name ("CATENA_NO_KEY") and one plain sentence for a status. */
@@ -137,6 +141,9 @@ enum catena_condition {
     CATENA_IF_EXISTS,  /* If-Match: * */
 };
 
+struct catena_protection; /* catena_retention.h */
+struct catena_fence;      /* catena_lock.h */
+
 /* Per-operation options; NULL = defaults. */
 struct catena_op_options {
     size_t struct_size;
@@ -160,6 +167,14 @@ struct catena_op_options {
     bool tell_marker;
     /* Delete with `id`: CATENA_CONDITION_FAILED if that is the newest version by now. */
     bool if_older;
+    /* Puts and completions in a bucket with object lock: what keeps the new version. NULL, or no
+     * mode: the bucket's default retention. */
+    const struct catena_protection *protection;
+    /* Any update: CATENA_FENCED unless that lock is still held with that token. */
+    const struct catena_fence *fence;
+    /* Delete with `id`, catena_retention_set: retention in governance mode does not bind it. A
+     * certificate with grants has to own the bucket. */
+    bool bypass_governance;
 };
 
 #define CATENA_OP_OPTIONS_INIT                                                                     \
@@ -621,6 +636,7 @@ struct catena_cluster {
     uint32_t quotas_reached; /* and of how many nothing is left */
     bool tls_only;           /* plain connections are refused */
     const char *plain_text;  /* which servers take them from other hosts; "": none, or no leader */
+    uint64_t time_ms; /* by which retention is judged; 0: no bucket has object lock, or no leader */
 };
 CATENA_API enum catena_status catena_cluster_get(struct catena_client *client,
                                                  struct catena_cluster **ret_cluster);
@@ -722,7 +738,11 @@ CATENA_API enum catena_status catena_admin_scrub_stop(struct catena_client *clie
 }
 #endif
 
-#include "catena_access.h"   /* access keys, quotas, configurations of buckets */
-#include "catena_versions.h" /* buckets that keep what is overwritten and deleted */
+#include "catena_access.h"    /* access keys, quotas, configurations of buckets */
+#include "catena_append.h"    /* records that many add to one object */
+#include "catena_lock.h"      /* locks with leases and fencing tokens */
+#include "catena_retention.h" /* versions that nobody can remove */
+#include "catena_versions.h"  /* buckets that keep what is overwritten and deleted */
+#include "catena_watch.h"     /* the changes of a bucket */
 
 #endif

@@ -39,7 +39,7 @@ target_include_directories(catena_shared PUBLIC ${CMAKE_SOURCE_DIR}/client/inclu
 target_link_options(catena_shared PRIVATE -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/catena.map)
 target_link_libraries(catena_shared PRIVATE ${catena_foreign})
 
-install(FILES ${CMAKE_SOURCE_DIR}/client/include/catena.h ${CMAKE_SOURCE_DIR}/client/include/catena_access.h ${CMAKE_SOURCE_DIR}/client/include/catena_versions.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
         COMPONENT development)
 install(TARGETS catena_shared catena_static
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development

@@ -138,6 +138,10 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_BUCKET_CONFIG_PUT:
         cm_op_bucket_config_put(core, request);
         break;
+    case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
+    case WIRE_ADMIN_BUCKET_HISTORY:
+        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0, "no such operation");
+        break;
     case WIRE_ADMIN_SCRUB:
         cm_op_scrub(core, request);
         break;

@@ -191,6 +191,10 @@ enum cli_exit cli_exit_of(enum catena_status status)
     case CATENA_WRONG_CLUSTER:
     case CATENA_IO:
     case CATENA_UNSUPPORTED:
+    case CATENA_PROTECTED:
+    case CATENA_HELD:
+    case CATENA_FENCED:
+    case CATENA_HISTORY_GONE:
     case CATENA_INTERNAL:
         return CLI_FAILED;
     }

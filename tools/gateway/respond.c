@@ -209,6 +209,10 @@ enum s3_error s3_error_of_status(enum catena_status status)
     case CATENA_OUTCOME_UNKNOWN:
     case CATENA_CORRUPT:
     case CATENA_IO:
+    case CATENA_PROTECTED:
+    case CATENA_HELD:
+    case CATENA_FENCED:
+    case CATENA_HISTORY_GONE:
     case CATENA_INTERNAL:
     case CATENA_EXISTS:
         return S3_InternalError;
