@@ -8,8 +8,8 @@
 
 #include <pthread.h>
 
-#include "tools/catena/attributes.h"
 #include "tools/catena/cli.h"
+#include "tools/shared/attributes.h"
 
 #define KEEP_SUFFIX ".catena-meta"
 

@@ -23,6 +23,7 @@ enum gw_record {
     GW_RECORD_CLASS = 7,         /* only if not STANDARD */
     GW_RECORD_SEALED = 8,        /* sealed_meta.h */
     GW_RECORD_PUBLIC = 9,        /* no bytes */
+    GW_RECORD_FILE = 15,         /* tools/mount/file_meta.h; others drop it */
     GW_RECORD_CONTENT = 16,      /* and on: the content headers, see below */
 };
 

@@ -1,4 +1,4 @@
-#include "tools/catena/attributes.h"
+#include "tools/shared/attributes.h"
 
 #include <stdlib.h>
 

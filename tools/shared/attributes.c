@@ -1,9 +1,9 @@
-#include "tools/catena/attributes.h"
+#include "tools/shared/attributes.h"
 
 #include <stdlib.h>
 
+#include "base/buf.h"
 #include "base/text.h"
-#include "tools/catena/cli.h"
 
 static const char *const content_names[GW_CONTENT_COUNT] = {
     "content-type",     "cache-control",    "content-disposition",
@@ -18,17 +18,30 @@ static const char tag_prefix[] = "tag.";
 
 static char *copy_bytes(struct slice bytes)
 {
-    char *copy = cli_alloc(bytes.length + 1);
+    char *copy = mem_alloc(bytes.length + 1);
     if (bytes.length > 0)
         memcpy(copy, bytes.data, bytes.length);
     copy[bytes.length] = '\0';
     return copy;
 }
 
+__attribute__((format(printf, 1, 2))) static char *formatted(const char *format, ...)
+{
+    struct text text;
+    va_list arguments;
+    text_init(&text);
+    va_start(arguments, format);
+    text_append_v(&text, format, arguments);
+    va_end(arguments);
+    char *result = copy_bytes(slice_of(text.data, text.length));
+    text_release(&text);
+    return result;
+}
+
 void attributes_add(struct attributes *attributes, struct slice name, struct slice value)
 {
     attributes->items =
-        cli_realloc(attributes->items, (attributes->count + 1) * sizeof *attributes->items);
+        mem_realloc(attributes->items, (attributes->count + 1) * sizeof *attributes->items);
     attributes->items[attributes->count++] = (struct attribute){
         .name = copy_bytes(name),
         .value = copy_bytes(value),
@@ -54,7 +67,7 @@ static void add_pair(struct attributes *attributes, const char *prefix, struct s
     struct slice value;
     if (!gw_records_split(bytes, &name, &value))
         return;
-    char *whole = cli_format("%s%.*s", prefix, (int)name.length, (const char *)name.data);
+    char *whole = formatted("%s%.*s", prefix, (int)name.length, (const char *)name.data);
     attributes_add(attributes, slice_of_text(whole), value);
     free(whole);
 }
@@ -187,7 +200,7 @@ char *attributes_to_meta(const struct attributes *attributes, uint8_t *out, size
     const struct attribute *first = &attributes->items[0];
     if (attributes->count == 1 && strcmp(first->name, raw_name) == 0) {
         if (first->length > GW_META_BYTES_MAX)
-            return cli_format("%s: more than 8,192 bytes", raw_name);
+            return formatted("%s: more than 8,192 bytes", raw_name);
         memcpy(out, first->value, first->length);
         *ret_length = first->length;
         return NULL;
@@ -199,10 +212,10 @@ char *attributes_to_meta(const struct attributes *attributes, uint8_t *out, size
                               : strcmp(attribute->name, raw_name) == 0 ? "others exclude it"
                                                                        : pack(&packing, attribute);
         if (problem != NULL)
-            return cli_format("%.300s: %s", attribute->name, problem);
+            return formatted("%.300s: %s", attribute->name, problem);
     }
     if (packing.writer.is_full)
-        return cli_format("all attributes together have more than 8,192 bytes");
+        return formatted("all attributes together have more than 8,192 bytes");
     *ret_length = packing.writer.length;
     return NULL;
 }
@@ -231,7 +244,7 @@ char *attributes_to_text(const struct attributes *attributes)
         append_coded(&text, slice_of(attribute->value, attribute->length), '%');
         text_append(&text, "\n");
     }
-    char *result = cli_format("%s", text_cstr(&text));
+    char *result = formatted("%s", text_cstr(&text));
     text_release(&text);
     return result;
 }
@@ -296,7 +309,7 @@ char *attributes_from_text(struct slice text, struct attributes *ret_attributes)
         if (line.length == 0 || line.data[0] == '#')
             continue;
         if (!read_line(line, ret_attributes))
-            return cli_format("line %u is not \"NAME: VALUE\"", number);
+            return formatted("line %u is not \"NAME: VALUE\"", number);
     }
     return NULL;
 }

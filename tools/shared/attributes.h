@@ -10,8 +10,8 @@
  *
  * ETag and checksums are not among them: they are those of the bytes, which may change in a file.
  */
-#ifndef CATENA_TOOLS_CATENA_ATTRIBUTES_H
-#define CATENA_TOOLS_CATENA_ATTRIBUTES_H
+#ifndef CATENA_TOOLS_SHARED_ATTRIBUTES_H
+#define CATENA_TOOLS_SHARED_ATTRIBUTES_H
 
 #include "tools/shared/object_meta.h"
 
