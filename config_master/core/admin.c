@@ -40,6 +40,17 @@ struct wire_message *cm_request_answer(struct cm_core *core, struct cm_request *
     return message;
 }
 
+void cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
+                              const struct cm_bucket *bucket)
+{
+    struct wire_message *message = cm_request_answer(core, request);
+    struct wire_bucket_info *info = cm_message_alloc(message, sizeof *info);
+    cm_bucket_to_wire(bucket, info);
+    message->u.admin_reply.value = bucket->id;
+    message->u.admin_reply.buckets = info;
+    message->u.admin_reply.buckets_count = 1;
+}
+
 void cm_request_reply(struct cm_core *core, struct cm_request *request, enum err err,
                       uint64_t value, uint64_t version, const char *format, ...)
 {
@@ -139,8 +150,10 @@ static void request_start(struct cm_core *core, struct cm_request *request)
         cm_op_bucket_config_put(core, request);
         break;
     case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
+        cm_op_bucket_object_lock(core, request);
+        break;
     case WIRE_ADMIN_BUCKET_HISTORY:
-        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0, "no such operation");
+        cm_op_bucket_history(core, request);
         break;
     case WIRE_ADMIN_SCRUB:
         cm_op_scrub(core, request);
@@ -193,6 +206,12 @@ static size_t payload_bytes_max(uint32_t op)
     return op >= WIRE_ADMIN_KEY_CREATE && op <= WIRE_ADMIN_KEY_GRANT ? CM_KEY_RECORD_BYTES : 0;
 }
 
+static bool concerns_heads(enum wire_admin_op op)
+{
+    return op == WIRE_ADMIN_BUCKET_VERSIONING || op == WIRE_ADMIN_BUCKET_OBJECT_LOCK ||
+           op == WIRE_ADMIN_BUCKET_HISTORY;
+}
+
 /* The outcome of an earlier request with the same nonce, if the operation is one whose outcome is
  * kept. */
 static bool answered_before(struct cm_core *core, struct cm_request *request)
@@ -202,8 +221,8 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
         return false;
     if (request->op == WIRE_ADMIN_BUCKET_DELETE && answer->err == ERR_OK && request->a == 0)
         cm_op_bucket_marked(core, request, answer);
-    else if (request->op == WIRE_ADMIN_BUCKET_VERSIONING && answer->err == ERR_OK)
-        cm_op_bucket_versioning_set(core, request, answer);
+    else if (concerns_heads(request->op) && answer->err == ERR_OK)
+        cm_heads_await(core, request, answer);
     else if (request->op == WIRE_ADMIN_QUOTA_SET && answer->err == ERR_OK)
         cm_op_quota_ordered(core, request);
     else
@@ -244,7 +263,7 @@ static struct cm_request *request_new(struct cm_core *core, uint64_t conn,
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           op == WIRE_ADMIN_CERTIFICATE_REVOKE || op == WIRE_ADMIN_CERTIFICATE_LIST;
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_BUCKET_HISTORY);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)

@@ -137,6 +137,7 @@ void cm_alarms_print(const struct cm_core *core, struct text *text)
     text_init(&one);
     uint32_t more = 0;
     print_joining(core, text);
+    cm_time_print(core, text);
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         text_clear(&one);
         print_node(core, i, &one);

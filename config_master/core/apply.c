@@ -35,6 +35,19 @@ void cm_answer_refuse(struct cm_answer *answer, enum err err, const char *format
     text_release(&text);
 }
 
+struct cm_bucket *cm_apply_active_bucket(struct cm_apply *apply, struct slice name,
+                                         struct cm_answer *answer)
+{
+    struct cm_bucket *bucket = cm_state_bucket(apply->state, name);
+    if (bucket == NULL) {
+        cm_answer_refuse(answer, ERR_NO_BUCKET, "no such bucket");
+    } else if (bucket->state == WIRE_BUCKET_DELETING) {
+        cm_answer_refuse(answer, ERR_BUCKET_DELETING, "bucket '%s' is being deleted", bucket->name);
+        bucket = NULL;
+    }
+    return bucket;
+}
+
 static void copy_slice(char *out, size_t size, struct slice from)
 {
     PRE(from.length < size);
@@ -308,12 +321,19 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_BUCKET_VERSIONING:
         cm_apply_bucket_versioning(apply, item, &answer);
         break;
+    case CM_ITEM_BUCKET_OBJECT_LOCK:
+        cm_apply_bucket_object_lock(apply, item, &answer);
+        break;
+    case CM_ITEM_BUCKET_HISTORY:
+        cm_apply_bucket_history(apply, item, &answer);
+        break;
     case CM_ITEM_REGISTER_NODE:
     case CM_ITEM_NODE_STATE:
     case CM_ITEM_ROWS:
     case CM_ITEM_BAD_LINK:
     case CM_ITEM_NODE_SPACE:
     case CM_ITEM_CHAIN_MARKS:
+    case CM_ITEM_TIME:
         IMPOSSIBLE("not an administrative item");
     }
     if (answer.version == 0)
@@ -362,6 +382,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_CHAIN_MARKS:
         cm_apply_chain_marks(apply, item);
         break;
+    case CM_ITEM_TIME:
+        cm_apply_time(apply, item);
+        break;
     case CM_ITEM_INIT_CHAINS:
     case CM_ITEM_SESSION_OPEN:
     case CM_ITEM_BUCKET_CREATE:
@@ -383,6 +406,8 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_QUOTA_SET:
     case CM_ITEM_CERTIFICATE_REVOKE:
     case CM_ITEM_BUCKET_VERSIONING:
+    case CM_ITEM_BUCKET_OBJECT_LOCK:
+    case CM_ITEM_BUCKET_HISTORY:
         apply_admin(apply, item);
         break;
     }

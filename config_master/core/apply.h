@@ -18,6 +18,7 @@ void cm_apply_on_node(struct cm_apply *apply, uint32_t node, bool is_registered)
 void cm_apply_on_bucket(struct cm_apply *apply, uint64_t bucket);
 
 void cm_apply_chain_marks(struct cm_apply *apply, const struct cm_item *item);
+void cm_apply_time(struct cm_apply *apply, const struct cm_item *item);
 /* Makes row the active one, with the books that go with it. */
 void cm_apply_install_row(struct cm_apply *apply, struct cm_chain *chain,
                           const struct plan_row *row);
@@ -45,6 +46,10 @@ void cm_apply_key_change(struct cm_apply *apply, const struct cm_item *item,
                          struct cm_answer *answer);
 void cm_apply_bucket_versioning(struct cm_apply *apply, const struct cm_item *item,
                                 struct cm_answer *answer);
+void cm_apply_bucket_object_lock(struct cm_apply *apply, const struct cm_item *item,
+                                 struct cm_answer *answer);
+void cm_apply_bucket_history(struct cm_apply *apply, const struct cm_item *item,
+                             struct cm_answer *answer);
 void cm_apply_bucket_config(struct cm_apply *apply, const struct cm_item *item,
                             struct cm_answer *answer);
 void cm_apply_features(struct cm_apply *apply, const struct cm_item *item,
@@ -68,6 +73,9 @@ void cm_apply_split_off(struct cm_apply *apply, const struct cm_change *change);
 void cm_apply_chain_forget(struct cm_apply *apply, const struct cm_item *item,
                            struct cm_answer *answer);
 
+/* NULL, with the refusal in the answer: there is none, or it is being deleted. */
+struct cm_bucket *cm_apply_active_bucket(struct cm_apply *apply, struct slice name,
+                                         struct cm_answer *answer);
 /* answer->err and its text. */
 void cm_answer_refuse(struct cm_answer *answer, enum err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

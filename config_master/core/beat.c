@@ -32,6 +32,7 @@ static struct wire_message *reply_to(struct cm_core *core, const struct cm_conn 
     message->u.beat_reply.incarnation = beat->incarnation;
     message->u.beat_reply.err = (uint32_t)err;
     message->u.beat_reply.founding = core->state->founding;
+    cm_time_tell(core, &message->u.beat_reply);
     return message;
 }
 
@@ -216,11 +217,7 @@ static void note_space(struct cm_core *core, struct cm_live *live, const struct 
     item.u.node_space.node = node->id;
     item.u.node_space.total = live->space_total;
     item.u.node_space.free = free;
-    struct cm_writer writer;
-    cm_writer_init(&writer);
-    cm_command_begin(&writer);
-    cm_command_append(&writer, &item);
-    cm_propose(core, &writer);
+    cm_propose_item(core, &item);
 }
 
 /* ---- what members have told of their chains ---- */
@@ -315,8 +312,10 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     reply->prove_disk = cm_disk_is_asked(core, live);
     reply->features = core->state->features;
     bool is_pulse = beat->beat == 0; /* nobody would be there to use the lease */
-    if (!is_pulse)
+    if (!is_pulse) {
         cm_quotas_order(core, beat, message);
+        cm_op_bucket_delete_told(core, beat);
+    }
     /* R31: only while this leader surely leads. */
     if (!is_pulse && core->now_us < core->lease_until_us &&
         (!is_fenced || PLANTED(R28_LEASE_AFTER_DECISION))) {

@@ -53,6 +53,9 @@ static const char *bucket_problem(const struct cm_state *state, uint32_t positio
     FACT(bucket->id > 0 && bucket->id <= state->last_bucket);
     FACT(bucket->state != WIRE_BUCKET_GONE && bucket->version <= state->version);
     FACT(bucket->config_version <= state->applied);
+    FACT(ERGO(bucket->has_object_lock, bucket->versioning == WIRE_VERSIONING_ON));
+    FACT(ERGO(bucket->retention.mode != 0, bucket->has_object_lock));
+    FACT(cm_retention_is_sound(&bucket->retention) && bucket->history <= bucket->version);
     FACT(ERGO(bucket->config_version == 0, bucket->config == NULL && bucket->config_length == 0));
     FACT(ERGO(position > 0, slice_compare(slice_of_text(state->buckets[position - 1]->name),
                                           slice_of_text(bucket->name)) < 0));
@@ -105,6 +108,7 @@ const char *cm_state_problem(const struct cm_state *state)
 {
     FACT(state->version <= state->applied);
     FACT(state->trust.version <= state->version);
+    FACT((state->time_ms != 0) == cm_state_has_object_lock(state));
     FACT(state->chains_founded <= state->chain_count);
     FACT(ERGO(state->chains_wanted != 0, state->chains_founded != 0 &&
                                              state->chains_wanted > state->chain_count &&

@@ -4,7 +4,8 @@
  * settings; changed only by APPLY events, the same on every master. *Leader* (leader-local, never
  * replicated): failure detector, planner around chain_plan, leases, watches. It proposes commands
  * and never changes the state itself. It knows nothing of Raft but the facts in its events;
- * config_master/server joins the two. Rules: protocol.md R1, R4, R5, R28-R31, R33-R35, R37. */
+ * config_master/server joins the two. Rules: protocol.md R1, R4, R5, R28-R31, R33-R35, R37, R54,
+ * R55. */
 #ifndef CATENA_CONFIG_MASTER_CORE_CM_CORE_H
 #define CATENA_CONFIG_MASTER_CORE_CM_CORE_H
 
@@ -60,10 +61,19 @@ enum cm_event_kind {
                             */
 };
 
+/* Where the median of the masters' wall clocks lies (R55), since 1970: a majority of them shows at
+ * least `low_ms`, and a majority at most `high_ms`. The two differ when some are not heard, so that
+ * one wrong clock of two decides nothing. Zeros: no majority is heard. */
+struct cm_clocks {
+    uint64_t low_ms;
+    uint64_t high_ms;
+};
+
 struct cm_event {
     enum cm_event_kind kind;
     uint64_t now_us;         /* CLOCK_BOOTTIME; read after the message was received */
     uint64_t lease_until_us; /* raft_lease_until_us() at this moment: leases only below it (R31) */
+    struct cm_clocks clocks; /* at this moment */
     uint64_t conn;
     const struct wire_hello *hello;
     const struct wire_message *message;

@@ -167,6 +167,15 @@ struct cm_bucket *cm_state_bucket_by_id(const struct cm_state *state, uint64_t i
     return NULL;
 }
 
+bool cm_state_has_object_lock(const struct cm_state *state)
+{
+    for (uint32_t i = 0; i < state->bucket_count; i++) {
+        if (state->buckets[i]->has_object_lock)
+            return true;
+    }
+    return false;
+}
+
 struct cm_bucket *cm_state_add_bucket(struct cm_state *state, struct slice name)
 {
     PRE(name.length <= BOUND_BUCKET_NAME_MAX && state->bucket_count < BOUND_BUCKETS);
@@ -252,6 +261,11 @@ void cm_bucket_to_wire(const struct cm_bucket *bucket, struct wire_bucket_info *
         .created_ms = bucket->created_ms,
         .version = bucket->version,
         .versioning = (uint8_t)bucket->versioning,
+        .object_lock = bucket->has_object_lock,
+        .retention = bucket->retention.mode,
+        .retention_days = bucket->retention.days,
+        .retention_years = bucket->retention.years,
+        .history = bucket->history,
     };
 }
 

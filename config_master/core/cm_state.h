@@ -90,6 +90,9 @@ struct cm_bucket {
     char name[BOUND_BUCKET_NAME_MAX + 1];
     enum wire_bucket_state state;
     enum wire_versioning versioning; /* never OFF again (D47) */
+    bool has_object_lock;            /* for good, and versioning stays ON (R54) */
+    struct cm_retention retention;
+    uint64_t history; /* version of the map from which on its changes are kept, 0: not (R56) */
     uint64_t created_ms;
     uint64_t version;
     /* Configuration: bytes that mean nothing here; no part of the published map (D20). */
@@ -181,6 +184,7 @@ struct cm_state {
     uint32_t retired_count;
     struct uuid retired[CM_RETIRED]; /* disks of nodes that were drained and removed: not again */
     struct cm_trust trust;
+    uint64_t time_ms; /* the committed time (R55); 0 exactly when no bucket has object lock */
 };
 
 struct cm_state *cm_state_new(const struct uuid *cluster);
@@ -223,6 +227,8 @@ void cm_state_check(const struct cm_state *state);
 struct cm_node *cm_state_node(const struct cm_state *state, uint32_t id);
 struct cm_bucket *cm_state_bucket(const struct cm_state *state, struct slice name);
 struct cm_bucket *cm_state_bucket_by_id(const struct cm_state *state, uint64_t id);
+/* Whether any bucket has it; looks at all of them. */
+bool cm_state_has_object_lock(const struct cm_state *state);
 /* Index of the first bucket whose name is greater. */
 uint32_t cm_state_bucket_after(const struct cm_state *state, struct slice name);
 const struct cm_key *cm_state_key(const struct cm_state *state, struct slice id);

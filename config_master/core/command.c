@@ -119,6 +119,30 @@ void cm_mark_read(struct cm_reader *reader, struct cm_mark *ret_mark)
     ret_mark->digest = cm_read_u64(reader);
 }
 
+bool cm_retention_is_sound(const struct cm_retention *retention)
+{
+    if (retention->mode != WIRE_PROTECT_GOVERNANCE && retention->mode != WIRE_PROTECT_COMPLIANCE)
+        return retention->mode == 0 && retention->days == 0 && retention->years == 0;
+    return (retention->days == 0) != (retention->years == 0) &&
+           retention->days <= BOUND_RETENTION_DAYS && retention->years <= CM_RETENTION_YEARS;
+}
+
+void cm_retention_write(struct cm_writer *writer, const struct cm_retention *retention)
+{
+    cm_write_u8(writer, retention->mode);
+    cm_write_u32(writer, retention->days);
+    cm_write_u32(writer, retention->years);
+}
+
+void cm_retention_read(struct cm_reader *reader, struct cm_retention *ret_retention)
+{
+    ret_retention->mode = cm_read_u8(reader);
+    ret_retention->days = cm_read_u32(reader);
+    ret_retention->years = cm_read_u32(reader);
+    if (!cm_retention_is_sound(ret_retention))
+        reader->failed = true;
+}
+
 static void init_chains_write(struct cm_writer *writer, const struct cm_item *item)
 {
     cm_write_u32(writer, item->u.init_chains.chain_count);
@@ -267,6 +291,19 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
     case CM_ITEM_BUCKET_VERSIONING:
         cm_write_bytes(writer, item->u.bucket_versioning.name);
         cm_write_u8(writer, (uint8_t)item->u.bucket_versioning.versioning);
+        break;
+    case CM_ITEM_BUCKET_OBJECT_LOCK:
+        cm_write_bytes(writer, item->u.bucket_object_lock.name);
+        cm_retention_write(writer, &item->u.bucket_object_lock.retention);
+        cm_write_u64(writer, item->u.bucket_object_lock.time_ms);
+        break;
+    case CM_ITEM_BUCKET_HISTORY:
+        cm_write_bytes(writer, item->u.bucket_history.name);
+        cm_write_u8(writer, item->u.bucket_history.is_kept ? 1 : 0);
+        break;
+    case CM_ITEM_TIME:
+        cm_write_u64(writer, item->u.time.from_ms);
+        cm_write_u64(writer, item->u.time.to_ms);
         break;
     }
 }
@@ -420,13 +457,28 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.bucket_versioning.versioning = (enum wire_versioning)versioning;
         break;
     }
+    case CM_ITEM_BUCKET_OBJECT_LOCK:
+        item->u.bucket_object_lock.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
+        cm_retention_read(body, &item->u.bucket_object_lock.retention);
+        item->u.bucket_object_lock.time_ms = cm_read_u64(body);
+        if (item->u.bucket_object_lock.time_ms == 0)
+            body->failed = true;
+        break;
+    case CM_ITEM_BUCKET_HISTORY:
+        item->u.bucket_history.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
+        item->u.bucket_history.is_kept = cm_read_bool(body);
+        break;
+    case CM_ITEM_TIME:
+        item->u.time.from_ms = cm_read_u64(body);
+        item->u.time.to_ms = cm_read_u64(body);
+        break;
     }
 }
 
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           kind == CM_ITEM_CERTIFICATE_REVOKE;
+           (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
 }
 
 bool cm_command_next(struct cm_reader *reader, struct cm_item *ret_item)

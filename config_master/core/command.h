@@ -58,6 +58,15 @@ struct cm_change {
     uint32_t twin;             /* SPLIT: number of the new chain */
 };
 
+#define CM_RETENTION_YEARS (BOUND_RETENTION_DAYS / 365)
+
+/* What new versions in a bucket get by default (R54); zeros: nothing. */
+struct cm_retention {
+    uint8_t mode;  /* of WIRE_PROTECT_MODES */
+    uint32_t days; /* one of these two */
+    uint32_t years;
+};
+
 enum cm_item_kind {
     CM_ITEM_REGISTER_NODE = 1,
     CM_ITEM_NODE_STATE = 2,
@@ -88,6 +97,9 @@ enum cm_item_kind {
     CM_ITEM_QUOTA_SET = 25,
     CM_ITEM_BUCKET_VERSIONING = 26,
     CM_ITEM_CERTIFICATE_REVOKE = 28,
+    CM_ITEM_BUCKET_OBJECT_LOCK = 29,
+    CM_ITEM_BUCKET_HISTORY = 30,
+    CM_ITEM_TIME = 31,
 };
 
 struct cm_item {
@@ -176,6 +188,19 @@ struct cm_item {
             enum wire_versioning versioning;
         } bucket_versioning;
         struct {
+            struct slice name;
+            struct cm_retention retention;
+            uint64_t time_ms; /* where the committed time begins, if there is none; not 0 */
+        } bucket_object_lock;
+        struct {
+            struct slice name;
+            bool is_kept;
+        } bucket_history;
+        struct {
+            uint64_t from_ms; /* as it is */
+            uint64_t to_ms;
+        } time;
+        struct {
             uint32_t level;
         } features;
         struct {
@@ -221,5 +246,8 @@ void cm_row_write(struct cm_writer *writer, const struct plan_row *row);
 void cm_row_read(struct cm_reader *reader, struct plan_row *ret_row);
 void cm_change_read(struct cm_reader *reader, struct cm_change *ret_change);
 void cm_mark_read(struct cm_reader *reader, struct cm_mark *ret_mark);
+bool cm_retention_is_sound(const struct cm_retention *retention);
+void cm_retention_write(struct cm_writer *writer, const struct cm_retention *retention);
+void cm_retention_read(struct cm_reader *reader, struct cm_retention *ret_retention);
 
 #endif

@@ -54,7 +54,7 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     return core;
 }
 
-static void free_map(struct map *map)
+void cm_map_free(struct map *map)
 {
     size_t cursor = 0;
     void *value;
@@ -69,11 +69,12 @@ void cm_core_free(struct cm_core *core)
         return;
     cm_admin_release(core);
     cm_quotas_reset(core);
-    free_map(&core->lives);
-    free_map(&core->conns);
+    cm_map_free(&core->lives);
+    cm_map_free(&core->conns);
     mem_free(core->books);
     mem_free(core->absences);
     mem_free(core->dirty);
+    cm_op_bucket_delete_forget(core);
     mem_free(core->deletions);
     mem_free(core->swap_plan);
     cm_state_free(core->state);
@@ -364,6 +365,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
     cm_planner_reset(core);
     cm_op_bucket_delete_reset(core);
     cm_features_reset(core);
+    cm_time_reset(core);
     cm_stop_reset(core);
     cm_quotas_reset(core);
     core->joining = (struct cm_joining){0};
@@ -419,6 +421,7 @@ static void on_tick(struct cm_core *core)
     cm_stop_tick(core);
     cm_split_tick(core);
     cm_features_tick(core);
+    cm_time_tick(core);
     cm_admin_tick(core);
     cm_op_bucket_delete_tick(core);
 }
@@ -429,6 +432,7 @@ static void on_proposed(struct cm_core *core, const struct cm_event *event)
         return;
     cm_marks_proposed(core, event->id);
     cm_features_proposed(core, event->id);
+    cm_time_proposed(core, event->id);
     cm_stop_proposed(core, event->id);
     cm_planner_proposed(core, event->id, event->err);
     cm_op_bucket_delete_proposed(core, event->id);
@@ -493,6 +497,7 @@ void cm_core_step(struct cm_core *core, const struct cm_event *event, struct cm_
     core->now_us = event->now_us;
     core->last_step_us = event->now_us;
     core->lease_until_us = event->lease_until_us;
+    core->time.clocks = event->clocks;
     dispatch(core, event);
     if (core->is_leader) {
         if (core->short_due)
@@ -502,7 +507,7 @@ void cm_core_step(struct cm_core *core, const struct cm_event *event, struct cm_
         core->short_due = core->room_due = false;
         cm_planner_run(core);
         if (core->heads_due)
-            cm_op_bucket_delete_heads(core);
+            cm_heads_look(core);
     }
     cm_publish_run(core);
     core->effects = NULL;

@@ -36,6 +36,19 @@ static void describe_quota(const struct cm_limit *quota, struct text *out)
                     (unsigned long long)quota->bytes, (unsigned long long)quota->objects);
 }
 
+static void describe_keeping(const struct cm_bucket *bucket, struct text *out)
+{
+    const struct cm_retention *retention = &bucket->retention;
+    if (bucket->has_object_lock)
+        text_append(out, ", \"object_lock\": true");
+    if (retention->mode != 0)
+        text_append(out, ", \"retention\": {\"mode\": \"%s\", \"%s\": %u}",
+                    retention->mode == WIRE_PROTECT_COMPLIANCE ? "compliance" : "governance",
+                    retention->days != 0 ? "days" : "years", retention->days + retention->years);
+    if (bucket->history != 0)
+        text_append(out, ", \"history\": true");
+}
+
 static void describe_buckets(const struct cm_state *state, struct text *out)
 {
     text_append(out, "  \"buckets\": [");
@@ -47,6 +60,7 @@ static void describe_buckets(const struct cm_state *state, struct text *out)
                     (unsigned long long)bucket->id, (unsigned long long)bucket->created_ms,
                     bucket->config_length > 0 ? "true" : "false");
         describe_quota(&bucket->quota, out);
+        describe_keeping(bucket, out);
         text_append(out, "}");
     }
     text_append(out, "],\n");
@@ -126,6 +140,8 @@ void cm_state_describe(const struct cm_state *state, uint64_t wall_ms, struct te
     char cluster[UUID_TEXT_SIZE];
     text_append(out, "{\n  \"cluster\": \"%s\",\n  \"made_ms\": %llu,\n",
                 uuid_format(&state->cluster, cluster), (unsigned long long)wall_ms);
+    if (state->time_ms != 0)
+        text_append(out, "  \"time_ms\": %llu,\n", (unsigned long long)state->time_ms);
     describe_settings(state, out);
     describe_buckets(state, out);
     describe_keys(state, out);

@@ -93,3 +93,12 @@ uint64_t cm_propose(struct cm_core *core, struct cm_writer *writer)
     effect->data = cm_writer_take(writer);
     return effect->id;
 }
+
+uint64_t cm_propose_item(struct cm_core *core, const struct cm_item *item)
+{
+    struct cm_writer writer;
+    cm_writer_init(&writer);
+    cm_command_begin(&writer);
+    cm_command_append(&writer, item);
+    return cm_propose(core, &writer);
+}

@@ -72,11 +72,7 @@ void cm_features_tick(struct cm_core *core)
         return;
     struct cm_item item = {.kind = CM_ITEM_FEATURES};
     item.u.features.level = level;
-    struct cm_writer writer;
-    cm_writer_init(&writer);
-    cm_command_begin(&writer);
-    cm_command_append(&writer, &item);
-    core->features_proposal = cm_propose(core, &writer);
+    core->features_proposal = cm_propose_item(core, &item);
 }
 
 void cm_features_proposed(struct cm_core *core, uint64_t id)

@@ -12,6 +12,7 @@
 #include "base/prng.h"
 #include "config_master/core/cm_core.h"
 #include "config_master/core/cm_state.h"
+#include "config_master/core/committed_time.h"
 #include "config_master/core/split.h"
 #include "config_master/core/stop.h"
 #include "placement/placement.h"
@@ -242,7 +243,7 @@ enum cm_request_phase {
     CM_PHASE_PROPOSED, /* waits for PROPOSED */
     CM_PHASE_READING,  /* waits for READ_READY */
     CM_PHASE_CHANGING, /* waits for CHANGED */
-    CM_PHASE_HEADS,    /* a bucket is marked; waits for all heads (R37) */
+    CM_PHASE_HEADS,    /* a bucket has changed; waits for all heads (R37) */
     CM_PHASE_TELLING,  /* waits until nodes have heard of it */
     CM_PHASE_QUOTA,    /* the same of a quota (R51) */
 };
@@ -262,6 +263,7 @@ struct cm_request {
     uint64_t deadline_us;
     uint64_t bucket;         /* HEADS */
     uint64_t marked_version; /* HEADS */
+    bool is_occupied;        /* HEADS: a head has versions of the bucket (R54) */
     struct buf *payload;     /* owned; may hold a secret */
     uint32_t name_length;
     uint32_t text_length;
@@ -284,6 +286,8 @@ struct cm_deletion {
     uint64_t revert_us;      /* its client has vanished by then */
     uint64_t agreed_version; /* map version when all heads had acknowledged, 0: not yet */
     uint64_t proposal;
+    bool has_object_lock;
+    struct map testimonies; /* then: node id -> whether it has called the bucket vacant (R54) */
 };
 
 /* A backup that is being fetched. */
@@ -348,6 +352,7 @@ struct cm_core {
     struct cm_stop_book stop;
     struct cm_split_book split;
     struct cm_quotas quotas;
+    struct cm_time_book time;
     uint64_t marks_due_us;   /* marks are not written down again before (R34) */
     uint32_t marks_next;     /* chain to begin with */
     uint64_t marks_proposal; /* id, 0: none */
@@ -377,6 +382,10 @@ struct cm_core {
     uint32_t masters_count;
 };
 
+/* ---- core.c ---- */
+/* Releases the map and frees its values. */
+void cm_map_free(struct map *map);
+
 /* ---- effects.c ---- */
 struct cm_effect *cm_emit(struct cm_core *core, enum cm_effect_kind kind);
 /* An empty message of that type to a connection, to be filled. */
@@ -389,6 +398,7 @@ struct slice cm_message_format(struct wire_message *message, const char *format,
 void cm_refuse_not_leader(struct cm_core *core, uint64_t conn, uint64_t request);
 /* Proposes the entry in the writer (released); returns its id. */
 uint64_t cm_propose(struct cm_core *core, struct cm_writer *writer);
+uint64_t cm_propose_item(struct cm_core *core, const struct cm_item *item);
 
 /* ---- detector.c ---- */
 struct cm_live *cm_live(struct cm_core *core, uint32_t node);     /* NULL when unknown */
@@ -615,8 +625,17 @@ void cm_request_reply(struct cm_core *core, struct cm_request *request, enum err
     __attribute__((format(printf, 6, 7)));
 /* Emits ADMIN_REPLY with that outcome for the caller to extend; the request is gone. */
 struct wire_message *cm_request_answer(struct cm_core *core, struct cm_request *request);
+void cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
+                              const struct cm_bucket *bucket);
 void cm_request_propose(struct cm_core *core, struct cm_request *request, struct cm_item *item);
 void cm_request_read(struct cm_core *core, struct cm_request *request);
+
+/* ---- heads.c ---- */
+/* The change of a bucket is in the state: the heads have to hear of it. */
+void cm_heads_await(struct cm_core *core, struct cm_request *request,
+                    const struct cm_answer *answer);
+/* Answers requests whose heads have all acknowledged. */
+void cm_heads_look(struct cm_core *core);
 
 /* ---- op_*.c ---- */
 void cm_op_backup(struct cm_core *core, struct cm_request *request);
@@ -633,8 +652,12 @@ void cm_op_bucket_marked(struct cm_core *core, struct cm_request *request,
                          const struct cm_answer *answer);
 /* A bucket was marked, finished or reverted: keeps the book of deletions. */
 void cm_op_bucket_delete_note(struct cm_core *core, uint64_t bucket);
-/* Answers requests whose heads have all acknowledged. */
-void cm_op_bucket_delete_heads(struct cm_core *core);
+/* A heartbeat, not a pulse, tells which marked buckets are vacant (R54). */
+void cm_op_bucket_delete_told(struct cm_core *core, const struct wire_heartbeat *beat);
+/* The heads of all chains have the map of that version. */
+void cm_op_bucket_delete_heads(struct cm_core *core, struct cm_request *request,
+                               uint64_t known_version);
+void cm_op_bucket_delete_forget(struct cm_core *core);
 /* Reverts deletions whose client has vanished. */
 void cm_op_bucket_delete_tick(struct cm_core *core);
 void cm_op_bucket_delete_reset(struct cm_core *core);
@@ -680,8 +703,7 @@ void cm_op_bucket_config_get(struct cm_core *core, struct cm_request *request);
 void cm_op_bucket_config_get_ready(struct cm_core *core, struct cm_request *request);
 void cm_op_bucket_config_put(struct cm_core *core, struct cm_request *request);
 void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request);
-/* It is in the state: the heads have to hear of it. */
-void cm_op_bucket_versioning_set(struct cm_core *core, struct cm_request *request,
-                                 const struct cm_answer *answer);
+void cm_op_bucket_object_lock(struct cm_core *core, struct cm_request *request);
+void cm_op_bucket_history(struct cm_core *core, struct cm_request *request);
 
 #endif

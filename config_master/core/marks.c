@@ -106,11 +106,7 @@ void cm_marks_tick(struct cm_core *core)
     item.u.chain_marks.marks = marks;
     item.u.chain_marks.count = collect(core, marks);
     if (item.u.chain_marks.count > 0) {
-        struct cm_writer writer;
-        cm_writer_init(&writer);
-        cm_command_begin(&writer);
-        cm_command_append(&writer, &item);
-        core->marks_proposal = cm_propose(core, &writer);
+        core->marks_proposal = cm_propose_item(core, &item);
     }
     mem_free(marks);
 }

@@ -8,7 +8,10 @@
  *          a = 0: the new head may have admitted a put under an older map. The client begins again.
  *   a = 2  revert: the list was not empty
  *
- * A bucket whose client vanished in between is reverted by the leader. */
+ * A bucket whose client vanished in between is reverted by the leader.
+ *
+ * Under object lock the client's word is not enough (R54): a = 0 is granted only when the head of
+ * every chain has called the bucket vacant. Else it is reverted and answered BUCKET_NOT_EMPTY. */
 #include "base/bucket_name.h"
 #include "base/buf.h"
 #include "base/contract.h"
@@ -16,7 +19,15 @@
 #include "config_master/core/apply.h"
 #include "config_master/core/leader.h"
 
-enum { HEADS_WAIT_US = 20000000, REVERT_AFTER_US = 30000000 };
+enum { REVERT_AFTER_US = 30000000 };
+
+/* What a node said last of a marked bucket with object lock. */
+struct testimony {
+    uint64_t map_version; /* of the chains that it heads in this map */
+    bool is_vacant;
+};
+
+enum vacancy { VACANCY_UNKNOWN, VACANCY_DENIED, VACANCY_PROVEN };
 
 static struct cm_deletion *deletion_find(struct cm_core *core, uint64_t bucket)
 {
@@ -33,6 +44,9 @@ void cm_op_bucket_delete_note(struct cm_core *core, uint64_t id)
         return;
     const struct cm_bucket *bucket = cm_state_bucket_by_id(core->state, id);
     struct cm_deletion *deletion = deletion_find(core, id);
+    if (deletion != NULL)
+        cm_map_free(&deletion->testimonies);
+    core->heads_due = true;
     if (bucket == NULL || bucket->state != WIRE_BUCKET_DELETING) {
         if (deletion != NULL)
             *deletion = core->deletions[--core->deletion_count];
@@ -49,12 +63,20 @@ void cm_op_bucket_delete_note(struct cm_core *core, uint64_t id)
     }
     *deletion = (struct cm_deletion){.bucket = id,
                                      .marked_version = bucket->version,
-                                     .revert_us = core->now_us + REVERT_AFTER_US};
+                                     .revert_us = core->now_us + REVERT_AFTER_US,
+                                     .has_object_lock = bucket->has_object_lock};
+    map_init(&deletion->testimonies);
+}
+
+void cm_op_bucket_delete_forget(struct cm_core *core)
+{
+    while (core->deletion_count > 0)
+        cm_map_free(&core->deletions[--core->deletion_count].testimonies);
 }
 
 void cm_op_bucket_delete_reset(struct cm_core *core)
 {
-    core->deletion_count = 0;
+    cm_op_bucket_delete_forget(core);
     for (uint32_t i = 0; i < core->state->bucket_count; i++) {
         if (core->state->buckets[i]->state == WIRE_BUCKET_DELETING)
             cm_op_bucket_delete_note(core, core->state->buckets[i]->id);
@@ -100,8 +122,9 @@ void cm_op_bucket_delete(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_NOT_READY, bucket->id, 0,
                          "the deletion has been reverted; begin again");
     } else if (request->a == 1 && deletion->agreed_version == 0) {
-        cm_request_reply(core, request, ERR_NOT_READY, bucket->id, 0,
-                         "the master has changed meanwhile; begin again");
+        cm_request_reply(
+            core, request, ERR_NOT_READY, bucket->id, 0,
+            "the heads have not agreed, or the master has changed meanwhile; begin again");
     } else {
         propose_end(core, request, deletion,
                     request->a == 1 ? CM_ITEM_BUCKET_FINISH : CM_ITEM_BUCKET_REVERT);
@@ -118,68 +141,89 @@ void cm_op_bucket_marked(struct cm_core *core, struct cm_request *request,
         return;
     }
     deletion->revert_us = core->now_us + REVERT_AFTER_US;
-    request->phase = CM_PHASE_HEADS;
-    request->bucket = answer->value;
-    request->marked_version = answer->version;
-    request->deadline_us = core->now_us + HEADS_WAIT_US;
-    core->heads_due = true;
+    cm_heads_await(core, request, answer);
 }
 
-/* The map version that the head of this chain has acknowledged; 0 if it cannot speak for the chain.
- * While a removal is decided the head may have left already: it holds nothing that is undecided any
- * more, but its successor does. And a head counts only once it has entered the row that made it
- * one: before that it does not hold its version back for what it inherited. */
-static uint64_t head_version(const struct cm_core *core, const struct cm_chain *chain)
+static bool calls_vacant(const struct wire_heartbeat *beat, uint64_t bucket)
 {
-    struct wire_member head = chain->active.members[0];
-    const struct cm_live *live = map_get(&core->lives, head.node);
-    bool is_known = live != NULL && live->beat_us != 0 && live->was_alive &&
-                    live->incarnation == head.incarnation;
-    if (!is_known || chain->has_decided || live->map_version < chain->active.version)
-        return 0;
-    return live->map_version;
-}
-
-/* The lowest map version that the heads of all chains have installed; 0 if one is unknown. */
-static uint64_t heads_version(const struct cm_core *core)
-{
-    uint64_t lowest = UINT64_MAX;
-    uint32_t count = PLANTED(R37_HEADS_NOT_ASKED) ? 0 : core->state->chain_count;
-    for (uint32_t i = 0; i < count && lowest > 0; i++) {
-        uint64_t version = head_version(core, &core->state->chains[i]);
-        lowest = version < lowest ? version : lowest;
+    for (uint32_t i = 0; i < beat->vacancies_count; i++) {
+        if (beat->vacancies[i].bucket == bucket)
+            return true;
     }
-    return lowest;
+    return false;
 }
 
-void cm_op_bucket_delete_heads(struct cm_core *core)
+void cm_op_bucket_delete_told(struct cm_core *core, const struct wire_heartbeat *beat)
 {
-    core->heads_due = false;
-    uint64_t lowest = 0;
-    bool is_known = false;
-    LIST_FOREACH_SAFE (link, &core->requests) {
-        struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
-        if (request->phase != CM_PHASE_HEADS)
+    for (uint32_t i = 0; i < core->deletion_count; i++) {
+        struct cm_deletion *deletion = &core->deletions[i];
+        /* With an older map it speaks of an earlier mark, and versions may have come since. */
+        if (!deletion->has_object_lock || beat->map_version < deletion->marked_version)
             continue;
-        if (!is_known)
-            lowest = heads_version(core);
-        is_known = true;
-        if (request->op == WIRE_ADMIN_BUCKET_VERSIONING) {
-            if (lowest >= request->marked_version)
-                cm_request_reply(core, request, ERR_OK, request->bucket, request->marked_version,
-                                 "%s", "");
-            continue;
+        struct testimony *testimony = map_get(&deletion->testimonies, beat->node);
+        if (testimony == NULL) {
+            testimony = mem_calloc(1, sizeof *testimony);
+            (void)map_put(&deletion->testimonies, beat->node, testimony);
         }
-        struct cm_deletion *deletion = deletion_find(core, request->bucket);
-        if (deletion == NULL || deletion->marked_version != request->marked_version) {
+        if (testimony->map_version != beat->map_version)
+            core->heads_due = true;
+        testimony->map_version = beat->map_version;
+        testimony->is_vacant = calls_vacant(beat, deletion->bucket);
+    }
+}
+
+static enum vacancy vacancy_of(const struct cm_core *core, const struct cm_deletion *deletion)
+{
+    for (uint32_t i = 0; i < core->state->chain_count; i++) {
+        const struct plan_row *row = &core->state->chains[i].active;
+        const struct testimony *testimony = map_get(&deletion->testimonies, row->members[0].node);
+        if (testimony == NULL || testimony->map_version < row->version)
+            return VACANCY_UNKNOWN;
+        if (!testimony->is_vacant)
+            return VACANCY_DENIED;
+    }
+    return VACANCY_PROVEN;
+}
+
+static void propose_revert(struct cm_core *core, struct cm_deletion *deletion)
+{
+    struct cm_item item = {.kind = CM_ITEM_BUCKET_REVERT};
+    item.u.bucket_end.bucket = deletion->bucket;
+    item.u.bucket_end.marked_version = deletion->marked_version;
+    deletion->proposal = cm_propose_item(core, &item);
+}
+
+void cm_op_bucket_delete_heads(struct cm_core *core, struct cm_request *request,
+                               uint64_t known_version)
+{
+    struct cm_deletion *deletion = deletion_find(core, request->bucket);
+    if (deletion == NULL || deletion->marked_version != request->marked_version) {
+        if (request->is_occupied)
+            cm_request_reply(core, request, ERR_BUCKET_NOT_EMPTY, request->bucket, 0,
+                             "the bucket has object lock and still holds versions or delete "
+                             "markers; remove them first");
+        else
             cm_request_reply(core, request, ERR_NOT_READY, request->bucket, 0,
                              "that deletion has ended meanwhile; begin again");
-        } else if (lowest >= request->marked_version) {
-            deletion->agreed_version = core->state->version;
-            deletion->revert_us = core->now_us + REVERT_AFTER_US;
-            cm_request_reply(core, request, ERR_OK, request->bucket, request->marked_version, "%s",
-                             "");
-        }
+        return;
+    }
+    if (known_version < request->marked_version || request->is_occupied)
+        return;
+    bool needs_proof = deletion->has_object_lock && !PLANTED(R54_CLIENT_BELIEVED);
+    switch (needs_proof ? vacancy_of(core, deletion) : VACANCY_PROVEN) {
+    case VACANCY_UNKNOWN:
+        break;
+    case VACANCY_DENIED: /* answered when the bucket takes puts again */
+        request->is_occupied = true;
+        deletion->agreed_version = 0;
+        if (deletion->proposal == 0)
+            propose_revert(core, deletion);
+        break;
+    case VACANCY_PROVEN:
+        deletion->agreed_version = core->state->version;
+        deletion->revert_us = core->now_us + REVERT_AFTER_US;
+        cm_request_reply(core, request, ERR_OK, request->bucket, request->marked_version, "%s", "");
+        break;
     }
 }
 
@@ -191,14 +235,7 @@ void cm_op_bucket_delete_tick(struct cm_core *core)
             continue;
         TRACE(&core->options.trace, "bucket-deletion-abandoned bucket=%llu",
               (unsigned long long)deletion->bucket);
-        struct cm_item item = {.kind = CM_ITEM_BUCKET_REVERT};
-        item.u.bucket_end.bucket = deletion->bucket;
-        item.u.bucket_end.marked_version = deletion->marked_version;
-        struct cm_writer writer;
-        cm_writer_init(&writer);
-        cm_command_begin(&writer);
-        cm_command_append(&writer, &item);
-        deletion->proposal = cm_propose(core, &writer);
+        propose_revert(core, deletion);
     }
 }
 
@@ -268,6 +305,8 @@ void cm_apply_bucket_finish(struct cm_apply *apply, const struct cm_item *item,
         return;
     }
     cm_state_remove_bucket(apply->state, bucket, apply->index);
+    if (!cm_state_has_object_lock(apply->state))
+        apply->state->time_ms = 0;
     cm_apply_on_bucket(apply, answer->value);
 }
 

@@ -14,10 +14,5 @@ void cm_op_bucket_get_ready(struct cm_core *core, struct cm_request *request)
                          "no such bucket; `catena mb` makes one");
         return;
     }
-    struct wire_message *message = cm_request_answer(core, request);
-    struct wire_bucket_info *info = cm_message_alloc(message, sizeof *info);
-    cm_bucket_to_wire(bucket, info);
-    message->u.admin_reply.value = bucket->id;
-    message->u.admin_reply.buckets = info;
-    message->u.admin_reply.buckets_count = 1;
+    cm_request_answer_bucket(core, request, bucket);
 }

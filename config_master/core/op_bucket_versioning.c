@@ -7,8 +7,6 @@
 #include "config_master/core/apply.h"
 #include "config_master/core/leader.h"
 
-enum { HEADS_WAIT_US = 20000000 };
-
 void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request)
 {
     struct cm_item item = {.kind = CM_ITEM_BUCKET_VERSIONING};
@@ -29,26 +27,17 @@ void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request)
         cm_request_propose(core, request, &item);
 }
 
-void cm_op_bucket_versioning_set(struct cm_core *core, struct cm_request *request,
-                                 const struct cm_answer *answer)
-{
-    request->phase = CM_PHASE_HEADS;
-    request->bucket = answer->value;
-    request->marked_version = answer->version;
-    request->deadline_us = core->now_us + HEADS_WAIT_US;
-    core->heads_due = true;
-}
-
 void cm_apply_bucket_versioning(struct cm_apply *apply, const struct cm_item *item,
                                 struct cm_answer *answer)
 {
-    struct cm_bucket *bucket = cm_state_bucket(apply->state, item->u.bucket_versioning.name);
-    if (bucket == NULL) {
-        cm_answer_refuse(answer, ERR_NO_BUCKET, "no such bucket");
+    struct cm_bucket *bucket =
+        cm_apply_active_bucket(apply, item->u.bucket_versioning.name, answer);
+    if (bucket == NULL)
         return;
-    }
-    if (bucket->state == WIRE_BUCKET_DELETING) {
-        cm_answer_refuse(answer, ERR_BUCKET_DELETING, "bucket '%s' is being deleted", bucket->name);
+    if (bucket->has_object_lock && item->u.bucket_versioning.versioning != WIRE_VERSIONING_ON) {
+        cm_answer_refuse(answer, ERR_CONDITION,
+                         "bucket '%s' has object lock, so its versioning cannot be suspended",
+                         bucket->name);
         return;
     }
     if (bucket->versioning != item->u.bucket_versioning.versioning) {

@@ -24,6 +24,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
     if (core->is_leader) {
         cm_outlook_status(core, message);
         cm_quotas_status(core, message);
+        reply->time_ms = core->state->time_ms;
     }
     struct text alarms;
     text_init(&alarms);

@@ -128,11 +128,7 @@ void cm_patience_tick(struct cm_core *core)
         struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
         item.u.node_maintenance.node = node->id;
         item.u.node_maintenance.seconds = (uint32_t)left_s;
-        struct cm_writer writer;
-        cm_writer_init(&writer);
-        cm_command_begin(&writer);
-        cm_command_append(&writer, &item);
-        cm_propose(core, &writer);
+        cm_propose_item(core, &item);
     }
 }
 

@@ -473,6 +473,26 @@ static void restore_nodes(struct cm_restore *restore, uint64_t index)
     }
 }
 
+/* What the map says of a bucket is newer than the backup. Versioning and object lock never end. */
+static void restore_bucket(struct cm_state *state, struct cm_bucket *bucket,
+                           const struct wire_bucket_info *info)
+{
+    const struct cm_retention retention = {
+        .mode = info->retention, .days = info->retention_days, .years = info->retention_years};
+    bucket->has_object_lock = bucket->has_object_lock || info->object_lock;
+    if (bucket->has_object_lock)
+        bucket->versioning = WIRE_VERSIONING_ON;
+    else if (info->versioning != WIRE_VERSIONING_OFF &&
+             info->versioning <= WIRE_VERSIONING_SUSPENDED)
+        bucket->versioning = (enum wire_versioning)info->versioning;
+    if (info->object_lock && cm_retention_is_sound(&retention))
+        bucket->retention = retention;
+    bucket->history = info->history;
+    /* With the level of an older backup, a release that protects nothing would be let in. */
+    if ((bucket->has_object_lock || bucket->history != 0) && state->features < FEATURES_OBJECT_LOCK)
+        state->features = FEATURES_OBJECT_LOCK;
+}
+
 /* Buckets of the map, by id: those that were made since the backup come without configuration. */
 static void restore_buckets(struct cm_restore *restore, uint64_t index)
 {
@@ -488,12 +508,8 @@ static void restore_buckets(struct cm_restore *restore, uint64_t index)
     for (uint32_t i = state->bucket_count; i > 0; i--)
         if (map_get(&told, state->buckets[i - 1]->id) == NULL)
             cm_state_remove_bucket(state, state->buckets[i - 1], index);
-    for (uint32_t i = 0; i < state->bucket_count; i++) {
-        const struct wire_bucket_info *newer = map_remove(&told, state->buckets[i]->id);
-        if (newer->versioning != WIRE_VERSIONING_OFF &&
-            newer->versioning <= WIRE_VERSIONING_SUSPENDED)
-            state->buckets[i]->versioning = (enum wire_versioning)newer->versioning;
-    }
+    for (uint32_t i = 0; i < state->bucket_count; i++)
+        restore_bucket(state, state->buckets[i], map_remove(&told, state->buckets[i]->id));
     size_t cursor = 0;
     const struct wire_bucket_info *info;
     while ((info = map_next(&told, &cursor, NULL)) != NULL) {
@@ -505,7 +521,7 @@ static void restore_buckets(struct cm_restore *restore, uint64_t index)
         bucket->id = info->bucket;
         bucket->state = (enum wire_bucket_state)info->state;
         bucket->created_ms = info->created_ms;
-        bucket->versioning = (enum wire_versioning)info->versioning;
+        restore_bucket(state, bucket, info);
         if (bucket->id > state->last_bucket)
             state->last_bucket = bucket->id;
     }
@@ -591,9 +607,9 @@ static void restore_chains(struct cm_restore *restore, uint64_t index, bool is_n
         restore_chain(restore, i, index);
 }
 
-struct buf *cm_restore_state(struct cm_restore *restore, uint64_t *ret_index)
+struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint64_t *ret_index)
 {
-    PRE(restore->claim != 0 && restore->newest.count > 0);
+    PRE(restore->claim != 0 && restore->newest.count > 0 && made_ms != 0);
     struct cm_state *state = restore->state;
     uint64_t index = restore->claim;
     bool is_newer = is_map_newer(restore);
@@ -605,6 +621,10 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t *ret_index)
     restore_chains(restore, index, is_newer);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);
+    if (!cm_state_has_object_lock(state))
+        state->time_ms = 0;
+    else if (state->time_ms == 0)
+        state->time_ms = made_ms;
     /* Ids that the old masters gave after the backup are never given again. */
     state->last_bucket += ABOVE;
     state->last_session += ABOVE;

@@ -46,8 +46,10 @@ void cm_restore_page(struct cm_restore *restore, uint32_t node, const struct wir
 enum cm_restore_phase cm_restore_step(struct cm_restore *restore, uint64_t now_us,
                                       struct text *ret_text);
 
-/* READY: the state as snapshot bytes, a new reference, and its index. Once. */
-struct buf *cm_restore_state(struct cm_restore *restore, uint64_t *ret_index);
+/* READY: the state as snapshot bytes, a new reference, and its index. Once.
+ * made_ms, not 0: when the backup was made. The committed time goes on from there if object lock
+ * came later (R55); from the clock of one new master it could free everything at once. */
+struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint64_t *ret_index);
 /* The same as a state, after that: for what people are to be told. */
 const struct cm_state *cm_restore_result(const struct cm_restore *restore);
 

@@ -20,6 +20,7 @@ enum snapshot_format {
     SNAPSHOT_QUOTAS = 9,      /* of buckets and access keys, if there ever was one (R51) */
     SNAPSHOT_VERSIONING = 10, /* which buckets keep versions, if one does (D47) */
     SNAPSHOT_TRUST = 12,      /* whom the cluster trusts, if that ever changed (D42) */
+    SNAPSHOT_KEEPING = 13,    /* object lock, its time, and histories, if there are any (R54-R56) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -450,8 +451,55 @@ static void read_versioning(struct cm_reader *reader, struct cm_state *state)
     }
 }
 
+static bool is_keeping(const struct cm_bucket *bucket)
+{
+    return bucket->has_object_lock || bucket->history != 0;
+}
+
+static uint32_t count_keeping(const struct cm_state *state)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < state->bucket_count; i++)
+        count += is_keeping(state->buckets[i]) ? 1 : 0;
+    return count;
+}
+
+static void write_keeping(struct cm_writer *writer, const struct cm_state *state)
+{
+    cm_write_u64(writer, state->time_ms);
+    cm_write_u32(writer, count_keeping(state));
+    for (uint32_t i = 0; i < state->bucket_count; i++) {
+        const struct cm_bucket *bucket = state->buckets[i];
+        if (!is_keeping(bucket))
+            continue;
+        cm_write_bytes(writer, slice_of_text(bucket->name));
+        cm_write_u8(writer, bucket->has_object_lock ? 1 : 0);
+        cm_retention_write(writer, &bucket->retention);
+        cm_write_u64(writer, bucket->history);
+    }
+}
+
+static void read_keeping(struct cm_reader *reader, struct cm_state *state)
+{
+    state->time_ms = cm_read_u64(reader);
+    uint32_t count = cm_read_count(reader, BOUND_BUCKETS, 20);
+    for (uint32_t i = 0; i < count && !reader->failed; i++) {
+        struct cm_bucket *bucket =
+            cm_state_bucket(state, cm_read_bytes(reader, BOUND_BUCKET_NAME_MAX));
+        if (bucket == NULL) {
+            reader->failed = true;
+            return;
+        }
+        bucket->has_object_lock = cm_read_bool(reader);
+        cm_retention_read(reader, &bucket->retention);
+        bucket->history = cm_read_u64(reader);
+    }
+}
+
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (count_keeping(state) != 0)
+        return SNAPSHOT_KEEPING;
     if (state->trust.version != 0)
         return SNAPSHOT_TRUST;
     if (count_versioned(state) != 0)
@@ -515,6 +563,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         write_versioning(&writer, state);
     if (format >= SNAPSHOT_TRUST)
         cm_trust_write(&writer, &state->trust);
+    if (format >= SNAPSHOT_KEEPING)
+        write_keeping(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -620,6 +670,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         read_versioning(reader, state);
     if (format >= SNAPSHOT_TRUST && !reader->failed)
         cm_trust_read(reader, &state->trust);
+    if (format >= SNAPSHOT_KEEPING && !reader->failed)
+        read_keeping(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -628,7 +680,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_TRUST)
+    if (format == 0 || format > SNAPSHOT_KEEPING)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)

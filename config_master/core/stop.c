@@ -185,11 +185,7 @@ static void set_state(struct cm_core *core, enum wire_stop stop)
     struct cm_item item = {.kind = CM_ITEM_SETTING_SET};
     item.u.setting_set.name = slice_of_text(CM_STOP_SETTING);
     item.u.setting_set.value = stop;
-    struct cm_writer writer;
-    cm_writer_init(&writer);
-    cm_command_begin(&writer);
-    cm_command_append(&writer, &item);
-    core->stop.proposal = cm_propose(core, &writer);
+    core->stop.proposal = cm_propose_item(core, &item);
 }
 
 void cm_stop_proposed(struct cm_core *core, uint64_t id)

@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
@@ -207,6 +208,7 @@ void master_step(struct master *master, struct server_event *event)
     if (master->is_halted)
         return;
     event->now_us = master->now_us;
+    event->wall_ms = clock_wall_ms();
     server_step(master->server, event, &master->effects);
     for (uint32_t i = 0; i < master->effects.count; i++)
         run_effect(master, &master->effects.items[i]);

@@ -150,6 +150,7 @@ void master_figures_told(struct figures *figures, const struct wire_message *mes
         .moves_left_bytes = reply->moves.bytes_left,
         .old_copies = reply->moves.old_copies,
         .features = reply->features,
+        .time_ms = reply->time_ms,
         .quotas = reply->quotas_set,
         .quotas_reached = reply->quotas_reached,
         .is_stopped = reply->stop != WIRE_STOP_NONE,

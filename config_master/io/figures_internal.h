@@ -35,6 +35,7 @@ struct figures_status {
     uint64_t moves_left_bytes;
     uint64_t old_copies;
     uint64_t features;
+    uint64_t time_ms;
     uint32_t quotas;
     uint32_t quotas_reached;
     bool is_stopped; /* as a whole, or on the way there or back */

@@ -147,6 +147,8 @@ static void print_status(const struct figures_status *status, struct text *out)
                 "Quotas of which nothing is left.");
     metrics_one(out, "catena_cluster_stopped", "gauge", status->is_stopped,
                 "1: the cluster is stopped as a whole, or on the way there or back.");
+    metrics_one(out, "catena_cluster_time_seconds", "gauge", status->time_ms / 1000,
+                "The time by which retention is judged, since 1970; 0: no bucket has object lock.");
 }
 
 void master_figures_print(void *context, struct text *out)

@@ -239,6 +239,13 @@ static void release(struct restoring *work)
     text_release(&work->waits);
 }
 
+/* The earlier of two clocks: either may be set ahead. */
+static uint64_t made_ms(const struct backup *backup)
+{
+    uint64_t now_ms = clock_wall_ms();
+    return backup->made_ms != 0 && backup->made_ms < now_ms ? backup->made_ms : now_ms;
+}
+
 enum err restore_run(const struct master_settings *settings, const struct identity *identity,
                      const struct backup *backup, const atomic_bool *stop_asked,
                      struct buf **ret_state, uint64_t *ret_index, char *ret_text, size_t text_size)
@@ -256,7 +263,7 @@ enum err restore_run(const struct master_settings *settings, const struct identi
     if (err == ERR_OK)
         err = wait_for_nodes(&work, stop_asked, ret_text, text_size);
     if (err == ERR_OK) {
-        *ret_state = cm_restore_state(work.restore, ret_index);
+        *ret_state = cm_restore_state(work.restore, made_ms(backup), ret_index);
         tell_result(cm_restore_result(work.restore), backup);
         if (*ret_state == NULL) {
             err = ERR_CORRUPT;

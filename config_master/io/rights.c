@@ -19,6 +19,8 @@ static unsigned who_may_ask(const struct wire_admin *admin)
     case WIRE_ADMIN_BUCKET_GET:
     case WIRE_ADMIN_BUCKET_LIST:
     case WIRE_ADMIN_BUCKET_CONFIG_GET:
+    case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
+    case WIRE_ADMIN_BUCKET_HISTORY:
     case WIRE_ADMIN_STATUS:
         return USERS;
     case WIRE_ADMIN_KEY_LIST:
@@ -59,7 +61,10 @@ enum grant_right rights_needed(const struct wire_message *message)
     switch (message->u.admin.op) {
     case WIRE_ADMIN_BUCKET_CREATE:
     case WIRE_ADMIN_BUCKET_DELETE:
+    case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
         return GRANT_OWNER;
+    case WIRE_ADMIN_BUCKET_HISTORY: /* who drops it ends the watches of others */
+        return message->u.admin.a == 1 ? GRANT_READ : GRANT_OWNER;
     case WIRE_ADMIN_BUCKET_CONFIG_GET:
         return GRANT_READ;
     default:

@@ -53,6 +53,8 @@ struct server_peer {
     uint32_t features_max;      /* ... and how far the cluster may go for it */
     uint8_t tls;                /* WIRE_TLS_*, as it said last */
     uint64_t certificate_end_s; /* as it says, while it follows us; 0: it has none */
+    uint64_t wall_ms;           /* its clock, 0: not told, ... */
+    uint64_t wall_heard_us;     /* ... as we heard then */
     uint64_t log_term;    /* the newest term of ours in which it has acknowledged entries, or 0, */
     struct uuid log_disk; /* ... and the disk that it named on that connection */
     bool is_recording;    /* a RECORD of it is in the log and not answered */
@@ -95,6 +97,7 @@ struct server {
     uint64_t refused_messages;
     uint64_t certificate_end_s; /* of ours */
     uint64_t now_us;
+    uint64_t wall_ms;
     bool halted;
 
     /* Of the step in progress. */
@@ -121,6 +124,9 @@ void server_lead_with_state(struct server *server);
 void server_propose(struct server *server, uint64_t id, enum server_command command,
                     struct slice body);
 uint64_t server_request_id(enum server_request request, uint64_t number);
+
+/* clocks.c */
+struct cm_clocks server_clocks(struct server *server);
 
 /* identity.c */
 const struct server_identity *server_identity_find(const struct server_identities *identities,

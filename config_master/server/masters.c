@@ -198,6 +198,8 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
     if (message->type == WIRE_RAFT_APPENDED) {
         peer->certificate_end_s = message->u.raft_appended.certificate_end_s;
         peer->tls = message->u.raft_appended.tls;
+        peer->wall_ms = message->u.raft_appended.wall_ms;
+        peer->wall_heard_us = server->now_us;
     }
     struct raft_event event = {.kind = RAFT_EVENT_RECEIVE, .message = message};
     server_step_raft(server, &event);
@@ -219,6 +221,7 @@ void server_master_send(struct server *server, uint32_t to, struct wire_message 
     if (message->type == WIRE_RAFT_APPENDED) {
         effect->message.u.raft_appended.certificate_end_s = server->certificate_end_s;
         effect->message.u.raft_appended.tls = server->tls;
+        effect->message.u.raft_appended.wall_ms = server->wall_ms;
     }
     *message = (struct wire_message){0};
 }

@@ -46,6 +46,7 @@ void server_step_cm(struct server *server, struct cm_event *event)
 {
     event->now_us = server->now_us;
     event->lease_until_us = raft_lease_until_us(server->raft);
+    event->clocks = server_clocks(server);
     cm_core_step(server->core, event, &server->cm_effects);
     for (uint32_t i = 0; i < server->cm_effects.count; i++) {
         struct cm_effect *effect = &server->cm_effects.items[i];

@@ -213,6 +213,7 @@ void server_step(struct server *server, const struct server_event *event,
     if (server->halted)
         return;
     server->now_us = event->now_us;
+    server->wall_ms = event->wall_ms;
     server->effects = effects;
     dispatch(server, event);
     server_route(server);

@@ -140,6 +140,21 @@ static struct buf *every_kind(void)
     item.u.certificate_revoke.serial = (struct id128){.high = 3, .low = 4};
     item.u.certificate_revoke.holder = slice_of_text("client 7");
     cm_command_append(&writer, &item);
+    item = (struct cm_item){.kind = CM_ITEM_BUCKET_VERSIONING, .nonce = 24};
+    item.u.bucket_versioning.name = slice_of_text("photos");
+    item.u.bucket_versioning.versioning = WIRE_VERSIONING_ON;
+    cm_command_append(&writer, &item);
+    item = (struct cm_item){.kind = CM_ITEM_BUCKET_OBJECT_LOCK, .nonce = 25};
+    item.u.bucket_object_lock.name = slice_of_text("photos");
+    item.u.bucket_object_lock.retention = (struct cm_retention){WIRE_PROTECT_COMPLIANCE, 30, 0};
+    item.u.bucket_object_lock.time_ms = 1000;
+    cm_command_append(&writer, &item);
+    item = (struct cm_item){.kind = CM_ITEM_BUCKET_HISTORY, .nonce = 26};
+    item.u.bucket_history.name = slice_of_text("photos");
+    item.u.bucket_history.is_kept = true;
+    cm_command_append(&writer, &item);
+    item = (struct cm_item){.kind = CM_ITEM_TIME, .u.time = {.from_ms = 1000, .to_ms = 2000}};
+    cm_command_append(&writer, &item);
     return cm_writer_take(&writer);
 }
 
@@ -152,7 +167,7 @@ START_TEST(every_item_is_read_as_it_was_written)
     cm_writer_init(&again);
     cm_command_begin(&again);
     static struct cm_item item;
-    uint32_t kinds = 0;
+    uint64_t kinds = 0;
     while (cm_command_next(&reader, &item)) {
         struct cm_change changes[8];
         if (item.kind == CM_ITEM_ROWS) {
@@ -173,11 +188,10 @@ START_TEST(every_item_is_read_as_it_was_written)
             item.u.chain_marks.marks = &mark;
         }
         cm_command_append(&again, &item);
-        kinds |= 1u << item.kind;
+        kinds |= 1ull << item.kind;
     }
     ck_assert(cm_reader_is_done(&reader));
-    ck_assert_uint_eq(kinds,
-                      ((1u << (CM_ITEM_QUOTA_SET + 1)) - 2) | 1u << CM_ITEM_CERTIFICATE_REVOKE);
+    ck_assert_uint_eq(kinds, (2ull << CM_ITEM_TIME) - 2 - (1ull << 27)); /* 27 is none */
     struct buf *copy = cm_writer_take(&again);
     ck_assert(slice_equal(buf_slice(copy), buf_slice(command)));
     buf_unref(copy);
@@ -195,7 +209,7 @@ START_TEST(every_truncation_is_refused_or_whole)
         whole += cm_command_check(buf_slice(cut)) == ERR_OK ? 1 : 0;
         buf_unref(cut);
     }
-    ck_assert_uint_eq(whole, CM_ITEM_QUOTA_SET + 1); /* only cuts between items */
+    ck_assert_uint_eq(whole, CM_ITEM_TIME - 1); /* only cuts between items */
     buf_unref(command);
 }
 END_TEST

@@ -8,7 +8,7 @@
 
 #define ABOVE ((uint64_t)1 << 32)
 
-enum { NODES = 3, CHAINS = 4, BEAT_US = 100000 };
+enum { NODES = 3, CHAINS = 4, BEAT_US = 100000, MADE_MS = 777 };
 
 /* A node as the masters that are being restored see it. */
 struct node {
@@ -49,6 +49,24 @@ static void bucket(enum wire_admin_op op, const char *name)
     ck_assert_int_eq(world_reply_err(&world), ERR_OK);
 }
 
+static void back_up(void)
+{
+    struct buf *state = cm_state_snapshot(cm_core_state(world.core));
+    ck_assert_int_eq(cm_restore_new(&world.options.cluster, buf_slice(state), NULL, 0, 1, &restore),
+                     ERR_OK);
+    buf_unref(state);
+}
+
+static void raise_level(void)
+{
+    const struct wire_master_info masters[] = {
+        {.master = 1, .reachable = true, .features = FEATURES_KNOWN},
+    };
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = masters, .masters_count = 1});
+    world_run(&world, 1000000);
+}
+
 /* Three nodes, four chains, the buckets "one" and "two" in the backup; then "three". */
 static void setup(void)
 {
@@ -57,10 +75,7 @@ static void setup(void)
     conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
     bucket(WIRE_ADMIN_BUCKET_CREATE, "one");
     bucket(WIRE_ADMIN_BUCKET_CREATE, "two");
-    struct buf *state = cm_state_snapshot(cm_core_state(world.core));
-    ck_assert_int_eq(cm_restore_new(&world.options.cluster, buf_slice(state), NULL, 0, 1, &restore),
-                     ERR_OK);
-    buf_unref(state);
+    back_up();
     bucket(WIRE_ADMIN_BUCKET_CREATE, "three");
     for (uint32_t id = 1; id <= NODES; id++)
         nodes[id] = (struct node){.id = id, .incarnation = world_node(&world, id)->incarnation};
@@ -132,7 +147,7 @@ static bool says(const char *words)
 static const struct cm_state *found(void)
 {
     uint64_t index = 0;
-    struct buf *state = cm_restore_state(restore, &index);
+    struct buf *state = cm_restore_state(restore, MADE_MS, &index);
     ck_assert_ptr_nonnull(state);
     struct cm_state *read = NULL;
     ck_assert_int_eq(cm_state_restore(buf_slice(state), &world.options.cluster, index, &read),
@@ -254,12 +269,7 @@ END_TEST
  * somebody of the row that its parent has since then. */
 START_TEST(chains_that_were_split_since_are_there)
 {
-    const struct wire_master_info masters[] = {
-        {.master = 1, .reachable = true, .features = FEATURES_KNOWN},
-    };
-    world_step(&world, &(struct cm_event){
-                           .kind = CM_EVENT_MASTERS, .masters = masters, .masters_count = 1});
-    world_run(&world, 1000000);
+    raise_level();
     world_admin(&world, conn, WIRE_ADMIN_CHAINS_SPLIT, 0, 0, "", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_OK);
     world_run(&world, 2000000);
@@ -286,6 +296,43 @@ START_TEST(chains_that_were_split_since_are_there)
 }
 END_TEST
 
+static void lock_and_watch(const char *name)
+{
+    world.clocks = (struct cm_clocks){.low_ms = 1000000, .high_ms = 1000000};
+    world.admin_text = "days";
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_VERSIONING, WIRE_VERSIONING_ON, 0, name, 0);
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_OBJECT_LOCK, WIRE_PROTECT_COMPLIANCE, 30, name, 0);
+    world_admin(&world, conn, WIRE_ADMIN_BUCKET_HISTORY, 1, 0, name, 0);
+    world_run(&world, 2000000);
+}
+
+/* R54, R55. In the first life the backup knows of no object lock at all. */
+START_TEST(object_lock_is_that_of_the_nodes_and_time_that_of_the_backup)
+{
+    const struct cm_state *before = cm_core_state(world.core);
+    uint64_t time_ms = MADE_MS;
+    raise_level();
+    lock_and_watch("one");
+    if (_i == 1) {
+        cm_restore_free(restore);
+        back_up();
+        time_ms = before->time_ms;
+    }
+    lock_and_watch("two");
+    lock_and_watch("three");
+    keep_map();
+    connect_all();
+    ck_assert_int_eq(run(9000000), CM_RESTORE_READY);
+    const struct cm_state *state = found();
+    ck_assert_uint_eq(state->time_ms, time_ms);
+    ck_assert_uint_ge(state->features, FEATURES_OBJECT_LOCK);
+    for (uint32_t i = 0; i < 3; i++) {
+        ck_assert(state->buckets[i]->has_object_lock && state->buckets[i]->retention.days == 30);
+        ck_assert_uint_eq(state->buckets[i]->history, before->buckets[i]->history);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_restore");
@@ -299,6 +346,7 @@ int main(void)
     tcase_add_test(tcase, a_map_counts_only_from_a_node_that_remembers_the_claim);
     tcase_add_test(tcase, a_backup_alone_founds_nothing);
     tcase_add_loop_test(tcase, chains_that_were_split_since_are_there, 0, 2);
+    tcase_add_loop_test(tcase, object_lock_is_that_of_the_nodes_and_time_that_of_the_backup, 0, 2);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

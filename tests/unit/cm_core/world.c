@@ -211,6 +211,8 @@ static void node_receive(struct world *world, struct world_node *node,
         node->level = reply->features > node->level ? reply->features : node->level;
         node->last_err = (enum err)reply->err;
         node->last_lease = reply->lease;
+        node->time_ms = reply->time_ms;
+        node->clock_ms = reply->clock_ms;
         if (reply->lease)
             check_lease_is_due(world, node);
         if (reply->lease) { /* heartbeats and replies take no time here */
@@ -307,6 +309,9 @@ static void run_effects(struct world *world)
 static void step_once(struct world *world, struct cm_event *event)
 {
     event->now_us = world->now_us;
+    if (world->clocks.low_ms != 0)
+        event->clocks = (struct cm_clocks){.low_ms = world->clocks.low_ms + world->now_us / 1000,
+                                           .high_ms = world->clocks.high_ms + world->now_us / 1000};
     event->lease_until_us = world->is_leader && world->grants ? world->now_us + 300000 : 0;
     cm_core_step(world->core, event, &world->effects);
     /* Judges everything: of much only now and then, or it is most of what the test does. */
@@ -567,6 +572,8 @@ void world_beat(struct world *world, struct world_node *node)
         .scrub = node->scrub,
         .features = node->features,
         .tls = node->tls,
+        .vacancies = &node->vacancy,
+        .vacancies_count = node->vacancy.bucket != 0 ? 1 : 0,
         .founding = node->founding,
         .disk_wait_ms = node->disk_since_us == 0 ? 0 : (world->now_us - node->disk_since_us) / 1000,
         .disk_done_ms =
@@ -662,13 +669,14 @@ void world_admin_payload(struct world *world, uint64_t conn, enum wire_admin_op 
 {
     wire_message_release(&world->last_reply);
     memset(&world->last_reply, 0, sizeof world->last_reply);
+    const char *text = world->admin_text != NULL ? world->admin_text : name;
     struct wire_message message = {.type = WIRE_ADMIN, .payload = payload};
     message.u.admin = (struct wire_admin){.request = 42,
                                           .op = (uint32_t)op,
                                           .a = a,
                                           .b = b,
                                           .name = slice_of_text(name),
-                                          .text = slice_of_text(name),
+                                          .text = slice_of_text(text),
                                           .nonce = nonce,
                                           .wall_ms = 5};
     world_step(world,

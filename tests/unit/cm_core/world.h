@@ -74,9 +74,12 @@ struct world_node {
     uint64_t last_lease_map_version;
     struct wire_scrub scrub; /* as it tells; it obeys the masters' orders at once */
     uint64_t scrubs_begun;
-    uint32_t old_chain; /* it asks whether its copy may go, in each heartbeat (R44) */
-    uint64_t old_epoch; /* 0: it does not */
-    bool may_delete;    /* the newest answer */
+    uint32_t old_chain;          /* it asks whether its copy may go, in each heartbeat (R44) */
+    uint64_t old_epoch;          /* 0: it does not */
+    bool may_delete;             /* the newest answer */
+    struct wire_vacancy vacancy; /* in each heartbeat; bucket 0: none (R54) */
+    uint64_t time_ms;            /* as it was told last (R55) */
+    uint64_t clock_ms;
     struct {
         const struct wire_usage *usages; /* that it tells */
         uint32_t count;
@@ -98,8 +101,10 @@ struct world {
     struct cm_options options;
     struct cm_effects effects;
     uint64_t now_us;
-    uint64_t grid_us; /* world_run goes from one multiple of 10 ms to the next */
-    uint64_t steps;   /* of the core */
+    struct cm_clocks clocks; /* when now_us was 0; zeros: they are not heard */
+    const char *admin_text;  /* of requests; NULL: their name */
+    uint64_t grid_us;        /* world_run goes from one multiple of 10 ms to the next */
+    uint64_t steps;          /* of the core */
     uint64_t index;
     uint64_t term;
     bool is_leader;

@@ -8,7 +8,7 @@
 #include "tests/unit/cm_server/masters.h"
 #include "wire/admin.h"
 
-enum { OP_COUNT = WIRE_ADMIN_CERTIFICATE_LIST + 2 }; /* and one that does not exist yet */
+enum { OP_COUNT = WIRE_ADMIN_BUCKET_HISTORY + 2 }; /* and one that does not exist yet */
 
 /* Columns: authority master node gateway operator client. */
 static const char *const table[OP_COUNT] = {
@@ -42,7 +42,9 @@ static const char *const table[OP_COUNT] = {
     [WIRE_ADMIN_BUCKET_VERSIONING] = "...go.",
     [WIRE_ADMIN_CERTIFICATE_REVOKE] = "....o.",
     [WIRE_ADMIN_CERTIFICATE_LIST] = "...go.",
-    [WIRE_ADMIN_CERTIFICATE_LIST + 1] = "....o.",
+    [WIRE_ADMIN_BUCKET_OBJECT_LOCK] = "...goc",
+    [WIRE_ADMIN_BUCKET_HISTORY] = "...goc",
+    [WIRE_ADMIN_BUCKET_HISTORY + 1] = "....o.",
 };
 
 static void expect(const struct wire_message *message, const char *row, const char *what)
@@ -82,6 +84,15 @@ START_TEST(nobody_tells_the_death_of_another_node)
     const struct wire_message obituary = {.type = WIRE_OBITUARY, .u.obituary = {.node = 3}};
     ck_assert_ptr_null(rights_missing(CERTIFICATE_NODE, 3, &obituary));
     ck_assert_ptr_nonnull(rights_missing(CERTIFICATE_NODE, 4, &obituary));
+}
+END_TEST
+
+START_TEST(a_reader_begins_a_history_and_only_an_owner_drops_it)
+{
+    struct wire_message message = {.type = WIRE_ADMIN, .u.admin.op = WIRE_ADMIN_BUCKET_HISTORY};
+    ck_assert_int_eq(rights_needed(&message), GRANT_OWNER);
+    message.u.admin.a = 1;
+    ck_assert_int_eq(rights_needed(&message), GRANT_READ);
 }
 END_TEST
 
@@ -223,6 +234,8 @@ START_TEST(page_says_who_asks_what_of_a_master)
         NAME(QUOTA_SET),
         NAME(QUOTA_LIST),
         NAME(BUCKET_VERSIONING),
+        NAME(BUCKET_OBJECT_LOCK),
+        NAME(BUCKET_HISTORY),
 #undef NAME
     };
     struct text text;
@@ -249,4 +262,5 @@ END_TEST
 SUITE_MAIN("cm_rights", page_says_who_sends_what_to_a_master, page_says_who_asks_what_of_a_master,
            each_operation_is_for_the_roles_of_the_table,
            only_nodes_speak_for_nodes_and_everybody_may_watch,
+           a_reader_begins_a_history_and_only_an_owner_drops_it,
            nobody_tells_the_death_of_another_node)

@@ -184,6 +184,7 @@ void masters_event(struct masters *masters, uint32_t id, struct server_event *ev
     struct server_effects effects;
     server_effects_init(&effects);
     event->now_us = masters->now_us;
+    event->wall_ms = one->wall_ms + masters->now_us / 1000;
     server_step(one->server, event, &effects);
     server_check(one->server);
     for (uint32_t i = 0; i < effects.count; i++)

@@ -16,6 +16,7 @@ struct masters_one {
     uint32_t told_nodes; /* lines of its story about registrations of nodes, in this life */
     uint32_t told_disks; /* the same of disks of masters */
     uint32_t features;   /* what it says that its build knows */
+    uint64_t wall_ms;    /* its clock when now_us was 0 */
     struct server_effects effects;
     uint64_t tokens[MASTERS_TOKENS];
     uint32_t tokens_count;

@@ -3,6 +3,7 @@
 
 #include "base/features.h"
 #include "config_master/core/cm_state.h"
+#include "config_master/server/internal.h"
 #include "tests/unit/cm_server/masters.h"
 
 static struct masters *masters;
@@ -64,6 +65,29 @@ START_TEST(three_masters_elect_one_leader_and_connect)
             ck_assert_int_eq(status.masters[i].is_leader, status.masters[i].master == leader);
         }
     }
+}
+END_TEST
+
+/* R55 */
+START_TEST(the_median_of_the_clocks_is_known_as_far_as_they_are_heard)
+{
+    const uint64_t day_ms = 86400000;
+    uint32_t leader = masters_wait_leader(masters);
+    uint32_t middle = follower_of(leader);
+    struct server *server = masters_get(masters, leader)->server;
+    masters_get(masters, leader)->wall_ms = 400 * day_ms;
+    masters_get(masters, middle)->wall_ms = 2 * day_ms;
+    masters_get(masters, follower_of(middle))->wall_ms = day_ms;
+    masters_run(masters, 500000);
+    ck_assert_uint_eq(server_clocks(server).low_ms / day_ms, 2);
+    ck_assert_uint_eq(server_clocks(server).high_ms / day_ms, 2);
+    masters_crash(masters, middle);
+    masters_run(masters, 11000000);
+    ck_assert_uint_eq(server_clocks(server).low_ms / day_ms, 1);
+    ck_assert_uint_eq(server_clocks(server).high_ms / day_ms, 400);
+    masters_crash(masters, follower_of(middle));
+    masters_run(masters, 11000000);
+    ck_assert_uint_eq(server_clocks(server).high_ms, 0);
 }
 END_TEST
 
@@ -502,6 +526,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, three_masters_elect_one_leader_and_connect);
+    tcase_add_test(tcase, the_median_of_the_clocks_is_known_as_far_as_they_are_heard);
     tcase_add_test(tcase, a_command_goes_through_the_log_of_all_masters);
     tcase_add_test(tcase, a_follower_names_the_leader);
     tcase_add_test(tcase, a_crash_of_the_leader_loses_nothing_and_is_short);

@@ -1,0 +1,30 @@
+/* The committed time, by which retention is judged (R55). It is in the replicated state for as long
+ * as a bucket has object lock, and no part of the map. Internal to config_master/core.
+ *
+ * The leader advances it by what has passed on its clock of leases, which nobody sets. The masters'
+ * wall clocks only decide whether it runs at up to twice that pace or stands still: so it catches
+ * up after a stop, and a clock that is set a year ahead frees nothing today. */
+#ifndef CATENA_CONFIG_MASTER_CORE_COMMITTED_TIME_H
+#define CATENA_CONFIG_MASTER_CORE_COMMITTED_TIME_H
+
+#include "config_master/core/cm_core.h"
+
+struct text;
+
+/* Leader-local. */
+struct cm_time_book {
+    struct cm_clocks clocks; /* of the step under way */
+    uint64_t counted_us;     /* what has passed up to then is in the log */
+    uint64_t proposal;       /* id, 0: none */
+};
+
+void cm_time_reset(struct cm_core *core);
+void cm_time_tick(struct cm_core *core);
+void cm_time_proposed(struct cm_core *core, uint64_t id);
+/* Where it would begin now; 0: the masters' clocks are not known, or disagree. */
+uint64_t cm_time_beginning_ms(const struct cm_core *core);
+void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply);
+/* An alarm; nothing if it is near the clocks. */
+void cm_time_print(const struct cm_core *core, struct text *text);
+
+#endif
