@@ -125,6 +125,7 @@ struct kv_op {
     struct slice key;    /* points into the batch's arena */
     struct slice value;  /* points into the batch's arena: the first part of the value */
     struct buf *payload; /* owned reference or NULL: the second part of the value, not copied */
+    bool is_cold;        /* for drivers: nobody is expected to read the value here soon */
 };
 
 /* Filled by one core, handed over, read by one driver, freed by the driver. */
