@@ -61,6 +61,8 @@ enum {
 enum {
     WIRE_ENTRY_BYPASSES = 1u, /* retention in governance mode does not bind it (R54) */
     WIRE_ENTRY_ANSWERS = 2u,  /* `current` is for the client, and names no version */
+    WIRE_ENTRY_ENDS_HISTORY =
+        4u, /* the bucket is gone, and now the last row of its history (R56) */
 };
 
 /* What a LOCK does (R57). All but RENEW have a session. The answer is UPDATED; where its outcome is

@@ -374,7 +374,7 @@ static inline bool origin_is_none(struct origin a)
     F(U32, part, 0)    /* PART: number; PUT: how many parts its payload lists */                   \
     F(ID128, token, 0)                                                                             \
     F(U64, map_version, 0) /* OPEN: the head's; a map as new that lacks the bucket: it is gone */  \
-    F(U64, token_ms, 0)    /* with a token: the head's clock */                                    \
+    F(U64, token_ms, 0)    /* with a token or a change: the head's clock */                        \
     F(U64, token_floor, 0) /* not zero: tokens of entries below are forgotten */                   \
     F(ORIGIN, made, 0)     /* bucket with versions: the entry that made the value; none: this */   \
     F(U8, shown, 0)        /* UNCOVER: WIRE_VERSION_* of the next version; 0: there is none */     \

@@ -1,8 +1,12 @@
 #include "chainnode/core/admission.h"
 
+#include "base/features.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "chainnode/core/entry.h"
+#include "chainnode/core/history.h"
 #include "chainnode/core/keys.h"
+#include "chainnode/core/lease.h"
 #include "chainnode/core/map.h"
 #include "chainnode/core/positions.h"
 #include "chainnode/core/refuse.h"
@@ -23,13 +27,30 @@ bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission)
     enum err err = ERR_OK;
     if (key.length == 0)
         err = ERR_INVALID;
-    else if (key.length > BOUND_KEY_BYTES || admission->f.meta.length > BOUND_META_BYTES)
+    else if (key.length > BOUND_KEY_BYTES || admission->lock.length > BOUND_KEY_BYTES ||
+             admission->f.meta.length > BOUND_META_BYTES)
         err = ERR_TOO_LARGE;
     else if (!utf8_is_valid(key))
         err = ERR_BAD_UTF8;
     if (err != ERR_OK)
         refuse(core, admission, err, NULL, NULL);
-    return err == ERR_OK;
+    /* Older members do not know the outcome FENCED. */
+    return err == ERR_OK &&
+           (admission->lock.length == 0 || cn_admit_level(core, admission, FEATURES_LOCKS));
+}
+
+bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, uint32_t level)
+{
+    if (core->features >= level)
+        return true;
+    /* The level comes with each lease: without one it may just not be known yet. */
+    if (!cn_lease_is_valid(core))
+        refuse(core, admission, ERR_NOT_READY, NULL, NULL);
+    else
+        refuse(core, admission, ERR_UNSUPPORTED, NULL,
+               "the cluster has not switched on the feature level that this takes; catena status "
+               "says what it waits for");
+    return false;
 }
 
 struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission)
@@ -142,6 +163,10 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
         admission->payload = NULL;
     }
     cn_token_stamp(core, chain, f);
+    if (admission->change != WIRE_CHANGE_NONE && f->outcome == ERR_OK)
+        cn_history_stamp(core, chain, f, admission->change);
+    if (core->is_dead) /* a read failed: the others must not get a change that no history has */
+        return;
     struct cn_entry *entry = cn_entry_new(f, admission->payload);
     entry->adds = f->outcome == ERR_OK ? admission->adds : (struct cn_amount){0};
     if (admission->conn != 0)
@@ -149,6 +174,22 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
     cn_entry_append(core, chain, entry);
     cn_session_accepted(core, chain, f);
     cn_forward_pump(core, chain);
+}
+
+void cn_admit_row(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
+                  enum cn_space space, struct slice value)
+{
+    struct cn_admission row = *admission;
+    row.f.bucket = cn_in_space(space, row.f.bucket);
+    row.f.kind = WIRE_ENTRY_DELETE;
+    if (value.length > 0) {
+        row.f.kind = WIRE_ENTRY_PUT;
+        row.f.size = value.length;
+        row.f.checksum = checksum_bytes(value);
+        row.payload = buf_copy(value);
+    }
+    cn_admit(core, chain, &row);
+    buf_unref(row.payload);
 }
 
 /* R11: forgetting a session is an update like any other, ordered among the rest. The least recently

@@ -4,6 +4,8 @@
 #include "chainnode/core/content.h"
 #include "chainnode/core/effects.h"
 #include "chainnode/core/give_away.h"
+#include "chainnode/core/history.h"
+#include "chainnode/core/index.h"
 #include "chainnode/core/multipart.h"
 #include "chainnode/core/object.h"
 #include "chainnode/core/rows_codec.h"
@@ -187,9 +189,10 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
                          struct kv_batch *batch)
 {
     const struct wire_forward *f = &entry->f;
-    struct cn_key upload = cn_key_upload(chain->id, f->upload);
-    if (f->kind == WIRE_ENTRY_PUT && !id128_is_none(f->upload))
+    if (f->kind == WIRE_ENTRY_PUT && !id128_is_none(cn_staged_upload(f))) {
+        struct cn_key upload = cn_key_upload(chain->id, cn_staged_upload(f));
         kv_batch_delete(batch, CN_FAMILY_UPLOADS, cn_key_slice(&upload));
+    }
     struct cn_object_state before;
     bool is_newer;
     enum err err = state_before(core, chain, f, &before, &is_newer);
@@ -261,7 +264,7 @@ void cn_apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *ent
     case WIRE_ENTRY_PUT:
         if (!has_version)
             apply_object(core, chain, entry, batch);
-        if (entry->f.part != 0)
+        if (cn_completes_multi(&entry->f))
             end_multi(core, chain, entry, batch);
         break;
     case WIRE_ENTRY_DELETE:
@@ -292,6 +295,8 @@ void cn_apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *ent
     case WIRE_ENTRY_NOTE:
         break;
     }
+    if (entry->f.history_first != 0)
+        cn_history_apply(core, chain, &entry->f, batch);
     cn_session_apply(core, chain, entry, batch);
     cn_token_apply(core, chain, entry, batch);
     struct cn_key key = cn_key_pending(chain->id, entry->f.origin.lsn);

@@ -59,6 +59,8 @@ static void put_row(const struct place *place, const struct cn_object_state *sta
         .meta = state->meta,
         .kind = state->kind,
         .made = state->made,
+        .protection = state->protection,
+        .retain_ms = state->retain_ms,
     };
     cn_version_row_put(batch, &place->key, &row, state->payload);
 }

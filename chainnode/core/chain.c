@@ -1,5 +1,6 @@
 #include "chainnode/core/chain.h"
 
+#include "chainnode/core/claim_lease.h"
 #include "chainnode/core/commit.h"
 #include "chainnode/core/content.h"
 #include "chainnode/core/counts.h"
@@ -21,6 +22,7 @@
 void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
 {
     cn_reads_refuse(core, chain, ERR_OK);
+    cn_claim_leases_drop(core, chain);
     cn_source_end(chain);
     cn_target_end(core, chain);
     cn_entries_drop(core, chain);
@@ -63,6 +65,9 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
 {
     if (!PLANTED(R14_EPOCH_NOT_CHECKED))
         cn_reads_refuse(core, chain, ERR_WRONG_EPOCH);
+    core->polls_due_us = 0;
+    cn_claim_leases_drop(core, chain);
+    chain->sweep_us = 0;
     cn_source_end(chain);
     if (!PLANTED(R7_OLD_MARK_KEPT))
         chain->predecessor_stable = 0;

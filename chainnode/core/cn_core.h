@@ -35,7 +35,7 @@ enum cn_family {
                            bucket ("b/" + chain u32, bucket u64), the masters' map ("m/...",
                            stored_map.h) */
     CN_FAMILY_OBJECTS,  /* chain, bucket u64, key -> committed object record (+ inline value);
-                           versions: rows_version.h (D47) */
+                           versions: rows_version.h (D47); locks and history: spaces.h */
     CN_FAMILY_CHUNKS,   /* chain, upload high u64, low u64, index u32 -> checksum u64, bytes */
     CN_FAMILY_UPLOADS,  /* chain, upload -> open upload */
     CN_FAMILY_SESSIONS, /* chain, session u64 [, seq u64] -> session row [, outcome] (R11) */
@@ -64,6 +64,8 @@ struct cn_options {
     uint64_t pending_bytes_max; /* per node; BOUND_NODE_PENDING_BYTES */
     uint32_t sessions_max;      /* per chain; 0 = BOUND_SESSIONS_PER_CHAIN */
     uint64_t token_keep_ms;     /* a token is remembered this long (D19); 0 = an hour */
+    uint64_t history_keep_ms;   /* R56; 0 = BOUND_HISTORY_MS */
+    uint64_t history_bytes_max; /* per chain; 0 = BOUND_HISTORY_BYTES */
     struct trace trace;
     struct trace alarm; /* what a person must hear of; in the trace too */
 };
@@ -72,7 +74,7 @@ enum cn_event_kind {
     CN_EVENT_TICK,
     CN_EVENT_RECEIVE_NODE,   /* node, incarnation (of the sender's hello), message */
     CN_EVENT_RECEIVE_CLIENT, /* conn, message: PUT, DELETE, STAGE, ABORT, GET, LIST,
-                                PARTS_LIST */
+                                PARTS_LIST, LOCK, CHANGES */
     CN_EVENT_RECEIVE_MASTER, /* message: BEAT_REPLY, CONFIG, DECIDED, REFUSED */
     CN_EVENT_CLIENT_GONE,    /* conn */
     CN_EVENT_NODE_UP,        /* node: our connection to it is established (resend marks, R9) */
@@ -200,7 +202,7 @@ bool cn_core_view(const struct cn_core *core, uint32_t chain, struct cn_chain_vi
 /* A number for everything that decides what the core does next, disk excepted: for models that
  * explore states (tests/model). Equal states give equal numbers, whatever their history. Of clocks
  * it takes only whether the lease is valid now, so it tells states apart only where every timer and
- * gap has run out between two steps. Uploads and listings are not in it. */
+ * gap has run out between two steps. Uploads, listings and the leases of locks are not in it. */
 uint64_t cn_core_fingerprint(const struct cn_core *core, uint64_t seed);
 
 #endif

@@ -34,7 +34,8 @@ enum {
     CN_PARTS_TOTALS = 64,       /* multipart uploads whose size is remembered (R51) */
     CN_CONFIG_PAGES = 512,
     CN_UPLOADS_WATCHED = 65536,
-    CN_SPLITS_MAX = 16, /* of one chain that became BOUND_CHAINS */
+    CN_DROPPED_MAX = 256, /* changes that one entry drops from a history (R56) */
+    CN_SPLITS_MAX = 16,   /* of one chain that became BOUND_CHAINS */
 };
 
 /* A copy of a wire row that owns its arrays. */
@@ -67,16 +68,17 @@ enum cn_index_kind {
     CN_INDEX_MULTI,
     CN_INDEX_TOKEN,
     CN_INDEX_VERSION,
+    CN_INDEX_HISTORY,
     CN_INDEX_COUNT
 };
 
-/* One update: as it travels (`f`, its slices point behind the struct) and what is known of it. */
 /* Objects and their bytes: more, or fewer. */
 struct cn_amount {
     int64_t objects;
     int64_t bytes;
 };
 
+/* One update: as it travels (`f`, its slices point behind the struct) and what is known of it. */
 struct cn_entry {
     struct wire_forward f;
     struct buf *payload;                    /* inline value or chunk */
@@ -255,6 +257,12 @@ struct cn_twin {
     uint64_t again_us; /* not 0: rows were missing, and then it is begun anew */
 };
 
+/* At the head: the leases of the claims to its locks, in this epoch (R57). */
+struct cn_claim_leases {
+    struct map by_hash; /* struct cn_claim_lease */
+    uint64_t due_us;    /* none of them needs a look before */
+};
+
 struct cn_chain {
     uint32_t id;
     struct cn_row row;  /* newest active one */
@@ -304,6 +312,9 @@ struct cn_chain {
     uint64_t token_floor;       /* at the head: chosen so far (D19) */
     uint64_t session_floor;     /* applied */
     uint64_t session_floor_accepted;
+    struct cn_claim_leases claim_leases;
+    uint64_t sweep_us;    /* at the head: when locks, history and fences are looked through next */
+    uint64_t changed_lsn; /* of the newest committed entry that a history has (R56) */
 
     struct cn_successor successor;
     struct cn_predecessor predecessor;
@@ -379,6 +390,10 @@ struct cn_bucket {
     uint64_t bucket;
     uint8_t state;
     uint8_t versioning; /* enum wire_versioning */
+    bool has_object_lock;
+    uint8_t retention; /* mode of the default (R54) */
+    uint32_t retention_days;
+    uint64_t history; /* not 0: it is kept (R56) */
     uint8_t name_length;
     uint8_t name[BOUND_BUCKET_NAME_MAX]; /* an id has one name for good */
 };
@@ -526,6 +541,14 @@ struct cn_core {
     bool is_proof_running;
     uint64_t proof_token;
 
+    uint64_t time_ms;       /* committed (R55); 0: not heard */
+    uint64_t clock_ms;      /* of the masters, */
+    uint64_t clock_us;      /* when the heartbeat left whose answer told both */
+    uint32_t claims_count;  /* with a lease here */
+    struct list_node polls; /* requests for changes that wait */
+    uint32_t polls_count;
+    uint64_t polls_due_us; /* none of them needs a look before */
+
     struct list_node lists;
     uint32_t parked_count;
     struct list_node purges; /* in the order they fall due */
@@ -582,6 +605,9 @@ struct cn_admission {
     const struct wire_message *message; /* that it came with, NULL: it cannot wait */
     struct cn_amount adds;
     uint8_t new_version; /* WIRE_VERSION_*; 0, or the entry makes one that gets its id from it */
+    uint8_t change;      /* enum wire_change_kind: what watchers are told if it succeeds */
+    struct slice lock;   /* not empty: only while it is held */
+    struct origin fence; /* with this token (R57) */
 };
 
 struct cn_object_state {
@@ -595,8 +621,10 @@ struct cn_object_state {
     uint32_t chunk_bytes;
     uint32_t part_count;
     struct id128 multi;
-    uint8_t kind;        /* CN_VERSION_*; 0: in a bucket without versions */
-    struct origin made;  /* kind not 0: by this entry */
+    uint8_t kind;       /* CN_VERSION_*; 0: in a bucket without versions */
+    struct origin made; /* kind not 0: by this entry */
+    uint8_t protection; /* WIRE_PROTECT_* (R54) */
+    uint64_t retain_ms;
     struct slice meta;   /* in the entry that it was read from, or in `row` */
     struct buf *payload; /* owned: inline value or manifest */
     struct buf *row;     /* owned or NULL */

@@ -53,6 +53,8 @@ struct cn_object_row {
     size_t value_offset; /* of the inline value or manifest in the row */
     uint8_t kind;        /* CN_VERSION_*; 0: an object of a bucket without versions */
     struct origin made;  /* kind not 0: by this entry */
+    uint8_t protection;  /* WIRE_PROTECT_* (R54) */
+    uint64_t retain_ms;
 };
 
 /* Rows of buckets with versions (D47). The bucket's own row of a key shows its newest version, as

@@ -75,6 +75,10 @@ void cn_commit_to(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
         entry->digest = chain->digest;
         chain->uncommitted_bytes -= entry->bytes;
         chain->committed++;
+        if (entry->f.change != WIRE_CHANGE_NONE)
+            chain->changed_lsn = chain->committed;
+        if (entry->f.change != WIRE_CHANGE_NONE || was_inherited)
+            core->polls_due_us = 0;
         answer_waiters(core, chain, entry);
     }
     if (was_inherited && chain->committed >= chain->inherited && chain->role != CN_ROLE_JOINER)

@@ -50,7 +50,7 @@ void cn_content_row(struct cn_core *core, struct cn_chain *chain, unsigned famil
     if (twin == NULL || !twin->is_swept || !cn_twin_has(twin, family, name))
         return;
     content_sum_add(&twin->seen, &delta);
-    if (!twin->is_following)
+    if (!cn_twin_gets(twin, family, name))
         return;
     struct cn_key copy = cn_twin_key(twin, name);
     (void)count_row(core, twin->half, family, cn_key_slice(&copy), row, is_there);

@@ -11,11 +11,13 @@
 #include "chainnode/core/load.h"
 #include "chainnode/core/map.h"
 #include "chainnode/core/old_copy.h"
+#include "chainnode/core/poll.h"
 #include "chainnode/core/quota_again.h"
 #include "chainnode/core/read.h"
 #include "chainnode/core/read_wait.h"
 #include "chainnode/core/recv_delete.h"
 #include "chainnode/core/recv_forward.h"
+#include "chainnode/core/recv_lock.h"
 #include "chainnode/core/recv_mark.h"
 #include "chainnode/core/recv_put.h"
 #include "chainnode/core/recv_stage.h"
@@ -50,12 +52,17 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     core->options.zone = copy_into(core->strings + options->address.length, options->zone);
     if (core->options.pending_bytes_max == 0)
         core->options.pending_bytes_max = BOUND_NODE_PENDING_BYTES;
+    if (core->options.history_keep_ms == 0)
+        core->options.history_keep_ms = BOUND_HISTORY_MS;
+    if (core->options.history_bytes_max == 0)
+        core->options.history_bytes_max = BOUND_HISTORY_BYTES;
     core->kv = *kv;
     core->content_seed = content_sum_seed(&options->cluster);
     prng_init(&core->prng, seed);
     list_init(&core->active);
     list_init(&core->dirty);
     list_init(&core->lists);
+    list_init(&core->polls);
     list_init(&core->purges);
     list_init(&core->quotas.stale);
     list_init(&core->quotas.waits);
@@ -86,6 +93,7 @@ void cn_core_free(struct cn_core *core)
     cn_effects_init(&nowhere);
     core->effects = &nowhere;
     cn_lists_free(core);
+    cn_polls_free(core);
     size_t cursor = 0;
     struct cn_chain *chain;
     while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL)
@@ -157,6 +165,10 @@ static void receive_client(struct cn_core *core, const struct cn_event *event)
         cn_recv_get(core, event);
     else if (type == WIRE_LIST || type == WIRE_PARTS_LIST)
         cn_recv_list(core, event);
+    else if (type == WIRE_LOCK)
+        cn_recv_lock(core, event);
+    else if (type == WIRE_CHANGES)
+        cn_recv_changes(core, event);
     else {
         core->dropped++;
         cn_refuse(core, event->conn, wire_message_request(event->message), ERR_UNSUPPORTED, NULL,
@@ -263,6 +275,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         cn_entries_forget_conn(core, event->conn);
         cn_reads_forget_conn(core, event->conn);
         cn_lists_forget_conn(core, event->conn);
+        cn_polls_forget_conn(core, event->conn);
         cn_quota_waits_forget_conn(core, event->conn);
         break;
     case CN_EVENT_NODE_UP:
@@ -317,5 +330,7 @@ uint64_t cn_core_deadline_us(const struct cn_core *core)
         deadline = cn_quota_waits_due_us(core);
     if (core->parked_count > 0 && core->lease_until_us < deadline)
         deadline = core->lease_until_us;
+    if (core->polls_count > 0 && core->polls_due_us < deadline)
+        deadline = core->polls_due_us;
     return deadline;
 }

@@ -10,7 +10,8 @@ enum { RING_MIN = 16, ENTRY_OVERHEAD_BYTES = 256 };
 
 struct cn_entry *cn_entry_new(const struct wire_forward *f, struct buf *payload)
 {
-    struct cn_entry *entry = mem_calloc(1, sizeof *entry + f->key.length + f->meta.length);
+    size_t copied = f->key.length + f->meta.length + f->spill.length;
+    struct cn_entry *entry = mem_calloc(1, sizeof *entry + copied);
     uint8_t *bytes = (uint8_t *)(entry + 1);
     entry->f = *f;
     if (f->key.length > 0)
@@ -19,11 +20,42 @@ struct cn_entry *cn_entry_new(const struct wire_forward *f, struct buf *payload)
     if (f->meta.length > 0)
         memcpy(bytes + f->key.length, f->meta.data, f->meta.length);
     entry->f.meta = slice_of(bytes + f->key.length, f->meta.length);
+    if (f->spill.length > 0)
+        entry->f.spill.data =
+            memcpy(bytes + copied - f->spill.length, f->spill.data, f->spill.length);
     entry->payload = buf_ref(payload);
-    size_t size = ENTRY_OVERHEAD_BYTES + f->key.length + f->meta.length;
+    size_t size = ENTRY_OVERHEAD_BYTES + copied;
     size += payload == NULL ? 0 : payload->length;
     entry->bytes = (uint32_t)size;
     return entry;
+}
+
+struct cn_chunk_span cn_entry_chunks(const struct wire_forward *f)
+{
+    if (f->kind == WIRE_ENTRY_STAGE)
+        return (struct cn_chunk_span){f->upload, f->chunk_count, f->chunk_count + 1};
+    size_t count = (f->spill.length + WIRE_GROWN_CHUNK_BYTES - 1) / WIRE_GROWN_CHUNK_BYTES;
+    return (struct cn_chunk_span){f->spill_upload, f->spill_index,
+                                  f->spill_index + (uint32_t)count};
+}
+
+static bool is_history_sound(const struct wire_forward *f)
+{
+    if (f->history_first == 0)
+        return f->change == WIRE_CHANGE_NONE;
+    return f->change <= WIRE_CHANGE_REMOVED && f->history_next <= CN_LSN_MAX &&
+           f->history_first <= f->history_next && f->history_dropped < f->history_first &&
+           f->history_dropped <= CN_DROPPED_MAX &&
+           (f->change == WIRE_CHANGE_NONE || f->history_first < f->history_next);
+}
+
+static bool is_append_sound(const struct wire_forward *f)
+{
+    if (f->spill.length == 0 && id128_is_none(f->record))
+        return true;
+    return f->kind == WIRE_ENTRY_PUT && wire_is_appended(f->multi) &&
+           (f->flags & WIRE_ENTRY_ANSWERS) != 0 && f->spill.length <= 2 * BOUND_INLINE_BYTES &&
+           f->spill_index < BOUND_CHUNKS;
 }
 
 /* What an entry from outside says about multipart uploads, their parts (D18) and tokens (D19). */
@@ -33,6 +65,8 @@ bool cn_entry_names_are_sound(const struct wire_forward *f)
     bool has_multi = !id128_is_none(f->multi);
     if (f->token_floor > f->origin.lsn || f->made.lsn > CN_LSN_MAX ||
         (f->kind >= WIRE_ENTRY_REMOVE && !wire_entry_has_version(f)))
+        return false;
+    if (!is_history_sound(f) || !is_append_sound(f))
         return false;
     if (wire_entry_has_value(f) && f->part != 0)
         return has_multi && !has_upload;
@@ -57,7 +91,9 @@ bool cn_entry_payload_is_sound(const struct wire_forward *f, struct slice payloa
                f->chunk_count < BOUND_CHUNKS;
     bool has_value = wire_entry_has_value(f);
     if (has_value && f->part != 0)
-        return wire_manifest_check(payload, f->part, f->size) == ERR_OK;
+        return wire_manifest_check(payload, f->part, f->size) == ERR_OK &&
+               (wire_is_appended(f->multi) ||
+                payload.length <= (size_t)f->part * WIRE_PART_BYTES_MAX);
     if (has_value && id128_is_none(f->upload))
         return payload.length == f->size && payload.length <= BOUND_INLINE_BYTES;
     return payload.length == 0;

@@ -5,6 +5,13 @@
 #include "chainnode/core/cn_internal.h"
 
 struct cn_entry *cn_entry_new(const struct wire_forward *f, struct buf *payload);
+/* The chunks [first, end) that are written with the pending row of an entry; most have none. */
+struct cn_chunk_span {
+    struct id128 upload;
+    uint32_t first;
+    uint32_t end;
+};
+struct cn_chunk_span cn_entry_chunks(const struct wire_forward *f);
 /* Does an entry from outside name what its kind needs, and carry what it names? */
 bool cn_entry_names_are_sound(const struct wire_forward *f);
 bool cn_entry_payload_is_sound(const struct wire_forward *f, struct slice payload);

@@ -28,10 +28,24 @@ void cn_give_away_value(struct cn_core *core, const struct wire_forward *f,
         cn_disk_failed(core, ERR_CORRUPT);
 }
 
+static struct id128 first_upload(const struct cn_object_state *value)
+{
+    struct wire_manifest manifest = wire_manifest_of(buf_slice(value->payload));
+    struct wire_part part;
+    while (value->part_count != 0 && wire_manifest_next(&manifest, &part) == ERR_OK)
+        if (!id128_is_none(part.upload))
+            return part.upload;
+    return value->upload;
+}
+
 bool cn_is_same_value(const struct cn_object_state *a, const struct cn_object_state *b)
 {
-    if (PLANTED(D18_RESTAMP_PURGES) || !a->exists || !b->exists ||
-        !id128_equal(a->upload, b->upload) || a->part_count != b->part_count)
+    if (PLANTED(D18_RESTAMP_PURGES) || !a->exists || !b->exists)
+        return false;
+    if ((wire_is_appended(a->multi) || wire_is_appended(b->multi)) &&
+        !PLANTED(R58_CHUNKS_GIVEN_AWAY))
+        return id128_equal(first_upload(a), first_upload(b));
+    if (!id128_equal(a->upload, b->upload) || a->part_count != b->part_count)
         return false;
     return a->part_count == 0 || slice_equal(buf_slice(a->payload), buf_slice(b->payload));
 }

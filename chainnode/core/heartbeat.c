@@ -5,14 +5,13 @@
 #include "chainnode/core/chain_report.h"
 #include "chainnode/core/disk_health.h"
 #include "chainnode/core/effects.h"
-#include "chainnode/core/entry.h"
 #include "chainnode/core/map.h"
+#include "chainnode/core/map_ack.h"
 #include "chainnode/core/membership.h"
 #include "chainnode/core/old_copy.h"
 #include "chainnode/core/quota_told.h"
 #include "chainnode/core/state.h"
 #include "chainnode/core/stored_map.h"
-#include "wire/version_id.h"
 
 enum { LINKS_MAX = 1024, TEXT_BYTES_MAX = 400 };
 
@@ -81,6 +80,11 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
     uint64_t sent_us = core->beat_sent_us[beat % CN_BEATS];
     if (reply->lease)
         take_lease(core, reply, PLANTED(R30_FROM_RECEIPT) ? core->now_us : sent_us);
+    if (reply->lease && sent_us >= core->clock_us) {
+        core->time_ms = reply->time_ms;
+        core->clock_ms = reply->clock_ms;
+        core->clock_us = sent_us;
+    }
 }
 
 /* ---- reports ---- */
@@ -172,34 +176,10 @@ static struct wire_link_report *collect_links(struct cn_core *core, uint32_t *re
     return links;
 }
 
-/* R37: a map in which a bucket is being deleted is acknowledged only when every put and every
- * delete marker that this head admitted into it before is decided. */
-static bool are_deleting_puts_decided(const struct cn_core *core)
-{
-    if (core->buckets_deleting == 0 || PLANTED(R37_UNDECIDED_ACKNOWLEDGED))
-        return true;
-    LIST_FOREACH (node, &core->active) {
-        const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
-        if (!cn_is_head(chain))
-            continue;
-        for (uint64_t lsn = chain->committed + 1; lsn <= chain->applied.lsn; lsn++) {
-            const struct wire_forward *f = &cn_entry_at(chain, lsn)->f;
-            const struct cn_bucket *bucket = map_get(&core->buckets, f->bucket);
-            bool is_marker = f->kind == WIRE_ENTRY_DELETE && wire_entry_has_version(f);
-            if ((f->kind == WIRE_ENTRY_PUT || is_marker) && bucket != NULL &&
-                bucket->state == WIRE_BUCKET_DELETING)
-                return false;
-        }
-    }
-    return true;
-}
-
 static void send_heartbeat(struct cn_core *core)
 {
     core->beat++;
     core->beat_sent_us[core->beat % CN_BEATS] = core->now_us;
-    if (are_deleting_puts_decided(core))
-        core->map_version_reported = core->map_version;
     bool is_full = core->is_full_report_wanted || core->beat == 1;
     core->is_full_report_wanted = false;
     struct wire_heartbeat beat = {
@@ -212,7 +192,6 @@ static void send_heartbeat(struct cn_core *core)
         .weight = core->options.weight,
         .pid = core->options.pid,
         .beat = core->beat,
-        .map_version = core->map_version_reported,
         .space_total = core->space_total,
         .space_free = core->space_free,
         .data_bytes = core->data_bytes,
@@ -225,6 +204,7 @@ static void send_heartbeat(struct cn_core *core)
     };
     beat.chains = collect_reports(core, is_full, &beat.chains_count);
     beat.links = collect_links(core, &beat.links_count);
+    cn_map_acknowledge(core, &beat);
     cn_disk_tell(core, &beat);
     cn_old_copies_tell(core, &beat);
     cn_quotas_tell(core, &beat);

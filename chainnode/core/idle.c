@@ -4,6 +4,7 @@
 #include "chainnode/core/positions.h"
 #include "chainnode/core/proof.h"
 #include "chainnode/core/state.h"
+#include "chainnode/core/sweep.h"
 #include "chainnode/core/sync_source.h"
 #include "chainnode/core/sync_target.h"
 
@@ -65,4 +66,5 @@ void cn_idle_tick(struct cn_core *core)
     LIST_FOREACH_SAFE (node, &core->active) {
         cn_idle_chain(core, CONTAINER_OF(node, struct cn_chain, active), false);
     }
+    cn_sweep_round(core);
 }

@@ -22,18 +22,27 @@ static uint64_t hash_of_pair(uint32_t chain, uint64_t a, uint64_t b)
     return mix(mix(chain, a), b);
 }
 
+struct id128 cn_staged_upload(const struct wire_forward *f)
+{
+    return id128_is_none(f->record) ? f->upload : f->record;
+}
+
 static bool has_upload(const struct wire_forward *f)
 {
     bool does_consume = f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_PART;
-    return (does_consume && !id128_is_none(f->upload)) || f->kind == WIRE_ENTRY_STAGE ||
+    return (does_consume && !id128_is_none(cn_staged_upload(f))) || f->kind == WIRE_ENTRY_STAGE ||
            f->kind == WIRE_ENTRY_ABORT;
 }
 
-/* A PUT of an assembled value ends the upload that it came from. */
+bool cn_completes_multi(const struct wire_forward *f)
+{
+    return f->kind == WIRE_ENTRY_PUT && f->part != 0 && !wire_is_appended(f->multi);
+}
+
 static bool has_multi(const struct wire_forward *f)
 {
     return f->kind == WIRE_ENTRY_OPEN || f->kind == WIRE_ENTRY_PART ||
-           f->kind == WIRE_ENTRY_CLOSE || (f->kind == WIRE_ENTRY_PUT && f->part != 0);
+           f->kind == WIRE_ENTRY_CLOSE || cn_completes_multi(f);
 }
 
 static uint64_t hash_of_multi(const struct wire_forward *f)
@@ -60,22 +69,29 @@ static bool index_hash(const struct wire_forward *f, enum cn_index_kind kind, ui
         return f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_DELETE ||
                f->kind == WIRE_ENTRY_UNCOVER;
     case CN_INDEX_UPLOAD:
-        *ret_hash = hash_of_pair(f->chain, f->upload.high, f->upload.low);
+        *ret_hash = hash_of_pair(f->chain, cn_staged_upload(f).high, cn_staged_upload(f).low);
         return has_upload(f);
     case CN_INDEX_SESSION:
         *ret_hash = hash_of_pair(f->chain, f->session, f->seq);
         return f->session != 0 && f->seq != 0;
     case CN_INDEX_MULTI:
+        if (!has_multi(f))
+            return false;
         *ret_hash = hash_of_multi(f);
-        return has_multi(f);
+        return true;
     case CN_INDEX_TOKEN:
+        if (!cn_token_is_remembered(f))
+            return false;
         *ret_hash = hash_of_token(f);
-        return cn_token_is_remembered(f);
+        return true;
     case CN_INDEX_VERSION:
         if (!wire_entry_has_version(f))
             return false;
         *ret_hash = hash_of_version(f->chain, f->bucket, f->key, wire_id_of(f->current));
         return true;
+    case CN_INDEX_HISTORY:
+        *ret_hash = mix(f->chain, f->bucket);
+        return f->history_first != 0;
     case CN_INDEX_COUNT:
         break;
     }
@@ -157,7 +173,8 @@ struct cn_entry *cn_index_upload(const struct cn_core *core, const struct cn_cha
     uint64_t hash = hash_of_pair(chain->id, id.high, id.low);
     for (struct cn_entry *at = map_get(&core->keys[CN_INDEX_UPLOAD], hash); at != NULL;
          at = at->older[CN_INDEX_UPLOAD])
-        if (at->f.chain == chain->id && at->f.origin.lsn <= limit && id128_equal(at->f.upload, id))
+        if (at->f.chain == chain->id && at->f.origin.lsn <= limit &&
+            id128_equal(cn_staged_upload(&at->f), id))
             return at;
     return NULL;
 }
@@ -205,6 +222,28 @@ struct cn_entry *cn_index_multi(const struct cn_core *core, const struct cn_chai
 struct cn_entry *cn_index_multi_before(const struct cn_entry *entry)
 {
     return first_of_multi(entry->older[CN_INDEX_MULTI], &entry->f, UINT64_MAX);
+}
+
+static struct cn_entry *first_of_history(struct cn_entry *at, uint32_t chain, uint64_t bucket,
+                                         uint64_t limit)
+{
+    while (at != NULL &&
+           (at->f.chain != chain || at->f.origin.lsn > limit || at->f.bucket != bucket))
+        at = at->older[CN_INDEX_HISTORY];
+    return at;
+}
+
+struct cn_entry *cn_index_history(const struct cn_core *core, const struct cn_chain *chain,
+                                  uint64_t bucket, uint64_t limit)
+{
+    return first_of_history(map_get(&core->keys[CN_INDEX_HISTORY], mix(chain->id, bucket)),
+                            chain->id, bucket, limit);
+}
+
+struct cn_entry *cn_index_history_before(const struct cn_entry *entry)
+{
+    return first_of_history(entry->older[CN_INDEX_HISTORY], entry->f.chain, entry->f.bucket,
+                            UINT64_MAX);
 }
 
 struct cn_entry *cn_index_token(const struct cn_core *core, const struct cn_chain *chain,

@@ -1,10 +1,15 @@
-/* Finding entries in memory by key, by upload, by (session, seq), by multipart upload, by token and
- * by version:
- * maps from a hash to the newest entry, each entry linking the older ones of the same hash. */
+/* Finding entries in memory by key, by upload, by (session, seq), by multipart upload, by token, by
+ * version and by history: maps from a hash to the newest entry, each entry linking the older ones
+ * of the same hash. */
 #ifndef CATENA_CHAINNODE_CORE_INDEX_H
 #define CATENA_CHAINNODE_CORE_INDEX_H
 
 #include "chainnode/core/cn_internal.h"
+
+/* The upload that an entry stages, publishes, appends or drops; none for most. */
+struct id128 cn_staged_upload(const struct wire_forward *f);
+/* A PUT of an assembled value ends the multipart upload that it came from. */
+bool cn_completes_multi(const struct wire_forward *f);
 
 void cn_index_add(struct cn_core *core, struct cn_entry *entry);
 void cn_index_remove(struct cn_core *core, struct cn_entry *entry);
@@ -34,5 +39,10 @@ struct cn_entry *cn_index_version(const struct cn_core *core, const struct cn_ch
                                   uint64_t limit);
 /* The entry before it that changes what the key shows, or NULL. */
 struct cn_entry *cn_index_key_before(const struct cn_entry *entry);
+/* Newest entry with lsn <= limit that changes the history of the bucket, or NULL; and the one
+ * before. */
+struct cn_entry *cn_index_history(const struct cn_core *core, const struct cn_chain *chain,
+                                  uint64_t bucket, uint64_t limit);
+struct cn_entry *cn_index_history_before(const struct cn_entry *entry);
 
 #endif

@@ -1,5 +1,6 @@
 #include "chainnode/core/keys.h"
 
+#include "chainnode/core/spaces.h"
 #include "chainnode/core/state.h"
 #include "placement/placement.h"
 
@@ -12,9 +13,10 @@ bool cn_has_key(const struct cn_core *core, const struct cn_chain *chain, uint64
                 struct slice key)
 {
     uint32_t founded = cn_chains_founded(core);
-    if (chain->row.splits == 0 || PLANTED(R50_OTHER_KEYS_TAKEN))
+    if (chain->row.splits == 0 || cn_is_chain_wide(bucket) || PLANTED(R50_OTHER_KEYS_TAKEN))
         return true;
-    return founded != 0 && pl_chain_after(bucket, key, founded, chain->row.splits) == chain->id;
+    return founded != 0 &&
+           pl_chain_after(cn_without_space(bucket), key, founded, chain->row.splits) == chain->id;
 }
 
 bool cn_is_split_so(const struct cn_core *core, const struct cn_chain *chain, uint32_t chain_count)

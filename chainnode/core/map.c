@@ -33,6 +33,11 @@ struct cn_peer *cn_peer(struct cn_core *core, uint32_t node)
     return map_get(&core->peers, node);
 }
 
+const struct cn_bucket *cn_bucket(const struct cn_core *core, uint64_t bucket)
+{
+    return map_get(&core->buckets, bucket);
+}
+
 struct slice cn_core_bucket_name(const struct cn_core *core, uint64_t bucket)
 {
     const struct cn_bucket *known = map_get(&core->buckets, bucket);

@@ -18,6 +18,8 @@ void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *re
         .chunk_bytes = f->chunk_bytes,
         .part_count = f->part,
         .multi = f->multi,
+        .protection = f->protection,
+        .retain_ms = f->retain_ms,
         .meta = f->meta,
         .payload = buf_ref(entry->payload),
     };
@@ -57,6 +59,8 @@ bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state
         .multi = row.multi,
         .kind = row.kind,
         .made = row.made,
+        .protection = row.protection,
+        .retain_ms = row.retain_ms,
         .meta = row.meta,
         .payload = buf_view(value, row.value_offset, value->length - row.value_offset),
         .row = value,

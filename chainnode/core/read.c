@@ -13,9 +13,16 @@
 #include "chainnode/core/refuse.h"
 #include "chainnode/core/rotten.h"
 #include "chainnode/core/rows_codec.h"
+#include "chainnode/core/spaces.h"
 #include "chainnode/core/state.h"
 #include "chainnode/core/versions.h"
 #include "wire/version_id.h"
+
+/* Where the row lies that is asked for. */
+static uint64_t row_bucket(const struct wire_get *get)
+{
+    return get->want_lock ? cn_in_space(CN_SPACE_LOCKS, get->bucket) : get->bucket;
+}
 
 static struct wire_object *reply_object(struct cn_core *core, const struct cn_chain *chain,
                                         uint64_t conn, uint64_t request, struct buf *value)
@@ -28,10 +35,16 @@ static struct wire_object *reply_object(struct cn_core *core, const struct cn_ch
     return &reply->u.object;
 }
 
-/* base/sealed.h. Given to the answer's last look at the object, so that it costs no read. */
+/* base/sealed.h, R58. Given to the answer's last look at the object, so that it costs no read. */
 static bool may_see(struct cn_core *core, uint64_t conn, const struct wire_get *get,
-                    struct slice meta)
+                    struct slice meta, struct id128 multi)
 {
+    if (wire_is_appended(multi) && get->want_value && !get->knows_appended) {
+        cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL,
+                  "records were appended to the object, which this program does not know: read it "
+                  "with a newer one");
+        return false;
+    }
     if (get->knows_sealed || !meta_is_sealed(meta))
         return true;
     cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL,
@@ -43,7 +56,7 @@ static bool may_see(struct cn_core *core, uint64_t conn, const struct wire_get *
 static void answer_version(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
                            const struct wire_get *get, const struct cn_object_state *version)
 {
-    if (!may_see(core, conn, get, version->meta))
+    if (!may_see(core, conn, get, version->meta, version->multi))
         return;
     bool has_value = get->want_value && buf_slice(version->payload).length > 0;
     struct buf *value = has_value ? buf_ref(version->payload) : NULL;
@@ -58,6 +71,8 @@ static void answer_version(struct cn_core *core, const struct cn_chain *chain, u
     object->chunk_bytes = version->chunk_bytes;
     object->part_count = version->part_count;
     object->multi = version->multi;
+    object->protection = version->protection;
+    object->retain_ms = version->retain_ms;
     object->id = cn_version_id(version);
     if ((version->kind & CN_VERSION_MARKER) != 0)
         object->id = wire_id_with_marker(object->id);
@@ -83,7 +98,7 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
             cn_refuse(core, conn, get->request, ERR_NO_KEY, NULL, NULL);
         return;
     }
-    if (!may_see(core, conn, get, f->meta))
+    if (!may_see(core, conn, get, f->meta, f->multi))
         return;
     struct buf *value = get->want_value ? buf_ref(entry->payload) : NULL;
     struct wire_object *object = reply_object(core, chain, conn, get->request, value);
@@ -97,6 +112,8 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
     object->chunk_bytes = f->chunk_bytes;
     object->part_count = f->part;
     object->multi = f->multi;
+    object->protection = f->protection;
+    object->retain_ms = f->retain_ms;
     object->id = wire_entry_has_version(f) ? cn_read_shown_id(entry) : id_of_before(core, get);
 }
 
@@ -128,7 +145,7 @@ static void answer_damaged(struct cn_core *core, struct cn_chain *chain, uint64_
 static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
                             const struct wire_get *get)
 {
-    struct cn_key key = cn_key_object(chain->id, get->bucket, get->key);
+    struct cn_key key = cn_key_object(chain->id, row_bucket(get), get->key);
     struct buf *stored = NULL;
     enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &stored);
     if (err == ERR_OK && stored == NULL) {
@@ -152,7 +169,7 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
             cn_disk_failed(core, err);
         return;
     }
-    if (!may_see(core, conn, get, row.meta)) {
+    if (!may_see(core, conn, get, row.meta, row.multi)) {
         buf_unref(stored);
         return;
     }
@@ -170,6 +187,8 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
     object->chunk_bytes = row.chunk_bytes;
     object->part_count = row.part_count;
     object->multi = row.multi;
+    object->protection = row.protection;
+    object->retain_ms = row.retain_ms;
     if (row.kind == 0)
         object->id = id_of_before(core, get);
     else
@@ -197,7 +216,7 @@ static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t c
 static bool is_open(const struct cn_core *core, const struct cn_chain *chain,
                     const struct wire_get *get, uint64_t limit)
 {
-    const struct cn_entry *entry = cn_index_key(core, chain, get->bucket, get->key, limit);
+    const struct cn_entry *entry = cn_index_key(core, chain, row_bucket(get), get->key, limit);
     if (cn_read_wants_version(get) && (entry == NULL || entry->f.origin.lsn <= chain->committed))
         entry = cn_index_version(core, chain, get->bucket, get->key, get->id, limit);
     return entry != NULL && entry->f.origin.lsn > chain->committed;
@@ -226,7 +245,7 @@ static void answer(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
         answer_that(core, chain, conn, get, limit);
         return;
     }
-    const struct cn_entry *entry = cn_index_key(core, chain, get->bucket, get->key, limit);
+    const struct cn_entry *entry = cn_index_key(core, chain, row_bucket(get), get->key, limit);
     if (entry != NULL)
         answer_from_memory(core, chain, conn, get, entry);
     else
@@ -255,6 +274,10 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
     if (get->key.length == 0 || get->key.length > BOUND_KEY_BYTES) {
         cn_refuse(core, event->conn, get->request,
                   get->key.length == 0 ? ERR_INVALID : ERR_TOO_LARGE, NULL, NULL);
+        return;
+    }
+    if (get->want_lock && !origin_is_none(get->id)) {
+        cn_refuse(core, event->conn, get->request, ERR_INVALID, NULL, "a lock has no versions");
         return;
     }
     struct cn_chain *chain = cn_chain_get(core, get->chain);

@@ -2,11 +2,13 @@
 
 #include "chainnode/core/admission.h"
 #include "chainnode/core/effects.h"
+#include "chainnode/core/fence.h"
 #include "chainnode/core/multipart.h"
 #include "chainnode/core/object.h"
 #include "chainnode/core/quota.h"
 #include "chainnode/core/recv_version.h"
 #include "chainnode/core/refuse.h"
+#include "chainnode/core/retention.h"
 #include "chainnode/core/session.h"
 #include "wire/version_id.h"
 
@@ -59,17 +61,31 @@ static bool is_noted(struct cn_core *core, const struct cn_chain *chain,
            cn_quota_admits(core, chain, admission, NULL);
 }
 
+static enum err decide(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
+                       struct cn_object_state *ret_next)
+{
+    enum err err = cn_fence_check(core, chain, admission);
+    if (err != ERR_OK)
+        return err;
+    if (admission->f.kind == WIRE_ENTRY_CLOSE)
+        return decide_upload(core, chain, admission);
+    if (admission->condition != WIRE_CONDITION_THAT) {
+        admission->change = admission->new_version != 0 ? WIRE_CHANGE_MARKED : WIRE_CHANGE_DELETED;
+        return decide_object(core, chain, admission);
+    }
+    err = cn_decide_removal(core, chain, admission, ret_next);
+    admission->change =
+        admission->f.kind == WIRE_ENTRY_DELETE ? WIRE_CHANGE_DELETED : WIRE_CHANGE_REMOVED;
+    return err;
+}
+
 /* Drops what it names, by an ordered outcome like any other. */
 static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
     struct wire_forward *f = &admission->f;
     struct cn_object_state next = {0};
-    if (f->kind == WIRE_ENTRY_CLOSE)
-        f->outcome = decide_upload(core, chain, admission);
-    else if (admission->condition == WIRE_CONDITION_THAT)
-        f->outcome = cn_decide_removal(core, chain, admission, &next);
-    else
-        f->outcome = decide_object(core, chain, admission);
+    f->outcome = decide(core, chain, admission, &next);
+    cn_retention_judge(core, chain, f);
     if (f->outcome == ERR_BUSY) {
         cn_refuse(core, admission->conn, admission->request, ERR_BUSY, NULL,
                   "too many versions of the key were removed just now");
@@ -78,6 +94,23 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
         cn_session_evict(core, chain, f->session);
     }
     cn_object_state_release(&next);
+}
+
+/* WIRE_VERSION_* of what a deletion puts; 0 without versioning. */
+static uint8_t marker_kind(const struct cn_core *core, uint64_t bucket)
+{
+    uint8_t kind = cn_version_kind(core, bucket);
+    return kind == 0 ? 0 : kind | WIRE_VERSION_MARKER;
+}
+
+void cn_delete_own(struct cn_core *core, struct cn_chain *chain, uint64_t bucket, struct slice key)
+{
+    struct cn_admission admission = {
+        .condition = WIRE_CONDITION_EXISTS,
+        .new_version = marker_kind(core, bucket),
+        .f = {.chain = chain->id, .kind = WIRE_ENTRY_DELETE, .bucket = bucket, .key = key},
+    };
+    order(core, chain, &admission);
 }
 
 void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
@@ -92,6 +125,8 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
         .map_version = request->map_version,
         .condition = request->condition,
         .match = request->match,
+        .lock = request->lock,
+        .fence = request->fence,
         .f = {.chain = request->chain,
               .kind = has_multi ? WIRE_ENTRY_CLOSE : WIRE_ENTRY_DELETE,
               .session = request->session,
@@ -112,13 +147,12 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
         cn_refuse(core, event->conn, request->request, ERR_INVALID, NULL, NULL);
         return;
     }
-    if (!has_multi && !is_that) {
-        uint8_t kind = cn_version_kind(core, request->bucket);
-        admission.new_version = kind == 0 ? 0 : kind | WIRE_VERSION_MARKER;
-    }
+    if (!has_multi && !is_that)
+        admission.new_version = marker_kind(core, request->bucket);
     struct cn_chain *chain = cn_admit_chain(core, &admission);
     if (chain == NULL || !cn_session_is_new(core, chain, &admission) ||
-        !cn_admit_room(core, chain, &admission, false))
+        !cn_admit_room(core, chain, &admission, false) ||
+        !cn_retention_admits(core, &admission, request->bypass, NULL))
         return;
     order(core, chain, &admission);
 }

@@ -6,5 +6,7 @@
 #include "chainnode/core/cn_internal.h"
 
 void cn_recv_delete(struct cn_core *core, const struct cn_event *event);
+/* The head deletes an object, if it is there, as a client would. */
+void cn_delete_own(struct cn_core *core, struct cn_chain *chain, uint64_t bucket, struct slice key);
 
 #endif

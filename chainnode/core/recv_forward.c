@@ -5,6 +5,7 @@
 #include "chainnode/core/halt.h"
 #include "chainnode/core/membership.h"
 #include "chainnode/core/positions.h"
+#include "chainnode/core/retention.h"
 #include "wire/version_id.h"
 
 static bool is_well_formed(const struct wire_forward *f, const struct buf *payload)
@@ -21,6 +22,8 @@ static bool is_intact(const struct wire_forward *f, const struct buf *payload)
 {
     bool has_bytes =
         f->kind == WIRE_ENTRY_STAGE || (wire_entry_has_value(f) && id128_is_none(f->upload));
+    if (f->spill.length > 0 && checksum_bytes(f->spill) != f->spill_checksum)
+        return false;
     return !has_bytes || checksum_bytes(buf_slice(payload)) == f->checksum;
 }
 
@@ -69,6 +72,10 @@ void cn_recv_forward(struct cn_core *core, const struct cn_event *event)
               (unsigned long long)chain->epoch, (unsigned long long)f->origin.epoch,
               (unsigned long long)f->origin.lsn);
         cn_ask_resend(core, chain);
+        return;
+    }
+    if (cn_retention_is_broken(core, chain, f)) {
+        cn_chain_halt(core, chain, "the head would destroy a version that object lock protects");
         return;
     }
     cn_entry_append(core, chain, cn_entry_new(f, payload));

@@ -114,8 +114,10 @@ enum err cn_decide_restamp(struct cn_admission *admission, const struct cn_objec
     f->chunk_bytes = newest->chunk_bytes;
     f->part = newest->part_count;
     f->multi = newest->multi;
+    f->protection = newest->protection;
+    f->retain_ms = newest->retain_ms;
     admission->payload = newest->payload;
-    if (keep_mtime)
+    if (keep_mtime || newest->protection != 0)
         admission->mtime_ms = newest->mtime_ms;
     return ERR_OK;
 }

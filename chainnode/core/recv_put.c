@@ -1,14 +1,18 @@
 #include "chainnode/core/recv_put.h"
 
+#include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/admission.h"
 #include "chainnode/core/effects.h"
+#include "chainnode/core/fence.h"
 #include "chainnode/core/map.h"
 #include "chainnode/core/object.h"
 #include "chainnode/core/quota.h"
+#include "chainnode/core/recv_append.h"
 #include "chainnode/core/recv_multipart.h"
 #include "chainnode/core/recv_version.h"
 #include "chainnode/core/refuse.h"
+#include "chainnode/core/retention.h"
 #include "chainnode/core/session.h"
 #include "chainnode/core/token.h"
 #include "chainnode/core/upload_state.h"
@@ -48,7 +52,8 @@ static enum err check_shape(const struct cn_admission *admission, unsigned step)
     const struct wire_forward *f = &admission->f;
     struct slice payload = buf_slice(admission->payload);
     if (f->session == 0 || f->seq == 0 || f->seq_floor > f->seq ||
-        admission->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_AMEND)
+        admission->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_APPEND ||
+        wire_is_appended(f->multi))
         return ERR_INVALID;
     bool has_multi = !id128_is_none(f->multi);
     bool has_chunks = (f->upload.high | f->upload.low | f->chunk_count | f->chunk_bytes) != 0;
@@ -64,10 +69,10 @@ static enum err check_shape(const struct cn_admission *admission, unsigned step)
     case WIRE_PUT_OPEN:
     case WIRE_PUT_RESTAMP:
     case WIRE_PUT_AMEND:
-        return has_chunks || f->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
     case WIRE_PUT_PROTECT:
+        return has_chunks || f->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
     case WIRE_PUT_APPEND:
-        break;
+        return f->part != 0 || f->size == 0 ? ERR_INVALID : check_value(f, payload.length);
     }
     return ERR_INVALID;
 }
@@ -86,6 +91,9 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
                        struct buf **ret_manifest)
 {
     struct origin id = {.epoch = put->multi.high, .lsn = put->multi.low};
+    enum err err = cn_fence_check(core, chain, admission);
+    if (err != ERR_OK)
+        return err;
     switch ((enum wire_put_step)put->step) {
     case WIRE_PUT_VALUE:
         return decide_value(core, chain, admission, newest);
@@ -100,8 +108,14 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
     case WIRE_PUT_AMEND:
         return cn_decide_amend(core, chain, admission, id, put->keep_mtime, newest, ret_older);
     case WIRE_PUT_PROTECT:
+        err = origin_is_none(id)
+                  ? cn_decide_restamp(admission, newest, true)
+                  : cn_decide_amend(core, chain, admission, id, true, newest, ret_older);
+        admission->f.meta = ret_older->exists ? ret_older->meta : newest->meta;
+        return err;
     case WIRE_PUT_APPEND:
-        break;
+        err = decide_value(core, chain, admission, newest);
+        return err == ERR_OK ? cn_decide_append(core, chain, admission, newest, ret_manifest) : err;
     }
     IMPOSSIBLE("the shape was checked");
 }
@@ -109,7 +123,7 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
 static bool needs_newest(const struct cn_core *core, const struct wire_put *put)
 {
     return put->condition != WIRE_CONDITION_NONE || put->step == WIRE_PUT_OPEN ||
-           put->step == WIRE_PUT_RESTAMP || put->step == WIRE_PUT_AMEND ||
+           put->step == WIRE_PUT_APPEND || cn_step_keeps_value(put->step) ||
            cn_bucket_versioning(core, put->bucket) != WIRE_VERSIONING_OFF ||
            cn_quota_concerns(core, put->bucket);
 }
@@ -118,7 +132,8 @@ static bool has_room(struct cn_core *core, const struct cn_chain *chain,
                      struct cn_admission *admission, const struct wire_put *put,
                      const struct cn_object_state *newest)
 {
-    if (!cn_quota_concerns(core, put->bucket) || put->step == WIRE_PUT_AMEND)
+    if (!cn_quota_concerns(core, put->bucket) || put->step == WIRE_PUT_AMEND ||
+        put->step == WIRE_PUT_PROTECT)
         return true;
     return put->step == WIRE_PUT_RESTAMP ? cn_quota_admits(core, chain, admission, newest)
                                          : cn_version_has_room(core, chain, admission, newest);
@@ -146,8 +161,11 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
         admission->payload = manifest;
     admission->f.outcome = err;
     if (!core->is_dead && (err != ERR_OK || has_room(core, chain, admission, put, &newest))) {
-        if (err == ERR_OK)
+        if (err == ERR_OK) {
             cn_version_of_put(core, chain, admission, put->step, &newest);
+            cn_retention_assign(core, &admission->f, put);
+            cn_retention_judge(core, chain, &admission->f);
+        }
         cn_admit(core, chain, admission);
         cn_session_evict(core, chain, put->session);
     }
@@ -163,10 +181,27 @@ static uint8_t kind_of(const struct wire_put *put)
     return put->step == WIRE_PUT_PART ? WIRE_ENTRY_PART : WIRE_ENTRY_PUT;
 }
 
+/* By enum wire_put_step; uploads that are not complete change no object. */
+static const uint8_t change_of[WIRE_PUT_APPEND + 1] = {
+    [WIRE_PUT_VALUE] = WIRE_CHANGE_PUT,         [WIRE_PUT_COMPLETE] = WIRE_CHANGE_COMPLETED,
+    [WIRE_PUT_RESTAMP] = WIRE_CHANGE_RESTAMPED, [WIRE_PUT_AMEND] = WIRE_CHANGE_RESTAMPED,
+    [WIRE_PUT_PROTECT] = WIRE_CHANGE_PROTECTED, [WIRE_PUT_APPEND] = WIRE_CHANGE_APPENDED,
+};
+
+/* A version never changes its bytes, and owns its chunks alone (R53). */
+static bool may_append(struct cn_core *core, const struct cn_admission *admission)
+{
+    if (cn_bucket_versioning(core, admission->f.bucket) == WIRE_VERSIONING_OFF)
+        return cn_admit_level(core, admission, FEATURES_APPEND);
+    cn_refuse(core, admission->conn, admission->request, ERR_UNSUPPORTED, NULL,
+              "the bucket keeps versions, and these never change: append in a bucket without");
+    return false;
+}
+
 void cn_recv_put(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_put *put = &event->message->u.put;
-    bool is_amend = put->step == WIRE_PUT_AMEND;
+    bool is_amend = put->step == WIRE_PUT_AMEND || put->step == WIRE_PUT_PROTECT;
     struct cn_admission admission = {
         .conn = event->conn,
         .request = put->request,
@@ -174,6 +209,8 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
         .map_version = put->map_version,
         .condition = put->condition,
         .match = put->match,
+        .lock = put->lock,
+        .fence = put->fence,
         .payload = event->message->payload,
         .message = event->message,
         .f = {.chain = put->chain,
@@ -200,6 +237,7 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
         cn_refuse(core, event->conn, put->request, err, NULL, NULL);
         return;
     }
+    admission.change = change_of[put->step];
     struct cn_chain *chain = cn_admit_chain(core, &admission);
     if (chain == NULL)
         return;
@@ -207,7 +245,11 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
     if ((is_looked_up && !cn_session_is_new(core, chain, &admission)) ||
         !cn_token_is_new(core, chain, &admission) || !cn_admit_room(core, chain, &admission, true))
         return;
-    bool is_inline = put->step == WIRE_PUT_VALUE && id128_is_none(put->upload);
+    bool is_append = put->step == WIRE_PUT_APPEND;
+    if ((is_append && !may_append(core, &admission)) ||
+        !cn_retention_admits(core, &admission, put->bypass, put))
+        return;
+    bool is_inline = (put->step == WIRE_PUT_VALUE || is_append) && id128_is_none(put->upload);
     if ((is_inline || put->step == WIRE_PUT_COMPLETE) &&
         checksum_bytes(buf_slice(admission.payload)) != put->checksum) {
         cn_refuse(core, event->conn, put->request, ERR_CORRUPT, NULL,

@@ -11,6 +11,11 @@
 
 static const struct origin above_all = {UINT64_MAX, UINT64_MAX};
 
+bool cn_step_keeps_value(unsigned step)
+{
+    return step == WIRE_PUT_RESTAMP || step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT;
+}
+
 uint8_t cn_version_kind(const struct cn_core *core, uint64_t bucket)
 {
     switch ((enum wire_versioning)cn_bucket_versioning(core, bucket)) {
@@ -36,6 +41,8 @@ static void take_value(struct cn_admission *admission, const struct cn_object_st
     f->chunk_bytes = version->chunk_bytes;
     f->part = version->part_count;
     f->multi = version->multi;
+    f->protection = version->protection;
+    f->retain_ms = version->retain_ms;
     f->made = version->kind != 0 ? version->made : version->version;
     admission->payload = version->payload;
     admission->mtime_ms = version->mtime_ms;
@@ -90,7 +97,7 @@ void cn_version_of_put(struct cn_core *core, struct cn_chain *chain, struct cn_a
 {
     struct wire_forward *f = &admission->f;
     uint8_t kind = cn_version_kind(core, f->bucket);
-    bool is_restamp = step == WIRE_PUT_RESTAMP || step == WIRE_PUT_AMEND;
+    bool is_restamp = cn_step_keeps_value(step);
     if (f->kind != WIRE_ENTRY_PUT || (kind == 0 && !(is_restamp && newest->kind != 0)))
         return;
     cn_keep_null_version(core, chain, f, newest);

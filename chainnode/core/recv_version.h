@@ -4,6 +4,8 @@
 
 #include "chainnode/core/cn_internal.h"
 
+/* Of enum wire_put_step: it changes what goes with a value, and makes no new version. */
+bool cn_step_keeps_value(unsigned step);
 /* What a new value or a delete marker is: WIRE_VERSION_*; 0 without versioning. */
 uint8_t cn_version_kind(const struct cn_core *core, uint64_t bucket);
 /* cn_quota_admits for a new value, or a chunk of one: what stays as an older version frees nothing.

@@ -11,7 +11,9 @@ void cn_updated(struct cn_core *core, const struct cn_chain *chain, uint64_t con
     updated->request = request;
     updated->chain = chain->id;
     updated->epoch = chain->epoch;
-    updated->outcome = outcome;
+    /* Programs of older releases meet protected versions too; the rest they never ask for. */
+    updated->outcome = outcome == ERR_PROTECTED ? ERR_ACCESS : outcome;
+    updated->exactly = outcome == ERR_PROTECTED ? outcome : 0;
     updated->version = version;
     updated->current = current;
     updated->replicas_durable = chain->row.members_count;

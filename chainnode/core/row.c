@@ -195,6 +195,12 @@ static void install_bucket(struct cn_core *core, const struct wire_bucket_info *
     }
     bucket->state = info->state;
     bucket->versioning = info->versioning;
+    bucket->has_object_lock = info->object_lock;
+    bucket->retention = info->retention & WIRE_PROTECT_MODES;
+    /* With all leap days that there can be: never shorter than by the calendar. */
+    bucket->retention_days =
+        info->retention_days + info->retention_years * 365 + (info->retention_years + 3) / 4;
+    bucket->history = info->history;
     if (bucket->state == WIRE_BUCKET_DELETING)
         core->buckets_deleting++;
 }
@@ -301,6 +307,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     cn_stored_map_end(core, config);
     cn_config_pages_drop(core);
     core->map_version = config->version;
+    core->polls_due_us = 0; /* a bucket or its history may be gone */
     cn_lease_installed(core);
     core->is_beat_wanted = true;
     core->are_peers_stale = true;

@@ -9,9 +9,10 @@ enum {
     FORMAT_VERSIONS = 3, /* of a bucket with versions */
     STATE_BYTES = 1 + 16 + 8 + 8 + 8 + 1,
     OBJECT_FIXED_BYTES = 1 + 16 + 8 + 8 + 8 + 16 + 4 + 4 + 4,
-    OBJECT_PARTS_BYTES = 4 + 16, /* more, in FORMAT_PARTS and FORMAT_VERSIONS */
-    OBJECT_MORE_HEAD = 2,        /* and after it, in FORMAT_VERSIONS: how many bytes follow, */
-    OBJECT_MORE_BYTES = 1 + 16,  /* of which these are known */
+    OBJECT_PARTS_BYTES = 4 + 16,     /* more, in FORMAT_PARTS and FORMAT_VERSIONS */
+    OBJECT_MORE_HEAD = 2,            /* and after it, in FORMAT_VERSIONS: how many bytes follow, */
+    OBJECT_MORE_BYTES = 1 + 16,      /* of which these are known, */
+    OBJECT_PROTECTION_BYTES = 1 + 8, /* and these, if it is protected (R54) */
     UPLOAD_FIXED_BYTES = 1 + 8 + 4 + 4 + 8 + 8 + 4,
     SESSION_BYTES = 1 + 8 + 8 + 8,
     OUTCOME_BYTES = 1 + 4 + 16 + 16,
@@ -21,7 +22,7 @@ enum {
 };
 
 _Static_assert(8 + CN_KEY_BYTES_MAX + OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD +
-                       OBJECT_MORE_BYTES + (int)BOUND_META_BYTES +
+                       OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES + (int)BOUND_META_BYTES +
                        (int)BOUND_PARTS * WIRE_PART_BYTES_MAX <=
                    (int)BOUND_FRAME_PAYLOAD_BYTES,
                "the longest object row fits one range of a copy");
@@ -162,10 +163,11 @@ void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_st
  * used. */
 static bool has_value(const struct cn_object_row *row, size_t length)
 {
+    size_t tail_max = wire_is_appended(row->multi) ? WIRE_GROWN_CHUNK_BYTES : 0;
     if (row->part_count != 0)
         return row->part_count <= BOUND_PARTS && id128_is_none(row->upload) &&
                length >= (size_t)row->part_count * WIRE_PART_FIXED_BYTES &&
-               length <= (size_t)row->part_count * WIRE_PART_BYTES_MAX;
+               length <= (size_t)row->part_count * WIRE_PART_BYTES_MAX + tail_max;
     bool is_inline = id128_is_none(row->upload);
     return length == (is_inline ? row->size : 0);
 }
@@ -180,6 +182,11 @@ static size_t read_version(struct slice value, struct cn_object_row *row)
     size_t more = (size_t)in[0] << 8 | in[1];
     row->kind = in[2];
     row->made = get_origin(in + 3);
+    if (more >= OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES &&
+        value.length >= head + OBJECT_MORE_HEAD + more) {
+        row->protection = in[OBJECT_MORE_HEAD + OBJECT_MORE_BYTES];
+        row->retain_ms = bytes_get_u64(in + OBJECT_MORE_HEAD + OBJECT_MORE_BYTES + 1);
+    }
     bool is_sound = (row->kind & CN_VERSION_HAS) != 0 && row->kind < 2 * CN_VERSION_SHOWN;
     return is_sound && more >= OBJECT_MORE_BYTES ? head + OBJECT_MORE_HEAD + more : 0;
 }
@@ -210,6 +217,8 @@ bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
         .value_offset = fixed + (size_t)meta,
         .kind = version.kind,
         .made = version.made,
+        .protection = version.protection,
+        .retain_ms = version.retain_ms,
     };
     if (has_parts) {
         const uint8_t *more = value.data + OBJECT_FIXED_BYTES;
@@ -249,12 +258,23 @@ void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry)
                  slice_of(value, length + f->meta.length), entry->payload);
 }
 
+void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
+                       const struct cn_row_facts *facts, struct buf *payload)
+{
+    uint8_t value[OBJECT_FIXED_BYTES] = {FORMAT};
+    put_origin(value + 1, facts->version);
+    bytes_put_u64(value + 17, facts->bytes);
+    bytes_put_u64(value + 25, facts->checksum);
+    kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(key), slice_of(value, sizeof value),
+                 payload);
+}
+
 void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
                         const struct cn_object_row *row, struct buf *payload)
 {
     PRE((row->kind & CN_VERSION_HAS) != 0 && row->meta.length <= BOUND_META_BYTES);
     uint8_t value[OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD + OBJECT_MORE_BYTES +
-                  BOUND_META_BYTES];
+                  OBJECT_PROTECTION_BYTES + BOUND_META_BYTES];
     value[0] = FORMAT_VERSIONS;
     put_origin(value + 1, row->version);
     bytes_put_u64(value + 17, row->size);
@@ -269,10 +289,15 @@ void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
     id128_put(out + 4, row->multi);
     out += OBJECT_PARTS_BYTES;
     out[0] = 0;
-    out[1] = OBJECT_MORE_BYTES;
+    out[1] = OBJECT_MORE_BYTES + (row->protection != 0 ? OBJECT_PROTECTION_BYTES : 0);
     out[2] = row->kind;
     put_origin(out + 3, row->made);
     out += OBJECT_MORE_HEAD + OBJECT_MORE_BYTES;
+    if (row->protection != 0) {
+        out[0] = row->protection;
+        bytes_put_u64(out + 1, row->retain_ms);
+        out += OBJECT_PROTECTION_BYTES;
+    }
     if (row->meta.length > 0)
         memcpy(out, row->meta.data, row->meta.length);
     kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(key),

@@ -17,6 +17,9 @@ bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row);
 void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_state_row *row);
 bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row);
 void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry);
+/* In the form of an object with neither a time nor metadata (spaces.h). */
+void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
+                       const struct cn_row_facts *facts, struct buf *payload);
 /* In buckets with versions; the payload is the inline value or the manifest. */
 void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
                         const struct cn_object_row *row, struct buf *payload);

@@ -1,6 +1,7 @@
 #include "chainnode/core/rows_log.h"
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "chainnode/core/cn_internal.h"
 #include "chainnode/core/entry.h"
 #include "chainnode/core/rows_codec.h"
@@ -10,10 +11,13 @@ enum {
     FORMAT = 1,
     FORMAT_MORE = 2,     /* with what only few entries have */
     FORMAT_VERSIONS = 3, /* and with a version that is older than the entry (D47) */
+    FORMAT_LEVEL_5 =
+        4, /* and with history, protection or an append; its spill follows the metadata */
     KEY_BYTES = 4 + 8,
     FIXED_BYTES = 2 + 8 + 16 + 24 + 4 + 16 + 8 + 24 + 16 + 8 + 4 + 4,
     MORE_BYTES = 16 + 4 + 16 + 8 + 16,
     VERSIONS_BYTES = 16 + 1,
+    LEVEL_5_BYTES = 2 + 28 + 17 + 16 + 32,
 };
 
 struct reader {
@@ -51,6 +55,8 @@ static struct origin read_origin(struct reader *reader)
 /* An entry has one image. */
 static uint8_t format_of(const struct wire_forward *f)
 {
+    if ((f->flags | f->history_first | f->protection | f->time_ms | f->spill.length) != 0)
+        return FORMAT_LEVEL_5;
     if (!origin_is_none(f->made) || f->shown != 0)
         return FORMAT_VERSIONS;
     bool has_more = !id128_is_none(f->multi) || !id128_is_none(f->token) ||
@@ -61,7 +67,8 @@ static uint8_t format_of(const struct wire_forward *f)
 static size_t fixed_bytes(uint8_t format)
 {
     return (size_t)FIXED_BYTES + (format >= FORMAT_MORE ? MORE_BYTES : 0) +
-           (format == FORMAT_VERSIONS ? VERSIONS_BYTES : 0);
+           (format >= FORMAT_VERSIONS ? VERSIONS_BYTES : 0) +
+           (format >= FORMAT_LEVEL_5 ? LEVEL_5_BYTES : 0);
 }
 
 static void read_more(struct reader *reader, struct wire_forward *f)
@@ -74,11 +81,29 @@ static void read_more(struct reader *reader, struct wire_forward *f)
     f->token_floor = read_u64(reader);
 }
 
+static void read_level_5(struct reader *reader, struct wire_forward *f)
+{
+    f->flags = *reader->at++;
+    f->change = *reader->at++;
+    f->history_first = read_u64(reader);
+    f->history_next = read_u64(reader);
+    f->history_bytes = read_u64(reader);
+    f->history_dropped = read_u32(reader);
+    f->protection = *reader->at++;
+    f->retain_ms = read_u64(reader);
+    f->time_ms = read_u64(reader);
+    f->record = read_id(reader);
+    f->spill.length = read_u32(reader);
+    f->spill_upload = read_id(reader);
+    f->spill_index = read_u32(reader);
+    f->spill_checksum = read_u64(reader);
+}
+
 bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_forward *ret_f,
                            size_t *ret_payload_offset)
 {
     if (key.length != KEY_BYTES || value.length < FIXED_BYTES || value.data[0] < FORMAT ||
-        value.data[0] > FORMAT_VERSIONS || value.data[1] > WIRE_ENTRY_AMEND)
+        value.data[0] > FORMAT_LEVEL_5 || value.data[1] > WIRE_ENTRY_AMEND)
         return false;
     size_t fixed = fixed_bytes(value.data[0]);
     struct reader reader = {.at = value.data + 2};
@@ -105,15 +130,18 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_for
         return false;
     if (value.data[0] >= FORMAT_MORE)
         read_more(&reader, &f);
-    if (value.data[0] == FORMAT_VERSIONS) {
+    if (value.data[0] >= FORMAT_VERSIONS) {
         f.made = read_origin(&reader);
         f.shown = *reader.at++;
     }
-    if (format_of(&f) != value.data[0])
+    if (value.data[0] >= FORMAT_LEVEL_5)
+        read_level_5(&reader, &f);
+    size_t offset = fixed + (size_t)key_length + meta_length + f.spill.length;
+    if (format_of(&f) != value.data[0] || value.length < offset)
         return false;
     f.key = slice_of(reader.at, key_length);
     f.meta = slice_of(reader.at + key_length, meta_length);
-    size_t offset = fixed + (size_t)key_length + meta_length;
+    f.spill.data = reader.at + key_length + meta_length;
     bool is_chunk = f.kind == WIRE_ENTRY_STAGE; /* its bytes have a row of their own */
     struct slice payload = slice_of(value.data + offset, value.length - offset);
     if (f.origin.lsn > CN_LSN_MAX || f.previous.lsn + 1 != f.origin.lsn ||
@@ -164,10 +192,30 @@ static void write_more(struct writer *writer, const struct wire_forward *f)
     write_u64(writer, f->token_floor);
 }
 
+static void write_level_5(struct writer *writer, const struct wire_forward *f)
+{
+    *writer->at++ = f->flags;
+    *writer->at++ = f->change;
+    write_u64(writer, f->history_first);
+    write_u64(writer, f->history_next);
+    write_u64(writer, f->history_bytes);
+    write_u32(writer, f->history_dropped);
+    *writer->at++ = f->protection;
+    write_u64(writer, f->retain_ms);
+    write_u64(writer, f->time_ms);
+    write_id(writer, f->record);
+    write_u32(writer, (uint32_t)f->spill.length);
+    write_id(writer, f->spill_upload);
+    write_u32(writer, f->spill_index);
+    write_u64(writer, f->spill_checksum);
+}
+
 void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
     const struct wire_forward *f = &entry->f;
-    uint8_t value[FIXED_BYTES + MORE_BYTES + VERSIONS_BYTES + BOUND_KEY_BYTES + BOUND_META_BYTES];
+    uint8_t usual[FIXED_BYTES + MORE_BYTES + VERSIONS_BYTES + LEVEL_5_BYTES + BOUND_KEY_BYTES +
+                  BOUND_META_BYTES];
+    uint8_t *value = f->spill.length == 0 ? usual : mem_alloc(sizeof usual + f->spill.length);
     value[0] = format_of(f);
     value[1] = f->kind;
     struct writer writer = {.at = value + 2};
@@ -192,25 +240,48 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     INVARIANT(writer.at == value + FIXED_BYTES);
     if (value[0] >= FORMAT_MORE)
         write_more(&writer, f);
-    if (value[0] == FORMAT_VERSIONS) {
+    if (value[0] >= FORMAT_VERSIONS) {
         write_u64(&writer, f->made.epoch);
         write_u64(&writer, f->made.lsn);
         *writer.at++ = f->shown;
     }
+    if (value[0] >= FORMAT_LEVEL_5)
+        write_level_5(&writer, f);
     write_bytes(&writer, f->key);
     write_bytes(&writer, f->meta);
+    write_bytes(&writer, f->spill);
     struct cn_key key = cn_key_pending(f->chain, f->origin.lsn);
     kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
                  slice_of(value, (size_t)(writer.at - value)),
                  wire_entry_has_value(f) ? entry->payload : NULL);
+    if (value != usual)
+        mem_free(value);
+}
+
+static void put_chunk(struct kv_batch *batch, const struct cn_key *key, uint64_t checksum,
+                      struct buf *bytes)
+{
+    uint8_t head[8];
+    bytes_put_u64(head, checksum);
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(key), slice_of(head, sizeof head), bytes);
 }
 
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch)
 {
     const struct wire_forward *f = &entry->f;
     struct cn_key key = cn_key_chunk(f->chain, f->upload, f->chunk_count);
-    uint8_t checksum[8];
-    bytes_put_u64(checksum, f->checksum);
-    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), slice_of(checksum, sizeof checksum),
-                 entry->payload);
+    put_chunk(batch, &key, f->checksum, entry->payload);
+}
+
+void cn_spill_write(const struct wire_forward *f, struct kv_batch *batch)
+{
+    uint32_t index = f->spill_index;
+    for (size_t at = 0; at < f->spill.length; at += WIRE_GROWN_CHUNK_BYTES) {
+        size_t left = f->spill.length - at;
+        struct buf *bytes = buf_copy(slice_of(
+            f->spill.data + at, left < WIRE_GROWN_CHUNK_BYTES ? left : WIRE_GROWN_CHUNK_BYTES));
+        struct cn_key key = cn_key_chunk(f->chain, f->spill_upload, index++);
+        put_chunk(batch, &key, checksum_bytes(buf_slice(bytes)), bytes);
+        buf_unref(bytes);
+    }
 }

@@ -11,5 +11,7 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_for
 void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry);
 /* The bytes of a STAGE entry into the chunks family. */
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch);
+/* The chunks that an append has filled (R58). */
+void cn_spill_write(const struct wire_forward *f, struct kv_batch *batch);
 
 #endif

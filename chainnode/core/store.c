@@ -12,6 +12,7 @@
 #include "chainnode/core/foreign.h"
 #include "chainnode/core/list.h"
 #include "chainnode/core/old_copy.h"
+#include "chainnode/core/poll.h"
 #include "chainnode/core/positions_send.h"
 #include "chainnode/core/proof.h"
 #include "chainnode/core/purge.h"
@@ -60,6 +61,7 @@ static void write_pending(struct cn_core *core, struct cn_chain *chain, struct k
         cn_pending_row_put(batch, entry);
         if (entry->f.kind == WIRE_ENTRY_STAGE && !PLANTED(R12_CHUNK_NOT_DURABLE))
             cn_chunk_write(entry, batch); /* in the same batch: R12 */
+        cn_spill_write(&entry->f, batch);
         cn_twin_follow(core, chain, &entry->f, batch, from);
     }
 }
@@ -252,6 +254,7 @@ void cn_flush(struct cn_core *core)
             list_remove(&chain->dirty);
     }
     cn_lists_retry(core);
+    cn_polls_retry(core);
 }
 
 static void settle(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)

@@ -12,6 +12,8 @@ enum {
     NODE_HEAD = 31,
     BUCKET_HEAD = 10,
     VERSIONING_SHIFT = 4,
+    BUCKET_HAS_MORE = 0x80, /* beside the state: before the name come */
+    BUCKET_MORE = 18,       /* object lock u8, mode u8, days u32, years u32, history u64 */
     VERSION_BYTES = 17,
     VERSION_SPLITS_BYTES = 25, /* since chains were split, or are to be (R50) */
     NUMBER_BYTES = 9,
@@ -131,9 +133,19 @@ void cn_stored_map_bucket(struct cn_core *core, const struct wire_bucket_info *i
     }
     /* Two bits: a release without versions has written and read the state alone there. */
     uint8_t state = (uint8_t)(info->state | info->versioning << VERSIONING_SHIFT);
-    uint8_t value[BUCKET_HEAD + BOUND_BUCKET_NAME_MAX] = {FORMAT, state};
+    uint8_t value[BUCKET_HEAD + BUCKET_MORE + BOUND_BUCKET_NAME_MAX] = {FORMAT, state};
     bytes_put_u64(value + 2, info->created_ms);
-    uint8_t *end = put_text(value + BUCKET_HEAD, info->name);
+    uint8_t *end = value + BUCKET_HEAD;
+    if (info->object_lock || info->history != 0) {
+        value[1] |= BUCKET_HAS_MORE;
+        end[0] = info->object_lock ? 1 : 0;
+        end[1] = info->retention;
+        bytes_put_u32(end + 2, info->retention_days);
+        bytes_put_u32(end + 6, info->retention_years);
+        bytes_put_u64(end + 10, info->history);
+        end += BUCKET_MORE;
+    }
+    end = put_text(end, info->name);
     put(core, key, value, (size_t)(end - value));
 }
 
@@ -282,17 +294,28 @@ static bool add_node(struct page *page, uint32_t node, struct slice value)
 static bool add_bucket(struct page *page, uint64_t bucket, struct slice value)
 {
     struct wire_config *config = &page->message.u.config;
-    if (value.length < BUCKET_HEAD || value.length > BUCKET_HEAD + BOUND_BUCKET_NAME_MAX)
+    bool has_more = value.length >= BUCKET_HEAD && (value.data[1] & BUCKET_HAS_MORE) != 0;
+    size_t head = BUCKET_HEAD + (has_more ? BUCKET_MORE : 0);
+    if (value.length < head || value.length > head + BOUND_BUCKET_NAME_MAX)
         return false;
     uint8_t *name = page->names[config->buckets_count];
-    memcpy(name, value.data + BUCKET_HEAD, value.length - BUCKET_HEAD);
-    page->buckets[config->buckets_count++] = (struct wire_bucket_info){
+    memcpy(name, value.data + head, value.length - head);
+    struct wire_bucket_info *info = &page->buckets[config->buckets_count++];
+    *info = (struct wire_bucket_info){
         .bucket = bucket,
         .state = value.data[1] & ((1u << VERSIONING_SHIFT) - 1),
-        .versioning = value.data[1] >> VERSIONING_SHIFT,
+        .versioning = (value.data[1] >> VERSIONING_SHIFT) & 3,
         .created_ms = bytes_get_u64(value.data + 2),
-        .name = slice_of(name, value.length - BUCKET_HEAD),
+        .name = slice_of(name, value.length - head),
     };
+    if (has_more) {
+        const uint8_t *more = value.data + BUCKET_HEAD;
+        info->object_lock = more[0] != 0;
+        info->retention = more[1];
+        info->retention_days = bytes_get_u32(more + 2);
+        info->retention_years = bytes_get_u32(more + 6);
+        info->history = bytes_get_u64(more + 10);
+    }
     return true;
 }
 

@@ -17,6 +17,7 @@
 #include "chainnode/core/rows_multi.h"
 #include "chainnode/core/rows_sum.h"
 #include "chainnode/core/rows_version.h"
+#include "chainnode/core/spaces.h"
 #include "chainnode/core/state.h"
 #include "chainnode/core/twin_state.h"
 #include "placement/placement.h"
@@ -142,8 +143,9 @@ void cn_twin_tick(struct cn_core *core)
 static bool is_upper(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                      struct slice key)
 {
-    return pl_chain_after(bucket, key, cn_chains_founded(core), chain->row.splits + 1) ==
-           chain->twin->half->id;
+    return cn_is_chain_wide(bucket) ||
+           pl_chain_after(cn_without_space(bucket), key, cn_chains_founded(core),
+                          chain->row.splits + 1) == chain->twin->half->id;
 }
 
 void cn_twin_look(const struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f)
@@ -159,7 +161,7 @@ static bool is_followed(const struct cn_twin *twin, const struct wire_forward *f
     if (op->family == CN_FAMILY_META || op->family == CN_FAMILY_PENDING)
         return false;
     if (op->family != CN_FAMILY_SESSIONS && op->family != CN_FAMILY_TOKENS &&
-        f->kind != WIRE_ENTRY_ABORT && !twin->is_following)
+        f->kind != WIRE_ENTRY_ABORT && !cn_twin_gets(twin, op->family, op->key))
         return false;
     /* Chunks have no turn of their own; and what a purge finds is not missed by anybody. */
     return op->kind != KV_OP_PUT || op->family == CN_FAMILY_CHUNKS ||

@@ -1,6 +1,7 @@
 #include "chainnode/core/twin_state.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/spaces.h"
 
 /* The order matters. Chunks are named by an open upload, then by a part or an object, then by the
  * object that the parts became. Names move only towards what is copied later, so none is missed. */
@@ -18,6 +19,11 @@ bool cn_twin_has(const struct cn_twin *twin, unsigned family, struct slice key)
             return true;
     return cn_twin_family(twin->step) == family &&
            slice_compare(key, cn_key_slice(&twin->cursor)) <= 0;
+}
+
+bool cn_twin_gets(const struct cn_twin *twin, unsigned family, struct slice key)
+{
+    return twin->is_following || (cn_row_is_chain_wide(family, key) && !PLANTED(R56_HALF_WITHOUT));
 }
 
 struct cn_key cn_twin_key(const struct cn_twin *twin, struct slice key)

@@ -4,6 +4,7 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "chainnode/core/census.h"
+#include "chainnode/core/entry.h"
 #include "chainnode/core/ranges.h"
 #include "chainnode/core/rows_codec.h"
 #include "chainnode/core/rows_log.h"
@@ -106,8 +107,9 @@ static bool look_at_pending(struct cn_verifier *verifier, struct slice key, stru
     size_t offset;
     if (!cn_pending_row_decode(key, value, &f, &offset))
         return false;
-    if (f.kind == WIRE_ENTRY_STAGE)
-        cn_census_open(verifier->census, f.upload, f.chunk_count + 1);
+    struct cn_chunk_span chunks = cn_entry_chunks(&f);
+    if (chunks.first < chunks.end)
+        cn_census_open(verifier->census, chunks.upload, chunks.end);
     return true;
 }
 

@@ -20,7 +20,8 @@ enum route { ROUTE_REFUSE, ROUTE_CLIENT, ROUTE_NODE, ROUTE_CHUNK, ROUTE_IGNORE }
 static enum route route_client(enum wire_type type)
 {
     if (type == WIRE_PUT || type == WIRE_DELETE || type == WIRE_STAGE || type == WIRE_ABORT ||
-        type == WIRE_GET || type == WIRE_LIST || type == WIRE_PARTS_LIST)
+        type == WIRE_GET || type == WIRE_LIST || type == WIRE_PARTS_LIST || type == WIRE_LOCK ||
+        type == WIRE_CHANGES)
         return ROUTE_CLIENT;
     return type == WIRE_CHUNK_GET ? ROUTE_CHUNK : ROUTE_REFUSE;
 }
@@ -75,7 +76,7 @@ static bool has_right(struct node *node, const struct inbound *inbound,
     struct slice bucket = {0};
     if (inbound->holder.grants != NULL)
         bucket = cn_core_bucket_name(node->core, rights_bucket(message));
-    if (rights_allow(&inbound->holder, message->type, bucket, why, sizeof why))
+    if (rights_allow(&inbound->holder, message, bucket, why, sizeof why))
         return true;
     node->counters.refused_rights++;
     refuse(node, inbound->conn, wire_message_request(message), ERR_ACCESS, why);

@@ -2,12 +2,24 @@
 
 #include "base/text.h"
 
-enum grant_right rights_needed(enum wire_type type)
+/* Who has stolen a writer's certificate must not be able to (R54). */
+static bool lifts_protection(const struct wire_put *put)
 {
-    switch ((unsigned)type) {
+    unsigned hold = put->protection & (WIRE_PROTECT_SET_HOLD | WIRE_PROTECT_HOLD);
+    return put->bypass || hold == WIRE_PROTECT_SET_HOLD;
+}
+
+enum grant_right rights_needed(const struct wire_message *message)
+{
+    switch ((unsigned)message->type) {
     case WIRE_GET:
     case WIRE_LIST:
+    case WIRE_CHANGES:
         return GRANT_READ;
+    case WIRE_PUT:
+        return lifts_protection(&message->u.put) ? GRANT_OWNER : GRANT_WRITE;
+    case WIRE_DELETE:
+        return message->u.delete.bypass ? GRANT_OWNER : GRANT_WRITE;
     case WIRE_CHUNK_GET:
         return GRANT_NOTHING;
     default: /* a later request is not open to readers by an oversight */
@@ -32,13 +44,17 @@ uint64_t rights_bucket(const struct wire_message *message)
         return message->u.list.bucket;
     case WIRE_PARTS_LIST:
         return message->u.parts_list.bucket;
+    case WIRE_LOCK:
+        return message->u.lock.bucket;
+    case WIRE_CHANGES:
+        return message->u.changes.bucket;
     default:
         return 0;
     }
 }
 
-bool rights_allow(const struct rights_holder *holder, enum wire_type type, struct slice bucket,
-                  char *why, size_t why_size)
+bool rights_allow(const struct rights_holder *holder, const struct wire_message *message,
+                  struct slice bucket, char *why, size_t why_size)
 {
     if (!holder->is_proven)
         return true;
@@ -50,7 +66,7 @@ bool rights_allow(const struct rights_holder *holder, enum wire_type type, struc
                     certificate_role_name(holder->role));
         return false;
     }
-    enum grant_right needed = rights_needed(type);
+    enum grant_right needed = rights_needed(message);
     if (holder->grants == NULL || needed == GRANT_NOTHING || bucket.length == 0 ||
         grants_right(buf_slice(holder->grants), bucket) >= needed)
         return true;

@@ -20,12 +20,12 @@ struct rights_holder {
 
 /* What a client's request takes; NOTHING: it names no bucket. A chunk is asked for by a name of 128
  * random bits, which only who may read the object has learnt. */
-enum grant_right rights_needed(enum wire_type type);
+enum grant_right rights_needed(const struct wire_message *message);
 /* The bucket that a client's request names; 0: none. */
 uint64_t rights_bucket(const struct wire_message *message);
 /* Empty: the bucket is not known here, and the core refuses the request for that. True: it may.
  * False: `why` says what is missing and what to do. */
-bool rights_allow(const struct rights_holder *holder, enum wire_type type, struct slice bucket,
-                  char *why, size_t why_size);
+bool rights_allow(const struct rights_holder *holder, const struct wire_message *message,
+                  struct slice bucket, char *why, size_t why_size);
 
 #endif

@@ -1,0 +1,79 @@
+#include "base/meta_records.h"
+
+#include "base/sealed.h"
+
+static bool has_records(struct slice meta)
+{
+    return slice_starts_with(meta, slice_of(meta_records_magic, sizeof meta_records_magic)) ||
+           meta_is_sealed(meta);
+}
+
+bool meta_records_next(struct slice meta, size_t *offset, unsigned *ret_kind,
+                       struct slice *ret_bytes)
+{
+    if (*offset == 0)
+        *offset = has_records(meta) ? sizeof meta_records_magic : meta.length;
+    if (meta.length - *offset < META_RECORD_HEAD_BYTES)
+        return false;
+    const uint8_t *at = meta.data + *offset;
+    size_t length = (size_t)at[1] << 8 | at[2];
+    if (length > meta.length - *offset - META_RECORD_HEAD_BYTES)
+        return false;
+    *ret_kind = at[0];
+    *ret_bytes = slice_of(at + META_RECORD_HEAD_BYTES, length);
+    *offset += META_RECORD_HEAD_BYTES + length;
+    return true;
+}
+
+/* Marks the kinds that it has. False: it has something else than whole records. */
+static bool note_kinds(struct slice meta, bool kinds[UINT8_MAX + 1])
+{
+    size_t offset = 0;
+    unsigned kind;
+    struct slice bytes;
+    while (meta_records_next(meta, &offset, &kind, &bytes))
+        kinds[kind] = true;
+    return meta.length == 0 || (has_records(meta) && offset == meta.length);
+}
+
+static bool next_of_kind(struct slice meta, size_t *offset, unsigned wanted,
+                         struct slice *ret_bytes)
+{
+    unsigned kind;
+    while (meta_records_next(meta, offset, &kind, ret_bytes))
+        if (kind == wanted)
+            return true;
+    return false;
+}
+
+/* Kind by kind: programs write them in different orders. */
+static bool are_equal_in(struct slice a, struct slice b, unsigned kind)
+{
+    size_t a_offset = 0;
+    size_t b_offset = 0;
+    struct slice a_bytes;
+    struct slice b_bytes;
+    while (next_of_kind(a, &a_offset, kind, &a_bytes))
+        if (!next_of_kind(b, &b_offset, kind, &b_bytes) || !slice_equal(a_bytes, b_bytes))
+            return false;
+    return !next_of_kind(b, &b_offset, kind, &b_bytes);
+}
+
+bool meta_keeps_content(struct slice before, struct slice after)
+{
+    bool is_fixed[UINT8_MAX + 1] = {false};
+    if (slice_equal(before, after))
+        return true;
+    if (meta_is_sealed(before) != meta_is_sealed(after) || !note_kinds(before, is_fixed))
+        return false;
+    bool had_etag = is_fixed[META_RECORD_ETAG];
+    if (!note_kinds(after, is_fixed))
+        return false;
+    is_fixed[META_RECORD_ETAG] = had_etag;
+    is_fixed[META_RECORD_TAG] = is_fixed[META_RECORD_PRIVATE] = is_fixed[META_RECORD_PUBLIC] =
+        false;
+    for (unsigned kind = 0; kind <= UINT8_MAX; kind++)
+        if (is_fixed[kind] && !are_equal_in(before, after, kind))
+            return false;
+    return true;
+}

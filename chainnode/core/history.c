@@ -1,0 +1,239 @@
+#include "chainnode/core/history.h"
+
+#include "base/hash.h"
+#include "chainnode/core/content.h"
+#include "chainnode/core/effects.h"
+#include "chainnode/core/index.h"
+#include "chainnode/core/map.h"
+#include "chainnode/core/object.h"
+#include "chainnode/core/rows_codec.h"
+#include "chainnode/core/spaces.h"
+#include "wire/version_id.h"
+
+/* A ledger: first, next, bytes (u64 each). A change:
+ *
+ *   offset  bytes
+ *   0       1      enum wire_change_kind
+ *   1       16     id of the version
+ *   17      8      size
+ *   25      8      time_ms
+ *   33             the key */
+enum { LEDGER_BYTES = 24, CHANGE_FIXED_BYTES = 33, ROW_OVERHEAD_BYTES = 89 };
+
+/* Where a row lies: both kinds have a number for a key. */
+struct place {
+    uint64_t bucket;
+    uint8_t name[8];
+};
+
+static struct place place_of(uint64_t bucket, uint64_t number)
+{
+    struct place place = {.bucket = bucket};
+    bytes_put_u64(place.name, number);
+    return place;
+}
+
+static struct place ledger_place(uint64_t bucket)
+{
+    return place_of(cn_in_space(CN_SPACE_LEDGERS, 0), bucket);
+}
+
+static struct place change_place(uint64_t bucket, uint64_t number)
+{
+    return place_of(cn_in_space(CN_SPACE_CHANGES, bucket), number);
+}
+
+uint64_t cn_change_bytes(struct slice key)
+{
+    return ROW_OVERHEAD_BYTES + CHANGE_FIXED_BYTES + key.length;
+}
+
+/* ---- the rows that an entry makes ---- */
+
+static struct cn_object_state row_of(const struct wire_forward *f, struct buf *value)
+{
+    return (struct cn_object_state){.exists = true,
+                                    .version = f->origin,
+                                    .size = value->length,
+                                    .checksum = checksum_bytes(buf_slice(value)),
+                                    .payload = value};
+}
+
+static struct cn_object_state ledger_of(const struct wire_forward *f)
+{
+    if ((f->flags & WIRE_ENTRY_ENDS_HISTORY) != 0)
+        return (struct cn_object_state){0};
+    struct buf *value = buf_new(LEDGER_BYTES);
+    bytes_put_u64(value->data, f->history_first);
+    bytes_put_u64(value->data + 8, f->history_next);
+    bytes_put_u64(value->data + 16, f->history_bytes);
+    return row_of(f, value);
+}
+
+static struct cn_object_state change_of(const struct wire_forward *f)
+{
+    struct origin id = wire_entry_has_version(f) ? f->current : (struct origin){0};
+    struct buf *value = buf_new(CHANGE_FIXED_BYTES + f->key.length);
+    value->data[0] = f->change;
+    bytes_put_u64(value->data + 1, id.epoch);
+    bytes_put_u64(value->data + 9, id.lsn);
+    /* A removal carries the size of the version that it uncovers. */
+    bytes_put_u64(value->data + 17, f->change == WIRE_CHANGE_REMOVED ? 0 : f->size);
+    bytes_put_u64(value->data + 25, f->token_ms);
+    memcpy(value->data + CHANGE_FIXED_BYTES, f->key.data, f->key.length);
+    return row_of(f, value);
+}
+
+/* ---- reading: what is in memory decides before what is in rows ---- */
+
+static enum err stored_row(struct cn_core *core, const struct cn_chain *chain, struct place place,
+                           struct cn_object_state *ret_row)
+{
+    return cn_object_state(core, chain, place.bucket, slice_of(place.name, sizeof place.name), 0,
+                           ret_row);
+}
+
+static enum err ledger_row(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                           uint64_t limit, struct cn_object_state *ret_row)
+{
+    const struct cn_entry *entry = cn_index_history(core, chain, bucket, limit);
+    if (entry == NULL)
+        return stored_row(core, chain, ledger_place(bucket), ret_row);
+    *ret_row = ledger_of(&entry->f);
+    return ERR_OK;
+}
+
+static enum err change_row(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                           uint64_t number, struct cn_object_state *ret_row)
+{
+    for (const struct cn_entry *at = cn_index_history(core, chain, bucket, UINT64_MAX);
+         at != NULL && at->f.history_next > number; at = cn_index_history_before(at)) {
+        if (at->f.change != WIRE_CHANGE_NONE && at->f.history_next == number + 1) {
+            *ret_row = change_of(&at->f);
+            return ERR_OK;
+        }
+    }
+    return stored_row(core, chain, change_place(bucket, number), ret_row);
+}
+
+enum err cn_ledger_get(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       uint64_t limit, struct cn_ledger *ret_ledger)
+{
+    struct cn_object_state row;
+    enum err err = ledger_row(core, chain, bucket, limit, &row);
+    struct slice value = buf_slice(row.payload);
+    *ret_ledger = (struct cn_ledger){.first = 1, .next = 1};
+    if (value.length == LEDGER_BYTES)
+        *ret_ledger = (struct cn_ledger){.first = bytes_get_u64(value.data),
+                                         .next = bytes_get_u64(value.data + 8),
+                                         .bytes = bytes_get_u64(value.data + 16)};
+    else if (row.exists)
+        err = ERR_CORRUPT;
+    cn_object_state_release(&row);
+    return err;
+}
+
+enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       uint64_t number, struct wire_change *ret_change)
+{
+    struct cn_object_state row;
+    enum err err = change_row(core, chain, bucket, number, &row);
+    struct slice value = buf_slice(row.payload);
+    if (err == ERR_OK &&
+        (value.length < CHANGE_FIXED_BYTES || value.length > CHANGE_FIXED_BYTES + BOUND_KEY_BYTES))
+        err = ERR_CORRUPT;
+    if (err == ERR_OK)
+        *ret_change = (struct wire_change){
+            .chain = chain->id,
+            .kind = value.data[0],
+            .key = cn_arena_keep(
+                core, slice_of(value.data + CHANGE_FIXED_BYTES, value.length - CHANGE_FIXED_BYTES)),
+            .version = row.version,
+            .id = {.epoch = bytes_get_u64(value.data + 1), .lsn = bytes_get_u64(value.data + 9)},
+            .size = bytes_get_u64(value.data + 17),
+            .time_ms = bytes_get_u64(value.data + 25),
+        };
+    cn_object_state_release(&row);
+    return err;
+}
+
+/* ---- at the head ---- */
+
+void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_forward *f,
+                      uint8_t change)
+{
+    const struct cn_bucket *bucket = cn_bucket(core, f->bucket);
+    if (bucket == NULL || bucket->history == 0)
+        return;
+    struct cn_ledger ledger;
+    enum err err = cn_ledger_get(core, chain, f->bucket, UINT64_MAX, &ledger);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return;
+    }
+    f->change = change;
+    f->token_ms = core->wall_ms; /* mtime_ms may be that of an older value */
+    f->history_first = ledger.first;
+    f->history_next = ledger.next + 1;
+    f->history_bytes = ledger.bytes + cn_change_bytes(f->key);
+}
+
+/* ---- when it is applied ---- */
+
+/* Takes both rows. */
+static void replace(struct cn_core *core, struct cn_chain *chain, struct place place,
+                    struct cn_object_state before, struct cn_object_state after,
+                    struct kv_batch *batch)
+{
+    struct cn_key key =
+        cn_key_object(chain->id, place.bucket, slice_of(place.name, sizeof place.name));
+    if (before.exists)
+        cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key,
+                       &(struct cn_row_facts){before.version, before.checksum, before.size}, false);
+    if (after.exists) {
+        struct cn_row_facts facts = {after.version, after.checksum, after.size};
+        cn_inline_row_put(batch, &key, &facts, after.payload);
+        cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, true);
+    } else {
+        kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
+    }
+    cn_object_state_release(&before);
+    cn_object_state_release(&after);
+}
+
+/* R25: a copy has brought the row as this entry leaves it, or newer. It stays. */
+static bool was_copied(struct cn_core *core, const struct cn_chain *chain,
+                       const struct wire_forward *f, struct place place)
+{
+    if (f->origin.lsn > chain->content.copied_lsn)
+        return false;
+    struct cn_object_state row;
+    enum err err = stored_row(core, chain, place, &row);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    bool is_newer = row.exists && origin_compare(row.version, f->origin) >= 0;
+    cn_object_state_release(&row);
+    return is_newer;
+}
+
+void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+                      struct kv_batch *batch)
+{
+    const struct cn_object_state none = {0};
+    struct cn_object_state before;
+    enum err err = ERR_OK;
+    struct place added = change_place(f->bucket, f->history_next - 1);
+    if (f->change != WIRE_CHANGE_NONE && !was_copied(core, chain, f, added))
+        replace(core, chain, added, none, change_of(f), batch);
+    for (uint64_t number = f->history_first - f->history_dropped;
+         err == ERR_OK && number < f->history_first; number++) {
+        err = change_row(core, chain, f->bucket, number, &before);
+        replace(core, chain, change_place(f->bucket, number), before, none, batch);
+    }
+    if (err == ERR_OK && !was_copied(core, chain, f, ledger_place(f->bucket))) {
+        err = ledger_row(core, chain, f->bucket, f->origin.lsn - 1, &before);
+        replace(core, chain, ledger_place(f->bucket), before, ledger_of(f), batch);
+    }
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+}

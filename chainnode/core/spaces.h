@@ -1,0 +1,53 @@
+/* What lies in the family OBJECTS beside objects and versions. Such rows have the form of an inline
+ * object, under their bucket's number with some high bits; so copies, sums, scrubs and splits treat
+ * them like any other (D48).
+ *
+ *   space    bucket  key            value
+ *   LOCKS    its own the lock's     claims (wire/claims.h)
+ *   FENCES   its own the lock's     the newest token
+ *   LEDGERS  0       bucket, u64    which changes are kept (history.h)
+ *   CHANGES  its own number, u64    one change */
+#ifndef CATENA_CHAINNODE_CORE_SPACES_H
+#define CATENA_CHAINNODE_CORE_SPACES_H
+
+#include "base/bytes.h"
+#include "chainnode/core/cn_core.h"
+
+enum cn_space {
+    CN_SPACE_OBJECTS,
+    CN_SPACE_LOCKS,
+    CN_SPACE_FENCES,
+    CN_SPACE_LEDGERS,
+    CN_SPACE_CHANGES,
+};
+
+enum { CN_SPACE_SHIFT = 60, CN_SPACE_MASK = 7 }; /* below CN_SHADOW_BIT */
+
+static inline uint64_t cn_in_space(enum cn_space space, uint64_t bucket)
+{
+    return bucket | (uint64_t)space << CN_SPACE_SHIFT;
+}
+
+static inline unsigned cn_space_of(uint64_t bucket)
+{
+    return (unsigned)(bucket >> CN_SPACE_SHIFT) & CN_SPACE_MASK;
+}
+
+static inline uint64_t cn_without_space(uint64_t bucket)
+{
+    return bucket & ~((uint64_t)CN_SPACE_MASK << CN_SPACE_SHIFT);
+}
+
+/* Such rows are the chain's, not a key's: both halves of a split get them (R50). */
+static inline bool cn_is_chain_wide(uint64_t bucket)
+{
+    return cn_space_of(bucket) >= CN_SPACE_FENCES;
+}
+
+static inline bool cn_row_is_chain_wide(unsigned family, struct slice key)
+{
+    return family == CN_FAMILY_OBJECTS && key.length >= 12 &&
+           cn_is_chain_wide(bytes_get_u64(key.data + 4));
+}
+
+#endif
