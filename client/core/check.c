@@ -22,6 +22,7 @@ static void check_op(const struct cl_core *core, const struct op *op)
     INVARIANT(
         ERGO(op->internal == OP_NOT_INTERNAL, map_get(&core->ops_by_number, op->in.op) == op));
     INVARIANT(op->unsettled <= op->attempts);
+    INVARIANT(ERGO(op->fence != NULL, op->fence->state != OP_ENDED && op->fence->steps_open > 0));
     INVARIANT(ERGO(op->seq != 0, op->lane != NULL && op_has_session(op)));
     INVARIANT((op->state == OP_READY) == !list_is_empty(&op->ready));
     LIST_FOREACH (node, &op->requests) {

@@ -15,6 +15,7 @@
  *    the server, and run later.
  *  - A read is never answered from an epoch older than one this client has seen (R19), a listing
  *    covers every chain once or fails (R18).
+ *  - What a server is too old to understand is not sent to it: the operation is UNSUPPORTED.
  *
  * Driver contract: call step with a TICK right after cl_core_new and then at every deadline;
  * effects run in array order; a message in an effect is valid until the next step, and the event's
@@ -61,18 +62,21 @@ struct cl_options {
 };
 
 enum cl_op_kind {
-    CL_OP_PUT,    /* bucket, key, token; by `step` (D18):
-                     VALUE    condition, match, meta, size, checksum; payload, or upload and chunks
+    CL_OP_PUT,    /* bucket, key, token, lock, fence; by `step` (D18):
+                     VALUE    condition, match, meta, size, checksum; payload, or upload and chunks;
+                              protection, retain_ms
                      OPEN     multi, meta
                      PART     multi, part, meta, size, checksum; upload and chunks, none if empty
                      COMPLETE multi, condition, match, meta; payload = choices (wire/manifest.h),
-                              part = how many, checksum of the payload, size 0
-                     RESTAMP  condition, match, meta, keep_mtime, id */
+                              part = how many, checksum of the payload, size 0; protection, retain_ms
+                     RESTAMP  condition, match, meta, keep_mtime, id
+                     PROTECT  condition, match, id, protection, retain_ms, bypass
+                     APPEND   as VALUE, without protection -> offset, size */
     CL_OP_DELETE, /* bucket, key, condition, match; multi not zero: drops that multipart upload; id
-                     not none: that version */
+                     not none: that version; bypass, lock, fence */
     CL_OP_STAGE,  /* bucket, key, upload, index, payload, checksum; submitted in index order */
     CL_OP_ABORT,  /* bucket, key, upload */
-    CL_OP_GET,    /* bucket, key, id, tell_marker */
+    CL_OP_GET,    /* bucket, key, id, tell_marker; want_lock: the claims instead (wire/claims.h) */
     CL_OP_STAT,   /* bucket, key, id, tell_marker */
     CL_OP_CHUNK,  /* chain, upload, index, size = bytes that the chunk must have */
     CL_OP_LIST,   /* bucket, key = prefix, start_after, delimiter, limit, want_meta; `uploads`: of
@@ -81,11 +85,21 @@ enum cl_op_kind {
     CL_OP_PARTS_LIST,    /* bucket, key, multi, part = list those after this number, limit */
     CL_OP_BUCKET_CREATE, /* bucket, wall_ms */
     CL_OP_BUCKET_DELETE, /* bucket, wall_ms: marks, looks, then finishes or reverts (R37) */
-    CL_OP_ADMIN, /* admin_op, a, b, bucket = name, text, wall_ms, payload: one call to the leading
-                    master */
-    CL_OP_MAP,   /* done when a map of at least `version` is installed */
+    CL_OP_ADMIN,   /* admin_op, a, b, bucket = name, text, wall_ms, payload: one call to the leading
+                      master */
+    CL_OP_MAP,     /* done when a map of at least `version` is installed */
+    CL_OP_LOCK,    /* bucket, key, owner; by `lock_step` (R57):
+                      CLAIM    claim_flags, ttl_ms, text = note -> token
+                      RENEW    wait_ms, which the deadline has to leave room for -> token
+                      RELEASE */
+    CL_OP_FENCE,   /* bucket, key, owner, fence = token, lock_step FENCE or UNFENCE: in every chain.
+                      After any failure it may have happened in some */
+    CL_OP_CHANGES, /* bucket, bucket_id, history, key = prefix, cursors, chain_count, limit, wait_ms
+                      -> changed. WRONG_EPOCH: these chains have different tails, or there are more
+                      chains by now. cl_feed.h makes these operations */
+    CL_OP_TIMER,   /* done at its deadline */
 };
-enum { CL_OP_KINDS = CL_OP_MAP + 1 };
+enum { CL_OP_KINDS = CL_OP_TIMER + 1 };
 
 /* Everything is copied (payload: referenced). Fields that a kind does not name are ignored. */
 struct cl_submit {
@@ -127,11 +141,27 @@ struct cl_submit {
     struct slice text;
     uint64_t wall_ms;
     uint64_t version;
+    uint8_t protection; /* WIRE_PROTECT_* */
+    uint64_t retain_ms;
+    bool bypass;
+    bool want_lock;
+    struct slice lock; /* not empty: only while the lock of this key is held with `fence` */
+    struct origin fence;
+    enum wire_lock_step lock_step;
+    struct id128 owner;
+    uint8_t claim_flags; /* WIRE_CLAIM_* */
+    uint32_t ttl_ms;
+    uint32_t wait_ms; /* the server may keep the answer back for so long */
+    uint64_t bucket_id;
+    uint64_t history;
+    const struct wire_cursor *cursors; /* in the order of their chains; epochs are filled in */
+    uint32_t cursors_count;
+    uint32_t chain_count; /* that the cursors are for */
 };
 
 enum cl_event_kind {
     CL_EVENT_TICK,
-    CL_EVENT_PEER_UP,   /* peer: a connection to it is established */
+    CL_EVENT_PEER_UP,   /* peer, features: a connection to it is established */
     CL_EVENT_PEER_DOWN, /* peer, err, text: it ended, or an attempt failed */
     CL_EVENT_RECEIVE,   /* peer, message */
     CL_EVENT_SUBMIT,    /* submit */
@@ -142,6 +172,7 @@ struct cl_event {
     enum cl_event_kind kind;
     uint64_t now_us; /* monotonic */
     uint32_t peer;
+    uint32_t features; /* of the peer's HELLO (base/features.h) */
     enum err err;
     const char *text; /* may be NULL */
     const struct wire_message *message;
@@ -174,6 +205,11 @@ struct cl_result {
     bool truncated;
     bool has_usage; /* LIST with want_usage: objects, and size is that of all their values */
     uint64_t objects;
+    uint8_t protection; /* GET, STAT: of the version; PROTECTED: what forbids the update */
+    uint64_t retain_ms;
+    uint64_t offset;     /* APPEND: where the record begins; `size` is where it ends */
+    struct origin token; /* CLAIM, RENEW; none: the claim waits */
+    const struct wire_changed *changed;   /* CHANGES: checked against what was asked */
     const struct wire_admin_reply *admin; /* ADMIN, BUCKET_CREATE: the answer; else NULL. A payload
                                              that came with it is the effect's. */
 };

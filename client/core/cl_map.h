@@ -59,4 +59,12 @@ struct cl_map {
     uint32_t masters_count;
 };
 
+/* 0: the map does not say. */
+static inline uint32_t cl_map_tail(const struct cl_map *map, uint32_t chain)
+{
+    if (chain >= map->chain_count || map->rows[chain].epoch == 0)
+        return 0;
+    return map->rows[chain].members[map->rows[chain].members_count - 1].node;
+}
+
 #endif

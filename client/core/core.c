@@ -143,6 +143,11 @@ static void receive_answer(struct cl_core *core, const struct peer *peer,
         if (is_expected)
             list_receive(core, request, message);
         break;
+    case WIRE_CHANGED:
+        is_expected = op->in.kind == CL_OP_CHANGES;
+        if (is_expected)
+            changes_receive(core, request, &message->u.changed);
+        break;
     case WIRE_ADMIN_REPLY:
         is_expected = op_asks_leader(op);
         if (is_expected)
@@ -197,6 +202,7 @@ static void receive(struct cl_core *core, uint32_t peer_id, const struct wire_me
     case WIRE_CHUNK:
     case WIRE_LISTED:
     case WIRE_PARTS_LISTED:
+    case WIRE_CHANGED:
     case WIRE_ADMIN_REPLY:
         receive_answer(core, peer, message);
         break;
@@ -225,7 +231,7 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
     case CL_EVENT_TICK:
         break;
     case CL_EVENT_PEER_UP:
-        peer_up(core, event->peer);
+        peer_up(core, event->peer, event->features);
         break;
     case CL_EVENT_PEER_DOWN:
         peer_down(core, event->peer, event->err, event->text);

@@ -17,6 +17,10 @@ static const char *const verbs[CL_OP_KINDS] = {
     [CL_OP_BUCKET_DELETE] = "delete bucket",
     [CL_OP_ADMIN] = "administration",
     [CL_OP_MAP] = "fetch the map",
+    [CL_OP_LOCK] = "lock",
+    [CL_OP_FENCE] = "guard the bucket with lock",
+    [CL_OP_CHANGES] = "watch",
+    [CL_OP_TIMER] = "wait",
 };
 
 static const char *const admin_verbs[] = {
@@ -46,12 +50,19 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_QUOTA_SET] = "change the quota of",
     [WIRE_ADMIN_QUOTA_LIST] = "list quotas",
     [WIRE_ADMIN_BUCKET_VERSIONING] = "change the versioning of bucket",
+    [WIRE_ADMIN_BUCKET_OBJECT_LOCK] = "change the object lock of bucket",
+    [WIRE_ADMIN_BUCKET_HISTORY] = "history of bucket",
 };
 
 static const char *const step_verbs[] = {
-    [WIRE_PUT_VALUE] = "put",        [WIRE_PUT_OPEN] = "begin upload of",
-    [WIRE_PUT_PART] = "put part of", [WIRE_PUT_COMPLETE] = "complete upload of",
+    [WIRE_PUT_VALUE] = "put",
+    [WIRE_PUT_OPEN] = "begin upload of",
+    [WIRE_PUT_PART] = "put part of",
+    [WIRE_PUT_COMPLETE] = "complete upload of",
     [WIRE_PUT_RESTAMP] = "restamp",
+    [WIRE_PUT_AMEND] = "restamp",
+    [WIRE_PUT_PROTECT] = "change the retention of",
+    [WIRE_PUT_APPEND] = "append to",
 };
 
 static const char *verb_of(const struct op *op)
@@ -59,6 +70,12 @@ static const char *verb_of(const struct op *op)
     if (op->in.kind == CL_OP_ADMIN && op->in.admin_op < ARRAY_COUNT(admin_verbs) &&
         admin_verbs[op->in.admin_op] != NULL)
         return admin_verbs[op->in.admin_op];
+    if (op->in.kind == CL_OP_LOCK && op->in.lock_step == WIRE_LOCK_RELEASE)
+        return "unlock";
+    if (op->in.want_lock)
+        return "look at lock";
+    if (op->in.kind == CL_OP_PUT && (op->in.protection & WIRE_PROTECT_SET_HOLD) != 0)
+        return "change the legal hold of";
     if (op->in.kind == CL_OP_PUT && (unsigned)op->in.step < ARRAY_COUNT(step_verbs))
         return step_verbs[op->in.step];
     if (op->in.kind == CL_OP_DELETE && op_names_multi(op))
@@ -79,7 +96,7 @@ static void name_object(const struct op *op, struct text *text)
         text_append(text, " ");
         text_append_escaped(text, op->in.bucket);
     }
-    if (op_is_keyed(op)) {
+    if (op_is_keyed(op) || op->in.kind == CL_OP_FENCE) {
         struct slice key = op->in.key;
         bool is_long = key.length > KEY_SHOWN_BYTES;
         text_append(text, "/");
@@ -127,7 +144,12 @@ static const char *advice(const struct op *op, enum err err)
         return "delete objects or add storage nodes";
     case ERR_TIMEOUT:
         return "nothing was changed; try again";
+    case ERR_HISTORY_GONE:
+        return "the position is too old, or the bucket or its history was dropped; watch anew, "
+               "then list the bucket again";
     case ERR_OUTCOME_UNKNOWN:
+        if (op->in.kind == CL_OP_LOCK || op->in.kind == CL_OP_FENCE)
+            return "a claim that is left behind ends with its lease";
         return is_multi ? "list the parts of the upload, or read the object, to see"
                         : "read the object to see whether it was changed";
     case ERR_UNREACHABLE:
@@ -179,38 +201,46 @@ static bool is_cluster_new(const struct cl_core *core, enum err err)
     return err == ERR_UNREACHABLE && !core->map.is_installed && is_any_up;
 }
 
-void explain(const struct cl_core *core, const struct op *op, enum err err, char *out, size_t size)
+static void explain_failure(const struct cl_core *core, const struct op *op, enum err err,
+                            struct text *text)
+{
+    text_append(text, "%s",
+                is_refused_for_now(op, err) ? "this cannot be done now" : err_text(err));
+    if (err == ERR_TIMEOUT || err == ERR_OUTCOME_UNKNOWN || err == ERR_UNREACHABLE)
+        text_append(text, " (after %llu ms, %u %s)",
+                    (unsigned long long)((core->now_us - op->submitted_us) / 1000u), op->attempts,
+                    op->attempts == 1 ? "attempt" : "attempts");
+    if (is_reason_wanted(op, err))
+        text_append(text, "; %s", op->last_reason);
+    if (op->in.kind == CL_OP_CHUNK &&
+        (err == ERR_TIMEOUT || err == ERR_UNREACHABLE || err == ERR_CORRUPT))
+        chunk_explain(core, op, text);
+    if (err == ERR_UNREACHABLE && (op_asks_leader(op) || !core->map.is_installed)) {
+        char masters[512];
+        bool all_failed;
+        text_append(text, "; masters tried: %s",
+                    cl_core_masters_text(core, masters, sizeof masters, &all_failed));
+    }
+    if (is_cluster_new(core, err) && core->map_refusal[0] != '\0') {
+        text_append(text, "; they say: ");
+        text_append_escaped(text, slice_of_text(core->map_refusal));
+    } else if (is_cluster_new(core, err)) {
+        text_append(text,
+                    "; they have no map, as in a new cluster: start its nodes (catena-node), then "
+                    "create the chains with catena admin init");
+    } else if (advice(op, err) != NULL) {
+        text_append(text, "; %s", advice(op, err));
+    }
+}
+
+void explain(const struct cl_core *core, const struct op *op, const struct cl_result *result,
+             char *out, size_t size)
 {
     struct text text;
     text_init(&text);
     name_object(op, &text);
-    text_append(&text, "%s",
-                is_refused_for_now(op, err) ? "this cannot be done now" : err_text(err));
-    if (err == ERR_TIMEOUT || err == ERR_OUTCOME_UNKNOWN || err == ERR_UNREACHABLE)
-        text_append(&text, " (after %llu ms, %u %s)",
-                    (unsigned long long)((core->now_us - op->submitted_us) / 1000u), op->attempts,
-                    op->attempts == 1 ? "attempt" : "attempts");
-    if (is_reason_wanted(op, err))
-        text_append(&text, "; %s", op->last_reason);
-    if (op->in.kind == CL_OP_CHUNK &&
-        (err == ERR_TIMEOUT || err == ERR_UNREACHABLE || err == ERR_CORRUPT))
-        chunk_explain(core, op, &text);
-    if (err == ERR_UNREACHABLE && (op_asks_leader(op) || !core->map.is_installed)) {
-        char masters[512];
-        bool all_failed;
-        text_append(&text, "; masters tried: %s",
-                    cl_core_masters_text(core, masters, sizeof masters, &all_failed));
-    }
-    if (is_cluster_new(core, err) && core->map_refusal[0] != '\0') {
-        text_append(&text, "; they say: ");
-        text_append_escaped(&text, slice_of_text(core->map_refusal));
-    } else if (is_cluster_new(core, err)) {
-        text_append(&text,
-                    "; they have no map, as in a new cluster: start its nodes (catena-node), then "
-                    "create the chains with catena admin init");
-    } else if (advice(op, err) != NULL) {
-        text_append(&text, "; %s", advice(op, err));
-    }
+    if (is_reason_wanted(op, result->err) || !explain_outcome(op, result, &text))
+        explain_failure(core, op, result->err, &text);
     text_format(out, size, "%s", text_cstr(&text));
     text_release(&text);
 }

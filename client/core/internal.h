@@ -43,11 +43,13 @@ enum op_state {
     OP_WAIT_PEER,    /* target is not connected; 0 = any master (LIST, CHUNK: any node) */
     OP_WAIT_BACKOFF, /* until next_us */
     OP_WAIT_ANSWER,  /* sent; repeated at next_us */
+    OP_WAIT_CHAINS,  /* FENCE: for its steps in single chains */
+    OP_WAIT_TIME,    /* TIMER */
     OP_ENDED,
 };
 
 /* Why the core itself submitted an operation. */
-enum op_internal { OP_NOT_INTERNAL, OP_INTERNAL_SESSION, OP_INTERNAL_BUCKET };
+enum op_internal { OP_NOT_INTERNAL, OP_INTERNAL_SESSION, OP_INTERNAL_BUCKET, OP_INTERNAL_FENCE };
 
 /* BUCKET_DELETE's phases (R37); other kinds stay in PHASE_ONLY. */
 enum op_phase { PHASE_ONLY, PHASE_MARK, PHASE_LOOK, PHASE_FINISH, PHASE_REVERT };
@@ -57,7 +59,8 @@ struct peer {
     char address[BOUND_ADDRESS_BYTES + 1];
     bool is_dialed; /* a PEER effect is in force */
     bool is_up;
-    bool has_failed; /* at least one attempt since the last success failed */
+    uint32_t features; /* while it is up */
+    bool has_failed;   /* at least one attempt since the last success failed */
     char down_text[160];
     struct list_node requests;    /* struct request.by_peer */
     struct flow flow;             /* how many bytes of chunks may be under way */
@@ -174,7 +177,11 @@ struct op {
     bool has_waited;      /* for its turn: the time it may take begins when it leaves */
     uint64_t patience_us; /* the time it may take */
     struct list_scan *scan;
-    enum err verdict; /* BUCKET_DELETE: what to report after REVERT */
+    struct wire_cursor *cursors; /* CHANGES: in.cursors, with the epochs of the last copy */
+    struct op *fence;            /* OP_INTERNAL_FENCE: whose step it is; NULL: that has ended */
+    uint32_t steps_begun;        /* FENCE: one for each chain below this */
+    uint32_t steps_open;
+    enum err verdict; /* BUCKET_DELETE: what to report after REVERT; FENCE: the first failure */
     enum err last_err;
     bool has_words; /* last_reason quotes more than the error's own sentence */
     char last_reason[CL_REASON_BYTES];
@@ -299,7 +306,7 @@ struct peer *peer_find(const struct cl_core *core, uint32_t id);
 struct peer *peer_master_at(struct cl_core *core, struct slice address);
 /* Makes sure that it is dialed; true if it is up. */
 bool peer_want(struct cl_core *core, struct peer *peer);
-void peer_up(struct cl_core *core, uint32_t id);
+void peer_up(struct cl_core *core, uint32_t id, uint32_t features);
 void peer_down(struct cl_core *core, uint32_t id, enum err err, const char *text);
 /* A node's address may have changed with the map. */
 void peer_readdress(struct cl_core *core);
@@ -322,6 +329,8 @@ bool op_is_keyed(const struct op *op);
 bool op_is_read(const struct op *op);
 bool op_names_multi(const struct op *op);
 uint64_t op_map_version(const struct cl_core *core, const struct op *op);
+/* How much longer the server may keep its answer back. */
+uint32_t op_wait_ms(const struct cl_core *core, const struct op *op);
 bool op_asks_leader(const struct op *op);
 bool op_asks_list(const struct op *op);
 /* Ends the operation: DONE (or the internal continuation). The result is copied, text made here. */
@@ -333,14 +342,26 @@ void op_release_all(struct cl_core *core);
 void op_note_reason(struct op *op, enum err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* submit.c */
+/* Whether an operation can be sent at all; else *ret_why is a constant sentence. */
+enum err submit_check(const struct cl_submit *in, const char **ret_why);
+/* The feature level that its server has to know. */
+uint32_t submit_features(const struct cl_submit *in);
+
+/* explain_outcome.c */
+/* Says why a chain has decided so, where it tells no more than a number. False: nothing to say. */
+bool explain_outcome(const struct op *op, const struct cl_result *result, struct text *text);
+
 /* explain.c */
-void explain(const struct cl_core *core, const struct op *op, enum err err, char *text,
-             size_t size);
+void explain(const struct cl_core *core, const struct op *op, const struct cl_result *result,
+             char *text, size_t size);
 
 /* route.c */
 void op_advance(struct cl_core *core, struct op *op);
 /* Where the op should go under the present map; 0 = nowhere yet. */
 uint32_t route_target(const struct cl_core *core, const struct op *op);
+/* False: the server is too old for the operation, which has ended. */
+bool route_is_understood(struct cl_core *core, struct op *op, const struct peer *peer);
 /* No first map came for a while. */
 void route_map_overdue(struct cl_core *core, struct op *op);
 /* Ops whose target moved are sent again at once. */
@@ -401,6 +422,21 @@ void chunk_refused(struct cl_core *core, struct op *op, uint32_t node, enum err 
                    bool is_awaited);
 /* "; node 2 (127.0.0.1:7002): damaged" for each member. */
 void chunk_explain(const struct cl_core *core, const struct op *op, struct text *text);
+
+/* op_fence.c */
+void fence_advance(struct cl_core *core, struct op *op);
+void fence_step_ended(struct cl_core *core, const struct op *step, enum err err);
+/* The operation ends: its open steps are given up. */
+void fence_abandon(struct cl_core *core, struct op *op);
+
+/* op_changes.c */
+/* No single request can ask for these cursors any more. */
+bool changes_are_scattered(const struct cl_core *core, const struct op *op);
+/* The map has all that the request needs. */
+bool changes_have_rows(const struct cl_core *core, const struct op *op);
+void changes_fill(const struct cl_core *core, struct op *op, struct wire_message *message);
+void changes_receive(struct cl_core *core, struct request *request,
+                     const struct wire_changed *changed);
 
 /* op_update.c, op_get.c, op_parts.c, op_list.c, op_admin.c, op_bucket_delete.c */
 void update_fill(struct cl_core *core, struct op *op, const struct cl_row *row,

@@ -1,18 +1,18 @@
 /* The life of an operation: submitted, woken, timed, ended. */
-#include "base/bucket_name.h"
 #include "client/core/internal.h"
-#include "wire/manifest.h"
 
 bool op_is_update(const struct op *op)
 {
     return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE || op->in.kind == CL_OP_STAGE ||
-           op->in.kind == CL_OP_ABORT;
+           op->in.kind == CL_OP_ABORT || op->in.kind == CL_OP_LOCK;
 }
 
-/* STAGE and ABORT are idempotent by (upload, index) and carry none (D4). */
+/* STAGE and ABORT are idempotent by (upload, index) and carry none (D4). Nor does a RENEW,
+ * which may wait, and would hold up the window of all other updates of its chain. */
 bool op_has_session(const struct op *op)
 {
-    return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE;
+    return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE ||
+           (op->in.kind == CL_OP_LOCK && op->in.lock_step != WIRE_LOCK_RENEW);
 }
 
 bool op_is_keyed(const struct op *op)
@@ -36,6 +36,15 @@ uint64_t op_map_version(const struct cl_core *core, const struct op *op)
 bool op_names_multi(const struct op *op)
 {
     return !id128_is_none(op->in.multi);
+}
+
+uint32_t op_wait_ms(const struct cl_core *core, const struct op *op)
+{
+    if (op->in.wait_ms == 0)
+        return 0;
+    uint32_t most_ms = op->in.wait_ms < BOUND_POLL_MS ? op->in.wait_ms : BOUND_POLL_MS;
+    uint64_t passed_ms = (core->now_us - op->submitted_us) / 1000u;
+    return passed_ms < most_ms ? most_ms - (uint32_t)passed_ms : 0;
 }
 
 bool op_asks_list(const struct op *op)
@@ -69,109 +78,6 @@ static bool may_have_happened(const struct op *op)
     return op_has_session(op) || op->in.kind == CL_OP_BUCKET_CREATE;
 }
 
-static enum err refuse(const char **ret_why, enum err err, const char *why)
-{
-    *ret_why = why;
-    return err;
-}
-
-static enum err check_put(const struct cl_submit *in, const char **ret_why)
-{
-    bool is_inline = id128_is_none(in->upload);
-    if (in->step >= WIRE_PUT_OPEN && in->step <= WIRE_PUT_COMPLETE && id128_is_none(in->multi))
-        return refuse(ret_why, ERR_INVALID, "the multipart upload has no id");
-    switch (in->step) {
-    case WIRE_PUT_VALUE:
-        if (is_inline &&
-            (in->size > BOUND_INLINE_BYTES || buf_slice(in->payload).length != in->size))
-            return refuse(ret_why, ERR_TOO_LARGE, "an inline value is at most 65536 bytes");
-        return ERR_OK;
-    case WIRE_PUT_PART:
-        if (in->part == 0 || in->part > BOUND_PARTS)
-            return refuse(ret_why, ERR_INVALID, "parts are numbered from 1 to 10000");
-        if (in->meta.length > BOUND_PART_META_BYTES)
-            return refuse(ret_why, ERR_TOO_LARGE, "the metadata of a part is larger than 64 bytes");
-        if (is_inline && in->size != 0)
-            return refuse(ret_why, ERR_INVALID, "only an empty part has no chunks");
-        return ERR_OK;
-    case WIRE_PUT_COMPLETE:
-        if (wire_choices_check(buf_slice(in->payload), in->part) != ERR_OK)
-            return refuse(
-                ret_why, ERR_INVALID,
-                "the parts must be named once each, in the order of their numbers, 1 to 10000");
-        return ERR_OK;
-    case WIRE_PUT_OPEN:
-    case WIRE_PUT_RESTAMP:
-        return ERR_OK;
-    case WIRE_PUT_PROTECT:
-    case WIRE_PUT_APPEND:
-    case WIRE_PUT_AMEND:
-        break; /* a RESTAMP with an id becomes one */
-    }
-    return refuse(ret_why, ERR_INVALID, "there is no such step");
-}
-
-static enum err check_keyed(const struct cl_submit *in, const char **ret_why)
-{
-    if (in->key.length == 0 || in->key.length > BOUND_KEY_BYTES)
-        return refuse(ret_why, ERR_INVALID, "the key must have 1 to 1024 bytes");
-    if (!utf8_is_valid(in->key))
-        return refuse(ret_why, ERR_BAD_UTF8, "the key is not valid UTF-8");
-    if (in->meta.length > BOUND_META_BYTES)
-        return refuse(ret_why, ERR_TOO_LARGE, "the metadata is larger than 8192 bytes");
-    if (!origin_is_none(in->id) && in->kind == CL_OP_PUT && in->step != WIRE_PUT_RESTAMP)
-        return refuse(ret_why, ERR_INVALID, "a new version gets its id from the cluster");
-    if (!origin_is_none(in->id) && in->kind == CL_OP_DELETE &&
-        in->condition != WIRE_CONDITION_NONE && in->condition != WIRE_CONDITION_MATCH)
-        return refuse(ret_why, ERR_INVALID,
-                      "one version is deleted if it has a certain version, or without a condition");
-    if (in->if_older && (origin_is_none(in->id) || in->kind != CL_OP_DELETE))
-        return refuse(ret_why, ERR_INVALID, "only the deletion of one version can be if_older");
-    enum err err = in->kind == CL_OP_PUT ? check_put(in, ret_why) : ERR_OK;
-    if (err != ERR_OK)
-        return err;
-    if (in->kind == CL_OP_PARTS_LIST && id128_is_none(in->multi))
-        return refuse(ret_why, ERR_INVALID, "the multipart upload has no id");
-    if (in->kind == CL_OP_STAGE && buf_slice(in->payload).length > BOUND_CHUNK_BYTES)
-        return refuse(ret_why, ERR_TOO_LARGE, "a chunk is at most 1 MiB");
-    return ERR_OK;
-}
-
-static enum err check_submit(const struct cl_submit *in, const char **ret_why)
-{
-    /* Whether a new one is good the masters say: they know which are there. */
-    if (in->kind != CL_OP_CHUNK && in->kind != CL_OP_MAP && in->kind != CL_OP_ADMIN &&
-        !bucket_name_is_possible(in->bucket))
-        return refuse(ret_why, ERR_INVALID, "a bucket's name is " BUCKET_NAME_RULE);
-    if (in->kind == CL_OP_LIST &&
-        (in->key.length > BOUND_KEY_BYTES || in->start_after.length > BOUND_KEY_BYTES ||
-         in->delimiter.length > 16))
-        return refuse(ret_why, ERR_INVALID,
-                      "prefix and start-after have at most 1024 bytes, the delimiter 16");
-    if (in->kind == CL_OP_ADMIN && (in->bucket.length > BOUND_NAME_BYTES || in->text.length > 4096))
-        return refuse(ret_why, ERR_INVALID, "a name has at most 255 bytes, a text 4096");
-    if (in->kind == CL_OP_ADMIN && buf_slice(in->payload).length > BOUND_BUCKET_CONFIG_BYTES)
-        return refuse(ret_why, ERR_TOO_LARGE, "a bucket's configuration is at most 458752 bytes");
-    switch (in->kind) {
-    case CL_OP_PUT:
-    case CL_OP_DELETE:
-    case CL_OP_STAGE:
-    case CL_OP_ABORT:
-    case CL_OP_GET:
-    case CL_OP_STAT:
-    case CL_OP_PARTS_LIST:
-        return check_keyed(in, ret_why);
-    case CL_OP_CHUNK:
-    case CL_OP_LIST:
-    case CL_OP_BUCKET_CREATE:
-    case CL_OP_BUCKET_DELETE:
-    case CL_OP_ADMIN:
-    case CL_OP_MAP:
-        break;
-    }
-    return ERR_OK;
-}
-
 static struct slice keep(char **cursor, struct slice from)
 {
     struct slice kept = slice_of(*cursor, from.length);
@@ -181,13 +87,25 @@ static struct slice keep(char **cursor, struct slice from)
     return kept;
 }
 
+/* The bucket is the one that the cursors are of, whichever has its name by now. */
+static void keep_cursors(struct op *op)
+{
+    size_t bytes = op->in.cursors_count * sizeof *op->cursors;
+    op->cursors = memcpy(mem_alloc(bytes), op->in.cursors, bytes);
+    op->in.cursors = op->cursors;
+    op->bucket_id = op->in.bucket_id;
+    op->bucket_version = op->in.history;
+    op->chain = op->cursors[0].chain;
+    op->is_routed = true;
+}
+
 static struct op *op_new(struct cl_core *core, const struct cl_submit *submit)
 {
     struct op *op = mem_calloc(1, sizeof *op);
     op->in = *submit;
-    op->memory =
-        mem_alloc(submit->bucket.length + submit->key.length + submit->meta.length +
-                  submit->start_after.length + submit->delimiter.length + submit->text.length);
+    op->memory = mem_alloc(submit->bucket.length + submit->key.length + submit->meta.length +
+                           submit->start_after.length + submit->delimiter.length +
+                           submit->text.length + submit->lock.length);
     char *cursor = op->memory;
     op->in.bucket = keep(&cursor, submit->bucket);
     op->in.key = keep(&cursor, submit->key);
@@ -195,11 +113,14 @@ static struct op *op_new(struct cl_core *core, const struct cl_submit *submit)
     op->in.start_after = keep(&cursor, submit->start_after);
     op->in.delimiter = keep(&cursor, submit->delimiter);
     op->in.text = keep(&cursor, submit->text);
+    op->in.lock = keep(&cursor, submit->lock);
     op->in.payload = buf_ref(submit->payload);
     op->submitted_us = core->now_us;
     op->next_us = CL_NEVER;
     op->chain = submit->chain;
     op->is_routed = submit->kind == CL_OP_CHUNK;
+    if (submit->kind == CL_OP_CHANGES && submit->cursors_count > 0)
+        keep_cursors(op);
     op->nonce = prng_next(&core->prng);
     if (submit->kind == CL_OP_BUCKET_DELETE)
         op->phase = PHASE_MARK;
@@ -222,8 +143,8 @@ void op_submit(struct cl_core *core, const struct cl_submit *submit)
 {
     PRE(submit->op != 0 && map_get(&core->ops_by_number, submit->op) == NULL);
     const char *why = "";
-    enum err err = check_submit(submit, &why);
-    bool is_full = core->ops_count >= core->options.ops_max;
+    enum err err = submit_check(submit, &why);
+    bool is_full = core->ops_count >= core->options.ops_max && submit->kind != CL_OP_TIMER;
     struct op *op = op_new(core, submit);
     (void)map_put(&core->ops_by_number, submit->op, op);
     if (err != ERR_OK) {
@@ -289,7 +210,9 @@ static bool waits_for_server(const struct op *op)
 static void reach_deadline(struct cl_core *core, struct op *op)
 {
     enum err err = ERR_TIMEOUT;
-    if (may_have_happened(op))
+    if (op->in.kind == CL_OP_TIMER)
+        err = ERR_OK;
+    else if (may_have_happened(op))
         err = ERR_OUTCOME_UNKNOWN;
     else if (op->attempts == 0 && (waits_for_server(op) || !core->map.is_installed))
         err = ERR_UNREACHABLE;
@@ -334,6 +257,8 @@ static void tick_op(struct cl_core *core, struct op *op)
     case OP_WAIT_ORDER:
     case OP_WAIT_WINDOW:
     case OP_WAIT_PEER:
+    case OP_WAIT_CHAINS:
+    case OP_WAIT_TIME:
     case OP_ENDED:
         break;
     }
@@ -384,6 +309,8 @@ static void detach(struct cl_core *core, struct op *op)
     op->state = OP_ENDED;
     session_leave(core, op);
     upload_leave(core, op);
+    if (op->steps_open > 0)
+        fence_abandon(core, op);
     if (op->internal == OP_NOT_INTERNAL)
         (void)map_remove(&core->ops_by_number, op->in.op);
     list_append(&core->grave, &op->node);
@@ -393,6 +320,8 @@ static void continue_internal(struct cl_core *core, struct op *op, const struct 
 {
     if (op->internal == OP_INTERNAL_SESSION)
         session_opened(core, result->err, result->admin);
+    else if (op->internal == OP_INTERNAL_FENCE)
+        fence_step_ended(core, op, result->err);
     else
         bucket_answered(core, op, result->err, result->admin);
 }
@@ -402,7 +331,7 @@ void op_end(struct cl_core *core, struct op *op, const struct cl_result *result,
 {
     PRE(op->state != OP_ENDED);
     detach(core, op);
-    if (result->err == ERR_OK)
+    if (result->err == ERR_OK && op->in.kind != CL_OP_TIMER)
         retry_earn(core);
     if (op->internal != OP_NOT_INTERNAL) {
         continue_internal(core, op, result);
@@ -416,7 +345,7 @@ void op_end(struct cl_core *core, struct op *op, const struct cl_result *result,
     effect->message.payload = buf_ref(payload);
     if (result->err != ERR_OK) {
         op->text = mem_alloc(CL_TEXT_BYTES);
-        explain(core, op, result->err, op->text, CL_TEXT_BYTES);
+        explain(core, op, result, op->text, CL_TEXT_BYTES);
         effect->result.text = op->text;
     }
     TRACE(&core->options.trace, "done op=%llu kind=%d err=%s attempts=%u",
@@ -435,6 +364,7 @@ static void op_free(struct op *op)
     list_release(op);
     buf_unref(op->in.payload);
     mem_free(op->memory);
+    mem_free(op->cursors);
     mem_free(op->text);
     mem_free(op);
 }

@@ -42,6 +42,8 @@ void admin_advance(struct cl_core *core, struct op *op)
         op_note_reason(op, ERR_UNREACHABLE, "no master is connected");
         return;
     }
+    if (!route_is_understood(core, op, peer))
+        return;
     struct wire_message message = {.type = WIRE_ADMIN};
     message.u.admin = (struct wire_admin){
         .op = admin_op_of(op),

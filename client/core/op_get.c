@@ -25,6 +25,8 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
         .key = op->in.key,
         .want_value = op->in.kind == CL_OP_GET,
         .knows_sealed = core->options.knows_sealed,
+        .knows_appended = true,
+        .want_lock = op->in.want_lock,
         .id = !origin_is_none(op->in.id) ? op->in.id
               : op->in.tell_marker       ? WIRE_ID_NEWEST
                                          : (struct origin){0},
@@ -121,6 +123,8 @@ void get_receive_object(struct cl_core *core, struct request *request,
         .part_count = object->part_count,
         .multi = object->multi,
         .id = object->id,
+        .protection = object->protection,
+        .retain_ms = object->retain_ms,
     };
     op_end(core, op, &result, message->payload);
 }

@@ -22,7 +22,7 @@ uint64_t retry_attempt_us(const struct cl_core *core, const struct op *op)
     uint32_t doublings = op->attempts == 0 ? 0 : op->attempts - 1;
     if (doublings > ATTEMPT_DOUBLINGS)
         doublings = ATTEMPT_DOUBLINGS;
-    return base << doublings;
+    return (base << doublings) + (uint64_t)op_wait_ms(core, op) * 1000u;
 }
 
 static void refill(struct cl_core *core)
@@ -109,6 +109,9 @@ static bool retry_is_surely_refused(enum err err)
     case ERR_ACCESS:
     case ERR_EXISTS:
     case ERR_NOT_FOUND:
+    case ERR_PROTECTED:
+    case ERR_HELD:
+    case ERR_FENCED:
         return true;
     default:
         return false;
@@ -139,7 +142,7 @@ static enum verdict judge(const struct op *op, enum err err, bool has_newer_row)
     case ERR_INTERNAL:
         return VERDICT_RETRY;
     case ERR_NO_BUCKET:
-        return op_asks_leader(op) ? VERDICT_END : VERDICT_BUCKET;
+        return op_asks_leader(op) || op->in.kind == CL_OP_CHANGES ? VERDICT_END : VERDICT_BUCKET;
     case ERR_SESSION_EXPIRED:
         return op_has_session(op) ? VERDICT_SESSION : VERDICT_END;
     case ERR_UPLOAD_ORDER:
@@ -156,6 +159,8 @@ static enum verdict judge(const struct op *op, enum err err, bool has_newer_row)
 
 static void end_refused(struct cl_core *core, struct op *op, enum err err)
 {
+    if (op->in.kind == CL_OP_CHANGES && err == ERR_NO_BUCKET)
+        err = ERR_HISTORY_GONE;
     /* An earlier copy may have been admitted all the same. */
     op_fail(core, op, op_has_session(op) && op->unsettled > 0 ? ERR_OUTCOME_UNKNOWN : err);
 }

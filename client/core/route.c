@@ -52,6 +52,12 @@ static void set_request_id(struct wire_message *message, uint64_t id)
     case WIRE_LIST:
         message->u.list.request = id;
         break;
+    case WIRE_LOCK:
+        message->u.lock.request = id;
+        break;
+    case WIRE_CHANGES:
+        message->u.changes.request = id;
+        break;
     case WIRE_ADMIN:
         message->u.admin.request = id;
         break;
@@ -86,7 +92,7 @@ uint32_t route_target(const struct cl_core *core, const struct op *op)
     const struct cl_row *row = op->is_routed ? map_row(core, op->chain) : NULL;
     if (row == NULL)
         return 0;
-    if (!op_is_read(op))
+    if (!op_is_read(op) && op->in.kind != CL_OP_CHANGES)
         return row->members[0].node;
     for (uint32_t i = 0; op->reader != 0 && row->any_replica && i < row->members_count; i++)
         if (row->members[i].node == op->reader)
@@ -118,13 +124,40 @@ static void wait_for_peer(struct cl_core *core, struct op *op, uint32_t target)
                    peer != NULL && peer->has_failed ? peer->down_text : "not connected");
 }
 
+bool route_is_understood(struct cl_core *core, struct op *op, const struct peer *peer)
+{
+    uint32_t needed = submit_features(&op->in);
+    if (peer->features >= needed)
+        return true;
+    char name[BOUND_ADDRESS_BYTES + 64];
+    op_note_reason(op, ERR_UNSUPPORTED,
+                   "%s runs older software; this needs feature level %u: upgrade all masters and "
+                   "nodes",
+                   peer_describe(core, peer->id, name, sizeof name), needed);
+    op_fail(core, op,
+            op_has_session(op) && op->unsettled > 0 ? ERR_OUTCOME_UNKNOWN : ERR_UNSUPPORTED);
+    return false;
+}
+
+/* NULL: the operation waits for the connection, or has ended. */
+static struct peer *reach(struct cl_core *core, struct op *op, uint32_t target)
+{
+    struct peer *peer = peer_node(core, target);
+    if (peer == NULL || !peer_want(core, peer)) {
+        wait_for_peer(core, op, target);
+        return NULL;
+    }
+    return route_is_understood(core, op, peer) ? peer : NULL;
+}
+
 static void advance_keyed(struct cl_core *core, struct op *op)
 {
     if (!op->is_routed) {
         if (!bucket_resolve(core, op))
             return;
-        op->chain =
-            pl_chain(op->bucket_id, op->in.key, core->map.chains_founded, core->map.chain_count);
+        if (op->internal != OP_INTERNAL_FENCE)
+            op->chain = pl_chain(op->bucket_id, op->in.key, core->map.chains_founded,
+                                 core->map.chain_count);
         op->is_routed = true;
     }
     const struct cl_row *row = map_row(core, op->chain);
@@ -140,12 +173,8 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         op_wait(op, OP_WAIT_ORDER);
         return;
     }
-    struct peer *peer = peer_node(core, target);
-    if (peer == NULL || !peer_want(core, peer)) {
-        wait_for_peer(core, op, target);
-        return;
-    }
-    if (!window_enter(core, op, peer))
+    struct peer *peer = reach(core, op, target);
+    if (peer == NULL || !window_enter(core, op, peer))
         return;
     struct wire_message message = {0};
     if (op->in.kind == CL_OP_PARTS_LIST)
@@ -185,6 +214,24 @@ static void advance_chunk(struct cl_core *core, struct op *op)
     request_send(core, op, peer, row->epoch, 0, &message);
 }
 
+static void advance_changes(struct cl_core *core, struct op *op)
+{
+    if (changes_are_scattered(core, op)) {
+        op_fail(core, op, ERR_WRONG_EPOCH);
+        return;
+    }
+    if (!changes_have_rows(core, op)) {
+        wait_for_map(core, op);
+        return;
+    }
+    struct peer *peer = reach(core, op, route_target(core, op));
+    if (peer == NULL)
+        return;
+    struct wire_message message = {0};
+    changes_fill(core, op, &message);
+    request_send(core, op, peer, 0, 0, &message);
+}
+
 static void advance_map(struct cl_core *core, struct op *op)
 {
     if (core->map.is_installed && core->map.version >= op->in.version) {
@@ -212,6 +259,10 @@ void op_advance(struct cl_core *core, struct op *op)
 {
     if (op->in.kind == CL_OP_MAP) {
         advance_map(core, op);
+    } else if (op->in.kind == CL_OP_TIMER) {
+        op_wait(op, OP_WAIT_TIME);
+    } else if (op->internal == OP_INTERNAL_FENCE && op->fence == NULL) {
+        op_fail(core, op, ERR_CANCELLED);
     } else if (op_asks_leader(op)) {
         admin_advance(core, op);
     } else if (core->map.chain_count == 0) {
@@ -220,6 +271,10 @@ void op_advance(struct cl_core *core, struct op *op)
         list_advance(core, op);
     } else if (op->in.kind == CL_OP_CHUNK) {
         advance_chunk(core, op);
+    } else if (op->in.kind == CL_OP_CHANGES) {
+        advance_changes(core, op);
+    } else if (op->in.kind == CL_OP_FENCE) {
+        fence_advance(core, op);
     } else {
         advance_keyed(core, op);
     }
@@ -231,6 +286,8 @@ static bool must_move(const struct cl_core *core, const struct op *op)
         return true;
     if (op->in.kind == CL_OP_CHUNK)
         return chunk_lost_its_server(core, op);
+    if (op->in.kind == CL_OP_CHANGES)
+        return changes_are_scattered(core, op) || op->target != route_target(core, op);
     if (!op_is_keyed(op) || !op->is_routed)
         return false;
     return (op->state == OP_WAIT_ANSWER || op->state == OP_WAIT_BACKOFF) &&

@@ -7,7 +7,7 @@
 
 static bool goes_to(const struct cl_core *core, const struct op *op, uint32_t chain)
 {
-    return op_is_keyed(op) && op->is_routed &&
+    return op_is_keyed(op) && op->is_routed && op->internal != OP_INTERNAL_FENCE &&
            pl_chain(op->bucket_id, op->in.key, core->map.chains_founded, chain + 1) == chain;
 }
 
