@@ -36,7 +36,38 @@ enum catena_status catena_bucket_delete(struct catena_client *client, const char
     return run_bucket(client, CL_OP_BUCKET_DELETE, bucket);
 }
 
-/* ---- versions ---- */
+/* ---- settings ---- */
+
+static void take_bucket(struct wait *wait, const struct call_end *end)
+{
+    struct wire_bucket_info *info = wait->context;
+    const struct wire_admin_reply *reply = end->result->admin;
+    if (info == NULL)
+        return;
+    *info = reply == NULL || reply->buckets_count == 0 ? (struct wire_bucket_info){0}
+                                                       : reply->buckets[0];
+    info->name = (struct slice){0};
+}
+
+enum catena_status bucket_ask(struct catena_client *client, const char *bucket,
+                              struct cl_submit submit, struct wire_bucket_info *ret_info)
+{
+    if (client == NULL || bucket == NULL)
+        return fail_text(CATENA_INVALID, "client and bucket must not be NULL");
+    enum catena_status status = check_may_block(client);
+    if (status != CATENA_OK)
+        return status;
+    struct wait wait;
+    wait_init(&wait, client);
+    wait.take = take_bucket;
+    wait.context = ret_info;
+    submit.kind = CL_OP_ADMIN;
+    submit.bucket = slice_of_text(bucket);
+    submit.wall_ms = engine_wall_ms();
+    submit.deadline_us = deadline_after(client, 0);
+    wait.call.submit = submit;
+    return wait_finish(&wait);
+}
 
 enum catena_status catena_bucket_versioning_set(struct catena_client *client, const char *bucket,
                                                 enum catena_versioning versioning)
@@ -47,55 +78,46 @@ enum catena_status catena_bucket_versioning_set(struct catena_client *client, co
         return fail_text(CATENA_INVALID,
                          "%s: versioning is switched on or suspended; it is never off again",
                          bucket);
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
+    struct cl_submit submit = {
         .admin_op = WIRE_ADMIN_BUCKET_VERSIONING,
-        .bucket = slice_of_text(bucket),
         .a = versioning == CATENA_VERSIONING_ON ? WIRE_VERSIONING_ON : WIRE_VERSIONING_SUSPENDED,
-        .deadline_us = deadline_after(client, 0),
     };
-    return wait_finish(&wait);
-}
-
-static void take_versioning(struct wait *wait, const struct call_end *end)
-{
-    enum catena_versioning *versioning = wait->context;
-    const struct wire_admin_reply *reply = end->result->admin;
-    if (reply == NULL || reply->buckets_count == 0)
-        return;
-    if (reply->buckets[0].versioning == WIRE_VERSIONING_ON)
-        *versioning = CATENA_VERSIONING_ON;
-    else if (reply->buckets[0].versioning == WIRE_VERSIONING_SUSPENDED)
-        *versioning = CATENA_VERSIONING_SUSPENDED;
+    return bucket_ask(client, bucket, submit, NULL);
 }
 
 enum catena_status catena_bucket_versioning_get(struct catena_client *client, const char *bucket,
                                                 enum catena_versioning *ret_versioning)
 {
-    if (client == NULL || bucket == NULL || ret_versioning == NULL)
-        return fail_text(CATENA_INVALID, "client, bucket and ret_versioning must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    enum catena_versioning versioning = CATENA_VERSIONING_OFF;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_versioning;
-    wait.context = &versioning;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_BUCKET_GET,
-        .bucket = slice_of_text(bucket),
-        .deadline_us = deadline_after(client, 0),
-    };
-    status = wait_finish(&wait);
+    if (ret_versioning == NULL)
+        return fail_text(CATENA_INVALID, "ret_versioning must not be NULL");
+    struct wire_bucket_info info;
+    struct cl_submit submit = {.admin_op = WIRE_ADMIN_BUCKET_GET};
+    enum catena_status status = bucket_ask(client, bucket, submit, &info);
     if (status == CATENA_OK)
-        *ret_versioning = versioning;
+        *ret_versioning = info.versioning == WIRE_VERSIONING_ON ? CATENA_VERSIONING_ON
+                          : info.versioning == WIRE_VERSIONING_SUSPENDED
+                              ? CATENA_VERSIONING_SUSPENDED
+                              : CATENA_VERSIONING_OFF;
+    return status;
+}
+
+enum catena_status catena_bucket_history_set(struct catena_client *client, const char *bucket,
+                                             bool is_on)
+{
+    struct cl_submit submit = {.admin_op = WIRE_ADMIN_BUCKET_HISTORY, .a = is_on};
+    return bucket_ask(client, bucket, submit, NULL);
+}
+
+enum catena_status catena_bucket_history_get(struct catena_client *client, const char *bucket,
+                                             bool *ret_on)
+{
+    if (ret_on == NULL)
+        return fail_text(CATENA_INVALID, "ret_on must not be NULL");
+    struct wire_bucket_info info;
+    struct cl_submit submit = {.admin_op = WIRE_ADMIN_BUCKET_GET};
+    enum catena_status status = bucket_ask(client, bucket, submit, &info);
+    if (status == CATENA_OK)
+        *ret_on = info.history != 0;
     return status;
 }
 

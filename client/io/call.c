@@ -5,6 +5,8 @@
 #include "base/contract.h"
 #include "client/io/client.h"
 
+enum { CANCEL_LOOK_US = 50000 };
+
 /* The batch of a thread that is inside one. */
 static _Thread_local struct {
     const struct catena_client *client;
@@ -109,6 +111,7 @@ static void wait_done(struct call *call, const struct call_end *end)
     wait->result.items = NULL;
     wait->result.parts = NULL;
     wait->result.admin = NULL;
+    wait->result.changed = NULL;
     wait->result.meta = (struct slice){0};
     wait->payload = buf_ref(end->payload);
     if (wait->take != NULL)
@@ -128,10 +131,33 @@ void wait_init(struct wait *wait, struct catena_client *client)
     pthread_cond_init(&wait->is_done_cond, NULL);
 }
 
+static bool is_done_within(struct wait *wait, uint64_t patience_us)
+{
+    struct timespec until = timespec_of(engine_now_us() + patience_us);
+    pthread_mutex_lock(&wait->client->mutex);
+    if (!wait->is_done)
+        (void)pthread_cond_clockwait(&wait->is_done_cond, &wait->client->mutex, CLOCK_MONOTONIC,
+                                     &until);
+    bool is_done = wait->is_done;
+    pthread_mutex_unlock(&wait->client->mutex);
+    return is_done;
+}
+
 enum err wait_run(struct wait *wait)
+{
+    return wait_run_unless(wait, NULL, NULL);
+}
+
+enum err wait_run_unless(struct wait *wait, bool (*is_cancelled)(void *context), void *context)
 {
     struct catena_client *client = wait->client;
     call_start(client, &wait->call);
+    while (is_cancelled != NULL && !is_done_within(wait, CANCEL_LOOK_US)) {
+        if (is_cancelled(context)) {
+            call_cancel(client, &wait->call);
+            break;
+        }
+    }
     pthread_mutex_lock(&client->mutex);
     while (!wait->is_done)
         pthread_cond_wait(&wait->is_done_cond, &client->mutex);

@@ -34,6 +34,16 @@ static inline struct catena_upload_id upload_of_id(struct id128 id)
     return (struct catena_upload_id){.high = id.high, .low = id.low};
 }
 
+static inline struct catena_version version_of(struct origin origin)
+{
+    return (struct catena_version){.epoch = origin.epoch, .lsn = origin.lsn};
+}
+
+static inline struct origin origin_of(struct catena_version version)
+{
+    return (struct origin){.epoch = version.epoch, .lsn = version.lsn};
+}
+
 static inline struct id128 id_of_token(const struct catena_op_options *options)
 {
     return (struct id128){options->token_high, options->token_low};
@@ -157,6 +167,8 @@ struct wait {
 void wait_init(struct wait *wait, struct catena_client *client);
 /* Runs the call to its end. */
 enum err wait_run(struct wait *wait);
+/* The same, but asks every few moments whether to cancel it. is_cancelled may be NULL. */
+enum err wait_run_unless(struct wait *wait, bool (*is_cancelled)(void *context), void *context);
 /* As a status of this thread, with its text. */
 enum catena_status wait_status(const struct wait *wait);
 /* Moves the info out; ret_info may be NULL. */
@@ -172,13 +184,20 @@ struct target {
     uint8_t *key;
     size_t key_length;
     void *meta;
-    struct catena_op_options options; /* meta points to the copy */
+    struct catena_op_options options; /* meta points to the copy; protection and fence are below */
+    struct catena_protection protection;
+    uint8_t *lock; /* the key of options.fence */
+    size_t lock_length;
+    struct origin fence;
+    bool is_append; /* the value that is put is a record */
 };
 enum catena_status target_check(const char *bucket, const void *key, size_t key_length,
                                 const struct catena_op_options *options);
 enum catena_status target_make(struct catena_client *client, const char *bucket, const void *key,
                                size_t key_length, const struct catena_op_options *options,
                                struct target *ret_target);
+/* Copies options that target_check() has passed, in the place of those that it has. */
+void target_set_options(struct target *target, const struct catena_op_options *options);
 void target_release(struct target *target);
 void target_fill(const struct target *target, struct cl_submit *submit);
 /* Checks, copies, takes a slot: blocks for it until the operation's time-out if `may_block`. */
@@ -206,6 +225,23 @@ void info_fill(struct catena_info *info, const struct cl_result *result);
 /* A copy with a NUL behind it. */
 void *bytes_copy(const void *bytes, size_t length);
 uint64_t random_u64(void);
+
+/* object.c: a blocking put of any size; ends the target. */
+enum catena_status put_value(struct catena_client *client, struct target *target, const void *value,
+                             size_t length, struct catena_info *ret_info);
+
+/* stream.c: takes the target over. */
+struct catena_put_stream *put_stream_new(struct catena_client *client, struct target *target);
+
+/* bucket.c: one call about a bucket to the leading master; `submit` has admin_op and its arguments.
+ * *ret_info (may be NULL): the bucket as the answer shows it, without its name. */
+enum catena_status bucket_ask(struct catena_client *client, const char *bucket,
+                              struct cl_submit submit, struct wire_bucket_info *ret_info);
+
+/* retention.c: between the public form and WIRE_PROTECT_*. */
+enum catena_status protection_check(const char *bucket, const struct catena_protection *protection);
+uint8_t protection_flags(const struct catena_protection *protection);
+struct catena_protection protection_of(uint8_t flags, uint64_t retain_ms);
 
 /* upload.c: a large value on its way in. */
 struct upload;

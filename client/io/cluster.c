@@ -188,6 +188,7 @@ static void take_masters(struct wait *wait, const struct call_end *end)
     cluster->features = reply->features;
     cluster->features_text = keep_text(box, reply->features_text);
     cluster->tls_only = reply->tls_only;
+    cluster->time_ms = reply->time_ms;
     cluster->plain_text = keep_text(box, reply->plain_text);
     cluster->stop =
         reply->stop > WIRE_STOP_LEAVING ? CATENA_STOP_NONE : (enum catena_stop)reply->stop;

@@ -2,7 +2,8 @@
  * over in order.
  *
  * The value is a row of *pieces*: the parts of an assembled value, else one. The chunks of all
- * pieces have one numbering, in which the window moves.
+ * pieces have one numbering, in which the window moves. The last piece may have no chunks: an
+ * inline value, or the tail of an object that records were appended to (R58).
  *
  * One version throughout: every chunk is named by an upload that the object's row named at the
  * beginning. If the object is replaced and its chunks are purged meanwhile, reading fails; it never
@@ -22,6 +23,7 @@
 
 enum {
     WINDOW_CHUNKS_MAX = 1024,
+    WINDOW_GROWN_CHUNKS = 64, /* 1 MiB of them; each is an operation, of which a client has few */
     MEMORY_PATIENCE_US = 3000000, /* who holds a chunk that long may be waiting for this one */
 };
 
@@ -33,7 +35,8 @@ struct piece {
     uint64_t checksum;
     uint64_t first; /* number of its first chunk */
     struct id128 upload;
-    uint32_t chunk_bytes; /* 0: inline; `current` holds it */
+    uint32_t chunk_bytes; /* 0: `tail` holds it */
+    bool has_checksum;
 };
 
 struct download {
@@ -50,6 +53,7 @@ struct download {
     uint32_t at;                 /* the piece that holds `offset` */
     uint64_t summed;             /* bytes before this one were handed over before */
     struct checksum_stream *sum; /* NULL unless this piece is read from its first byte on */
+    struct buf *tail;            /* the bytes that came with the object */
     struct buf *current;         /* the chunk being read */
     struct buf *lent;            /* the chunk that download_next gave bytes of */
     uint64_t current_offset;     /* of its first byte */
@@ -102,7 +106,8 @@ static void begin_piece(struct download *download)
     if (download->at == download->pieces_count)
         return;
     const struct piece *piece = &download->pieces[download->at];
-    if (download->offset == piece->begin && piece->size <= download->end - piece->begin)
+    if (piece->has_checksum && download->offset == piece->begin &&
+        piece->size <= download->end - piece->begin)
         download->sum = checksum_stream_new();
 }
 
@@ -138,9 +143,12 @@ static uint32_t chunks_of(const struct piece *piece)
     return (uint32_t)((piece->size - 1) / piece->chunk_bytes + 1);
 }
 
-/* The core has checked the manifest. */
-static void take_manifest(struct download *download, uint32_t part_count, struct slice bytes)
+/* The core has checked the manifest, and with it the tail. */
+static void take_manifest(struct download *download, const struct cl_result *object,
+                          struct buf *payload)
 {
+    uint32_t part_count = object->part_count;
+    struct slice bytes = buf_slice(payload);
     struct wire_manifest manifest = wire_manifest_of(bytes);
     struct wire_part part;
     uint64_t begin = 0;
@@ -150,6 +158,9 @@ static void take_manifest(struct download *download, uint32_t part_count, struct
         if (part.size == 0)
             continue;
         PRE(download->pieces_count < part_count);
+        bool is_grown = wire_is_appended(object->multi) && part.meta.length > 0;
+        if (part.tail.length > 0)
+            download->tail = buf_copy(part.tail);
         download->pieces[download->pieces_count++] = (struct piece){
             .begin = begin,
             .size = part.size,
@@ -157,6 +168,7 @@ static void take_manifest(struct download *download, uint32_t part_count, struct
             .first = chunks,
             .upload = part.upload,
             .chunk_bytes = part.chunk_bytes,
+            .has_checksum = !is_grown && part.tail.length == 0,
         };
         begin += part.size;
         chunks += part.chunk_count;
@@ -168,12 +180,12 @@ static void take_object(struct download *download, const struct cl_result *objec
                         struct buf *payload)
 {
     if (object->part_count != 0) {
-        take_manifest(download, object->part_count, buf_slice(payload));
+        take_manifest(download, object, payload);
         return;
     }
     bool is_inline = id128_is_none(object->upload);
     if (is_inline)
-        download->current = buf_ref(payload);
+        download->tail = buf_ref(payload);
     if (object->size == 0)
         return;
     download->pieces = mem_calloc(1, sizeof *download->pieces);
@@ -183,18 +195,22 @@ static void take_object(struct download *download, const struct cl_result *objec
         .checksum = object->checksum,
         .upload = object->upload,
         .chunk_bytes = is_inline ? 0 : object->chunk_bytes,
+        .has_checksum = true,
     };
 }
 
-/* How many of the largest chunks fit the window. */
-static uint32_t window_of(const struct download *download)
+/* How many of the largest chunks fit the window. By that measure an object with one large record
+ * would have its small chunks read a few at a time: may_ask() counts its bytes instead. */
+static uint32_t window_of(const struct download *download, const struct cl_result *object)
 {
+    if (wire_is_appended(object->multi))
+        return WINDOW_GROWN_CHUNKS;
     uint32_t chunk_bytes = 1;
     for (uint32_t i = 0; i < download->pieces_count; i++)
         if (download->pieces[i].chunk_bytes > chunk_bytes)
             chunk_bytes = download->pieces[i].chunk_bytes;
     uint32_t window = download->client->window_bytes / chunk_bytes;
-    if (window == 0)
+    if (window == 0 || download->tail != NULL)
         return 1;
     return window > WINDOW_CHUNKS_MAX ? WINDOW_CHUNKS_MAX : window;
 }
@@ -211,7 +227,7 @@ struct download *download_new(struct catena_client *client, const struct target 
     download->size = object->size;
     take_object(download, object, payload);
     set_range(download, offset, length);
-    download->window = window_of(download);
+    download->window = window_of(download, object);
     download->ring = mem_calloc(download->window, sizeof *download->ring);
     pthread_cond_init(&download->is_changed, NULL);
     return download;
@@ -270,6 +286,7 @@ static void download_destroy(struct download *download)
     for (uint32_t i = 0; i < download->window; i++)
         fetch_free(download->ring[i]);
     mem_free(download->ring);
+    buf_unref(download->tail);
     buf_unref(download->current);
     buf_unref(download->lent);
     download->current = download->lent = NULL;
@@ -381,7 +398,8 @@ static bool may_ask(struct download *download, uint64_t bytes, bool may_block)
     uint64_t until_us = 0;
     pthread_mutex_lock(&client->mutex);
     bool is_first = download->counted == 0;
-    bool may = memory_may_download(&client->memory, download->counted, bytes);
+    bool fits = download->asked == 0 || download->asked + bytes <= client->window_bytes;
+    bool may = fits && memory_may_download(&client->memory, download->counted, bytes);
     while (!may && is_first && may_block) {
         if (until_us == 0)
             until_us = engine_now_us() + MEMORY_PATIENCE_US;
@@ -421,6 +439,11 @@ enum take { TAKE_NOTHING_YET, TAKE_CHUNK, TAKE_FAILED };
 static enum take take_chunk(struct download *download, bool may_block)
 {
     const struct piece *piece = &download->pieces[download->at];
+    if (piece->chunk_bytes == 0) {
+        download->current = buf_ref(download->tail);
+        download->current_offset = piece->begin;
+        return TAKE_CHUNK;
+    }
     uint64_t index = (download->offset - piece->begin) / piece->chunk_bytes;
     uint64_t number = piece->first + index;
     enum take taken = TAKE_NOTHING_YET;
@@ -593,6 +616,8 @@ bool download_is_ready(struct download *download)
     if (download->current != NULL || download->offset >= download->end || download->is_corrupt)
         return true;
     const struct piece *piece = &download->pieces[download->at];
+    if (piece->chunk_bytes == 0)
+        return true;
     uint64_t number = piece->first + (download->offset - piece->begin) / piece->chunk_bytes;
     pthread_mutex_lock(&download->client->mutex);
     const struct fetch *fetch = download->ring[number % download->window];

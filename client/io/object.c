@@ -25,6 +25,21 @@ static enum catena_status put_inline(struct catena_client *client, struct target
     return status;
 }
 
+enum catena_status put_value(struct catena_client *client, struct target *target, const void *value,
+                             size_t length, struct catena_info *ret_info)
+{
+    if (length <= BOUND_INLINE_BYTES)
+        return put_inline(client, target, value, length, ret_info);
+    struct upload *upload = upload_new(client, target);
+    enum catena_status status = upload_write(upload, value, length);
+    if (status == CATENA_OK)
+        return upload_commit(upload, ret_info);
+    char text[CL_TEXT_BYTES];
+    (void)text_format(text, sizeof text, "%s", catena_error_text());
+    upload_abort(upload);
+    return fail_text(status, "%s", text);
+}
+
 enum catena_status catena_put(struct catena_client *client, const char *bucket, const void *key,
                               size_t key_length, const void *value, size_t value_length,
                               const struct catena_op_options *options, struct catena_info *ret_info)
@@ -38,16 +53,7 @@ enum catena_status catena_put(struct catena_client *client, const char *bucket, 
         target_begin_put(client, bucket, key, key_length, options, true, &target);
     if (status != CATENA_OK)
         return status;
-    if (value_length <= BOUND_INLINE_BYTES)
-        return put_inline(client, &target, value, value_length, ret_info);
-    struct upload *upload = upload_new(client, &target);
-    status = upload_write(upload, value, value_length);
-    if (status == CATENA_OK)
-        return upload_commit(upload, ret_info);
-    char text[CL_TEXT_BYTES];
-    (void)text_format(text, sizeof text, "%s", catena_error_text());
-    upload_abort(upload);
-    return fail_text(status, "%s", text);
+    return put_value(client, &target, value, value_length, ret_info);
 }
 
 /* Reads the whole range into one block. */

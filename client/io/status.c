@@ -32,7 +32,11 @@
     X(NO_PART, "a part that was named is not there")                                               \
     X(NO_ACCESS_KEY, "no such access key")                                                         \
     X(EXISTS, "exists already")                                                                    \
-    X(QUOTA, "a quota is reached; nothing was changed")
+    X(QUOTA, "a quota is reached; nothing was changed")                                            \
+    X(PROTECTED, "the version is under retention or legal hold; nothing was changed")              \
+    X(HELD, "somebody else holds the lock")                                                        \
+    X(FENCED, "the lock is not held with that token any more; nothing was changed")                \
+    X(HISTORY_GONE, "the changes since that position are not kept any more")
 
 static const char *const names[] = {
 #define X(name, text) "CATENA_" #name,
@@ -46,7 +50,7 @@ static const char *const texts[] = {
 #undef X
 };
 
-_Static_assert(ARRAY_COUNT(names) == CATENA_QUOTA + 1, "every status has a name");
+_Static_assert(ARRAY_COUNT(names) == CATENA_HISTORY_GONE + 1, "every status has a name");
 
 static _Thread_local char error_text[CL_TEXT_BYTES];
 
@@ -129,6 +133,14 @@ enum catena_status status_of_err(enum err err)
         return CATENA_UNSUPPORTED;
     case ERR_NO_PART:
         return CATENA_NO_PART;
+    case ERR_PROTECTED:
+        return CATENA_PROTECTED;
+    case ERR_HELD:
+        return CATENA_HELD;
+    case ERR_FENCED:
+        return CATENA_FENCED;
+    case ERR_HISTORY_GONE:
+        return CATENA_HISTORY_GONE;
     default:
         return CATENA_INTERNAL;
     }

@@ -11,6 +11,14 @@ struct catena_put_stream {
     char text[CL_TEXT_BYTES];
 };
 
+struct catena_put_stream *put_stream_new(struct catena_client *client, struct target *target)
+{
+    struct catena_put_stream *stream = mem_calloc(1, sizeof *stream);
+    stream->client = client;
+    stream->upload = upload_new(client, target);
+    return stream;
+}
+
 enum catena_status catena_put_stream_open(struct catena_client *client, const char *bucket,
                                           const void *key, size_t key_length,
                                           const struct catena_op_options *options,
@@ -23,10 +31,7 @@ enum catena_status catena_put_stream_open(struct catena_client *client, const ch
         target_begin_put(client, bucket, key, key_length, options, true, &target);
     if (status != CATENA_OK)
         return status;
-    struct catena_put_stream *stream = mem_calloc(1, sizeof *stream);
-    stream->client = client;
-    stream->upload = upload_new(client, &target);
-    *ret_stream = stream;
+    *ret_stream = put_stream_new(client, &target);
     return succeed();
 }
 
@@ -75,11 +80,7 @@ enum catena_status catena_put_stream_set_options(struct catena_put_stream *strea
         status = part_check(target->bucket, options);
     if (status != CATENA_OK)
         return status;
-    mem_free(target->meta); /* chunks under way do not carry it */
-    target->meta = bytes_copy(options->meta, options->meta_length);
-    target->options = (struct catena_op_options){0};
-    memcpy(&target->options, options, options->struct_size);
-    target->options.meta = target->meta;
+    target_set_options(target, options);
     return succeed();
 }
 

@@ -9,7 +9,10 @@
 #include "wire/version_id.h"
 
 /* The struct grows at its end. */
-enum { OPTIONS_BEFORE_VERSIONS = offsetof(struct catena_op_options, id) };
+enum {
+    OPTIONS_BEFORE_VERSIONS = offsetof(struct catena_op_options, id),
+    OPTIONS_BEFORE_LOCKS = offsetof(struct catena_op_options, protection),
+};
 
 enum catena_status check_may_block(const struct catena_client *client)
 {
@@ -21,34 +24,49 @@ enum catena_status check_may_block(const struct catena_client *client)
 
 /* Behind the metadata, where programs that were built before there were versions do not look: their
  * struct catena_info has no room for it. */
-struct told_id {
+struct told {
     struct origin id;
+    struct catena_protection protection;
 };
 
-static size_t id_offset(size_t meta_length)
+static size_t told_offset(size_t meta_length)
 {
-    size_t align = _Alignof(struct told_id);
+    size_t align = _Alignof(struct told);
     return (meta_length + 1 + align - 1) / align * align;
 }
 
-static void keep_meta(struct catena_info *info, struct slice meta, struct origin id)
+static void keep_meta(struct catena_info *info, const struct cl_result *result)
 {
-    if (meta.length == 0 && origin_is_none(id))
+    struct slice meta = result->meta;
+    if (meta.length == 0 && origin_is_none(result->id) &&
+        (result->err != ERR_OK || result->protection == 0))
         return;
-    size_t offset = id_offset(meta.length);
-    info->meta = mem_calloc(1, offset + sizeof(struct told_id));
+    size_t offset = told_offset(meta.length);
+    info->meta = mem_calloc(1, offset + sizeof(struct told));
     if (meta.length > 0)
         memcpy(info->meta, meta.data, meta.length);
-    struct told_id told = {.id = id};
+    struct told told = {.id = result->id,
+                        .protection = protection_of(result->protection, result->retain_ms)};
     memcpy((char *)info->meta + offset, &told, sizeof told);
     info->meta_length = meta.length;
 }
 
+static struct told told_of(const struct catena_info *info)
+{
+    struct told told = {0};
+    if (info != NULL && info->meta != NULL)
+        memcpy(&told, (const char *)info->meta + told_offset(info->meta_length), sizeof told);
+    return told;
+}
+
+struct catena_protection catena_info_protection(const struct catena_info *info)
+{
+    return told_of(info).protection;
+}
+
 struct catena_version catena_info_id(const struct catena_info *info, bool *ret_marker)
 {
-    struct told_id told = {0};
-    if (info != NULL && info->meta != NULL)
-        memcpy(&told, (const char *)info->meta + id_offset(info->meta_length), sizeof told);
+    struct told told = told_of(info);
     if (ret_marker != NULL)
         *ret_marker = wire_id_is_marker(told.id);
     struct origin id = wire_id_of(told.id);
@@ -67,7 +85,7 @@ void info_fill(struct catena_info *info, const struct cl_result *result)
         .part_count = result->part_count,
         .upload = upload_of_id(result->multi),
     };
-    keep_meta(info, result->meta, result->id);
+    keep_meta(info, result);
 }
 
 void catena_info_copy(const struct catena_info *info, struct catena_info *ret_copy)
@@ -75,7 +93,7 @@ void catena_info_copy(const struct catena_info *info, struct catena_info *ret_co
     *ret_copy = *info;
     if (info->meta != NULL)
         ret_copy->meta =
-            bytes_copy(info->meta, id_offset(info->meta_length) + sizeof(struct told_id));
+            bytes_copy(info->meta, told_offset(info->meta_length) + sizeof(struct told));
 }
 
 void catena_info_release(struct catena_info *info)
@@ -84,6 +102,19 @@ void catena_info_release(struct catena_info *info)
         return;
     free(info->meta);
     *info = (struct catena_info){0};
+}
+
+static enum catena_status check_guards(const char *bucket, const struct catena_op_options *options)
+{
+    const struct catena_fence *fence = options->fence;
+    if (fence != NULL &&
+        (fence->key == NULL || fence->key_length == 0 || fence->key_length > BOUND_KEY_BYTES ||
+         origin_is_none(origin_of(fence->token))))
+        return fail_text(
+            CATENA_INVALID,
+            "%s: a fence is the key of a lock (1 to %u bytes) and the token of its holder", bucket,
+            BOUND_KEY_BYTES);
+    return options->protection == NULL ? CATENA_OK : protection_check(bucket, options->protection);
 }
 
 enum catena_status target_check(const char *bucket, const void *key, size_t key_length,
@@ -97,6 +128,7 @@ enum catena_status target_check(const char *bucket, const void *key, size_t key_
     if (!utf8_is_valid(slice_of(key, key_length)))
         return fail_text(CATENA_INVALID, "%s: the key is not valid UTF-8", bucket);
     if (options != NULL && options->struct_size != sizeof *options &&
+        options->struct_size != OPTIONS_BEFORE_LOCKS &&
         options->struct_size != OPTIONS_BEFORE_VERSIONS)
         return fail_text(CATENA_INVALID,
                          "%s: begin options with CATENA_OP_OPTIONS_INIT (struct_size is %zu)",
@@ -109,6 +141,8 @@ enum catena_status target_check(const char *bucket, const void *key, size_t key_
     if (options != NULL && (unsigned)options->condition > CATENA_IF_EXISTS)
         return fail_text(CATENA_INVALID, "%s: unknown condition %d", bucket,
                          (int)options->condition);
+    if (options != NULL && options->struct_size > OPTIONS_BEFORE_LOCKS)
+        return check_guards(bucket, options);
     return CATENA_OK;
 }
 
@@ -119,6 +153,24 @@ void *bytes_copy(const void *bytes, size_t length)
         memcpy(copy, bytes, length);
     ((char *)copy)[length] = '\0';
     return copy;
+}
+
+void target_set_options(struct target *target, const struct catena_op_options *options)
+{
+    struct catena_op_options all = {0};
+    memcpy(&all, options, options->struct_size);
+    struct catena_fence fence = all.fence == NULL ? (struct catena_fence){0} : *all.fence;
+    mem_free(target->meta);
+    mem_free(target->lock);
+    target->meta = bytes_copy(all.meta, all.meta_length);
+    target->protection = all.protection == NULL ? (struct catena_protection){0} : *all.protection;
+    target->lock = fence.key == NULL ? NULL : bytes_copy(fence.key, fence.key_length);
+    target->lock_length = fence.key_length;
+    target->fence = origin_of(fence.token);
+    all.meta = target->meta;
+    all.protection = NULL;
+    all.fence = NULL;
+    target->options = all;
 }
 
 enum catena_status target_make(struct catena_client *client, const char *bucket, const void *key,
@@ -135,11 +187,8 @@ enum catena_status target_make(struct catena_client *client, const char *bucket,
         .key = bytes_copy(key, key_length),
         .key_length = key_length,
     };
-    if (options != NULL) {
-        memcpy(&ret_target->options, options, options->struct_size);
-        ret_target->meta = bytes_copy(options->meta, options->meta_length);
-        ret_target->options.meta = ret_target->meta;
-    }
+    if (options != NULL)
+        target_set_options(ret_target, options);
     return CATENA_OK;
 }
 
@@ -148,6 +197,7 @@ void target_release(struct target *target)
     mem_free(target->bucket);
     mem_free(target->key);
     mem_free(target->meta);
+    mem_free(target->lock);
     *target = (struct target){0};
 }
 
@@ -178,6 +228,12 @@ void target_fill(const struct target *target, struct cl_submit *submit)
     submit->id = (struct origin){.epoch = target->options.id.epoch, .lsn = target->options.id.lsn};
     submit->if_older = target->options.if_older;
     submit->tell_marker = target->options.tell_marker;
+    submit->step = target->is_append ? WIRE_PUT_APPEND : WIRE_PUT_VALUE;
+    submit->protection = protection_flags(&target->protection);
+    submit->retain_ms = target->protection.until_ms;
+    submit->bypass = target->options.bypass_governance;
+    submit->lock = slice_of(target->lock, target->lock_length);
+    submit->fence = target->fence;
 }
 
 /* Checks, copies, takes a slot. */

@@ -136,7 +136,9 @@ static void stage_chunk(struct upload *upload, struct buf *chunk)
     stage->call.done = stage_done;
     target_fill(&upload->target, &stage->call.submit);
     stage->call.submit.kind = CL_OP_STAGE;
+    /* The writer may replace its options while this call is in the queue. */
     stage->call.submit.meta = (struct slice){0};
+    stage->call.submit.lock = (struct slice){0};
     stage->call.submit.upload = upload->id;
     stage->call.submit.index = upload->next_index++;
     stage->call.submit.payload = chunk;

@@ -59,11 +59,6 @@ struct pages {
     bool is_unknown; /* a node has told of objects instead */
 };
 
-static struct catena_version version_of(struct origin origin)
-{
-    return (struct catena_version){.epoch = origin.epoch, .lsn = origin.lsn};
-}
-
 static void add_item(struct catena_versions *all, const struct wire_list_item *from)
 {
     if ((all->count & (all->count - 1)) == 0) /* grow at powers of two */

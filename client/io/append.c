@@ -1,0 +1,52 @@
+/* Appends (R58). A record travels like the value of a put; the head puts it behind what is there.
+ */
+#include "client/io/client.h"
+#include "wire/manifest.h"
+
+enum catena_status catena_append(struct catena_client *client, const char *bucket, const void *key,
+                                 size_t key_length, const void *record, size_t record_length,
+                                 const struct catena_op_options *options, uint64_t *ret_offset,
+                                 struct catena_info *ret_info)
+{
+    struct target target;
+    struct catena_info info = {0};
+    if (ret_info != NULL)
+        *ret_info = info;
+    if (record == NULL && record_length > 0)
+        return fail_text(CATENA_INVALID, "the record is NULL");
+    enum catena_status status =
+        target_begin_put(client, bucket, key, key_length, options, true, &target);
+    if (status != CATENA_OK)
+        return status;
+    target.is_append = true;
+    status = put_value(client, &target, record, record_length, &info);
+    if (status == CATENA_OK && ret_offset != NULL)
+        *ret_offset = info.size - record_length;
+    if (ret_info != NULL)
+        *ret_info = info;
+    else
+        catena_info_release(&info);
+    return status;
+}
+
+enum catena_status catena_append_stream_open(struct catena_client *client, const char *bucket,
+                                             const void *key, size_t key_length,
+                                             const struct catena_op_options *options,
+                                             struct catena_put_stream **ret_stream)
+{
+    struct target target;
+    if (ret_stream == NULL)
+        return fail_text(CATENA_INVALID, "ret_stream must not be NULL");
+    enum catena_status status =
+        target_begin_put(client, bucket, key, key_length, options, true, &target);
+    if (status != CATENA_OK)
+        return status;
+    target.is_append = true;
+    *ret_stream = put_stream_new(client, &target);
+    return succeed();
+}
+
+bool catena_info_is_appended(const struct catena_info *info)
+{
+    return info != NULL && info->part_count > 0 && wire_is_appended(id_of_upload(info->upload));
+}
