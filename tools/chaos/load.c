@@ -108,14 +108,16 @@ static void wait_for_end(struct load *load, uint64_t duration_us)
     atomic_store(&load->is_stopping, true);
 }
 
-int load_run(const char *masters, const char *history, const char *progress, uint32_t number,
-             uint64_t seed, uint64_t duration_us)
+int load_run(const struct load_options *options)
 {
+    const char *history = options->history;
+    const char *progress = options->progress;
     static struct load load;
     static struct crew crews[LOAD_WORKERS_MAX];
     static struct daemon_stop stop;
-    load.seed = seed;
-    load.number = number;
+    load.seed = options->seed;
+    load.pace = options->pace;
+    load.number = options->number;
     daemon_stop_start(&stop, &load.is_stopping);
     if (!history_writer_open(&load.history, history)) {
         (void)fprintf(stderr, "catena-chaos: %s cannot be written: %s\n", history, strerror(errno));
@@ -126,12 +128,12 @@ int load_run(const char *masters, const char *history, const char *progress, uin
                       strerror(errno));
         return 1;
     }
-    if (!open_cluster(&load, masters)) {
+    if (!open_cluster(&load, options->masters)) {
         (void)fprintf(stderr, "catena-chaos: %s\n", catena_error_text());
         return 1;
     }
     uint32_t count = start_workers(&load, crews);
-    wait_for_end(&load, duration_us);
+    wait_for_end(&load, options->duration_us);
     for (uint32_t i = 0; i < count; i++)
         (void)pthread_join(crews[i].thread, NULL);
     catena_close(load.client);

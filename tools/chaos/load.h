@@ -24,6 +24,7 @@ struct load {
     uint64_t seed;
     uint32_t number; /* of this process among those of the run: 1 to LOAD_CLIENTS_MAX - 1 */
     uint32_t chains;
+    uint32_t pace; /* percent of the usual rate */
     atomic_bool is_stopping;
     atomic_uint values; /* given out so far */
 };
@@ -64,15 +65,25 @@ void worker_judge(struct worker *worker, const char *key, uint64_t call_us,
                   enum catena_status status, bool is_right);
 /* No two puts of a run write the same value. */
 uint32_t worker_next_value(struct worker *worker);
+/* Between two steps: `us` at the usual pace, longer at a lower one. */
+void worker_pause(const struct worker *worker, uint64_t us);
 /* Until the time or the end of the load. */
 void worker_rest(const struct worker *worker, uint64_t us);
 
 /* "register-N", the first such name whose key is on that chain. */
 void load_key_on_chain(struct load *load, uint32_t chain, char *key);
 
-/* Runs all workloads until SIGTERM or SIGINT, or for so long. Exit status. */
-int load_run(const char *masters, const char *history, const char *progress, uint32_t number,
-             uint64_t seed, uint64_t duration_us);
+struct load_options {
+    const char *masters;
+    const char *history;
+    const char *progress; /* "": nobody watches */
+    uint32_t number;
+    uint32_t pace;
+    uint64_t seed;
+    uint64_t duration_us; /* 0: until SIGTERM or SIGINT */
+};
+/* Runs all workloads. Exit status. */
+int load_run(const struct load_options *options);
 /* Reads every key of the book once more, after everything else, and adds what it saw to the
  * history. False: a key could not be read. */
 bool load_read_again(struct catena_client *client, const struct book *book, const char *history,

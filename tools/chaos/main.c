@@ -56,6 +56,14 @@ static int command_run_cluster(int argc, char *const *argv)
          .kind = ARGS_BOOL,
          .value = &options.with_pairs,
          .help = "most faults come two at once"},
+        {.name = "pace",
+         .kind = ARGS_U32,
+         .value = &options.pace,
+         .initial = "100",
+         .minimum = 1,
+         .maximum = 100,
+         .value_name = "PERCENT",
+         .help = "of the clients' usual rate: less leaves the machine to others"},
         {.name = "older",
          .kind = ARGS_STRING,
          .value = &options.older,
@@ -109,41 +117,45 @@ static int command_replay(int argc, char *const *argv)
 
 static int command_load(int argc, char *const *argv)
 {
-    const char *masters = NULL;
-    const char *history = NULL;
-    const char *progress = NULL;
-    uint32_t client = 1;
-    uint64_t seed = 1;
+    struct load_options options = {0};
     uint32_t seconds = 0;
     const struct args_option table[] = {
         {.name = "masters",
          .kind = ARGS_STRING,
-         .value = &masters,
+         .value = &options.masters,
          .is_required = true,
          .value_name = "HOST:PORT,...",
          .help = "where the cluster's masters are"},
         {.name = "history",
          .kind = ARGS_STRING,
-         .value = &history,
+         .value = &options.history,
          .is_required = true,
          .value_name = "FILE",
          .help = "what was seen is appended here, for catena-chaos check"},
         {.name = "progress",
          .kind = ARGS_STRING,
-         .value = &progress,
+         .value = &options.progress,
          .initial = "",
          .value_name = "FILE",
          .help = "when each worker was last answered, for whoever watches"},
+        {.name = "pace",
+         .kind = ARGS_U32,
+         .value = &options.pace,
+         .initial = "100",
+         .minimum = 1,
+         .maximum = 100,
+         .value_name = "PERCENT",
+         .help = "of the clients' usual rate: less leaves the machine to others"},
         {.name = "client",
          .kind = ARGS_U32,
-         .value = &client,
+         .value = &options.number,
          .initial = "1",
          .minimum = 1,
          .maximum = LOAD_CLIENTS_MAX - 1,
          .help = "number of this one among those of the history"},
         {.name = "seed",
          .kind = ARGS_U64,
-         .value = &seed,
+         .value = &options.seed,
          .initial = "1",
          .help = "of keys, values and their order"},
         {.name = "seconds",
@@ -161,8 +173,10 @@ static int command_load(int argc, char *const *argv)
     };
     struct args args;
     int status = 0;
-    if (chaos_parse(&spec, argc, argv, &args, &status))
-        status = load_run(masters, history, progress, client, seed, seconds * 1000000ull);
+    if (chaos_parse(&spec, argc, argv, &args, &status)) {
+        options.duration_us = seconds * 1000000ull;
+        status = load_run(&options);
+    }
     args_release(&args);
     return status;
 }

@@ -54,7 +54,7 @@ struct rig {
 bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
               bool with_namespaces);
 /* Starts the clients' load, which goes on until rig_stop_clients, and is written to that file. */
-bool rig_start_clients(struct rig *rig, const char *history);
+bool rig_start_clients(struct rig *rig, const char *history, uint32_t pace);
 /* False: a client did not end well. */
 bool rig_stop_clients(struct rig *rig);
 void rig_stop_servers(struct rig *rig);

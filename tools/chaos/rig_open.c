@@ -212,13 +212,14 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
     return !rig->is_broken && open_client(rig) && make_chains(rig);
 }
 
-bool rig_start_clients(struct rig *rig, const char *history)
+bool rig_start_clients(struct rig *rig, const char *history, uint32_t pace)
 {
     for (uint32_t i = RIG_MASTERS + RIG_NODES; i < RIG_HOSTS && !rig->is_broken; i++) {
         struct host *host = &rig->hosts[i];
         char program[HOST_PATH_BYTES + 16];
         char number[16];
         char seed[32];
+        char percent[16];
         char progress[HOST_PATH_BYTES + 16];
         (void)text_format(program, sizeof program, "%s/catena-chaos", rig->bin);
         (void)text_format(number, sizeof number, "%u", host->id);
@@ -227,8 +228,14 @@ bool rig_start_clients(struct rig *rig, const char *history)
         (void)text_format(progress, sizeof progress, "%s.progress", host->dir);
         rig->progress[host->id - 1] = progress_open(progress);
         const char *const arguments[] = {
-            program,  "load",     "--masters", rig->masters, "--history", history, "--progress",
-            progress, "--client", number,      "--seed",     seed,        NULL};
+            program,      "load",
+            "--masters",  rig->masters,
+            "--history",  history,
+            "--progress", progress,
+            "--client",   number,
+            "--seed",     seed,
+            "--pace",     text_format(percent, sizeof percent, "%u", pace),
+            NULL};
         host_set_command(host, arguments);
         rig_start(rig, host);
     }

@@ -91,7 +91,7 @@ uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, s
     for (;;) {
         text_clear(why);
         rig_start_missing(rig);
-        if (rig_is_whole(rig, why) && clients_are_served(rig, since_us, why))
+        if (clients_are_served(rig, since_us, why) && rig_is_whole(rig, why))
             return note_whole(rig);
         if (clock_monotonic_us() > until_us || !rig_wait(rig, 50000))
             return 0;

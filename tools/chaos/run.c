@@ -220,6 +220,8 @@ static void tell_repeat(struct run *run)
         text_append(&command, " --only %s", options->only);
     if (options->with_pairs)
         text_append(&command, " --pairs");
+    if (options->pace != 100)
+        text_append(&command, " --pace %u", options->pace);
     if (options->older[0] != '\0')
         text_append(&command, " --older %s", options->older);
     if (strcmp(options->network, "auto") != 0)
@@ -238,7 +240,7 @@ static int run_cluster(struct run *run)
         return RUN_IMPOSSIBLE;
     }
     tell_repeat(run);
-    if (rig_start_clients(rig, history) && rig_wait(rig, WARM_UP_US))
+    if (rig_start_clients(rig, history, run->options->pace) && rig_wait(rig, WARM_UP_US))
         strike_all(run);
     bool is_whole_history = history_writer_close(&run->history);
     rig_reconnect(rig);

@@ -12,7 +12,7 @@ static void step(struct worker *worker)
         worker_get(worker, key);
     else
         worker_put(worker, key, prng_between(&worker->prng, BYTES_MIN, BYTES_MAX), CATENA_ALWAYS);
-    worker_rest(worker, prng_below(&worker->prng, 2 * REST_US));
+    worker_pause(worker, prng_below(&worker->prng, 2 * REST_US));
 }
 
 const struct workload work_large = {

@@ -94,7 +94,7 @@ static void step(struct worker *worker)
         *is_there = !is_deletion;
     }
     list(worker);
-    worker_rest(worker, prng_below(&worker->prng, REST_US));
+    worker_pause(worker, prng_below(&worker->prng, REST_US));
 }
 
 const struct workload work_lists = {

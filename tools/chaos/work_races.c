@@ -8,8 +8,9 @@ enum { WORKERS = 4, BEAT_US = 250000, BYTES = 64 };
 static void step(struct worker *worker)
 {
     /* The clock is the same for all clients: so is the name. */
-    uint64_t beat = clock_monotonic_us() / BEAT_US + 1;
-    worker_rest(worker, beat * BEAT_US - clock_monotonic_us());
+    uint64_t beat_us = BEAT_US * 100 / worker->load->pace;
+    uint64_t beat = clock_monotonic_us() / beat_us + 1;
+    worker_rest(worker, beat * beat_us - clock_monotonic_us());
     if (atomic_load(&worker->load->is_stopping))
         return;
     char key[LOAD_KEY_BYTES];

@@ -14,7 +14,7 @@ static void step(struct worker *worker)
         worker_delete(worker, key);
     else
         worker_put(worker, key, prng_between(&worker->prng, BYTES_MIN, BYTES_MAX), CATENA_ALWAYS);
-    worker_rest(worker, REST_US);
+    worker_pause(worker, REST_US);
 }
 
 const struct workload work_registers = {

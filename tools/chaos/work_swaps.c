@@ -11,7 +11,7 @@ static void step(struct worker *worker)
     worker_get(worker, key);
     bool is_absent = worker->seen.epoch == 0 && worker->seen.lsn == 0;
     worker_put(worker, key, BYTES, is_absent ? CATENA_IF_ABSENT : CATENA_IF_VERSION);
-    worker_rest(worker, prng_below(&worker->prng, 2 * REST_US));
+    worker_pause(worker, prng_below(&worker->prng, 2 * REST_US));
 }
 
 const struct workload work_swaps = {

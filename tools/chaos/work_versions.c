@@ -159,7 +159,7 @@ static void step(struct worker *worker)
     list(worker, mine, key);
     read_one(worker, mine, key, false);
     read_one(worker, mine, key, true);
-    worker_rest(worker, prng_below(&worker->prng, REST_US));
+    worker_pause(worker, prng_below(&worker->prng, REST_US));
 }
 
 const struct workload work_versions = {

@@ -9,7 +9,7 @@
 
 const char load_bucket[] = "chaos";
 
-enum { REST_SLICE_US = 50000 };
+enum { REST_SLICE_US = 250000 };
 
 void worker_rest(const struct worker *worker, uint64_t us)
 {
@@ -22,6 +22,11 @@ void worker_rest(const struct worker *worker, uint64_t us)
         struct timespec slice = {.tv_nsec = (long)slice_us * 1000};
         (void)nanosleep(&slice, NULL);
     }
+}
+
+void worker_pause(const struct worker *worker, uint64_t us)
+{
+    worker_rest(worker, us * 100 / worker->load->pace);
 }
 
 static struct origin to_origin(struct catena_version version)
