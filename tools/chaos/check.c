@@ -64,7 +64,7 @@ static int check(const char *path, const char *html)
             status = RUN_IMPOSSIBLE;
         verdict_release(&verdict);
     }
-    mem_free(faults.items);
+    faults_release(&faults);
     book_release(&book);
     text_release(&text);
     return status;

@@ -22,7 +22,7 @@ static const struct {
     {"event=store_write_failed ",
      "disk-sync-error disk-full disk-rots memory-gone descriptors-gone"},
     {"event=flush_failed ", "disk-sync-error disk-full disk-rots memory-gone descriptors-gone"},
-    {"event=connections_refused ", "descriptors-gone"},
+    {"event=connections_refused ", "descriptors-gone new-certificates corrupt-packets"},
     {"event=chain-halted ", "disk-lies"},
     {"event=histories-differ ", "disk-lies"},
     {"event=wrong_cluster ", ""},

@@ -12,8 +12,6 @@
 #include "base/contract.h"
 #include "base/text.h"
 
-enum { LINES_BYTES = 32768, VERSION_BYTES = 48 };
-
 static const char *const kinds[] = {"get", "put", "delete"};
 static const char *const outcomes[] = {"done",   "refused", "missing", "unknown",
                                        "failed", "garbled", "gone"};
@@ -29,7 +27,8 @@ bool history_writer_open(struct history_writer *writer, const char *path)
     return writer->fd >= 0;
 }
 
-/* One write for whole lines: those of other processes do not get between. */
+/* One write for whole lines: those of other processes do not get between. Nothing is kept back: the
+ * writer may be killed. */
 static void flush(struct history_writer *writer)
 {
     size_t length = writer->lines.length;
@@ -64,8 +63,7 @@ void history_write(struct history_writer *writer, const char *key, const struct 
         text_append(text, ",\"if\":\"%s\"", conditions[record->condition]);
     append_version(text, "expected", record->expected);
     text_append(text, "}\n");
-    if (text->length > LINES_BYTES)
-        flush(writer);
+    flush(writer);
     (void)pthread_mutex_unlock(&writer->lock);
 }
 
@@ -84,8 +82,7 @@ void history_write_list(struct history_writer *writer, const struct history_list
         text_append(text, "\"");
     }
     text_append(text, "]}\n");
-    if (text->length > LINES_BYTES)
-        flush(writer);
+    flush(writer);
     (void)pthread_mutex_unlock(&writer->lock);
 }
 
@@ -118,6 +115,29 @@ void history_write_fault(struct history_writer *writer, const struct fault *faul
     text_append(text, "\",\"begin_us\":%llu,\"end_us\":%llu,\"whole_us\":%llu%s}\n",
                 (unsigned long long)fault->begin_us, (unsigned long long)fault->end_us,
                 (unsigned long long)fault->whole_us, fault->is_hook ? ",\"by\":\"hook\"" : "");
+    flush(writer);
+    (void)pthread_mutex_unlock(&writer->lock);
+}
+
+void history_write_judged(struct history_writer *writer, enum promise promise)
+{
+    (void)pthread_mutex_lock(&writer->lock);
+    bool is_new = !writer->is_judged[promise];
+    writer->is_judged[promise] = true;
+    (void)pthread_mutex_unlock(&writer->lock);
+    if (is_new)
+        write_text(writer, "promise", promise_name(promise));
+}
+
+void history_write_finding(struct history_writer *writer, const struct finding *finding)
+{
+    (void)pthread_mutex_lock(&writer->lock);
+    struct text *text = &writer->lines;
+    text_append(text, "{\"promise\":\"%s\",\"broken\":\"", promise_name(finding->promise));
+    text_append_json(text, slice_of_text(finding->why));
+    text_append(text, "\",\"key\":\"");
+    text_append_json(text, slice_of_text(finding->key));
+    text_append(text, "\",\"at_us\":%llu}\n", (unsigned long long)finding->at_us);
     flush(writer);
     (void)pthread_mutex_unlock(&writer->lock);
 }
@@ -233,6 +253,32 @@ static bool read_fault(const cJSON *line, const char *name, struct faults *fault
     return true;
 }
 
+static bool read_promise(const cJSON *line, const char *name, struct faults *faults)
+{
+    struct finding finding = {0};
+    double at_us = 0;
+    const cJSON *why = cJSON_GetObjectItemCaseSensitive(line, "broken");
+    const char *key = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(line, "key"));
+    if (!promise_find(name, &finding.promise) || !read_number(line, "at_us", TIME_MAX, &at_us))
+        return false;
+    faults->is_judged[finding.promise] = true;
+    if (!cJSON_IsString(why))
+        return why == NULL;
+    (void)text_format(finding.why, sizeof finding.why, "%s", why->valuestring);
+    (void)text_format(finding.key, sizeof finding.key, "%s", key == NULL ? "" : key);
+    finding.at_us = (uint64_t)at_us;
+    faults->findings = mem_realloc(faults->findings, (faults->findings_count + 1) * sizeof finding);
+    faults->findings[faults->findings_count++] = finding;
+    return true;
+}
+
+void faults_release(struct faults *faults)
+{
+    mem_free(faults->items);
+    mem_free(faults->findings);
+    *faults = (struct faults){0};
+}
+
 static bool read_list(const cJSON *line, const char *prefix, struct book *book)
 {
     const cJSON *keys = cJSON_GetObjectItemCaseSensitive(line, "keys");
@@ -258,11 +304,14 @@ static bool read_line(const char *text, struct book *book, struct faults *faults
     const char *list = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(line, "list"));
     const char *repeat = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(line, "repeat"));
     const char *notes = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(line, "notes"));
+    const char *promise = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(line, "promise"));
     bool is_good = cJSON_IsObject(line);
     if (fault != NULL)
         is_good = read_fault(line, fault, faults);
     else if (list != NULL)
         is_good = read_list(line, list, book);
+    else if (promise != NULL)
+        is_good = read_promise(line, promise, faults);
     else if (repeat != NULL)
         (void)text_format(faults->repeat, sizeof faults->repeat, "%s", repeat);
     else if (notes != NULL)

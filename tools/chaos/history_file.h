@@ -6,6 +6,7 @@
  *   {"fault":"kill-worker","detail":"node-2","begin_us":1,"end_us":2,"whole_us":3}
  *
  *   {"list":"list-","worker":3,"call_us":1,"return_us":2,"keys":["list-4","list-7"]}
+ *   {"promise":"versions","broken":"a version is gone","key":"version-7","at_us":2}
  *   {"repeat":"catena-chaos run --seed 7"}
  *
  * docs/chaos.md says what everything means: others write such files too. */
@@ -16,11 +17,13 @@
 
 #include "base/text.h"
 #include "tools/chaos/history/book.h"
+#include "tools/chaos/promise.h"
 
 struct history_writer {
     pthread_mutex_t lock;
     int fd;
-    bool is_failed; /* a line could not be written: the history is worth nothing */
+    bool is_failed;           /* a line could not be written: the history is worth nothing */
+    bool is_judged[PROMISES]; /* the history says so already */
     struct text lines;
 };
 
@@ -45,7 +48,7 @@ void history_write_notes(struct history_writer *writer, const char *notes);
 bool history_writer_close(struct history_writer *writer);
 
 struct fault {
-    char name[40];
+    char name[48];
     char detail[120]; /* to whom it was done */
     uint64_t begin_us;
     uint64_t end_us;   /* the cause was taken away */
@@ -54,12 +57,30 @@ struct fault {
 };
 void history_write_fault(struct history_writer *writer, const struct fault *fault);
 
+/* A promise that was seen to be broken. */
+struct finding {
+    enum promise promise;
+    char key[48]; /* "": it is about none */
+    char why[400];
+    uint64_t at_us;
+};
+/* Says that the promise is judged; once is written, however often it is said. */
+void history_write_judged(struct history_writer *writer, enum promise promise);
+void history_write_finding(struct history_writer *writer, const struct finding *finding);
+
+/* All of a history but its operations. */
 struct faults {
+    bool is_judged[PROMISES];
+    struct finding *findings;
+    uint32_t findings_count;
     struct fault *items;
     uint32_t count;
     char repeat[512]; /* the command; "": not known */
-    char notes[1024];
+    char notes[2048];
 };
+
+/* Empty afterwards. */
+void faults_release(struct faults *faults);
 
 /* Adds to the book. False: *why says which line is to blame. */
 bool history_read(const char *path, struct book *book, struct faults *faults, struct text *why);

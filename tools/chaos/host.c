@@ -15,7 +15,7 @@
 
 extern char **environ;
 
-enum { ENVIRONMENT_MAX = 256, NO_EXEC = 127 };
+enum { NO_EXEC = 127 };
 
 static char *copy_text(const char *text)
 {
@@ -39,9 +39,13 @@ void host_set_command(struct host *host, const char *const *arguments)
     free_command(host);
     while (arguments[count] != NULL)
         count++;
-    host->argv = mem_calloc(count + 1, sizeof(char *));
+    host->argv = mem_calloc(count + 3, sizeof(char *));
     for (size_t i = 0; i < count; i++)
         host->argv[i] = copy_text(arguments[i]);
+    if (host->certificate[0] != '\0') {
+        host->argv[count] = copy_text("--certificate");
+        host->argv[count + 1] = copy_text(host->certificate);
+    }
 }
 
 void host_set_program(struct host *host, const char *program)
@@ -71,9 +75,11 @@ bool host_start(struct host *host, const struct network *network, const char *la
     char preload[HOST_PATH_BYTES + 16];
     char control[HOST_PATH_BYTES + 32];
     char number[32];
-    char *environment[ENVIRONMENT_MAX + 4];
     size_t count = 0;
-    for (; environ[count] != NULL && count < ENVIRONMENT_MAX; count++)
+    while (environ[count] != NULL)
+        count++;
+    char **environment = mem_calloc(count + 4, sizeof(char *));
+    for (count = 0; environ[count] != NULL; count++)
         environment[count] = environ[count];
     if (layer != NULL) {
         (void)text_format(preload, sizeof preload, "LD_PRELOAD=%s", layer);
@@ -91,6 +97,7 @@ bool host_start(struct host *host, const struct network *network, const char *la
     pid_t child = log < 0 ? -1 : fork();
     if (child == 0)
         become(host, network, log, environment);
+    mem_free(environment);
     if (log >= 0)
         (void)close(log);
     if (child < 0) {

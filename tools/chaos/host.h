@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "tools/chaos/network.h"
 
-enum host_kind { HOST_MASTER, HOST_NODE, HOST_CLIENT };
+enum host_kind { HOST_MASTER, HOST_NODE, HOST_GATEWAY, HOST_CLIENT };
 
 enum { HOST_ARGUMENTS_MAX = 24, HOST_PATH_BYTES = 512 };
 
@@ -22,15 +22,17 @@ struct host {
     uint32_t index; /* in the network */
     char name[16];  /* "node-3" */
     char dir[HOST_PATH_BYTES];
-    pid_t pid;               /* of the process that was started; 0: none runs */
-    bool is_expected_to_end; /* somebody killed or stopped it */
+    char certificate[HOST_PATH_BYTES + 8]; /* its file; "": none */
+    pid_t pid;                             /* of the process that was started; 0: none runs */
+    bool is_expected_to_end;               /* somebody killed or stopped it */
+    bool is_taken_away;                    /* its disk is lost: only who did that starts it again */
     uint32_t starts;
     int status;  /* of the last that ended, as by waitpid */
-    char **argv; /* owned */
+    char **argv; /* owned; NULL: the run does without this host */
     struct disk_control *disk;
 };
 
-/* Takes over the arguments, a list that ends with NULL. */
+/* Takes over the arguments, a list that ends with NULL, and adds that of its certificate. */
 void host_set_command(struct host *host, const char *const *arguments);
 /* The same arguments for another program. */
 void host_set_program(struct host *host, const char *program);

@@ -1,36 +1,49 @@
 /* Clients of a cluster: many workers, each with one operation at a time, all of them recorded.
  *
- * What a worker does is a workload (work_NAME.c). All use the public library alone, and every value
- * names its put, so that a reader knows what it saw. */
+ * What a worker does is a workload (work_NAME.c). They use what users have: the public library, the
+ * command line, a gateway. Every value names its put, so that a reader knows what it saw. */
 #ifndef CATENA_TOOLS_CHAOS_LOAD_H
 #define CATENA_TOOLS_CHAOS_LOAD_H
-
-#include <stdatomic.h>
 
 #include "base/prng.h"
 #include "base/text.h"
 #include "client/include/catena.h"
-#include "tools/chaos/history_file.h"
-#include "tools/chaos/progress.h"
+#include "tools/chaos/crew.h"
+#include "tools/chaos/s3_client.h"
 
-enum { LOAD_CLIENTS_MAX = 16, LOAD_WORKERS_MAX = PROGRESS_WORKERS, LOAD_KEY_BYTES = 32 };
+enum {
+    LOAD_KEY_BYTES = PROGRESS_KEY_BYTES,
+    LOAD_TIMEOUT_MS = 10000,
+    LOAD_KEYS_MAX_AGE_S = 3, /* what the gateway has to have as --keys-max-age */
+};
 
 extern const char load_bucket[];
 
-struct load {
-    struct catena_client *client;
-    struct history_writer history;
-    struct progress *progress; /* NULL: nobody watches */
+struct load_options {
+    const char *masters;
+    const char *history;
+    const char *progress;  /* "": nobody watches */
+    const char *workloads; /* as offer_is_wanted() takes them */
+    const char *gateway;   /* its URL; "": none */
+    const char *bin;       /* where `catena` is */
+    uint32_t number;
+    uint32_t pace;
     uint64_t seed;
-    uint32_t number; /* of this process among those of the run: 1 to LOAD_CLIENTS_MAX - 1 */
-    uint32_t chains;
-    uint32_t pace; /* percent of the usual rate */
-    atomic_bool is_stopping;
-    atomic_uint values; /* given out so far */
+    uint64_t duration_us; /* 0: until SIGTERM or SIGINT */
+};
+
+struct load {
+    const struct load_options *options;
+    struct catena_client *client;
+    struct crew crew;
+    struct s3_target gateway;
+    uint32_t level; /* of the cluster's features */
 };
 
 struct worker {
     struct load *load;
+    const struct workload *workload;
+    pthread_t thread;
     uint32_t number; /* in the whole run */
     uint32_t index;  /* in its workload */
     struct prng prng;
@@ -43,6 +56,9 @@ struct workload {
     const char *name; /* the first part of its keys' names */
     const char *what;
     uint32_t workers; /* in each client; 0: two for each chain */
+    uint32_t level;   /* of features, below which it is left out */
+    /* Makes its bucket, before any worker starts; NULL: it has none of its own. */
+    enum catena_status (*prepare)(struct load *load);
     void (*step)(struct worker *worker);
 };
 extern const struct workload work_registers;
@@ -51,6 +67,9 @@ extern const struct workload work_races;
 extern const struct workload work_large;
 extern const struct workload work_lists;
 extern const struct workload work_versions;
+extern const struct workload work_commands;
+extern const struct workload work_versions_s3;
+extern const struct workload work_keys;
 extern const struct workload *const workloads[];
 extern const size_t workloads_count;
 
@@ -59,30 +78,21 @@ enum catena_status worker_get(struct worker *worker, const char *key);
 void worker_put(struct worker *worker, const char *key, size_t length,
                 enum catena_condition condition);
 void worker_delete(struct worker *worker, const char *key);
-/* Records that what an operation of the worker's own showed about `key`, which nobody writes, was
- * right or not. */
-void worker_judge(struct worker *worker, const char *key, uint64_t call_us,
-                  enum catena_status status, bool is_right);
-/* No two puts of a run write the same value. */
+/* For operations that the worker judges itself: records how long one took and whether it was
+ * answered, as a read of `key`, which nobody writes in load_bucket. */
+void worker_note(struct worker *worker, const char *key, uint64_t call_us,
+                 enum catena_status status);
+/* Judges; the sentence says what was seen if the promise does not hold. Returns `holds`. */
+bool worker_expect(struct worker *worker, enum promise promise, const char *key, bool holds,
+                   const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* See crew.h. */
 uint32_t worker_next_value(struct worker *worker);
-/* Between two steps: `us` at the usual pace, longer at a lower one. */
 void worker_pause(const struct worker *worker, uint64_t us);
-/* Until the time or the end of the load. */
-void worker_rest(const struct worker *worker, uint64_t us);
+bool worker_goes_on(const struct worker *worker);
 
-/* "register-N", the first such name whose key is on that chain. */
-void load_key_on_chain(struct load *load, uint32_t chain, char *key);
-
-struct load_options {
-    const char *masters;
-    const char *history;
-    const char *progress; /* "": nobody watches */
-    uint32_t number;
-    uint32_t pace;
-    uint64_t seed;
-    uint64_t duration_us; /* 0: until SIGTERM or SIGINT */
-};
-/* Runs all workloads. Exit status. */
+/* It is no failure if it is there. */
+enum catena_status load_make_bucket(struct load *load, const char *bucket);
+/* Runs the workloads. Exit status. */
 int load_run(const struct load_options *options);
 /* Reads every key of the book once more, after everything else, and adds what it saw to the
  * history. False: a key could not be read. */

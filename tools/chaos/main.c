@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "tools/chaos/commands.h"
 #include "tools/chaos/load.h"
+#include "tools/chaos/offer.h"
 #include "tools/chaos/run.h"
 
 enum { REPLAY_ARGUMENTS_MAX = 32 };
@@ -56,6 +57,12 @@ static int command_run_cluster(int argc, char *const *argv)
          .kind = ARGS_BOOL,
          .value = &options.with_pairs,
          .help = "most faults come two at once"},
+        {.name = "workloads",
+         .kind = ARGS_STRING,
+         .value = &options.workloads,
+         .initial = "",
+         .value_name = "NAME,...",
+         .help = "only these, beside the registers; s3: all that go through a gateway"},
         {.name = "pace",
          .kind = ARGS_U32,
          .value = &options.pace,
@@ -64,6 +71,10 @@ static int command_run_cluster(int argc, char *const *argv)
          .maximum = 100,
          .value_name = "PERCENT",
          .help = "of the clients' usual rate: less leaves the machine to others"},
+        {.name = "tls",
+         .kind = ARGS_BOOL,
+         .value = &options.with_tls,
+         .help = "all processes of the cluster have certificates"},
         {.name = "older",
          .kind = ARGS_STRING,
          .value = &options.older,
@@ -117,7 +128,8 @@ static int command_replay(int argc, char *const *argv)
 
 static int command_load(int argc, char *const *argv)
 {
-    struct load_options options = {0};
+    static char bin[HOST_PATH_BYTES];
+    struct load_options options = {.bin = bin};
     uint32_t seconds = 0;
     const struct args_option table[] = {
         {.name = "masters",
@@ -138,6 +150,12 @@ static int command_load(int argc, char *const *argv)
          .initial = "",
          .value_name = "FILE",
          .help = "when each worker was last answered, for whoever watches"},
+        {.name = "workloads",
+         .kind = ARGS_STRING,
+         .value = &options.workloads,
+         .initial = "",
+         .value_name = "NAME,...",
+         .help = "only these, beside the registers; s3: all that go through a gateway"},
         {.name = "pace",
          .kind = ARGS_U32,
          .value = &options.pace,
@@ -146,12 +164,18 @@ static int command_load(int argc, char *const *argv)
          .maximum = 100,
          .value_name = "PERCENT",
          .help = "of the clients' usual rate: less leaves the machine to others"},
+        {.name = "gateway",
+         .kind = ARGS_STRING,
+         .value = &options.gateway,
+         .initial = "",
+         .value_name = "URL",
+         .help = "for the workloads of S3, with the access key of the environment"},
         {.name = "client",
          .kind = ARGS_U32,
          .value = &options.number,
          .initial = "1",
          .minimum = 1,
-         .maximum = LOAD_CLIENTS_MAX - 1,
+         .maximum = CREW_CLIENTS_MAX - 1,
          .help = "number of this one among those of the history"},
         {.name = "seed",
          .kind = ARGS_U64,
@@ -175,6 +199,7 @@ static int command_load(int argc, char *const *argv)
     int status = 0;
     if (chaos_parse(&spec, argc, argv, &args, &status)) {
         options.duration_us = seconds * 1000000ull;
+        find_bin(bin, sizeof bin);
         status = load_run(&options);
     }
     args_release(&args);
@@ -184,10 +209,11 @@ static int command_load(int argc, char *const *argv)
 static int command_list(void)
 {
     for (size_t i = 0; i < nemeses_count; i++)
-        (void)printf("%-18s %s\n", nemeses[i]->name, nemeses[i]->harm);
-    (void)printf("\nworkloads, always all of them:\n");
-    for (size_t i = 0; i < workloads_count; i++)
-        (void)printf("%-18s %s\n", workloads[i]->name, workloads[i]->what);
+        (void)printf("%-20s %s\n", nemeses[i]->name, nemeses[i]->harm);
+    (void)printf("\nworkloads:\n");
+    struct offer offer;
+    for (size_t i = 0; offer_get(i, &offer); i++)
+        (void)printf("%-20s %s\n", offer.name, offer.what);
     return 0;
 }
 
@@ -206,6 +232,8 @@ static int command_explain(const char *name)
                  nemesis->read_ms / 1e3, nemesis->write_ms / 1e3, nemesis->whole_ms / 1e3);
     if ((nemesis->needs & (NEEDS_NAMESPACES | NEEDS_SMALL_DISK)) != 0)
         (void)printf("Needs namespaces.\n");
+    if ((nemesis->needs & NEEDS_TLS) != 0)
+        (void)printf("Needs --tls.\n");
     if ((nemesis->needs & NEEDS_NAMING) != 0)
         (void)printf("Done only when it is named.\n");
     return 0;

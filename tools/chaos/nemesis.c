@@ -10,16 +10,25 @@
     X(kill_leader)                                                                                 \
     X(kill_leader_and_node)                                                                        \
     X(kill_all)                                                                                    \
+    X(kill_gateway)                                                                                \
+    X(kill_client)                                                                                 \
+    X(kill_cascade)                                                                                \
     X(restart_rolling)                                                                             \
     X(pause_short)                                                                                 \
     X(pause_long)                                                                                  \
     X(pause_leader)                                                                                \
+    X(pause_gateway)                                                                               \
+    X(pause_client)                                                                                \
+    X(node_starved)                                                                                \
     X(cut_host)                                                                                    \
     X(split_client)                                                                                \
     X(cut_one_way)                                                                                 \
     X(cut_link)                                                                                    \
     X(cut_link_one_way)                                                                            \
     X(split_masters)                                                                               \
+    X(cut_halves)                                                                                  \
+    X(cut_bridge)                                                                                  \
+    X(cut_ring)                                                                                    \
     X(cut_clients)                                                                                 \
     X(cut_nodes_5s)                                                                                \
     X(cut_all_5s)                                                                                  \
@@ -27,6 +36,11 @@
     X(cut_all_60s)                                                                                 \
     X(lose_packets)                                                                                \
     X(drop_large)                                                                                  \
+    X(delay_packets)                                                                               \
+    X(delay_one_way)                                                                               \
+    X(jumble_packets)                                                                              \
+    X(corrupt_packets)                                                                             \
+    X(narrow_links)                                                                                \
     X(disk_hang)                                                                                   \
     X(disk_slow)                                                                                   \
     X(disk_sync_error)                                                                             \
@@ -45,12 +59,17 @@
     X(memory_gone)                                                                                 \
     X(change_release)                                                                              \
     X(host_flaps)                                                                                  \
+    X(leader_flaps)                                                                                \
     X(lose_few_packets)                                                                            \
     X(node_drained)                                                                                \
+    X(node_replaced)                                                                               \
+    X(cluster_grows)                                                                               \
     X(chains_split)                                                                                \
     X(master_replaced)                                                                             \
     X(masters_restored)                                                                            \
-    X(disk_lies)
+    X(new_certificates)                                                                            \
+    X(disk_lies)                                                                                   \
+    X(nothing)
 
 #define DECLARE(name) extern const struct nemesis nemesis_##name;
 NEMESES(DECLARE)

@@ -12,9 +12,11 @@ enum nemesis_needs {
     NEEDS_NAMESPACES = 1, /* what a proxy cannot do: losing single packets */
     NEEDS_SMALL_DISK = 2, /* a file system of its own for one node */
     NEEDS_LAYER = 4,      /* layer_disk.c under the daemons */
-    NEEDS_NAMING = 8,     /* not survived by anybody: only when asked for by its name */
-    NEEDS_OLDER = 32,     /* the programs of another release */
-    NEEDS_PEACE = 16,     /* waits for a whole cluster: not while another one does harm */
+    NEEDS_NAMING = 8,    /* no harm, or one that nobody survives: only when asked for by its name */
+    NEEDS_OLDER = 32,    /* the programs of another release */
+    NEEDS_GATEWAYS = 64, /* some workload goes through S3 */
+    NEEDS_TLS = 128,
+    NEEDS_PEACE = 16, /* waits for a whole cluster: not while another one does harm */
 };
 
 struct nemesis {
@@ -40,7 +42,7 @@ struct strike {
     const struct nemesis *beside; /* done while the first one lasts; NULL: none */
 };
 /* "NAME" or "NAME+NAME", of STRIKE_NAME_BYTES. */
-enum { STRIKE_NAME_BYTES = 40 };
+enum { STRIKE_NAME_BYTES = 48 };
 void strike_name(const struct strike *strike, char *name);
 /* False: there is no such nemesis, or the two cannot be done at once. */
 bool strike_find(const char *name, struct strike *ret_strike);

@@ -24,6 +24,7 @@ void network_close(struct network *network)
         if (network->namespaces[i] >= 0)
             (void)close(network->namespaces[i]);
     }
+    delay_close(network->delay);
     proxy_close(network->proxy);
 }
 

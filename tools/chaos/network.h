@@ -16,13 +16,20 @@ enum { HOSTS_MAX = 16, ADDRESS_BYTES = 32 };
 
 enum link_state {
     LINK_OPEN,
-    LINK_CUT,   /* packets vanish, as behind a firewall that drops */
-    LINK_LOSSY, /* each fifth packet vanishes */
-    LINK_LEAKY, /* each twentieth */
-    LINK_SMALL, /* packets of more than 1,000 bytes vanish: a path with a smaller MTU that says
-                   nothing */
+    LINK_CUT,    /* packets vanish, as behind a firewall that drops */
+    LINK_LOSSY,  /* each fifth packet vanishes */
+    LINK_LEAKY,  /* each twentieth */
+    LINK_SMALL,  /* packets of more than 1,000 bytes vanish: a path with a smaller MTU that says
+                    nothing */
+    LINK_NARROW, /* what exceeds 500 kB a second vanishes */
+    /* From here on packets go through the delay line. */
+    LINK_FAR,     /* 20 to 60 ms late, in their order */
+    LINK_LATE,    /* two seconds late, in their order */
+    LINK_JUMBLED, /* up to 20 ms late, in any order, and each tenth twice */
+    LINK_CORRUPT, /* in one of 200 a bit is wrong, and TCP's checksum does not notice */
 };
 
+struct delay;
 struct proxy;
 
 struct network {
@@ -30,6 +37,7 @@ struct network {
     uint32_t hosts;
     int namespaces[HOSTS_MAX]; /* descriptors; none with a proxy */
     struct proxy *proxy;       /* NULL with namespaces */
+    struct delay *delay;       /* NULL until a link needs it */
     uint16_t ports[HOSTS_MAX];
 };
 
@@ -46,6 +54,12 @@ bool network_enter(const struct network *network, uint32_t host);
 
 bool network_apply_namespaces(struct network *network, struct text *why);
 bool network_open_namespaces(struct network *network, struct text *why);
+
+/* The delay line, in the namespace of the bridge. NULL: *why. */
+struct delay *delay_open(const struct network *network, struct text *why);
+void delay_close(struct delay *delay);
+/* The matrix has changed. Packets that are under way arrive all the same. */
+void delay_update(struct delay *delay, const struct network *network);
 
 /* The proxy listens on 127.0.0.1 at a port for each host and passes connections on to the same port
  * of the host's own address, 127.0.1.(host + 1), from which the host also dials (layer_connect.c).

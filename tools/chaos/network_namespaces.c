@@ -76,7 +76,13 @@ bool network_apply_namespaces(struct network *network, struct text *why)
         [LINK_LOSSY] = "numgen random mod 5 == 0 drop",
         [LINK_LEAKY] = "numgen random mod 20 == 0 drop",
         [LINK_SMALL] = "meta length > 1000 drop",
+        [LINK_NARROW] = "limit rate over 500 kbytes/second drop",
+        [LINK_FAR] = "drop", /* the delay line has a copy */
+        [LINK_LATE] = "drop",
+        [LINK_JUMBLED] = "drop",
+        [LINK_CORRUPT] = "drop",
     };
+    bool is_delayed = false;
     struct text lines;
     text_init(&lines);
     /* One transaction: the first two lines make the third possible the first time too. */
@@ -85,6 +91,7 @@ bool network_apply_namespaces(struct network *network, struct text *why)
                         "flush chain bridge chaos links\n");
     for (uint32_t from = 0; from < network->hosts; from++) {
         for (uint32_t to = 0; to < network->hosts; to++) {
+            is_delayed = is_delayed || network->links[from][to] >= LINK_FAR;
             if (network->links[from][to] != LINK_OPEN)
                 text_append(
                     &lines,
@@ -92,7 +99,15 @@ bool network_apply_namespaces(struct network *network, struct text *why)
                     from + 1, to + 1, what[network->links[from][to]]);
         }
     }
-    bool is_good = command_run(rules, text_cstr(&lines), why);
+    if (is_delayed && network->delay == NULL)
+        network->delay = delay_open(network, why);
+    /* While the rules change, packets come twice rather than never. */
+    if (is_delayed && network->delay != NULL)
+        delay_update(network->delay, network);
+    bool is_good =
+        (!is_delayed || network->delay != NULL) && command_run(rules, text_cstr(&lines), why);
+    if (!is_delayed && network->delay != NULL)
+        delay_update(network->delay, network);
     text_release(&lines);
     return is_good;
 }

@@ -1,4 +1,5 @@
-/* When each worker of a client was last answered: told to whoever runs the test, as it happens. */
+/* What a client shares with whoever runs the test, and with the client that follows it when it is
+ * killed: a file in memory. */
 #ifndef CATENA_TOOLS_CHAOS_PROGRESS_H
 #define CATENA_TOOLS_CHAOS_PROGRESS_H
 
@@ -6,17 +7,36 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { PROGRESS_WORKERS = 96 };
+#include "tools/chaos/history/book.h"
 
-/* A file in memory that two processes share. */
-struct progress {
-    atomic_uint_fast64_t answered_us[PROGRESS_WORKERS]; /* 0: no such worker */
+enum { PROGRESS_WORKERS = 160, PROGRESS_KEY_BYTES = 48, PROGRESS_CHAINS = 24 };
+
+/* An update that was called and is not in the history yet. */
+struct progress_call {
+    atomic_bool is_open; /* set after the rest */
+    char key[PROGRESS_KEY_BYTES];
+    struct record record;
 };
 
-/* NULL: errno. Made if it is not there. */
+struct progress {
+    atomic_uint_fast64_t answered_us[PROGRESS_WORKERS]; /* 0: no such worker */
+    /* Written by the run. */
+    atomic_uint_fast64_t asked_us; /* it waits for everybody to be answered after that time */
+    atomic_uint restores; /* of the masters: counts backups and their ends, so odd between them */
+    atomic_uint level;    /* of features, at least: masters that elect do not tell it */
+    /* For the next life. */
+    atomic_uint values; /* given out so far */
+    atomic_uint chains; /* that have a register; set after their keys */
+    char chain_keys[PROGRESS_CHAINS][PROGRESS_KEY_BYTES];
+    struct progress_call calls[PROGRESS_WORKERS];
+};
+
+/* NULL: errno. Made if it is not there. "": shared with nobody. */
 struct progress *progress_open(const char *path);
 void progress_close(struct progress *progress);
-/* Everybody was answered after that time. */
+/* There are workers, and each was answered after that time. */
 bool progress_since(const struct progress *progress, uint64_t since_us);
+/* Some update is under way. */
+bool progress_is_updating(const struct progress *progress);
 
 #endif

@@ -40,27 +40,31 @@ static const char *mark(uint64_t us, uint64_t limit_us)
     return limit_us != 0 && us > limit_us ? "!" : " ";
 }
 
-/* A row for each fault, a column for each workload. */
+int report_name_width(const struct faults *faults)
+{
+    size_t width = strlen("fault");
+    for (uint32_t i = 0; i < faults->count; i++) {
+        if (strlen(faults->items[i].name) > width)
+            width = strlen(faults->items[i].name);
+    }
+    return (int)width;
+}
+
 static void append_faults(const struct verdict *verdict, const struct faults *faults,
                           struct text *out)
 {
+    int names = report_name_width(faults);
     text_append(out,
-                "\nSeconds: the longest that a client waited for a read and for a write, the "
-                "longest operation of the\nother workloads, and until all replicas were there; "
-                "!: over the limit\n%-20s %8s %8s ",
-                "fault", "read", "write");
-    for (uint32_t g = 1; g < verdict->groups_count; g++)
-        text_append(out, "%7.7s ", verdict->groups[g].name);
-    text_append(out, "%7s   whom\n", "whole");
+                "\nSeconds: the longest that a client waited for a read and for a write, and until "
+                "all replicas were there;\n!: over the limit\n%-*s %7s  %7s  %7s   whom\n",
+                names, "fault", "read", "write", "whole");
     for (uint32_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->items[i];
         const struct outage *outage = &verdict->outages[i];
         uint64_t whole_us = fault->whole_us == 0 ? 0 : fault->whole_us - fault->end_us;
-        text_append(out, "%-20s %7.2f%s %7.2f%s ", fault->name, (double)outage->read_us / 1e6,
+        text_append(out, "%-*s %7.2f%s %7.2f%s ", names, fault->name, (double)outage->read_us / 1e6,
                     mark(outage->read_us, outage->read_limit_us), (double)outage->write_us / 1e6,
                     mark(outage->write_us, outage->write_limit_us));
-        for (uint32_t g = 1; g < verdict->groups_count; g++)
-            text_append(out, "%7.2f ", (double)outage->longest_us[g] / 1e6);
         if (fault->whole_us == 0)
             text_append(out, "%8s", "never!");
         else
@@ -75,14 +79,15 @@ static void append_rounds(const struct verdict *verdict, const struct faults *fa
                           struct text *out)
 {
     uint32_t count = 0;
+    int names = report_name_width(faults);
     struct report_rounds *rounds = report_rounds(verdict, faults, &count);
     if (count < faults->count) {
         text_append(out,
-                    "\nThe median of a fault's rounds, and the worst, in seconds\n%-20s %6s "
+                    "\nThe median of a fault's rounds, and the worst, in seconds\n%-*s %6s "
                     "%16s %16s %16s\n",
-                    "fault", "rounds", "read", "write", "whole");
+                    names, "fault", "rounds", "read", "write", "whole");
         for (uint32_t i = 0; i < count; i++) {
-            text_append(out, "%-20s %6u", rounds[i].name, rounds[i].count);
+            text_append(out, "%-*s %6u", names, rounds[i].name, rounds[i].count);
             for (size_t kind = 0; kind < 3; kind++)
                 text_append(out, " %7.2f (%6.2f)", (double)rounds[i].median_us[kind] / 1e6,
                             (double)rounds[i].worst_us[kind] / 1e6);
@@ -96,21 +101,25 @@ static void append_rounds(const struct verdict *verdict, const struct faults *fa
 
 static void append_promises(const struct verdict *verdict, struct text *out)
 {
-    text_append(out, "\n%-42s %s\n", "promise", "broken for keys");
+    text_append(out, "\n%-42s %s\n", "promise", "broken");
     for (size_t i = 0; i < JUDGEMENTS; i++) {
         const char *promise = report_promise(verdict, (enum judgement)i);
         if (promise != NULL)
             text_append(out, "%-42s %u\n", promise, verdict->faults_of[i]);
     }
+    for (unsigned i = 0; i < PROMISES; i++) {
+        if (verdict->is_judged[i])
+            text_append(out, "%-42s %u\n", promise_text((enum promise)i), verdict->broken[i]);
+    }
 }
 
 void report_text(const struct verdict *verdict, const struct faults *faults, struct text *out)
 {
-    text_append(out, "%-10s %8s %10s %8s %8s %5s\n", "workload", "keys", "operations", "unknown",
+    text_append(out, "%-12s %8s %10s %8s %8s %5s\n", "workload", "keys", "operations", "unknown",
                 "failed", "bad");
     for (uint32_t i = 0; i < verdict->groups_count; i++) {
         const struct verdict_group *group = &verdict->groups[i];
-        text_append(out, "%-10s %8u %10llu %8llu %8llu %5u\n", group->name, group->keys,
+        text_append(out, "%-12s %8u %10llu %8llu %8llu %5u\n", group->name, group->keys,
                     (unsigned long long)group->operations, (unsigned long long)group->unknown,
                     (unsigned long long)group->failed, group->bad);
     }
@@ -122,6 +131,7 @@ void report_text(const struct verdict *verdict, const struct faults *faults, str
     if (faults->count > 0) {
         append_faults(verdict, faults, out);
         append_rounds(verdict, faults, out);
+        report_matrix_text(verdict, faults, out);
     }
     if (verdict->whys.length > 0)
         text_append(out, "\n%s", text_cstr(&verdict->whys));

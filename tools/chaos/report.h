@@ -12,6 +12,9 @@ struct report_rounds {
     /* Of reads, of writes, and until all was whole again. */
     uint64_t median_us[3];
     uint64_t worst_us[3];
+    /* By group: the longest wait of all rounds, and whether a promise was broken in one. */
+    uint64_t longest_us[VERDICT_GROUPS];
+    bool is_broken[VERDICT_GROUPS];
 };
 /* By name, in the order in which each first happened. Free with mem_free(). */
 struct report_rounds *report_rounds(const struct verdict *verdict, const struct faults *faults,
@@ -25,6 +28,13 @@ void report_timeline_text(const struct verdict *verdict, const struct faults *fa
                           struct text *out);
 void report_timeline_svg(const struct verdict *verdict, const struct faults *faults,
                          struct text *out);
+/* A row for each kind of fault, a column for each workload. */
+void report_matrix_text(const struct verdict *verdict, const struct faults *faults,
+                        struct text *out);
+void report_matrix_html(const struct verdict *verdict, const struct faults *faults,
+                        struct text *out);
+/* Of the longest name of a fault. */
+int report_name_width(const struct faults *faults);
 void report_escape(struct text *out, const char *text);
 
 #endif

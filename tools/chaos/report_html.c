@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/buf.h"
-#include "tools/chaos/load.h"
+#include "tools/chaos/offer.h"
 #include "tools/chaos/report.h"
 
 void report_escape(struct text *out, const char *text)
@@ -43,7 +43,12 @@ static const char style[] =
     "table{border-collapse:collapse;font-variant-numeric:tabular-nums}"
     "td,th{padding:.2em .8em .2em 0;text-align:left;border-bottom:1px solid var(--line);"
     "vertical-align:top}th{font-weight:600;color:var(--soft)}.over{color:var(--bad);"
-    "font-weight:600}summary{cursor:pointer}\n";
+    "font-weight:600}summary{cursor:pointer}\n"
+    ".matrix{font-size:13px}.matrix td,.matrix th{padding:.15em .5em;text-align:right;"
+    "vertical-align:bottom;white-space:nowrap}.matrix "
+    "tr>:first-child{text-align:left;padding-left:0}"
+    ".matrix span{writing-mode:vertical-rl;rotate:180deg}.noticed{background:#e8a0302e}"
+    ".long{background:#e8a03073}.broken{background:var(--bad);color:var(--back);font-weight:600}\n";
 
 static void append_timeline(struct text *out, const struct verdict *verdict,
                             const struct faults *faults)
@@ -66,19 +71,27 @@ static void append_timeline(struct text *out, const struct verdict *verdict,
     report_timeline_svg(verdict, faults, out);
 }
 
+static void append_promise(struct text *out, const char *promise, uint32_t broken)
+{
+    if (broken == 0)
+        text_append(out, "<tr><td>%s</td><td>held</td></tr>\n", promise);
+    else
+        text_append(out, "<tr><td>%s</td><td class=\"over\">broken (%u)</td></tr>\n", promise,
+                    broken);
+}
+
 static void append_promises(struct text *out, const struct verdict *verdict)
 {
     text_append(out, "<h2>Promises</h2>\n<div class=\"wide\"><table>\n"
                      "<tr><th>promise<th>verdict</tr>\n");
     for (size_t i = 0; i < JUDGEMENTS; i++) {
         const char *promise = report_promise(verdict, (enum judgement)i);
-        if (promise == NULL)
-            continue;
-        if (verdict->faults_of[i] == 0)
-            text_append(out, "<tr><td>%s</td><td>held</td></tr>\n", promise);
-        else
-            text_append(out, "<tr><td>%s</td><td class=\"over\">broken for %u keys</td></tr>\n",
-                        promise, verdict->faults_of[i]);
+        if (promise != NULL)
+            append_promise(out, promise, verdict->faults_of[i]);
+    }
+    for (unsigned i = 0; i < PROMISES; i++) {
+        if (verdict->is_judged[i])
+            append_promise(out, promise_text((enum promise)i), verdict->broken[i]);
     }
     text_append(out, "</table></div>\n");
     if (verdict->rows > 0)
@@ -120,14 +133,10 @@ static void append_faults(struct text *out, const struct verdict *verdict,
                           const struct faults *faults)
 {
     text_append(out,
-                "<h2>Faults</h2>\n<details%s><summary>Each of the %u, with the longest operation "
-                "of the other workloads</summary>\n<div class=\"wide\"><table>\n"
+                "<h2>Faults</h2>\n<details%s><summary>Each of the %u</summary>\n<div "
+                "class=\"wide\"><table>\n"
                 "<tr><th><th>fault<th>whom<th>reads<th>writes",
                 faults->count <= 40 ? " open" : "", faults->count);
-    for (uint32_t g = 1; g < verdict->groups_count; g++) {
-        text_append(out, "<th>");
-        report_escape(out, verdict->groups[g].name);
-    }
     text_append(out, "<th>whole after</tr>\n");
     for (uint32_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->items[i];
@@ -139,8 +148,6 @@ static void append_faults(struct text *out, const struct verdict *verdict,
         text_append(out, "</td>");
         append_wait(out, outage->read_us, outage->read_limit_us);
         append_wait(out, outage->write_us, outage->write_limit_us);
-        for (uint32_t g = 1; g < verdict->groups_count; g++)
-            append_wait(out, outage->longest_us[g], 0);
         if (fault->whole_us == 0)
             text_append(out, "<td class=\"over\">never</td>");
         else
@@ -152,9 +159,10 @@ static void append_faults(struct text *out, const struct verdict *verdict,
 
 static const char *explain(const char *group)
 {
-    for (size_t i = 0; i < workloads_count; i++) {
-        if (strcmp(workloads[i]->name, group) == 0)
-            return workloads[i]->what;
+    struct offer offer;
+    for (size_t i = 0; offer_get(i, &offer); i++) {
+        if (strcmp(offer.name, group) == 0)
+            return offer.what;
     }
     return "";
 }
@@ -206,6 +214,7 @@ void report_html(const struct verdict *verdict, const struct faults *faults, str
     append_timeline(out, verdict, faults);
     append_promises(out, verdict);
     if (faults->count > 0) {
+        report_matrix_html(verdict, faults, out);
         append_rounds(out, verdict, faults);
         append_faults(out, verdict, faults);
     }

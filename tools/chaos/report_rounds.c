@@ -23,6 +23,11 @@ static void measure(struct report_rounds *rounds, const struct verdict *verdict,
         if (strcmp(fault->name, rounds->name) != 0)
             continue;
         rounds->count++;
+        for (uint32_t g = 0; g < verdict->groups_count; g++) {
+            rounds->is_broken[g] |= verdict->outages[i].is_broken[g];
+            if (verdict->outages[i].longest_us[g] > rounds->longest_us[g])
+                rounds->longest_us[g] = verdict->outages[i].longest_us[g];
+        }
         us[0][counts[0]++] = verdict->outages[i].read_us;
         us[1][counts[1]++] = verdict->outages[i].write_us;
         if (fault->whole_us == 0)

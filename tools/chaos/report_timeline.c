@@ -186,11 +186,10 @@ struct strip {
 static void fill_strip(struct strip *strip, const struct book *book, const struct span *span,
                        const char *group)
 {
-    size_t length = strlen(group);
     *strip = (struct strip){0};
     for (uint32_t p = 0; p < book->count; p++) {
         const struct page *page = book->pages[p];
-        if (strncmp(page->name, group, length) != 0)
+        if (!page_is_of(page, group))
             continue;
         for (uint32_t i = 0; i < page->count; i++) {
             const struct record *record = &page->records[i];
@@ -232,12 +231,12 @@ void report_timeline_text(const struct verdict *verdict, const struct faults *fa
              at++)
             line[at] = '=';
     }
-    text_append(out, "%-10s |%s|\n", "faults", line);
+    text_append(out, "%-12s |%s|\n", "faults", line);
     for (uint32_t g = 0; g < verdict->groups_count; g++) {
         struct strip strip;
         fill_strip(&strip, verdict->book, &span, verdict->groups[g].name);
         for (uint32_t at = 0; at < TEXT_COLUMNS; at++)
             line[at] = letter_of(&strip, at);
-        text_append(out, "%-10s |%s|\n", verdict->groups[g].name, line);
+        text_append(out, "%-12s |%s|\n", verdict->groups[g].name, line);
     }
 }

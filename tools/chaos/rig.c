@@ -14,7 +14,7 @@
 #include "tools/chaos/disk.h"
 #include "tools/chaos/load.h"
 
-enum { TICK_US = 20000, STOP_LIMIT_US = 20000000, DYING_LIMIT_US = 3000000 };
+enum { TICK_US = 20000, STOP_LIMIT_US = 60000000, DYING_LIMIT_US = 3000000 };
 
 void rig_give_up(struct rig *rig, const char *text)
 {
@@ -32,12 +32,26 @@ void rig_say(struct rig *rig, const char *format, ...)
     va_end(arguments);
 }
 
+bool rig_expect(struct rig *rig, enum promise promise, bool holds, const char *format, ...)
+{
+    history_write_judged(&rig->history, promise);
+    if (holds)
+        return true;
+    struct finding finding = {.promise = promise, .at_us = clock_monotonic_us()};
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(finding.why, sizeof finding.why, format, arguments);
+    va_end(arguments);
+    history_write_finding(&rig->history, &finding);
+    return false;
+}
+
 static void note_surprise(struct rig *rig, const struct host *host)
 {
     bool is_signal = WIFSIGNALED(host->status);
-    text_append(&rig->surprises, "%s%s ended by itself (%s %d), see %s.log",
-                rig->surprises.length > 0 ? "; " : "", host->name, is_signal ? "signal" : "status",
-                is_signal ? WTERMSIG(host->status) : WEXITSTATUS(host->status), host->dir);
+    (void)rig_expect(rig, PROMISE_ALIVE, false, "%s ended by itself (%s %d), see %s.log",
+                     host->name, is_signal ? "signal" : "status",
+                     is_signal ? WTERMSIG(host->status) : WEXITSTATUS(host->status), host->dir);
 }
 
 static void bury(struct rig *rig)
@@ -106,6 +120,25 @@ struct host *rig_master(struct rig *rig, uint32_t id)
 struct host *rig_node(struct rig *rig, uint32_t id)
 {
     return &rig->hosts[RIG_MASTERS + id - 1];
+}
+
+struct host *rig_gateway(struct rig *rig, uint32_t id)
+{
+    return &rig->hosts[RIG_SERVERS + id - 1];
+}
+
+struct host *rig_client(struct rig *rig, uint32_t id)
+{
+    return &rig->hosts[RIG_SERVERS + RIG_GATEWAYS + id - 1];
+}
+
+void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS])
+{
+    for (uint32_t i = 0; i < RIG_SERVERS; i++) {
+        uint32_t other = (uint32_t)prng_below(&rig->prng, i + 1);
+        order[i] = other == i ? i : order[other];
+        order[other] = i;
+    }
 }
 
 void rig_kill(struct rig *rig, struct host *host)
@@ -193,7 +226,7 @@ void rig_start(struct rig *rig, struct host *host)
         rig_link(rig, &rig->hosts[i], host, LINK_OPEN);
     }
     rig_apply_links(rig);
-    if (is_off(rig, host) &&
+    if (!host->is_taken_away && is_off(rig, host) &&
         !host_start(host, &rig->network, rig->layer[0] == '\0' ? NULL : rig->layer, &why))
         rig_give_up(rig, text_cstr(&why));
     text_release(&why);
@@ -201,8 +234,8 @@ void rig_start(struct rig *rig, struct host *host)
 
 void rig_start_missing(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES && !rig->is_broken; i++) {
-        if (rig->hosts[i].pid == 0)
+    for (uint32_t i = 0; i < RIG_HOSTS && !rig->is_broken; i++) {
+        if (rig->hosts[i].pid == 0 && rig->hosts[i].argv != NULL && !rig->hosts[i].is_taken_away)
             rig_start(rig, &rig->hosts[i]);
     }
 }
@@ -211,6 +244,21 @@ void rig_link(struct rig *rig, const struct host *from, const struct host *to,
               enum link_state state)
 {
     rig->network.links[from->index][to->index] = from == to ? LINK_OPEN : state;
+}
+
+void rig_link_all(struct rig *rig, uint32_t count, enum link_state state)
+{
+    for (uint32_t from = 0; from < count; from++) {
+        for (uint32_t to = 0; to < count; to++)
+            rig_link(rig, &rig->hosts[from], &rig->hosts[to], state);
+    }
+}
+
+void rig_hold_links(struct rig *rig, uint64_t us)
+{
+    rig_apply_links(rig);
+    (void)rig_wait(rig, us);
+    rig_reconnect(rig);
 }
 
 void rig_isolate(struct rig *rig, const struct host *host)
@@ -281,5 +329,4 @@ void rig_close(struct rig *rig)
         progress_close(rig->progress[i]);
     network_close(&rig->network);
     text_release(&rig->trouble);
-    text_release(&rig->surprises);
 }

@@ -1,6 +1,7 @@
 /* A cluster of separate hosts on one machine, to be broken: what nemeses act on.
  *
- * Three masters, four nodes, two clients. Everything is done from one thread. */
+ * Three masters, four nodes, two clients with a gateway each. Everything is done from one thread.
+ */
 #ifndef CATENA_TOOLS_CHAOS_RIG_H
 #define CATENA_TOOLS_CHAOS_RIG_H
 
@@ -9,13 +10,16 @@
 #include "base/prng.h"
 #include "base/text.h"
 #include "client/include/catena.h"
+#include "tools/chaos/history_file.h"
 #include "tools/chaos/host.h"
 
 enum {
     RIG_MASTERS = 3,
     RIG_NODES = 4,
     RIG_CLIENTS = 2,
-    RIG_HOSTS = RIG_MASTERS + RIG_NODES + RIG_CLIENTS,
+    RIG_GATEWAYS = RIG_CLIENTS,
+    RIG_SERVERS = RIG_MASTERS + RIG_NODES, /* those with disks */
+    RIG_HOSTS = RIG_SERVERS + RIG_GATEWAYS + RIG_CLIENTS,
     RIG_CHAINS = 8,
     RIG_REPLICAS = 3,
     RIG_SMALL_DISK_MIB = 512,
@@ -24,7 +28,7 @@ enum {
 struct progress;
 
 struct rig {
-    struct host hosts[RIG_HOSTS]; /* masters, nodes, clients */
+    struct host hosts[RIG_HOSTS]; /* masters, nodes, gateways, clients */
     struct network network;
     struct prng prng;
     struct catena_client *client;
@@ -47,14 +51,18 @@ struct rig {
     bool is_pair;   /* there is or was one */
     char beside_detail[120];
     struct text trouble;
-    struct text surprises; /* processes that ended although nobody killed them */
+    struct history_writer history; /* open before rig_open() */
+    bool with_tls;                 /* set before rig_open() */
+    uint32_t level;                /* of features, at the start */
 };
 
 /* Starts the servers, makes the chains and waits until they are whole. False: rig->trouble. */
 bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
               bool with_namespaces);
+/* Before the clients; without them nothing goes through S3. */
+void rig_start_gateways(struct rig *rig);
 /* Starts the clients' load, which goes on until rig_stop_clients, and is written to that file. */
-bool rig_start_clients(struct rig *rig, const char *history, uint32_t pace);
+bool rig_start_clients(struct rig *rig, const char *history, uint32_t pace, const char *wanted);
 /* False: a client did not end well. */
 bool rig_stop_clients(struct rig *rig);
 void rig_stop_servers(struct rig *rig);
@@ -74,23 +82,30 @@ bool rig_wait(struct rig *rig, uint64_t us);
 /* ---- for nemeses ---- */
 struct host *rig_master(struct rig *rig, uint32_t id);
 struct host *rig_node(struct rig *rig, uint32_t id);
+struct host *rig_gateway(struct rig *rig, uint32_t id);
+struct host *rig_client(struct rig *rig, uint32_t id);
 /* One that serves: a member of some chain. */
 struct host *rig_any_node(struct rig *rig);
 /* The one that leads; any if nobody says. */
 struct host *rig_leader(struct rig *rig);
 /* Two neighbours of one chain. */
 void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_next);
-/* While it is away: `catena status` has to name it, soon. Otherwise the run has a surprise. Judges
+/* While it is away: `catena status` has to name it, soon.  Judges
  * nothing where two harms are done at once: the other one may have hidden or repaired it. */
 void rig_expect_told(struct rig *rig, const struct host *host);
 /* Remembers what was chosen, for the report. */
 void rig_say(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* Judges; the sentence says what was seen if the promise does not hold. Returns `holds`. */
+bool rig_expect(struct rig *rig, enum promise promise, bool holds, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 /* The test itself cannot go on. */
 void rig_give_up(struct rig *rig, const char *text);
 
 void rig_kill(struct rig *rig, struct host *host);
 void rig_kill_worker(struct rig *rig, struct host *host);
+/* SIGSTOP while it has an update under way; returns when it stands still. */
+void rig_pause_client(struct rig *rig, struct host *client);
 /* All masters and nodes at once. */
 void rig_kill_servers(struct rig *rig);
 /* The host vanishes: nothing more comes from it, not even that a connection has ended. */
@@ -104,19 +119,37 @@ void rig_stop(struct rig *rig, struct host *host);
 void rig_start(struct rig *rig, struct host *host);
 /* From its next start on it runs the program of the other release. */
 void rig_change_release(struct rig *rig, struct host *host);
-/* Servers that ended although nobody killed them: the run goes on, its verdict is known. */
+/* Hosts that ended although nobody killed them: the run goes on, its verdict is known. */
 void rig_start_missing(struct rig *rig);
 
 /* ---- disks of hosts that are off (rig_disks.c) ---- */
 /* Everything in the directory `to`, which is made if it is not there, is replaced. */
 void rig_copy_disk(struct rig *rig, const char *from, const char *to);
 void rig_wipe_disk(struct rig *rig, const struct host *host);
+/* Killed and wiped; nobody starts it while host->is_taken_away. */
+void rig_take_away(struct rig *rig, struct host *host);
 void rig_swap_disks(struct rig *rig, const struct host *one, const struct host *other);
 /* The node reads all that it has, and has repaired what was damaged. */
 void rig_scrub(struct rig *rig, const struct host *node);
 /* One byte of a file below it is another one, wherever; *ret_name (of HOST_PATH_BYTES): in which
  * file. False: there is none. Legal while the host runs, too. */
 bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name);
+
+/* ---- what an operator orders (rig_orders.c) ---- */
+/* Tries until it is true, and starts who ends meanwhile. After two minutes a promise is broken:
+ * "HOST was not `what`". False then, and when the run is to end. */
+bool rig_insist(struct rig *rig, bool (*attempt)(struct rig *rig, const struct host *host),
+                const struct host *host, const char *what);
+/* Until it has no chain left. */
+bool rig_drain(struct rig *rig, const struct host *node);
+/* The node is lost and the masters forget it; a new one takes its number, and gets chains. */
+void rig_replace_node(struct rig *rig, struct host *node);
+
+/* ---- certificates (rig_certificates.c) ---- */
+/* An authority, one for each server and gateway, and an operator's for us and the clients. */
+void rig_issue_certificates(struct rig *rig);
+/* A new one, and the former is revoked. */
+void rig_change_certificate(struct rig *rig, const struct host *host);
 
 /* ---- masters whose disks are lost (rig_masters.c) ---- */
 /* One: it is removed, and added again with an empty disk. */
@@ -128,6 +161,12 @@ void rig_restore_masters(struct rig *rig, const char *path);
 
 void rig_link(struct rig *rig, const struct host *from, const struct host *to,
               enum link_state state);
+/* Among the first `count` hosts. */
+void rig_link_all(struct rig *rig, uint32_t count, enum link_state state);
+/* Makes the links true for so long, and then all are open. */
+void rig_hold_links(struct rig *rig, uint64_t us);
+/* The indexes of masters and nodes, in an order that is drawn anew. */
+void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS]);
 /* From and to all other servers and clients. */
 void rig_isolate(struct rig *rig, const struct host *host);
 /* The two reach each other and nobody else, at once. */

@@ -42,6 +42,13 @@ void rig_wipe_disk(struct rig *rig, const struct host *host)
     empty(rig, host->dir);
 }
 
+void rig_take_away(struct rig *rig, struct host *host)
+{
+    host->is_taken_away = true;
+    rig_kill(rig, host);
+    rig_wipe_disk(rig, host);
+}
+
 void rig_swap_disks(struct rig *rig, const struct host *one, const struct host *other)
 {
     char aside[HOST_PATH_BYTES + 8];

@@ -2,11 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/system/clock.h"
 #include "base/text.h"
 #include "tools/chaos/rig.h"
-
-enum { PATIENCE_US = 60000000, TRY_US = 200000 };
 
 /* The same process, but on an empty directory it does what `how` says. */
 static void set_command(struct rig *rig, struct host *master, const char *how, const char *value)
@@ -25,38 +22,34 @@ static void set_command(struct rig *rig, struct host *master, const char *how, c
         NULL,
     };
     host_set_command(master, arguments);
+    master->is_taken_away = false;
 }
 
-/* An election or a change that is still under way refuses it for a moment. */
-static bool try_for_a_while(struct rig *rig, struct host *master, bool is_addition)
+static bool add(struct rig *rig, const struct host *master)
 {
     char address[ADDRESS_BYTES];
-    uint64_t until_us = clock_monotonic_us() + PATIENCE_US;
     network_address(&rig->network, master->index, address);
-    while ((is_addition ? catena_admin_master_add(rig->client, master->id, address)
-                        : catena_admin_master_remove(rig->client, master->id)) != CATENA_OK) {
-        if (clock_monotonic_us() > until_us || !rig_wait(rig, TRY_US))
-            return false;
-    }
-    return true;
+    return catena_admin_master_add(rig->client, master->id, address) == CATENA_OK;
+}
+
+static bool forget(struct rig *rig, const struct host *master)
+{
+    enum catena_status status = catena_admin_master_remove(rig->client, master->id);
+    return status == CATENA_OK || status == CATENA_NO_KEY; /* the first answer was lost */
 }
 
 static void join(struct rig *rig, struct host *master)
 {
     set_command(rig, master, "--join", NULL);
     rig_start(rig, master);
-    if (!try_for_a_while(rig, master, true))
-        rig_say(rig, "%s is not added: %s", master->name, catena_error_text());
+    (void)rig_insist(rig, add, master, "added");
 }
 
 void rig_replace_master(struct rig *rig, struct host *master)
 {
-    rig_kill(rig, master);
-    rig_wipe_disk(rig, master);
-    if (try_for_a_while(rig, master, false))
-        join(rig, master);
-    else
-        rig_say(rig, "%s is not removed: %s", master->name, catena_error_text());
+    rig_take_away(rig, master);
+    (void)rig_insist(rig, forget, master, "removed");
+    join(rig, master);
 }
 
 bool rig_back_up(struct rig *rig, const char *path)
@@ -75,10 +68,8 @@ bool rig_back_up(struct rig *rig, const char *path)
 void rig_restore_masters(struct rig *rig, const char *path)
 {
     struct host *first = rig_master(rig, 1);
-    for (uint32_t id = 1; id <= RIG_MASTERS; id++) {
-        rig_kill(rig, rig_master(rig, id));
-        rig_wipe_disk(rig, rig_master(rig, id));
-    }
+    for (uint32_t id = 1; id <= RIG_MASTERS; id++)
+        rig_take_away(rig, rig_master(rig, id));
     set_command(rig, first, "--restore", path);
     rig_start(rig, first);
     for (uint32_t id = 2; id <= RIG_MASTERS; id++)

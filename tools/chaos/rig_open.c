@@ -1,6 +1,6 @@
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -10,7 +10,6 @@
 #include "base/system/clock.h"
 #include "base/text.h"
 #include "tools/chaos/disk.h"
-#include "tools/chaos/load.h"
 #include "tools/chaos/rig.h"
 
 enum { START_LIMIT_US = 60000000, OPEN_TIMEOUT_MS = 10000, REQUEST_TIMEOUT_MS = 2000 };
@@ -82,17 +81,15 @@ static bool read_uuid(char *uuid)
 
 static void name_hosts(struct rig *rig)
 {
-    static const char *const kinds[] = {"master", "node", "client"};
-    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+    static const char *const kinds[] = {"master", "node", "gateway", "client"};
+    static const uint32_t firsts[] = {0, RIG_MASTERS, RIG_SERVERS, RIG_SERVERS + RIG_GATEWAYS,
+                                      RIG_HOSTS};
+    for (uint32_t i = 0, kind = 0; i < RIG_HOSTS; i++) {
         struct host *host = &rig->hosts[i];
+        kind += i == firsts[kind + 1];
         host->index = i;
-        host->kind = i < RIG_MASTERS               ? HOST_MASTER
-                     : i < RIG_MASTERS + RIG_NODES ? HOST_NODE
-                                                   : HOST_CLIENT;
-        host->id = 1 + i -
-                   (host->kind == HOST_MASTER ? 0
-                    : host->kind == HOST_NODE ? RIG_MASTERS
-                                              : RIG_MASTERS + RIG_NODES);
+        host->kind = (enum host_kind)kind;
+        host->id = 1 + i - firsts[kind];
         (void)text_format(host->name, sizeof host->name, "%s-%u", kinds[host->kind], host->id);
         (void)text_format(host->dir, sizeof host->dir, "%s/%s", rig->dir, host->name);
     }
@@ -147,6 +144,26 @@ static bool make_chains(struct rig *rig)
     return is_whole;
 }
 
+/* A new cluster rises to the level that all its servers know a moment after it has chains. */
+static bool wait_for_level(struct rig *rig)
+{
+    struct catena_process *processes = NULL;
+    size_t count = 0;
+    uint32_t known = 0;
+    uint64_t until_us = clock_monotonic_us() + START_LIMIT_US;
+    (void)catena_processes_get(rig->client, &processes, &count);
+    for (size_t i = 0; i < count; i++)
+        known = processes[i].features > known ? processes[i].features : known;
+    free(processes);
+    do {
+        struct catena_cluster *cluster = NULL;
+        if (catena_cluster_get(rig->client, &cluster) == CATENA_OK)
+            rig->level = cluster->features;
+        catena_cluster_free(cluster);
+    } while (rig->level < known && clock_monotonic_us() < until_us && rig_wait(rig, 100000));
+    return !rig->is_broken;
+}
+
 /* Every host has its disk, and one node a small one, where that may be mounted. */
 static bool make_disks(struct rig *rig, bool with_namespaces)
 {
@@ -198,6 +215,8 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
         text_append(&rig->trouble, "no UUID: %s", strerror(errno));
         return false;
     }
+    if (rig->with_tls)
+        rig_issue_certificates(rig);
     text_init(&founders);
     text_init(&masters);
     list_masters(rig, true, &founders);
@@ -209,50 +228,5 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
     }
     text_release(&founders);
     text_release(&masters);
-    return !rig->is_broken && open_client(rig) && make_chains(rig);
-}
-
-bool rig_start_clients(struct rig *rig, const char *history, uint32_t pace)
-{
-    for (uint32_t i = RIG_MASTERS + RIG_NODES; i < RIG_HOSTS && !rig->is_broken; i++) {
-        struct host *host = &rig->hosts[i];
-        char program[HOST_PATH_BYTES + 16];
-        char number[16];
-        char seed[32];
-        char percent[16];
-        char progress[HOST_PATH_BYTES + 16];
-        (void)text_format(program, sizeof program, "%s/catena-chaos", rig->bin);
-        (void)text_format(number, sizeof number, "%u", host->id);
-        (void)text_format(seed, sizeof seed, "%llu",
-                          (unsigned long long)(prng_next(&rig->prng) >> 16));
-        (void)text_format(progress, sizeof progress, "%s.progress", host->dir);
-        rig->progress[host->id - 1] = progress_open(progress);
-        const char *const arguments[] = {
-            program,      "load",
-            "--masters",  rig->masters,
-            "--history",  history,
-            "--progress", progress,
-            "--client",   number,
-            "--seed",     seed,
-            "--pace",     text_format(percent, sizeof percent, "%u", pace),
-            NULL};
-        host_set_command(host, arguments);
-        rig_start(rig, host);
-    }
-    return !rig->is_broken;
-}
-
-bool rig_stop_clients(struct rig *rig)
-{
-    bool is_good = true;
-    for (uint32_t i = RIG_MASTERS + RIG_NODES; i < RIG_HOSTS; i++) {
-        rig->hosts[i].is_expected_to_end = true;
-        if (rig->hosts[i].pid > 0)
-            (void)kill(rig->hosts[i].pid, SIGTERM);
-    }
-    for (uint32_t i = RIG_MASTERS + RIG_NODES; i < RIG_HOSTS; i++) {
-        rig_stop(rig, &rig->hosts[i]);
-        is_good = is_good && rig->hosts[i].status == 0;
-    }
-    return is_good;
+    return !rig->is_broken && open_client(rig) && make_chains(rig) && wait_for_level(rig);
 }

@@ -3,7 +3,7 @@
 
 #include "base/system/clock.h"
 #include "base/text.h"
-#include "tools/chaos/load.h"
+#include "tools/chaos/progress.h"
 #include "tools/chaos/rig.h"
 
 enum { TOLD_LIMIT_US = 10000000 };
@@ -69,17 +69,18 @@ static bool rig_is_whole(struct rig *rig, struct text *why)
 static bool clients_are_served(const struct rig *rig, uint64_t since_us, struct text *why)
 {
     for (uint32_t i = 0; i < RIG_CLIENTS; i++) {
-        if (rig->progress[i] != NULL && !progress_since(rig->progress[i], since_us)) {
+        if (rig->progress[i] == NULL)
+            continue;
+        atomic_store(&rig->progress[i]->asked_us, since_us);
+        if (why->length == 0 && !progress_since(rig->progress[i], since_us))
             text_append(why, "client-%u still waits for answers", i + 1);
-            return false;
-        }
     }
-    return true;
+    return why->length == 0;
 }
 
 static uint64_t note_whole(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++)
+    for (uint32_t i = 0; i < RIG_HOSTS; i++)
         rig->hosts[i].is_expected_to_end = false;
     return clock_monotonic_us();
 }
@@ -93,9 +94,14 @@ uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, s
         rig_start_missing(rig);
         if (clients_are_served(rig, since_us, why) && rig_is_whole(rig, why))
             return note_whole(rig);
-        if (clock_monotonic_us() > until_us || !rig_wait(rig, 50000))
+        if (clock_monotonic_us() > until_us)
+            break;
+        if (!rig_wait(rig, 100000))
             return 0;
     }
+    /* What the cluster lacks says more than that a client waits. */
+    text_clear(why);
+    return rig_is_whole(rig, why) && clients_are_served(rig, since_us, why) ? note_whole(rig) : 0;
 }
 
 struct host *rig_leader(struct rig *rig)
@@ -188,17 +194,16 @@ static bool is_told(const struct catena_cluster *cluster, const struct host *hos
 void rig_expect_told(struct rig *rig, const struct host *host)
 {
     uint64_t until_us = clock_monotonic_us() + TOLD_LIMIT_US;
-    bool is_done = rig->is_pair;
-    while (!is_done) {
+    bool is_done = false;
+    if (rig->is_pair)
+        return;
+    while (!is_done && clock_monotonic_us() < until_us) {
         struct catena_cluster *cluster = ask(rig);
         is_done = cluster != NULL && is_told(cluster, host);
         catena_cluster_free(cluster);
-        if (is_done || !rig_wait(rig, 50000))
+        if (!is_done && !rig_wait(rig, 50000))
             return;
-        if (clock_monotonic_us() > until_us) {
-            text_append(&rig->surprises, "%scatena status did not say that %s was away",
-                        rig->surprises.length > 0 ? "; " : "", host->name);
-            return;
-        }
     }
+    (void)rig_expect(rig, PROMISE_STATUS, is_done, "catena status did not say that %s was away",
+                     host->name);
 }

@@ -15,11 +15,12 @@
 #include "tools/chaos/command.h"
 #include "tools/chaos/enclosure.h"
 #include "tools/chaos/load.h"
+#include "tools/chaos/offer.h"
 #include "tools/chaos/place.h"
 #include "tools/chaos/verdict.h"
 
 enum {
-    WARM_UP_US = 2000000,
+    WARM_UP_US = 1000000,
     PAUSE_US = 1500000,     /* between two faults */
     LARGE_PART = 8,         /* of the duration */
     STATUS_NO_NETWORK = 99, /* of the enclosure: the proxy has to do */
@@ -31,7 +32,7 @@ struct run {
     bool with_namespaces;
     bool is_told;
     struct rig rig;
-    struct history_writer history;
+    char history[HOST_PATH_BYTES + 32]; /* its path */
     struct strike chosen[RUN_FAULTS_MAX];
     size_t chosen_count;
     struct prng prng; /* of the order */
@@ -62,6 +63,10 @@ static const char *missing_for(const struct run *run, const struct nemesis *neme
         return "lib/catena/chaos-layer.so is missing beside the programs";
     if ((nemesis->needs & NEEDS_OLDER) != 0 && rig->older[0] == '\0')
         return "it needs --older";
+    if ((nemesis->needs & NEEDS_TLS) != 0 && !rig->with_tls)
+        return "it needs --tls";
+    if ((nemesis->needs & NEEDS_GATEWAYS) != 0 && rig->hosts[RIG_SERVERS].argv == NULL)
+        return "no workload goes through a gateway";
     return NULL;
 }
 
@@ -78,6 +83,8 @@ static bool strike(struct run *run, const struct strike *strike)
     rig->beside_detail[0] = '\0';
     rig->beside = beside == NULL ? NULL : beside->run;
     rig->is_pair = beside != NULL;
+    /* How much an earlier one drew depends on what the cluster did. */
+    prng_init(&rig->prng, run->options->seed + run->done + 1);
     nemesis->run(rig);
     rig_strike_beside(rig);
     fault.end_us = clock_monotonic_us();
@@ -90,7 +97,7 @@ static bool strike(struct run *run, const struct strike *strike)
         (void)text_format(fault.detail, sizeof fault.detail, "%s%s%s%s%s", rig->detail,
                           beside == NULL ? "" : " + ", rig->beside_detail,
                           fault.whole_us == 0 ? "; " : "", text_cstr(&why));
-        history_write_fault(&run->history, &fault);
+        history_write_fault(&run->rig.history, &fault);
         run->done++;
         say("%-18s %s", fault.name, fault.detail);
     }
@@ -151,58 +158,76 @@ static int conclude(struct run *run, struct verdict *verdict, const struct fault
     return verdict_is_good(verdict) ? RUN_GOOD : RUN_BAD;
 }
 
-static void judge_logs(const struct run *run, struct verdict *verdict, const struct faults *faults)
+static void judge_logs(struct rig *rig, const struct faults *faults)
 {
     struct text why;
     text_init(&why);
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
-        const struct host *host = &run->rig.hosts[i];
+    for (uint32_t i = 0; i < RIG_SERVERS + RIG_GATEWAYS; i++) {
+        const struct host *host = &rig->hosts[i];
         char path[HOST_PATH_BYTES + 8];
         (void)text_format(path, sizeof path, "%s.log", host->dir);
         text_clear(&why);
-        if (!claims_are_true(path, host->name, faults, &why))
-            verdict_blame(verdict, "%s", text_cstr(&why));
+        bool are_true = claims_are_true(path, host->name, faults, &why);
+        (void)rig_expect(rig, PROMISE_LOGS, are_true, "%s", text_cstr(&why));
     }
     text_release(&why);
 }
 
-/* Heals, reads everything once more, and judges. */
-static int judge(struct run *run, const char *history)
+/* Reads every key, the logs and the disks, and adds what it found to the history. Returns how many
+ * rows were compared. */
+static uint64_t inspect(struct run *run, const struct book *book, const struct faults *faults)
+{
+    struct rig *rig = &run->rig;
+    struct text why;
+    uint64_t rows = 0;
+    text_init(&why);
+    history_write_judged(&rig->history, PROMISE_ALIVE);
+    bool is_read = load_read_again(rig->client, book, run->history, &why);
+    judge_logs(rig, faults);
+    if (rig_expect(rig, PROMISE_READABLE, is_read, "%s", text_cstr(&why))) {
+        bool are_equal = rig_replicas_are_equal(rig, &rows, &why);
+        (void)rig_expect(rig, PROMISE_REPLICAS, are_equal, "%s", text_cstr(&why));
+    }
+    text_release(&why);
+    return rows;
+}
+
+static bool read_history(const struct run *run, struct book *book, struct faults *faults)
+{
+    struct text why;
+    text_init(&why);
+    book_release(book);
+    book_init(book);
+    faults_release(faults);
+    if (run->rig.history.is_failed)
+        text_append(&why, "%s was not written to its end", run->history);
+    bool is_read = why.length == 0 && history_read(run->history, book, faults, &why);
+    if (!is_read)
+        say("catena-chaos: %s", text_cstr(&why));
+    text_release(&why);
+    return is_read;
+}
+
+/* By the history alone, so that `check` comes to the same verdict. */
+static int judge(struct run *run)
 {
     struct book book;
     struct faults faults = {0};
-    struct text why;
-    struct verdict verdict;
-    struct text last;
     int status = RUN_IMPOSSIBLE;
-    text_init(&why);
-    text_init(&last);
     book_init(&book);
-    if (!history_read(history, &book, &faults, &why)) {
-        say("catena-chaos: %s", text_cstr(&why));
+    if (!read_history(run, &book, &faults))
         goto out;
-    }
-    bool is_read = load_read_again(run->rig.client, &book, history, &last);
-    book_release(&book);
-    book_init(&book);
-    faults.count = 0;
-    if (!history_read(history, &book, &faults, &why)) {
-        say("catena-chaos: %s", text_cstr(&why));
+    uint64_t rows = inspect(run, &book, &faults);
+    if (!read_history(run, &book, &faults))
         goto out;
-    }
-    verdict_make(&verdict, &book, &faults, text_cstr(&run->rig.surprises));
-    judge_logs(run, &verdict, &faults);
-    if (is_read && !rig_replicas_are_equal(&run->rig, &verdict.rows, &last))
-        is_read = false;
-    if (!is_read)
-        verdict_blame(&verdict, "%s", text_cstr(&last));
+    struct verdict verdict;
+    verdict_make(&verdict, &book, &faults, "");
+    verdict.rows = rows;
     status = conclude(run, &verdict, &faults);
     verdict_release(&verdict);
 out:
-    mem_free(faults.items);
+    faults_release(&faults);
     book_release(&book);
-    text_release(&why);
-    text_release(&last);
     return status;
 }
 
@@ -220,31 +245,63 @@ static void tell_repeat(struct run *run)
         text_append(&command, " --only %s", options->only);
     if (options->with_pairs)
         text_append(&command, " --pairs");
+    if (options->with_tls)
+        text_append(&command, " --tls");
+    if (options->workloads[0] != '\0')
+        text_append(&command, " --workloads %s", options->workloads);
     if (options->pace != 100)
         text_append(&command, " --pace %u", options->pace);
     if (options->older[0] != '\0')
         text_append(&command, " --older %s", options->older);
     if (strcmp(options->network, "auto") != 0)
         text_append(&command, " --network %s", options->network);
-    history_write_repeat(&run->history, text_cstr(&command));
+    history_write_repeat(&run->rig.history, text_cstr(&command));
     text_release(&command);
+}
+
+/* Says which workloads are left out, and why. True: one of the others needs gateways. */
+static bool tell_workloads(struct run *run)
+{
+    struct rig *rig = &run->rig;
+    struct offer offer;
+    struct text notes;
+    bool needs_gateways = false;
+    text_init(&notes);
+    for (size_t i = 0; offer_get(i, &offer); i++) {
+        const char *program = offer.needs_gateway   ? "catena-gateway"
+                              : offer.needs_command ? "catena"
+                                                    : NULL;
+        if (!offer_is_wanted(run->options->workloads, offer.name))
+            continue;
+        if (offer.level > rig->level)
+            text_append(
+                &notes,
+                "The workload %s is left out: it needs feature level %u, the cluster has %u.\n",
+                offer.name, offer.level, rig->level);
+        else if (program != NULL && !command_is_in(rig->bin, program))
+            text_append(&notes, "The workload %s is left out: %s is not installed.\n", offer.name,
+                        program);
+        else
+            needs_gateways = needs_gateways || offer.needs_gateway;
+    }
+    (void)fprintf(stderr, "%s", text_cstr(&notes));
+    if (notes.length > 0)
+        history_write_notes(&rig->history, text_cstr(&notes));
+    text_release(&notes);
+    return needs_gateways;
 }
 
 static int run_cluster(struct run *run)
 {
     struct rig *rig = &run->rig;
-    char history[HOST_PATH_BYTES + 32];
-    place_path(&run->place, "history.jsonl", history, sizeof history);
-    if (!history_writer_open(&run->history, history)) {
-        say("catena-chaos: %s cannot be written: %s", history, strerror(errno));
-        return RUN_IMPOSSIBLE;
-    }
     tell_repeat(run);
-    if (rig_start_clients(rig, history, run->options->pace) && rig_wait(rig, WARM_UP_US))
+    if (tell_workloads(run))
+        rig_start_gateways(rig);
+    if (rig_start_clients(rig, run->history, run->options->pace, run->options->workloads) &&
+        rig_wait(rig, WARM_UP_US))
         strike_all(run);
-    bool is_whole_history = history_writer_close(&run->history);
     rig_reconnect(rig);
-    is_whole_history = rig_stop_clients(rig) && is_whole_history;
+    bool is_whole_history = rig_stop_clients(rig);
     if (atomic_load(&rig->is_stopping)) {
         say("catena-chaos: ended before there was a verdict");
         return RUN_ENDED;
@@ -258,7 +315,7 @@ static int run_cluster(struct run *run)
         say("catena-chaos: no fault could be made: name others, or give them more seconds");
         return RUN_IMPOSSIBLE;
     }
-    return judge(run, history);
+    return judge(run);
 }
 
 static int run_inside(void *context)
@@ -272,6 +329,7 @@ static int run_inside(void *context)
     place_path(&run->place, "hosts", hosts, sizeof hosts);
     (void)text_format(bin, sizeof bin, "%s", run->options->bin);
     (void)text_format(rig->older, sizeof rig->older, "%s", run->options->older);
+    rig->with_tls = run->options->with_tls;
     if (!rig_open(rig, hosts, bin, run->options->seed, run->with_namespaces)) {
         bool is_network = rig->hosts[0].pid == 0;
         say("catena-chaos: %s", text_cstr(&rig->trouble));
@@ -307,6 +365,32 @@ static int run_somewhere(struct run *run)
     return status;
 }
 
+static int run_recorded(struct run *run)
+{
+    place_path(&run->place, "history.jsonl", run->history, sizeof run->history);
+    if (!history_writer_open(&run->rig.history, run->history)) {
+        say("catena-chaos: %s cannot be written: %s", run->history, strerror(errno));
+        return RUN_IMPOSSIBLE;
+    }
+    int status = run_somewhere(run);
+    (void)history_writer_close(&run->rig.history);
+    return status;
+}
+
+static bool check_options(const struct run_options *options, struct text *why)
+{
+    const char *network = options->network;
+    const char *servers = options->older[0] == '\0' ? options->bin : options->older;
+    if (strcmp(network, "auto") != 0 && strcmp(network, "namespaces") != 0 &&
+        strcmp(network, "proxy") != 0)
+        text_append(why, "--network is auto, namespaces or proxy, not \"%s\"", network);
+    else if (!command_is_in(servers, "catena-master") || !command_is_in(servers, "catena-node"))
+        text_append(why, "catena-master and catena-node have to be in %s", servers);
+    else if (options->with_tls && !command_is_in(options->bin, "catena"))
+        text_append(why, "--tls needs the program catena in %s", options->bin);
+    return why->length == 0 && offer_check(options->workloads, why);
+}
+
 int run(const struct run_options *options)
 {
     static struct run run;
@@ -321,12 +405,12 @@ int run(const struct run_options *options)
         return RUN_IMPOSSIBLE;
     }
     int status = RUN_IMPOSSIBLE;
-    if (!place_open(&run.place, options->dir, &why)) {
+    if (!check_options(options, &why) || !place_open(&run.place, options->dir, &why)) {
         say("catena-chaos: %s", text_cstr(&why));
     } else {
         say("%s %llu, %s", options->with_pairs ? "catena-chaos replay" : "seed",
             (unsigned long long)options->seed, run.place.dir);
-        status = run_somewhere(&run);
+        status = run_recorded(&run);
         place_close(&run.place, status == RUN_GOOD || status == RUN_ENDED);
     }
     text_release(&why);

@@ -17,6 +17,8 @@ struct run_options {
     const char *network;  /* "auto", "namespaces" or "proxy" */
     uint64_t duration_us; /* 0: each of `only` once */
     uint64_t seed;
+    const char *workloads; /* as offer_is_wanted() takes them */
+    bool with_tls;
     uint32_t pace;   /* of the clients, in percent */
     bool with_pairs; /* also two harms at once */
 };

@@ -128,7 +128,8 @@ enum http_outcome s3_send(struct s3 *s3, const struct s3_request *request)
     struct text head;
     text_init(&path);
     text_init(&head);
-    (void)atomic_fetch_add(s3->requests, 1);
+    if (s3->requests != NULL)
+        (void)atomic_fetch_add(s3->requests, 1);
     stamp_now(&stamp);
     gw_sha256(request->body, digest);
     gw_hex_encode(digest, sizeof digest, hash);

@@ -25,7 +25,7 @@ void s3_target_release(struct s3_target *target);
 
 struct s3 {
     const struct s3_target *target;
-    atomic_uint_fast64_t *requests; /* counts those of all */
+    atomic_uint_fast64_t *requests; /* counts those of all; may be NULL */
     struct http http;
     struct http_answer answer; /* the last one */
 };

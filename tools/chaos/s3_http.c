@@ -311,6 +311,8 @@ static void take_field(const char *line, struct head *head, struct http_answer *
         head->is_chunked = strcasecmp(value, "chunked") == 0;
     if ((value = value_of(line, "connection")) != NULL)
         head->is_last = strcasecmp(value, "close") == 0;
+    if ((value = value_of(line, "x-amz-version-id")) != NULL)
+        (void)text_format(answer->version, sizeof answer->version, "%s", value);
     if ((value = value_of(line, "etag")) != NULL && strlen(value) < sizeof answer->etag)
         memcpy(answer->etag, value, strlen(value) + 1);
 }
@@ -321,6 +323,7 @@ static bool read_head(struct http *http, struct head *head, struct http_answer *
     static const char version[] = "HTTP/1.";
     *head = (struct head){0};
     answer->etag[0] = '\0';
+    answer->version[0] = '\0';
     if (!read_line(http, line) || strncmp(line, version, sizeof version - 1) != 0 ||
         strlen(line) < 12)
         return false;

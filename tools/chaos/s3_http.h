@@ -44,7 +44,8 @@ enum http_outcome {
 
 struct http_answer {
     unsigned status;
-    char etag[HTTP_ETAG_SIZE]; /* as the server wrote it; "": none */
+    char etag[HTTP_ETAG_SIZE];    /* as the server wrote it; "": none */
+    char version[HTTP_ETAG_SIZE]; /* x-amz-version-id, likewise */
     struct text body;
 };
 void http_answer_init(struct http_answer *answer);

@@ -1,7 +1,7 @@
 /* Clients of a server of S3: workers with one operation at a time, all of them recorded.
  *
- * The workloads are those of `run` as far as S3 can do them, and two more. They touch only keys
- * below the target's prefix, which is new for each run. */
+ * They serve `s3`, where they touch only keys below the target's prefix, which is new for each run,
+ * and the clients of `run`, each with its gateway. */
 #ifndef CATENA_TOOLS_CHAOS_S3_LOAD_H
 #define CATENA_TOOLS_CHAOS_S3_LOAD_H
 
@@ -9,27 +9,16 @@
 #include <stdatomic.h>
 
 #include "base/prng.h"
-#include "tools/chaos/history_file.h"
+#include "tools/chaos/crew.h"
 #include "tools/chaos/s3_client.h"
 
-enum { S3_WORKERS_MAX = 48, S3_KEY_SIZE = 40 };
+enum { S3_WORKERS_MAX = 48, S3_KEY_SIZE = PROGRESS_KEY_BYTES };
 
 enum s3_feature {
     S3_IF_NONE_MATCH = 1, /* creation only */
     S3_IF_MATCH = 2,      /* compare and set */
     S3_MULTIPART = 4,
     S3_LIST = 8,
-};
-
-struct s3_load {
-    const struct s3_target *target;
-    struct history_writer history;
-    unsigned features; /* that the server has */
-    uint64_t seed;
-    atomic_bool is_stopping;
-    atomic_uint values; /* given out so far */
-    atomic_uint_fast64_t requests;
-    atomic_uint_fast64_t answered_us[S3_WORKERS_MAX]; /* when each was last; 0: no such worker */
 };
 
 struct s3_worker {
@@ -45,6 +34,17 @@ struct s3_worker {
     /* What it saw last of the key: for conditions. 0: nothing was there. */
     uint32_t seen;
     char seen_etag[HTTP_ETAG_SIZE];
+};
+
+struct s3_load {
+    const struct s3_target *target;
+    struct crew *crew;
+    const char *label; /* before the names of all keys, in the history too */
+    uint32_t slower;   /* pauses are so many times as long */
+    unsigned features; /* that the server has */
+    atomic_uint_fast64_t requests;
+    struct s3_worker workers[S3_WORKERS_MAX];
+    uint32_t count;
 };
 
 struct s3_workload {
@@ -70,17 +70,17 @@ void s3_worker_delete(struct s3_worker *worker, const char *key);
 /* All keys with the prefix, `page` of them in an answer. False: it was not answered to its end, and
  * is not in the history. */
 bool s3_worker_list(struct s3_worker *worker, const char *prefix, uint32_t page);
-/* Until the time or the end of the load. */
-void s3_worker_rest(const struct s3_worker *worker, uint64_t us);
-/* Parts of what is above, for requests of other forms. */
-uint32_t s3_next_value(struct s3_load *load);
+/* Between two steps (crew_pause). */
+void s3_worker_pause(const struct s3_worker *worker, uint64_t us);
+/* The key of that number in the worker's workload, of S3_KEY_SIZE. */
+void s3_worker_key(const struct s3_worker *worker, uint64_t number, char *key);
+/* What the answer to an update says of it. */
 enum record_outcome s3_outcome(const struct s3 *s3, enum http_outcome outcome,
                                enum wire_condition condition);
-void s3_worker_record(struct s3_worker *worker, const char *key, struct record *record);
 
-/* Starts the workers of all workloads that the server can serve. Returns how many. */
-uint32_t s3_load_start(struct s3_load *load, struct s3_worker *workers);
-/* Everybody was answered after that time. */
-bool s3_load_answered(const struct s3_load *load, uint64_t since_us);
+/* Starts its workers, if the server can serve them. */
+void s3_load_start(struct s3_load *load, const struct s3_workload *workload);
+/* After the crew was told to stop. */
+void s3_load_join(struct s3_load *load);
 
 #endif

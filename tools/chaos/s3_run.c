@@ -24,9 +24,9 @@ struct s3_run {
     const struct s3_options *options;
     struct s3_target target;
     struct s3_load load;
-    struct s3_worker workers[S3_WORKERS_MAX];
+    struct crew crew;
+    struct progress progress;
     struct s3_worker reader; /* before and after all others */
-    uint32_t workers_count;
     struct place place;
     struct faults faults; /* the names that were asked for, and the notes */
     struct text trouble;  /* of the server: what no history can tell */
@@ -57,7 +57,7 @@ static bool wait_for(const struct s3_run *run, uint64_t us)
 {
     uint64_t until_us = clock_monotonic_us() + us;
     while (goes_on(run) && clock_monotonic_us() < until_us)
-        s3_worker_rest(&run->reader, TRY_AGAIN_US / 4);
+        crew_rest(&run->crew, TRY_AGAIN_US / 4);
     return goes_on(run);
 }
 
@@ -66,9 +66,9 @@ static uint64_t wait_answered(struct s3_run *run, const struct fault *fault)
 {
     uint64_t until_us = fault->end_us + run->options->recovery_us;
     while (clock_monotonic_us() < until_us && goes_on(run)) {
-        if (s3_load_answered(&run->load, fault->end_us))
+        if (progress_since(&run->progress, fault->end_us))
             return clock_monotonic_us();
-        s3_worker_rest(&run->reader, TRY_AGAIN_US / 10);
+        crew_rest(&run->crew, TRY_AGAIN_US / 10);
     }
     if (goes_on(run))
         text_append(&run->trouble, "%s%s: %.0f s after its end not every client had been answered",
@@ -95,7 +95,7 @@ static void strike(struct s3_run *run, const char *name)
         say("%-18s %.1f s, everybody answered after %.1f s", name,
             (double)(fault.end_us - fault.begin_us) / 1e6,
             fault.whole_us == 0 ? -1.0 : (double)(fault.whole_us - fault.end_us) / 1e6);
-        history_write_fault(&run->load.history, &fault);
+        history_write_fault(&run->crew.history, &fault);
         run->done++;
     }
     text_release(&why);
@@ -120,17 +120,15 @@ static void strike_all(struct s3_run *run, uint64_t until_us)
 static void run_load(struct s3_run *run)
 {
     uint64_t until_us = clock_monotonic_us() + run->options->duration_us;
-    run->workers_count = s3_load_start(&run->load, run->workers);
+    for (size_t i = 0; i < s3_workloads_count; i++)
+        s3_load_start(&run->load, s3_workloads[i]);
     if (run->options->hook[0] != '\0' && wait_for(run, WARM_UP_US))
         strike_all(run, until_us);
     else if (clock_monotonic_us() < until_us)
         (void)wait_for(run, until_us - clock_monotonic_us());
-    atomic_store(&run->load.is_stopping, true);
-    for (uint32_t i = 0; i < run->workers_count; i++) {
-        (void)pthread_join(run->workers[i].thread, NULL);
-        s3_worker_release(&run->workers[i]);
-    }
-    atomic_store(&run->load.is_stopping, false);
+    atomic_store(&run->crew.is_stopping, true);
+    s3_load_join(&run->load);
+    atomic_store(&run->crew.is_stopping, false);
 }
 
 /* Every key once more, and all in one list. Who does not answer is asked again for a while. */
@@ -141,7 +139,7 @@ static void read_again(struct s3_run *run, const struct book *book)
     for (uint32_t i = 0; i < book->count && is_read; i++) {
         while (!(is_read = s3_worker_get(&run->reader, book->pages[i]->name)) &&
                clock_monotonic_us() < until_us && !atomic_load(&run->is_interrupted))
-            s3_worker_rest(&run->reader, TRY_AGAIN_US);
+            crew_rest(&run->crew, TRY_AGAIN_US);
         if (!is_read)
             text_append(&run->trouble, "%s%s could not be read at the end",
                         run->trouble.length > 0 ? "\n" : "", book->pages[i]->name);
@@ -149,7 +147,7 @@ static void read_again(struct s3_run *run, const struct book *book)
     bool is_listed = (run->load.features & S3_LIST) == 0 || !is_read;
     while (!is_listed && !(is_listed = s3_worker_list(&run->reader, "", READ_PAGE)) &&
            clock_monotonic_us() < until_us && !atomic_load(&run->is_interrupted))
-        s3_worker_rest(&run->reader, TRY_AGAIN_US);
+        crew_rest(&run->crew, TRY_AGAIN_US);
     if (!is_listed)
         text_append(&run->trouble, "%sthe keys could not be listed at the end",
                     run->trouble.length > 0 ? "\n" : "");
@@ -182,7 +180,7 @@ static bool read_history(const char *path, struct book *book, struct faults *fau
     text_init(&why);
     book_release(book);
     book_init(book);
-    faults->count = 0;
+    faults_release(faults);
     bool is_read = history_read(path, book, faults, &why);
     if (!is_read)
         say("catena-chaos: %s", text_cstr(&why));
@@ -199,11 +197,11 @@ static int load_and_judge(struct s3_run *run, const char *history)
     text_init(&left);
     book_init(&book);
     run_load(run);
-    bool is_written = history_writer_close(&run->load.history);
+    bool is_written = history_writer_close(&run->crew.history);
     if (is_written && read_history(history, &book, &faults) &&
-        history_writer_open(&run->load.history, history)) {
+        history_writer_open(&run->crew.history, history)) {
         read_again(run, &book);
-        is_written = history_writer_close(&run->load.history);
+        is_written = history_writer_close(&run->crew.history);
     }
     if (!s3_bucket_clean(&run->reader.s3, &book, run->has_bucket, &left))
         say("catena-chaos: not everything was removed from the bucket %s: %s", run->target.bucket,
@@ -217,7 +215,7 @@ static int load_and_judge(struct s3_run *run, const char *history)
         say("catena-chaos: no fault was made to its end: there is no verdict");
     else if (!run->is_hook_broken && read_history(history, &book, &faults))
         status = conclude(run, &book, &faults);
-    mem_free(faults.items);
+    faults_release(&faults);
     book_release(&book);
     text_release(&left);
     return status;
@@ -236,7 +234,7 @@ static void tell_repeat(struct s3_run *run)
     if (options->hook[0] != '\0')
         text_append(&command, " --hook %s --faults %s --fault-time %llums", options->hook,
                     options->faults, (unsigned long long)options->fault_us / 1000);
-    history_write_repeat(&run->load.history, text_cstr(&command));
+    history_write_repeat(&run->crew.history, text_cstr(&command));
     text_release(&command);
 }
 
@@ -257,13 +255,13 @@ static int run_prepared(struct s3_run *run)
     is_ready = is_ready && s3_bucket_probe(s3, &run->load.features, &notes, &why);
     if (!is_ready) {
         say("catena-chaos: %s: %s", run->options->endpoint, text_cstr(&why));
-    } else if (!history_writer_open(&run->load.history, history)) {
+    } else if (!history_writer_open(&run->crew.history, history)) {
         say("catena-chaos: %s cannot be written: %s", history, strerror(errno));
     } else {
         say("seed %llu, bucket %s, keys below %s", (unsigned long long)run->options->seed,
             run->target.bucket, run->target.prefix);
         if (notes.length > 0)
-            history_write_notes(&run->load.history, text_cstr(&notes));
+            history_write_notes(&run->crew.history, text_cstr(&notes));
         tell_repeat(run);
         status = load_and_judge(run, history);
     }
@@ -293,7 +291,12 @@ int s3_run(const struct s3_options *options)
     text_init(&run.trouble);
     run.options = options;
     run.load.target = &run.target;
-    run.load.seed = options->seed;
+    run.load.crew = &run.crew;
+    run.load.label = "";
+    run.load.slower = 1;
+    run.crew.progress = &run.progress;
+    run.crew.pace = 100;
+    run.crew.seed = options->seed;
     run.target.region = options->region;
     run.target.credentials = options->credentials;
     run.target.server.timeout_ms = options->timeout_ms;

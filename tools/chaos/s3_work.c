@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "base/contract.h"
-#include "base/system/clock.h"
 #include "tools/chaos/s3_load.h"
 
 enum {
@@ -23,7 +22,7 @@ enum {
 static void step_register(struct s3_worker *worker)
 {
     char key[S3_KEY_SIZE];
-    (void)text_format(key, sizeof key, "register-%u", worker->index / 2);
+    s3_worker_key(worker, worker->index / 2, key);
     if (worker->index % 2 == 0)
         (void)s3_worker_get(worker, key);
     else if (prng_once_in(&worker->prng, DELETE_ONCE_IN))
@@ -31,40 +30,55 @@ static void step_register(struct s3_worker *worker)
     else
         s3_worker_put(worker, key, prng_between(&worker->prng, BYTES_MIN, BYTES_MAX),
                       WIRE_CONDITION_NONE);
-    s3_worker_rest(worker, REST_US);
+    s3_worker_pause(worker, REST_US);
 }
 
 static void step_swap(struct s3_worker *worker)
 {
     char key[S3_KEY_SIZE];
-    (void)text_format(key, sizeof key, "swap-%u", worker->index % SWAPS);
+    s3_worker_key(worker, worker->index % SWAPS, key);
     if (s3_worker_get(worker, key))
         s3_worker_put(worker, key, SMALL_BYTES,
                       worker->seen == 0 ? WIRE_CONDITION_ABSENT : WIRE_CONDITION_MATCH);
-    s3_worker_rest(worker, prng_below(&worker->prng, 2 * REST_US));
+    s3_worker_pause(worker, prng_below(&worker->prng, 2 * REST_US));
 }
 
 /* At each beat everybody tries to create the same new key. */
 static void step_race(struct s3_worker *worker)
 {
-    uint64_t beat = clock_monotonic_us() / BEAT_US + 1;
-    s3_worker_rest(worker, beat * BEAT_US - clock_monotonic_us());
-    if (atomic_load(&worker->load->is_stopping))
+    uint64_t beat = crew_beat(worker->load->crew, worker->number, BEAT_US);
+    if (atomic_load(&worker->load->crew->is_stopping))
         return;
     char key[S3_KEY_SIZE];
-    (void)text_format(key, sizeof key, "race-%llu", (unsigned long long)beat);
+    s3_worker_key(worker, beat, key);
     s3_worker_put(worker, key, SMALL_BYTES, WIRE_CONDITION_ABSENT);
     (void)s3_worker_get(worker, key);
 }
 
+/* Who finds the key deletes it, who finds none creates it. */
+static void step_recreate(struct s3_worker *worker)
+{
+    char key[S3_KEY_SIZE];
+    s3_worker_key(worker, crew_season(), key);
+    if (s3_worker_get(worker, key)) {
+        if (worker->seen == 0)
+            s3_worker_put(worker, key, SMALL_BYTES, WIRE_CONDITION_ABSENT);
+        else
+            s3_worker_delete(worker, key);
+    }
+    s3_worker_pause(worker, prng_below(&worker->prng, 4 * REST_US));
+}
+
 static void step_large(struct s3_worker *worker)
 {
+    char key[S3_KEY_SIZE];
+    s3_worker_key(worker, 0, key);
     if (worker->index == 0)
-        s3_worker_put(worker, "large-0", prng_between(&worker->prng, LARGE_MIN, LARGE_MAX),
+        s3_worker_put(worker, key, prng_between(&worker->prng, LARGE_MIN, LARGE_MAX),
                       WIRE_CONDITION_NONE);
     else
-        (void)s3_worker_get(worker, "large-0");
-    s3_worker_rest(worker, LARGE_REST_US);
+        (void)s3_worker_get(worker, key);
+    s3_worker_pause(worker, LARGE_REST_US);
 }
 
 static const struct s3_workload work_register = {
@@ -87,6 +101,13 @@ static const struct s3_workload work_race = {
     .workers = 4,
     .step = step_race,
 };
+static const struct s3_workload work_recreate = {
+    .name = "recreate",
+    .what = "one key is deleted and created again by all: nothing that was deleted comes back",
+    .needs = S3_IF_NONE_MATCH,
+    .workers = 2,
+    .step = step_recreate,
+};
 static const struct s3_workload work_large = {
     .name = "large",
     .what = "an object of up to 4 MB, replaced and read to its last byte",
@@ -94,49 +115,43 @@ static const struct s3_workload work_large = {
     .step = step_large,
 };
 const struct s3_workload *const s3_workloads[] = {&work_register, &work_swap,      &work_race,
-                                                  &s3_work_list,  &s3_work_upload, &work_large};
+                                                  &s3_work_list,  &s3_work_upload, &work_large,
+                                                  &work_recreate};
 const size_t s3_workloads_count = ARRAY_COUNT(s3_workloads);
 
 static void *worker_main(void *context)
 {
     struct s3_worker *worker = context;
     struct s3_load *load = worker->load;
-    while (!atomic_load(&load->is_stopping)) {
+    while (!atomic_load(&load->crew->is_stopping)) {
         worker->workload->step(worker);
         worker->steps++;
     }
     return NULL;
 }
 
-uint32_t s3_load_start(struct s3_load *load, struct s3_worker *workers)
+void s3_load_start(struct s3_load *load, const struct s3_workload *workload)
 {
-    uint32_t count = 0;
-    for (size_t w = 0; w < s3_workloads_count; w++) {
-        const struct s3_workload *workload = s3_workloads[w];
-        if ((workload->needs & ~load->features) != 0)
-            continue;
-        for (uint32_t i = 0; i < workload->workers && count < S3_WORKERS_MAX; i++) {
-            struct s3_worker *worker = &workers[count];
-            s3_worker_init(worker, load, count);
-            worker->workload = workload;
-            worker->index = i;
-            atomic_store(&load->answered_us[count], clock_monotonic_us());
-            if (pthread_create(&worker->thread, NULL, worker_main, worker) != 0) {
-                s3_worker_release(worker);
-                return count;
-            }
-            count++;
+    if ((workload->needs & ~load->features) != 0)
+        return;
+    for (uint32_t i = 0; i < workload->workers; i++, load->count++) {
+        INVARIANT(load->count < S3_WORKERS_MAX);
+        struct s3_worker *worker = &load->workers[load->count];
+        s3_worker_init(worker, load, crew_hire(load->crew));
+        worker->workload = workload;
+        worker->index = i;
+        if (pthread_create(&worker->thread, NULL, worker_main, worker) != 0) {
+            s3_worker_release(worker);
+            return;
         }
     }
-    return count;
 }
 
-bool s3_load_answered(const struct s3_load *load, uint64_t since_us)
+void s3_load_join(struct s3_load *load)
 {
-    for (uint32_t i = 0; i < S3_WORKERS_MAX; i++) {
-        uint64_t answered_us = atomic_load(&load->answered_us[i]);
-        if (answered_us != 0 && answered_us <= since_us)
-            return false;
+    for (uint32_t i = 0; i < load->count; i++) {
+        (void)pthread_join(load->workers[i].thread, NULL);
+        s3_worker_release(&load->workers[i]);
     }
-    return true;
+    load->count = 0;
 }

@@ -8,9 +8,9 @@ static void step(struct s3_worker *worker)
 {
     char key[S3_KEY_SIZE];
     if (worker->index < LISTERS) {
-        (void)s3_worker_list(worker, "list-",
+        (void)s3_worker_list(worker, text_format(key, sizeof key, "%slist-", worker->load->label),
                              (uint32_t)prng_between(&worker->prng, PAGE_MIN, PAGE_MAX));
-        s3_worker_rest(worker, REST_US);
+        s3_worker_pause(worker, REST_US);
         return;
     }
     /* First all once, then every other one over and over. */
@@ -18,12 +18,12 @@ static void step(struct s3_worker *worker)
     uint32_t number = worker->steps < KEYS_EACH
                           ? worker->steps
                           : (uint32_t)prng_below(&worker->prng, KEYS_EACH / 2) * 2;
-    (void)text_format(key, sizeof key, "list-%03u", number * WRITERS + writer);
+    s3_worker_key(worker, number * WRITERS + writer, key);
     if (worker->steps >= KEYS_EACH && prng_once_in(&worker->prng, 2))
         s3_worker_delete(worker, key);
     else
         s3_worker_put(worker, key, 64, WIRE_CONDITION_NONE);
-    s3_worker_rest(worker, REST_US);
+    s3_worker_pause(worker, REST_US);
 }
 
 const struct s3_workload s3_work_list = {

@@ -98,8 +98,8 @@ static void complete(struct s3_worker *worker, const struct upload *upload)
     if (is_abort)
         rival =
             (struct s3_request){.method = "DELETE", .key = upload->key, .query = text_cstr(&query)};
-    struct record record = {
-        .kind = LINEAR_PUT, .value = upload->value, .call_us = clock_monotonic_us()};
+    struct record record = {.kind = LINEAR_PUT, .value = upload->value};
+    crew_call(worker->load->crew, worker->number, upload->key, &record);
     enum http_outcome first = s3_send(&worker->s3, &request);
     enum http_outcome second = s3_send(&worker->other, &rival);
     if (first != HTTP_NOT_SENT)
@@ -113,8 +113,10 @@ static void complete(struct s3_worker *worker, const struct upload *upload)
         is_abort ? RECORD_FAILED : completion_outcome(&worker->other, second);
     if (record.outcome != RECORD_DONE && (other == RECORD_DONE || other == RECORD_UNKNOWN))
         record.outcome = other;
-    if (!is_abort || record.outcome != RECORD_FAILED) /* aborted in time: there was no write */
-        s3_worker_record(worker, upload->key, &record);
+    if (is_abort && record.outcome == RECORD_FAILED) /* aborted in time: there was no write */
+        crew_forget(worker->load->crew, worker->number);
+    else
+        crew_return(worker->load->crew, upload->key, &record);
     text_release(&body);
     text_release(&query);
 }
@@ -122,11 +124,11 @@ static void complete(struct s3_worker *worker, const struct upload *upload)
 static void step(struct s3_worker *worker)
 {
     char key[S3_KEY_SIZE];
-    (void)text_format(key, sizeof key, "upload-%u", worker->index % KEYS);
+    s3_worker_key(worker, worker->index % KEYS, key);
     if (worker->index >= UPLOADERS) {
         (void)s3_worker_get(worker, key);
     } else {
-        struct upload upload = {.key = key, .value = s3_next_value(worker->load)};
+        struct upload upload = {.key = key, .value = crew_next_value(worker->load->crew)};
         text_init(&upload.id);
         text_init(&upload.parts);
         if (begin_upload(worker, &upload) && put_parts(worker, &upload))
@@ -134,7 +136,7 @@ static void step(struct s3_worker *worker)
         text_release(&upload.id);
         text_release(&upload.parts);
     }
-    s3_worker_rest(worker, REST_US);
+    s3_worker_pause(worker, REST_US);
 }
 
 const struct s3_workload s3_work_upload = {

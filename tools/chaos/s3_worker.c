@@ -1,6 +1,5 @@
 /* What one client of S3 does, and what it may conclude from each answer. */
 #include <string.h>
-#include <time.h>
 
 #include "base/buf.h"
 #include "base/system/clock.h"
@@ -8,12 +7,12 @@
 #include "tools/chaos/value.h"
 #include "tools/shared/escape.h"
 
-enum { REST_SLICE_US = 20000, LIST_PAGES_MAX = 10000 };
+enum { LIST_PAGES_MAX = 10000 };
 
 void s3_worker_init(struct s3_worker *worker, struct s3_load *load, uint32_t number)
 {
     *worker = (struct s3_worker){.load = load, .number = number};
-    prng_init(&worker->prng, load->seed + number);
+    prng_init(&worker->prng, load->crew->seed + number);
     s3_init(&worker->s3, load->target, &load->requests);
     s3_init(&worker->other, load->target, &load->requests);
 }
@@ -24,22 +23,15 @@ void s3_worker_release(struct s3_worker *worker)
     s3_release(&worker->other);
 }
 
-void s3_worker_rest(const struct s3_worker *worker, uint64_t us)
+void s3_worker_pause(const struct s3_worker *worker, uint64_t us)
 {
-    uint64_t until_us = clock_monotonic_us() + us;
-    for (;;) {
-        uint64_t now_us = clock_monotonic_us();
-        if (now_us >= until_us || atomic_load(&worker->load->is_stopping))
-            return;
-        uint64_t slice_us = until_us - now_us < REST_SLICE_US ? until_us - now_us : REST_SLICE_US;
-        struct timespec slice = {.tv_nsec = (long)slice_us * 1000};
-        (void)nanosleep(&slice, NULL);
-    }
+    crew_pause(worker->load->crew, worker->number, us * worker->load->slower);
 }
 
-uint32_t s3_next_value(struct s3_load *load)
+void s3_worker_key(const struct s3_worker *worker, uint64_t number, char *key)
 {
-    return atomic_fetch_add(&load->values, 1) + 1;
+    (void)text_format(key, S3_KEY_SIZE, "%s%s-%llu", worker->load->label, worker->workload->name,
+                      (unsigned long long)number);
 }
 
 /* Of an update. A server that fails may have done it all the same; one that refuses has not. */
@@ -59,23 +51,12 @@ enum record_outcome s3_outcome(const struct s3 *s3, enum http_outcome outcome,
     return RECORD_FAILED;
 }
 
-void s3_worker_record(struct s3_worker *worker, const char *key, struct record *record)
-{
-    record->worker = worker->number;
-    if (record->return_us == 0)
-        record->return_us = clock_monotonic_us();
-    if (record->outcome != RECORD_FAILED && record->outcome != RECORD_UNKNOWN &&
-        worker->number < S3_WORKERS_MAX)
-        atomic_store(&worker->load->answered_us[worker->number], record->return_us);
-    history_write(&worker->load->history, key, record);
-}
-
 bool s3_worker_get(struct s3_worker *worker, const char *key)
 {
     struct s3 *s3 = &worker->s3;
     struct s3_request request = {.method = "GET", .key = key};
-    struct record record = {
-        .kind = LINEAR_READ, .outcome = RECORD_FAILED, .call_us = clock_monotonic_us()};
+    struct record record = {.kind = LINEAR_READ, .outcome = RECORD_FAILED};
+    crew_call(worker->load->crew, worker->number, key, &record);
     enum http_outcome outcome = s3_do(s3, &request);
     if (outcome == HTTP_ANSWERED && s3->answer.status == 200) {
         record.value = value_parse(s3->answer.body.data, s3->answer.body.length);
@@ -87,7 +68,7 @@ bool s3_worker_get(struct s3_worker *worker, const char *key)
         worker->seen = record.value;
         memcpy(worker->seen_etag, s3->answer.etag, sizeof worker->seen_etag);
     }
-    s3_worker_record(worker, key, &record);
+    crew_return(worker->load->crew, key, &record);
     return record.outcome != RECORD_FAILED;
 }
 
@@ -96,7 +77,7 @@ void s3_worker_put(struct s3_worker *worker, const char *key, size_t length,
 {
     struct record record = {.kind = LINEAR_PUT,
                             .condition = condition,
-                            .value = s3_next_value(worker->load),
+                            .value = crew_next_value(worker->load->crew),
                             .expected_value = condition == WIRE_CONDITION_MATCH ? worker->seen : 0};
     struct s3_request request = {.method = "PUT", .key = key};
     if (condition == WIRE_CONDITION_ABSENT) {
@@ -109,21 +90,22 @@ void s3_worker_put(struct s3_worker *worker, const char *key, size_t length,
     uint8_t *bytes = mem_alloc(length);
     value_fill(record.value, bytes, length);
     request.body = slice_of(bytes, length);
-    record.call_us = clock_monotonic_us();
+    crew_call(worker->load->crew, worker->number, key, &record);
     record.outcome = s3_outcome(&worker->s3, s3_do(&worker->s3, &request), condition);
-    s3_worker_record(worker, key, &record);
+    crew_return(worker->load->crew, key, &record);
     mem_free(bytes);
 }
 
 void s3_worker_delete(struct s3_worker *worker, const char *key)
 {
     struct s3_request request = {.method = "DELETE", .key = key};
-    struct record record = {.kind = LINEAR_DELETE, .call_us = clock_monotonic_us()};
+    struct record record = {.kind = LINEAR_DELETE};
+    crew_call(worker->load->crew, worker->number, key, &record);
     record.outcome = s3_outcome(&worker->s3, s3_do(&worker->s3, &request), WIRE_CONDITION_NONE);
     /* S3 answers the same whether something was there or not. */
     if (record.outcome == RECORD_DONE || worker->s3.answer.status == 404)
         record.outcome = RECORD_GONE;
-    s3_worker_record(worker, key, &record);
+    crew_return(worker->load->crew, key, &record);
 }
 
 /* ---- lists ---- */
@@ -200,12 +182,9 @@ bool s3_worker_list(struct s3_worker *worker, const char *prefix, uint32_t page)
             take_names(&names, &worker->s3);
     }
     if (is_good) {
-        list.return_us = clock_monotonic_us();
         list.keys = (const char *const *)names.items;
         list.count = names.count;
-        if (worker->number < S3_WORKERS_MAX)
-            atomic_store(&worker->load->answered_us[worker->number], list.return_us);
-        history_write_list(&worker->load->history, &list);
+        crew_list(worker->load->crew, &list);
     }
     text_release(&token);
     release_names(&names);

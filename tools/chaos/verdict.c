@@ -3,15 +3,20 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "tools/chaos/history/outage.h"
-#include "tools/chaos/load.h"
 #include "tools/chaos/nemesis.h"
+#include "tools/chaos/offer.h"
 
 /* A limit holds on a quiet machine; the verdict allows for a busy one, the report does not. */
 enum { PATIENCE_US = 15000000 };
+/* Bad keys of a group for which the moment is searched: that takes long. */
+enum { DATED_MAX = 8 };
 
-void verdict_blame(struct verdict *verdict, const char *format, ...)
+static void verdict_blame(struct verdict *verdict, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static void verdict_blame(struct verdict *verdict, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -41,19 +46,62 @@ static struct verdict_group *group_of(struct verdict *verdict, const char *key)
 /* In the order of the table of workloads, then as they come. */
 static void begin_groups(struct verdict *verdict, const struct book *book)
 {
-    for (size_t w = 0; w < workloads_count; w++) {
+    struct offer offer;
+    for (size_t w = 0; offer_get(w, &offer); w++) {
         for (uint32_t i = 0; i < book->count; i++) {
-            size_t length = strlen(workloads[w]->name);
-            if (strncmp(book->pages[i]->name, workloads[w]->name, length) == 0 &&
-                book->pages[i]->name[length] == '-') {
-                (void)group_of(verdict, book->pages[i]->name);
+            if (page_is_of(book->pages[i], offer.name)) {
+                (void)group_of(verdict, offer.name);
                 break;
             }
         }
     }
 }
 
-static void judge_pages(struct verdict *verdict, struct book *book)
+/* Marks the last fault that had begun by then, and says which it is. */
+static void date(struct verdict *verdict, const struct faults *faults,
+                 const struct verdict_group *group, uint64_t at_us, struct text *why)
+{
+    uint32_t begun = 0;
+    while (begun < faults->count && faults->items[begun].begin_us <= at_us)
+        begun++;
+    if (begun == 0) {
+        text_append(why, "%s", faults->count == 0 ? "" : ", before any fault");
+        return;
+    }
+    const struct fault *fault = &faults->items[begun - 1];
+    text_append(why, ", %.1f s after the start of fault %u, %s",
+                (double)(at_us - fault->begin_us) / 1e6, begun, fault->name);
+    if (group != NULL)
+        verdict->outages[begun - 1].is_broken[group - verdict->groups] = true;
+}
+
+static void take_findings(struct verdict *verdict, const struct faults *faults)
+{
+    struct text when;
+    struct map keys; /* hash -> anything: those that are counted */
+    text_init(&when);
+    map_init(&keys);
+    memcpy(verdict->is_judged, faults->is_judged, sizeof verdict->is_judged);
+    for (uint32_t i = 0; i < faults->findings_count; i++) {
+        const struct finding *finding = &faults->findings[i];
+        struct verdict_group *group = NULL;
+        if (finding->key[0] != '\0') {
+            if (map_put(&keys, hash_bytes(slice_of_text(finding->key), 0), verdict) != NULL)
+                continue;
+            group = group_of(verdict, finding->key);
+            group->bad++;
+        }
+        text_clear(&when);
+        date(verdict, faults, group, finding->at_us, &when);
+        if (verdict->broken[finding->promise]++ < VERDICT_WHYS_MAX)
+            verdict_blame(verdict, "%s%s%s%s", finding->key, group == NULL ? "" : ": ",
+                          finding->why, text_cstr(&when));
+    }
+    map_release(&keys);
+    text_release(&when);
+}
+
+static void judge_pages(struct verdict *verdict, struct book *book, const struct faults *faults)
 {
     struct text why;
     text_init(&why);
@@ -72,9 +120,11 @@ static void judge_pages(struct verdict *verdict, struct book *book)
         verdict->faults_of[judgement]++;
         if (judgement == JUDGED_GOOD)
             continue;
-        group->bad++;
+        text_append(&why, " (%s)", judgement_text(judgement));
+        if (group->bad++ < DATED_MAX && judgement != JUDGED_TOO_HARD && faults->count > 0)
+            date(verdict, faults, group, page_broken_us(page), &why);
         if (told++ < VERDICT_WHYS_MAX)
-            verdict_blame(verdict, "%s (%s)", text_cstr(&why), judgement_text(judgement));
+            verdict_blame(verdict, "%s", text_cstr(&why));
     }
     text_release(&why);
 }
@@ -112,28 +162,36 @@ static void measure(struct verdict *verdict, const struct book *book, const stru
     uint64_t until_us = end_of(book, faults, at);
     outage->read_us = outage_longest(book, "register", true, fault->begin_us, until_us);
     outage->write_us = outage_longest(book, "register", false, fault->begin_us, until_us);
-    for (uint32_t i = 0; i < verdict->groups_count; i++)
-        outage->longest_us[i] =
-            operation_longest(book, verdict->groups[i].name, fault->begin_us, until_us);
     if (fault->is_hook || !strike_find(fault->name, &strike))
         return;
+    verdict->is_judged[PROMISE_WHOLE] = verdict->is_judged[PROMISE_ANSWERED] = true;
     set_limits(outage, strike.nemesis);
     if (strike.beside != NULL)
         set_limits(outage, strike.beside);
     if (fault->whole_us == 0 ||
         fault->whole_us - fault->end_us > VERDICT_WHOLE_PATIENCE * outage->whole_limit_us) {
-        verdict->too_late++;
+        verdict->broken[PROMISE_WHOLE]++;
         verdict_blame(verdict, "%s (%s): the cluster did not become whole again in time",
                       fault->name, fault->detail);
     }
     if (outage->read_us > outage->read_limit_us + PATIENCE_US ||
         outage->write_us > outage->write_limit_us + PATIENCE_US) {
-        verdict->too_long++;
+        verdict->broken[PROMISE_ANSWERED]++;
         verdict_blame(
             verdict, "%s (%s): users waited for %.1f s", fault->name, fault->detail,
             (double)(outage->read_us > outage->write_us ? outage->read_us : outage->write_us) /
                 1e6);
     }
+}
+
+static void measure_group(struct verdict *verdict, const struct faults *faults, uint32_t group)
+{
+    size_t count = 0;
+    struct wait *waits = waits_find(verdict->book, verdict->groups[group].name, &count);
+    for (uint32_t i = 0; i < faults->count; i++)
+        verdict->outages[i].longest_us[group] = waits_longest(
+            waits, count, faults->items[i].begin_us, end_of(verdict->book, faults, i));
+    mem_free(waits);
 }
 
 void verdict_make(struct verdict *verdict, struct book *book, const struct faults *faults,
@@ -145,8 +203,11 @@ void verdict_make(struct verdict *verdict, struct book *book, const struct fault
         verdict_blame(verdict, "%s", trouble);
     book_spread_lists(book);
     begin_groups(verdict, book);
-    judge_pages(verdict, book);
     verdict->outages = mem_calloc(faults->count + 1u, sizeof *verdict->outages);
+    judge_pages(verdict, book, faults);
+    take_findings(verdict, faults);
+    for (uint32_t g = 0; g < verdict->groups_count; g++)
+        measure_group(verdict, faults, g);
     for (uint32_t i = 0; i < faults->count; i++)
         measure(verdict, book, faults, i);
 }

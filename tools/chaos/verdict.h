@@ -6,7 +6,7 @@
 #include "tools/chaos/history_file.h"
 
 enum {
-    VERDICT_GROUPS = 16, /* the last one takes what does not fit */
+    VERDICT_GROUPS = 32, /* the last one takes what does not fit */
     VERDICT_WHYS_MAX = 10,
     VERDICT_WHOLE_PATIENCE = 6, /* times the limit: the machine may be busy */
 };
@@ -14,7 +14,8 @@ enum {
 struct outage {
     uint64_t read_us; /* of the registers: how long one client got no answer */
     uint64_t write_us;
-    uint64_t longest_us[VERDICT_GROUPS]; /* the longest operation of each group */
+    uint64_t longest_us[VERDICT_GROUPS]; /* the longest wait in each group */
+    bool is_broken[VERDICT_GROUPS];      /* it was first seen before the next fault began */
     uint64_t read_limit_us;              /* 0: none */
     uint64_t write_limit_us;
     uint64_t whole_limit_us;
@@ -37,9 +38,9 @@ struct verdict {
     uint32_t faults_of[JUDGEMENTS]; /* keys by judgement */
     uint64_t rows;                  /* compared between replicas; 0: they were not */
     struct outage *outages;         /* one for each fault */
-    uint32_t too_late; /* faults after which the cluster did not become whole in time */
-    uint32_t too_long; /* outages far beyond any limit */
-    struct text whys;  /* sentences, one a line */
+    bool is_judged[PROMISES];
+    uint32_t broken[PROMISES]; /* how often */
+    struct text whys;          /* sentences, one a line */
 };
 
 /* Sorts the book. `trouble`: what went wrong that no client can tell, or "". */
@@ -48,9 +49,6 @@ void verdict_make(struct verdict *verdict, struct book *book, const struct fault
 void verdict_release(struct verdict *verdict);
 /* Every promise was kept. */
 bool verdict_is_good(const struct verdict *verdict);
-/* Adds a sentence about something that did not hold. */
-void verdict_blame(struct verdict *verdict, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
 
 /* For people, and as a page of its own, while the book is there. `sentence` is the verdict in one.
  */

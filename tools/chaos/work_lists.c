@@ -1,6 +1,5 @@
 /* Lists while objects come and go: who alone writes below a prefix finds there what it has written,
  * and nothing else. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/system/clock.h"
@@ -29,24 +28,23 @@ static uint32_t next_name(const struct worker *worker, uint32_t from)
 }
 
 /* Goes on behind `*at`. False: the page is not what it should be. */
-static bool compare(const struct worker *worker, const struct catena_list *list, uint32_t *at)
+static bool compare(struct worker *worker, const char *prefix, const struct catena_list *list,
+                    uint32_t *at)
 {
     for (size_t i = 0; i < list->count; i++) {
         char key[LOAD_KEY_BYTES];
         uint32_t name = next_name(worker, *at);
         name_key(worker, name, key);
-        if (name == NAMES || strcmp(key, list->items[i].key) != 0) {
-            (void)fprintf(stderr, "a list has %s, not %s\n", list->items[i].key,
-                          name == NAMES ? "its end" : key);
+        if (!worker_expect(worker, PROMISE_OWN_LIST, prefix,
+                           name < NAMES && strcmp(key, list->items[i].key) == 0,
+                           "the list has %s instead of %s", list->items[i].key,
+                           name == NAMES ? "its end" : key))
             return false;
-        }
         *at = name + 1;
     }
     uint32_t name = next_name(worker, *at);
-    if (list->truncated || name == NAMES)
-        return true;
-    (void)fprintf(stderr, "the list of worker %u ends before %u\n", worker->number, name);
-    return false;
+    return worker_expect(worker, PROMISE_OWN_LIST, prefix, list->truncated || name == NAMES,
+                         "the list ends before %02u", name);
 }
 
 static void list(struct worker *worker)
@@ -66,14 +64,14 @@ static void list(struct worker *worker)
                              strlen(after), "", PAGE, &page);
         if (status != CATENA_OK)
             break;
-        is_right = compare(worker, &page, &at);
+        is_right = compare(worker, prefix, &page, &at);
         is_more = page.truncated && page.count > 0;
         if (is_more)
             (void)text_format(after, sizeof after, "%s", page.items[page.count - 1].key);
         catena_list_release(&page);
     }
     prefix[strlen(prefix) - 1] = '\0';
-    worker_judge(worker, prefix, call_us, status, is_right);
+    worker_note(worker, prefix, call_us, status);
 }
 
 static void step(struct worker *worker)
@@ -82,13 +80,15 @@ static void step(struct worker *worker)
     uint32_t name = (uint32_t)prng_below(&worker->prng, NAMES);
     bool *is_there = &own[worker->index].is_there[name];
     bool is_deletion = *is_there && prng_below(&worker->prng, 2) == 0;
+    if (own[worker->index].generation == 0) /* a former life has left keys */
+        own[worker->index].generation = worker_next_value(worker);
     name_key(worker, name, key);
     if (is_deletion)
         worker_delete(worker, key);
     else
         worker_put(worker, key, BYTES, CATENA_ALWAYS);
     if (worker->outcome == RECORD_UNKNOWN) {
-        own[worker->index].generation++;
+        own[worker->index].generation = worker_next_value(worker);
         memset(own[worker->index].is_there, 0, sizeof own[worker->index].is_there);
     } else if (worker->outcome == RECORD_DONE) {
         *is_there = !is_deletion;

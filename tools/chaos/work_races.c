@@ -1,5 +1,4 @@
 /* Create only: at each beat everybody tries to create the same new key. One may win. */
-#include "base/system/clock.h"
 #include "base/text.h"
 #include "tools/chaos/load.h"
 
@@ -8,10 +7,8 @@ enum { WORKERS = 4, BEAT_US = 250000, BYTES = 64 };
 static void step(struct worker *worker)
 {
     /* The clock is the same for all clients: so is the name. */
-    uint64_t beat_us = BEAT_US * 100 / worker->load->pace;
-    uint64_t beat = clock_monotonic_us() / beat_us + 1;
-    worker_rest(worker, beat * beat_us - clock_monotonic_us());
-    if (atomic_load(&worker->load->is_stopping))
+    uint64_t beat = crew_beat(&worker->load->crew, worker->number, BEAT_US);
+    if (!worker_goes_on(worker))
         return;
     char key[LOAD_KEY_BYTES];
     (void)text_format(key, sizeof key, "race-%llu", (unsigned long long)beat);

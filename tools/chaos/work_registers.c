@@ -6,8 +6,7 @@ enum { REST_US = 30000, BYTES_MIN = 16, BYTES_MAX = 4096, DELETE_ONCE_IN = 50 };
 
 static void step(struct worker *worker)
 {
-    char key[LOAD_KEY_BYTES];
-    load_key_on_chain(worker->load, worker->index / 2, key);
+    const char *key = worker->load->crew.progress->chain_keys[worker->index / 2];
     if (worker->index % 2 == 0)
         worker_get(worker, key);
     else if (prng_once_in(&worker->prng, DELETE_ONCE_IN))

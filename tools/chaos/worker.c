@@ -1,6 +1,6 @@
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/buf.h"
 #include "base/system/clock.h"
@@ -9,24 +9,14 @@
 
 const char load_bucket[] = "chaos";
 
-enum { REST_SLICE_US = 250000 };
-
-void worker_rest(const struct worker *worker, uint64_t us)
-{
-    uint64_t until_us = clock_monotonic_us() + us;
-    for (;;) {
-        uint64_t now_us = clock_monotonic_us();
-        if (now_us >= until_us || atomic_load(&worker->load->is_stopping))
-            return;
-        uint64_t slice_us = until_us - now_us < REST_SLICE_US ? until_us - now_us : REST_SLICE_US;
-        struct timespec slice = {.tv_nsec = (long)slice_us * 1000};
-        (void)nanosleep(&slice, NULL);
-    }
-}
-
 void worker_pause(const struct worker *worker, uint64_t us)
 {
-    worker_rest(worker, us * 100 / worker->load->pace);
+    crew_pause(&worker->load->crew, worker->number, us);
+}
+
+bool worker_goes_on(const struct worker *worker)
+{
+    return !atomic_load(&worker->load->crew.is_stopping);
 }
 
 static struct origin to_origin(struct catena_version version)
@@ -55,19 +45,14 @@ static enum record_outcome outcome_of(enum linear_kind kind, enum catena_status 
 static void finish(struct worker *worker, const char *key, struct record *record,
                    enum catena_status status, struct catena_info *info)
 {
-    record->return_us = clock_monotonic_us();
     record->worker = worker->number;
     record->version = to_origin(info->version);
     if (record->outcome != RECORD_GARBLED)
         record->outcome = outcome_of(record->kind, status);
     if (record->outcome == RECORD_DONE)
         worker->seen = info->version;
-    if (worker->load->progress != NULL && record->outcome != RECORD_FAILED &&
-        record->outcome != RECORD_UNKNOWN)
-        atomic_store(&worker->load->progress->answered_us[worker->number % PROGRESS_WORKERS],
-                     record->return_us);
     worker->outcome = record->outcome;
-    history_write(&worker->load->history, key, record);
+    crew_return(&worker->load->crew, key, record);
     catena_info_release(info);
 }
 
@@ -88,20 +73,33 @@ enum catena_status worker_get(struct worker *worker, const char *key)
     return status;
 }
 
-void worker_judge(struct worker *worker, const char *key, uint64_t call_us,
-                  enum catena_status status, bool is_right)
+void worker_note(struct worker *worker, const char *key, uint64_t call_us,
+                 enum catena_status status)
 {
     struct catena_info info = {0};
     struct record record = {.kind = LINEAR_READ, .call_us = call_us};
-    if (!is_right)
-        record.outcome = RECORD_GARBLED;
     finish(worker, key, &record, status, &info);
+}
+
+bool worker_expect(struct worker *worker, enum promise promise, const char *key, bool holds,
+                   const char *format, ...)
+{
+    history_write_judged(&worker->load->crew.history, promise);
+    if (holds)
+        return true;
+    struct finding finding = {.promise = promise, .at_us = clock_monotonic_us()};
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(finding.why, sizeof finding.why, format, arguments);
+    va_end(arguments);
+    (void)text_format(finding.key, sizeof finding.key, "%s", key);
+    history_write_finding(&worker->load->crew.history, &finding);
+    return false;
 }
 
 uint32_t worker_next_value(struct worker *worker)
 {
-    struct load *load = worker->load;
-    return (atomic_fetch_add(&load->values, 1) + 1) * LOAD_CLIENTS_MAX + load->number;
+    return crew_next_value(&worker->load->crew);
 }
 
 void worker_put(struct worker *worker, const char *key, size_t length,
@@ -124,7 +122,7 @@ void worker_put(struct worker *worker, const char *key, size_t length,
     uint8_t *bytes = mem_alloc(length);
     value_fill(record.value, bytes, length);
     struct catena_info info = {0};
-    record.call_us = clock_monotonic_us();
+    crew_call(&worker->load->crew, worker->number, key, &record);
     enum catena_status status = catena_put(worker->load->client, load_bucket, key, strlen(key),
                                            bytes, length, &options, &info);
     finish(worker, key, &record, status, &info);
@@ -134,7 +132,8 @@ void worker_put(struct worker *worker, const char *key, size_t length,
 void worker_delete(struct worker *worker, const char *key)
 {
     struct catena_info info = {0};
-    struct record record = {.kind = LINEAR_DELETE, .call_us = clock_monotonic_us()};
+    struct record record = {.kind = LINEAR_DELETE};
+    crew_call(&worker->load->crew, worker->number, key, &record);
     enum catena_status status =
         catena_delete(worker->load->client, load_bucket, key, strlen(key), NULL, &info);
     finish(worker, key, &record, status, &info);

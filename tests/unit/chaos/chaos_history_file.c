@@ -28,7 +28,7 @@ static void end(void)
     (void)unlink(path);
     book_release(&book);
     text_release(&why);
-    mem_free(faults.items);
+    faults_release(&faults);
 }
 
 START_TEST(what_is_written_is_read)

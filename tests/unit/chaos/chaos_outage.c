@@ -1,5 +1,6 @@
 #include <check.h>
 
+#include "base/buf.h"
 #include "tools/chaos/history/outage.h"
 
 static struct book book;
@@ -59,14 +60,19 @@ START_TEST(who_is_never_answered_again_waits_to_the_end)
     book_release(&book);
 }
 
-START_TEST(the_longest_operation_may_be_on_any_page)
+START_TEST(a_wait_lasts_over_failures_and_keys_until_an_answer)
 {
+    size_t count = 0;
     book_init(&book);
     add("a-1", 1, LINEAR_PUT, RECORD_DONE, 10, 20);
     add("a-2", 1, LINEAR_PUT, RECORD_UNKNOWN, 30, 70);
-    add("b-1", 2, LINEAR_PUT, RECORD_DONE, 10, 90);
-    ck_assert_uint_eq(operation_longest(&book, "a", 15, 80), 40);
-    ck_assert_uint_eq(operation_longest(&book, "a", 15, 25), 10);
+    add("a-2", 3, LINEAR_PUT, RECORD_DONE, 71, 72);
+    add("a-1", 1, LINEAR_READ, RECORD_DONE, 75, 80);
+    add("ab-1", 2, LINEAR_PUT, RECORD_DONE, 10, 90);
+    struct wait *waits = waits_find(&book, "a", &count);
+    ck_assert_uint_eq(waits_longest(waits, count, 15, 80), 50);
+    ck_assert_uint_eq(waits_longest(waits, count, 15, 25), 10);
+    mem_free(waits);
     book_release(&book);
 }
 
@@ -78,7 +84,7 @@ int main(void)
     tcase_add_test(tcase, failures_and_lost_answers_do_not_end_a_wait);
     tcase_add_test(tcase, waits_outside_the_time_do_not_count);
     tcase_add_test(tcase, who_is_never_answered_again_waits_to_the_end);
-    tcase_add_test(tcase, the_longest_operation_may_be_on_any_page);
+    tcase_add_test(tcase, a_wait_lasts_over_failures_and_keys_until_an_answer);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

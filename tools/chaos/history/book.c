@@ -1,5 +1,6 @@
 #include "tools/chaos/history/book.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/buf.h"
@@ -100,14 +101,44 @@ static void note(struct page *page, const struct book_list *list)
         (struct listing){list->call_us, list->return_us, is_listed};
 }
 
+static int compare_names(const void *left, const void *right)
+{
+    const struct page *const *a = left;
+    const struct page *const *b = right;
+    return strcmp((*a)->name, (*b)->name);
+}
+
+static uint32_t first_from(struct page *const *sorted, uint32_t count, const char *name)
+{
+    uint32_t low = 0;
+    while (low < count) {
+        uint32_t middle = low + (count - low) / 2;
+        if (strcmp(sorted[middle]->name, name) < 0)
+            low = middle + 1;
+        else
+            count = middle;
+    }
+    return low;
+}
+
+/* Hours have lists and keys by the ten thousand: no list looks at all keys. */
 void book_spread_lists(struct book *book)
 {
+    struct page **sorted = mem_calloc(book->count + 1u, sizeof(struct page *));
+    for (uint32_t p = 0; p < book->count; p++)
+        sorted[p] = book->pages[p];
+    qsort(sorted, book->count, sizeof(struct page *), compare_names);
     for (uint32_t l = 0; l < book->lists_count; l++) {
         const struct book_list *list = &book->lists[l];
-        for (uint32_t p = 0; p < book->count; p++) {
-            struct page *page = book->pages[p];
-            if (strncmp(page->name, list->prefix, strlen(list->prefix)) == 0)
-                note(page, list);
-        }
+        uint32_t p = first_from(sorted, book->count, list->prefix);
+        while (p < book->count && strncmp(sorted[p]->name, list->prefix, strlen(list->prefix)) == 0)
+            note(sorted[p++], list);
     }
+    mem_free(sorted);
+}
+
+bool page_is_of(const struct page *page, const char *group)
+{
+    size_t length = strcspn(page->name, "-");
+    return strncmp(page->name, group, length) == 0 && group[length] == '\0';
 }

@@ -88,5 +88,10 @@ const char *judgement_text(enum judgement judgement);
 
 /* *why is appended a sentence unless all is good. Sorts the page's records by call. */
 enum judgement page_judge(struct page *page, struct text *why);
+/* Of a page that is not good: when the first answer came that cannot be explained. Judges it some
+ * dozen times. */
+uint64_t page_broken_us(const struct page *page);
+/* Its name is that word, up to the first "-". */
+bool page_is_of(const struct page *page, const char *group);
 
 #endif

@@ -43,7 +43,7 @@ static enum judgement find_witnesses(struct witnesses *witnesses, const struct p
 {
     for (uint32_t i = 0; i < page->count; i++) {
         struct record *record = &page->records[i];
-        if (!names_value(record))
+        if (!names_value(record) || origin_is_none(record->version))
             continue;
         const struct record *other = map_put(&witnesses->by_value, record->value, record);
         if (other != NULL && origin_compare(other->version, record->version) != 0) {
@@ -54,8 +54,7 @@ static enum judgement find_witnesses(struct witnesses *witnesses, const struct p
                         (unsigned long long)record->version.lsn);
             return JUDGED_TWICE;
         }
-        if (!origin_is_none(record->version))
-            (void)map_put(&witnesses->by_version, version_hash(record->version), record);
+        (void)map_put(&witnesses->by_version, version_hash(record->version), record);
     }
     return JUDGED_GOOD;
 }
@@ -274,4 +273,50 @@ enum judgement page_judge(struct page *page, struct text *why)
     map_release(&witnesses.by_version);
     map_release(&witnesses.by_value);
     return judgement;
+}
+
+/* The page as it was at that time: what had been called and not answered is unknown. */
+static bool is_broken_by(const struct page *page, uint64_t until_us)
+{
+    struct text why;
+    struct page past = {
+        .name = page->name,
+        .records = mem_calloc(page->count + 1u, sizeof *page->records),
+        .listings = mem_calloc(page->listings_count + 1u, sizeof *page->listings),
+    };
+    for (uint32_t i = 0; i < page->count; i++) {
+        struct record record = page->records[i];
+        if (record.return_us > until_us && record.outcome != RECORD_FAILED)
+            record.outcome = RECORD_UNKNOWN;
+        if (record.call_us <= until_us)
+            past.records[past.count++] = record;
+    }
+    for (uint32_t i = 0; i < page->listings_count; i++) {
+        if (page->listings[i].return_at <= until_us)
+            past.listings[past.listings_count++] = page->listings[i];
+    }
+    text_init(&why);
+    bool is_broken = page_judge(&past, &why) != JUDGED_GOOD;
+    text_release(&why);
+    mem_free(past.records);
+    mem_free(past.listings);
+    return is_broken;
+}
+
+uint64_t page_broken_us(const struct page *page)
+{
+    uint64_t good_us = 0;
+    uint64_t bad_us = 0;
+    for (uint32_t i = 0; i < page->count; i++)
+        bad_us = page->records[i].return_us > bad_us ? page->records[i].return_us : bad_us;
+    for (uint32_t i = 0; i < page->listings_count; i++)
+        bad_us = page->listings[i].return_at > bad_us ? page->listings[i].return_at : bad_us;
+    while (bad_us - good_us > 1) {
+        uint64_t middle_us = good_us + (bad_us - good_us) / 2;
+        if (is_broken_by(page, middle_us))
+            bad_us = middle_us;
+        else
+            good_us = middle_us;
+    }
+    return bad_us;
 }

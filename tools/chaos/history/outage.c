@@ -1,5 +1,6 @@
 #include "tools/chaos/history/outage.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/buf.h"
@@ -65,17 +66,52 @@ uint64_t outage_longest(const struct book *book, const char *prefix, bool is_rea
     return longest;
 }
 
-uint64_t operation_longest(const struct book *book, const char *prefix, uint64_t from_us,
-                           uint64_t to_us)
+static int compare_workers(const void *left, const void *right)
+{
+    const struct record *a = *(const struct record *const *)left;
+    const struct record *b = *(const struct record *const *)right;
+    if (a->worker != b->worker)
+        return a->worker < b->worker ? -1 : 1;
+    return a->call_us < b->call_us ? -1 : a->call_us > b->call_us;
+}
+
+/* Worker after worker, each in the order of its calls. */
+static const struct record **gather(const struct book *book, const char *group, size_t *ret_count)
+{
+    size_t count = 0;
+    for (uint32_t p = 0; p < book->count; p++)
+        count += page_is_of(book->pages[p], group) ? book->pages[p]->count : 0;
+    const struct record **records = mem_calloc(count + 1, sizeof(struct record *));
+    *ret_count = 0;
+    for (uint32_t p = 0; p < book->count; p++) {
+        if (!page_is_of(book->pages[p], group))
+            continue;
+        for (uint32_t i = 0; i < book->pages[p]->count; i++)
+            records[(*ret_count)++] = &book->pages[p]->records[i];
+    }
+    qsort(records, count, sizeof(struct record *), compare_workers);
+    return records;
+}
+
+struct wait *waits_find(const struct book *book, const char *group, size_t *ret_count)
+{
+    size_t count = 0;
+    const struct record **records = gather(book, group, &count);
+    struct wait *waits = mem_calloc(count + 1, sizeof *waits);
+    *ret_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || records[i - 1]->worker != records[i]->worker || is_answer(records[i - 1]))
+            waits[(*ret_count)++].from_us = records[i]->call_us;
+        waits[*ret_count - 1].to_us = records[i]->return_us;
+    }
+    mem_free(records);
+    return waits;
+}
+
+uint64_t waits_longest(const struct wait *waits, size_t count, uint64_t from_us, uint64_t to_us)
 {
     uint64_t longest = 0;
-    for (uint32_t p = 0; p < book->count; p++) {
-        const struct page *page = book->pages[p];
-        if (strncmp(page->name, prefix, strlen(prefix)) != 0)
-            continue;
-        for (uint32_t i = 0; i < page->count; i++)
-            longest = longer(longest, page->records[i].call_us, page->records[i].return_us, from_us,
-                             to_us);
-    }
+    for (size_t i = 0; i < count; i++)
+        longest = longer(longest, waits[i].from_us, waits[i].to_us, from_us, to_us);
     return longest;
 }

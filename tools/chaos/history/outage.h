@@ -10,9 +10,16 @@
  * was nobody. An answer is anything but a failure or a lost one. */
 uint64_t outage_longest(const struct book *book, const char *prefix, bool is_read, uint64_t from_us,
                         uint64_t to_us);
-/* The longest single operation on pages with that prefix that was under way in [from_us, to_us):
- * for workers that change from key to key. */
-uint64_t operation_longest(const struct book *book, const char *prefix, uint64_t from_us,
-                           uint64_t to_us);
+
+/* For workers that change from key to key: from a call to the worker's next answer, however many
+ * operations failed between them. */
+struct wait {
+    uint64_t from_us;
+    uint64_t to_us;
+};
+/* All on the pages of a group (page_is_of). Free with mem_free(). */
+struct wait *waits_find(const struct book *book, const char *group, size_t *ret_count);
+/* The longest that reaches into [from_us, to_us); 0: none does. */
+uint64_t waits_longest(const struct wait *waits, size_t count, uint64_t from_us, uint64_t to_us);
 
 #endif

@@ -8,6 +8,7 @@ static void run(struct rig *rig)
         rig_link(rig, node, &rig->hosts[i], LINK_CUT);
     rig_apply_links(rig);
     (void)rig_wait(rig, 5000000);
+    rig_expect_told(rig, node);
     rig_reconnect(rig);
 }
 

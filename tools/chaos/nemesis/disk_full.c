@@ -29,6 +29,7 @@ static void run(struct rig *rig)
     if (fd >= 0)
         fill(fd);
     (void)rig_wait(rig, 5000000);
+    rig_expect_told(rig, node);
     (void)unlink(path);
     if (fd >= 0)
         (void)close(fd);

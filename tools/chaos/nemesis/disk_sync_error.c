@@ -16,6 +16,7 @@ static void run(struct rig *rig)
     atomic_store(&node->disk->syncs_to_fail, 0);
     rig_cut_power(rig, node);
     (void)rig_wait(rig, 2000000);
+    rig_expect_told(rig, node);
     rig_start(rig, node);
 }
 

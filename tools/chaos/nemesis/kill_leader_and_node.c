@@ -11,6 +11,8 @@ static void run(struct rig *rig)
     rig_kill(rig, master);
     rig_kill(rig, node);
     (void)rig_wait(rig, 3000000);
+    rig_expect_told(rig, master);
+    rig_expect_told(rig, node);
     rig_start(rig, master);
     rig_start(rig, node);
 }

@@ -10,6 +10,7 @@ static void run(struct rig *rig)
     if (node->pid > 0)
         (void)kill(node->pid, SIGKILL);
     (void)rig_wait(rig, 2000000);
+    rig_expect_told(rig, node);
     rig_start(rig, node);
 }
 

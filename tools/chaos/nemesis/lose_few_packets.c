@@ -2,10 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    for (uint32_t from = 0; from < RIG_HOSTS; from++) {
-        for (uint32_t to = 0; to < RIG_HOSTS; to++)
-            rig_link(rig, &rig->hosts[from], &rig->hosts[to], LINK_LEAKY);
-    }
+    rig_link_all(rig, RIG_HOSTS, LINK_LEAKY);
     rig_say(rig, "everywhere");
     rig_apply_links(rig);
     (void)rig_wait(rig, 8000000);

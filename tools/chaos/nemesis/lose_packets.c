@@ -2,10 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    for (uint32_t from = 0; from < RIG_MASTERS + RIG_NODES; from++) {
-        for (uint32_t to = 0; to < RIG_MASTERS + RIG_NODES; to++)
-            rig_link(rig, &rig->hosts[from], &rig->hosts[to], LINK_LOSSY);
-    }
+    rig_link_all(rig, RIG_SERVERS, LINK_LOSSY);
     rig_say(rig, "between all servers");
     rig_apply_links(rig);
     (void)rig_wait(rig, 8000000);

@@ -1,7 +1,14 @@
 #include "base/text.h"
 #include "tools/chaos/nemesis.h"
+#include "tools/chaos/progress.h"
 
-static void run(struct rig *rig)
+static void tell_clients(struct rig *rig)
+{
+    for (uint32_t i = 0; i < RIG_CLIENTS; i++)
+        (void)atomic_fetch_add(&rig->progress[i]->restores, 1);
+}
+
+static void restore(struct rig *rig)
 {
     char path[HOST_PATH_BYTES + 8];
     (void)text_format(path, sizeof path, "%s/backup", rig->dir);
@@ -12,6 +19,13 @@ static void run(struct rig *rig)
     rig_say(rig, "all masters");
     (void)rig_wait(rig, 2000000); /* the backup grows old */
     rig_restore_masters(rig, path);
+}
+
+static void run(struct rig *rig)
+{
+    tell_clients(rig);
+    restore(rig);
+    tell_clients(rig);
 }
 
 const struct nemesis nemesis_masters_restored = {

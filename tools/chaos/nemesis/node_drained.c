@@ -1,38 +1,16 @@
-#include "base/system/clock.h"
 #include "tools/chaos/nemesis.h"
 
-enum { LIMIT_US = 60000000, TICK_US = 100000 };
-
-static bool is_drained(struct rig *rig, uint32_t node)
+static bool undrain(struct rig *rig, const struct host *node)
 {
-    struct catena_cluster *cluster = NULL;
-    bool is_done = false;
-    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
-        return false;
-    for (size_t i = 0; i < cluster->drain_count; i++)
-        is_done = is_done || (cluster->drains[i].node == node && cluster->drains[i].chains == 0);
-    catena_cluster_free(cluster);
-    return is_done;
+    return catena_admin_node_undrain(rig->client, node->id) == CATENA_OK;
 }
 
 static void run(struct rig *rig)
 {
     struct host *node = rig_any_node(rig);
-    uint64_t until_us = clock_monotonic_us() + LIMIT_US;
     rig_say(rig, "%s", node->name);
-    while (catena_admin_node_drain(rig->client, node->id) != CATENA_OK && rig_wait(rig, TICK_US) &&
-           clock_monotonic_us() < until_us)
-        ;
-    while (!is_drained(rig, node->id) && clock_monotonic_us() < until_us) {
-        rig_start_missing(rig);
-        if (!rig_wait(rig, TICK_US))
-            break;
-    }
-    if (!is_drained(rig, node->id))
-        rig_say(rig, "%s, which still has chains after a minute", node->name);
-    while (catena_admin_node_undrain(rig->client, node->id) != CATENA_OK &&
-           rig_wait(rig, TICK_US) && clock_monotonic_us() < until_us)
-        ;
+    (void)rig_drain(rig, node);
+    (void)rig_insist(rig, undrain, node, "taken back");
 }
 
 const struct nemesis nemesis_node_drained = {

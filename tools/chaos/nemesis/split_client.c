@@ -9,6 +9,7 @@ static void run(struct rig *rig)
     rig_say(rig, "%s and %s", node->name, client->name);
     rig_leave_alone(rig, node, client);
     (void)rig_wait(rig, 5000000);
+    rig_expect_told(rig, node);
     rig_reconnect(rig);
 }
 

@@ -1,0 +1,41 @@
+#include "tools/chaos/promise.h"
+
+#include <string.h>
+
+static const struct {
+    const char *name;
+    const char *text;
+} promises[PROMISES] = {
+    [PROMISE_OWN_LIST] = {"own-list", "a writer's list has exactly its keys"},
+    [PROMISE_VERSIONS] = {"versions", "all versions are there, in their order"},
+    [PROMISE_REVOKED] = {"revoked", "a revoked access key opens nothing"},
+    [PROMISE_ANSWERED] = {"answered", "clients are answered in time"},
+    [PROMISE_WHOLE] = {"whole", "the cluster is whole again in time"},
+    [PROMISE_ORDERS] = {"orders", "what an operator orders is done"},
+    [PROMISE_ALIVE] = {"alive", "no process ends by itself"},
+    [PROMISE_STATUS] = {"status", "catena status names who is away"},
+    [PROMISE_LOGS] = {"logs", "logs claim only damage that was done"},
+    [PROMISE_READABLE] = {"readable", "every key can be read in the end"},
+    [PROMISE_REPLICAS] = {"replicas", "replicas hold the same rows"},
+};
+
+const char *promise_name(enum promise promise)
+{
+    return promises[promise].name;
+}
+
+const char *promise_text(enum promise promise)
+{
+    return promises[promise].text;
+}
+
+bool promise_find(const char *name, enum promise *ret_promise)
+{
+    for (unsigned i = 0; i < PROMISES; i++) {
+        if (strcmp(promises[i].name, name) == 0) {
+            *ret_promise = (enum promise)i;
+            return true;
+        }
+    }
+    return false;
+}

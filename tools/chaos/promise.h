@@ -1,0 +1,28 @@
+/* Promises that no key's history can tell: a client or the run judges them as it goes, and writes
+ * what it found into the history. The report names only those that somebody has judged. */
+#ifndef CATENA_TOOLS_CHAOS_PROMISE_H
+#define CATENA_TOOLS_CHAOS_PROMISE_H
+
+#include <stdbool.h>
+
+enum promise {
+    PROMISE_OWN_LIST,
+    PROMISE_VERSIONS,
+    PROMISE_REVOKED,
+    PROMISE_ANSWERED,
+    PROMISE_WHOLE,
+    PROMISE_ORDERS,
+    PROMISE_ALIVE,
+    PROMISE_STATUS,
+    PROMISE_LOGS,
+    PROMISE_READABLE,
+    PROMISE_REPLICAS,
+    PROMISES,
+};
+
+/* Its word in histories, and what it says to people. */
+const char *promise_name(enum promise promise);
+const char *promise_text(enum promise promise);
+bool promise_find(const char *name, enum promise *ret_promise);
+
+#endif

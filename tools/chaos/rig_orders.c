@@ -1,0 +1,99 @@
+/* What an operator orders, and waits for. */
+#include <string.h>
+
+#include "base/system/clock.h"
+#include "tools/chaos/rig.h"
+
+enum { PATIENCE_US = 120000000, TRY_US = 200000 };
+
+/* An election, or a change that is still under way, refuses an order for a moment. */
+bool rig_insist(struct rig *rig, bool (*attempt)(struct rig *rig, const struct host *host),
+                const struct host *host, const char *what)
+{
+    bool is_done = attempt(rig, host);
+    if (!is_done)
+        rig_strike_beside(rig); /* its time is not the order's */
+    uint64_t until_us = clock_monotonic_us() + PATIENCE_US;
+    while (!is_done && clock_monotonic_us() < until_us) {
+        rig_start_missing(rig);
+        if (!rig_wait(rig, TRY_US))
+            return false;
+        is_done = attempt(rig, host);
+    }
+    return rig_expect(rig, PROMISE_ORDERS, is_done, "%s was not %s within two minutes", host->name,
+                      what);
+}
+
+/* In how many chains it is a whole member; -1: nobody says. */
+static int count_chains(struct rig *rig, const struct host *node)
+{
+    struct catena_cluster *cluster = NULL;
+    int count = 0;
+    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+        return -1;
+    for (size_t i = 0; i < cluster->chain_count; i++) {
+        const struct catena_chain *chain = &cluster->chains[i];
+        for (size_t m = 0; m < chain->member_count; m++)
+            count +=
+                chain->members[m].node == node->id && strcmp(chain->members[m].role, "joiner") != 0;
+    }
+    catena_cluster_free(cluster);
+    return count;
+}
+
+static bool drain(struct rig *rig, const struct host *node)
+{
+    return catena_admin_node_drain(rig->client, node->id) == CATENA_OK;
+}
+
+static bool is_drained(struct rig *rig, const struct host *node)
+{
+    struct catena_cluster *cluster = NULL;
+    bool is_done = false;
+    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+        return false;
+    for (size_t i = 0; i < cluster->drain_count; i++)
+        is_done =
+            is_done || (cluster->drains[i].node == node->id && cluster->drains[i].chains == 0);
+    catena_cluster_free(cluster);
+    return is_done;
+}
+
+bool rig_drain(struct rig *rig, const struct host *node)
+{
+    return rig_insist(rig, drain, node, "told to drain") &&
+           rig_insist(rig, is_drained, node, "drained");
+}
+
+static bool forget(struct rig *rig, const struct host *node)
+{
+    enum catena_status status = catena_admin_node_remove(rig->client, node->id);
+    return status == CATENA_OK || status == CATENA_NO_KEY; /* the first answer was lost */
+}
+
+static bool has_chains(struct rig *rig, const struct host *node)
+{
+    return count_chains(rig, node) > 0;
+}
+
+static bool is_spare(struct rig *rig, const struct host *node)
+{
+    struct text why;
+    (void)node;
+    text_init(&why);
+    bool is_whole = rig_wait_whole(rig, 0, 0, &why) != 0;
+    text_release(&why);
+    return is_whole;
+}
+
+void rig_replace_node(struct rig *rig, struct host *node)
+{
+    rig_strike_beside(rig); /* it might lose the disks that are left */
+    (void)rig_insist(rig, is_spare, node, "in a whole cluster");
+    rig_take_away(rig, node);
+    bool is_forgotten = rig_insist(rig, forget, node, "removed");
+    node->is_taken_away = false;
+    rig_start(rig, node);
+    if (is_forgotten)
+        (void)rig_insist(rig, has_chains, node, "given any chain");
+}
