@@ -146,7 +146,8 @@ static uint64_t take_cancel(struct catena_client *client)
 {
     uint64_t number = 0;
     pthread_mutex_lock(&client->mutex);
-    if (client->cancels_count > 0)
+    /* Not before the call that it may name: the core ignores numbers that it does not know. */
+    if (client->cancels_count > 0 && list_is_empty(&client->queue))
         number = client->cancels[--client->cancels_count];
     pthread_mutex_unlock(&client->mutex);
     return number;
@@ -186,6 +187,7 @@ static void handle_event(struct catena_client *client, struct transport_event *n
     switch (change) {
     case LINKS_UP:
         event.kind = CL_EVENT_PEER_UP;
+        event.features = network->message.u.hello.features;
         (void)step(client, &event, true);
         break;
     case LINKS_DOWN:
