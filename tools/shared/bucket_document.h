@@ -24,10 +24,12 @@ enum gw_section {
     GW_SECTION_VERSIONING = 7, /* this and the next two: the document that GET answers */
     GW_SECTION_OWNERSHIP = 8,
     GW_SECTION_PUBLIC_BLOCK = 9,
-    GW_SECTION_TRANSITIONS = 10, /* x-amz-transition-default-minimum-object-size */
-    GW_SECTION_POLICY = 11,      /* JSON, as it was put */
-    GW_SECTION_ENCRYPTION = 12,  /* is there: new objects are encrypted */
-    GW_SECTIONS = 255,           /* numbers end here */
+    GW_SECTION_TRANSITIONS = 10,  /* x-amz-transition-default-minimum-object-size */
+    GW_SECTION_POLICY = 11,       /* JSON, as it was put */
+    GW_SECTION_ENCRYPTION = 12,   /* is there: new objects are encrypted */
+    GW_SECTION_NOTIFICATION = 13, /* the document that GET answers */
+    GW_SECTION_POSITIONS = 14,    /* how far each target of notifications has been told */
+    GW_SECTIONS = 255,            /* numbers end here */
 };
 
 struct gw_bucket_config; /* never changes; shared by those who took it */

@@ -23,9 +23,14 @@ enum gw_record {
     GW_RECORD_CLASS = 7,         /* only if not STANDARD */
     GW_RECORD_SEALED = 8,        /* sealed_meta.h */
     GW_RECORD_PUBLIC = 9,        /* no bytes */
+    GW_RECORD_PROTECTION = 10,   /* of an upload alone: mode, legal hold, u64 until_ms */
+    GW_RECORD_MIRROR = 14,       /* tools/catena/mirror_cluster.c; others drop it */
     GW_RECORD_FILE = 15,         /* tools/mount/file_meta.h; others drop it */
     GW_RECORD_CONTENT = 16,      /* and on: the content headers, see below */
 };
+
+/* User metadata by which `catena mirror` knows its copies at a server of S3. */
+#define GW_USER_MIRROR "catena-source"
 
 /* The content headers, in the order of their records. */
 enum gw_content {
