@@ -8,6 +8,9 @@
  * stay when keep_slash. This is the encoding of SigV4 and of encoding-type=url. */
 void gw_uri_encode(struct text *out, struct slice bytes, bool keep_slash);
 
+/* The way back; with plus_is_blank as S3 means keys in listings. False: a '%' lacks its digits. */
+bool escape_uri_decode(struct text *out, struct slice text, bool plus_is_blank);
+
 /* Lower case. text: 2 * length + 1 bytes. */
 void gw_hex_encode(const uint8_t *bytes, size_t length, char *text);
 

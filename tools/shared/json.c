@@ -58,15 +58,24 @@ static void put_string(FILE *out, const void *bytes, size_t length)
     (void)fputc('"', out);
 }
 
+static void break_line(const struct json *json)
+{
+    if (json->is_line)
+        return;
+    (void)fputc('\n', json->out);
+    for (unsigned i = 0; i < json->depth; i++)
+        (void)fputs("  ", json->out);
+}
+
 /* Comma, line, indentation and key of the next item. */
 static void start_item(struct json *json, const char *key)
 {
     if (json->depth > 0) {
         bool *has_items = &json->has_items[json->depth - 1];
-        (void)fputs(*has_items ? ",\n" : "\n", json->out);
+        if (*has_items)
+            (void)fputs(json->is_line ? ", " : ",", json->out);
         *has_items = true;
-        for (unsigned i = 0; i < json->depth; i++)
-            (void)fputs("  ", json->out);
+        break_line(json);
     }
     if (key != NULL) {
         put_string(json->out, key, strlen(key));
@@ -91,6 +100,12 @@ void json_begin(struct json *json, FILE *out)
     open_level(json, NULL, '{', '}');
 }
 
+void json_begin_line(struct json *json, FILE *out)
+{
+    json_begin(json, out);
+    json->is_line = true;
+}
+
 void json_object(struct json *json, const char *key)
 {
     open_level(json, key, '{', '}');
@@ -106,11 +121,8 @@ void json_end(struct json *json)
     if (json->depth == 0)
         return;
     json->depth--;
-    if (json->has_items[json->depth]) {
-        (void)fputc('\n', json->out);
-        for (unsigned i = 0; i < json->depth; i++)
-            (void)fputs("  ", json->out);
-    }
+    if (json->has_items[json->depth])
+        break_line(json);
     (void)fputc(json->closer[json->depth], json->out);
 }
 

@@ -11,6 +11,7 @@ enum { JSON_DEPTH_MAX = 16 };
 
 struct json {
     FILE *out;
+    bool is_line;
     unsigned depth;
     char closer[JSON_DEPTH_MAX];
     bool has_items[JSON_DEPTH_MAX];
@@ -18,6 +19,8 @@ struct json {
 
 /* Opens the outermost object. Keys are NULL inside arrays. */
 void json_begin(struct json *json, FILE *out);
+/* The same for a document of one line, among others that follow it (JSON Lines). */
+void json_begin_line(struct json *json, FILE *out);
 void json_object(struct json *json, const char *key);
 void json_array(struct json *json, const char *key);
 /* Closes the innermost object or array. */
