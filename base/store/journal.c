@@ -111,11 +111,6 @@ static int write_record(const struct journal *journal, int fd, struct journal_he
     return 0;
 }
 
-static uint64_t aligned(uint64_t offset)
-{
-    return (offset + JOURNAL_ALIGNMENT - 1) / JOURNAL_ALIGNMENT * JOURNAL_ALIGNMENT;
-}
-
 static enum err append(struct journal *journal, enum journal_kind kind, struct slice body,
                        uint64_t *ret_place)
 {
@@ -125,7 +120,7 @@ static enum err append(struct journal *journal, enum journal_kind kind, struct s
     struct journal_header header = {
         .kind = kind,
         .segment = journal->segment,
-        .offset = aligned(journal->end),
+        .offset = journal_aligned(journal->end),
         .sequence = journal->sequence + 1,
         .synced = journal->synced,
     };
@@ -238,6 +233,22 @@ static enum err begin_failed(struct journal *journal, int number)
     return err == ERR_NO_SPACE || err == ERR_SHORTAGE ? err : latch(journal, number);
 }
 
+/* After the successor has its name, or a crash in between would look like its loss; and before it
+ * takes an update. A full disk may refuse the seal: deletions have to go on all the same. */
+static enum err seal(struct journal *journal)
+{
+    struct journal_header header = {
+        .kind = JOURNAL_SEAL,
+        .segment = journal->segment,
+        .offset = journal_aligned(journal->end),
+        .synced = journal->synced,
+    };
+    int number = write_record(journal, journal->fd, &header, slice_of(NULL, 0));
+    if (number == 0 && journal->system.fdatasync(journal->fd) != 0)
+        number = errno;
+    return number == 0 || err_of_errno(number) == ERR_NO_SPACE ? ERR_OK : latch(journal, number);
+}
+
 enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,
                        uint64_t *ret_place)
 {
@@ -264,9 +275,13 @@ enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice ro
         close(fd);
         return begin_failed(journal, number);
     }
-    if (journal->fd >= 0)
+    if (journal->fd >= 0) {
+        err = seal(journal);
         close(journal->fd);
+    }
     journal->fd = fd;
+    if (err != ERR_OK)
+        return err;
     journal->segment = header.segment;
     journal->sequence = journal->synced = header.sequence;
     journal->is_marked = true;

@@ -4,6 +4,10 @@
  * alone (KIND_BEGIN), so that one segment and those behind it are enough; then come groups of
  * batches. The first record of the newest segment names the oldest one that is still needed.
  *
+ * A segment that has a successor ends with a seal: without it, a journal whose newest file is gone
+ * would look whole. A seal takes no place in the sequence, so releases that do not know its kind
+ * take it for the end of the segment, which it is.
+ *
  *   offset  bytes  of a record; integers are big-endian, records begin at multiples of 8
  *        0      4  "CJN1"
  *        4      4  kind

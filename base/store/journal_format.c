@@ -59,7 +59,7 @@ bool journal_header_decode(const uint8_t *in, struct journal_header *ret_header)
         .length = bytes_get_u64(in + AT_LENGTH),
         .checksum = bytes_get_u64(in + AT_BODY_CHECKSUM),
     };
-    return kind >= JOURNAL_BEGIN && kind <= JOURNAL_MARK;
+    return kind >= JOURNAL_BEGIN && kind <= JOURNAL_SEAL;
 }
 
 /* ---- names ---- */

@@ -11,7 +11,7 @@ enum {
     JOURNAL_PATH_BYTES = 4096,
 };
 
-enum journal_kind { JOURNAL_BEGIN = 1, JOURNAL_GROUP = 2, JOURNAL_MARK = 3 };
+enum journal_kind { JOURNAL_BEGIN = 1, JOURNAL_GROUP = 2, JOURNAL_MARK = 3, JOURNAL_SEAL = 4 };
 
 struct journal_header {
     enum journal_kind kind;
@@ -23,6 +23,12 @@ struct journal_header {
     uint64_t length;
     uint64_t checksum;
 };
+
+/* Where the record begins that follows so many bytes. */
+static inline uint64_t journal_aligned(uint64_t offset)
+{
+    return (offset + JOURNAL_ALIGNMENT - 1) / JOURNAL_ALIGNMENT * JOURNAL_ALIGNMENT;
+}
 
 void journal_header_encode(const struct journal_header *header, uint8_t *out);
 /* False: no whole header of a known kind. */

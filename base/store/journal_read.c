@@ -107,7 +107,7 @@ static enum err visit_segment(struct reading *reading, uint64_t segment, struct 
 {
     size_t offset = 0;
     struct journal_header header;
-    while (record_at(bytes, segment, offset, &header) &&
+    while (record_at(bytes, segment, offset, &header) && header.kind != JOURNAL_SEAL &&
            (offset == 0
                 ? header.kind == JOURNAL_BEGIN
                 : header.kind != JOURNAL_BEGIN && header.sequence == reading->sequence + 1)) {
@@ -130,7 +130,7 @@ static enum err visit_segment(struct reading *reading, uint64_t segment, struct 
             return tell(reading, err, "update %llu cannot be applied: %s",
                         (unsigned long long)header.sequence, err_text(err));
         reading->sequence = header.sequence;
-        offset = (end + JOURNAL_ALIGNMENT - 1) / JOURNAL_ALIGNMENT * JOURNAL_ALIGNMENT;
+        offset = journal_aligned(end);
     }
     /* A segment gets its name when its first record is on stable storage. */
     if (offset == 0 || is_cut_short(bytes, segment, offset, reading->sequence + 1))
@@ -163,6 +163,27 @@ enum err journal_settle(const char *directory, const struct journal_system *syst
         err = settle_file(journal_path(directory, segments[i], path),
                           system != NULL ? system : &kernel);
     mem_free(segments);
+    return err;
+}
+
+static bool is_sealed(struct slice bytes, uint64_t segment)
+{
+    struct journal_header header;
+    for (size_t offset = 0; record_at(bytes, segment, offset, &header);
+         offset = journal_aligned(offset + JOURNAL_HEADER_BYTES + header.length))
+        if (header.kind == JOURNAL_SEAL)
+            return true;
+    return false;
+}
+
+/* Before any record is visited: the tables may be ahead of the segments that are left. */
+static enum err check_newest(const struct reading *reading, uint64_t newest)
+{
+    struct buf *bytes = NULL;
+    enum err err = read_segment(reading, newest, &bytes);
+    if (err == ERR_OK && is_sealed(buf_slice(bytes), newest))
+        err = tell(reading, ERR_CORRUPT, "segment %llu is missing", (unsigned long long)newest + 1);
+    buf_unref(bytes);
     return err;
 }
 
@@ -206,7 +227,9 @@ enum err journal_read(const char *directory, journal_visit *visit, void *context
     uint64_t newest = segments[count - 1];
     mem_free(segments);
     uint64_t oldest = 0;
-    err = find_oldest(&reading, newest, &oldest);
+    err = check_newest(&reading, newest);
+    if (err == ERR_OK)
+        err = find_oldest(&reading, newest, &oldest);
     for (uint64_t segment = oldest; err == ERR_OK && segment <= newest; segment++) {
         struct buf *bytes = NULL;
         err = read_segment(&reading, segment, &bytes);

@@ -235,6 +235,34 @@ START_TEST(a_segment_that_is_missing_or_short_is_told)
 }
 END_TEST
 
+/* What is left is a whole journal, of an earlier time. Nothing of it may be applied: the tables may
+ * be ahead of it. */
+START_TEST(newest_segments_that_are_missing_are_told)
+{
+    const struct journal_end nothing = {0};
+    uint8_t bytes[BODY_BYTES_MAX];
+    uint64_t last = 0;
+    uint64_t place = 0;
+    struct journal_end end;
+    temp_directory_make(root, sizeof root);
+    struct journal *journal = begin(&nothing);
+    for (uint64_t i = 2; i < 6; i += 2) {
+        ck_assert_int_eq(journal_begin(journal, 1, body_of(i, bytes), &place), ERR_OK);
+        append(journal, i + 1, true);
+    }
+    journal_free(journal);
+    for (unsigned segment = 3; segment > 1; segment--) {
+        char words[40];
+        ck_assert_int_eq(unlink(path_of(segment)), 0);
+        ck_assert_int_eq(read_all(&last, &end), ERR_CORRUPT);
+        text_format(words, sizeof words, "segment %u is missing", segment);
+        ck_assert_ptr_nonnull(strstr(text, words));
+        ck_assert_uint_eq(last, 0);
+    }
+    temp_directory_remove(root);
+}
+END_TEST
+
 START_TEST(a_directory_without_segments_is_no_empty_journal)
 {
     uint64_t last = 0;
@@ -256,6 +284,7 @@ int main(void)
     tcase_add_test(tcase, after_a_mark_damage_to_the_last_record_is_told_too);
     tcase_add_test(tcase, what_was_never_synced_may_be_torn_anywhere);
     tcase_add_loop_test(tcase, a_segment_that_is_missing_or_short_is_told, 0, 6);
+    tcase_add_test(tcase, newest_segments_that_are_missing_are_told);
     tcase_add_test(tcase, a_directory_without_segments_is_no_empty_journal);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
