@@ -66,13 +66,23 @@ void kv_journal_moment(struct kv_rocksdb *store, struct kv_moment *ret_moment)
     (void)pthread_mutex_unlock(&journal->mutex);
 }
 
-struct kv_rows_list *kv_journal_list(const struct kv_rocksdb *store, unsigned family,
-                                     struct slice from, struct slice to)
+bool kv_journal_may_have(const struct kv_rocksdb *store, unsigned family)
 {
-    struct kv_journal *journal = kv_journal_of(store);
-    if (journal == NULL || (journal->log != NULL && !store->is_short_lived[family]))
+    const struct kv_journal *journal = kv_journal_of(store);
+    return journal != NULL && (journal->log == NULL || store->is_short_lived[family] ||
+                               store->is_often_replaced[family]);
+}
+
+struct kv_rows_list *kv_journal_list(const struct kv_rocksdb *store, unsigned family,
+                                     struct slice from, struct slice to,
+                                     const rocksdb_snapshot_t **ret_snapshot)
+{
+    if (!kv_journal_may_have(store, family))
         return NULL;
+    struct kv_journal *journal = kv_journal_of(store);
     (void)pthread_mutex_lock(&journal->mutex);
+    if (journal->log != NULL && store->is_often_replaced[family])
+        *ret_snapshot = rocksdb_create_snapshot(store->db);
     struct kv_rows_list *list = kv_rows_list(journal->rows, family, from, to);
     (void)pthread_mutex_unlock(&journal->mutex);
     return list;
@@ -87,10 +97,9 @@ static bool value_of(const struct kv_row *row, bool is_alone, struct buf **ret_v
 bool kv_journal_get(const struct kv_rocksdb *store, const struct kv_moment *moment, unsigned family,
                     struct slice key, struct buf **ret_value)
 {
-    struct kv_journal *journal = kv_journal_of(store);
-    if (journal == NULL || (journal->log != NULL && !store->is_short_lived[family]) ||
-        (moment != NULL && moment->rows == NULL))
+    if (!kv_journal_may_have(store, family) || (moment != NULL && moment->rows == NULL))
         return false;
+    struct kv_journal *journal = kv_journal_of(store);
     bool is_alone = store->is_short_lived[family];
     if (moment != NULL) {
         size_t at = kv_rows_list_find(moment->rows, family, key);
@@ -248,16 +257,16 @@ static enum err write_group(struct kv_rocksdb *store, rocksdb_writebatch_t *batc
         err = journal_sync(journal->log);
     note_figures(journal);
     if (err == ERR_OK) {
-        char *message = NULL;
         size_t length = 0;
-        (void)rocksdb_writebatch_data(batch, &length);
+        const char *bytes = rocksdb_writebatch_data(batch, &length);
         journal->table_bytes += length + (uint64_t)batch_count * ROW_BYTES;
         (void)pthread_mutex_lock(&journal->mutex);
         if (batch_count > 0)
-            rocksdb_write(store->db, store->unlogged, batch, &message);
+            err = kv_journal_apply(store, slice_of(bytes, length), ret_text, text_size);
         apply(journal, rows, added_count, place);
         (void)pthread_mutex_unlock(&journal->mutex);
-        err = kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
+        if (err == ERR_OK && kv_journal_holds_much(journal))
+            err = kv_journal_hand_over(store, ret_text, text_size);
     } else if (ret_text != NULL) {
         text_format(ret_text, text_size, "the journal cannot be written: %s", err_text(err));
     }
@@ -360,6 +369,7 @@ uint64_t kv_journal_segment_bytes(const struct kv_rocksdb *store)
 enum err kv_journal_begin_segment(struct kv_rocksdb *store, struct kv_journal *journal,
                                   uint64_t oldest)
 {
+    PRE(journal->held_bytes == 0);
     struct kv_rows_list *list = kv_rows_list_all(journal->rows);
     uint64_t *places = mem_calloc(list->count + 1, sizeof *places);
     kv_journal_body_begin(&journal->body, list->count);
@@ -396,15 +406,23 @@ enum err kv_journal_flush(struct kv_rocksdb *store, bool wait, char *ret_text, s
     return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
 }
 
+/* All that the journal has goes to tables. */
+static enum err write_out(struct kv_rocksdb *store, struct kv_journal *journal, bool wait,
+                          char *ret_text, size_t text_size)
+{
+    enum err err = journal_sync(journal->log);
+    journal->is_flushing = true;
+    if (err == ERR_OK)
+        err = kv_journal_hand_over(store, ret_text, text_size);
+    return err == ERR_OK ? kv_journal_flush(store, wait, ret_text, text_size) : err;
+}
+
 static enum err turn(struct kv_rocksdb *store, struct kv_journal *journal, char *ret_text,
                      size_t text_size)
 {
     if (has_written_out(store))
         journal->needed = journal_segment(journal->log);
-    enum err err = journal_sync(journal->log);
-    journal->is_flushing = true;
-    if (err == ERR_OK)
-        err = kv_journal_flush(store, false, ret_text, text_size);
+    enum err err = write_out(store, journal, false, ret_text, text_size);
     if (err != ERR_OK)
         return err == ERR_BUSY ? ERR_OK : err; /* it has too many tables: with a later group */
     journal->table_bytes = 0;
@@ -435,10 +453,7 @@ enum err kv_journal_settle(struct kv_rocksdb *store, char *ret_text, size_t text
 {
     struct kv_journal *journal = kv_journal_of(store);
     (void)pthread_mutex_lock(&journal->writing);
-    enum err err = journal_sync(journal->log);
-    journal->is_flushing = true;
-    if (err == ERR_OK)
-        err = kv_journal_flush(store, true, ret_text, text_size);
+    enum err err = write_out(store, journal, true, ret_text, text_size);
     if (err == ERR_OK) {
         journal->table_bytes = 0;
         journal->needed = journal_segment(journal->log);

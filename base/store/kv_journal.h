@@ -74,6 +74,7 @@ struct kv_journal {
     unsigned small_buffers; /* families whose buffers are still those from before the journal */
     bool is_flushing;       /* tables are being written, or have failed to be */
     uint64_t table_bytes;   /* about what RocksDB has in memory since the segment began */
+    uint64_t held_bytes;    /* of operations that were held back since the last handover */
     uint64_t turn_at;       /* with so much written the next segment begins */
     uint64_t needed;        /* the oldest segment with rows that no table has */
     struct kv_journal_body body;
@@ -108,5 +109,19 @@ enum err kv_journal_begin_segment(struct kv_rocksdb *store, struct kv_journal *j
 /* RocksDB writes out all that it has. */
 enum err kv_journal_flush(struct kv_rocksdb *store, bool wait, char *ret_text, size_t text_size);
 const char *kv_journal_directory(const struct kv_rocksdb *store, struct text *path);
+
+/* ---- rows that are held back from RocksDB (kv_journal_held.c); all with `writing` ---- */
+
+/* RocksDB's number of the family becomes ours. False: there is no such family. */
+bool kv_journal_find_family(const struct kv_rocksdb *store, struct kv_journal_op *op);
+/* With the mutex. The operation's row hides that of RocksDB. */
+void kv_journal_hold(struct kv_journal *journal, const struct kv_journal_op *op);
+/* With the mutex. Each operation of a batch of RocksDB's goes there, or is held back. */
+enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, char *ret_text,
+                          size_t text_size);
+bool kv_journal_holds_much(const struct kv_journal *journal);
+/* RocksDB gets all that was held back. It must before it writes the tables that make a segment
+ * needless: else those rows would be in neither. */
+enum err kv_journal_hand_over(struct kv_rocksdb *store, char *ret_text, size_t text_size);
 
 #endif

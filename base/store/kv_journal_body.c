@@ -210,7 +210,8 @@ bool kv_journal_batch_next(struct slice batch, size_t *at, struct kv_journal_op 
     const uint8_t *tag = take(&rest, 1);
     uint32_t family = 0;
     *ret_is_broken = true;
-    *ret_op = (struct kv_journal_op){.kind = *tag == TAG_PUT ? KV_OP_PUT : KV_OP_DELETE};
+    enum kv_op_kind deletion = *tag == TAG_SINGLE_DELETE ? KV_OP_SINGLE_DELETE : KV_OP_DELETE;
+    *ret_op = (struct kv_journal_op){.kind = *tag == TAG_PUT ? KV_OP_PUT : deletion};
     if ((*tag != TAG_PUT && *tag != TAG_DELETE && *tag != TAG_SINGLE_DELETE) ||
         !take_varint(&rest, &family) || !take_string(&rest, &ret_op->key) ||
         (*tag == TAG_PUT && !take_string(&rest, &ret_op->value)))

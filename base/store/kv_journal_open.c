@@ -24,15 +24,9 @@ static enum err keep_batch(struct replay *replay, struct slice batch)
     struct kv_journal_op op;
     bool is_broken = false;
     for (size_t at = 0; kv_journal_batch_next(batch, &at, &op, &is_broken);) {
-        unsigned family = 0;
-        while (family < store->family_count &&
-               rocksdb_column_family_handle_get_id(store->families[family]) != op.family)
-            family++;
-        if (family == store->family_count)
+        if (!kv_journal_find_family(store, &op))
             return ERR_CORRUPT;
-        struct kv_row *row = kv_row_new(family, op.key, op.value, NULL);
-        row->is_deleted = op.kind != KV_OP_PUT;
-        kv_rows_put(replay->journal->rows, row);
+        kv_journal_hold(replay->journal, &op);
     }
     return is_broken ? ERR_CORRUPT : ERR_OK;
 }

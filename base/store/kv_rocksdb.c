@@ -190,8 +190,10 @@ static enum err open_database(struct kv_rocksdb *store, const struct kv_rocksdb_
     if (message != NULL)
         return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
     store->default_family = handles[0];
-    for (unsigned i = 1; i <= given->family_count; i++)
+    for (unsigned i = 1; i <= given->family_count; i++) {
         store->families[i - 1] = handles[i];
+        store->family_ids[i - 1] = rocksdb_column_family_handle_get_id(handles[i]);
+    }
     if (store->journal_family_is_there)
         store->journal_family = handles[count - 1];
     return ERR_OK;
@@ -219,6 +221,9 @@ static void note_families(struct kv_rocksdb *store, const struct kv_rocksdb_opti
     for (unsigned i = 0; i < options->family_count; i++) {
         const struct kv_rocksdb_family *family = &options->families[i];
         PRE(!family->short_lived || family->external_min_bytes == 0);
+        PRE(!family->often_replaced ||
+            (!family->short_lived && !family->single_deletes && family->external_min_bytes == 0));
+        store->is_often_replaced[i] = family->often_replaced;
         store->has_single_deletes[i] = family->single_deletes;
         store->is_short_lived[i] = family->short_lived;
         store->table_bytes_max +=

@@ -35,6 +35,9 @@ struct kv_rocksdb_family {
     /* Most rows are deleted soon: with a journal they live in memory and there. Not together with
      * external_min_bytes. */
     bool short_lived;
+    /* Most rows are small and soon replaced: with a journal RocksDB gets only some of their
+     * versions. Not together with single_deletes, short_lived or external_min_bytes. */
+    bool often_replaced;
     /* Puts with a payload from this size go to the value log; 0 = none do, and the rows have
      * another format: a family keeps its choice between 0 and not 0 for ever. */
     uint64_t external_min_bytes;

@@ -37,6 +37,8 @@ struct kv_rocksdb {
     bool journal_family_is_there;                   /* when it is opened */
     rocksdb_column_family_handle_t *journal_family; /* empty: builds without journal refuse it */
     bool is_short_lived[KV_FAMILIES_MAX];
+    bool is_often_replaced[KV_FAMILIES_MAX];
+    uint32_t family_ids[KV_FAMILIES_MAX]; /* in batches of RocksDB */
     char *directory;
     uint64_t table_bytes_max; /* of rows in memory that are not being written out */
     const struct journal_system *journal_system;
@@ -89,9 +91,13 @@ enum err kv_journal_open(struct kv_rocksdb *store, bool read_only, char *ret_tex
 void kv_journal_close(struct kv_rocksdb *store);
 /* Both under one lock. */
 void kv_journal_moment(struct kv_rocksdb *store, struct kv_moment *ret_moment);
-/* Rows in memory of [from, to), the caller's; NULL: the family has none there. */
+/* Some or all of the family's rows may be in memory. */
+bool kv_journal_may_have(const struct kv_rocksdb *store, unsigned family);
+/* Rows in memory of [from, to); NULL: the family has none there. If RocksDB has others that can
+ * change, *ret_snapshot is set to them as of the same moment. Both are the caller's. */
 struct kv_rows_list *kv_journal_list(const struct kv_rocksdb *store, unsigned family,
-                                     struct slice from, struct slice to);
+                                     struct slice from, struct slice to,
+                                     const rocksdb_snapshot_t **ret_snapshot);
 /* False: RocksDB knows. Else *ret_value is as of kv_get. */
 bool kv_journal_get(const struct kv_rocksdb *store, const struct kv_moment *moment, unsigned family,
                     struct slice key, struct buf **ret_value);

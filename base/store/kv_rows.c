@@ -8,6 +8,7 @@ enum { HEIGHT_MAX = 12, RISE = 4 };
 
 struct node {
     struct kv_row *row;
+    uint64_t rank; /* of the row */
     unsigned height;
     struct node *next[];
 };
@@ -77,6 +78,23 @@ static int compare(const struct kv_row *row, unsigned family, struct slice key)
     return slice_compare(kv_row_key(row), key);
 }
 
+/* The family and the first bytes of the key: where ranks differ they have the order of their rows,
+ * and a search passes most rows without fetching them from memory. */
+static uint64_t rank_of(unsigned family, struct slice key)
+{
+    uint64_t rank = family;
+    for (size_t i = 0; i < sizeof rank - 1; i++)
+        rank = rank << 8 | (i < key.length ? key.data[i] : 0u);
+    return rank;
+}
+
+static bool is_before(const struct node *node, uint64_t rank, struct slice key)
+{
+    if (node == NULL)
+        return false;
+    return node->rank != rank ? node->rank < rank : slice_compare(kv_row_key(node->row), key) < 0;
+}
+
 struct kv_rows *kv_rows_new(void)
 {
     struct kv_rows *rows = mem_calloc(1, sizeof *rows);
@@ -104,8 +122,9 @@ static void find(struct kv_rows *rows, unsigned family, struct slice key,
                  struct node **links[HEIGHT_MAX])
 {
     struct node **level = rows->first;
+    uint64_t rank = rank_of(family, key);
     for (unsigned i = HEIGHT_MAX; i-- > 0;) {
-        while (level[i] != NULL && compare(level[i]->row, family, key) < 0)
+        while (is_before(level[i], rank, key))
             level = level[i]->next;
         links[i] = &level[i];
     }
@@ -114,8 +133,9 @@ static void find(struct kv_rows *rows, unsigned family, struct slice key,
 static const struct node *find_first(const struct kv_rows *rows, unsigned family, struct slice key)
 {
     struct node *const *level = rows->first;
+    uint64_t rank = rank_of(family, key);
     for (unsigned i = HEIGHT_MAX; i-- > 0;)
-        while (level[i] != NULL && compare(level[i]->row, family, key) < 0)
+        while (is_before(level[i], rank, key))
             level = level[i]->next;
     return level[0];
 }
@@ -155,6 +175,7 @@ void kv_rows_put(struct kv_rows *rows, struct kv_row *row)
         unsigned height = choose_height(rows);
         node = mem_alloc(sizeof *node + height * sizeof(struct node *));
         node->row = row;
+        node->rank = rank_of(row->family, kv_row_key(row));
         node->height = height;
         for (unsigned i = 0; i < height; i++) {
             node->next[i] = *links[i];

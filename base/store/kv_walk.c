@@ -20,8 +20,9 @@ static void begin_memory(struct kv_walk *walk, struct kv_rocksdb *store,
                          const struct kv_moment *moment, struct slice from, struct slice to)
 {
     if (moment == NULL)
-        walk->memory = walk->own_memory = kv_journal_list(store, walk->family, from, to);
-    else if (moment->rows != NULL && kv_journal_has(store, walk->family))
+        walk->memory = walk->own_memory =
+            kv_journal_list(store, walk->family, from, to, &walk->snapshot);
+    else if (moment->rows != NULL && kv_journal_may_have(store, walk->family))
         walk->memory = moment->rows;
     if (walk->memory != NULL)
         walk->to = buf_copy(to);
@@ -34,7 +35,7 @@ static void begin(struct kv_walk *walk, struct kv_rocksdb *store, const struct k
     begin_memory(walk, store, moment, from, to);
     if (walk->memory != NULL && kv_journal_has(store, family))
         return;
-    const rocksdb_snapshot_t *snapshot = moment == NULL ? NULL : moment->snapshot;
+    const rocksdb_snapshot_t *snapshot = moment == NULL ? walk->snapshot : moment->snapshot;
     if (store->has_tombstones[family] && snapshot == NULL)
         snapshot = walk->snapshot = rocksdb_create_snapshot(store->db);
     walk->options = options_new(snapshot, to, store->has_tombstones[family], fill_cache);
@@ -50,7 +51,7 @@ void kv_walk_begin(struct kv_walk *walk, struct kv_rocksdb *store, const struct 
                    unsigned family, struct slice from, struct slice to, bool fill_cache)
 {
     begin(walk, store, moment, family, from, to, fill_cache);
-    if (moment != NULL || walk->memory != NULL || !kv_journal_has(store, family))
+    if (moment != NULL || walk->memory != NULL || !kv_journal_may_have(store, family))
         return;
     /* A journal has begun in between, and RocksDB's rows may have gone before it was asked. */
     kv_walk_end(walk);

@@ -244,8 +244,9 @@ void store_writer_submit(struct store_writer *writer, uint64_t token, struct kv_
     (void)pthread_mutex_lock(&writer->mutex);
     PRE(!writer->is_stopping);
     list_append(&writer->queued, &job->node);
-    (void)pthread_cond_signal(&writer->changed);
     (void)pthread_mutex_unlock(&writer->mutex);
+    /* Not before: the thread would wake only to wait for the mutex. */
+    (void)pthread_cond_signal(&writer->changed);
 }
 
 uint32_t store_writer_take(struct store_writer *writer, struct store_done *done, uint32_t max)

@@ -31,6 +31,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
      * Pending rows die young: most never reach a table. */
     const struct kv_rocksdb_family families[CN_FAMILY_COUNT] = {
         [CN_FAMILY_META] = {.name = "meta",
+                            .often_replaced = true,
                             .write_buffer_bytes = SMALL_BUFFER_BYTES,
                             .replaced_key_bytes = STATE_KEY_BYTES},
         [CN_FAMILY_OBJECTS] = {.name = "objects",
@@ -42,6 +43,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
                               .write_buffer_bytes = share(write_buffer_bytes, SHARE_CHUNKS)},
         [CN_FAMILY_UPLOADS] = {.name = "uploads", .write_buffer_bytes = SMALL_BUFFER_BYTES},
         [CN_FAMILY_SESSIONS] = {.name = "sessions",
+                                .often_replaced = true,
                                 .bloom_bits = BLOOM_BITS,
                                 .write_buffer_bytes = share(write_buffer_bytes, SHARE_SESSIONS)},
         [CN_FAMILY_PENDING] = {.name = "pending",

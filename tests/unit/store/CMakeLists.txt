@@ -16,6 +16,7 @@ catena_unit_test(test_kv_rotten LIBS catena_test_values)
 catena_unit_test(test_store_writer LIBS catena_store)
 catena_unit_test(test_journal LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_journal LIBS catena_store catena_test_files)
+catena_unit_test(test_kv_journal_held LIBS catena_store catena_test_files)
 
 # The same tests on stores with a journal.
 if(CATENA_TESTS)

@@ -24,7 +24,8 @@ enum {
     ROWS = 0,
     CHUNKS = 1,
     PENDING = 2,
-    FAMILIES = 3,
+    STATES = 3,
+    FAMILIES = 4,
     WAITING = 3, /* steps until a pending row is applied */
     KEYS = 40,
     ROUNDS = 8,
@@ -41,6 +42,7 @@ static const struct kv_rocksdb_family families[FAMILIES] = {
     {.name = "rows", .bloom_bits = 10, .write_buffer_bytes = 20000},
     {.name = "chunks", .write_buffer_bytes = 20000, .external_min_bytes = 4096},
     {.name = "pending", .write_buffer_bytes = 20000, .single_deletes = true, .short_lived = true},
+    {.name = "states", .write_buffer_bytes = 1000, .often_replaced = true},
 };
 
 static enum err open_store(bool journal, bool read_only, struct kv_rocksdb **ret_store, char *told)
@@ -112,6 +114,11 @@ static void make_step(struct kv_batch *batch, unsigned step, struct buf *payload
     *payload = payload_of(step);
     kv_batch_put(batch, PENDING, key_of('p', step, key), slice_of(&step, sizeof step), *payload);
     kv_batch_put(batch, ROWS, slice_of_text("step"), slice_of(&step, sizeof step), NULL);
+    /* One row that moves, and rows that stay: only tables keep those. */
+    kv_batch_delete(batch, STATES, key_of('m', step - 1, key));
+    kv_batch_put(batch, STATES, key_of('m', step, key), slice_of(NULL, 0), NULL);
+    if (step % KEYS == 0)
+        kv_batch_put(batch, STATES, key_of('s', step, key), slice_of(NULL, 0), NULL);
     struct buf *large = buf_new(LARGE_BYTES); /* its row names it in the log of values */
     memset(large->data, (int)step, large->length);
     kv_batch_put(batch, CHUNKS, slice_of_text("large"), slice_of(NULL, 0), large);
@@ -152,6 +159,10 @@ static unsigned expect_steps(struct kv_rocksdb *store, bool read_only)
     ck_assert_int_eq(kv_get(&kv, ROWS, slice_of_text("step"), &value), ERR_OK);
     if (value != NULL)
         memcpy(&steps, value->data, sizeof steps);
+    buf_unref(value);
+    ck_assert_uint_eq(count_rows(&kv, STATES), steps / KEYS + (steps > 0 ? 1 : 0));
+    ck_assert_int_eq(kv_get(&kv, STATES, key_of('m', steps, key), &value), ERR_OK);
+    ck_assert((value != NULL) == (steps > 0));
     buf_unref(value);
     unsigned pending = steps < WAITING ? steps : WAITING;
     unsigned applied = steps - pending;

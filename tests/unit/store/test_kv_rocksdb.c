@@ -19,7 +19,7 @@
 static char root[128];
 static char directory[160];
 
-static const struct kv_rocksdb_family families[] = {
+static struct kv_rocksdb_family families[] = {
     {.name = "objects", .bloom_bits = 10, .compress = true, .replaced_key_bytes = 2},
     {.name = "chunks", .write_buffer_bytes = 8 << 20},
     {.name = "state", .write_buffer_bytes = 1 << 20, .single_deletes = true, .short_lived = true},
@@ -62,6 +62,7 @@ static struct kv_rocksdb *must_open(bool create)
 
 static void *rocksdb_open_empty(void)
 {
+    families[0].often_replaced = true; /* one family of each kind */
     new_directory();
     return must_open(true);
 }
@@ -87,6 +88,7 @@ static void rocksdb_close_and_remove(void *store)
 {
     kv_rocksdb_close(store);
     remove_directory();
+    families[0].often_replaced = false;
 }
 
 static const struct kv_conformance rocksdb_implementation = {
