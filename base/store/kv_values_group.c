@@ -302,6 +302,8 @@ static enum err put_external(struct kv_rocksdb *store, const struct kv_op *op,
     enum err err = value_log_append(store->values->log, op->family, op->key, pieces, 2, &pointer);
     if (err != ERR_OK)
         return err;
+    if (op->is_cold)
+        value_log_note_cold(store->values->log, &pointer);
     uint64_t bytes = value_log_record_bytes(op->key.length, pointer.length);
     touched->is_pointer = true;
     touched->segment = pointer.segment;

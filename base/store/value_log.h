@@ -90,6 +90,9 @@ void value_log_tell_lost(const struct value_log *log, char *ret_text, size_t tex
 enum err value_log_append(struct value_log *log, unsigned family, struct slice key,
                           const struct slice *pieces, unsigned count,
                           struct value_pointer *ret_pointer);
+/* Nobody is expected to read the record that was appended last: after the next sync the kernel may
+ * use its pages for the records that follow, instead of pushing out what is read. */
+void value_log_note_cold(struct value_log *log, const struct value_pointer *pointer);
 /* Everything appended is on stable storage. Free when nothing was appended since. */
 enum err value_log_sync(struct value_log *log);
 /* Bytes of a record on disk, the unit of value_log_live. */

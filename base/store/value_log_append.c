@@ -28,6 +28,7 @@ static void end_current(struct value_log *log)
     (void)!ftruncate(log->current_fd, (off_t)log->current->bytes);
     close(log->current_fd);
     log->current_fd = -1;
+    log->cold_count = 0;
     log->current->state = SEGMENT_FRESH;
     list_append(&log->fresh, &log->current->node);
     log->current = NULL;
@@ -154,6 +155,25 @@ enum err value_log_append(struct value_log *log, unsigned family, struct slice k
     return ERR_OK;
 }
 
+void value_log_note_cold(struct value_log *log, const struct value_pointer *pointer)
+{
+    PRE(log->current != NULL && log->current->id == pointer->segment);
+    if (log->cold_count > 0 && log->cold[log->cold_count - 1].end == pointer->offset)
+        log->cold[log->cold_count - 1].end = log->current->bytes;
+    else if (log->cold_count < COLD_RANGES_MAX) /* else it stays, as any other */
+        log->cold[log->cold_count++] =
+            (struct cold_range){.begin = pointer->offset, .end = log->current->bytes};
+}
+
+/* The kernel keeps pages that a range has only a part of, so the next record finds the last one. */
+static void drop_cold(struct value_log *log)
+{
+    for (unsigned i = 0; i < log->cold_count; i++)
+        (void)posix_fadvise(log->current_fd, (off_t)log->cold[i].begin,
+                            (off_t)(log->cold[i].end - log->cold[i].begin), POSIX_FADV_DONTNEED);
+    log->cold_count = 0;
+}
+
 enum err value_log_sync(struct value_log *log)
 {
     if (log->latched != ERR_OK)
@@ -162,6 +182,7 @@ enum err value_log_sync(struct value_log *log)
         return ERR_OK;
     if (log->system.fdatasync(log->current_fd) == 0) {
         log->synced_bytes = log->current->bytes;
+        drop_cold(log);
         return ERR_OK;
     }
     if (err_of_errno(errno) != ERR_NO_SPACE)

@@ -51,6 +51,13 @@ struct segment_file {
     int fd; /* -1: free */
 };
 
+enum { COLD_RANGES_MAX = 64 };
+
+struct cold_range {
+    uint64_t begin;
+    uint64_t end;
+};
+
 struct value_log {
     char *directory;
     uint64_t segment_bytes;
@@ -60,7 +67,9 @@ struct value_log {
     struct map segments;     /* id -> struct segment */
     struct segment *current; /* NULL until the first append */
     int current_fd;
-    uint64_t synced_bytes; /* of the current segment */
+    uint64_t synced_bytes;                   /* of the current segment */
+    struct cold_range cold[COLD_RANGES_MAX]; /* of it, since then */
+    unsigned cold_count;
     uint64_t next_id;
     struct list_node fresh; /* sealed, and perhaps not yet counted */
     struct list_node sparse;

@@ -1,4 +1,5 @@
 #include "base/buf.h"
+#include "base/bytes.h"
 #include "base/contract.h"
 #include "base/daemon/log.h"
 #include "base/text.h"
@@ -57,6 +58,18 @@ static void send_master(struct node *node, struct wire_message *message)
         pulse_sent(node->pulse, masters_pulse_conn(node->masters), message);
 }
 
+/* Clients read chunks at the tail: there they stay in the kernel's memory. */
+static void tell_cold(const struct node *node, struct kv_batch *batch)
+{
+    struct cn_chain_view view;
+    for (size_t i = 0; i < batch->count; i++) {
+        struct kv_op *op = &batch->ops[i];
+        if (op->family == CN_FAMILY_CHUNKS && op->payload != NULL &&
+            cn_core_view(node->core, bytes_get_u32(op->key.data), &view))
+            op->is_cold = view.role != CN_ROLE_TAIL && view.role != CN_ROLE_SINGLE;
+    }
+}
+
 static void run(struct node *node, struct cn_effect *effect)
 {
     switch (effect->kind) {
@@ -75,6 +88,7 @@ static void run(struct node *node, struct cn_effect *effect)
     case CN_EFFECT_STORE:
         space_submitted(&node->space, effect->batch->bytes);
         atomic_fetch_add(&node->batches_waiting, 1u);
+        tell_cold(node, effect->batch);
         store_writer_submit(node->writer, effect->token, effect->batch, effect->sync);
         effect->batch = NULL;
         node->batches_submitted++;

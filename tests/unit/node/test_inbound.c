@@ -44,6 +44,14 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     fake.last = *event;
 }
 
+bool cn_core_view(const struct cn_core *core, uint32_t chain, struct cn_chain_view *ret_view)
+{
+    (void)core;
+    (void)chain;
+    (void)ret_view;
+    return false;
+}
+
 struct slice cn_core_bucket_name(const struct cn_core *core, uint64_t bucket)
 {
     (void)core;

@@ -294,6 +294,42 @@ START_TEST(a_passing_shortage_is_waited_for)
 }
 END_TEST
 
+/* What the kernel does with the advice depends on the file system, so the advice is judged. */
+static struct {
+    unsigned count;
+    off_t begin;
+    off_t end;
+} dropped;
+
+int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice);
+int __wrap_posix_fadvise(int fd, off_t offset, off_t length, int advice)
+{
+    (void)fd;
+    ck_assert_int_eq(advice, POSIX_FADV_DONTNEED);
+    ck_assert_uint_gt(syncs, 0); /* dirty pages would stay */
+    dropped.count++;
+    dropped.begin = offset;
+    dropped.end = offset + length;
+    return 0;
+}
+
+START_TEST(only_cold_records_leave_the_cache_after_their_sync)
+{
+    struct value_pointer pointers[4];
+    for (unsigned i = 0; i < 4; i++) {
+        pointers[i] = must_append(i, 9000);
+        if (i == 1 || i == 2)
+            value_log_note_cold(value_log, &pointers[i]);
+    }
+    ck_assert_int_eq(value_log_sync(value_log), ERR_OK);
+    (void)must_append(4, 9000);
+    ck_assert_int_eq(value_log_sync(value_log), ERR_OK);
+    ck_assert_uint_eq(dropped.count, 1);
+    ck_assert_int_eq(dropped.begin, (off_t)pointers[1].offset);
+    ck_assert_int_eq(dropped.end, (off_t)pointers[3].offset);
+}
+END_TEST
+
 START_TEST(damaged_value_is_corrupt)
 {
     struct value_pointer pointer = must_append(1, 1000);
@@ -518,6 +554,7 @@ int main(void)
     tcase_add_test(tcase, no_space_for_a_sync_takes_back_what_came_since_the_last);
     tcase_add_test(tcase, without_descriptors_the_log_uses_its_own);
     tcase_add_test(tcase, a_passing_shortage_is_waited_for);
+    tcase_add_test(tcase, only_cold_records_leave_the_cache_after_their_sync);
     tcase_add_test(tcase, damaged_value_is_corrupt);
     tcase_add_test(tcase, missing_or_short_segment_is_corrupt);
     tcase_add_test(tcase, segment_that_rows_name_and_that_is_missing_is_told);
