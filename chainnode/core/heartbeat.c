@@ -202,9 +202,11 @@ static void send_heartbeat(struct cn_core *core)
         .founding = core->founding_stored,
         .stored_map = core->stored_map,
     };
+    cn_map_acknowledge(core, &beat);
+    if (core->is_dead)
+        return;
     beat.chains = collect_reports(core, is_full, &beat.chains_count);
     beat.links = collect_links(core, &beat.links_count);
-    cn_map_acknowledge(core, &beat);
     cn_disk_tell(core, &beat);
     cn_old_copies_tell(core, &beat);
     cn_quotas_tell(core, &beat);

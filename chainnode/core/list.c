@@ -72,9 +72,18 @@ static bool is_settled(const struct cn_core *core, const struct cn_list *list)
     return true;
 }
 
+static bool read_count(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       struct cn_count_row *ret_row)
+{
+    enum err err = cn_counts_get(core, chain, bucket, ret_row);
+    if (err != ERR_OK &&
+        err != ERR_CORRUPT) /* damage is found by the listing that the client makes instead */
+        cn_disk_failed(core, err);
+    return err == ERR_OK;
+}
+
 /* What the bucket has in all chains of the list; no: a chain has not counted, or cannot say. */
-static bool find_usage(const struct cn_core *core, const struct cn_list *list,
-                       struct wire_listed *listed)
+static bool find_usage(struct cn_core *core, const struct cn_list *list, struct wire_listed *listed)
 {
     for (uint32_t i = 0; i < list->chains_count; i++) {
         const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
@@ -82,14 +91,14 @@ static bool find_usage(const struct cn_core *core, const struct cn_list *list,
         if (chain->content.sum.rows == 0 && !chain->content.is_relative)
             continue; /* it counts from its first row on */
         if (chain->counts.id == 0 || chain->row.splits > chain->pruned ||
-            cn_counts_get(core, chain, list->message.u.list.bucket, &row) != ERR_OK)
+            !read_count(core, chain, list->message.u.list.bucket, &row))
             return false;
         listed->objects += row.rows;
         listed->bytes += row.bytes;
         uint64_t bucket = list->message.u.list.bucket;
         if (cn_bucket_versioning(core, bucket) == WIRE_VERSIONING_OFF)
             continue;
-        if (cn_counts_get(core, chain, bucket | CN_SHADOW_BIT, &row) != ERR_OK)
+        if (!read_count(core, chain, bucket | CN_SHADOW_BIT, &row))
             return false;
         listed->bytes += row.bytes; /* the newest versions are there too, and counted there alone */
     }
@@ -102,14 +111,17 @@ static void answer_list(struct cn_core *core, const struct cn_list *list,
     size_t bytes = list->chains_count * sizeof *list->chains;
     struct wire_chain_at *chains = cn_arena_alloc(core, bytes);
     memcpy(chains, list->chains, bytes);
-    struct wire_listed *listed = &cn_reply(core, list->conn, WIRE_LISTED)->u.listed;
-    listed->request = list->message.u.list.request;
-    listed->chains = chains;
-    listed->chains_count = list->chains_count;
-    listed->items = items;
-    listed->items_count = count;
-    listed->truncated = is_truncated;
-    listed->has_usage = list->message.u.list.want_usage && find_usage(core, list, listed);
+    struct wire_listed listed = {
+        .request = list->message.u.list.request,
+        .chains = chains,
+        .chains_count = list->chains_count,
+        .items = items,
+        .items_count = count,
+        .truncated = is_truncated,
+    };
+    listed.has_usage = list->message.u.list.want_usage && find_usage(core, list, &listed);
+    if (!core->is_dead)
+        cn_reply(core, list->conn, WIRE_LISTED)->u.listed = listed;
 }
 
 static uint32_t limit_of(uint32_t wanted)

@@ -6,6 +6,7 @@
 #include "chainnode/core/keys.h"
 #include "chainnode/core/map.h"
 #include "chainnode/core/membership.h"
+#include "chainnode/core/rotten.h"
 #include "chainnode/core/rows_codec.h"
 #include "chainnode/core/rows_version.h"
 #include "chainnode/core/state.h"
@@ -51,15 +52,18 @@ static bool is_held_back(const struct cn_core *core)
     return false;
 }
 
-/* In any doubt it has one. Rows that a split has given away are the other half's to tell. */
-static bool has_no_version(const struct cn_core *core, const struct cn_chain *chain,
-                           uint64_t bucket)
+/* ERR_OK: the chain has no version of the bucket. Rows that a split has given away are the other
+ * half's to tell. */
+static enum err look_for_versions(const struct cn_core *core, const struct cn_chain *chain,
+                                  uint64_t bucket)
 {
     uint64_t shadow = bucket | CN_SHADOW_BIT;
     struct cn_count_row counted = {0};
-    if (!cn_is_head(chain) || chain->proof.is_lossy ||
-        (chain->counts.id != 0 && cn_counts_newest(core, chain, shadow, &counted) != ERR_OK))
-        return false;
+    if (!cn_is_head(chain) || chain->proof.is_lossy)
+        return ERR_BUCKET_NOT_EMPTY; /* for all that is known here */
+    enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);
+    if (err != ERR_OK)
+        return err;
     struct cn_key from = cn_key_object(chain->id, shadow, slice_of(NULL, 0));
     struct cn_key to = cn_key_object(chain->id, shadow + 1, slice_of(NULL, 0));
     struct kv_scan rows =
@@ -71,17 +75,24 @@ static bool has_no_version(const struct cn_core *core, const struct cn_chain *ch
             ++passed > FOREIGN_PASSED_MAX)
             rows.err = ERR_BUCKET_NOT_EMPTY;
     }
-    return kv_scan_end(&rows) == ERR_OK && passed >= counted.rows; /* R46 */
+    err = kv_scan_end(&rows);
+    return err == ERR_OK && passed < counted.rows ? ERR_BUCKET_NOT_EMPTY : err; /* R46 */
 }
 
 /* In all chains that name this node first, whether it has entered them or not. */
-static bool is_vacant(const struct cn_core *core, uint64_t bucket)
+static bool is_vacant(struct cn_core *core, uint64_t bucket)
 {
     size_t cursor = 0;
-    const struct cn_chain *chain;
-    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL)
-        if (cn_row_my_index(core, &chain->row) == 0 && !has_no_version(core, chain, bucket))
+    struct cn_chain *chain;
+    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL) {
+        if (cn_row_my_index(core, &chain->row) != 0)
+            continue;
+        enum err err = look_for_versions(core, chain, bucket);
+        if (err != ERR_OK && err != ERR_BUCKET_NOT_EMPTY)
+            cn_unreadable(core, chain, true, err);
+        if (err != ERR_OK)
             return PLANTED(R54_VACANT_UNSEEN);
+    }
     return true;
 }
 

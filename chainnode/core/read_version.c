@@ -1,5 +1,6 @@
 #include "chainnode/core/read_version.h"
 
+#include "chainnode/core/effects.h"
 #include "chainnode/core/index.h"
 #include "chainnode/core/map.h"
 #include "chainnode/core/object.h"
@@ -76,6 +77,10 @@ bool cn_read_marker_below(struct cn_core *core, const struct cn_chain *chain,
     static const struct origin above_all = {UINT64_MAX, UINT64_MAX};
     enum err err =
         cn_version_before(core, chain, get->bucket, get->key, above_all, limit, ret_marker);
+    /* That the key shows nothing is known without these rows: damage in them is a scrub's to find.
+     */
+    if (err != ERR_OK && err != ERR_BUSY && err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
     if (err == ERR_OK && is_marker(ret_marker))
         return true;
     cn_object_state_release(ret_marker);

@@ -74,10 +74,8 @@ void cn_recv_forward(struct cn_core *core, const struct cn_event *event)
         cn_ask_resend(core, chain);
         return;
     }
-    if (cn_retention_is_broken(core, chain, f)) {
-        cn_chain_halt(core, chain, "the head would destroy a version that object lock protects");
+    if (!cn_retention_confirms(core, chain, f))
         return;
-    }
     cn_entry_append(core, chain, cn_entry_new(f, payload));
     cn_forward_pump(core, chain);
 }

@@ -2,6 +2,7 @@
 
 #include "base/meta_records.h"
 #include "chainnode/core/effects.h"
+#include "chainnode/core/halt.h"
 #include "chainnode/core/keys.h"
 #include "chainnode/core/map.h"
 #include "chainnode/core/object.h"
@@ -129,12 +130,18 @@ void cn_retention_judge(struct cn_core *core, const struct cn_chain *chain, stru
 }
 
 /* A joiner's rows are of other moments (R25). What a split has given to the other half is protected
- * there, and goes here (R50). A row that cannot be read is found when the entry is applied. */
-bool cn_retention_is_broken(struct cn_core *core, const struct cn_chain *chain,
-                            const struct wire_forward *f)
+ * there, and goes here (R50). */
+bool cn_retention_confirms(struct cn_core *core, struct cn_chain *chain,
+                           const struct wire_forward *f)
 {
+    if (!wire_entry_has_version(f) || chain->role == CN_ROLE_JOINER ||
+        !cn_has_key(core, chain, f->bucket, f->key) || PLANTED(R54_MEMBER_BELIEVES))
+        return true;
     struct origin why;
-    return chain->role != CN_ROLE_JOINER && !PLANTED(R54_MEMBER_BELIEVES) &&
-           check(core, chain, f, &why) == ERR_PROTECTED &&
-           cn_has_key(core, chain, f->bucket, f->key);
+    enum err err = check(core, chain, f, &why);
+    if (err == ERR_PROTECTED)
+        cn_chain_halt(core, chain, "the head would destroy a version that object lock protects");
+    else if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    return err == ERR_OK;
 }

@@ -14,8 +14,9 @@ void cn_retention_assign(const struct cn_core *core, struct wire_forward *f,
                          const struct wire_put *put);
 /* Last of all at the head: turns an entry that is forbidden into the outcome PROTECTED. */
 void cn_retention_judge(struct cn_core *core, const struct cn_chain *chain, struct wire_forward *f);
-/* At another member, of the entry that comes next: its head had to refuse it. */
-bool cn_retention_is_broken(struct cn_core *core, const struct cn_chain *chain,
-                            const struct wire_forward *f);
+/* At another member, of the entry that comes next. False: its head had to refuse it, and the chain
+ * is halted; or the disk has failed. */
+bool cn_retention_confirms(struct cn_core *core, struct cn_chain *chain,
+                           const struct wire_forward *f);
 
 #endif

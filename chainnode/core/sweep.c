@@ -14,6 +14,7 @@
 
 enum {
     ROUND_WORK = 16, /* chains looked through, and entries ordered: 40,000 changes a second */
+    LEASES_FEW = 64,
     PAUSE_US = 10000000,
 };
 
@@ -170,7 +171,9 @@ static void sweep_chain(struct sweep *sweep)
 {
     struct cn_core *core = sweep->core;
     struct cn_chain *chain = sweep->chain;
-    enum err err = find_locks(sweep);
+    /* First in each epoch; and again where it costs little, for a store may have hidden some. */
+    bool is_searched = chain->sweep_us == 0 || chain->claim_leases.by_hash.count < LEASES_FEW;
+    enum err err = is_searched ? find_locks(sweep) : ERR_OK;
     if (err == ERR_OK)
         err = sweep_histories(sweep);
     if (err == ERR_OK)

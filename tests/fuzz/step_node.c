@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
 #include "tests/fuzz/fuzz.h"
@@ -68,6 +69,8 @@ static bool start(struct node *node)
                                  .upload_idle_us = 2000000,
                                  .purge_grace_us = 500000,
                                  .pending_bytes_max = 1 << 20,
+                                 .history_keep_ms = 400,
+                                 .history_bytes_max = 1000,
                                  .trace = fuzz_trace()};
     node->map_version = 0;
     node->is_halted = false;
@@ -264,9 +267,8 @@ static void prepare(struct node *node)
         {"versioning", {0, 1, 1, 2}},
         {"shown", {0, 1, 3, 5}},
         {"versions", {0, 0, 1, 1}},
-        {"step", {0, 1, 5, 3}},
         {"step", {0, 1, 2, 3}},
-        {"step", {0, 2, 3, 4}},
+        {"step", {4, 5, 6, 7}},
         {"multi.high", {0, 0, 0, 1}},
         {"multi.low", {0, 1, 1, 2}},
         {"part", {0, 1, 1, 2}},
@@ -284,6 +286,15 @@ static void prepare(struct node *node)
         {"family", {1, 2, 3, 4}},
         {"map_version", {0, 0, 1, 2}},
         {"limit", {0, 1, 10, 1000}},
+        {"protection", {4, 9, 10, 16}},
+        {"retain_ms", {0, 2000, 5000, 0}},
+        {"flags", {0, 1, 4, 6}},
+        {"ttl_ms", {100, 100, 500, 0}},
+        {"wait_ms", {0, 50, 500, 0}},
+        {"owner.high", {0, 0, 0, 0}},
+        {"owner.low", {1, 2, 3, 1}},
+        {"history", {1, 1, 1, 2}},
+        {"next", {0, 1, 2, 3}},
         {"state", {0, 1, 2, 0}},
     };
     for (size_t k = 0; k < ARRAY_COUNT(numbers); k++)
@@ -367,6 +378,23 @@ static void make_assembled(struct wire_message *message)
     forward->checksum = checksum_bytes(buf_slice(message->payload));
 }
 
+/* With any of these fields an update is seldom taken. */
+static void make_unguarded(struct wire_message *message)
+{
+    if (message->type == WIRE_PUT) {
+        message->u.put.lock.length = 0;
+        if (message->u.put.step != WIRE_PUT_PROTECT)
+            message->u.put.protection = 0;
+    } else if (message->type == WIRE_DELETE) {
+        message->u.delete.lock.length = 0;
+    } else if (message->type == WIRE_LOCK && message->u.lock.step == WIRE_LOCK_RENEW) {
+        message->u.lock.session = 0;
+    } else if (message->type == WIRE_FORWARD) {
+        size_t first = offsetof(struct wire_forward, flags);
+        memset((char *)&message->u.forward + first, 0, sizeof message->u.forward - first);
+    }
+}
+
 /* Most messages name the epoch that their chain has, and most payloads are whole. */
 static void make_plausible(struct node *node, struct wire_message *message)
 {
@@ -389,7 +417,10 @@ static void make_plausible(struct node *node, struct wire_message *message)
     uint64_t checksum = checksum_bytes(payload);
     if (mood >= 0xe0)
         return;
-    if (message->type == WIRE_PUT && message->u.put.step != WIRE_PUT_VALUE) {
+    if (mood < 0xb0)
+        make_unguarded(message);
+    if (message->type == WIRE_PUT && message->u.put.step != WIRE_PUT_VALUE &&
+        message->u.put.step != WIRE_PUT_APPEND) {
         make_step(node, message);
     } else if (message->type == WIRE_PUT) {
         struct wire_put *put = &message->u.put;
@@ -457,8 +488,12 @@ static void configure(struct node *node)
     if ((shape & 0x10) != 0)
         row.joiner = mine == 3 ? me : (struct wire_member){.node = 5, .incarnation = 1};
     struct wire_bucket_info buckets[] = {
-        {.bucket = 1, .name = slice_of_text("one"), .state = WIRE_BUCKET_ACTIVE},
-        {.bucket = 2, .name = slice_of_text("two"), .state = (uint8_t)((shape >> 5) & 1u)}};
+        {.bucket = 1, .name = slice_of_text("one"), .state = WIRE_BUCKET_ACTIVE, .history = 1},
+        {.bucket = 2,
+         .name = slice_of_text("two"),
+         .state = (uint8_t)((shape >> 5) & 1u),
+         .versioning = WIRE_VERSIONING_ON,
+         .object_lock = true}};
     struct wire_message message = {.type = WIRE_CONFIG};
     message.u.config = (struct wire_config){.from_version = node->map_version,
                                             .version = node->map_version + 1,
@@ -477,7 +512,12 @@ static void grant_lease(struct node *node)
 {
     struct wire_message message = {.type = WIRE_BEAT_REPLY};
     message.u.beat_reply = (struct wire_beat_reply){
-        .beat = node->beat, .incarnation = node->incarnation, .lease = true, .lease_ms = 1000};
+        .beat = node->beat,
+        .incarnation = node->incarnation,
+        .lease = true,
+        .lease_ms = 1000,
+        .features = node->incarnation % 3 == 2 ? FEATURES_NONE : FEATURES_KNOWN,
+        .time_ms = node->now_us / 1000};
     receive(node, CN_EVENT_RECEIVE_MASTER, &message, 0);
 }
 
@@ -553,7 +593,8 @@ static void copy_range(struct node *node)
                                                         .target_incarnation = node->incarnation,
                                                         .sync = 1 + (mood & 1u),
                                                         .base = {.epoch = 1, .lsn = mood & 6u},
-                                                        .session_floor = mood & 1u};
+                                                        .session_floor = mood & 1u,
+                                                        .has_sums = (mood & 8u) != 0};
         receive(node, CN_EVENT_RECEIVE_NODE, &message, 2 + fuzz_below(&node->input, 3));
         return;
     }
@@ -598,8 +639,9 @@ static bool one_event(struct node *node)
     static const enum wire_type peers[] = {WIRE_FORWARD,    WIRE_MARK,       WIRE_ACK,
                                            WIRE_SYNC_BEGIN, WIRE_SYNC_ITEMS, WIRE_SYNC_ACK,
                                            WIRE_ROWS,       WIRE_ROW_ASK};
-    static const enum wire_type clients[] = {WIRE_PUT,   WIRE_PUT, WIRE_DELETE, WIRE_STAGE,
-                                             WIRE_ABORT, WIRE_GET, WIRE_LIST,   WIRE_PARTS_LIST};
+    static const enum wire_type clients[] = {WIRE_PUT,   WIRE_PUT,    WIRE_DELETE, WIRE_STAGE,
+                                             WIRE_ABORT, WIRE_GET,    WIRE_LIST,   WIRE_PARTS_LIST,
+                                             WIRE_LOCK,  WIRE_CHANGES};
     static const enum wire_type masters[] = {WIRE_BEAT_REPLY, WIRE_CONFIG, WIRE_DECIDED,
                                              WIRE_REFUSED};
     struct cn_event event = {.kind = CN_EVENT_TICK};
