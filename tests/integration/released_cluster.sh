@@ -52,7 +52,9 @@ loaded "after the switch"
 say "upgraded again, and switched on"
 
 stop node-2
-refused 1 'newer release' "$old/catena-node" --id 2 --dir "$work/node-2" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS"
+why='older release'                     # as the masters say,
+[ "$level" -ge 4 ] || why='newer release' # or a store with a journal
+refused 1 "$why" "$old/catena-node" --id 2 --dir "$work/node-2" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS"
 start_node 2
 healthy
 loaded "after an older node was refused"

@@ -86,7 +86,7 @@ picture "$today" >"$work/picture"
 release "$today"
 whole "$today" "after the switch"
 
-# Who comes from before is sent away: by the masters, and from the level of the journal on by the store itself.
+# Who comes from before is sent away: by the masters, or by the store itself if it has a journal that they do not know.
 older_node() { # TEXT
     stop node-1
     refused 1 "$1" "$old/catena-node" --id 1 --dir "$work/node-1" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS"
@@ -101,7 +101,7 @@ has_journal() { # it begins with a write
         [ -e "$work/node-1/store/journal" ]
 }
 until_true 60 "the store has a journal" has_journal
-older_node 'newer release'
+if [ "$level" -lt 4 ]; then older_node 'newer release'; else older_node 'older release'; fi
 whole "$old" "after an older node was refused, seen by the older client"
 stop master-1
 refused 1 'newer software' "$old/catena-master" --id 1 --dir "$work/master-1" --listen "${address_of[master-1]}" \

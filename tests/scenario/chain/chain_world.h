@@ -16,6 +16,8 @@ enum {
     WORLD_CHAINS = 8,
     WORLD_STORES = 8,
     WORLD_BUCKET = 1,
+    WORLD_HISTORY_MS = 20000,
+    WORLD_HISTORY_BYTES = 100000,
 };
 
 struct world_message {
@@ -50,6 +52,7 @@ struct world_node {
     uint64_t map_version; /* as it reported */
     bool says_full;       /* the same */
     uint32_t old_copies;  /* the same */
+    uint32_t vacancies;   /* the same */
     bool is_flush_due;
     enum err halted;
     uint32_t left_behind;    /* how often chains were to be */
@@ -90,6 +93,11 @@ struct world {
     uint64_t version;
     uint8_t bucket_state;
     uint8_t versioning; /* of the bucket (D47) */
+    bool object_lock;   /* the same (R54) */
+    uint8_t retention;  /* a day of this mode is its default */
+    uint64_t history;   /* R56 */
+    uint64_t time_ms;   /* committed; it stands until the test moves it (R55) */
+    uint64_t clock_ms;
     bool are_leases_off;
     bool any_replica; /* every row says that members above the tail read too (R17) */
     uint64_t lease_us;

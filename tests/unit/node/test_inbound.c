@@ -313,8 +313,9 @@ static void assert_only(uint64_t conn, const enum wire_type *types, size_t count
 
 START_TEST(a_client_may_send_requests_and_nothing_else)
 {
-    static const enum wire_type types[] = {WIRE_PUT, WIRE_DELETE, WIRE_STAGE,     WIRE_ABORT,
-                                           WIRE_GET, WIRE_LIST,   WIRE_PARTS_LIST};
+    static const enum wire_type types[] = {WIRE_PUT,        WIRE_DELETE, WIRE_STAGE,
+                                           WIRE_ABORT,      WIRE_GET,    WIRE_LIST,
+                                           WIRE_PARTS_LIST, WIRE_LOCK,   WIRE_CHANGES};
     assert_only(CONN_CLIENT, types, ARRAY_COUNT(types), CN_EVENT_RECEIVE_CLIENT);
 }
 END_TEST
@@ -349,6 +350,10 @@ static bool is_served(uint64_t conn, enum wire_type type, uint64_t bucket)
         event.message.u.list.bucket = bucket;
     else if (type == WIRE_PARTS_LIST)
         event.message.u.parts_list.bucket = bucket;
+    else if (type == WIRE_LOCK)
+        event.message.u.lock.bucket = bucket;
+    else if (type == WIRE_CHANGES)
+        event.message.u.changes.bucket = bucket;
     node_on_event(&node, &event);
     bool is_served = fake.steps + fake.chunks > before;
     return is_served;
@@ -357,9 +362,9 @@ static bool is_served(uint64_t conn, enum wire_type type, uint64_t bucket)
 START_TEST(a_certificate_with_grants_opens_these_buckets_and_no_others)
 {
     enum { PHOTOS = 1, LOGS = 2, UNKNOWN = 9 };
-    static const enum wire_type updates[] = {WIRE_PUT, WIRE_DELETE, WIRE_STAGE, WIRE_ABORT,
-                                             WIRE_PARTS_LIST};
-    static const enum wire_type reads[] = {WIRE_GET, WIRE_LIST};
+    static const enum wire_type updates[] = {WIRE_PUT,   WIRE_DELETE,     WIRE_STAGE,
+                                             WIRE_ABORT, WIRE_PARTS_LIST, WIRE_LOCK};
+    static const enum wire_type reads[] = {WIRE_GET, WIRE_LIST, WIRE_CHANGES};
     open_certified(20, CERTIFICATE_CLIENT, "photos:read,logs-*:write");
     open_certified(21, CERTIFICATE_CLIENT, "other:owner");
     open_certified(22, CERTIFICATE_CLIENT, NULL);
@@ -376,6 +381,21 @@ START_TEST(a_certificate_with_grants_opens_these_buckets_and_no_others)
         ck_assert(is_served(22, reads[i], PHOTOS));
     }
     ck_assert(is_served(21, WIRE_CHUNK_GET, 0));
+}
+END_TEST
+
+START_TEST(only_an_owner_lifts_a_protection)
+{
+    const struct wire_message lifting[] = {
+        {.type = WIRE_DELETE, .u.delete.bypass = true},
+        {.type = WIRE_PUT, .u.put.bypass = true},
+        {.type = WIRE_PUT, .u.put.protection = WIRE_PROTECT_SET_HOLD},
+    };
+    const struct wire_message holding = {
+        .type = WIRE_PUT, .u.put.protection = WIRE_PROTECT_SET_HOLD | WIRE_PROTECT_HOLD};
+    for (size_t i = 0; i < ARRAY_COUNT(lifting); i++)
+        ck_assert_int_eq(rights_needed(&lifting[i]), GRANT_OWNER);
+    ck_assert_int_eq(rights_needed(&holding), GRANT_WRITE);
 }
 END_TEST
 
@@ -643,6 +663,7 @@ int main(void)
     TCase *tcase = tcase_create("inbound");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_client_may_send_requests_and_nothing_else);
+    tcase_add_test(tcase, only_an_owner_lifts_a_protection);
     tcase_add_test(tcase, a_certificate_with_grants_opens_these_buckets_and_no_others);
     tcase_add_test(tcase, objects_are_not_for_the_certificates_of_servers);
     tcase_add_test(tcase, page_says_who_sends_what_to_a_node);

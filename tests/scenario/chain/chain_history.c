@@ -1,0 +1,236 @@
+/* The changes of a watched bucket (R56). */
+#include "tests/scenario/chain/fixture.h"
+#include "wire/version_id.h"
+
+static void watch(bool is_on)
+{
+    world->history = is_on ? world->version + 1 : 0;
+    push_map();
+}
+
+static void set_up(void)
+{
+    expect(world_put(world, 0, "before", "x"), ERR_OK);
+    watch(true);
+}
+
+static uint64_t ask(uint32_t chain, uint64_t next, struct wire_changes request)
+{
+    struct wire_cursor cursor = {.chain = chain, .epoch = world->rows[chain].epoch, .next = next};
+    request.request = ++world->next_request;
+    request.map_version = world->version;
+    request.bucket = WORLD_BUCKET;
+    request.history = request.history != 0 ? request.history : world->history;
+    request.chain_count = request.chain_count != 0 ? request.chain_count : world->chains;
+    request.cursors = &cursor;
+    request.cursors_count = 1;
+    struct wire_message message = {.type = WIRE_CHANGES, .u.changes = request};
+    world_client(world, world_tail(world, chain), 1, &message);
+    return request.request;
+}
+
+static uint64_t from(uint64_t next)
+{
+    return ask(0, next, (struct wire_changes){0});
+}
+
+static struct wire_changed changed(uint64_t request)
+{
+    return expect_reply(request, WIRE_CHANGED)->u.changed;
+}
+
+/* "Pa2 Da0 ->3": kind, key and size of each, and the cursor. */
+static const char *told(uint64_t request)
+{
+    static char text[256];
+    struct wire_changed answer = changed(request);
+    size_t used = 0;
+    for (uint32_t i = 0; i < answer.items_count; i++) {
+        const struct wire_change *item = &answer.items[i];
+        used += strlen(text_format(text + used, sizeof text - used, "%c%.*s%u ",
+                                   "-PCASLDMR"[item->kind], (int)item -> key.length,
+                                   (const char *)item->key.data, (unsigned)item->size));
+    }
+    text_format(text + used, sizeof text - used, "->%u", (unsigned)answer.cursors[0].next);
+    return text;
+}
+
+static void put_keys(unsigned first, unsigned end)
+{
+    char key[16];
+    for (unsigned i = first; i < end; i++) {
+        send_put(text_format(key, sizeof key, "k%u", i % 50), slice_of_text("x"),
+                 (struct wire_put){0});
+        if (i % 20 == 0)
+            world_run(world);
+    }
+    world_run(world);
+}
+
+START_TEST(each_change_is_told_and_nothing_else)
+{
+    world_put(world, 0, "a", "12");
+    send_put("a", slice_of_text("no"), (struct wire_put){.condition = WIRE_CONDITION_ABSENT});
+    send_put("a", slice_of_text("3"), (struct wire_put){.step = WIRE_PUT_APPEND});
+    world_restamp(world, 0, "a", "meta", true);
+    world_delete(world, 0, "a");
+    world_delete(world, 0, "a");
+    world_open(world, 0, "b", 7);
+    world_part(world, 0, "b", 7, 1, 8, "1234");
+    expect(world_complete(world, 0, "b", 7, (uint32_t[]){1, 0}), ERR_OK);
+    ck_assert_str_eq(told(from(1)), "Pa2 Aa3 Sa3 Da0 Cb4 ->6");
+    ck_assert_str_eq(told(from(0)), "->6");
+    uint64_t page = ask(0, 2, (struct wire_changes){.limit = 2});
+    ck_assert_str_eq(told(page), "Aa3 Sa3 ->4");
+    ck_assert(changed(page).truncated);
+    assert_refused(world, from(7), ERR_HISTORY_GONE);
+}
+END_TEST
+
+START_TEST(versions_are_told_with_their_ids)
+{
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    struct origin id = expect(world_put(world, 0, "before", "12"), ERR_OK);
+    struct origin marker = wire_id_of(expect(world_delete(world, 0, "before"), ERR_OK));
+    expect(send_delete("before",
+                       (struct wire_delete){.condition = WIRE_CONDITION_THAT, .match = marker}),
+           ERR_OK);
+    ck_assert_str_eq(told(from(1)), "Pbefore2 Mbefore0 Rbefore0 ->4");
+    ck_assert_int_eq(origin_compare(changed(from(1)).items[0].id, id), 0);
+}
+END_TEST
+
+START_TEST(a_request_waits_for_a_committed_change_under_its_prefix)
+{
+    struct wire_changes waiting = {.wait_ms = 1000, .prefix = slice_of_text("b")};
+    uint64_t request = ask(0, 1, waiting);
+    expect(world_put(world, 0, "a", "1"), ERR_OK);
+    world->nodes[1].are_stores_held = true;
+    world_put(world, 0, "b", "1");
+    world_advance(world, 100000);
+    assert_no_reply(world, request);
+    ck_assert_str_eq(told(from(2)), "->2");
+    world->nodes[1].are_stores_held = false;
+    ck_assert_str_eq(told(request), "Pb1 ->3");
+    request = ask(0, 3, waiting);
+    world_advance(world, 990000);
+    assert_no_reply(world, request);
+    world_advance(world, 20000);
+    ck_assert_str_eq(told(request), "->3");
+}
+END_TEST
+
+START_TEST(waiting_ends_with_the_epoch_and_with_the_lease)
+{
+    struct wire_changes waiting = {.wait_ms = BOUND_POLL_MS};
+    uint64_t request = ask(0, 1, waiting);
+    reconfigure("1");
+    assert_refused(world, request, ERR_WRONG_EPOCH);
+    request = ask(0, 1, waiting);
+    world->are_leases_off = true;
+    world_advance(world, world->lease_us + 10000);
+    assert_refused(world, request, ERR_NO_LEASE);
+}
+END_TEST
+
+START_TEST(old_changes_go_and_who_missed_them_is_told)
+{
+    put_keys(0, 300);
+    world_advance(world, WORLD_HISTORY_MS * 750);
+    expect(world_put(world, 0, "new", "1"), ERR_OK);
+    ck_assert_uint_eq(changed(from(1)).items_count, 301);
+    world_advance(world, WORLD_HISTORY_MS * 600);
+    assert_refused(world, from(300), ERR_HISTORY_GONE);
+    ck_assert_str_eq(told(from(301)), "Pnew1 ->302");
+    assert_whole();
+}
+END_TEST
+
+START_TEST(a_history_is_cut_to_its_bytes)
+{
+    put_keys(0, 1000); /* 125 bytes each */
+    world_advance(world, WORLD_HISTORY_MS * 300);
+    assert_refused(world, from(190), ERR_HISTORY_GONE);
+    ck_assert_uint_eq(changed(from(201)).items_count, 800);
+}
+END_TEST
+
+START_TEST(a_position_does_not_outlive_its_history_nor_a_row_its_bucket)
+{
+    struct wire_changes former = {.history = world->history};
+    expect(world_delete(world, 0, "before"), ERR_OK);
+    watch(false);
+    watch(true);
+    assert_refused(world, ask(0, 2, former), ERR_HISTORY_GONE);
+    world->bucket_state = WIRE_BUCKET_GONE;
+    push_map();
+    world_advance(world, WORLD_HISTORY_MS * 300);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_OBJECTS, 0), 0);
+}
+END_TEST
+
+START_TEST(a_change_that_no_history_has_delays_the_map)
+{
+    watch(false);
+    world->nodes[2].are_stores_held = true;
+    world_put(world, 0, "a", "1");
+    watch(true);
+    ck_assert_uint_lt(world->nodes[1].map_version, world->version);
+    world->nodes[2].are_stores_held = false;
+    world_advance(world, 200000);
+    ck_assert_uint_eq(world->nodes[1].map_version, world->version);
+}
+END_TEST
+
+START_TEST(history_survives_a_copy_beside_its_trimming_and_a_power_cut)
+{
+    put_keys(0, 10);
+    begin_to_join();
+    put_keys(10, 20);
+    world_advance(world, WORLD_HISTORY_MS * 1300);
+    world_put(world, 0, "a", "1");
+    end_joining();
+    expect(world_put(world, 0, "b", "1"), ERR_OK);
+    world_crash(world, 3, 0);
+    world_restart(world, 3);
+    reconfigure("3");
+    expect(world_put(world, 0, "c", "1"), ERR_OK);
+    ck_assert_str_eq(told(from(21)), "Pa1 Pb1 Pc1 ->24");
+}
+END_TEST
+
+START_TEST(the_halves_of_a_chain_tell_each_change_once)
+{
+    put_keys(0, 20);
+    world_prepare(world);
+    ck_assert(world_wait_prepared(world));
+    put_keys(20, 40);
+    ck_assert(world_split_now(world));
+    put_keys(40, 60);
+    world_advance(world, 5000000);
+    assert_refused(world, ask(0, 11, (struct wire_changes){.chain_count = 1}), ERR_WRONG_EPOCH);
+    uint32_t lower = changed(from(11)).items_count;
+    uint32_t upper = changed(ask(1, 11, (struct wire_changes){0})).items_count;
+    ck_assert(lower > 0 && upper > 0);
+    ck_assert_uint_eq(lower + upper, 50);
+    assert_whole();
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        each_change_is_told_and_nothing_else,
+        versions_are_told_with_their_ids,
+        a_request_waits_for_a_committed_change_under_its_prefix,
+        waiting_ends_with_the_epoch_and_with_the_lease,
+        old_changes_go_and_who_missed_them_is_told,
+        a_history_is_cut_to_its_bytes,
+        a_position_does_not_outlive_its_history_nor_a_row_its_bucket,
+        a_change_that_no_history_has_delays_the_map,
+        history_survives_a_copy_beside_its_trimming_and_a_power_cut,
+        the_halves_of_a_chain_tell_each_change_once,
+    };
+    return fixture_run("chain_history", tests, ARRAY_COUNT(tests), set_up);
+}
