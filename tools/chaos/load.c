@@ -17,8 +17,9 @@ enum {
 };
 
 const struct workload *const workloads[] = {
-    &work_registers, &work_swaps,    &work_races,       &work_large, &work_lists,
-    &work_versions,  &work_commands, &work_versions_s3, &work_keys,
+    &work_registers, &work_swaps,       &work_races,   &work_large,     &work_lists,
+    &work_versions,  &work_locks,       &work_appends, &work_retention, &work_watches,
+    &work_commands,  &work_versions_s3, &work_keys,
 };
 const size_t workloads_count = ARRAY_COUNT(workloads);
 
@@ -62,6 +63,8 @@ static void *worker_main(void *context)
     struct worker *worker = context;
     while (worker_goes_on(worker))
         worker->workload->step(worker);
+    if (worker->workload->finish != NULL)
+        worker->workload->finish(worker);
     return NULL;
 }
 

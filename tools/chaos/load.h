@@ -60,6 +60,8 @@ struct workload {
     /* Makes its bucket, before any worker starts; NULL: it has none of its own. */
     enum catena_status (*prepare)(struct load *load);
     void (*step)(struct worker *worker);
+    /* A last look, after the last step; NULL: none. */
+    void (*finish)(struct worker *worker);
 };
 extern const struct workload work_registers;
 extern const struct workload work_swaps;
@@ -67,6 +69,10 @@ extern const struct workload work_races;
 extern const struct workload work_large;
 extern const struct workload work_lists;
 extern const struct workload work_versions;
+extern const struct workload work_locks;
+extern const struct workload work_appends;
+extern const struct workload work_retention;
+extern const struct workload work_watches;
 extern const struct workload work_commands;
 extern const struct workload work_versions_s3;
 extern const struct workload work_keys;
@@ -78,6 +84,9 @@ enum catena_status worker_get(struct worker *worker, const char *key);
 void worker_put(struct worker *worker, const char *key, size_t length,
                 enum catena_condition condition);
 void worker_delete(struct worker *worker, const char *key);
+/* Records the end of an operation that began with crew_call(), and releases the info. */
+void worker_return(struct worker *worker, const char *key, struct record *record,
+                   enum catena_status status, struct catena_info *info);
 /* For operations that the worker judges itself: records how long one took and whether it was
  * answered, as a read of `key`, which nobody writes in load_bucket. */
 void worker_note(struct worker *worker, const char *key, uint64_t call_us,
@@ -85,6 +94,7 @@ void worker_note(struct worker *worker, const char *key, uint64_t call_us,
 /* Judges; the sentence says what was seen if the promise does not hold. Returns `holds`. */
 bool worker_expect(struct worker *worker, enum promise promise, const char *key, bool holds,
                    const char *format, ...) __attribute__((format(printf, 5, 6)));
+struct origin worker_origin(struct catena_version version);
 /* See crew.h. */
 uint32_t worker_next_value(struct worker *worker);
 void worker_pause(const struct worker *worker, uint64_t us);

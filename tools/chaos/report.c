@@ -101,15 +101,15 @@ static void append_rounds(const struct verdict *verdict, const struct faults *fa
 
 static void append_promises(const struct verdict *verdict, struct text *out)
 {
-    text_append(out, "\n%-42s %s\n", "promise", "broken");
+    text_append(out, "\n%-45s %s\n", "promise", "broken");
     for (size_t i = 0; i < JUDGEMENTS; i++) {
         const char *promise = report_promise(verdict, (enum judgement)i);
         if (promise != NULL)
-            text_append(out, "%-42s %u\n", promise, verdict->faults_of[i]);
+            text_append(out, "%-45s %u\n", promise, verdict->faults_of[i]);
     }
     for (unsigned i = 0; i < PROMISES; i++) {
         if (verdict->is_judged[i])
-            text_append(out, "%-42s %u\n", promise_text((enum promise)i), verdict->broken[i]);
+            text_append(out, "%-45s %u\n", promise_text((enum promise)i), verdict->broken[i]);
     }
 }
 

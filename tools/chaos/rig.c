@@ -52,6 +52,12 @@ static void note_surprise(struct rig *rig, const struct host *host)
     (void)rig_expect(rig, PROMISE_ALIVE, false, "%s ended by itself (%s %d), see %s.log",
                      host->name, is_signal ? "signal" : "status",
                      is_signal ? WTERMSIG(host->status) : WEXITSTATUS(host->status), host->dir);
+    if (rig->is_under_way)
+        return;
+    /* Who cannot even begin would end again and again. */
+    char text[HOST_PATH_BYTES + 64];
+    rig_give_up(rig, text_format(text, sizeof text, "%s ended before any fault, see %s.log",
+                                 host->name, host->dir));
 }
 
 static void bury(struct rig *rig)

@@ -52,6 +52,7 @@ struct rig {
     char beside_detail[120];
     struct text trouble;
     struct history_writer history; /* open before rig_open() */
+    bool is_under_way;             /* everybody has started, and was answered */
     bool with_tls;                 /* set before rig_open() */
     uint32_t level;                /* of features, at the start */
 };

@@ -91,6 +91,7 @@ bool rig_start_clients(struct rig *rig, const char *history, uint32_t pace, cons
         rig_give_up(rig, text_cstr(&why));
     }
     text_release(&why);
+    rig->is_under_way = true;
     return !rig->is_broken;
 }
 

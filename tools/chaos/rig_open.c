@@ -103,7 +103,8 @@ static bool open_client(struct rig *rig)
     options.timeout_ms = OPEN_TIMEOUT_MS;
     while (catena_open(&options, &rig->client) != CATENA_OK) {
         if (!rig_wait(rig, 100000) || clock_monotonic_us() > until_us) {
-            text_append(&rig->trouble, "the masters do not serve: %s", catena_error_text());
+            if (!rig->is_broken)
+                text_append(&rig->trouble, "the masters do not serve: %s", catena_error_text());
             return false;
         }
     }
@@ -127,7 +128,9 @@ static bool make_chains(struct rig *rig)
     uint64_t until_us = clock_monotonic_us() + START_LIMIT_US;
     while (count_alive(rig) < RIG_NODES) {
         if (!rig_wait(rig, 50000) || clock_monotonic_us() > until_us) {
-            text_append(&rig->trouble, "the nodes do not register, see %s/node-*.log", rig->dir);
+            if (!rig->is_broken)
+                text_append(&rig->trouble, "the nodes do not register, see %s/node-*.log",
+                            rig->dir);
             return false;
         }
     }

@@ -331,7 +331,7 @@ static int run_inside(void *context)
     (void)text_format(rig->older, sizeof rig->older, "%s", run->options->older);
     rig->with_tls = run->options->with_tls;
     if (!rig_open(rig, hosts, bin, run->options->seed, run->with_namespaces)) {
-        bool is_network = rig->hosts[0].pid == 0;
+        bool is_network = rig->hosts[0].starts == 0;
         say("catena-chaos: %s", text_cstr(&rig->trouble));
         rig_close(rig);
         return is_network && run->with_namespaces ? STATUS_NO_NETWORK : RUN_IMPOSSIBLE;

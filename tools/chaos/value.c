@@ -43,3 +43,10 @@ uint32_t value_parse(const void *bytes, size_t length)
     }
     return is_same ? value : 0;
 }
+
+size_t value_length(const void *bytes)
+{
+    uint64_t word = 0;
+    memcpy(&word, bytes, sizeof word);
+    return (uint32_t)word;
+}

@@ -19,7 +19,7 @@ bool worker_goes_on(const struct worker *worker)
     return !atomic_load(&worker->load->crew.is_stopping);
 }
 
-static struct origin to_origin(struct catena_version version)
+struct origin worker_origin(struct catena_version version)
 {
     return (struct origin){version.epoch, version.lsn};
 }
@@ -42,11 +42,11 @@ static enum record_outcome outcome_of(enum linear_kind kind, enum catena_status 
     }
 }
 
-static void finish(struct worker *worker, const char *key, struct record *record,
+void worker_return(struct worker *worker, const char *key, struct record *record,
                    enum catena_status status, struct catena_info *info)
 {
     record->worker = worker->number;
-    record->version = to_origin(info->version);
+    record->version = worker_origin(info->version);
     if (record->outcome != RECORD_GARBLED)
         record->outcome = outcome_of(record->kind, status);
     if (record->outcome == RECORD_DONE)
@@ -68,7 +68,7 @@ enum catena_status worker_get(struct worker *worker, const char *key)
         record.value = value_parse(bytes, length);
         record.outcome = record.value == 0 ? RECORD_GARBLED : RECORD_DONE;
     }
-    finish(worker, key, &record, status, &info);
+    worker_return(worker, key, &record, status, &info);
     free(bytes);
     return status;
 }
@@ -78,7 +78,7 @@ void worker_note(struct worker *worker, const char *key, uint64_t call_us,
 {
     struct catena_info info = {0};
     struct record record = {.kind = LINEAR_READ, .call_us = call_us};
-    finish(worker, key, &record, status, &info);
+    worker_return(worker, key, &record, status, &info);
 }
 
 bool worker_expect(struct worker *worker, enum promise promise, const char *key, bool holds,
@@ -117,7 +117,7 @@ void worker_put(struct worker *worker, const char *key, size_t length,
         .kind = LINEAR_PUT, .condition = conditions[condition], .value = worker_next_value(worker)};
     if (condition == CATENA_IF_VERSION) {
         options.version = worker->seen;
-        record.expected = to_origin(worker->seen);
+        record.expected = worker_origin(worker->seen);
     }
     uint8_t *bytes = mem_alloc(length);
     value_fill(record.value, bytes, length);
@@ -125,7 +125,7 @@ void worker_put(struct worker *worker, const char *key, size_t length,
     crew_call(&worker->load->crew, worker->number, key, &record);
     enum catena_status status = catena_put(worker->load->client, load_bucket, key, strlen(key),
                                            bytes, length, &options, &info);
-    finish(worker, key, &record, status, &info);
+    worker_return(worker, key, &record, status, &info);
     mem_free(bytes);
 }
 
@@ -136,5 +136,5 @@ void worker_delete(struct worker *worker, const char *key)
     crew_call(&worker->load->crew, worker->number, key, &record);
     enum catena_status status =
         catena_delete(worker->load->client, load_bucket, key, strlen(key), NULL, &info);
-    finish(worker, key, &record, status, &info);
+    worker_return(worker, key, &record, status, &info);
 }

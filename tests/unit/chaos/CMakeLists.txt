@@ -1,5 +1,5 @@
 if(TARGET catena_chaos)
-  foreach(name chaos_book chaos_outage chaos_claims chaos_history_file chaos_parts chaos_verdict)
+  foreach(name chaos_book chaos_outage chaos_claims chaos_history_file chaos_parts chaos_models chaos_verdict)
     catena_unit_test(${name} LIBS catena_chaos)
   endforeach()
 endif()

@@ -114,6 +114,25 @@ static enum judgement judge_plainly(const struct page *page, struct text *why)
     return JUDGED_GOOD;
 }
 
+/* A value is there once, so only one can replace it. */
+static enum judgement judge_replacements(const struct page *page, struct text *why)
+{
+    struct map replaced; /* value -> record */
+    const struct record *other = NULL;
+    map_init(&replaced);
+    for (uint32_t i = 0; i < page->count && other == NULL; i++) {
+        struct record *record = &page->records[i];
+        if (record->kind == LINEAR_PUT && record->outcome == RECORD_DONE &&
+            record->expected_value != 0)
+            other = map_put(&replaced, record->expected_value, record);
+        if (other != NULL)
+            text_append(why, "%s: an update is lost: workers %u and %u both replaced value %u",
+                        page->name, other->worker, record->worker, record->expected_value);
+    }
+    map_release(&replaced);
+    return other == NULL ? JUDGED_GOOD : JUDGED_NOT_LINEARIZABLE;
+}
+
 struct moment {
     uint64_t at_us;
     uint32_t record;
@@ -264,6 +283,8 @@ enum judgement page_judge(struct page *page, struct text *why)
     if (page->count > 0)
         qsort(page->records, page->count, sizeof *page->records, compare_calls);
     enum judgement judgement = judge_plainly(page, why);
+    if (judgement == JUDGED_GOOD)
+        judgement = judge_replacements(page, why);
     if (judgement == JUDGED_GOOD && page->listings_count > 0)
         judgement = judge_lists(page, why);
     if (judgement == JUDGED_GOOD)
