@@ -136,6 +136,9 @@ static const char *advice(const struct op *op, enum err err)
     case ERR_BUCKET_NOT_EMPTY:
         return "delete its objects first";
     case ERR_CONDITION:
+        if (op->in.admin_op == WIRE_ADMIN_BUCKET_OBJECT_LOCK ||
+            op->in.admin_op == WIRE_ADMIN_BUCKET_VERSIONING)
+            return NULL; /* the masters say which rule it is; nobody has raced */
         return op->in.kind == CL_OP_ADMIN ? "look again and decide anew"
                                           : "read the object again and decide anew";
     case ERR_QUOTA:

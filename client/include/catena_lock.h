@@ -27,9 +27,9 @@ struct catena_lock_options {
      * update of every chain when the lock is taken and when it is released. All who take one lock
      * have to agree in this. */
     bool guards_bucket;
-    bool is_ephemeral; /* the object of the lock's key is deleted when the lock is released or lost
-                        */
-    const char *note;  /* who holds it, for people; NULL: "host:pid" */
+    /* The object of the lock's key is deleted when the lock is released or lost. */
+    bool is_ephemeral;
+    const char *note; /* who holds it, for people; NULL: "host:pid" */
     /* Asked at least ten times a second by the thread that waits; true: CATENA_CANCELLED. */
     bool (*is_cancelled)(void *context);
     /* Called once, on a thread of the library, when the lease has ended without a release. Must not
@@ -59,8 +59,8 @@ CATENA_API enum catena_status catena_lock_acquire(struct catena_client *client, 
 CATENA_API const struct catena_fence *catena_lock_fence(const struct catena_lock *lock);
 /* By this host's clock; asks nobody. Once false, it stays so. */
 CATENA_API bool catena_lock_is_held(struct catena_lock *lock);
-/* Frees it, whatever the outcome; before catena_close(). CATENA_FENCED: it had been lost. NULL is
- * allowed. */
+/* Frees it, whatever the outcome; before catena_close(), and not in a callback. `lost` does not run
+ * afterwards. CATENA_FENCED: it had been lost. NULL is allowed. */
 CATENA_API enum catena_status catena_lock_release(struct catena_lock *lock);
 
 struct catena_claim {

@@ -36,23 +36,24 @@ struct catena_change {
 };
 
 /* position: NULL for every change that a listing begun after this call may miss; or what
- * catena_watch_position() said, in any process. CATENA_INVALID: it is none, or of another cluster.
- * CATENA_HISTORY_GONE, here or from catena_watch_next: it is too old, or the bucket or its history
- * was dropped since. */
+ * catena_watch_position() said, in any process. CATENA_INVALID: it is none, or of another cluster
+ * or bucket. CATENA_HISTORY_GONE, here or from catena_watch_next: it is too old, or the bucket or
+ * its history was dropped since. */
 CATENA_API enum catena_status catena_watch_open(struct catena_client *client, const char *bucket,
                                                 const void *prefix, size_t prefix_length,
                                                 const char *position,
                                                 struct catena_watch **ret_watch);
-/* Waits up to wait_ms for changes; none is no failure. With wait_ms 0 none means that all were told
- * which had been acknowledged before the call. *ret_changes: the watch's, valid until its next
- * call. After a failure the position is as before, and the call may be repeated. */
+/* Waits up to wait_ms (or CATENA_WAIT_FOREVER) for changes; none is no failure. With wait_ms 0 none
+ * means that all were told which had been acknowledged before the call. *ret_changes: the watch's,
+ * valid until its next call. After a failure the position is as before, and the call may be
+ * repeated. */
 CATENA_API enum catena_status catena_watch_next(struct catena_watch *watch, uint32_t wait_ms,
                                                 const struct catena_change **ret_changes,
                                                 size_t *ret_count);
 /* Behind all that was told: one word of printable ASCII, freed with free(). Who stores it after
  * acting on the changes misses none, and sees some again after a crash. */
 CATENA_API char *catena_watch_position(const struct catena_watch *watch);
-/* NULL is allowed. */
+/* Before catena_close(), and not in a callback. NULL is allowed. */
 CATENA_API void catena_watch_close(struct catena_watch *watch);
 
 /* Keeps the history of a bucket before anybody watches, or drops it. */

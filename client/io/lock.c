@@ -37,23 +37,27 @@ struct catena_lock {
     struct lease lease;
 };
 
+static bool is_cancelled(void *context)
+{
+    struct catena_lock *lock = context;
+    if (!lock->was_cancelled && lock->options.is_cancelled != NULL)
+        lock->was_cancelled = lock->options.is_cancelled(lock->options.context);
+    return lock->was_cancelled;
+}
+
 /* ---- who has it ---- */
 
-enum catena_status catena_lock_claims(struct catena_client *client, const char *bucket,
-                                      const void *key, size_t key_length,
-                                      struct catena_claim **ret_claims, size_t *ret_count)
+/* `asker` (may be NULL) can cancel it. */
+static enum catena_status read_claims(struct catena_client *client, const struct target *target,
+                                      struct catena_lock *asker, struct catena_claim **ret_claims,
+                                      size_t *ret_count)
 {
-    struct target target;
     struct wait wait;
-    if (ret_claims == NULL || ret_count == NULL)
-        return fail_text(CATENA_INVALID, "ret_claims and ret_count must not be NULL");
-    enum catena_status status = target_begin(client, bucket, key, key_length, NULL, true, &target);
-    if (status != CATENA_OK)
-        return status;
     wait_init(&wait, client);
-    target_prepare(&wait, &target, CL_OP_GET);
+    target_prepare(&wait, target, CL_OP_GET);
     wait.call.submit.want_lock = true;
-    status = wait_run(&wait) == ERR_NO_KEY ? succeed() : wait_status(&wait);
+    enum err err = wait_run_unless(&wait, asker == NULL ? NULL : is_cancelled, asker);
+    enum catena_status status = err == ERR_NO_KEY ? succeed() : wait_status(&wait);
     struct slice rest = buf_slice(wait.payload);
     struct catena_claim *claims = mem_calloc(rest.length / WIRE_CLAIM_FIXED_BYTES, sizeof *claims);
     size_t count = 0;
@@ -64,9 +68,9 @@ enum catena_status catena_lock_claims(struct catena_client *client, const char *
         memcpy(claims[count].note, claim.note.data, claim.note.length);
     }
     if (rest.length > 0)
-        status = fail_text(CATENA_CORRUPT, "%s: the claims to the lock cannot be read", bucket);
+        status =
+            fail_text(CATENA_CORRUPT, "%s: the claims to the lock cannot be read", target->bucket);
     wait_release(&wait);
-    target_end(client, &target);
     if (status != CATENA_OK) {
         mem_free(claims);
         return status;
@@ -76,13 +80,26 @@ enum catena_status catena_lock_claims(struct catena_client *client, const char *
     return status;
 }
 
-static enum catena_status fail_held(const struct catena_lock *lock)
+enum catena_status catena_lock_claims(struct catena_client *client, const char *bucket,
+                                      const void *key, size_t key_length,
+                                      struct catena_claim **ret_claims, size_t *ret_count)
 {
-    const struct target *target = &lock->target;
+    struct target target;
+    if (ret_claims == NULL || ret_count == NULL)
+        return fail_text(CATENA_INVALID, "ret_claims and ret_count must not be NULL");
+    enum catena_status status = target_begin(client, bucket, key, key_length, NULL, true, &target);
+    if (status != CATENA_OK)
+        return status;
+    status = read_claims(client, &target, NULL, ret_claims, ret_count);
+    target_end(client, &target);
+    return status;
+}
+
+static enum catena_status fail_held(struct catena_lock *lock)
+{
     struct catena_claim *claims = NULL;
     size_t count = 0;
-    (void)catena_lock_claims(lock->client, target->bucket, target->key, target->key_length, &claims,
-                             &count);
+    (void)read_claims(lock->client, &lock->target, lock, &claims, &count);
     size_t holders = 0;
     while (holders < count && !origin_is_none(origin_of(claims[holders].token)))
         holders++;
@@ -115,14 +132,6 @@ static struct cl_submit step_of(const struct catena_lock *lock, enum wire_lock_s
         .owner = lock->owner,
         .fence = origin_of(lock->fence.token),
     };
-}
-
-static bool is_cancelled(void *context)
-{
-    struct catena_lock *lock = context;
-    if (!lock->was_cancelled && lock->options.is_cancelled != NULL)
-        lock->was_cancelled = lock->options.is_cancelled(lock->options.context);
-    return lock->was_cancelled;
 }
 
 /* A step towards the lock. */
