@@ -4,7 +4,7 @@ if(TARGET catena_client_core)
   set(label ${area_label})
   set(area_label) # a core has no threads
   foreach(test test_cl_admin test_cl_ask test_cl_flow test_cl_get test_cl_list test_cl_map test_cl_multipart test_cl_random test_cl_reader test_cl_route test_cl_session test_cl_split
-               test_cl_update test_cl_window)
+               test_cl_feed test_cl_guards test_cl_lock test_cl_update test_cl_window)
     catena_unit_test(${test} LIBS catena_test_core_bench)
   endforeach()
   set(area_label ${label})
@@ -31,5 +31,5 @@ if(TARGET catena_shared)
   add_dependencies(test_client_example client_example catena_shared)
   target_compile_definitions(test_client_example PRIVATE
     EXAMPLE="$<TARGET_FILE:client_example>" LIBRARY="$<TARGET_FILE:catena_shared>"
-    HEADER="${CMAKE_SOURCE_DIR}/client/include/catena.h")
+    HEADERS="${CMAKE_SOURCE_DIR}/client/include")
 endif()

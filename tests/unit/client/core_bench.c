@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/features.h"
 #include "base/text.h"
 
 static const struct slice master_addresses[] = {
@@ -50,6 +51,8 @@ static void note_done(struct bench *bench, const struct cl_effect *effect)
     for (uint32_t i = 0; i < effect->result.parts_count && i < 64; i++)
         done->parts[i] = effect->result.parts[i].number;
     done->payload = buf_ref(effect->message.payload);
+    if (bench->on_done != NULL)
+        bench->on_done(effect);
 }
 
 static void note_sent(struct bench *bench, const struct cl_effect *effect)
@@ -124,7 +127,7 @@ void bench_advance(struct bench *bench, uint64_t us)
 
 void bench_up(struct bench *bench, uint32_t peer)
 {
-    struct cl_event event = {.kind = CL_EVENT_PEER_UP, .peer = peer};
+    struct cl_event event = {.kind = CL_EVENT_PEER_UP, .peer = peer, .features = bench->features};
     bench_step(bench, &event);
 }
 
@@ -149,6 +152,7 @@ struct bench *bench_new_bare(void)
     bench->done = calloc(BENCH_QUEUE, sizeof *bench->done);
     bench->now_us = 1000000;
     bench->session = 100;
+    bench->features = FEATURES_KNOWN;
     bench->core = cl_core_new(&options, 1, bench->now_us);
     cl_effects_init(&bench->effects);
     return bench;
@@ -364,6 +368,29 @@ void bench_install_row(struct bench *bench, const struct wire_row *row, uint64_t
         .replicas = 3,
         .rows = row,
         .rows_count = row == NULL ? 0 : 1,
+    };
+    bench_receive(bench, watch->peer, &message);
+}
+
+void bench_split(struct bench *bench)
+{
+    struct wire_member members[2][BOUND_CHAIN_MEMBERS];
+    struct wire_row rows[] = {bench_row(members[0], 0, BENCH_SPLIT_EPOCH, 0, 3),
+                              bench_row(members[1], BENCH_CHAINS, BENCH_SPLIT_EPOCH, 0, 3)};
+    rows[0].splits = rows[1].splits = 1;
+    struct bench_sent *watch = expect_sent(bench, WIRE_WATCH);
+    struct wire_message message = {.type = WIRE_CONFIG};
+    message.u.config = (struct wire_config){
+        .request = watch->message.u.watch.request,
+        .from_version = watch->message.u.watch.have_version,
+        .version = BENCH_SPLIT_EPOCH,
+        .cluster = {.bytes = {1, 2, 3}},
+        .chain_count = BENCH_CHAINS + 1,
+        .chains_founded = BENCH_CHAINS,
+        .chains_wanted = 2 * BENCH_CHAINS,
+        .replicas = 3,
+        .rows = rows,
+        .rows_count = 2,
     };
     bench_receive(bench, watch->peer, &message);
 }

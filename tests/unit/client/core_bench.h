@@ -16,6 +16,7 @@
 #include "placement/placement.h"
 
 enum { BENCH_QUEUE = 4096, BENCH_CHAINS = 6, BENCH_EPOCH = 10, BENCH_BUCKET = 7 };
+enum { BENCH_SPLIT_EPOCH = BENCH_EPOCH + 5 };
 
 struct bench_sent {
     uint32_t peer;
@@ -48,6 +49,8 @@ struct bench {
     bool masters_mute; /* SESSION_OPEN is not answered by itself */
     uint32_t peer_effects;
     char last_address[256];
+    uint32_t features;                               /* of servers that connect from now on */
+    void (*on_done)(const struct cl_effect *effect); /* while its pointers are valid */
 };
 
 /* A core that knows the map. */
@@ -93,6 +96,8 @@ struct wire_row bench_row(struct wire_member *members, uint32_t chain, uint64_t 
                           uint32_t first, uint32_t count);
 /* Installs a row by answering an outstanding poll with a delta. */
 void bench_install_row(struct bench *bench, const struct wire_row *row, uint64_t version);
+/* Chain 0 is split: the delta that says so. Its upper half is chain BENCH_CHAINS. */
+void bench_split(struct bench *bench);
 
 /* Each test file makes its suite with this. */
 int bench_run(const char *name, const TTest *const *tests, unsigned count);

@@ -31,12 +31,27 @@ static struct slice random_key(struct walk *w, char *key)
     return slice_of_text(key);
 }
 
+static void fill_coordination(struct walk *w, struct cl_submit *submit)
+{
+    static const struct wire_cursor cursors[] = {{.chain = 1, .next = 1}, {.chain = 4, .next = 1}};
+    submit->lock_step = (enum wire_lock_step)(
+        submit->kind == CL_OP_FENCE ? prng_between(&w->prng, WIRE_LOCK_FENCE, WIRE_LOCK_UNFENCE)
+                                    : prng_between(&w->prng, WIRE_LOCK_CLAIM, WIRE_LOCK_RELEASE));
+    submit->owner.low = submit->fence.epoch = submit->history = 1;
+    submit->ttl_ms = 1000;
+    submit->wait_ms = (uint32_t)prng_below(&w->prng, 2) * 500;
+    submit->cursors = cursors;
+    submit->cursors_count = (uint32_t)prng_between(&w->prng, 1, 2);
+    submit->chain_count = BENCH_CHAINS;
+}
+
 static void submit_something(struct walk *w)
 {
     static const enum cl_op_kind kinds[] = {
-        CL_OP_PUT,   CL_OP_PUT,   CL_OP_DELETE, CL_OP_GET,           CL_OP_GET,
-        CL_OP_STAT,  CL_OP_STAGE, CL_OP_STAGE,  CL_OP_LIST,          CL_OP_CHUNK,
-        CL_OP_ADMIN, CL_OP_ABORT, CL_OP_MAP,    CL_OP_BUCKET_DELETE, CL_OP_BUCKET_CREATE};
+        CL_OP_PUT,   CL_OP_PUT,   CL_OP_DELETE,  CL_OP_GET,           CL_OP_GET,
+        CL_OP_STAT,  CL_OP_STAGE, CL_OP_STAGE,   CL_OP_LIST,          CL_OP_CHUNK,
+        CL_OP_ADMIN, CL_OP_ABORT, CL_OP_MAP,     CL_OP_BUCKET_DELETE, CL_OP_BUCKET_CREATE,
+        CL_OP_LOCK,  CL_OP_FENCE, CL_OP_CHANGES, CL_OP_TIMER};
     static const char *const buckets[] = {"photos", "photos", "photos", "music"};
     char key[16];
     struct cl_submit submit = {
@@ -66,6 +81,8 @@ static void submit_something(struct walk *w)
         submit.version = w->version + prng_below(&w->prng, 2);
     if (submit.kind == CL_OP_LIST)
         submit.key = slice_of(NULL, 0);
+    if (submit.kind >= CL_OP_LOCK)
+        fill_coordination(w, &submit);
     bench_submit(w->b, submit);
 }
 
@@ -102,6 +119,7 @@ static void answer_well(struct walk *w, const struct bench_sent *sent)
     case WIRE_DELETE:
     case WIRE_STAGE:
     case WIRE_ABORT:
+    case WIRE_LOCK:
         answer_updated(w->b, sent, prng_once_in(&w->prng, 5) ? ERR_CONDITION : ERR_OK);
         break;
     case WIRE_GET:
@@ -113,6 +131,14 @@ static void answer_well(struct walk *w, const struct bench_sent *sent)
         message.u.listed.chains = sent->message.u.list.chains;
         message.u.listed.chains_count =
             sent->message.u.list.chains_count - (uint32_t)prng_once_in(&w->prng, 8);
+        bench_receive(w->b, sent->peer, &message);
+        break;
+    case WIRE_CHANGES:
+        message.type = WIRE_CHANGED;
+        message.u.changed.request = sent->message.u.changes.request;
+        message.u.changed.cursors = sent->message.u.changes.cursors;
+        message.u.changed.cursors_count =
+            sent->message.u.changes.cursors_count - (uint32_t)prng_once_in(&w->prng, 8);
         bench_receive(w->b, sent->peer, &message);
         break;
     case WIRE_CHUNK_GET:

@@ -1,7 +1,7 @@
 /* A chain was split (R50): what the client has to do with its keys follows them. */
 #include "core_bench.h"
 
-enum { CHAINS = BENCH_CHAINS + 1, EPOCH = BENCH_EPOCH + 5 };
+enum { CHAINS = BENCH_CHAINS + 1, EPOCH = BENCH_SPLIT_EPOCH };
 
 /* The first keys of chain 0: `upper` says of which half. */
 static void keys_of_half(char keys[][16], unsigned count, bool upper)
@@ -14,30 +14,6 @@ static void keys_of_half(char keys[][16], unsigned count, bool upper)
         if (bench_chain_of(key) == 0 && (chain == BENCH_CHAINS) == upper)
             memcpy(keys[found++], key, sizeof key);
     }
-}
-
-/* Chain 0 is split: the delta that says so. */
-static void split(struct bench *b)
-{
-    struct wire_member members[2][BOUND_CHAIN_MEMBERS];
-    struct wire_row rows[] = {bench_row(members[0], 0, EPOCH, 0, 3),
-                              bench_row(members[1], BENCH_CHAINS, EPOCH, 0, 3)};
-    rows[0].splits = rows[1].splits = 1;
-    struct bench_sent *watch = expect_sent(b, WIRE_WATCH);
-    struct wire_message message = {.type = WIRE_CONFIG};
-    message.u.config = (struct wire_config){
-        .request = watch->message.u.watch.request,
-        .from_version = watch->message.u.watch.have_version,
-        .version = EPOCH,
-        .cluster = {.bytes = {1, 2, 3}},
-        .chain_count = CHAINS,
-        .chains_founded = BENCH_CHAINS,
-        .chains_wanted = 2 * BENCH_CHAINS,
-        .replicas = 3,
-        .rows = rows,
-        .rows_count = 2,
-    };
-    bench_receive(b, watch->peer, &message);
 }
 
 START_TEST(an_update_under_way_keeps_its_number)
@@ -54,7 +30,7 @@ START_TEST(an_update_under_way_keeps_its_number)
     struct bench_sent *second = expect_sent(b, WIRE_PUT);
     ck_assert_uint_eq(second->message.u.put.seq, 2);
     (void)expect_sent(b, WIRE_PUT);
-    split(b);
+    bench_split(b);
     for (unsigned i = 2; i <= 3; i++) {
         struct bench_sent *again = expect_sent(b, WIRE_PUT);
         ck_assert_uint_eq(again->message.u.put.chain, BENCH_CHAINS);
@@ -84,7 +60,7 @@ START_TEST(new_updates_are_numbered_behind_those_of_the_old_chain)
         bench_put(b, i, lower[0]);
         answer_updated(b, expect_sent(b, WIRE_PUT), ERR_OK);
     }
-    split(b);
+    bench_split(b);
     bench_put(b, 9, upper[0]);
     struct bench_sent *first = expect_sent(b, WIRE_PUT);
     ck_assert_uint_eq(first->message.u.put.chain, BENCH_CHAINS);
@@ -106,7 +82,7 @@ START_TEST(a_row_of_half_a_chain_is_not_used_without_the_map)
     answer_refused(b, expect_sent(b, WIRE_GET), ERR_WRONG_EPOCH, &row);
     bench_advance(b, 100000);
     expect_nothing_sent(b, WIRE_GET);
-    split(b);
+    bench_split(b);
     struct bench_sent *get = expect_sent(b, WIRE_GET);
     ck_assert_uint_eq(get->message.u.get.chain, BENCH_CHAINS);
     answer_object(b, get, EPOCH, "value");
@@ -121,7 +97,7 @@ START_TEST(a_listing_begins_again_and_asks_all_chains)
     bench_submit(b, (struct cl_submit){.kind = CL_OP_LIST, .op = 1});
     while (count_sent(b, WIRE_LIST) > 0)
         ck_assert_uint_eq(expect_sent(b, WIRE_LIST)->message.u.list.chain_count, 0);
-    split(b);
+    bench_split(b);
     uint32_t chains = 0;
     while (count_sent(b, WIRE_LIST) > 0) {
         const struct bench_sent *part = expect_sent(b, WIRE_LIST);
@@ -137,7 +113,7 @@ END_TEST
 START_TEST(a_chunk_is_looked_for_in_the_other_half)
 {
     struct bench *b = bench_new();
-    split(b);
+    bench_split(b);
     bench_submit(b, (struct cl_submit){
                         .kind = CL_OP_CHUNK, .op = 1, .chain = 0, .upload.low = 5, .size = 4});
     for (unsigned i = 0; i < 3; i++) {

@@ -502,6 +502,58 @@ START_TEST(an_order_to_remove_a_master_names_its_disk)
 }
 END_TEST
 
+/* The fake cluster's HELLO names no feature level. */
+START_TEST(an_older_cluster_gets_nothing_that_it_would_misread)
+{
+    struct catena_client *client = open_client(0);
+    struct catena_lock *lock;
+    struct catena_watch *watch;
+    static const char large[3 << 20];
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    options.fence = &(struct catena_fence){"k", 1, {1, 1}};
+    ck_assert_int_eq(catena_put(client, "photos", "k", 1, large, sizeof large, &options, NULL),
+                     CATENA_UNSUPPORTED);
+    ck_assert_ptr_nonnull(strstr(catena_error_text(), "upgrade"));
+    ck_assert_uint_eq(knobs->stages, 0);
+    ck_assert_int_eq(catena_append(client, "photos", "k", 1, "x", 1, NULL, NULL, NULL),
+                     CATENA_UNSUPPORTED);
+    ck_assert_int_eq(catena_lock_acquire(client, "photos", "k", 1, NULL, &lock),
+                     CATENA_UNSUPPORTED);
+    ck_assert_int_eq(catena_watch_open(client, "photos", NULL, 0, NULL, &watch),
+                     CATENA_UNSUPPORTED);
+    ck_assert_int_eq(catena_stat(client, "photos", "k", 1, NULL, NULL), CATENA_NO_KEY);
+    catena_close(client);
+}
+END_TEST
+
+START_TEST(nothing_behind_the_options_of_an_older_program_is_read)
+{
+    struct released_options { /* as of feature level 4 */
+        size_t struct_size;
+        uint32_t timeout_ms;
+        enum catena_condition condition;
+        struct catena_version version;
+        const void *meta;
+        size_t meta_length;
+        uint64_t token_high, token_low;
+        struct catena_version id;
+        bool tell_marker, if_older;
+    };
+    struct catena_client *client = open_client(0);
+    struct catena_put_stream *stream;
+    struct catena_op_options options;
+    memset(&options, 0xa5, sizeof options);
+    memset(&options, 0, sizeof(struct released_options));
+    options.struct_size = sizeof(struct released_options);
+    ck_assert_int_eq(catena_put_stream_open(client, "photos", "k", 1, &options, &stream),
+                     CATENA_OK);
+    ck_assert_int_eq(catena_put_stream_set_options(stream, &options), CATENA_OK);
+    ck_assert_int_eq(catena_put_stream_commit(stream, NULL), CATENA_OK);
+    ck_assert_int_eq(catena_delete(client, "photos", "k", 1, &options, NULL), CATENA_OK);
+    catena_close(client);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -521,6 +573,8 @@ int main(void)
         versions_are_written_and_read,
         every_status_has_a_name_and_a_sentence,
         an_order_to_remove_a_master_names_its_disk,
+        an_older_cluster_gets_nothing_that_it_would_misread,
+        nothing_behind_the_options_of_an_older_program_is_read,
     };
     Suite *suite = suite_create("client_calls");
     TCase *cases = tcase_create("client_calls");

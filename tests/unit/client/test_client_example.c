@@ -1,6 +1,7 @@
 /* docs/example.c, compiled as a user would, run against the cluster in memory; and what the shared
  * library exports. */
 #include <check.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,18 +106,23 @@ START_TEST(the_shared_library_exports_every_function_of_the_header)
     while (fgets(line, sizeof line, names.output) != NULL && used + sizeof line < (1u << 20))
         used += (size_t)snprintf(exported + used, sizeof line, "%s", line);
     ck_assert_int_eq(finish(&names), 0);
-    char *header = read_text(HEADER);
+    glob_t headers;
     unsigned functions = 0;
-    for (char *at = header; (at = strstr(at, mark)) != NULL; functions++) {
-        char name[128];
-        char wanted[160];
-        at += sizeof mark - 1;
-        name_of_prototype(at, name, sizeof name);
-        (void)snprintf(wanted, sizeof wanted, " T %s@@CATENA_0\n", name);
-        ck_assert_msg(strstr(exported, wanted) != NULL, "%s is declared, not exported", name);
+    ck_assert_int_eq(glob(HEADERS "/catena*.h", 0, NULL, &headers), 0);
+    for (size_t i = 0; i < headers.gl_pathc; i++) {
+        char *header = read_text(headers.gl_pathv[i]);
+        for (char *at = header; (at = strstr(at, mark)) != NULL; functions++) {
+            char name[128];
+            char wanted[160];
+            at += sizeof mark - 1;
+            name_of_prototype(at, name, sizeof name);
+            (void)snprintf(wanted, sizeof wanted, " T %s@@CATENA_0\n", name);
+            ck_assert_msg(strstr(exported, wanted) != NULL, "%s is declared, not exported", name);
+        }
+        free(header);
     }
     ck_assert_uint_gt(functions, 50);
-    free(header);
+    globfree(&headers);
     free(exported);
 }
 END_TEST
