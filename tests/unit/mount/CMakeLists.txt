@@ -1,0 +1,5 @@
+if(TARGET catena_mount)
+  foreach(name mount_locks mount_meta mount_names)
+    catena_unit_test(${name} LIBS catena_mount)
+  endforeach()
+endif()

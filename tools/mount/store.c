@@ -1,0 +1,360 @@
+#include "tools/mount/store.h"
+
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/random.h>
+
+#include "base/contract.h"
+#include "base/daemon/log.h"
+#include "base/system/clock.h"
+#include "base/text.h"
+
+enum { LOG_EVERY_US = 100000, MD5_BYTES = 16 };
+
+static int errno_of(enum catena_status status)
+{
+    static const struct {
+        enum catena_status status;
+        int number;
+    } numbers[] = {
+        {CATENA_OK, 0},
+        {CATENA_NO_KEY, ENOENT},
+        {CATENA_CONDITION_FAILED, STORE_CONFLICT},
+        {CATENA_PROTECTED, EPERM},
+        {CATENA_HELD, EAGAIN},
+        {CATENA_CANCELLED, EINTR},
+        {CATENA_NO_BUCKET, ENODEV},
+        {CATENA_NO_SPACE, ENOSPC},
+        {CATENA_QUOTA, EDQUOT},
+        {CATENA_TOO_LARGE, EFBIG},
+        {CATENA_UNSUPPORTED, ENOTSUP},
+        {CATENA_INVALID, EACCES}, /* keys and sizes are checked before: rights remain */
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(numbers); i++)
+        if (numbers[i].status == status)
+            return numbers[i].number;
+    return EIO;
+}
+
+int store_errno(struct store *store, enum catena_status status)
+{
+    int error = errno_of(status);
+    store->is_unreachable = status == CATENA_TIMEOUT || status == CATENA_UNREACHABLE ||
+                            status == CATENA_OUTCOME_UNKNOWN;
+    if (error == 0 || error == ENOENT || error == STORE_CONFLICT || error == EAGAIN ||
+        error == EINTR)
+        return error;
+    uint64_t now_us = clock_monotonic_us();
+    if (now_us - store->logged_us >= LOG_EVERY_US) {
+        char quoted[1024];
+        store->logged_us = now_us;
+        log_warning("operation_failed", "status=%s why=%s", catena_status_name(status),
+                    log_quote(slice_of_text(catena_error_text()), quoted, sizeof quoted));
+    }
+    return error;
+}
+
+uint64_t store_random(void)
+{
+    uint64_t value = 0;
+    while (getrandom(&value, sizeof value, 0) != sizeof value)
+        INVARIANT(errno == EINTR);
+    return value;
+}
+
+static struct catena_op_options options_of(const struct store *store,
+                                           const struct catena_version *version)
+{
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    if (store->is_unreachable)
+        options.timeout_ms = MIN(store->timeout_ms, STORE_IMPATIENT_MS);
+    if (version != NULL) {
+        options.condition = version_equal(*version, (struct catena_version){0}) ? CATENA_IF_ABSENT
+                                                                                : CATENA_IF_VERSION;
+        options.version = *version;
+    }
+    return options;
+}
+
+/* ---- reading ---- */
+
+/* Releases the info. */
+static int take_object(int error, struct catena_info *info, struct object *ret_object)
+{
+    if (error == ENOENT)
+        *ret_object = (struct object){0};
+    if (error == 0)
+        *ret_object = (struct object){
+            .exists = true,
+            .version = info->version,
+            .size = info->size,
+            .checksum = info->checksum,
+            .mtime_ms = info->mtime_ms,
+            .meta = buf_copy(slice_of(info->meta, info->meta_length)),
+        };
+    catena_info_release(info);
+    return error == ENOENT ? 0 : error;
+}
+
+int store_stat(struct store *store, struct slice key, struct object *ret_object)
+{
+    struct catena_op_options options = options_of(store, NULL);
+    struct catena_info info = {0};
+    int error = store_errno(
+        store, catena_stat(store->client, store->bucket, key.data, key.length, &options, &info));
+    return take_object(error, &info, ret_object);
+}
+
+/* For calls that take no deadline of their own. */
+static int probe(struct store *store)
+{
+    struct object object = {0};
+    int error = store->is_unreachable ? store_stat(store, slice_of_text(PATH_OWN), &object) : 0;
+    object_release(&object);
+    return error;
+}
+
+int store_list(struct store *store, struct slice prefix, struct slice after, const char *delimiter,
+               uint32_t limit, struct catena_list *ret_list)
+{
+    int error = probe(store);
+    if (error != 0)
+        return error;
+    return store_errno(store, catena_list_with_meta(store->client, store->bucket, prefix.data,
+                                                    prefix.length, after.data, after.length,
+                                                    delimiter, limit, ret_list));
+}
+
+int store_find_directory(struct store *store, const struct path *path,
+                         struct store_directory *ret_directory)
+{
+    struct path prefix;
+    struct catena_list list = {0};
+    *ret_directory = (struct store_directory){0};
+    if (!path_prefix(path, &prefix))
+        return 0;
+    int error = store_list(store, path_slice(&prefix), (struct slice){0}, NULL, 2, &list);
+    for (size_t i = 0; error == 0 && i < list.count; i++) {
+        bool is_marker = list.items[i].key_length == prefix.length;
+        ret_directory->exists = true;
+        ret_directory->has_content |= !is_marker || list.items[i].size > 0;
+        if (is_marker)
+            ret_directory->marker = object_of_item(&list.items[i]);
+    }
+    catena_list_release(&list);
+    return error;
+}
+
+int store_open(struct store *store, struct slice key, uint64_t offset, uint64_t length,
+               struct catena_get_stream **ret_stream, struct object *ret_object)
+{
+    struct catena_op_options options = options_of(store, NULL);
+    struct catena_info info = {0};
+    *ret_stream = NULL;
+    int error = store_errno(store, catena_get_stream_open(store->client, store->bucket, key.data,
+                                                          key.length, offset, length, &options,
+                                                          ret_stream, &info));
+    return take_object(error, &info, ret_object);
+}
+
+int store_read(struct store *store, struct catena_get_stream *stream, void *bytes, size_t length)
+{
+    for (size_t done = 0, got = 0; done < length; done += got) {
+        int error = store_errno(
+            store, catena_get_stream_read(stream, (uint8_t *)bytes + done, length - done, &got));
+        if (error != 0)
+            return error == ENOENT ? ESTALE : error;
+        if (got == 0)
+            return EIO;
+    }
+    return 0;
+}
+
+/* ---- writing ---- */
+
+struct upload {
+    const struct store_put *put;
+    struct catena_op_options options;
+    EVP_MD_CTX *md5; /* NULL where it is forbidden: gateways make up an ETag then */
+    uint8_t *piece;
+    struct buf *meta;
+    struct catena_info info;
+};
+
+static int next_piece(struct upload *upload, uint64_t offset, size_t length)
+{
+    const struct store_put *put = upload->put;
+    int error = 0;
+    if (length == 0)
+        return 0;
+    if (put->read != NULL)
+        error = put->read(put->context, offset, upload->piece, length);
+    else
+        memcpy(upload->piece, (const uint8_t *)put->bytes + offset, length);
+    if (error == 0 && upload->md5 != NULL)
+        (void)EVP_DigestUpdate(upload->md5, upload->piece, length);
+    return error;
+}
+
+/* After the last piece. */
+static int make_meta(struct upload *upload)
+{
+    const struct store_put *put = upload->put;
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    char etag[2 * MD5_BYTES + 1] = "";
+    if (put->file == NULL)
+        return 0;
+    if (upload->md5 != NULL && EVP_DigestFinal_ex(upload->md5, digest, NULL) == 1)
+        for (size_t i = 0; i < MD5_BYTES; i++)
+            (void)text_format(etag + 2 * i, 3, "%02x", digest[i]);
+    upload->meta =
+        (put->is_move ? file_meta_move : file_meta_write)(put->key, put->file, put->old_meta, etag);
+    if (upload->meta == NULL)
+        return ENOSPC;
+    upload->options.meta = upload->meta->data;
+    upload->options.meta_length = upload->meta->length;
+    return 0;
+}
+
+static int put_whole(struct store *store, struct upload *upload)
+{
+    const struct store_put *put = upload->put;
+    int error = next_piece(upload, 0, put->size);
+    if (error == 0)
+        error = make_meta(upload);
+    if (error != 0)
+        return error;
+    return store_errno(store,
+                       catena_put(store->client, store->bucket, put->key.data, put->key.length,
+                                  upload->piece, put->size, &upload->options, &upload->info));
+}
+
+static int put_pieces(struct store *store, struct upload *upload)
+{
+    const struct store_put *put = upload->put;
+    struct catena_put_stream *stream = NULL;
+    int error =
+        store_errno(store, catena_put_stream_open(store->client, store->bucket, put->key.data,
+                                                  put->key.length, &upload->options, &stream));
+    for (uint64_t offset = 0; error == 0 && offset < put->size; offset += STORE_PIECE_BYTES) {
+        size_t length = MIN(put->size - offset, STORE_PIECE_BYTES);
+        error = next_piece(upload, offset, length);
+        if (error == 0)
+            error = store_errno(store, catena_put_stream_write(stream, upload->piece, length));
+    }
+    if (error == 0)
+        error = make_meta(upload);
+    if (error == 0)
+        error = store_errno(store, catena_put_stream_set_options(stream, &upload->options));
+    if (error == 0)
+        return store_errno(store, catena_put_stream_commit(stream, &upload->info));
+    catena_put_stream_abort(stream);
+    return error;
+}
+
+int store_put(struct store *store, const struct store_put *put, struct object *ret_object)
+{
+    /* A cluster that is back gets the whole time-out for what may be the only try. */
+    int error = probe(store);
+    if (error != 0)
+        return error;
+    struct upload upload = {
+        .put = put,
+        .options = options_of(store, &put->replaces),
+        .md5 = EVP_MD_CTX_new(),
+        .piece = mem_alloc(MIN(put->size, STORE_PIECE_BYTES)),
+    };
+    upload.options.token_low = put->token;
+    upload.options.fence = put->fence;
+    if (upload.md5 != NULL && EVP_DigestInit_ex(upload.md5, EVP_md5(), NULL) != 1) {
+        EVP_MD_CTX_free(upload.md5);
+        upload.md5 = NULL;
+    }
+    error = put->size <= STORE_PIECE_BYTES ? put_whole(store, &upload) : put_pieces(store, &upload);
+    if (error == 0)
+        *ret_object = (struct object){
+            .exists = true,
+            .version = upload.info.version,
+            .size = put->size,
+            .checksum = upload.info.checksum,
+            .mtime_ms = clock_wall_ms(),
+            .meta = buf_ref(upload.meta),
+        };
+    catena_info_release(&upload.info);
+    buf_unref(upload.meta);
+    mem_free(upload.piece);
+    EVP_MD_CTX_free(upload.md5);
+    return error == ENOENT ? STORE_CONFLICT : error;
+}
+
+int store_restamp(struct store *store, struct slice key, const struct object *object,
+                  struct buf *meta, struct object *ret_object)
+{
+    struct catena_op_options options = options_of(store, &object->version);
+    struct catena_info info = {0};
+    options.meta = meta->data;
+    options.meta_length = meta->length;
+    int error = store_errno(store, catena_restamp(store->client, store->bucket, key.data,
+                                                  key.length, true, &options, &info));
+    if (error == 0) {
+        *ret_object = *object;
+        ret_object->version = info.version;
+        ret_object->meta = buf_ref(meta);
+    }
+    catena_info_release(&info);
+    return error == ENOENT ? STORE_CONFLICT : error;
+}
+
+int store_delete(struct store *store, struct slice key, const struct catena_version *version)
+{
+    struct catena_op_options options = options_of(store, version);
+    return store_errno(
+        store, catena_delete(store->client, store->bucket, key.data, key.length, &options, NULL));
+}
+
+/* ---- space ---- */
+
+static void limit_to(uint64_t limit, uint64_t used, uint64_t *total, uint64_t *left)
+{
+    if (limit == 0)
+        return;
+    *total = MIN(*total, limit);
+    *left = MIN(*left, limit - MIN(used, limit));
+}
+
+/* Not every certificate may read the quotas; the cluster's space is the answer then. */
+static void apply_quota(struct store *store, struct store_space *space)
+{
+    struct catena_quota *quotas = NULL;
+    size_t count = 0;
+    if (catena_quotas_get(store->client, false, &quotas, &count) != CATENA_OK)
+        return;
+    for (size_t i = 0; i < count; i++) {
+        const struct catena_quota *quota = &quotas[i];
+        if (strcmp(quota->name, store->bucket) != 0)
+            continue;
+        limit_to(quota->bytes, quota->used_bytes, &space->total_bytes, &space->free_bytes);
+        limit_to(quota->objects, quota->used_objects, &space->total_objects, &space->free_objects);
+    }
+    free(quotas);
+}
+
+int store_space(struct store *store, struct store_space *ret_space)
+{
+    struct catena_cluster *cluster = NULL;
+    int error = probe(store);
+    if (error == 0)
+        error = store_errno(store, catena_cluster_get(store->client, &cluster));
+    if (error != 0)
+        return error;
+    uint32_t replicas = cluster->chain_count > 0 ? MAX(cluster->chains[0].replicas, 1) : 1;
+    *ret_space = (struct store_space){.total_objects = UINT32_MAX, .free_objects = UINT32_MAX};
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        ret_space->total_bytes += cluster->nodes[i].space_total / replicas;
+        ret_space->free_bytes += cluster->nodes[i].space_free / replicas;
+    }
+    catena_cluster_free(cluster);
+    apply_quota(store, ret_space);
+    return 0;
+}

@@ -1,0 +1,89 @@
+/* One bucket through the client library: the one place where its statuses become errno.
+ *
+ * Any thread. Everything blocks, and returns 0 or:
+ *
+ *   STORE_CONFLICT   the key is not as the condition says; never shown to a program
+ *   ENODEV           the bucket is gone
+ *   ENOSPC, EDQUOT   the cluster is full, a quota is reached
+ *   EACCES           the certificate does not allow it
+ *   EIO              no answer in time, or damage; an update may have happened
+ *
+ * A program gets only the number, so the library's sentence goes to the log. An object that is not
+ * there is no error. Objects that are returned are set on success only; release them. */
+#ifndef CATENA_TOOLS_MOUNT_STORE_H
+#define CATENA_TOOLS_MOUNT_STORE_H
+
+#include <errno.h>
+
+#include "tools/mount/file_meta.h"
+#include "tools/mount/path.h"
+
+enum { STORE_CONFLICT = EBADE, STORE_PIECE_BYTES = BOUND_CHUNK_BYTES };
+/* Each conflict is the success of another writer. After so many in a row the answer is EBUSY. */
+enum { STORE_TRIES = 1000 };
+/* The deadline from an operation that ran out of time to the next that does not. Requests wait for
+ * each other, here and in the kernel: each would add a whole time-out to those behind it. */
+enum { STORE_IMPATIENT_MS = 2000 };
+
+struct store {
+    struct catena_client *client;
+    const char *bucket;
+    uint32_t timeout_ms;
+    atomic_bool is_unreachable;
+    atomic_uint_fast64_t logged_us;
+};
+
+/* For the thread's last call of the library. */
+int store_errno(struct store *store, enum catena_status status);
+/* For identities and nonces. */
+uint64_t store_random(void);
+
+int store_stat(struct store *store, struct slice key, struct object *ret_object);
+/* With metadata. delimiter may be NULL. */
+int store_list(struct store *store, struct slice prefix, struct slice after, const char *delimiter,
+               uint32_t limit, struct catena_list *ret_list);
+
+struct store_directory {
+    bool exists;          /* by its marker, or by a key below it */
+    bool has_content;     /* removing the marker would not remove it, or would lose bytes */
+    struct object marker; /* release it */
+};
+int store_find_directory(struct store *store, const struct path *path,
+                         struct store_directory *ret_directory);
+
+/* *ret_stream is NULL if there is no object; catena_get_stream_close() ends it. */
+int store_open(struct store *store, struct slice key, uint64_t offset, uint64_t length,
+               struct catena_get_stream **ret_stream, struct object *ret_object);
+/* Exactly so many bytes. ESTALE: the object was replaced, and they are gone. */
+int store_read(struct store *store, struct catena_get_stream *stream, void *bytes, size_t length);
+
+struct store_put {
+    struct slice key;
+    struct catena_version replaces;   /* zeros: there must be no object */
+    uint64_t token;                   /* 0: none */
+    const struct catena_fence *fence; /* may be NULL */
+    uint64_t size;
+    const void *bytes; /* all of them, unless there is a function, which is asked in order */
+    int (*read)(void *context, uint64_t offset, void *bytes, size_t length);
+    void *context;
+    const struct file_meta *file; /* NULL: no metadata */
+    struct slice old_meta;
+    bool is_move; /* file_meta_move(), not file_meta_write() */
+};
+int store_put(struct store *store, const struct store_put *put, struct object *ret_object);
+/* Other metadata for exactly that object. */
+int store_restamp(struct store *store, struct slice key, const struct object *object,
+                  struct buf *meta, struct object *ret_object);
+/* version NULL: whichever is there. ENOENT: none is. */
+int store_delete(struct store *store, struct slice key, const struct catena_version *version);
+
+struct store_space {
+    uint64_t total_bytes; /* for users, so without the other replicas */
+    uint64_t free_bytes;
+    uint64_t total_objects;
+    uint64_t free_objects;
+};
+/* The cluster's, or the bucket's quota. */
+int store_space(struct store *store, struct store_space *ret_space);
+
+#endif

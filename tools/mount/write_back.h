@@ -1,0 +1,25 @@
+/* Changed files become objects, each in one put.
+ *
+ * The put has the condition that the object is the one that was changed. If another host was
+ * faster, what was appended here goes behind that host's bytes; any other change replaces them. */
+#ifndef CATENA_TOOLS_MOUNT_WRITE_BACK_H
+#define CATENA_TOOLS_MOUNT_WRITE_BACK_H
+
+#include "tools/mount/fs.h"
+
+/* These three: with the mutex and a claim on the inode; they wait. */
+
+/* 0: there are no changes any more, all is on every replica. After an error they stay. */
+int write_back(struct fs *fs, struct inode *inode);
+/* The file is again what the cluster has. Unless that has refused the bytes, a copy of them is left
+ * in the cache directory. The log says so. */
+void write_back_give_up(struct fs *fs, struct inode *inode, int error);
+/* Nobody is left to try again. A file whose close or fsync has failed is not tried again here: its
+ * program was told, and a late put could replace what was written since. */
+int write_back_finally(struct fs *fs, struct inode *inode);
+
+/* All files that have changes now. Returns the first error, also of those that were given up with
+ * nobody to tell. Without the mutex. */
+int write_back_all(struct fs *fs, bool is_final);
+
+#endif
