@@ -10,7 +10,7 @@ set -- "$build/bin"
 . "$(dirname "$0")/lib/daemons.sh"
 prefix="$work/prefix"
 cmake --install "$build" --prefix "$prefix" >"$work/install.log" 2>&1 || die "cmake --install: $(tail "$work/install.log")"
-for program in catena catena-master catena-node catena-bench catena-chaos; do
+for program in catena catena-master catena-node catena-bench catena-chaos catena-mount; do
     [ -x "$prefix/bin/$program" ] || complain "bin/$program is not installed"
     "$prefix/bin/$program" --version >/dev/null || complain "$program --version"
     "$prefix/bin/$program" --help >/dev/null || complain "$program --help"

@@ -34,6 +34,8 @@ package catena libnng1 bin/catena bin/catena-bench "$(manual catena)" share/bash
 package libcatena0 libnng1 'lib/.*libcatena.so.0'
 package libcatena-dev 'libcatena0 (= ' include/catena.h 'lib/.*libcatena.a' 'lib/.*pkgconfig/catena.pc'
 package catena-chaos catena-server bin/catena-chaos lib/catena/chaos-layer.so
+package catena-mount libfuse3 bin/catena-mount "$(manual catena-mount)"
+! dpkg-deb -f "$work"/debs/catena_*.deb Depends | grep fuse || complain "the command line depends on FUSE"
 servers="master node gateway"
 package catena-server librocksdb share/catena/alerts.yml share/catena/dashboard.json $(for name in $servers; do
     echo "bin/catena-$name lib/systemd/system/catena-$name.service share/doc/catena/catena-$name.conf.example"

@@ -62,7 +62,7 @@ endmacro()
 set(what "Catena keeps each object on several servers and loses none that it\nhas acknowledged.")
 set(same "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
 package(client catena net "object store: command line" "${what} This is the command catena, and a benchmark."
-        RECOMMENDS catena-server)
+        RECOMMENDS catena-server SUGGESTS catena-mount)
 package(server catena-server net "object store: servers"
         "${what} These are its masters, its storage nodes and its S3\ngateway, with units for systemd."
         DEPENDS adduser RECOMMENDS catena)
@@ -74,4 +74,8 @@ package(development libcatena-dev libdevel "object store: development files"
         DEPENDS "libcatena${PROJECT_VERSION_MAJOR} ${same}" RECOMMENDS "libnng-dev, libcbor-dev, libssl-dev, libxxhash-dev")
 package(chaos catena-chaos net "object store: breaks clusters of its own and judges them"
         "${what} This is a program that tries it." DEPENDS "catena-server ${same}" RECOMMENDS "iproute2, nftables")
+if(TARGET catena-mount)
+  package(mount catena-mount net "object store: buckets as directories"
+          "${what} This is the file system behind catena mount." DEPENDS fuse3 RECOMMENDS catena)
+endif()
 include(CPack)
