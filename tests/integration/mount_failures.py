@@ -1,0 +1,207 @@
+"""Killed and paused mounts, a cut network, no space, no bucket."""
+
+import contextlib
+import errno
+import fcntl
+import json
+import os
+import random
+import signal
+import struct
+import subprocess
+import threading
+import time
+import unittest
+
+from mount_harness import WORK, Mount, fails, keys, new_bucket, new_directory, put, run, s3, until
+
+MIB = 1 << 20
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.bucket = new_bucket()
+
+    def mount(self, *options, **more):
+        return self.enterContext(Mount(self.bucket, "--no-watch", *options, **more))
+
+
+class Quick(Case):
+    def test_killed_mount_loses_only_what_was_not_synced(self):
+        mount = self.mount()
+        synced = os.open(mount / "f", os.O_WRONLY | os.O_CREAT)
+        each = os.open(mount / "g", os.O_WRONLY | os.O_CREAT | os.O_SYNC)
+        os.write(synced, b"synced")
+        os.fsync(synced)
+        os.write(synced, b" or not")
+        os.write(each, b"each write")
+        mount.kill()
+        os.closerange(synced, synced + 1)  # ignores errors
+        os.closerange(each, each + 1)
+        self.assertEqual([s3.request("GET", self.bucket, key).body for key in "fg"], [b"synced", b"each write"])
+        self.assertEqual(os.listdir(mount.cache), [])
+
+    def test_terminated_mount_writes_back(self):
+        mount = self.mount()
+        with fails(errno.ENOTCONN), open(mount / "f", "wb", 0) as file:
+            file.write(b"still open")
+            mount.end()
+        self.assertEqual(s3.request("GET", self.bucket, "f").body, b"still open")
+
+    def begin_rename(self, old, new):
+        """Leaves what a mount does that dies after its first step (tools/mount/journal.h)."""
+        version = json.loads(run("catena", "stat", "--json", f"{self.bucket}/{old}"))["version"]
+        head = struct.pack(">BQQQQQI", 1, 7, *map(int, version.split(".")), 0, 0, len(old))
+        put(self.bucket, f".catena-mount/renames/{old}", head + (old + new).encode())
+
+    def test_next_mount_finishes_renames_and_spares_newer_files(self):
+        for key in ("file", "d/", "d/1", "d/sub/2", "rewritten", "overtaken"):
+            put(self.bucket, key, b"" if key == "d/" else key.encode())
+        for old, new in (("file", "moved"), ("d/", "e/"), ("rewritten", "never"), ("overtaken", "newer")):
+            self.begin_rename(old, new)
+        put(self.bucket, "rewritten", b"again")
+        put(self.bucket, "newer", b"newer")
+        mount = self.mount()
+        self.assertEqual(keys(self.bucket), ["e/", "e/1", "e/sub/2", "moved", "newer", "overtaken", "rewritten"])
+        self.assertEqual([(mount / name).read_text() for name in ("moved", "newer")], ["file", "newer"])
+
+    def test_vanished_bucket_is_an_error_until_it_is_back(self):
+        mount = self.mount()
+        with fails(errno.ENODEV), open(mount / "f", "wb", 0) as file:
+            file.write(b"precious")
+            self.assertEqual(s3.request("DELETE", self.bucket).status, 204)
+        until("a copy is kept", lambda: [p.read_text() for p in mount.cache.glob("unsaved-*")] == ["precious"])
+        self.assertEqual(s3.request("PUT", self.bucket).status, 200)
+        until("it works again", lambda: (mount / "g").write_text("x"))
+
+    def test_cache_keeps_its_size(self):
+        mount = self.mount("--cache-size=200KiB")
+        for i in range(8):
+            (mount / str(i)).write_bytes(bytes([i]) * 50_000)
+        until("closed files have left", lambda: mount.cached_bytes() == 200_000)
+        self.assertEqual((mount / "0").read_bytes(), bytes(50_000))
+
+    def test_cache_without_space_reads_on_and_refuses_writes(self):
+        cache = new_directory("cache")
+        run("mount", "-t", "tmpfs", "-o", "size=256k", "cache", cache)
+        self.addCleanup(run, "umount", "-l", cache)
+        content = os.urandom(2 * MIB + 5)
+        put(self.bucket, "large", content)
+        mount = self.mount(cache=cache)
+        (cache / "filling").write_bytes(bytes(200_000))
+        self.assertEqual((mount / "large").read_bytes(), content)
+        with fails(errno.ENOSPC), open(mount / "large", "ab", 0) as file:
+            file.write(b"more")
+        with fails(errno.ENOSPC):
+            (mount / "new").write_bytes(bytes(100_000))
+        os.rename(mount / "large", mount / "moved")
+        self.assertEqual(s3.request("GET", self.bucket, "moved").body, content)
+
+
+class Slow(Case):
+    def write_until(self, number, mount):
+        def is_refused():
+            try:
+                (mount / f"f{time.monotonic_ns()}").write_bytes(bytes(100_000))
+            except OSError as error:
+                return error.errno == number
+            return False
+
+        until(errno.errorcode[number], is_refused)
+
+    def test_full_cluster_fails_the_close_and_lets_delete(self):
+        mount = self.mount()
+        (mount / "old").write_text("old")
+        put(self.bucket, "unmarked/f")
+        space, filling = os.statvfs(WORK / "node-1"), WORK / "node-1/filling"
+        self.addCleanup(until, "there is space", lambda: (mount / "new").write_text("new"))
+        self.addCleanup(filling.unlink)
+        run("fallocate", "-l", str(space.f_bavail * space.f_frsize - 18 * MIB), filling)
+        self.write_until(errno.ENOSPC, mount)
+        with fails(errno.ENOSPC):
+            (mount / "old").write_bytes(bytes(MIB))
+        until("it is the old file again", lambda: (mount / "old").read_text() == "old")
+        run("rm", "-r", mount / "old", mount / "unmarked")
+
+    def test_quota_is_the_size_of_the_disk(self):
+        run("catena", "admin", "bucket-quota", self.bucket, "1MiB")
+        mount = self.mount()
+        space = os.statvfs(mount.path)
+        self.assertEqual(space.f_blocks * space.f_frsize, MIB)
+        self.write_until(errno.EDQUOT, mount)
+
+    def test_write_behind_tells_its_failures_at_sync(self):
+        mount = self.mount("--write-behind")
+        with open(mount / "f", "wb", 0) as file:
+            file.write(b"x")
+            self.assertEqual(s3.request("DELETE", self.bucket).status, 204)
+        until("it has failed", lambda: mount.says("changes_not_saved"))
+        with self.assertRaisesRegex(AssertionError, "No such device"):
+            run("sync", mount.path)
+
+    def test_cut_network_gives_errors_and_lets_kill(self):
+        hasty, patient = self.mount("--timeout=2s"), self.mount("--timeout=10m")
+        (hasty / "f").write_text("x")
+        script = "import sys; f = open(sys.argv[1], 'wb', 0); f.write(b'x'); print(flush=True); input()"
+        writer = self.enterContext(
+            subprocess.Popen(["python3", "-c", script, patient / "w"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        )
+        writer.stdout.readline()
+        run("ip", "link", "set", "lo", "down")
+        try:
+            with fails(errno.EIO):
+                (hasty / "f").read_text()
+            with fails(errno.EIO):
+                os.listdir(hasty.path)
+            for number in (signal.SIGKILL, signal.SIGTERM):
+                reader = subprocess.Popen(["cat", patient / "f"])
+                with self.assertRaises(subprocess.TimeoutExpired):
+                    reader.wait(1)
+                reader.send_signal(number)
+                self.assertEqual(reader.wait(30), -number)
+            writer.terminate()  # it has a file to write back on its way out
+            writer.wait(30)
+        finally:
+            run("ip", "link", "set", "lo", "up")
+        until("it works again", lambda: (hasty / "w").read_text() == (patient / "f").read_text() == "x")
+
+    def test_paused_holder_cannot_write(self):
+        paused, other = self.mount("--lock-ttl=3s"), self.mount()
+        (paused / "f").write_text("0")
+        with fails(errno.EIO), open(paused / "f", "r+b", 0) as late:
+            fcntl.lockf(late, fcntl.LOCK_EX)
+            late.write(b"late")
+            paused.process.send_signal(signal.SIGSTOP)
+            with open(other / "f", "r+b", 0) as file:
+                fcntl.lockf(file, fcntl.LOCK_EX)
+                file.write(b"next")
+            paused.process.send_signal(signal.SIGCONT)
+            with fails(errno.EIO):
+                (paused / "f-journal").write_text("late")
+        self.assertEqual([(mount / "f").read_text() for mount in (paused, other)], ["next"] * 2)
+        (paused / "f").write_text("free again")
+
+    def test_renames_survive_kills_at_any_moment(self):
+        def wander(path):
+            with contextlib.suppress(OSError):
+                while True:
+                    for name in os.listdir(path):
+                        os.rename(path / name, path / f"{name[0]}{int(name[1:]) + 1}")
+
+        wanted = {str(i): f"content {i}" for i in range(8)}
+        put(self.bucket, "f0", b"file")
+        for name, content in wanted.items():
+            put(self.bucket, f"d0/{name}", content.encode())
+        mount, halfway = self.mount(), 0
+        for _ in range(60):
+            thread = threading.Thread(target=wander, args=[mount.path])
+            thread.start()
+            thread.join(random.uniform(0.01, 0.2))
+            mount.kill()
+            thread.join()
+            halfway += len({key.split("/")[0] for key in keys(self.bucket) if key[0] != "."}) > 2
+            mount = self.mount()
+            directory, file = sorted(mount.path.iterdir())
+            self.assertEqual(({p.name: p.read_text() for p in directory.iterdir()}, file.read_text()), (wanted, "file"))
+            self.assertEqual(keys(self.bucket, ".catena-mount/renames/"), [])
+        self.assertGreater(halfway, 0)
