@@ -4,7 +4,7 @@
 # If the directory's README.md has a table "| floor | files |", top floor first, nobody uses a floor above his own.
 set -u
 . tests/style/sources.sh
-[ $# -gt 0 ] || set -- chainnode/core tools/gateway
+[ $# -gt 0 ] || set -- chainnode/core tools/gateway tools/mount
 bad=0
 for directory in "$@"; do
     floors=$(sed -n '/^| floor | files |/,/^$/p' "$directory/README.md" 2>/dev/null | tail -n +3)

@@ -34,7 +34,7 @@ compare() {
     done
 }
 
-for program in catena-master catena-node catena-gateway catena-bench catena-chaos; do
+for program in catena-master catena-node catena-gateway catena-bench catena-chaos catena-mount; do
     [ -x "$bin/$program" ] || continue
     options=$(help $program)
     # Only commands of catena-chaos have options.
