@@ -48,8 +48,11 @@ int paused_holder_main(const char *masters, const char *bucket);
 /* The text of the failure has to contain `words`. */
 #define FAILS(status, words, call) expect_status(__FILE__, __LINE__, (call), (status), (words))
 #define EVENTUALLY(condition)                                                                      \
-    for (uint64_t began_us = now_us(); !(condition);)                                              \
-    pause_or_fail(__FILE__, __LINE__, began_us, #condition)
+    do {                                                                                           \
+        uint64_t began_us = now_us();                                                              \
+        while (!(condition))                                                                       \
+            pause_or_fail(__FILE__, __LINE__, began_us, #condition);                               \
+    } while (false)
 
 void expect_status(const char *file, int line, enum catena_status status,
                    enum catena_status expected, const char *words);
