@@ -63,7 +63,6 @@ bool explain_outcome(const struct op *op, const struct cl_result *result, struct
 {
     enum err err = result->err;
     bool is_append = op->in.kind == CL_OP_PUT && op->in.step == WIRE_PUT_APPEND;
-    bool is_protect = op->in.kind == CL_OP_PUT && op->in.step == WIRE_PUT_PROTECT;
     bool was_refused = op->last_err == err; /* before admission: it is no outcome */
     if (err == ERR_PROTECTED && result->protection != 0)
         explain_protected(result, text);
@@ -86,9 +85,6 @@ bool explain_outcome(const struct op *op, const struct cl_result *result, struct
                     BOUND_PARTS, BOUND_INLINE_BYTES);
     else if (err == ERR_UNSUPPORTED && is_append)
         text_append(text, "nothing can be appended to an encrypted object; use another key");
-    else if (err == ERR_INVALID && is_protect)
-        text_append(text, "a delete marker has no retention or legal hold, and a retention has "
-                          "to end in the future; check the version and the date");
     else
         return false;
     return true;

@@ -39,7 +39,8 @@ CATENA_API enum catena_status catena_bucket_object_lock_get(struct catena_client
                                                             struct catena_object_lock *ret_lock);
 
 /* Of the newest version, or options->id. CATENA_PROTECTED: it would be shortened, taken away or
- * given another mode. CATENA_INVALID: the date has passed, or the bucket has no object lock. */
+ * given another mode. CATENA_INVALID: the date has passed, or the bucket has no object lock.
+ * CATENA_NO_KEY also for a delete marker. */
 CATENA_API enum catena_status catena_retention_set(struct catena_client *client, const char *bucket,
                                                    const void *key, size_t key_length,
                                                    enum catena_retention mode, uint64_t until_ms,
