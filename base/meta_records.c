@@ -64,12 +64,9 @@ bool meta_keeps_content(struct slice before, struct slice after)
     bool is_fixed[UINT8_MAX + 1] = {false};
     if (slice_equal(before, after))
         return true;
-    if (meta_is_sealed(before) != meta_is_sealed(after) || !note_kinds(before, is_fixed))
+    if (meta_is_sealed(before) != meta_is_sealed(after) || !note_kinds(before, is_fixed) ||
+        !note_kinds(after, is_fixed))
         return false;
-    bool had_etag = is_fixed[META_RECORD_ETAG];
-    if (!note_kinds(after, is_fixed))
-        return false;
-    is_fixed[META_RECORD_ETAG] = had_etag;
     is_fixed[META_RECORD_TAG] = is_fixed[META_RECORD_PRIVATE] = is_fixed[META_RECORD_PUBLIC] =
         false;
     for (unsigned kind = 0; kind <= UINT8_MAX; kind++)

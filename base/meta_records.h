@@ -16,7 +16,7 @@ enum { META_RECORD_ETAG = 1, META_RECORD_TAG = 5, META_RECORD_PRIVATE = 6, META_
 /* Reads one after the other; begin with *offset 0. False: there are no more whole ones. */
 bool meta_records_next(struct slice meta, size_t *offset, unsigned *ret_kind,
                        struct slice *ret_bytes);
-/* Do they differ in nothing but tags, ACL, and an ETag where there was none? All else may be needed
+/* Do they differ in nothing but tags and ACL? All else may be needed
  * to read the value: keys that it is encrypted with lie there. Metadata of another form have to be
  * equal. */
 bool meta_keeps_content(struct slice before, struct slice after);

@@ -29,6 +29,7 @@ void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
     cn_proof_drop(core, chain);
     cn_counts_drop(chain, 0);
     mem_free(chain->twin);
+    mem_free(chain->sweep);
     map_release(&chain->sessions);
     mem_free(chain);
 }
@@ -68,6 +69,8 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     core->polls_due_us = 0;
     cn_claim_leases_drop(core, chain);
     chain->sweep_us = 0;
+    mem_free(chain->sweep);
+    chain->sweep = NULL;
     cn_source_end(chain);
     if (!PLANTED(R7_OLD_MARK_KEPT))
         chain->predecessor_stable = 0;

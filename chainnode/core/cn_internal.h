@@ -263,6 +263,14 @@ struct cn_claim_leases {
     uint64_t due_us;    /* none of them needs a look before */
 };
 
+/* How far a head has looked through the locks, fences and ledgers of a chain. */
+struct cn_sweep {
+    struct cn_key cursor;
+    uint64_t bytes;   /* of the histories so far */
+    uint64_t largest; /* the bucket with the most of them */
+    uint64_t largest_bytes;
+};
+
 struct cn_chain {
     uint32_t id;
     struct cn_row row;  /* newest active one */
@@ -313,8 +321,9 @@ struct cn_chain {
     uint64_t session_floor;     /* applied */
     uint64_t session_floor_accepted;
     struct cn_claim_leases claim_leases;
-    uint64_t sweep_us;    /* at the head: when locks, history and fences are looked through next */
-    uint64_t changed_lsn; /* of the newest committed entry that a history has (R56) */
+    uint64_t sweep_us; /* at the head: when locks, history and fences are looked through next */
+    struct cn_sweep *sweep; /* owned: one that is under way */
+    uint64_t changed_lsn;   /* of the newest committed entry that a history has (R56) */
 
     struct cn_successor successor;
     struct cn_predecessor predecessor;
@@ -547,6 +556,7 @@ struct cn_core {
     uint32_t claims_count;  /* with a lease here */
     struct list_node polls; /* requests for changes that wait */
     uint32_t polls_count;
+    uint32_t polls_left;   /* so many at the front still wait for their look */
     uint64_t polls_due_us; /* none of them needs a look before */
 
     struct list_node lists;

@@ -307,7 +307,7 @@ uint64_t cn_core_deadline_us(const struct cn_core *core)
 {
     if (core->is_dead)
         return UINT64_MAX;
-    if (core->is_reading)
+    if (core->is_reading || core->polls_left > 0)
         return core->now_us;
     uint64_t deadline = core->next_beat_us;
     if (core->next_idle_us < deadline)

@@ -139,6 +139,8 @@ enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint6
     struct cn_object_state row;
     enum err err = change_row(core, chain, bucket, number, &row);
     struct slice value = buf_slice(row.payload);
+    if (err == ERR_OK && !row.exists)
+        err = ERR_NOT_FOUND;
     if (err == ERR_OK &&
         (value.length < CHANGE_FIXED_BYTES || value.length > CHANGE_FIXED_BYTES + BOUND_KEY_BYTES))
         err = ERR_CORRUPT;

@@ -17,7 +17,8 @@ struct cn_ledger {
 /* After every entry with lsn <= limit; {1, 1, 0} if there has been no change. */
 enum err cn_ledger_get(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                        uint64_t limit, struct cn_ledger *ret_ledger);
-/* One that a ledger names; ERR_CORRUPT if it is not there. Its key is valid until the next step. */
+/* One that a ledger names; ERR_NOT_FOUND if it is not there. Its key is valid until the next step.
+ */
 enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                        uint64_t number, struct wire_change *ret_change);
 /* What a change of that key counts in a ledger. */

@@ -158,6 +158,8 @@ struct cn_entry *cn_index_version(const struct cn_core *core, const struct cn_ch
                                   uint64_t bucket, struct slice key, struct origin id,
                                   uint64_t limit)
 {
+    id = wire_id_of(
+        id); /* as in the key of a row: else the row would be taken for the newest state */
     struct cn_entry *at =
         map_get(&core->keys[CN_INDEX_VERSION], hash_of_version(chain->id, bucket, key, id));
     while (at != NULL &&

@@ -13,6 +13,7 @@
 enum {
     READ_MAX = 2048, /* changes looked at for one answer: a prefix may match none of millions */
     KEYS_BYTES_MAX = 262144, /* of one answer: with the cursors it fits a frame */
+    STEP_WORK = 2048,
 };
 
 struct poll {
@@ -113,7 +114,7 @@ static enum err read_chain(struct cn_core *core, const struct cn_chain *chain,
         struct wire_change change;
         err = cn_change_get(core, chain, request->bucket, cursor->next, &change);
         if (err != ERR_OK)
-            return err;
+            return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
         if (!slice_starts_with(change.key, request->prefix) ||
             !cn_has_key(core, chain, request->bucket, change.key))
             continue;
@@ -168,8 +169,9 @@ static void look_again(struct cn_core *core, uint64_t at_us)
         core->polls_due_us = at_us;
 }
 
-/* Answers and frees it, or notes when it needs the next look. */
-static void try_poll(struct cn_core *core, struct poll *poll)
+/* Answers and frees it, or notes when it needs the next look. Returns how many chains and changes
+ * it has looked at. */
+static uint32_t try_poll(struct cn_core *core, struct poll *poll)
 {
     const struct wire_changes *request = &poll->message.u.changes;
     bool has_limit = request->limit != 0 && request->limit < BOUND_LIST_ITEMS;
@@ -181,37 +183,55 @@ static void try_poll(struct cn_core *core, struct poll *poll)
         err = check_chains(core, request, &chain, &is_undecided);
     if (err == ERR_OK && !is_undecided)
         err = read_chains(core, poll, &answer);
+    uint32_t work = request->cursors_count + answer.read;
     if (core->is_dead)
-        return;
+        return work;
     bool is_due = answer.count > 0 || answer.is_truncated || poll->until_us <= core->now_us;
     if (err == ERR_OK && (is_undecided || !is_due)) {
         look_again(core, core->lease_until_us); /* R16 */
         if (!is_undecided)
             look_again(core, poll->until_us);
-        return;
+        return work;
     }
     if (err == ERR_OK)
         reply(core, poll, &answer);
     else
         cn_read_refuse(core, poll->conn, request->request, err, chain);
     poll_free(core, poll);
+    return work;
 }
 
+/* In turn, and only some in one step: thousands of watchers must not hold up the node's chains. */
 void cn_polls_retry(struct cn_core *core)
 {
-    if (core->now_us < core->polls_due_us)
-        return;
-    core->polls_due_us = UINT64_MAX;
-    LIST_FOREACH_SAFE (node, &core->polls) {
-        if (!core->is_dead)
-            try_poll(core, CONTAINER_OF(node, struct poll, node));
+    if (core->polls_due_us <= core->now_us) {
+        core->polls_due_us = UINT64_MAX;
+        core->polls_left = core->polls_count;
     }
+    for (uint32_t work = 0; core->polls_left > 0 && work < STEP_WORK && !core->is_dead;
+         core->polls_left--) {
+        struct list_node *first = list_first(&core->polls);
+        if (first == NULL)
+            continue;
+        list_remove(first);
+        list_append(&core->polls, first);
+        work += try_poll(core, CONTAINER_OF(first, struct poll, node));
+    }
+}
+
+/* Each chain once: that bounds what a request can cost. */
+static bool is_well_formed(const struct wire_changes *request)
+{
+    for (uint32_t i = 1; i < request->cursors_count; i++)
+        if (request->cursors[i].chain <= request->cursors[i - 1].chain)
+            return false;
+    return request->cursors_count > 0 && request->history != 0;
 }
 
 void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_changes *request = &event->message->u.changes;
-    if (request->cursors_count == 0 || request->history == 0) {
+    if (!is_well_formed(request)) {
         cn_refuse(core, event->conn, request->request, ERR_INVALID, NULL, NULL);
         return;
     }
@@ -235,5 +255,5 @@ void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
     poll->until_us = core->now_us + wait_ms * 1000;
     list_append(&core->polls, &poll->node);
     core->polls_count++;
-    try_poll(core, poll);
+    (void)try_poll(core, poll);
 }

@@ -137,6 +137,7 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
               .multi = has_multi ? request->multi : (struct id128){0}},
     };
     if (is_that) {
+        admission.match = wire_id_of(request->match);
         admission.seen = (struct origin){.epoch = request->multi.high,
                                          .lsn = request->multi.low & ~WIRE_IF_OLDER_BIT};
         admission.if_older = (request->multi.low & WIRE_IF_OLDER_BIT) != 0;

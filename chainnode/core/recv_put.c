@@ -16,6 +16,7 @@
 #include "chainnode/core/session.h"
 #include "chainnode/core/token.h"
 #include "chainnode/core/upload_state.h"
+#include "wire/version_id.h"
 
 /* Chunks that the update consumes; no payload then. */
 static enum err check_chunks(const struct wire_forward *f)
@@ -90,7 +91,7 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_object_state *newest, struct cn_object_state *ret_older,
                        struct buf **ret_manifest)
 {
-    struct origin id = {.epoch = put->multi.high, .lsn = put->multi.low};
+    struct origin id = wire_id_of((struct origin){put->multi.high, put->multi.low});
     enum err err = cn_fence_check(core, chain, admission);
     if (err != ERR_OK)
         return err;

@@ -1,4 +1,5 @@
 /* The changes of a watched bucket (R56). */
+#include "chainnode/core/spaces.h"
 #include "tests/scenario/chain/fixture.h"
 #include "wire/version_id.h"
 
@@ -218,6 +219,37 @@ START_TEST(the_halves_of_a_chain_tell_each_change_once)
 }
 END_TEST
 
+START_TEST(a_change_that_is_lost_is_an_error_and_does_not_keep_the_others)
+{
+    reconfigure("1");
+    put_keys(0, 3);
+    uint8_t key[20] = {[19] = 2};
+    bytes_put_u64(key + 4, cn_in_space(CN_SPACE_CHANGES, WORLD_BUCKET));
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_delete(batch, CN_FAMILY_OBJECTS, slice_of(key, sizeof key));
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_batch_free(batch);
+    world->are_disks_broken = true;
+    assert_refused(world, from(1), ERR_CORRUPT);
+    world_advance(world, WORLD_HISTORY_MS * 1300);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, 0), 4 + 1); /* objects, the ledger */
+}
+END_TEST
+
+START_TEST(many_watchers_are_answered_over_several_steps)
+{
+    enum { WATCHERS = 200, CHANGES = 100 };
+    uint64_t first = world->next_request + 1;
+    for (unsigned i = 0; i < WATCHERS; i++)
+        ask(0, 1, (struct wire_changes){.wait_ms = BOUND_POLL_MS});
+    for (unsigned i = 0; i < CHANGES; i++)
+        world_put(world, 0, "a", "1");
+    world_advance(world, 100000);
+    for (unsigned i = 0; i < WATCHERS; i++)
+        ck_assert_uint_gt(changed(first + i).items_count, 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -231,6 +263,8 @@ int main(void)
         a_change_that_no_history_has_delays_the_map,
         history_survives_a_copy_beside_its_trimming_and_a_power_cut,
         the_halves_of_a_chain_tell_each_change_once,
+        a_change_that_is_lost_is_an_error_and_does_not_keep_the_others,
+        many_watchers_are_answered_over_several_steps,
     };
     return fixture_run("chain_history", tests, ARRAY_COUNT(tests), set_up);
 }

@@ -262,6 +262,35 @@ START_TEST(nothing_new_is_ordered_below_its_level)
 }
 END_TEST
 
+START_TEST(no_lease_ends_while_none_can_be_renewed)
+{
+    claim(1, 0);
+    world->rows[0].write_floor = 2;
+    reconfigure("1");
+    assert_refused(world, renew(1), ERR_WRITE_FLOOR);
+    world_advance(world, 2 * TTL_US);
+    ck_assert_str_eq(queue(), "1*");
+}
+END_TEST
+
+START_TEST(a_new_head_finds_more_locks_than_it_reads_in_a_round)
+{
+    static char key[16];
+    world->are_disks_broken = true; /* only that the sums are not counted after each step */
+    world->judged_every = 1000;
+    for (unsigned i = 0; i < 5000; i++) {
+        name = text_format(key, sizeof key, "k%u", i);
+        step(WIRE_LOCK_CLAIM, 1, 0);
+        if (i % 100 == 99)
+            world_run(world);
+    }
+    reconfigure("2");
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_OBJECTS, 0), 5000);
+    world_advance(world, TTL_US + 2500000);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_OBJECTS, 0), 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -276,6 +305,8 @@ int main(void)
         a_split_takes_a_lock_with_its_key_and_a_fence_to_both_halves,
         limits_are_kept,
         nothing_new_is_ordered_below_its_level,
+        no_lease_ends_while_none_can_be_renewed,
+        a_new_head_finds_more_locks_than_it_reads_in_a_round,
     };
     return fixture_run("chain_locks", tests, ARRAY_COUNT(tests), NULL);
 }

@@ -12,7 +12,7 @@ enum {
 
 static void set_up(void)
 {
-    expect(world_put(world, 0, "old", "of before"), ERR_OK);
+    expect(send_put("old", slice_of_text("of before"), (struct wire_put){0}), ERR_OK);
     world->versioning = WIRE_VERSIONING_ON;
     world->object_lock = true;
     world->time_ms = NOW_MS;
@@ -264,6 +264,25 @@ START_TEST(the_map_on_the_disk_has_the_lock_for_masters_that_are_restored)
 }
 END_TEST
 
+START_TEST(an_id_with_the_bit_of_a_marker_sees_a_hold_that_is_under_way)
+{
+    put("old", 0);
+    protect("old", WIRE_ID_NULL, WIRE_PROTECT_SET_HOLD | HOLD, 0, false);
+    struct wire_put amend = {.step = WIRE_PUT_AMEND,
+                             .multi.low = wire_id_with_marker(WIRE_ID_NULL).lsn};
+    expect(send_put("old", slice_of(NULL, 0), amend), ERR_OK);
+    expect(remove_version("old", WIRE_ID_NULL, false), ERR_PROTECTED);
+}
+END_TEST
+
+START_TEST(a_version_without_metadata_gets_tags_and_no_etag)
+{
+    put("a", HOLD);
+    expect(restamp(BYTES("S3\0\1\1\0\1e")), ERR_PROTECTED);
+    expect(restamp(BYTES("S3\0\1\5\0\3tag")), ERR_OK);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -280,6 +299,8 @@ int main(void)
         protection_survives_a_copy_and_a_power_cut,
         a_split_moves_protected_versions,
         the_map_on_the_disk_has_the_lock_for_masters_that_are_restored,
+        an_id_with_the_bit_of_a_marker_sees_a_hold_that_is_under_way,
+        a_version_without_metadata_gets_tags_and_no_etag,
     };
     return fixture_run("chain_retention", tests, ARRAY_COUNT(tests), set_up);
 }
