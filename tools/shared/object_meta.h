@@ -7,26 +7,26 @@
 #ifndef CATENA_TOOLS_SHARED_OBJECT_META_H
 #define CATENA_TOOLS_SHARED_OBJECT_META_H
 
-#include "base/slice.h"
+#include "base/meta_records.h"
 
 enum { GW_META_BYTES_MAX = 8192, GW_USER_META_BYTES_MAX = 2048 };
 /* Of an object; characters, not bytes. */
 enum { GW_TAGS_OBJECT_MAX = 10, GW_TAG_KEY_MAX = 128, GW_TAG_VALUE_MAX = 256 };
 
 enum gw_record {
-    GW_RECORD_ETAG = 1,
-    GW_RECORD_CHECKSUM = 2,      /* kind, text */
-    GW_RECORD_USER = 3,          /* name, NUL, value */
-    GW_RECORD_CHECKSUM_TYPE = 4, /* only if not FULL_OBJECT */
-    GW_RECORD_TAG = 5,           /* key, NUL, value */
-    GW_RECORD_PRIVATE = 6,       /* no bytes */
-    GW_RECORD_CLASS = 7,         /* only if not STANDARD */
-    GW_RECORD_SEALED = 8,        /* sealed_meta.h */
-    GW_RECORD_PUBLIC = 9,        /* no bytes */
-    GW_RECORD_PROTECTION = 10,   /* of an upload alone: mode, legal hold, u64 until_ms */
-    GW_RECORD_MIRROR = 14,       /* tools/catena/mirror_cluster.c; others drop it */
-    GW_RECORD_FILE = 15,         /* tools/mount/file_meta.h; others drop it */
-    GW_RECORD_CONTENT = 16,      /* and on: the content headers, see below */
+    GW_RECORD_ETAG = META_RECORD_ETAG,
+    GW_RECORD_CHECKSUM = 2,                  /* kind, text */
+    GW_RECORD_USER = 3,                      /* name, NUL, value */
+    GW_RECORD_CHECKSUM_TYPE = 4,             /* only if not FULL_OBJECT */
+    GW_RECORD_TAG = META_RECORD_TAG,         /* key, NUL, value */
+    GW_RECORD_PRIVATE = META_RECORD_PRIVATE, /* no bytes */
+    GW_RECORD_CLASS = 7,                     /* only if not STANDARD */
+    GW_RECORD_SEALED = 8,                    /* sealed_meta.h */
+    GW_RECORD_PUBLIC = META_RECORD_PUBLIC,   /* no bytes */
+    GW_RECORD_PROTECTION = 10, /* of an upload alone: mode, legal hold, u64 until_ms */
+    GW_RECORD_MIRROR = 14,     /* tools/catena/mirror_cluster.c; others drop it */
+    GW_RECORD_FILE = 15,       /* tools/mount/file_meta.h; others drop it */
+    GW_RECORD_CONTENT = 16,    /* and on: the content headers, see below */
 };
 
 /* User metadata by which `catena mirror` knows its copies at a server of S3. */
@@ -58,8 +58,11 @@ void gw_records_seal(struct gw_record_writer *writer);
 /* Whether metadata has this form, version 1; a user of the client library may keep anything. */
 bool gw_records_are_in(struct slice meta);
 /* Reads one after the other; begin with *offset 0. False: there are no more whole ones. */
-bool gw_records_next(struct slice meta, size_t *offset, unsigned *ret_kind,
-                     struct slice *ret_bytes);
+static inline bool gw_records_next(struct slice meta, size_t *offset, unsigned *ret_kind,
+                                   struct slice *ret_bytes)
+{
+    return meta_records_next(meta, offset, ret_kind, ret_bytes);
+}
 /* Parts the bytes of USER and TAG. False: they are damaged. */
 bool gw_records_split(struct slice bytes, struct slice *ret_name, struct slice *ret_value);
 
