@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "client/include/catena.h"
 #include "tools/chaos/crew.h"
-#include "tools/chaos/s3_client.h"
+#include "tools/shared/s3_client.h"
 
 enum {
     LOAD_KEY_BYTES = PROGRESS_KEY_BYTES,

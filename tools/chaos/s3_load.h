@@ -10,7 +10,7 @@
 
 #include "base/prng.h"
 #include "tools/chaos/crew.h"
-#include "tools/chaos/s3_client.h"
+#include "tools/shared/s3_client.h"
 
 enum { S3_WORKERS_MAX = 48, S3_KEY_SIZE = PROGRESS_KEY_BYTES };
 

@@ -1,4 +1,4 @@
-#include "tools/chaos/s3_http.h"
+#include "tools/shared/s3_http.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -66,19 +66,23 @@ void http_release(struct http *http)
 void http_answer_init(struct http_answer *answer)
 {
     *answer = (struct http_answer){0};
+    text_init(&answer->fields);
     text_init(&answer->body);
 }
 
 void http_answer_release(struct http_answer *answer)
 {
+    text_release(&answer->fields);
     text_release(&answer->body);
 }
 
 /* ---- the connection ---- */
 
 /* False: it is too late, or the socket is broken. */
-static bool wait_for(const struct http *http, short events)
+static bool wait_for(struct http *http, short events)
 {
+    if (http->server->is_patient)
+        http->until_us = clock_monotonic_us() + http->server->timeout_ms * 1000ull;
     for (;;) {
         uint64_t now_us = clock_monotonic_us();
         if (now_us >= http->until_us)
@@ -300,6 +304,15 @@ static const char *value_of(const char *line, const char *name)
     return line + length + 1 + strspn(line + length + 1, " \t");
 }
 
+const char *http_answer_field(const struct http_answer *answer, const char *name)
+{
+    const struct text *fields = &answer->fields;
+    const char *value = NULL;
+    for (size_t at = 0; at < fields->length && value == NULL; at += strlen(fields->data + at) + 1)
+        value = value_of(fields->data + at, name);
+    return value;
+}
+
 static void take_field(const char *line, struct head *head, struct http_answer *answer)
 {
     const char *value = value_of(line, "content-length");
@@ -322,6 +335,7 @@ static bool read_head(struct http *http, struct head *head, struct http_answer *
     char line[LINE_BYTES];
     static const char version[] = "HTTP/1.";
     *head = (struct head){0};
+    text_clear(&answer->fields);
     answer->etag[0] = '\0';
     answer->version[0] = '\0';
     if (!read_line(http, line) || strncmp(line, version, sizeof version - 1) != 0 ||
@@ -335,6 +349,7 @@ static bool read_head(struct http *http, struct head *head, struct http_answer *
         if (line[0] == '\0')
             return answer->status >= 100;
         take_field(line, head, answer);
+        text_append_bytes(&answer->fields, slice_of(line, strlen(line) + 1));
     }
     return false;
 }

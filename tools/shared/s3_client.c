@@ -1,4 +1,4 @@
-#include "tools/chaos/s3_client.h"
+#include "tools/shared/s3_client.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -98,23 +98,65 @@ static void append_path(const struct s3 *s3, const struct s3_request *request, s
     }
 }
 
-static void sign(const struct s3 *s3, const struct s3_request *request, const char *path,
-                 const struct stamp *stamp, const char *hash, char signature[SIGV4_HEX_SIZE])
+static int by_name(const void *a, const void *b)
 {
-    const struct s3_target *target = s3->target;
+    return strcmp(((const struct s3_header *)a)->name, ((const struct s3_header *)b)->name);
+}
+
+/* As it is signed: one blank between its words, none around them. */
+static void append_canonical(struct text *out, const struct s3_header *header)
+{
+    const char *at = header->value + strspn(header->value, " \t");
+    text_append(out, "%s:", header->name);
+    while (*at != '\0') {
+        size_t word = strcspn(at, " \t");
+        const char *next = at + word + strspn(at + word, " \t");
+        text_append(out, "%.*s%s", (int)word, at, *next != '\0' ? " " : "");
+        at = next;
+    }
+    text_append(out, "\n");
+}
+
+/* The headers that are signed, and the signature. */
+static void append_signed(const struct s3_target *target, const struct s3_request *request,
+                          const char *path, const struct stamp *stamp, const char *hash,
+                          struct text *head)
+{
+    const struct s3_header own[] = {
+        {"host", target->host}, {"x-amz-content-sha256", hash}, {"x-amz-date", stamp->time}};
+    size_t count = sizeof own / sizeof own[0];
+    struct s3_header *headers = mem_alloc((count + request->header_count) * sizeof *headers);
+    memcpy(headers, own, sizeof own);
+    for (size_t i = 0; i < request->header_count; i++)
+        headers[count++] = request->headers[i];
+    qsort(headers, count, sizeof *headers, by_name);
+
     uint8_t key[32];
+    char signature[SIGV4_HEX_SIZE];
     struct text canonical;
+    struct text names;
     text_init(&canonical);
-    text_append(&canonical,
-                "%s\n%s\n%s\nhost:%s\nx-amz-content-sha256:%s\nx-amz-date:%s\n\n"
-                "host;x-amz-content-sha256;x-amz-date\n%s",
-                request->method, path, request->query == NULL ? "" : request->query, target->host,
-                hash, stamp->time, hash);
+    text_init(&names);
+    text_append(&canonical, "%s\n%s\n%s\n", request->method, path,
+                request->query == NULL ? "" : request->query);
+    for (size_t i = 0; i < count; i++) {
+        append_canonical(&canonical, &headers[i]);
+        text_append(&names, "%s%s", i == 0 ? "" : ";", headers[i].name);
+        text_append(head, "%s: %s\r\n", headers[i].name, headers[i].value);
+    }
+    text_append(&canonical, "\n%s\n%s", text_cstr(&names), hash);
     sigv4_key(target->credentials.secret, stamp->day, target->region, key);
     sigv4_sign(key, stamp->time, stamp->day, target->region,
                slice_of(canonical.data, canonical.length), signature);
     explicit_bzero(key, sizeof key);
+    text_append(head,
+                "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s/%s/s3/aws4_request, "
+                "SignedHeaders=%s, Signature=%s\r\n",
+                target->credentials.access_key, stamp->day, target->region, text_cstr(&names),
+                signature);
+    text_release(&names);
     text_release(&canonical);
+    mem_free(headers);
 }
 
 enum http_outcome s3_send(struct s3 *s3, const struct s3_request *request)
@@ -123,7 +165,6 @@ enum http_outcome s3_send(struct s3 *s3, const struct s3_request *request)
     struct stamp stamp;
     uint8_t digest[32];
     char hash[65];
-    char signature[SIGV4_HEX_SIZE];
     struct text path;
     struct text head;
     text_init(&path);
@@ -134,15 +175,10 @@ enum http_outcome s3_send(struct s3 *s3, const struct s3_request *request)
     gw_sha256(request->body, digest);
     gw_hex_encode(digest, sizeof digest, hash);
     append_path(s3, request, &path);
-    sign(s3, request, text_cstr(&path), &stamp, hash, signature);
-    text_append(&head,
-                "%s %s%s%s HTTP/1.1\r\nHost: %s\r\nUser-Agent: catena-chaos\r\n"
-                "x-amz-content-sha256: %s\r\nx-amz-date: %s\r\n"
-                "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s/%s/s3/aws4_request, "
-                "SignedHeaders=host;x-amz-content-sha256;x-amz-date, Signature=%s\r\n",
-                request->method, text_cstr(&path), request->query == NULL ? "" : "?",
-                request->query == NULL ? "" : request->query, target->host, hash, stamp.time,
-                target->credentials.access_key, stamp.day, target->region, signature);
+    text_append(&head, "%s %s%s%s HTTP/1.1\r\nUser-Agent: catena\r\n", request->method,
+                text_cstr(&path), request->query == NULL ? "" : "?",
+                request->query == NULL ? "" : request->query);
+    append_signed(target, request, text_cstr(&path), &stamp, hash, &head);
     if (request->condition != NULL)
         text_append(&head, "%s: %s\r\n", request->condition, request->etag);
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "DELETE") != 0)

@@ -1,11 +1,11 @@
-/* Requests of S3, signed (SigV4), and what their answers mean for a history. */
-#ifndef CATENA_TOOLS_CHAOS_S3_CLIENT_H
-#define CATENA_TOOLS_CHAOS_S3_CLIENT_H
+/* Requests of S3, signed (SigV4), and their answers. */
+#ifndef CATENA_TOOLS_SHARED_S3_CLIENT_H
+#define CATENA_TOOLS_SHARED_S3_CLIENT_H
 
 #include <stdatomic.h>
 
-#include "tools/chaos/s3_http.h"
 #include "tools/shared/credentials.h"
+#include "tools/shared/s3_http.h"
 
 enum { S3_NAME_SIZE = 128 };
 
@@ -32,12 +32,20 @@ struct s3 {
 void s3_init(struct s3 *s3, const struct s3_target *target, atomic_uint_fast64_t *requests);
 void s3_release(struct s3 *s3);
 
+/* The name in lower case; no control characters in either. */
+struct s3_header {
+    const char *name;
+    const char *value;
+};
+
 struct s3_request {
     const char *method;
-    const char *key;       /* without the prefix; NULL: the bucket itself */
-    const char *query;     /* NULL: none; sorted, encoded, each with a "=" */
-    const char *condition; /* "If-Match"; NULL: none */
-    const char *etag;      /* of the condition, as the server wrote it */
+    const char *key;                 /* without the prefix; NULL: the bucket itself */
+    const char *query;               /* NULL: none; sorted, encoded, each with a "=" */
+    const char *condition;           /* "If-Match"; NULL: none */
+    const char *etag;                /* of the condition, as the server wrote it */
+    const struct s3_header *headers; /* further ones, in any order; they are signed */
+    size_t header_count;
     struct slice body;
 };
 enum http_outcome s3_send(struct s3 *s3, const struct s3_request *request);

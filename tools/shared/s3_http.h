@@ -2,9 +2,9 @@
  *
  * Nothing is ever sent twice. Libraries for HTTP send a request again when a connection that was
  * kept open turns out to be closed; a write that happened is then answered as if it had been
- * refused, and the history says that the store is wrong. Here such a request has no answer. */
-#ifndef CATENA_TOOLS_CHAOS_S3_HTTP_H
-#define CATENA_TOOLS_CHAOS_S3_HTTP_H
+ * refused, and catena-chaos finds the store wrong. Here such a request has no answer. */
+#ifndef CATENA_TOOLS_SHARED_S3_HTTP_H
+#define CATENA_TOOLS_SHARED_S3_HTTP_H
 
 #include <openssl/types.h>
 
@@ -18,6 +18,7 @@ struct http_server {
     char name[HTTP_HOST_SIZE]; /* that its certificate has to have */
     SSL_CTX *tls;              /* NULL: plain */
     uint32_t timeout_ms;       /* of a whole exchange */
+    bool is_patient;           /* it counts from the last byte that moved instead */
 };
 /* ca "": the authorities of this machine. False: *why says what is wrong. */
 bool http_server_tls(struct http_server *server, const char *ca, struct text *why);
@@ -46,10 +47,13 @@ struct http_answer {
     unsigned status;
     char etag[HTTP_ETAG_SIZE];    /* as the server wrote it; "": none */
     char version[HTTP_ETAG_SIZE]; /* x-amz-version-id, likewise */
+    struct text fields;           /* the lines of the head, each with a NUL */
     struct text body;
 };
 void http_answer_init(struct http_answer *answer);
 void http_answer_release(struct http_answer *answer);
+/* NULL: it has no such header. */
+const char *http_answer_field(const struct http_answer *answer, const char *name);
 
 /* `head`: to the empty line. After NOT_SENT there is nothing to receive; after anything else there
  * may be an answer: servers refuse a body before they have read it. */
