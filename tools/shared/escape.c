@@ -24,28 +24,57 @@ void gw_uri_encode(struct text *out, struct slice bytes, bool keep_slash)
         text_append_bytes(out, slice_of(bytes.data + begin, bytes.length - begin));
 }
 
-static int hex_value(uint8_t c)
+static int digit_of(char c)
 {
     if (c >= '0' && c <= '9')
         return c - '0';
-    c = (uint8_t)(c | 0x20);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    if (c >= 'a' && c <= 'f')
+        return c - 'a' + 10;
+    if (c >= 'A' && c <= 'F')
+        return c - 'A' + 10;
+    return -1;
 }
 
-bool escape_uri_decode(struct text *out, struct slice text, bool plus_is_blank)
+bool gw_uri_decode(struct text *out, struct slice text, bool plus_is_space)
 {
+    size_t begin = 0; /* of a run that stays as it is */
     for (size_t i = 0; i < text.length; i++) {
-        uint8_t byte = text.data[i];
-        if (byte == '%') {
-            if (text.length - i < 3 || hex_value(text.data[i + 1]) < 0 ||
-                hex_value(text.data[i + 2]) < 0)
+        char c = (char)text.data[i];
+        bool is_escape = c == '%';
+        if (!is_escape && !(c == '+' && plus_is_space))
+            continue;
+        if (i > begin)
+            text_append_bytes(out, slice_of(text.data + begin, i - begin));
+        if (is_escape) {
+            if (text.length - i < 3)
                 return false;
-            byte = (uint8_t)(hex_value(text.data[i + 1]) * 16 + hex_value(text.data[i + 2]));
+            int high = digit_of((char)text.data[i + 1]);
+            int low = digit_of((char)text.data[i + 2]);
+            if (high < 0 || low < 0)
+                return false;
+            c = (char)(high * 16 + low);
             i += 2;
-        } else if (byte == '+' && plus_is_blank) {
-            byte = ' ';
+        } else {
+            c = ' ';
         }
-        text_append_bytes(out, slice_of(&byte, 1));
+        text_append_bytes(out, slice_of(&c, 1));
+        begin = i + 1;
+    }
+    if (text.length > begin)
+        text_append_bytes(out, slice_of(text.data + begin, text.length - begin));
+    return true;
+}
+
+bool gw_hex_decode(const char *text, uint8_t *bytes, size_t length)
+{
+    if (strlen(text) != 2 * length)
+        return false;
+    for (size_t i = 0; i < length; i++) {
+        int high = digit_of(text[2 * i]);
+        int low = digit_of(text[2 * i + 1]);
+        if (high < 0 || low < 0)
+            return false;
+        bytes[i] = (uint8_t)(high * 16 + low);
     }
     return true;
 }

@@ -4,61 +4,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-static int digit_of(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
-
-bool gw_uri_decode(struct text *out, struct slice text, bool plus_is_space)
-{
-    size_t begin = 0; /* of a run that stays as it is */
-    for (size_t i = 0; i < text.length; i++) {
-        char c = (char)text.data[i];
-        bool is_escape = c == '%';
-        if (!is_escape && !(c == '+' && plus_is_space))
-            continue;
-        if (i > begin)
-            text_append_bytes(out, slice_of(text.data + begin, i - begin));
-        if (is_escape) {
-            if (text.length - i < 3)
-                return false;
-            int high = digit_of((char)text.data[i + 1]);
-            int low = digit_of((char)text.data[i + 2]);
-            if (high < 0 || low < 0)
-                return false;
-            c = (char)(high * 16 + low);
-            i += 2;
-        } else {
-            c = ' ';
-        }
-        text_append_bytes(out, slice_of(&c, 1));
-        begin = i + 1;
-    }
-    if (text.length > begin)
-        text_append_bytes(out, slice_of(text.data + begin, text.length - begin));
-    return true;
-}
-
-bool gw_hex_decode(const char *text, uint8_t *bytes, size_t length)
-{
-    if (strlen(text) != 2 * length)
-        return false;
-    for (size_t i = 0; i < length; i++) {
-        int high = digit_of(text[2 * i]);
-        int low = digit_of(text[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        bytes[i] = (uint8_t)(high * 16 + low);
-    }
-    return true;
-}
-
 static const char base64_digits[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 

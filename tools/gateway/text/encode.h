@@ -6,12 +6,6 @@
 #include "base/daemon/args.h" /* struct text, struct slice */
 #include "tools/shared/escape.h"
 
-/* Appends the decoded bytes. False: a % that is not followed by two hexadecimal digits. */
-bool gw_uri_decode(struct text *out, struct slice text, bool plus_is_space);
-
-/* Exactly 2 * length lower or upper case digits. */
-bool gw_hex_decode(const char *text, uint8_t *bytes, size_t length);
-
 /* text: 4 * ((length + 2) / 3) + 1 bytes. */
 void gw_base64_encode(const uint8_t *bytes, size_t length, char *text);
 /* Strict: padding required, no blanks. False also when more than size bytes would come out. */
