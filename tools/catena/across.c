@@ -6,6 +6,7 @@
 
 #include "tools/catena/copy.h"
 #include "tools/catena/transfer.h"
+#include "tools/catena/update.h"
 #include "tools/catena/walk.h"
 #include "tools/shared/json.h"
 #include "tools/shared/sealed_meta.h"
@@ -117,7 +118,8 @@ static struct outcome copy_object(struct cli *cli, const struct name *from, cons
         catena_info_release(&info);
         return (struct outcome){CATENA_UNSUPPORTED, "copy", cli_format("%s", problem), from};
     }
-    struct catena_op_options op = *condition;
+    struct catena_op_options op =
+        update_options(cli, to->bucket, slice_of(to->key, to->key_length), condition);
     op.meta = info.meta;
     op.meta_length = info.meta_length;
     char *buffer = cli_alloc(TRANSFER_PIECE_BYTES);
@@ -134,7 +136,8 @@ static struct outcome copy_object(struct cli *cli, const struct name *from, cons
     free(buffer);
     catena_get_stream_close(source);
     if (is_move && outcome.status == CATENA_OK) {
-        struct catena_op_options unchanged = CATENA_OP_OPTIONS_INIT;
+        struct catena_op_options unchanged =
+            update_options(cli, from->bucket, slice_of(from->key, from->key_length), NULL);
         unchanged.condition = CATENA_IF_VERSION;
         unchanged.version = info.version;
         status =

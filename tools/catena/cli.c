@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -86,6 +87,14 @@ static const char *exit_name(enum cli_exit exit)
         return "corrupt";
     case CLI_DEGRADED:
         return "degraded";
+    case CLI_PROTECTED:
+        return "protected";
+    case CLI_HELD:
+        return "held";
+    case CLI_FENCED:
+        return "fenced";
+    case CLI_HISTORY_GONE:
+        return "history-gone";
     case CLI_INTERRUPTED:
         return "interrupted";
     }
@@ -187,18 +196,35 @@ enum cli_exit cli_exit_of(enum catena_status status)
         return CLI_NO_SPACE;
     case CATENA_CORRUPT:
         return CLI_CORRUPT;
+    case CATENA_PROTECTED:
+        return CLI_PROTECTED;
+    case CATENA_HELD:
+        return CLI_HELD;
+    case CATENA_FENCED:
+        return CLI_FENCED;
+    case CATENA_HISTORY_GONE:
+        return CLI_HISTORY_GONE;
     case CATENA_CANCELLED:
     case CATENA_WRONG_CLUSTER:
     case CATENA_IO:
     case CATENA_UNSUPPORTED:
-    case CATENA_PROTECTED:
-    case CATENA_HELD:
-    case CATENA_FENCED:
-    case CATENA_HISTORY_GONE:
     case CATENA_INTERNAL:
         return CLI_FAILED;
     }
     return CLI_FAILED;
+}
+
+bool cli_is_outage(enum catena_status status)
+{
+    return cli_exit_of(status) == CLI_UNREACHABLE || status == CATENA_OUTCOME_UNKNOWN;
+}
+
+const char *cli_value(const struct cli *cli, const char *name)
+{
+    for (size_t i = 0; i < cli->command->option_count; i++)
+        if (strcmp(cli->command->options[i].name, name) == 0)
+            return cli->values[i];
+    return NULL;
 }
 
 enum cli_exit cli_open(struct cli *cli)
@@ -270,7 +296,7 @@ bool cli_parse_duration_ms(const char *text, uint32_t *ret_ms)
     return true;
 }
 
-static volatile sig_atomic_t interrupts;
+static atomic_int interrupts; /* threads ask too */
 static char partial_path[4096];
 static volatile sig_atomic_t has_partial;
 

@@ -25,6 +25,10 @@ enum cli_exit {
     CLI_NO_SPACE = 7,
     CLI_CORRUPT = 8,
     CLI_DEGRADED = 9,      /* status --check: serving, but not as it should be */
+    CLI_PROTECTED = 10,    /* a version is under retention or legal hold */
+    CLI_HELD = 11,         /* somebody else has the lock */
+    CLI_FENCED = 12,       /* the lock was lost */
+    CLI_HISTORY_GONE = 13, /* the changes since a position are not kept */
     CLI_INTERRUPTED = 130, /* Ctrl-C: nothing half-done is visible */
 };
 
@@ -35,7 +39,8 @@ struct cli_option {
     const char *help;
 };
 
-enum { CLI_OPTIONS_MAX = 12 };
+enum { CLI_OPTIONS_MAX = 16 };
+enum { CLI_TIMEOUT_DEFAULT_MS = 30000 }; /* the library's */
 /* What the masters take. */
 enum { CLI_REPLICAS_MAX = 7, CLI_CHAINS_DEFAULT = 64, CLI_CHAINS_MAX = 65536 };
 
@@ -48,6 +53,8 @@ struct cli {
     const char *values[CLI_OPTIONS_MAX]; /* of the command's options, in its order; flags: "" */
     char **operands;
     int operand_count;
+    int literal_count;            /* of the operands: the last ones, which stood behind "--" */
+    struct update *update;        /* update.h; NULL: the command changes no objects */
     struct catena_client *client; /* after cli_open() */
     char *done; /* what cannot be undone, in words: said if its result cannot be printed */
 };
@@ -82,6 +89,11 @@ void cli_done(struct cli *cli, const char *format, ...) __attribute__((format(pr
 /* Writes out what was printed. A full disk or a closed pipe behind standard output is a failure
  * like any other: prints the error, after a success. */
 enum cli_exit cli_flush(struct cli *cli, enum cli_exit exit);
+
+/* Of the command's option with that name; NULL: it was not given, or there is none. */
+const char *cli_value(const struct cli *cli, const char *name);
+/* Servers are away or busy: the same call may succeed later. */
+bool cli_is_outage(enum catena_status status);
 
 /* Connects, once; prints the error if it cannot. */
 enum cli_exit cli_open(struct cli *cli);

@@ -9,6 +9,7 @@
 #include "tools/catena/condition.h"
 #include "tools/catena/copy.h"
 #include "tools/catena/single.h"
+#include "tools/catena/update.h"
 
 enum { CP_RECURSIVE, CP_IF_NONE_MATCH, CP_SIDECAR, CP_KEY_FILE, CP_CIPHERTEXT };
 
@@ -18,6 +19,9 @@ static const struct cli_option options[] = {
     {"sidecar", 0, NULL, "content type, metadata and tags are in FILE" KEEP_SUFFIX},
     UNSEAL_KEY_FILE,
     UNSEAL_CIPHERTEXT,
+    UPDATE_RETAIN,
+    UPDATE_LEGAL_HOLD,
+    UPDATE_FENCE,
 };
 
 static bool has_sidecars(const struct cli *cli)
@@ -103,6 +107,8 @@ static enum cli_exit run(struct cli *cli)
     bool is_down = name_is_marked(from);
     struct unseal unseal;
     bool has_unseal = cli->values[CP_KEY_FILE] != NULL || cli->values[CP_CIPHERTEXT] != NULL;
+    if (update_check_target(cli, cli->operands[1]) != CLI_OK)
+        return CLI_USAGE;
     if (has_unseal && (!is_down || name_is_marked(to)))
         return cli_error(cli, CLI_USAGE,
                          "--key-file and --ciphertext are for copies out of the cluster; what "

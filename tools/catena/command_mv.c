@@ -8,11 +8,13 @@
 #include "tools/catena/across.h"
 #include "tools/catena/commands.h"
 #include "tools/catena/single.h"
+#include "tools/catena/update.h"
 
 enum { MV_RECURSIVE };
 
 static const struct cli_option options[] = {
     {"recursive", 'r', NULL, "a directory of the cluster and everything below it"},
+    UPDATE_FENCE,
 };
 
 static bool is_same_file(const struct stat *a, const struct stat *b)
@@ -91,6 +93,7 @@ static enum cli_exit move_down(struct cli *cli, const char *remote, const char *
         return cli_error(cli, CLI_FAILED,
                          "%s/%s stays: the file has its bytes alone (cp --sidecar keeps the rest)",
                          name.bucket, name.key);
+    unchanged = update_options(cli, name.bucket, slice_of(name.key, name.key_length), &unchanged);
     status = catena_delete(cli->client, name.bucket, name.key, name.key_length, &unchanged, NULL);
     if (status == CATENA_CONDITION_FAILED)
         return cli_status_error(cli, status, "it was changed meanwhile and stays",

@@ -7,12 +7,12 @@
 #include "tools/catena/commands.h"
 #include "tools/catena/condition.h"
 #include "tools/catena/single.h"
+#include "tools/catena/update.h"
 
 enum { PUT_IF_NONE_MATCH, PUT_IF_MATCH };
 
 static const struct cli_option put_options[] = {
-    CONDITION_IF_NONE_MATCH,
-    CONDITION_IF_MATCH,
+    CONDITION_IF_NONE_MATCH, CONDITION_IF_MATCH, UPDATE_RETAIN, UPDATE_LEGAL_HOLD, UPDATE_FENCE,
 };
 
 /* FILE BUCKET/KEY is the order of cp, BUCKET/KEY FILE that of get: both are understood as long as

@@ -1,14 +1,17 @@
 /* rm: deletes objects. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "tools/catena/commands.h"
 #include "tools/catena/condition.h"
 #include "tools/catena/remove.h"
+#include "tools/catena/staying.h"
+#include "tools/catena/update.h"
 #include "tools/catena/versions.h"
 #include "tools/shared/json.h"
 
-enum { RM_RECURSIVE, RM_FORCE, RM_IF_MATCH, RM_VERSION, RM_VERSIONS };
+enum { RM_RECURSIVE, RM_FORCE, RM_IF_MATCH, RM_VERSION, RM_VERSIONS, RM_BYPASS };
 
 static const struct cli_option options[] = {
     {"recursive", 'r', NULL, "KEY is a directory: remove everything below it too"},
@@ -16,14 +19,18 @@ static const struct cli_option options[] = {
     CONDITION_IF_MATCH,
     {"version", 0, "ID", "that version only, for good (see ls --versions)"},
     {"versions", 0, NULL, "all versions, for good"},
+    UPDATE_BYPASS,
+    UPDATE_FENCE,
 };
 
 static enum cli_exit remove_object(struct cli *cli, const struct name *name,
                                    const struct catena_op_options *op, uint64_t *removed)
 {
     struct catena_info info = {0};
+    struct catena_op_options whole =
+        update_options(cli, name->bucket, slice_of(name->key, name->key_length), op);
     enum catena_status status =
-        catena_delete(cli->client, name->bucket, name->key, name->key_length, op, &info);
+        catena_delete(cli->client, name->bucket, name->key, name->key_length, &whole, &info);
     enum cli_exit exit = CLI_OK;
     if (status == CATENA_OK)
         (*removed)++;
@@ -35,6 +42,44 @@ static enum cli_exit remove_object(struct cli *cli, const struct name *name,
     }
     catena_info_release(&info);
     return exit;
+}
+
+static void count_staying(struct cli *cli, const struct name *name, struct staying *staying)
+{
+    if (cli->is_quiet && !cli->is_json)
+        return;
+    enum catena_status status =
+        staying_count(cli, name, cli->values[RM_RECURSIVE] != NULL, staying);
+    if (status != CATENA_OK)
+        cli_note(cli, "cannot tell all that object lock keeps of %s/%s: %s", name->bucket,
+                 name->key, catena_status_text(status));
+}
+
+static void print_removed(struct cli *cli, const char *what, uint64_t removed,
+                          const struct staying *staying)
+{
+    cli_done(cli, "%" PRIu64 " %s%s removed", removed, what, removed == 1 ? " was" : "s were");
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_number(&json, "removed", removed);
+        if (staying->versions > 0) {
+            json_object(&json, "staying");
+            json_number(&json, "versions", staying->versions);
+            json_number(&json, "governance", staying->governance);
+            json_number(&json, "compliance", staying->compliance);
+            json_number(&json, "legal_hold", staying->held);
+            json_number(&json, "until_ms", staying->until_ms);
+        }
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("removed %" PRIu64 " %s%s\n", removed, what, removed == 1 ? "" : "s");
+        if (staying->versions > 0) {
+            char *text = staying_text(staying);
+            (void)puts(text);
+            free(text);
+        }
+    }
 }
 
 static enum cli_exit run(struct cli *cli)
@@ -52,6 +97,10 @@ static enum cli_exit run(struct cli *cli)
         exit = cli_error(cli, CLI_USAGE, "--version is for one object, without -r and --versions");
     if (exit == CLI_OK && (is_one || is_all) && cli->values[RM_IF_MATCH] != NULL)
         exit = cli_error(cli, CLI_USAGE, "--if-match looks at objects: a version never changes");
+    if (exit == CLI_OK && !is_one && !is_all && cli->values[RM_BYPASS] != NULL)
+        exit = cli_error(cli, CLI_USAGE,
+                         "--bypass-governance is for --version and --versions: without them every "
+                         "version stays");
     struct name name;
     /* All names are checked before the first object goes. */
     for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++)
@@ -61,6 +110,7 @@ static enum cli_exit run(struct cli *cli)
     if (exit != CLI_OK)
         return exit;
     uint64_t removed = 0;
+    struct staying staying = {0};
     for (int i = 0; i < cli->operand_count; i++) {
         uint64_t here = 0;
         (void)name_parse(cli, cli->operands[i], !is_recursive, &name);
@@ -68,21 +118,14 @@ static enum cli_exit run(struct cli *cli)
                             : is_recursive ? remove_tree(cli, &name, &here)
                                            : remove_object(cli, &name, &op, &here);
         removed += here;
+        if (is_all ? one == CLI_PROTECTED : is_recursive && one == CLI_OK)
+            count_staying(cli, &name, &staying);
         if (exit == CLI_OK)
             exit = one;
         if (one == CLI_INTERRUPTED)
             break;
     }
-    const char *what = is_all || is_one ? "version" : "object";
-    cli_done(cli, "%" PRIu64 " %s%s removed", removed, what, removed == 1 ? " was" : "s were");
-    if (cli->is_json) {
-        struct json json;
-        json_begin(&json, stdout);
-        json_number(&json, "removed", removed);
-        json_finish(&json);
-    } else if (!cli->is_quiet) {
-        (void)printf("removed %" PRIu64 " %s%s\n", removed, what, removed == 1 ? "" : "s");
-    }
+    print_removed(cli, is_all || is_one ? "version" : "object", removed, &staying);
     return exit;
 }
 
@@ -96,7 +139,7 @@ const struct cli_command command_rm = {
         "what it is for cp -r: dir-old/a and dir1\nare not in dir. It is no error if nothing is "
         "there.\nA bucket that keeps versions hides what is removed and keeps it; --version and "
         "--versions remove for good.\nExit status 3: an object does not exist; 4: the condition "
-        "did not hold.\n",
+        "did not hold; 10: object lock keeps a version.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,

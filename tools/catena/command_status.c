@@ -10,6 +10,7 @@
 #include "tools/catena/commands.h"
 #include "tools/catena/moves_view.h"
 #include "tools/catena/name.h"
+#include "tools/catena/protection.h"
 #include "tools/catena/scrub_view.h"
 #include "tools/shared/cluster_view.h"
 #include "tools/shared/status_document.h"
@@ -120,6 +121,7 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
     bool has_text = cluster->features_text != NULL && cluster->features_text[0] != '\0';
     (void)printf("features level %" PRIu32 "%s%s\n", cluster->features, has_text ? "; " : "",
                  has_text ? cluster->features_text : "");
+    protection_print_time(cluster->time_ms);
     if (cluster->tls_only)
         (void)printf("tls      only: plain connections are refused\n");
     else if (cluster->plain_text != NULL && cluster->plain_text[0] != '\0')

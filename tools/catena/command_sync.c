@@ -9,6 +9,7 @@
 #include "tools/catena/copy.h"
 #include "tools/catena/sync.h"
 #include "tools/catena/unseal.h"
+#include "tools/catena/update.h"
 
 enum { SYNC_DELETE, SYNC_DRY_RUN, SYNC_KEY_FILE };
 
@@ -16,6 +17,9 @@ static const struct cli_option options[] = {
     {"delete", 0, NULL, "remove objects that have no file (into the cluster only)"},
     {"dry-run", 'n', NULL, "only say what would be done"},
     UNSEAL_KEY_FILE,
+    UPDATE_RETAIN,
+    UPDATE_LEGAL_HOLD,
+    UPDATE_FENCE,
 };
 
 static enum cli_exit sync_up(struct cli *cli, const char *directory, const struct name *name,
@@ -56,6 +60,8 @@ static enum cli_exit run(struct cli *cli)
     struct sync sync = {.is_dry_run = cli->values[SYNC_DRY_RUN] != NULL};
     struct name name;
     char *key = NULL;
+    if (update_check_target(cli, cli->operands[1]) != CLI_OK)
+        return CLI_USAGE;
     if (is_down == name_is_marked(to))
         return cli_error(cli, CLI_USAGE,
                          is_down ? "sync is between here and the cluster: one side must be local "

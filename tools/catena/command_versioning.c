@@ -4,6 +4,7 @@
 
 #include "tools/catena/across.h"
 #include "tools/catena/commands.h"
+#include "tools/catena/update.h"
 #include "tools/catena/versions.h"
 #include "tools/shared/json.h"
 
@@ -78,6 +79,10 @@ static enum cli_exit run_restore(struct cli *cli)
     return exit == CLI_OK ? across_restore(cli, &name, id) : exit;
 }
 
+static const struct cli_option restore_options[] = {
+    UPDATE_FENCE,
+};
+
 const struct cli_command command_restore = {
     .name = "restore",
     .operands = "BUCKET/KEY ID",
@@ -86,5 +91,7 @@ const struct cli_command command_restore = {
                "versions stay.\nExit status 3: there is no such version.\n",
     .operands_min = 2,
     .operands_max = 2,
+    .options = restore_options,
+    .option_count = sizeof restore_options / sizeof restore_options[0],
     .run = run_restore,
 };

@@ -27,5 +27,8 @@ extern const struct cli_command command_version;
 extern const struct cli_command command_cert;
 extern const struct cli_command command_versioning;
 extern const struct cli_command command_restore;
+extern const struct cli_command command_retention;
+extern const struct cli_command command_hold;
+extern const struct cli_command command_mount;
 
 #endif

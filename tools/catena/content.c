@@ -137,3 +137,33 @@ bool content_is_same(const struct content *content, int fd, enum content_source 
         return false;
     return content->has_md5 ? has_md5(fd, content->md5) : is_in_time(content, &status, source);
 }
+
+static bool is_read_from(struct catena_get_stream *stream, int fd)
+{
+    struct checksum_stream *sum = checksum_stream_new();
+    const void *bytes = NULL;
+    size_t length = 0;
+    enum catena_status status;
+    while ((status = catena_get_stream_next(stream, PIECE_BYTES, &bytes, &length)) == CATENA_OK &&
+           length > 0 && !interrupt_seen())
+        checksum_stream_update(sum, slice_of(bytes, length));
+    bool is_same = status == CATENA_OK && has_checksum(fd, checksum_stream_value(sum));
+    checksum_stream_free(sum);
+    return is_same;
+}
+
+bool content_is_same_log(const struct content *content, int fd, struct cli *cli, const char *bucket,
+                         const char *key)
+{
+    struct stat status;
+    struct catena_get_stream *stream = NULL;
+    struct catena_info info = {0};
+    bool is_same = content->is_in_parts && fstat(fd, &status) == 0 &&
+                   (uint64_t)status.st_size == content->size &&
+                   catena_get_stream_open(cli->client, bucket, key, strlen(key), 0, content->size,
+                                          NULL, &stream, &info) == CATENA_OK &&
+                   catena_info_is_appended(&info) && is_read_from(stream, fd);
+    catena_get_stream_close(stream);
+    catena_info_release(&info);
+    return is_same;
+}

@@ -33,5 +33,10 @@ uint64_t content_size(const struct content *content);
 enum content_source { CONTENT_FROM_FILE, CONTENT_FROM_OBJECT };
 /* fd: a regular file, read from its beginning; its offset stays. False after Ctrl-C. */
 bool content_is_same(const struct content *content, int fd, enum content_source source);
+/* Whether an object that was made by appends has the file's bytes; it reads both. Asked before a
+ * newer file replaces the object: that would drop what is appended meanwhile, and send its readers
+ * to the start. */
+bool content_is_same_log(const struct content *content, int fd, struct cli *cli, const char *bucket,
+                         const char *key);
 
 #endif

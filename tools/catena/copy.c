@@ -60,7 +60,8 @@ void copy_failed(struct copy *copy, enum cli_exit exit, char *text)
     copy->failed++;
     if (copy->exit == CLI_OK)
         copy->exit = exit;
-    if (exit == CLI_UNREACHABLE || exit == CLI_NO_SPACE || exit == CLI_INTERRUPTED)
+    if (exit == CLI_UNREACHABLE || exit == CLI_NO_SPACE || exit == CLI_FENCED ||
+        exit == CLI_INTERRUPTED)
         copy->is_stopped = true;
     if (text != NULL)
         add_message(copy, exit, text);

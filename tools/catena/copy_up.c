@@ -14,6 +14,7 @@
 #include "tools/catena/nested.h"
 #include "tools/catena/sync.h"
 #include "tools/catena/transfer.h"
+#include "tools/catena/update.h"
 
 /* Directories still to be read, relative to the top and with a slash at the end ("" = the top). */
 struct directories {
@@ -113,7 +114,8 @@ static void on_put(void *context, const struct catena_result *result)
 static void start_put(struct copy *copy, struct job *job)
 {
     enum catena_status status;
-    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
+    struct catena_op_options op =
+        update_options(copy->cli, copy->name->bucket, slice_of_text(job->key), NULL);
     op.meta = job->meta;
     op.meta_length = job->meta_length;
     if (job->is_directory)

@@ -6,13 +6,15 @@
 
 #include "tools/catena/commands.h"
 #include "tools/catena/similar.h"
+#include "tools/catena/update.h"
 
 static const struct cli_command *const commands[] = {
-    &command_up,      &command_down,       &command_mb,      &command_rb,    &command_ls,
-    &command_put,     &command_get,        &command_cat,     &command_stat,  &command_rm,
-    &command_cp,      &command_mv,         &command_sync,    &command_du,    &command_uploads,
-    &command_presign, &command_status,     &command_locate,  &command_admin, &command_version,
-    &command_cert,    &command_versioning, &command_restore,
+    &command_up,      &command_down,       &command_mb,      &command_rb,        &command_ls,
+    &command_put,     &command_get,        &command_cat,     &command_stat,      &command_rm,
+    &command_cp,      &command_mv,         &command_sync,    &command_du,        &command_uploads,
+    &command_presign, &command_status,     &command_locate,  &command_admin,     &command_version,
+    &command_cert,    &command_versioning, &command_restore, &command_retention, &command_hold,
+    &command_mount,
 };
 
 enum { COMMAND_COUNT = sizeof commands / sizeof commands[0] };
@@ -55,7 +57,8 @@ static void print_help(FILE *out)
         "the version.\n"
         "Exit status: 0 done, 1 failed, 2 usage, 3 not found, 4 condition did not hold,\n"
         "5 outcome unknown, 6 unreachable or timed out, 7 no space, 8 corrupt, 9 degraded "
-        "(status --check),\n130 interrupted.\n",
+        "(status --check),\n10 under retention or legal hold, 11 lock is held, 12 lock was lost, "
+        "13 history is gone, 130 interrupted.\n",
         out);
 }
 
@@ -258,6 +261,9 @@ static enum cli_exit run(struct cli *cli, int argc, char **argv)
         return unknown_command(cli, name);
     argc -= optind;
     argv += optind;
+    for (int i = argc - 1; i > 0; i--)
+        if (strcmp(argv[i], "--") == 0)
+            cli->literal_count = argc - 1 - i;
     optind = 0; /* getopt starts afresh */
     exit = parse(cli, argc, argv, &wants_help);
     if (exit != CLI_OK)
@@ -273,7 +279,8 @@ static enum cli_exit run(struct cli *cli, int argc, char **argv)
         return cli_error(cli, CLI_USAGE, "usage: catena %s [OPTION...]%s%s (see catena %s --help)",
                          cli->command->name, cli->command->operands[0] != '\0' ? " " : "",
                          cli->command->operands, cli->command->name);
-    return cli->command->run(cli);
+    exit = update_prepare(cli);
+    return exit == CLI_OK ? cli->command->run(cli) : exit;
 }
 
 int main(int argc, char **argv)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tools/catena/pool.h"
+#include "tools/catena/update.h"
 #include "tools/catena/versions.h"
 #include "tools/catena/walk.h"
 
@@ -13,6 +14,8 @@ struct removal {
     struct pool pool;
     pthread_mutex_t mutex;
     uint64_t removed;
+    uint64_t changed; /* since the listing: they stay */
+    char *refusal;    /* of the first version that object lock keeps; the others go all the same */
     enum catena_status status; /* the first failure */
     char *error;
 };
@@ -23,6 +26,12 @@ static void on_deleted(void *context, const struct catena_result *result)
     (void)pthread_mutex_lock(&removal->mutex);
     if (result->status == CATENA_OK || result->status == CATENA_NO_KEY) {
         removal->removed++;
+    } else if (result->status == CATENA_CONDITION_FAILED) {
+        removal->changed++;
+    } else if (result->status == CATENA_PROTECTED) {
+        if (removal->refusal == NULL)
+            removal->refusal =
+                cli_format("%s", result->error_text != NULL ? result->error_text : "");
     } else if (removal->status == CATENA_OK) {
         removal->status = result->status;
         removal->error = cli_format("%s", result->error_text != NULL ? result->error_text : "");
@@ -55,9 +64,11 @@ static void remove_one(struct cli *cli, const struct name *name, struct removal 
     while (!pool_enter(&removal->pool, 0))
         if (interrupt_seen())
             return;
+    struct catena_op_options whole =
+        update_options(cli, name->bucket, slice_of(key, key_length), op);
     enum catena_status status;
-    while ((status = catena_delete_async(cli->client, name->bucket, key, key_length, op, on_deleted,
-                                         removal)) == CATENA_BUSY)
+    while ((status = catena_delete_async(cli->client, name->bucket, key, key_length, &whole,
+                                         on_deleted, removal)) == CATENA_BUSY)
         pool_wait(&removal->pool);
     if (status != CATENA_OK) {
         note_failure(removal, status);
@@ -81,8 +92,10 @@ static bool remove_item(void *context, const struct catena_list_item *item)
 /* The object of the key itself. */
 static void remove_top(struct cli *cli, const struct name *name, struct removal *removal)
 {
+    struct catena_op_options op =
+        update_options(cli, name->bucket, slice_of(name->key, name->key_length), NULL);
     enum catena_status status =
-        catena_delete(cli->client, name->bucket, name->key, name->key_length, NULL, NULL);
+        catena_delete(cli->client, name->bucket, name->key, name->key_length, &op, NULL);
     if (status == CATENA_OK)
         removal->removed++;
     else if (status != CATENA_NO_KEY)
@@ -95,6 +108,15 @@ static enum cli_exit finish(struct cli *cli, const struct name *name, struct rem
     while (!pool_is_empty(&removal->pool, 1000))
         continue;
     *ret_removed = removal->removed;
+    if (removal->changed > 0)
+        cli_note(cli, "what was written meanwhile stays: %llu of the %s",
+                 (unsigned long long)removal->changed, what);
+    if (removal->status == CATENA_OK && removal->refusal != NULL) {
+        removal->status = CATENA_PROTECTED;
+        removal->error = removal->refusal;
+    } else {
+        free(removal->refusal);
+    }
     if (interrupt_seen())
         return cli_error(cli, CLI_INTERRUPTED, "interrupted: %llu %s were removed",
                          (unsigned long long)removal->removed, what);
@@ -112,43 +134,61 @@ struct versions {
     struct cli *cli;
     const struct name *name;
     struct removal *removal;
-    size_t key_length; /* SIZE_MAX: of all keys */
+    /* The newest version of a key is sent last. Else readers would see each older one come back in
+     * turn, and Ctrl-C would leave one of them as the object. */
+    struct catena_version_item newest; /* key NULL: none waits */
+    char key[NAME_KEY_BYTES_MAX];
 };
 
-static bool remove_version(void *context, const struct catena_version_item *item)
+static void remove_version(struct versions *versions, const struct catena_version_item *item)
+{
+    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
+    op.id = item->id;
+    /* The only id that is used again: by now it may name a put that came after the listing. */
+    if (versions_equal(item->id, CATENA_ID_NULL)) {
+        op.condition = CATENA_IF_VERSION;
+        op.version = item->version;
+    }
+    remove_one(versions->cli, versions->name, versions->removal, item->key, item->key_length, &op);
+}
+
+static bool goes_on(struct versions *versions)
+{
+    return failure_of(versions->removal) == CATENA_OK && !interrupt_seen();
+}
+
+static void remove_newest(struct versions *versions)
+{
+    if (versions->newest.key != NULL && goes_on(versions))
+        remove_version(versions, &versions->newest);
+}
+
+static bool take_version(void *context, const struct catena_version_item *item)
 {
     struct versions *versions = context;
-    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
-    if (versions->key_length != SIZE_MAX && item->key_length != versions->key_length)
-        return false; /* longer keys come after it */
-    op.id = item->id;
-    remove_one(versions->cli, versions->name, versions->removal, item->key, item->key_length, &op);
-    return failure_of(versions->removal) == CATENA_OK && !interrupt_seen();
+    if (item->is_newest) {
+        remove_newest(versions);
+        versions->newest = *item;
+        versions->newest.key = memcpy(versions->key, item->key, item->key_length);
+    } else {
+        remove_version(versions, item);
+    }
+    return goes_on(versions);
 }
 
 enum cli_exit remove_versions(struct cli *cli, const struct name *name, bool is_tree,
                               uint64_t *ret_removed)
 {
     struct removal removal = {.status = CATENA_OK};
-    struct versions versions = {cli, name, &removal, name->key_length};
-    struct name below = *name;
-    char *key = NULL;
+    struct versions versions = {.cli = cli, .name = name, .removal = &removal};
     pool_init(&removal.pool, IN_FLIGHT_MAX, UINT64_MAX);
     (void)pthread_mutex_init(&removal.mutex, NULL);
     interrupt_catch();
-    if (is_tree)
-        name_make_directory(&below, &key);
-    enum catena_status status = CATENA_OK;
-    if (!is_tree || key != NULL)
-        status = versions_walk(cli, name, NULL, UINT64_MAX, remove_version, &versions);
-    versions.key_length = SIZE_MAX;
-    if (status == CATENA_OK && is_tree && below.key_length <= NAME_KEY_BYTES_MAX)
-        status = versions_walk(cli, &below, NULL, UINT64_MAX, remove_version, &versions);
+    enum catena_status status = versions_walk_tree(cli, name, is_tree, take_version, &versions);
     if (status != CATENA_OK)
         note_failure(&removal, status);
-    enum cli_exit exit = finish(cli, name, &removal, "versions", ret_removed);
-    free(key);
-    return exit;
+    remove_newest(&versions);
+    return finish(cli, name, &removal, "versions", ret_removed);
 }
 
 /* ---- objects ---- */

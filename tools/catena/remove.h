@@ -10,7 +10,7 @@
  * Prints the error. */
 enum cli_exit remove_tree(struct cli *cli, const struct name *name, uint64_t *ret_removed);
 /* Removes all versions and delete markers of the object KEY, or with is_tree of the tree. They are
- * gone for good. */
+ * gone for good, but for those that object lock keeps (CLI_PROTECTED). */
 enum cli_exit remove_versions(struct cli *cli, const struct name *name, bool is_tree,
                               uint64_t *ret_removed);
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "tools/catena/nested.h"
+#include "tools/catena/update.h"
 #include "tools/catena/walk.h"
 
 bool sync_add(void *context, const struct catena_list_item *item)
@@ -29,6 +30,8 @@ bool sync_add(void *context, const struct catena_list_item *item)
 
 enum catena_status sync_begin(struct sync *sync, struct cli *cli, const struct name *name)
 {
+    sync->cli = cli;
+    sync->bucket = name->bucket;
     sync->prefix_length = name->key_length;
     return walk_keys_with_meta(cli, name, sync_add, sync);
 }
@@ -73,7 +76,8 @@ bool sync_has_object(struct sync *sync, const char *key, int fd)
     if (object == NULL)
         return false;
     object->is_wanted = true;
-    bool is_same = content_is_same(&object->content, fd, CONTENT_FROM_FILE);
+    bool is_same = content_is_same(&object->content, fd, CONTENT_FROM_FILE) ||
+                   content_is_same_log(&object->content, fd, sync->cli, sync->bucket, key);
     sync->unchanged += is_same;
     return is_same;
 }
@@ -124,13 +128,15 @@ enum cli_exit sync_remove_others(const struct sync *sync, struct cli *cli, const
     *ret_removed = 0;
     for (size_t i = 0; i < sync->count; i++) {
         const struct sync_object *object = &sync->objects[i];
-        struct catena_op_options unchanged = CATENA_OP_OPTIONS_INIT;
+        struct catena_op_options unchanged =
+            update_options(cli, name->bucket, slice_of_text(object->key), NULL);
         if (object->is_wanted || is_nobodys(object) || sync_only_tells(sync, "remove", object->key))
             continue;
         if (interrupt_seen())
             return cli_error(cli, CLI_INTERRUPTED, "interrupted: not all that has no file is gone");
         unchanged.condition = CATENA_IF_VERSION;
         unchanged.version = object->version;
+        unchanged.protection = NULL; /* --retain is for what is stored */
         enum catena_status status = catena_delete(cli->client, name->bucket, object->key,
                                                   strlen(object->key), &unchanged, NULL);
         if (status == CATENA_CONDITION_FAILED)

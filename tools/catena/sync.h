@@ -16,6 +16,8 @@ struct sync_object {
 };
 
 struct sync {
+    struct cli *cli; /* these two: after sync_begin() */
+    const char *bucket;
     bool is_dry_run;
     uint64_t unchanged;
     /* into the cluster: what is there, by key, as far as files can have such names */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "tools/catena/local.h"
+#include "tools/catena/update.h"
 
 static void moved(const struct transfer *transfer, uint64_t bytes)
 {
@@ -42,6 +43,11 @@ static enum cli_exit status_error(const struct transfer *transfer, enum catena_s
                             transfer->name->bucket, transfer->name->key);
 }
 
+static const char *verb_up(const struct transfer *transfer)
+{
+    return transfer->is_append ? "append to" : "store";
+}
+
 /* Reads until the buffer is full or the end. False: *ret_exit says why. */
 static bool fill(const struct transfer *transfer, int fd, char *buffer, size_t *ret_length,
                  enum cli_exit *ret_exit)
@@ -70,20 +76,21 @@ static bool fill(const struct transfer *transfer, int fd, char *buffer, size_t *
 
 /* The value is longer than the piece in buffer: a stream. */
 static enum cli_exit stream_up(const struct transfer *transfer, int fd, char *buffer,
-                               const struct catena_op_options *op, struct catena_info *ret_info)
+                               struct catena_op_options *op, struct catena_info *ret_info)
 {
     const struct name *name = transfer->name;
     struct catena_put_stream *stream = NULL;
     enum cli_exit exit = CLI_OK;
     size_t length = TRANSFER_PIECE_BYTES;
-    enum catena_status status = catena_put_stream_open(transfer->cli->client, name->bucket,
-                                                       name->key, name->key_length, op, &stream);
+    enum catena_status status =
+        (transfer->is_append ? catena_append_stream_open : catena_put_stream_open)(
+            transfer->cli->client, name->bucket, name->key, name->key_length, op, &stream);
     if (status != CATENA_OK)
-        return status_error(transfer, status, "store");
+        return status_error(transfer, status, verb_up(transfer));
     while (length > 0) {
         status = catena_put_stream_write(stream, buffer, length);
         if (status != CATENA_OK) {
-            exit = status_error(transfer, status, "store");
+            exit = status_error(transfer, status, verb_up(transfer));
             break;
         }
         moved(transfer, length);
@@ -92,12 +99,19 @@ static enum cli_exit stream_up(const struct transfer *transfer, int fd, char *bu
     }
     if (exit == CLI_OK && interrupt_seen())
         exit = interrupted(transfer, "nothing was stored");
+    if (exit == CLI_OK && transfer->before_commit != NULL) {
+        status = transfer->before_commit(transfer->context, op);
+        if (status == CATENA_OK)
+            status = catena_put_stream_set_options(stream, op);
+        if (status != CATENA_OK)
+            exit = status_error(transfer, status, verb_up(transfer));
+    }
     if (exit != CLI_OK) {
         catena_put_stream_abort(stream);
         return exit;
     }
     status = catena_put_stream_commit(stream, ret_info);
-    return status == CATENA_OK ? CLI_OK : status_error(transfer, status, "store");
+    return status == CATENA_OK ? CLI_OK : status_error(transfer, status, verb_up(transfer));
 }
 
 enum cli_exit transfer_up(const struct transfer *transfer, int fd,
@@ -106,17 +120,27 @@ enum cli_exit transfer_up(const struct transfer *transfer, int fd,
     const struct name *name = transfer->name;
     enum cli_exit exit = CLI_OK;
     size_t length = 0;
+    struct catena_client *client = transfer->cli->client;
+    struct catena_op_options whole =
+        update_options(transfer->cli, name->bucket, slice_of(name->key, name->key_length), op);
     char *buffer = cli_alloc(TRANSFER_PIECE_BYTES);
-    if (!fill(transfer, fd, buffer, &length, &exit))
+    if (!fill(transfer, fd, buffer, &length, &exit) || (length == 0 && transfer->is_append))
         goto out;
     if (length == TRANSFER_PIECE_BYTES) {
-        exit = stream_up(transfer, fd, buffer, op, ret_info);
+        exit = stream_up(transfer, fd, buffer, &whole, ret_info);
         goto out;
     }
-    enum catena_status status = catena_put(transfer->cli->client, name->bucket, name->key,
-                                           name->key_length, buffer, length, op, ret_info);
+    enum catena_status status = transfer->before_commit == NULL
+                                    ? CATENA_OK
+                                    : transfer->before_commit(transfer->context, &whole);
+    if (status == CATENA_OK && transfer->is_append)
+        status = catena_append(client, name->bucket, name->key, name->key_length, buffer, length,
+                               &whole, NULL, ret_info);
+    else if (status == CATENA_OK)
+        status = catena_put(client, name->bucket, name->key, name->key_length, buffer, length,
+                            &whole, ret_info);
     if (status != CATENA_OK)
-        exit = status_error(transfer, status, "store");
+        exit = status_error(transfer, status, verb_up(transfer));
     else
         moved(transfer, length);
 out:

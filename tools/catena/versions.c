@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tools/shared/json.h"
@@ -49,6 +50,39 @@ enum catena_status versions_walk(struct cli *cli, const struct name *name, const
         catena_versions_release(&versions);
     }
     return CATENA_OK;
+}
+
+struct one_key {
+    size_t key_length;
+    versions_take take;
+    void *context;
+    bool goes_on;
+};
+
+static bool take_of_key(void *context, const struct catena_version_item *item)
+{
+    struct one_key *one = context;
+    if (item->key_length != one->key_length)
+        return false; /* longer keys come after it */
+    one->goes_on = one->take(one->context, item);
+    return one->goes_on;
+}
+
+enum catena_status versions_walk_tree(struct cli *cli, const struct name *name, bool is_tree,
+                                      versions_take take, void *context)
+{
+    struct one_key one = {name->key_length, take, context, true};
+    struct name below = *name;
+    char *key = NULL;
+    enum catena_status status = CATENA_OK;
+    if (is_tree)
+        name_make_directory(&below, &key);
+    if (!is_tree || key != NULL)
+        status = versions_walk(cli, name, NULL, UINT64_MAX, take_of_key, &one);
+    if (status == CATENA_OK && one.goes_on && is_tree && below.key_length <= NAME_KEY_BYTES_MAX)
+        status = versions_walk(cli, &below, NULL, UINT64_MAX, take, context);
+    free(key);
+    return status;
 }
 
 /* ---- ls --versions ---- */

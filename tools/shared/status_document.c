@@ -130,6 +130,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
     json_text(&json, "alarms", cluster->alarms == NULL ? "" : cluster->alarms);
     json_number(&json, "features", cluster->features);
     json_text(&json, "features_text", cluster->features_text == NULL ? "" : cluster->features_text);
+    json_number(&json, "time_ms", cluster->time_ms);
     json_bool(&json, "tls_only", cluster->tls_only);
     json_text(&json, "plain_text", cluster->plain_text == NULL ? "" : cluster->plain_text);
     if (plain_clients != NULL)
