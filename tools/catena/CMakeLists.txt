@@ -6,7 +6,8 @@ if(TARGET catena_static)
     copy_up.c json_read.c keep.c local.c local_certificates.c local_cluster.c local_gateway.c local_plan.c local_start.c moves_view.c name.c nested.c pool.c progress.c remove.c scrub_view.c
     similar.c single.c stop.c sync.c transfer.c unseal.c up_print.c up_wait.c versions.c walk.c)
   target_sources(catena_cli PRIVATE command_cert.c command_mount.c
-    command_retention.c protection.c staying.c update.c fence.c)
+    command_retention.c protection.c staying.c update.c
+    command_lock.c fence.c keeper.c)
   target_link_libraries(catena_cli PUBLIC catena_tools_shared catena_static catena_tls catena_system Threads::Threads)
   add_executable(catena main.c)
   target_link_libraries(catena PRIVATE catena_cli)

@@ -29,6 +29,7 @@ extern const struct cli_command command_versioning;
 extern const struct cli_command command_restore;
 extern const struct cli_command command_retention;
 extern const struct cli_command command_hold;
+extern const struct cli_command command_lock;
 extern const struct cli_command command_mount;
 
 #endif
