@@ -30,6 +30,8 @@ extern const struct cli_command command_restore;
 extern const struct cli_command command_retention;
 extern const struct cli_command command_hold;
 extern const struct cli_command command_lock;
+extern const struct cli_command command_append;
+extern const struct cli_command command_tail;
 extern const struct cli_command command_mount;
 
 #endif
