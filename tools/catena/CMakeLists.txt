@@ -8,7 +8,8 @@ if(TARGET catena_static)
   target_sources(catena_cli PRIVATE command_cert.c command_mount.c
     command_retention.c protection.c staying.c update.c
     command_lock.c fence.c keeper.c
-    command_append.c command_tail.c follow.c)
+    command_append.c command_tail.c
+    command_watch.c follow.c position_file.c)
   target_link_libraries(catena_cli PUBLIC catena_tools_shared catena_static catena_tls catena_system Threads::Threads)
   add_executable(catena main.c)
   target_link_libraries(catena PRIVATE catena_cli)
