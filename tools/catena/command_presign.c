@@ -7,72 +7,21 @@
 #include "base/bucket_name.h"
 #include "tools/catena/commands.h"
 #include "tools/catena/name.h"
-#include "tools/shared/credentials.h"
-#include "tools/shared/endpoint.h"
+#include "tools/catena/s3_options.h"
 #include "tools/shared/json.h"
 #include "tools/shared/signature.h"
 
-enum {
-    PRESIGN_PUT,
-    PRESIGN_EXPIRES,
-    PRESIGN_ENDPOINT,
-    PRESIGN_REGION,
-    PRESIGN_ACCESS_KEY,
-    PRESIGN_CREDENTIALS,
-};
+enum { PRESIGN_PUT, PRESIGN_EXPIRES };
 enum { EXPIRES_DEFAULT_S = 3600 };
 
 static const struct cli_option options[] = {
     {"put", 0, NULL, "to store the object, not to fetch it"},
     {"expires", 0, "TIME", "how long it is valid: 30m, 12h, 7d at most (default 1h)"},
     {"endpoint", 0, "URL", "the gateway; otherwise AWS_ENDPOINT_URL"},
-    {"region", 0, "NAME", "otherwise AWS_REGION, or us-east-1"},
-    {"access-key", 0, "ID", "otherwise that of the file, or AWS_ACCESS_KEY_ID"},
-    {"credentials", 0, "FILE", "has the secret; otherwise AWS_SECRET_ACCESS_KEY"},
+    S3_OPTION_REGION,
+    S3_OPTION_ACCESS_KEY,
+    S3_OPTION_CREDENTIALS,
 };
-
-/* The first variable that is there and not empty. */
-static const char *first_of(const char *const *names)
-{
-    for (; *names != NULL; names++) {
-        const char *value = getenv(*names);
-        if (value != NULL && value[0] != '\0')
-            return value;
-    }
-    return NULL;
-}
-
-static enum cli_exit find_endpoint(const struct cli *cli, struct endpoint *ret_endpoint)
-{
-    static const char *const names[] = {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", NULL};
-    const char *url = cli->values[PRESIGN_ENDPOINT];
-    if (url == NULL)
-        url = first_of(names);
-    if (url == NULL)
-        return cli_error(
-            cli, CLI_USAGE,
-            "no gateway given: use --endpoint http://HOST:PORT or set AWS_ENDPOINT_URL "
-            "(catena up prints the line for it)");
-    const char *wrong = endpoint_parse(url, ret_endpoint);
-    return wrong == NULL ? CLI_OK : cli_error(cli, CLI_USAGE, "the gateway \"%s\": %s", url, wrong);
-}
-
-static enum cli_exit find_region(const struct cli *cli, const char **ret_region)
-{
-    static const char *const names[] = {"AWS_REGION", "AWS_DEFAULT_REGION", NULL};
-    const char *region = cli->values[PRESIGN_REGION];
-    if (region == NULL)
-        region = first_of(names);
-    if (region == NULL)
-        region = "us-east-1";
-    *ret_region = region;
-    size_t good =
-        strspn(region, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
-    if (good == 0 || good > 64 || region[good] != '\0')
-        return cli_error(cli, CLI_USAGE,
-                         "the region \"%s\": 1 to 64 letters, digits, - and _ are wanted", region);
-    return CLI_OK;
-}
 
 static enum cli_exit find_expires(const struct cli *cli, uint32_t *ret_seconds)
 {
@@ -87,20 +36,6 @@ static enum cli_exit find_expires(const struct cli *cli, uint32_t *ret_seconds)
                          "--expires %s: such an address is valid for 7 days at most, as S3 has it",
                          text);
     return CLI_OK;
-}
-
-static enum cli_exit find_credentials(const struct cli *cli, struct credentials *ret_credentials)
-{
-    struct text error;
-    text_init(&error);
-    enum credentials_result result = credentials_find(
-        cli->values[PRESIGN_ACCESS_KEY], cli->values[PRESIGN_CREDENTIALS], ret_credentials, &error);
-    enum cli_exit exit = CLI_OK;
-    if (result != CREDENTIALS_FOUND)
-        exit = cli_error(cli, result == CREDENTIALS_UNREADABLE ? CLI_FAILED : CLI_USAGE, "%s",
-                         text_cstr(&error));
-    text_release(&error);
-    return exit;
 }
 
 /* Most programs take "." and ".." out of an address, and then it is another one. */
@@ -145,11 +80,11 @@ static enum cli_exit run(struct cli *cli)
     if (exit == CLI_OK)
         exit = find_expires(cli, &address.expires_s);
     if (exit == CLI_OK)
-        exit = find_endpoint(cli, &endpoint);
+        exit = s3_options_endpoint(cli, &endpoint);
     if (exit == CLI_OK)
-        exit = find_region(cli, &address.region);
+        exit = s3_options_region(cli, &address.region);
     if (exit == CLI_OK)
-        exit = find_credentials(cli, &credentials);
+        exit = s3_options_credentials(cli, &credentials);
     if (exit == CLI_OK && (gmtime_r(&now, &parts) == NULL ||
                            strftime(timestamp, sizeof timestamp, "%Y%m%dT%H%M%SZ", &parts) != 16))
         exit = cli_error(cli, CLI_FAILED, "this machine's clock has no date that can be signed");

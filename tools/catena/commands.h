@@ -33,6 +33,7 @@ extern const struct cli_command command_lock;
 extern const struct cli_command command_append;
 extern const struct cli_command command_tail;
 extern const struct cli_command command_watch;
+extern const struct cli_command command_mirror;
 extern const struct cli_command command_mount;
 
 #endif

@@ -1,0 +1,26 @@
+/* An object's metadata as the headers that store it at a server of S3. Pure.
+ *
+ * ETags cannot tell whether a copy is up to date: they depend on parts and encryption, and know
+ * nothing of tags. So each copy carries a stamp, a hash of the source's value and of these headers.
+ */
+#ifndef CATENA_TOOLS_CATENA_MIRROR_HEADERS_H
+#define CATENA_TOOLS_CATENA_MIRROR_HEADERS_H
+
+#include "tools/shared/attributes.h"
+#include "tools/shared/s3_client.h"
+
+#define MIRROR_STAMP_HEADER "x-amz-meta-" GW_USER_MIRROR
+
+struct mirror_headers {
+    struct attributes texts; /* the memory of the items */
+    struct s3_header *items; /* with room for one more */
+    size_t count;
+    char stamp[17]; /* among the items, unless the user's metadata leaves no room */
+};
+
+/* Returns what S3 cannot take (free it), or NULL. Release in every case. */
+char *mirror_headers_make(struct slice meta, uint64_t value_print,
+                          struct mirror_headers *ret_headers);
+void mirror_headers_release(struct mirror_headers *headers);
+
+#endif

@@ -1,0 +1,42 @@
+/* The keys that a mirror has to look at. Pure; the caller locks.
+ *
+ * A key is in it once, however often it changes, and one worker has it at a time: two copies of a
+ * key never overtake each other. A key that is added while a worker has it comes up once more, for
+ * that worker may have read the source already. */
+#ifndef CATENA_TOOLS_CATENA_MIRROR_QUEUE_H
+#define CATENA_TOOLS_CATENA_MIRROR_QUEUE_H
+
+#include "base/list.h"
+#include "base/slice.h"
+
+struct mirror_job {
+    struct slice key; /* a NUL follows it */
+    struct list_node waiting;
+    bool is_taken;
+    bool is_stale; /* added again since it was taken */
+    unsigned owed; /* so often it has to be finished before the mark is reached */
+};
+
+struct mirror_queue {
+    void *jobs; /* by key: tsearch(3) */
+    struct list_node waiting;
+    size_t count; /* waiting or taken */
+    size_t owing;
+};
+
+void mirror_queue_init(struct mirror_queue *queue);
+void mirror_queue_release(struct mirror_queue *queue);
+void mirror_queue_add(struct mirror_queue *queue, struct slice key);
+/* The one that has waited longest; NULL: none waits. It is given back by one of the next two. */
+struct mirror_job *mirror_queue_take(struct mirror_queue *queue);
+void mirror_queue_finish(struct mirror_queue *queue, struct mirror_job *job);
+/* It failed, and waits behind the others. */
+void mirror_queue_retry(struct mirror_queue *queue, struct mirror_job *job);
+
+/* The mark is reached when every addition before it was followed by a take and its finish, whatever
+ * was added later: so a position can be saved though the queue is never empty. Replaces an earlier
+ * mark. */
+void mirror_queue_mark(struct mirror_queue *queue);
+bool mirror_queue_is_at_mark(const struct mirror_queue *queue);
+
+#endif
