@@ -1,6 +1,6 @@
 if(TARGET catena_cli)
   foreach(name cli_attributes cli_json cli_name cli_nested cli_options cli_local cli_view cli_pool cli_presign cli_sync
-               tools_key_ring tools_seal tools_signature)
+               cli_mirror_core cli_update tools_key_ring tools_seal tools_signature)
     catena_unit_test(${name} LIBS catena_cli)
   endforeach()
 endif()
