@@ -12,7 +12,7 @@ _catena() {
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         case $command in
-        cat | cp | du | get | locate | ls | mv | presign | put | rb | restore | rm | stat | sync | uploads | versioning)
+        append | cat | cp | du | get | hold | locate | lock | ls | mirror | mount | mv | presign | put | rb | restore | retention | rm | stat | sync | tail | uploads | versioning | watch)
             # Buckets first; then what is in one, a directory at a time.
             word= edit='s|$|/|'
             [[ $current != */* ]] || { word=${current%%/*} && edit="s|^|$word/|"; }

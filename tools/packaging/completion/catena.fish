@@ -9,5 +9,5 @@ for program in catena catena-master catena-node catena-gateway catena-bench
     complete -c $program -n 'string match -q -- "-*" (commandline -ct)' -a '(__catena_options)'
 end
 complete -c catena -n __fish_use_subcommand -f -a "(catena --help | string replace -rf '^  ([a-z]+) +([A-Z].*)' '\$1\t\$2')"
-complete -c catena -n '__fish_seen_subcommand_from cat cp du get locate ls mv presign put rb restore rm stat sync uploads versioning; and set -q CATENA_MASTERS' \
+complete -c catena -n '__fish_seen_subcommand_from append cat cp du get hold locate lock ls mirror mount mv presign put rb restore retention rm stat sync tail uploads versioning watch; and set -q CATENA_MASTERS' \
     -a '(catena ls --timeout 1 2>/dev/null | string replace -r "\$" /)'
