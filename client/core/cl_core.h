@@ -252,7 +252,9 @@ struct cl_stats {
 struct cl_core *cl_core_new(const struct cl_options *options, uint64_t seed, uint64_t now_us);
 void cl_core_free(struct cl_core *core);
 void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_effects *effects);
-/* When the next TICK is wanted; may be earlier than needed, never later. UINT64_MAX = never. */
+/* When the next TICK is wanted; may be earlier than needed, and later by at most CL_REST_US for
+ * each full CL_REST_OPS operations under way. UINT64_MAX = never. */
+enum { CL_REST_OPS = 256, CL_REST_US = 1000 };
 uint64_t cl_core_deadline_us(const struct cl_core *core);
 void cl_core_check(const struct cl_core *core);
 const struct cl_map *cl_core_map(const struct cl_core *core);

@@ -212,12 +212,15 @@ static void receive(struct cl_core *core, uint32_t peer_id, const struct wire_me
     }
 }
 
+/* A tick looks at every operation. With thousands of them late, something is due at every step:
+ * without a rest, answers would be taken more slowly than operations become late, for ever. */
 static void tick(struct cl_core *core)
 {
     core->deadline_us = CL_NEVER;
     op_tick(core);
     watch_tick(core);
     ask_tick(core);
+    core->rests_until_us = core->now_us + (uint64_t)(core->ops_count / CL_REST_OPS) * CL_REST_US;
 }
 
 void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_effects *effects)
@@ -249,7 +252,7 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
         break;
     }
     op_run_ready(core);
-    if (core->now_us >= core->deadline_us) {
+    if (core->now_us >= cl_core_deadline_us(core)) {
         tick(core);
         op_run_ready(core);
     }
@@ -259,7 +262,7 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
 
 uint64_t cl_core_deadline_us(const struct cl_core *core)
 {
-    return core->deadline_us;
+    return core->deadline_us > core->rests_until_us ? core->deadline_us : core->rests_until_us;
 }
 
 const struct cl_map *cl_core_map(const struct cl_core *core)

@@ -224,7 +224,8 @@ struct cl_core {
     struct list_node windows; /* struct peer.window_node */
     struct list_node grave;   /* ended; freed when the next step begins */
     uint32_t ops_count;
-    uint64_t deadline_us; /* no timer is due before this */
+    uint64_t deadline_us;    /* no timer is due before this */
+    uint64_t rests_until_us; /* no tick before */
 
     uint64_t session; /* 0 = none */
     struct op *session_op;

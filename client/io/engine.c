@@ -225,10 +225,9 @@ static void run(struct catena_client *client)
 {
     uint32_t gathered = 0; /* events since messages left */
     uint32_t count;
-    bool is_drained;
     (void)run_effects(client, true); /* what a thread that must not call back has left */
     do {
-        is_drained = drain_queues(client, true);
+        (void)drain_queues(client, true); /* what is left must not keep answers waiting */
         if (engine_now_us() >= cl_core_deadline_us(client->core)) {
             struct cl_event tick = {.kind = CL_EVENT_TICK};
             (void)step(client, &tick, true);
@@ -242,7 +241,7 @@ static void run(struct catena_client *client)
         for (uint32_t i = 0; i < count; i++)
             handle_event(client, &client->events[i]);
         learn_cluster(client);
-    } while (count > 0 || !is_drained);
+    } while (count > 0);
     transport_flush(client->transport);
     end_round(client);
     if (gathered >= GATHERED_MAX || has_queued(client))

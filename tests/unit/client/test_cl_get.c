@@ -28,6 +28,26 @@ START_TEST(an_epoch_seen_in_a_reply_counts_as_seen)
 }
 END_TEST
 
+START_TEST(many_operations_become_late_in_few_ticks)
+{
+    enum { COUNT = 2 * CL_REST_OPS, APART_US = 20, LATE_US = 1000000 };
+    struct bench *b = bench_new();
+    for (uint64_t op = 1; op <= COUNT; op++) {
+        bench_get(b, op, "cat");
+        b->now_us += APART_US;
+    }
+    unsigned ticks = 0;
+    uint64_t end_us = b->now_us + LATE_US + 2 * CL_REST_US;
+    for (; cl_core_deadline_us(b->core) <= end_us; ticks++) {
+        b->now_us = cl_core_deadline_us(b->core);
+        bench_tick(b);
+    }
+    ck_assert_uint_eq(cl_core_stats(b->core)->retries, COUNT);
+    ck_assert_uint_lt(ticks, COUNT / 8);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(absence_is_an_answer)
 {
     struct bench *b = bench_new();
@@ -356,6 +376,7 @@ int main(void)
     const TTest *const tests[] = {
         an_answer_of_an_older_epoch_than_seen_is_refused,
         an_epoch_seen_in_a_reply_counts_as_seen,
+        many_operations_become_late_in_few_ticks,
         absence_is_an_answer,
         absence_in_an_older_epoch_than_seen_is_no_answer,
         a_value_that_does_not_match_its_checksum_is_not_returned,
