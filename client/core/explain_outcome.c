@@ -81,7 +81,7 @@ bool explain_outcome(const struct op *op, const struct cl_result *result, struct
     else if (err == ERR_TOO_LARGE && is_append)
         text_append(text,
                     "the object has %u parts, which is the limit (each record of more than "
-                    "%u bytes is one); go on under another key",
+                    "%u bytes takes up to two); go on under another key",
                     BOUND_PARTS, BOUND_INLINE_BYTES);
     else if (err == ERR_UNSUPPORTED && is_append)
         text_append(text, "nothing can be appended to an encrypted object; use another key");

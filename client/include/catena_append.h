@@ -15,8 +15,8 @@ extern "C" {
  * read like any other.
  *
  * CATENA_UNSUPPORTED in a bucket with versions, and for an encrypted object. CATENA_TOO_LARGE: the
- * object has CATENA_PARTS_MAX parts; each record of more than 64 KiB is one. ret_info: version, and
- * the size with the record. */
+ * object has CATENA_PARTS_MAX parts; each record of more than 64 KiB takes up to two. ret_info:
+ * version, and the size with the record. */
 CATENA_API enum catena_status catena_append(struct catena_client *client, const char *bucket,
                                             const void *key, size_t key_length, const void *record,
                                             size_t record_length,

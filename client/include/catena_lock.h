@@ -25,7 +25,9 @@ struct catena_lock_options {
     bool is_shared;   /* held together with others that say so; its token guards nothing */
     /* The token guards updates of all keys of the bucket, not only of the lock's own. That costs an
      * update of every chain when the lock is taken and when it is released. All who take one lock
-     * have to agree in this. */
+     * have to agree in this, shared holders too: they shut out the tokens of earlier ones. For
+     * other keys than the lock's own, a token whose lease has ended is refused from the next holder
+     * on. */
     bool guards_bucket;
     /* The object of the lock's key is deleted when the lock is released or lost. */
     bool is_ephemeral;

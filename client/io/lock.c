@@ -29,6 +29,7 @@ struct catena_lock {
     struct catena_lock_options options;
     uint64_t waits_until_us; /* clock_boot_us */
     bool was_cancelled;
+    bool is_barred; /* by a fence that no claim can pass */
     /* of the present claim */
     struct id128 owner;
     struct catena_fence fence;
@@ -237,16 +238,38 @@ static enum catena_status renew(struct catena_lock *lock)
         text_cstr(&lock->name), lock->options.ttl_ms);
 }
 
-/* The renewal proves that the lock was still ours when the last fence stood. Without it, a holder
- * that paused here could raise its fences after a later one has come and gone, and act. */
-static enum catena_status raise_fences(struct catena_lock *lock)
+/* A newer fence means a newer holder, unless the claim still holds: then no holder has raised it,
+ * and claiming again would spin against it. A claim that is really gone has lasted a whole lease,
+ * which paces the next one. */
+static enum catena_status judge_newer_fence(struct catena_lock *lock)
 {
+    enum catena_status status = renew(lock);
+    if (status != CATENA_OK)
+        return status;
+    lock->is_barred = true;
+    return fail_text(
+        CATENA_FENCED,
+        "lock %s: some chain has a fence with a token that this lock has not given yet, "
+        "so it cannot guard the bucket; use a lock of another name",
+        text_cstr(&lock->name));
+}
+
+/* Shuts earlier holders out of all chains. A shared holder has no fence of its own: it takes down
+ * theirs, or a writer whose lease has ended could go on under its eyes.
+ *
+ * The renewal proves that the lock was still ours when the last fence stood. Without it, a holder
+ * that paused here could raise its fences after a later one has come and gone, and act. */
+static enum catena_status guard_bucket(struct catena_lock *lock)
+{
+    bool is_shared = lock->options.is_shared;
     struct cl_submit renewal = step_of(lock, WIRE_LOCK_RENEW);
-    struct cl_submit submit = step_of(lock, WIRE_LOCK_FENCE);
-    lock->may_have_fences = true;
+    struct cl_submit submit = step_of(lock, is_shared ? WIRE_LOCK_UNFENCE : WIRE_LOCK_FENCE);
+    lock->may_have_fences = !is_shared;
     lease_keep(&lock->lease, &renewal, NULL, NULL); /* some chain may be under repair */
     enum catena_status status = run_step(lock, &submit);
     lease_stop(&lock->lease);
+    if (status == CATENA_FENCED)
+        return judge_newer_fence(lock);
     return status == CATENA_OK ? renew(lock) : status;
 }
 
@@ -258,7 +281,7 @@ static enum catena_status try_claim(struct catena_lock *lock)
     if (status == CATENA_OK && lease_is_due(&lock->lease))
         status = renew(lock);
     if (status == CATENA_OK && lock->options.guards_bucket)
-        status = raise_fences(lock);
+        status = guard_bucket(lock);
     if (status != CATENA_OK)
         (void)give_up(lock, false);
     return status;
@@ -269,7 +292,7 @@ static enum catena_status try_claim(struct catena_lock *lock)
 static enum catena_status take(struct catena_lock *lock)
 {
     enum catena_status status = try_claim(lock);
-    for (bool may_wait = true; status == CATENA_FENCED && may_wait;) {
+    for (bool may_wait = true; status == CATENA_FENCED && may_wait && !lock->is_barred;) {
         may_wait = patience_ms(lock) > 0;
         status = try_claim(lock);
     }
@@ -327,9 +350,8 @@ enum catena_status catena_lock_acquire(struct catena_client *client, const char 
         options = &defaults;
     if (options->struct_size != sizeof *options)
         return fail_text(CATENA_INVALID, "begin options with CATENA_LOCK_OPTIONS_INIT");
-    if (options->is_shared && (options->guards_bucket || options->is_ephemeral))
-        return fail_text(CATENA_INVALID,
-                         "%s: a shared lock can neither guard the bucket nor be ephemeral", bucket);
+    if (options->is_shared && options->is_ephemeral)
+        return fail_text(CATENA_INVALID, "%s: a shared lock cannot be ephemeral", bucket);
     struct target target;
     enum catena_status status = check_may_block(client);
     if (status == CATENA_OK)

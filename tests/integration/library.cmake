@@ -1,8 +1,8 @@
 # Retention, watches, locks and appends through catena.h.
-if(TARGET catena_static AND TARGET catena)
+if(TARGET catena_client_io AND TARGET catena)
   add_executable(library_test library/appends.c library/harness.c library/locks.c library/main.c library/versions.c
                               library/watches.c lib/cluster.c lib/history.c)
-  target_link_libraries(library_test PRIVATE catena_static Threads::Threads)
+  target_link_libraries(library_test PRIVATE catena_client_io Threads::Threads)
   set_target_properties(library_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
   add_test(NAME library COMMAND library_test ${CMAKE_BINARY_DIR}/bin calm)
   add_test(NAME library_failures COMMAND library_test ${CMAKE_BINARY_DIR}/bin failures)

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/io/client.h"
 #include "tests/integration/library/harness.h"
 
 enum { KEYS = 24 /* some in each chain */ };
@@ -68,7 +69,7 @@ static void bad_locks_are_refused(struct scene *scene)
     FAILS(CATENA_INVALID, "64 bytes",
           catena_lock_acquire(AT(scene, "l"), OPTIONS(.note = note), &lock));
     FAILS(CATENA_INVALID, "shared",
-          catena_lock_acquire(AT(scene, "l"), OPTIONS(.is_shared = true, .guards_bucket = true),
+          catena_lock_acquire(AT(scene, "l"), OPTIONS(.is_shared = true, .is_ephemeral = true),
                               &lock));
     FAILS(CATENA_INVALID, "key", catena_lock_acquire(AT(scene, ""), NULL, &lock));
     FAILS(CATENA_NO_BUCKET, "lock nowhere/l",
@@ -220,7 +221,7 @@ int paused_holder_main(const char *masters, const char *bucket)
     return 0;
 }
 
-static void a_paused_holder_cannot_write(struct scene *scene)
+static void follow_paused_holder(struct scene *scene, bool is_shared)
 {
     char program[] = "/proc/self/exe", role[] = "--holder";
     char *arguments[] = {program, role, scene->cluster->masters, scene->bucket, NULL};
@@ -230,13 +231,46 @@ static void a_paused_holder_cannot_write(struct scene *scene)
     CHECK(posix_spawn(&holder, program, NULL, NULL, arguments, environ) == 0);
     CHECK(waitpid(holder, &status, WUNTRACED) == holder && WIFSTOPPED(status));
     enum catena_status taken = catena_lock_acquire(
-        AT(scene, "l"), LASTING(.wait_ms = PATIENCE_MS, .guards_bucket = true), &lock);
+        AT(scene, "l"),
+        LASTING(.is_shared = is_shared, .wait_ms = PATIENCE_MS, .guards_bucket = true), &lock);
     (void)kill(holder, SIGCONT);
     OK(taken);
     CHECK(waitpid(holder, &status, 0) == holder && status == 0);
-    put_everywhere(scene, catena_lock_fence(lock),
-                   CATENA_OK); /* its release took nothing of ours */
+    if (!is_shared) /* its release took nothing of ours */
+        put_everywhere(scene, catena_lock_fence(lock), CATENA_OK);
     OK(catena_lock_release(lock));
+}
+
+static void a_paused_holder_cannot_write(struct scene *scene)
+{
+    follow_paused_holder(scene, false);
+}
+
+static void a_paused_holder_cannot_write_under_a_reader(struct scene *scene)
+{
+    follow_paused_holder(scene, true);
+}
+
+/* No public call makes such a fence. */
+static void a_fence_that_no_holder_raised_ends_the_wait(struct scene *scene)
+{
+    struct catena_lock *lock;
+    struct wait wait;
+    wait_init(&wait, scene->client);
+    wait.call.submit = (struct cl_submit){
+        .kind = CL_OP_FENCE,
+        .lock_step = WIRE_LOCK_FENCE,
+        .bucket = slice_of_text(scene->bucket),
+        .key = slice_of_text("l"),
+        .fence = {.epoch = 1000000, .lsn = 1},
+        .deadline_us = deadline_after(scene->client, 0),
+    };
+    OK(wait_finish(&wait));
+    FAILS(CATENA_FENCED, "another name",
+          catena_lock_acquire(AT(scene, "l"),
+                              LASTING(.wait_ms = CATENA_WAIT_FOREVER, .guards_bucket = true),
+                              &lock));
+    EVENTUALLY(count_claims(scene, "l") == 0);
 }
 
 static unsigned read_counter(struct scene *scene)
@@ -280,6 +314,8 @@ const struct test_case lock_cases[] = {
     CASE(a_token_guards_its_key_until_the_release),
     CASE(a_lease_is_renewed),
     CASE(a_paused_holder_cannot_write),
+    CASE(a_paused_holder_cannot_write_under_a_reader),
+    CASE(a_fence_that_no_holder_raised_ends_the_wait),
     CASE_WITH_FAILURES(a_counter_under_a_lock_is_exact),
     CASE_WITH_FAILURES(a_holder_keeps_its_lock_and_its_fences),
     {0},
