@@ -5,6 +5,7 @@
 #include "tools/gateway/audit.h"
 #include "tools/gateway/log.h"
 #include "tools/gateway/text/dates.h"
+#include "tools/gateway/version.h"
 
 enum { LOG_PATH_MAX = 1024, USUAL_LINE_BYTES = 400 };
 
@@ -60,6 +61,7 @@ void s3_audit(const struct s3 *s3, unsigned status, uint64_t duration_us)
     const char *header = gw_header(s3->request, "x-amz-copy-source");
     const char *ignored = NULL;
     struct gw_route from;
+    char id[CATENA_ID_TEXT_SIZE];
     char source[sizeof from.bucket + sizeof from.key];
     struct gw_audit_entry entry = entry_of(s3);
     if (s3->gateway->audit == NULL || s3->is_audit_stuck)
@@ -67,6 +69,11 @@ void s3_audit(const struct s3 *s3, unsigned status, uint64_t duration_us)
     if (header != NULL && gw_route_of_source(header, &from, &ignored) == S3_OK)
         entry.source = text_format(source, sizeof source, "%s/%s", from.bucket, from.key);
     entry.key = slice_of(s3->route.key, s3->route.key_length);
+    entry.version = s3_has_version(s3->version) ? catena_id_format(s3->version, id) : NULL;
+    entry.retention = gw_retention_name(s3->lock.protection.mode);
+    entry.retain_until_ms = s3->lock.protection.until_ms;
+    entry.legal_hold = gw_lock_request_hold(&s3->lock);
+    entry.is_bypassing = s3->is_bypassing;
     entry.status = status;
     entry.error = code_of(s3->error);
     entry.received = http_bytes_in(s3->exchange);
@@ -75,10 +82,13 @@ void s3_audit(const struct s3 *s3, unsigned status, uint64_t duration_us)
     gw_audit_write(s3->gateway->audit, &entry);
 }
 
-void s3_audit_object(const struct s3 *s3, struct slice key, enum s3_error error)
+void s3_audit_object(const struct s3 *s3, const struct batch_item *item, enum s3_error error)
 {
     struct gw_audit_entry entry = entry_of(s3);
-    entry.key = key;
+    char id[CATENA_ID_TEXT_SIZE];
+    entry.key = slice_of(item->key, item->key_length);
+    entry.version = s3_has_version(item->id) ? catena_id_format(item->id, id) : NULL;
+    entry.is_bypassing = item->is_bypassing;
     entry.status = error == S3_OK ? 200 : s3_error_status(error);
     entry.error = code_of(error);
     gw_audit_write(s3->gateway->audit, &entry);

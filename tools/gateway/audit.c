@@ -166,6 +166,19 @@ static void append_text(struct text *line, const char *name, const char *value)
     append_bytes(line, name, slice_of_text(value == NULL ? "" : value));
 }
 
+static void append_protection(struct text *line, const struct gw_audit_entry *entry)
+{
+    char time[GW_TIME_SIZE];
+    if (entry->retention != NULL) {
+        append_text(line, "retention", entry->retention);
+        append_text(line, "retain_until", gw_iso_time_format(entry->retain_until_ms, time));
+    }
+    if (entry->legal_hold != NULL)
+        append_text(line, "legal_hold", entry->legal_hold);
+    if (entry->is_bypassing)
+        append(line, ",\"bypass_governance\":true");
+}
+
 static void format(struct text *line, const struct gw_audit_entry *entry)
 {
     text_reserve(line, USUAL_LINE_BYTES);
@@ -176,6 +189,9 @@ static void format(struct text *line, const struct gw_audit_entry *entry)
     append_text(line, "operation", entry->operation);
     append_text(line, "bucket", entry->bucket);
     append_bytes(line, "key", entry->key);
+    if (entry->version != NULL)
+        append_text(line, "version", entry->version);
+    append_protection(line, entry);
     if (entry->source != NULL)
         append_text(line, "source", entry->source);
     text_append(line, ",\"status\":%u", entry->status);

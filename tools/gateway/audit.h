@@ -35,6 +35,12 @@ struct gw_audit_entry {
     uint64_t received; /* bytes */
     uint64_t sent;
     uint64_t duration_us;
+    /* These are left out where the request has none. */
+    const char *version;      /* the id that it names */
+    const char *retention;    /* the mode that it asks for, */
+    uint64_t retain_until_ms; /* and how long */
+    const char *legal_hold;   /* "ON", "OFF" */
+    bool is_bypassing;        /* governance mode did not bind it */
 };
 
 /* NULL: error says why. */

@@ -13,6 +13,8 @@
 #include "tools/gateway/stored_meta.h"
 #include "tools/gateway/text/encode.h"
 
+enum { DAY_MS = 86400000, DAYS_SIZE = 24 };
+
 enum s3_error s3_find_key(struct s3 *s3, const char *name, const char **ret_detail)
 {
     for (unsigned source = 0; source < GW_KEY_SOURCES; source++) {
@@ -195,6 +197,63 @@ static void read_request_tags(const struct s3 *s3, struct gw_tags *ret_tags)
         (void)gw_tags_from_xml(document, GW_TAGS_OBJECT_MAX, ret_tags, &ignored);
 }
 
+static struct gw_policy_question question_of(const struct s3 *s3,
+                                             const struct gw_bucket_terms *terms,
+                                             const char *bucket, const char *action,
+                                             struct slice key)
+{
+    return (struct gw_policy_question){
+        .who = s3->key == NULL ? NULL : gw_key_name(s3->key),
+        .action = action,
+        .bucket = bucket,
+        .key = key,
+        .request = s3->request,
+        .sent = http_request(s3->exchange),
+        .query = &s3->query,
+        .address = http_peer(s3->exchange),
+        .is_secure = s3->gateway->config.is_tls,
+        .is_restricted = terms->is_restricted,
+        .is_begun = goes_on(s3->route.operation, action),
+    };
+}
+
+/* Headers are read here, since the policy is asked before they are checked. A day that has begun
+ * counts, or a limit of days could be passed by nearly one. */
+static void add_lock_terms(const struct s3 *s3, struct gw_policy_question *question,
+                           char days[DAYS_SIZE])
+{
+    struct gw_lock_request lock = s3->lock;
+    const char *ignored = NULL;
+    if (gw_operation_has(s3->route.operation, GW_MAKES_OBJECT))
+        (void)gw_lock_from_headers(s3->request, &lock, &ignored);
+    question->legal_hold = gw_lock_request_hold(&lock);
+    question->lock_mode = gw_retention_name(lock.protection.mode);
+    uint64_t now_ms = clock_wall_ms();
+    uint64_t left_ms = lock.protection.until_ms > now_ms ? lock.protection.until_ms - now_ms : 0;
+    if (question->lock_mode != NULL)
+        question->lock_days = text_format(days, DAYS_SIZE, "%llu",
+                                          (unsigned long long)((left_ms + DAY_MS - 1) / DAY_MS));
+}
+
+bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *tags)
+{
+    const struct gw_route *route = &s3->route;
+    enum gw_verdict verdict = GW_VERDICT_NONE;
+    if (s3->terms != NULL && s3->terms->policy != NULL) {
+        struct gw_policy_question question = question_of(s3, s3->terms, route->bucket, action,
+                                                         slice_of(route->key, route->key_length));
+        question.object_tags = tags;
+        verdict = gw_policy_judge(s3->terms->policy, &question);
+    }
+    return verdict == GW_VERDICT_ALLOW ||
+           (verdict == GW_VERDICT_NONE && s3_may(s3, route->bucket, GW_RIGHT_READ));
+}
+
+bool s3_has_slow_policy(const struct s3 *s3)
+{
+    return s3->terms != NULL && s3->terms->policy != NULL && s3->terms->policy->is_slow;
+}
+
 /* What the bucket's policy says to it. Blocks if that is about tags. */
 static enum gw_verdict ask_policy(struct s3 *s3, const struct gw_bucket_terms *terms,
                                   const char *bucket, const char *action, struct slice key,
@@ -214,21 +273,12 @@ static enum gw_verdict ask_policy(struct s3 *s3, const struct gw_bucket_terms *t
         status = load_object_tags(s3, bucket, key, id, &object_tags);
     if (terms->policy->has_request_tags)
         read_request_tags(s3, &request_tags);
-    const struct gw_policy_question question = {
-        .who = s3->key == NULL ? NULL : gw_key_name(s3->key),
-        .action = action,
-        .bucket = bucket,
-        .key = key,
-        .request = s3->request,
-        .sent = http_request(s3->exchange),
-        .query = &s3->query,
-        .address = http_peer(s3->exchange),
-        .is_secure = s3->gateway->config.is_tls,
-        .is_restricted = terms->is_restricted,
-        .is_begun = goes_on(s3->route.operation, action),
-        .object_tags = &object_tags,
-        .request_tags = &request_tags,
-    };
+    struct gw_policy_question question = question_of(s3, terms, bucket, action, key);
+    char days[DAYS_SIZE];
+    question.object_tags = &object_tags;
+    question.request_tags = &request_tags;
+    if (terms->policy->has_lock_terms)
+        add_lock_terms(s3, &question, days);
     enum gw_verdict verdict = gw_policy_judge(terms->policy, &question);
     gw_tags_release(&object_tags);
     gw_tags_release(&request_tags);
@@ -328,6 +378,23 @@ static bool is_granted(struct s3 *s3, const struct gw_bucket_terms *terms, enum 
     return true;
 }
 
+/* The policy speaks of what the request's document says: its operation asks, when that is read. */
+static bool needs_document(const struct s3 *s3, const struct gw_bucket_terms *terms)
+{
+    enum gw_operation operation = s3->route.operation;
+    if (terms == NULL || terms->policy == NULL)
+        return false;
+    if (operation == GW_OPERATION_PUT_RETENTION || operation == GW_OPERATION_PUT_LEGAL_HOLD)
+        return terms->policy->has_lock_terms;
+    return operation == GW_OPERATION_PUT_TAGGING && terms->policy->has_request_tags;
+}
+
+static void keep_terms(struct s3 *s3, struct gw_bucket_terms *terms)
+{
+    gw_bucket_terms_drop(s3->terms);
+    s3->terms = terms;
+}
+
 void s3_judge(struct s3 *s3)
 {
     struct gw_bucket_terms *terms = NULL;
@@ -336,14 +403,12 @@ void s3_judge(struct s3 *s3)
         s3_fail_status(s3, status);
         return;
     }
-    /* Its tags are in the document: then op_put_tagging() asks. */
-    s3->must_judge_tags = s3->route.operation == GW_OPERATION_PUT_TAGGING && terms != NULL &&
-                          terms->policy != NULL && terms->policy->has_request_tags;
+    s3->must_judge_document = needs_document(s3, terms);
     enum gw_verdict verdict =
-        s3->must_judge_tags ? GW_VERDICT_ALLOW : ask_policy_of_route(s3, terms);
+        s3->must_judge_document ? GW_VERDICT_ALLOW : ask_policy_of_route(s3, terms);
     if (s3->must_be_public ? !is_granted(s3, terms, verdict) : verdict == GW_VERDICT_DENY)
         s3_fail(s3, denial(s3), NULL);
-    gw_bucket_terms_drop(terms);
+    keep_terms(s3, terms);
 }
 
 enum s3_error s3_check_owner(struct s3 *s3, const char *bucket, const char *name,
@@ -376,10 +441,10 @@ static enum s3_error judge_early(struct s3 *s3)
     }
     s3->must_be_judged = terms != NULL && terms->policy != NULL &&
                          (terms->policy->has_object_tags || terms->policy->has_request_tags ||
-                          terms->policy->is_slow);
+                          terms->policy->is_slow || needs_document(s3, terms));
     bool is_denied =
         terms != NULL && !s3->must_be_judged && ask_policy_of_route(s3, terms) == GW_VERDICT_DENY;
-    gw_bucket_terms_drop(terms);
+    keep_terms(s3, terms);
     return is_denied ? S3_AccessDenied : S3_OK;
 }
 

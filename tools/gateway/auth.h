@@ -15,6 +15,11 @@ void s3_judge(struct s3 *s3);
  * only. */
 enum s3_error s3_judge_object(struct s3 *s3, const char *bucket, const char *action,
                               struct slice key, struct catena_version id, enum gw_right right);
+/* Whether an answer about the request's object, which has these tags, may tell what another action
+ * reads. Any thread; does not block. */
+bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *tags);
+/* That would take too long for a thread of the engine. */
+bool s3_has_slow_policy(const struct s3 *s3);
 /* The guard of the request (name: a header, which may be absent) against the bucket's owner.
  * Workers only. */
 enum s3_error s3_check_owner(struct s3 *s3, const char *bucket, const char *name,

@@ -61,6 +61,7 @@ void batch_delete(struct catena_client *client, const char *bucket, struct batch
             continue;
         struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
         options.id = item->id;
+        options.bypass_governance = item->is_bypassing;
         wait_below(&batch, WINDOW);
         calls[i] = (struct call){.batch = &batch, .item = item};
         pthread_mutex_lock(&batch.mutex);

@@ -21,6 +21,7 @@ struct write_conditions s3_write_conditions(const struct s3 *s3)
     struct write_conditions conditions = {
         .if_match = gw_header(s3->request, "if-match"),
         .if_none_match = gw_header(s3->request, "if-none-match"),
+        .protection = gw_protection_is_set(&s3->lock.protection) ? &s3->lock.protection : NULL,
     };
     const char *id = gw_header(s3->request, "x-catena-request-id");
     if (id == NULL || *id == '\0')
@@ -188,6 +189,7 @@ enum s3_error write_conditionally(struct catena_client *client, const char *buck
                                   struct catena_op_options *options, struct catena_info *ret_info,
                                   enum catena_status *ret_status)
 {
+    options->protection = conditions->protection;
     for (int i = 0; i < GW_CONDITION_TRIES; i++) {
         *ret_status = CATENA_OK;
         *ret_info = (struct catena_info){0};

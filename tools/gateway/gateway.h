@@ -176,8 +176,9 @@ struct s3 {
     bool hides_absence;       /* who may not list is not told what is missing */
     bool must_have_acl;       /* the object, one that lets everybody read it; until it was seen */
     bool must_be_judged;      /* by a worker, who knows what the bucket allows */
-    bool must_judge_tags;     /* the operation asks the policy, which speaks of the tags it has */
-    enum catena_status unjudged; /* why the policy could not be asked; CATENA_OK: it was */
+    bool must_judge_document; /* the operation asks the policy, which speaks of what that says */
+    struct gw_bucket_terms *terms; /* by which it was judged; NULL: none */
+    enum catena_status unjudged;   /* why the policy could not be asked; CATENA_OK: it was */
     bool has_public_acl; /* it asks that everybody may read the new object, and that counts */
     struct sigv4 sigv4;
     bool is_sigv4;
@@ -200,6 +201,8 @@ struct s3 {
     bool is_body_taken; /* by start */
     struct early early;
     struct encryption encryption;
+    struct gw_lock_request lock;
+    bool is_bypassing; /* retention in governance mode: it asks to, and may */
     struct slow *slow; /* work that may outlast the client's patience; mostly NULL */
     struct catena_get_stream *download;
     struct opened *opened; /* of an encrypted object; NULL: the stream has its bytes */

@@ -34,6 +34,7 @@ struct gw_lifecycle_worker {
     atomic_uint_fast64_t passes;
     atomic_uint_fast64_t expired;
     atomic_uint_fast64_t removed;
+    atomic_uint_fast64_t spared;
     atomic_uint_fast64_t aborted;
     atomic_uint_fast64_t failures;
 };
@@ -269,6 +270,10 @@ static void on_removed(void *context, enum catena_status status, struct slice ke
 {
     const struct removing *removing = context;
     struct gw_lifecycle_worker *worker = removing->worker;
+    if (status == CATENA_PROTECTED) { /* no failure: a later pass removes it */
+        atomic_fetch_add(&worker->spared, 1);
+        return;
+    }
     atomic_fetch_add(status == CATENA_OK ? &worker->removed : &worker->failures, 1);
     if (status == CATENA_OK)
         log_done(worker->gateway, "lifecycle_removed", removing->bucket, key.data, key.length,
@@ -447,6 +452,9 @@ void gw_lifecycle_worker_print(const struct gw_lifecycle_worker *worker, struct 
                   &worker->expired);
     print_counter(out, "catena_gateway_lifecycle_removed_total",
                   "Noncurrent versions and delete markers removed by a rule.", &worker->removed);
+    print_counter(out, "catena_gateway_lifecycle_protected_total",
+                  "Times that a rule left a version to its retention or legal hold.",
+                  &worker->spared);
     print_counter(out, "catena_gateway_lifecycle_aborted_total", "Uploads aborted by a rule.",
                   &worker->aborted);
     print_counter(out, "catena_gateway_lifecycle_failures_total",

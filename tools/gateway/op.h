@@ -42,6 +42,12 @@ void op_get_attributes(struct s3 *s3);
 void op_get_tagging(struct s3 *s3);
 void op_put_tagging(struct s3 *s3);
 void op_delete_tagging(struct s3 *s3);
+void op_get_object_lock(struct s3 *s3);
+void op_put_object_lock(struct s3 *s3);
+void op_get_retention(struct s3 *s3);
+void op_put_retention(struct s3 *s3);
+void op_get_legal_hold(struct s3 *s3);
+void op_put_legal_hold(struct s3 *s3);
 /* S3 has it and the gateway has not. */
 void op_refuse(struct s3 *s3);
 

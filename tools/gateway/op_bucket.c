@@ -6,6 +6,7 @@
 #include "tools/gateway/fields.h"
 #include "tools/gateway/op.h"
 #include "tools/gateway/op_acl.h"
+#include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
 #include "tools/gateway/s3/xml.h"
 #include "tools/gateway/s3/xml_read.h"
@@ -187,19 +188,56 @@ static enum s3_error check_existing(struct s3 *s3, const char *location,
     return error;
 }
 
+static bool asks_for_lock(const struct s3 *s3)
+{
+    const char *header = gw_header(s3->request, GW_LOCK_BUCKET_HEADER);
+    return header != NULL && gw_is_equal_ignoring_case(header, "true");
+}
+
+/* If that fails the bucket goes again: a tool that finds it would take it for a locked one. */
+static enum catena_status lock_new_bucket(struct s3 *s3)
+{
+    static const struct catena_object_lock lock = {.is_on = true};
+    struct catena_client *client = s3->gateway->client;
+    const char *bucket = s3->route.bucket;
+    enum catena_status status = catena_bucket_versioning_set(client, bucket, CATENA_VERSIONING_ON);
+    if (status == CATENA_OK)
+        status = catena_bucket_object_lock_set(client, bucket, &lock);
+    if (status != CATENA_OK)
+        (void)catena_bucket_delete(client, bucket);
+    return status;
+}
+
+/* A bucket that is there does not get locked in passing: that is for good, and no policy is asked
+ * for CreateBucket. */
+static enum s3_error check_existing_lock(struct s3 *s3, enum catena_status *ret_status)
+{
+    struct catena_object_lock lock;
+    *ret_status = protection_of_bucket(s3, &lock);
+    return lock.is_on ? S3_OK : S3_BucketAlreadyOwnedByYou;
+}
+
 /* Making one's own bucket again is a success, as in us-east-1. */
 static void create_bucket(struct s3 *s3, const char *location)
 {
     enum s3_error error = S3_OK;
     enum catena_status status = catena_bucket_create(s3->gateway->client, s3->route.bucket);
+    bool is_new = status == CATENA_OK;
+    if (is_new && asks_for_lock(s3))
+        status = lock_new_bucket(s3);
     if (status == CATENA_OK)
         status = describe_bucket(s3, location);
     else if (status == CATENA_BUCKET_EXISTS)
         error = check_existing(s3, location, &status);
+    if (!is_new && status == CATENA_OK && error == S3_OK && asks_for_lock(s3))
+        error = check_existing_lock(s3, &status);
     if (status == CATENA_OK && error == S3_OK)
         error = s3_apply_bucket_acl(s3, &status);
     if (status != CATENA_OK || error != S3_OK) {
-        s3_fail_write(s3, error, status);
+        if (status == CATENA_UNSUPPORTED)
+            s3_fail_configuration(s3, status);
+        else
+            s3_fail_write(s3, error, status);
         return;
     }
     char path[GW_BUCKET_SIZE + 1];
@@ -212,6 +250,11 @@ void op_create_bucket(struct s3 *s3)
 {
     char location[64];
     bool has_more = false;
+    const char *lock = gw_header(s3->request, GW_LOCK_BUCKET_HEADER);
+    if (lock != NULL && !asks_for_lock(s3) && !gw_is_equal_ignoring_case(lock, "false")) {
+        s3_fail(s3, S3_InvalidArgument, GW_LOCK_BUCKET_HEADER " is true or false.");
+        return;
+    }
     if (!gw_xml_read_create_bucket(slice_of(s3->document.data, s3->document.length), location,
                                    sizeof location, &has_more)) {
         s3_fail(s3, S3_MalformedXML, NULL);

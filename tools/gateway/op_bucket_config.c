@@ -133,7 +133,6 @@ static void respond_setting(struct s3 *s3)
         {"notification", S3_OK, "NotificationConfiguration", ""},
         {"accelerate", S3_OK, "AccelerateConfiguration", ""},
         {"requestPayment", S3_OK, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},
-        {"object-lock", S3_ObjectLockConfigurationNotFoundError, NULL, NULL},
         {"encryption", S3_ServerSideEncryptionConfigurationNotFoundError, NULL, NULL},
         {"publicAccessBlock", S3_NoSuchPublicAccessBlockConfiguration, NULL, NULL},
         {"ownershipControls", S3_OwnershipControlsNotFoundError, NULL, NULL},

@@ -284,8 +284,8 @@ void op_copy_object(struct s3 *s3)
     copy->s3 = s3;
     copy->conditions = s3_write_conditions(s3);
     enum s3_error error = read_headers(copy, &detail);
-    bool is_moved =
-        !copy->source.is_self || copy->asked != GW_CHECKSUM_NONE || is_encrypted_anew(s3);
+    bool is_moved = !copy->source.is_self || copy->asked != GW_CHECKSUM_NONE ||
+                    is_encrypted_anew(s3) || copy->conditions.protection != NULL;
     if (error == S3_OK && !is_moved)
         is_moved = may_have_versions(s3);
     if (error == S3_OK && is_moved)

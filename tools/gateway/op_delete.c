@@ -7,6 +7,7 @@
 #include "tools/gateway/conditional.h"
 #include "tools/gateway/fields.h"
 #include "tools/gateway/op.h"
+#include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
 #include "tools/gateway/s3/condition.h"
 #include "tools/gateway/s3/xml.h"
@@ -69,11 +70,13 @@ static enum s3_error match_version(struct s3 *s3, const char *key, size_t key_le
 
 /* One version, for good. A missing one is a success. */
 static enum s3_error delete_version(struct s3 *s3, const char *key, size_t key_length,
-                                    struct catena_version id, const char *if_match,
-                                    struct catena_info *ret_info, enum catena_status *ret_status)
+                                    struct catena_version id, bool is_bypassing,
+                                    const char *if_match, struct catena_info *ret_info,
+                                    enum catena_status *ret_status)
 {
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     options.id = id;
+    options.bypass_governance = is_bypassing;
     for (int i = 0; i < GW_CONDITION_TRIES; i++) {
         enum s3_error error = S3_OK;
         if (if_match != NULL)
@@ -99,10 +102,13 @@ void op_delete_object(struct s3 *s3)
     enum catena_status status = CATENA_OK;
     struct write_conditions conditions = s3_write_conditions(s3);
     const struct gw_route *route = &s3->route;
+    s3->is_bypassing =
+        s3_has_version(s3->version) &&
+        protection_is_bypassed(s3, slice_of(route->key, route->key_length), s3->version);
     enum s3_error error =
         s3_has_version(s3->version)
-            ? delete_version(s3, route->key, route->key_length, s3->version, conditions.if_match,
-                             &info, &status)
+            ? delete_version(s3, route->key, route->key_length, s3->version, s3->is_bypassing,
+                             conditions.if_match, &info, &status)
             : delete_one(s3, route->key, route->key_length, &conditions, &info, &status);
     if (error == S3_OK && info.version.epoch != 0)
         s3_add_version(s3, &info);
@@ -143,9 +149,9 @@ static bool names_version(const struct gw_delete_object *object)
 static bool is_special(const struct gw_delete_object *object, struct catena_version *ret_id)
 {
     *ret_id = (struct catena_version){0};
-    return object->etag != NULL || object->has_other_condition ||
-           object->key_length > GW_KEY_BYTES_MAX ||
-           (names_version(object) && !catena_id_parse(object->version_id, ret_id));
+    return object->key_length > GW_KEY_BYTES_MAX ||
+           (names_version(object) && !catena_id_parse(object->version_id, ret_id)) ||
+           object->etag != NULL || object->has_other_condition;
 }
 
 static enum s3_error judge(struct s3 *s3, const struct gw_delete_object *object)
@@ -178,8 +184,8 @@ static enum s3_error delete_special(struct s3 *s3, const struct gw_delete_object
     if (object->has_other_condition)
         return S3_NotImplemented;
     error = s3_has_version(item->id)
-                ? delete_version(s3, object->key, object->key_length, item->id, object->etag, &info,
-                                 &status)
+                ? delete_version(s3, object->key, object->key_length, item->id, item->is_bypassing,
+                                 object->etag, &info, &status)
                 : delete_one(s3, object->key, object->key_length, &conditions, &info, &status);
     bool is_marker = false;
     struct catena_version id = catena_info_id(&info, &is_marker);
@@ -199,6 +205,9 @@ static void delete_all(struct s3 *s3, const struct gw_delete *request)
         items[i].key_length = request->objects[i].key_length;
         items[i].is_skipped = is_special(&request->objects[i], &items[i].id) ||
                               judge(s3, &request->objects[i]) != S3_OK;
+        items[i].is_bypassing =
+            s3_has_version(items[i].id) &&
+            protection_is_bypassed(s3, slice_of(items[i].key, items[i].key_length), items[i].id);
     }
     batch_delete(s3->gateway->client, s3->route.bucket, items, request->count);
     struct text out;
@@ -212,7 +221,7 @@ static void delete_all(struct s3 *s3, const struct gw_delete *request)
                                                : s3_error_of_status(items[i].status);
         has_bucket = error != S3_NoSuchBucket;
         append_result(&out, &request->objects[i], &items[i], error, request->is_quiet);
-        s3_audit_object(s3, slice_of(items[i].key, items[i].key_length), error);
+        s3_audit_object(s3, &items[i], error);
     }
     gw_xml_close(&out, "DeleteResult");
     free(items);

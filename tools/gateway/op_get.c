@@ -7,6 +7,7 @@
 #include "tools/gateway/fields.h"
 #include "tools/gateway/op.h"
 #include "tools/gateway/opened.h"
+#include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
 #include "tools/gateway/s3/condition.h"
 #include "tools/gateway/s3/multipart.h"
@@ -206,6 +207,7 @@ static unsigned decide(struct s3 *s3, const struct wanted *wanted, const struct 
         add_class(s3, meta.storage_class);
         add_checksum(s3, wanted, &meta, status);
         s3_add_encryption(s3, &meta);
+        s3_add_protection(s3, info, &meta.tags);
         s3_add_expiration(s3, size, info->mtime_ms, &meta.tags);
         if (meta.tags.count > 0)
             s3_add_u64(s3, "x-amz-tagging-count", meta.tags.count);

@@ -6,6 +6,7 @@
 #include "tools/gateway/encryption.h"
 #include "tools/gateway/fields.h"
 #include "tools/gateway/op.h"
+#include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
 #include "tools/gateway/s3/multipart.h"
 #include "tools/gateway/s3/xml.h"
@@ -50,6 +51,7 @@ static enum s3_error make_upload_meta(struct s3 *s3, struct gw_meta *meta, const
         error = gw_meta_take_tags(s3->request, meta, ret_detail);
     meta->checksum_kind = kind;
     meta->checksum_type = type;
+    meta->protection = s3->lock.protection;
     return error == S3_OK ? encrypt_upload(s3, meta, ret_detail) : error;
 }
 
@@ -84,6 +86,8 @@ void op_create_upload(struct s3 *s3)
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     uint8_t blob[GW_META_BYTES_MAX];
     const char *detail = NULL;
+    if (conditions.protection != NULL && !protection_require(s3))
+        return;
     options.token_high = conditions.token_high;
     options.token_low = conditions.token_low;
     enum s3_error error = make_upload_meta(s3, &meta, &detail);
@@ -176,6 +180,8 @@ static enum s3_error collect(struct completion *completion, struct gw_assembly *
         if (is_first) {
             gw_meta_release(&completion->meta);
             gw_meta_decode(slice_of(page.meta, page.meta_length), 0, 0, 0, &completion->meta);
+            completion->s3->lock.protection = protection_remaining(completion->meta.protection);
+            completion->meta.protection = (struct catena_protection){0};
             if (completion->meta.checksum_kind == GW_CHECKSUM_NONE)
                 completion->meta.checksum_kind = GW_CHECKSUM_USUAL;
             gw_assembly_begin(assembly, completion->meta.checksum_kind,

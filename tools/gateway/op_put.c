@@ -6,6 +6,7 @@
 #include "tools/gateway/encryption.h"
 #include "tools/gateway/fields.h"
 #include "tools/gateway/op.h"
+#include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
 #include "tools/gateway/sink.h"
 #include "tools/gateway/stored_meta.h"
@@ -19,7 +20,9 @@ bool s3_commit(struct s3 *s3, const struct write_conditions *conditions, struct 
     enum s3_error error =
         sink_commit(&s3->sink, s3->gateway->client, s3->route.bucket, s3->route.key,
                     s3->route.key_length, conditions, meta, ret_info, &status);
-    if (error != S3_OK)
+    if (status == CATENA_INVALID && conditions->protection != NULL)
+        protection_fail_invalid(s3);
+    else if (error != S3_OK)
         s3_fail_write(s3, error, status);
     return error == S3_OK;
 }
@@ -53,7 +56,7 @@ static void on_put(void *context, const struct catena_result *result)
     s3_end_early(context, result);
 }
 
-/* A small value without conditions or tags. */
+/* A small value without conditions, tags or a protection of its own. */
 bool op_put_start(struct s3 *s3)
 {
     struct gw_meta meta;
@@ -64,7 +67,8 @@ bool op_put_start(struct s3 *s3)
     if (gw_header(s3->request, "if-match") != NULL ||
         gw_header(s3->request, "if-none-match") != NULL ||
         gw_header(s3->request, "x-catena-request-id") != NULL ||
-        gw_header(s3->request, "x-amz-tagging") != NULL || sink->stream != NULL)
+        gw_header(s3->request, "x-amz-tagging") != NULL ||
+        gw_protection_is_set(&s3->lock.protection) || sink->stream != NULL)
         return false;
     bool is_answered = !make_meta(s3, &meta);
     (void)text_format(meta.etag, sizeof meta.etag, "%s", sink->md5_hex);

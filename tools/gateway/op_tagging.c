@@ -58,7 +58,7 @@ void op_put_tagging(struct s3 *s3)
     const char *detail = NULL;
     enum s3_error error = gw_tags_from_xml(slice_of(s3->document.data, s3->document.length),
                                            GW_TAGS_OBJECT_MAX, &tags, &detail);
-    if (error == S3_OK && s3->must_judge_tags)
+    if (error == S3_OK && s3->must_judge_document)
         error = judge(s3);
     if (error != S3_OK)
         s3_fail(s3, error, detail);

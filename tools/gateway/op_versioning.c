@@ -58,6 +58,10 @@ static void fail_setting(struct s3 *s3, enum catena_status status)
         s3_fail(s3, S3_NotImplemented,
                 "The cluster cannot keep versions yet: some of its servers run an older release "
                 "(catena status).");
+    else if (status == CATENA_CONDITION_FAILED)
+        s3_fail(s3, S3_InvalidBucketState,
+                "An Object Lock configuration is present on this bucket, so the versioning state "
+                "cannot be changed.");
     else
         s3_fail_configuration(s3, status);
 }

@@ -4,6 +4,7 @@
 #include "tools/gateway/encryption.h"
 #include "tools/gateway/op.h"
 #include "tools/gateway/op_part.h"
+#include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
 #include "tools/gateway/text/encode.h"
 #include "tools/gateway/version.h"
@@ -16,7 +17,20 @@ static const char *const refused_headers[] = {
     "if-match-",    "rename-source",       "object-ownership",
 };
 
-/* They ask for what is the case anyway: nothing is locked, nobody owns single objects. What
+/* Of those, what this operation looks at. */
+static bool is_served(enum gw_operation operation, const char *header)
+{
+    if (gw_is_equal_ignoring_case(header, GW_LOCK_BUCKET_HEADER))
+        return operation == GW_OPERATION_CREATE_BUCKET;
+    if (gw_is_equal_ignoring_case(header, "x-amz-bucket-object-lock-token")) /* none is needed */
+        return operation == GW_OPERATION_PUT_OBJECT_LOCK;
+    return gw_operation_has(operation, GW_MAKES_OBJECT) &&
+           (gw_is_equal_ignoring_case(header, GW_LOCK_MODE_HEADER) ||
+            gw_is_equal_ignoring_case(header, GW_LOCK_DATE_HEADER) ||
+            gw_is_equal_ignoring_case(header, GW_LOCK_HOLD_HEADER));
+}
+
+/* They ask for what is the case anyway: nothing gets locked, nobody owns single objects. What
  * ownership means for ACLs is in op_acl.c. */
 static bool holds_anyway(const char *name, const char *value)
 {
@@ -94,7 +108,8 @@ enum s3_error op_check_headers(struct s3 *s3, const char **ret_detail)
         if (holds_anyway(name, s3->request->headers[i].value))
             continue;
         for (size_t j = 0; j < sizeof refused_headers / sizeof refused_headers[0]; j++) {
-            if (gw_starts_with_ignoring_case(name, refused_headers[j])) {
+            if (gw_starts_with_ignoring_case(name, refused_headers[j]) &&
+                !is_served(s3->route.operation, s3->request->headers[i].name)) {
                 *ret_detail = "A header you provided implies functionality that is not "
                               "implemented.";
                 s3_name(s3, "Header", s3->request->headers[i].name);
@@ -103,6 +118,8 @@ enum s3_error op_check_headers(struct s3 *s3, const char **ret_detail)
         }
     }
     enum s3_error unfit = encryption_read(s3, ret_detail);
+    if (unfit == S3_OK)
+        unfit = protection_read(s3, ret_detail);
     if (unfit != S3_OK)
         return unfit;
     *ret_detail =

@@ -197,6 +197,11 @@ enum s3_error s3_error_of_status(enum catena_status status)
         return S3_EntityTooLarge;
     case CATENA_NO_SPACE:
         return S3_InsufficientStorage;
+    case CATENA_PROTECTED:
+        return S3_ObjectProtected;
+    case CATENA_HELD:
+    case CATENA_FENCED:
+        return S3_OperationAborted;
     case CATENA_QUOTA:
         return S3_QuotaExceeded;
     case CATENA_TIMEOUT:
@@ -209,9 +214,6 @@ enum s3_error s3_error_of_status(enum catena_status status)
     case CATENA_OUTCOME_UNKNOWN:
     case CATENA_CORRUPT:
     case CATENA_IO:
-    case CATENA_PROTECTED:
-    case CATENA_HELD:
-    case CATENA_FENCED:
     case CATENA_HISTORY_GONE:
     case CATENA_INTERNAL:
     case CATENA_EXISTS:
@@ -257,6 +259,10 @@ void s3_fail_configuration(struct s3 *s3, enum catena_status status)
         s3_fail(s3, S3_MaxMessageLengthExceeded,
                 "All that is configured for the bucket together has at most 448 KiB, or 64 KiB "
                 "below feature level 3 of the cluster.");
+    else if (status == CATENA_UNSUPPORTED)
+        s3_fail(s3, S3_NotImplemented,
+                "The cluster cannot do this yet: some of its servers run an older release (catena "
+                "status).");
     else
         s3_fail_status(s3, status);
 }

@@ -269,7 +269,8 @@ static bool on_start(struct http_exchange *exchange, struct slice bytes)
 {
     struct s3 *s3 = http_context(exchange);
     const struct quick *quick = quick_of(s3);
-    if (quick == NULL || gw_header(s3->request, "origin") != NULL || !s3->is_known)
+    if (quick == NULL || gw_header(s3->request, "origin") != NULL || !s3->is_known ||
+        s3_has_slow_policy(s3))
         return false;
     if (!s3_take_place(s3)) {
         s3_fail(s3, S3_SlowDown, NULL);
@@ -344,6 +345,7 @@ static void on_finish(struct http_exchange *exchange, bool is_complete)
     text_release(&s3->document);
     gw_query_release(&s3->query);
     gateway_keys_drop(s3->keys);
+    gw_bucket_terms_drop(s3->terms);
     opened_free(s3->opened);
     explicit_bzero(&s3->encryption, sizeof s3->encryption);
     explicit_bzero(&s3->sigv4, sizeof s3->sigv4);

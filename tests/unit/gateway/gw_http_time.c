@@ -48,7 +48,12 @@ START_TEST(iso_times_are_read)
     ck_assert(gw_iso_time_parse("1994-11-06T08:49:37Z", &ms) && ms == 784111777000ull);
     ck_assert(gw_iso_time_parse("1994-11-06", &ms) && ms == 784080000000ull);
     ck_assert(!gw_iso_time_parse("1994-11-06T08:49:37", &ms));
-    ck_assert(!gw_iso_time_parse("1994-11-06T08:49:37.1Z", &ms));
+    ck_assert(gw_iso_time_parse("1994-11-06T08:49:37.1Z", &ms) && ms == 784111777100ull);
+    ck_assert(gw_iso_time_parse("1994-11-06T08:49:37.123456789Z", &ms) && ms == 784111777123ull);
+    ck_assert(gw_iso_time_parse("1994-11-06T10:19:37+01:30", &ms) && ms == 784111777000ull);
+    ck_assert(gw_iso_time_parse("1994-11-06T00:49:37-08:00", &ms) && ms == 784111777000ull);
+    ck_assert(!gw_iso_time_parse("1994-11-06T08:49:37.Z", &ms));
+    ck_assert(!gw_iso_time_parse("1994-11-06T08:49:37+24:00", &ms));
     ck_assert(!gw_iso_time_parse("1969-11-06", &ms));
     ck_assert(!gw_iso_time_parse("1994-13-06", &ms));
     ck_assert(!gw_iso_time_parse("", &ms));

@@ -389,9 +389,9 @@ START_TEST(what_is_not_understood_is_refused_by_name)
          S3_MalformedPolicy,
          {"Principal", "123456789012"}},
         {ONE(DENY ", " EVERYBODY ", \"Action\": \"s3:*\", " BOTH
-                  ", \"Condition\": {\"NumericLessThan\": {\"s3:TlsVersion\": 1.2}}"),
+                  ", \"Condition\": {\"DateLessThan\": {\"aws:EpochTime\": 12}}"),
          S3_NotImplemented,
-         {"Condition", "NumericLessThan"}},
+         {"Condition", "DateLessThan"}},
         {ONE(DENY ", " EVERYBODY ", \"Action\": \"s3:*\", " BOTH
                   ", \"Condition\": {\"StringEquals\": {\"aws:SourceVpc\": \"vpc-1\"}}"),
          S3_NotImplemented,

@@ -1,5 +1,6 @@
 #include "tools/gateway/s3/actions.h"
 
+#include "tools/gateway/s3/object_lock.h"
 #include "tools/gateway/text/encode.h"
 
 enum { OBJECT = GW_ACTION_OBJECT, READ = GW_ACTION_READ };
@@ -161,12 +162,20 @@ static const char *action_of(const struct gw_route *route, char name[GW_ACTION_S
     return gw_operation_name(route->operation);
 }
 
+/* Retention and legal hold are always those of a version: they have one action for both. */
+static bool has_version_action(const struct gw_route *route)
+{
+    const char *sub = route->sub_resource == NULL ? "" : route->sub_resource;
+    return route->has_version && strcmp(sub, "retention") != 0 && strcmp(sub, "legal-hold") != 0;
+}
+
 const char *gw_action_of(const struct gw_route *route, char name[GW_ACTION_SIZE])
 {
     static const char object[] = "Object";
     char plain[GW_ACTION_SIZE];
-    const char *action = action_of(route, route->has_version ? plain : name);
-    const char *noun = route->has_version ? strstr(action, object) : NULL;
+    bool is_of_version = has_version_action(route);
+    const char *action = action_of(route, is_of_version ? plain : name);
+    const char *noun = is_of_version ? strstr(action, object) : NULL;
     if (noun == NULL)
         return action;
     const char *rest = noun + sizeof object - 1; /* GetObjectTagging: GetObjectVersionTagging */
@@ -177,9 +186,7 @@ void gw_actions_beside(enum gw_operation operation, const struct gw_request *req
                        const char *ret_actions[GW_ACTIONS_BESIDE + 1])
 {
     size_t count = 0;
-    bool is_new_object =
-        operation == GW_OPERATION_PUT_OBJECT || operation == GW_OPERATION_COPY_OBJECT ||
-        operation == GW_OPERATION_CREATE_UPLOAD || operation == GW_OPERATION_POST_OBJECT;
+    bool is_new_object = gw_operation_has(operation, GW_MAKES_OBJECT);
     if (operation == GW_OPERATION_GET_ATTRIBUTES) /* checksums tell what the bytes are */
         ret_actions[count++] = "GetObject";
     bool is_form = operation == GW_OPERATION_POST_OBJECT; /* whose fields are the headers */
@@ -188,5 +195,10 @@ void gw_actions_beside(enum gw_operation operation, const struct gw_request *req
         ret_actions[count++] = "PutObjectTagging";
     if (is_new_object && gw_header(request, "x-amz-acl") != NULL)
         ret_actions[count++] = "PutObjectAcl";
+    if (is_new_object && gw_header(request, GW_LOCK_MODE_HEADER) != NULL)
+        ret_actions[count++] = "PutObjectRetention";
+    const char *hold = is_new_object ? gw_header(request, GW_LOCK_HOLD_HEADER) : NULL;
+    if (hold != NULL && !gw_is_equal_ignoring_case(hold, "OFF"))
+        ret_actions[count++] = "PutObjectLegalHold";
     ret_actions[count] = NULL;
 }

@@ -4,7 +4,7 @@
 
 #include "tools/gateway/s3/route.h"
 
-enum { GW_ACTION_SIZE = 48, GW_ACTIONS_BESIDE = 2 };
+enum { GW_ACTION_SIZE = 48, GW_ACTIONS_BESIDE = 4 };
 
 enum gw_action_trait {
     GW_ACTION_OBJECT = 1 << 0, /* on objects; otherwise on the bucket */

@@ -19,6 +19,8 @@ unsigned s3_error_status(enum s3_error error)
 
 const char *s3_error_code(enum s3_error error)
 {
+    if (error == S3_ObjectProtected) /* S3 tells it by the message alone */
+        error = S3_AccessDenied;
     return errors[error].code;
 }
 

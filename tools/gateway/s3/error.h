@@ -33,6 +33,8 @@
     X(InvalidBucketAclWithObjectOwnership, 400,                                                    \
       "The bucket is public by its ACL: make it private first.")                                   \
     X(InvalidLocationConstraint, 400, "The specified location constraint is not valid.")           \
+    X(InvalidBucketState, 409, "The request is not valid for the current state of the bucket.")    \
+    X(InvalidRetentionPeriod, 400, "Default retention period must be a positive integer value.")   \
     X(InvalidBucketName, 400, "The specified bucket is not valid.")                                \
     X(InvalidEncryptionAlgorithmError, 400,                                                        \
       "The encryption request you specified is not valid. The valid value is AES256.")             \
@@ -66,6 +68,9 @@
     X(NoSuchLifecycleConfiguration, 404, "The lifecycle configuration does not exist.")            \
     X(NoSuchPublicAccessBlockConfiguration, 404,                                                   \
       "The public access block configuration was not found.")                                      \
+    X(NoSuchObjectLockConfiguration, 404,                                                          \
+      "The specified object does not have a ObjectLock configuration")                             \
+    X(ObjectProtected, 403, "Access Denied because object protected by object lock.")              \
     X(NoSuchTagSet, 404, "The TagSet does not exist.")                                             \
     X(InvalidPart, 400,                                                                            \
       "One or more of the specified parts could not be found.  The part may not have been "        \

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "base/sealed.h"
 #include "tools/gateway/text/encode.h"
 
@@ -175,6 +176,26 @@ void gw_meta_copy(const struct gw_meta *from, struct gw_meta *ret_meta)
 
 /* ---- the blob ---- */
 
+enum { PROTECTION_BYTES = 10 };
+
+static void put_protection(struct gw_record_writer *writer,
+                           const struct catena_protection *protection)
+{
+    uint8_t record[PROTECTION_BYTES] = {(uint8_t)protection->mode, protection->legal_hold};
+    bytes_put_u64(record + 2, protection->until_ms);
+    gw_records_put(writer, GW_RECORD_PROTECTION, slice_of(record, sizeof record),
+                   slice_of(NULL, 0));
+}
+
+static void take_protection(struct gw_meta *meta, struct slice bytes)
+{
+    if (bytes.length != PROTECTION_BYTES || bytes.data[0] > CATENA_RETENTION_COMPLIANCE)
+        return;
+    meta->protection.mode = (enum catena_retention)bytes.data[0];
+    meta->protection.legal_hold = bytes.data[1] != 0;
+    meta->protection.until_ms = bytes_get_u64(bytes.data + 2);
+}
+
 bool gw_meta_encode(const struct gw_meta *meta, uint8_t *out, size_t *ret_length)
 {
     struct gw_record_writer writer;
@@ -207,6 +228,8 @@ bool gw_meta_encode(const struct gw_meta *meta, uint8_t *out, size_t *ret_length
         gw_records_put(&writer, GW_RECORD_TAG,
                        slice_of(meta->tags.items[i].key, strlen(meta->tags.items[i].key) + 1),
                        slice_of_text(meta->tags.items[i].value));
+    if (gw_protection_is_set(&meta->protection))
+        put_protection(&writer, &meta->protection);
     if (meta->is_sealed) {
         uint8_t record[SEALED_BYTES_MAX];
         if (meta->sealed == NULL) /* damaged: nobody may write it anew */
@@ -258,6 +281,8 @@ static void take_record(struct gw_meta *meta, unsigned tag, struct slice bytes)
     } else if (tag == GW_RECORD_CLASS) {
         const char *class = find_class(bytes);
         meta->storage_class = class == NULL ? meta->storage_class : class;
+    } else if (tag == GW_RECORD_PROTECTION) {
+        take_protection(meta, bytes);
     } else if (tag == GW_RECORD_PRIVATE) {
         meta->is_private = true;
     } else if (tag == GW_RECORD_PUBLIC) {

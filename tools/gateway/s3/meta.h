@@ -10,6 +10,7 @@
 
 #include "tools/gateway/s3/checksum.h"
 #include "tools/gateway/s3/error.h"
+#include "tools/gateway/s3/object_lock.h"
 #include "tools/gateway/s3/tagging.h"
 #include "tools/gateway/text/request.h"
 #include "tools/shared/object_meta.h"
@@ -41,6 +42,8 @@ struct gw_meta {
     bool is_public;            /* everybody may read it, where ACLs of objects count */
     bool is_sealed;            /* stored encrypted */
     struct sealed *sealed;     /* NULL though is_sealed: damaged */
+    /* Of an upload, until its completion. That of an object is no metadata: its chain keeps it. */
+    struct catena_protection protection;
 };
 
 /* Content headers and user metadata of a PUT or of a COPY with REPLACE. "aws-chunked" is taken out

@@ -14,6 +14,7 @@ enum gw_trait {
     GW_CHANGES_OBJECT = 1 << 5, /* one, under conditions */
     GW_DELETES = 1 << 6,
     GW_HAS_VERSIONS = 1 << 7, /* versionId says which version of its object it is about */
+    GW_MAKES_OBJECT = 1 << 8, /* its headers say what a new object is to have */
 };
 
 /* X(constant, name in metrics and log, right (GW_RIGHT_...) on the bucket, function that does it
@@ -31,14 +32,14 @@ enum gw_trait {
     X(LIST_VERSIONS,          "ListObjectVersions",              READ,  op_list_versions, GW_IS_PUBLIC)                                     \
     X(DELETE_OBJECTS,         "DeleteObjects",                   WRITE, op_delete_objects, GW_DELETES)                                      \
     X(BUCKET_STUB,            "GetBucketConfiguration",          READ,  op_stub, 0)                                                         \
-    X(PUT_OBJECT,             "PutObject",                       WRITE, op_put_object, GW_TAKES_VALUE | GW_CHANGES_OBJECT)                  \
-    X(COPY_OBJECT,            "CopyObject",                      WRITE, op_copy_object, GW_COPIES | GW_CHANGES_OBJECT)                      \
+    X(PUT_OBJECT,             "PutObject",                       WRITE, op_put_object, GW_TAKES_VALUE | GW_CHANGES_OBJECT | GW_MAKES_OBJECT)\
+    X(COPY_OBJECT,            "CopyObject",                      WRITE, op_copy_object, GW_COPIES | GW_CHANGES_OBJECT | GW_MAKES_OBJECT)    \
     X(GET_OBJECT,             "GetObject",                       READ,  op_get_object, GW_IS_PUBLIC | GW_HAS_VERSIONS)                      \
     X(HEAD_OBJECT,            "HeadObject",                      READ,  op_head_object, GW_IS_PUBLIC | GW_HAS_VERSIONS)                     \
     X(DELETE_OBJECT,          "DeleteObject",                    WRITE, op_delete_object, GW_CHANGES_OBJECT | GW_DELETES | GW_HAS_VERSIONS) \
     X(OBJECT_STUB,            "GetObjectConfiguration",          READ,  op_stub, GW_HAS_VERSIONS)                                           \
     X(PUT_ACL,                "PutAcl",                          WRITE, op_put_acl, GW_HAS_VERSIONS)                                        \
-    X(CREATE_UPLOAD,          "CreateMultipartUpload",           WRITE, op_create_upload, 0)                                                \
+    X(CREATE_UPLOAD,          "CreateMultipartUpload",           WRITE, op_create_upload, GW_MAKES_OBJECT)                                  \
     X(UPLOAD_PART,            "UploadPart",                      WRITE, op_upload_part, GW_TAKES_VALUE)                                     \
     X(UPLOAD_PART_COPY,       "UploadPartCopy",                  WRITE, op_upload_part_copy, GW_COPIES)                                     \
     X(COMPLETE_UPLOAD,        "CompleteMultipartUpload",         WRITE, op_complete_upload, GW_CHANGES_OBJECT)                              \
@@ -50,7 +51,7 @@ enum gw_trait {
     X(PUT_TAGGING,            "PutObjectTagging",                WRITE, op_put_tagging, GW_HAS_VERSIONS)                                    \
     X(DELETE_TAGGING,         "DeleteObjectTagging",             WRITE, op_delete_tagging, GW_HAS_VERSIONS)                                 \
     X(PREFLIGHT,              "Preflight",                       NONE,  op_preflight, GW_SIGNED_ELSEWHERE)                                  \
-    X(POST_OBJECT,            "PostObject",                      NONE,  op_post_object, GW_SIGNED_ELSEWHERE)                                \
+    X(POST_OBJECT,            "PostObject",                      NONE,  op_post_object, GW_SIGNED_ELSEWHERE | GW_MAKES_OBJECT)              \
     X(GET_CORS,               "GetBucketCors",                   READ,  op_get_bucket_section, 0)                                           \
     X(PUT_CORS,               "PutBucketCors",                   OWNER, op_put_bucket_section, 0)                                           \
     X(DELETE_CORS,            "DeleteBucketCors",                OWNER, op_delete_bucket_section, 0)                                        \
@@ -66,6 +67,12 @@ enum gw_trait {
     X(GET_POLICY_STATUS,      "GetBucketPolicyStatus",           READ,  op_get_policy_status, 0)                                            \
     X(GET_VERSIONING,         "GetBucketVersioning",             READ,  op_get_versioning, 0)                                               \
     X(PUT_VERSIONING,         "PutBucketVersioning",             OWNER, op_put_versioning, 0)                                               \
+    X(GET_OBJECT_LOCK,        "GetObjectLockConfiguration",      READ,  op_get_object_lock, 0)                                              \
+    X(PUT_OBJECT_LOCK,        "PutObjectLockConfiguration",      OWNER, op_put_object_lock, 0)                                              \
+    X(GET_RETENTION,          "GetObjectRetention",              READ,  op_get_retention, GW_HAS_VERSIONS)                                  \
+    X(PUT_RETENTION,          "PutObjectRetention",              WRITE, op_put_retention, GW_HAS_VERSIONS)                                  \
+    X(GET_LEGAL_HOLD,         "GetObjectLegalHold",              READ,  op_get_legal_hold, GW_HAS_VERSIONS)                                 \
+    X(PUT_LEGAL_HOLD,         "PutObjectLegalHold",              WRITE, op_put_legal_hold, GW_HAS_VERSIONS)                                 \
     X(PUT_SETTING,            "PutBucketConfiguration",          OWNER, op_put_bucket_section, 0)                                           \
     X(DELETE_SETTING,         "DeleteBucketConfiguration",       OWNER, op_delete_bucket_section, 0)
 /* clang-format on */

@@ -208,6 +208,18 @@ static enum s3_error check_resources(struct reading *reading, const cJSON *state
     return error;
 }
 
+static enum s3_error check_numbers(struct reading *reading, const cJSON *condition)
+{
+    const cJSON *item = gw_policy_next(condition, NULL);
+    uint64_t number;
+    do {
+        if (!gw_policy_number(item, &number))
+            return malformed(reading, "Condition", condition->string,
+                             "it is compared with whole numbers from 0 on.");
+    } while ((item = gw_policy_next(condition, item)) != NULL);
+    return S3_OK;
+}
+
 static enum s3_error check_condition(struct reading *reading, const char *operator_name,
                                      const cJSON *condition)
 {
@@ -220,6 +232,9 @@ static enum s3_error check_condition(struct reading *reading, const char *operat
     policy->has_object_tags |= gw_policy_is_about_tags(condition->string, GW_TAGS_OF_OBJECT);
     policy->has_request_tags |= gw_policy_is_about_tags(condition->string, GW_TAGS_OF_REQUEST);
     policy->is_slow |= gw_policy_compares_patterns(operator_name);
+    policy->has_lock_terms |= gw_starts_with_ignoring_case(condition->string, "s3:object-lock-");
+    if (gw_policy_compares_numbers(operator_name))
+        return check_numbers(reading, condition);
     enum s3_error error = is_flag ? S3_OK : check_strings(reading, "Condition", condition);
     bool is_address = gw_policy_compares_addresses(operator_name);
     if (error == S3_OK &&

@@ -21,6 +21,7 @@ struct gw_policy {
     const cJSON *statements; /* one, or a list */
     bool has_object_tags;    /* conditions speak of the tags that an object has */
     bool has_request_tags;   /* of those that a request brings */
+    bool has_lock_terms;     /* of the retention or legal hold that it asks for */
     bool is_slow; /* to judge by: it is long, or has patterns for headers, which may be long */
     char *account;
     size_t bytes; /* of memory, at most */

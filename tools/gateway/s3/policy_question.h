@@ -15,10 +15,14 @@ struct gw_policy_question {
     const struct gw_query *query;
     const struct gw_tags *object_tags;  /* of the object as it is; NULL: none */
     const struct gw_tags *request_tags; /* that the request brings; NULL: none */
-    const char *address;                /* of the client, without a port */
-    bool is_secure;                     /* over TLS */
-    bool is_restricted;                 /* what everybody may do counts for access keys only */
-    bool is_begun; /* it goes on with an upload, whose creation said what the object is */
+    /* What it asks of object lock; NULL: nothing. */
+    const char *lock_mode;
+    const char *lock_days; /* from now until the retention ends */
+    const char *legal_hold;
+    const char *address; /* of the client, without a port */
+    bool is_secure;      /* over TLS */
+    bool is_restricted;  /* what everybody may do counts for access keys only */
+    bool is_begun;       /* it goes on with an upload, whose creation said what the object is */
 };
 
 #endif

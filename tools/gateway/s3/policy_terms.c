@@ -37,7 +37,19 @@ enum gw_principal gw_policy_principal(const char *value, const char *account, co
 
 /* ---- conditions ---- */
 
-enum comparison { BY_TEXT, BY_TEXT_WITHOUT_CASE, BY_FLAG, BY_PATTERN, BY_ADDRESS, BY_ABSENCE };
+enum comparison {
+    BY_TEXT,
+    BY_TEXT_WITHOUT_CASE,
+    BY_FLAG,
+    BY_PATTERN,
+    BY_ADDRESS,
+    BY_ABSENCE,
+    BY_NUMBER,
+    BY_LESS,
+    BY_AT_MOST,
+    BY_MORE,
+    BY_AT_LEAST
+};
 
 struct operator_row {
     const char *name;
@@ -58,6 +70,12 @@ static const struct operator_row *find_operator(const char *name, bool *ret_if_e
         {"Bool", BY_FLAG, false},
         {"IpAddress", BY_ADDRESS, false},
         {"NotIpAddress", BY_ADDRESS, true},
+        {"NumericEquals", BY_NUMBER, false},
+        {"NumericNotEquals", BY_NUMBER, true},
+        {"NumericLessThan", BY_LESS, false},
+        {"NumericLessThanEquals", BY_AT_MOST, false},
+        {"NumericGreaterThan", BY_MORE, false},
+        {"NumericGreaterThanEquals", BY_AT_LEAST, false},
         {"Null", BY_ABSENCE, false},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -89,6 +107,21 @@ bool gw_policy_compares_patterns(const char *operator_name)
     return find_operator(operator_name, &if_exists)->comparison == BY_PATTERN;
 }
 
+bool gw_policy_compares_numbers(const char *operator_name)
+{
+    return gw_starts_with(operator_name, "Numeric");
+}
+
+bool gw_policy_number(const cJSON *value, uint64_t *ret_number)
+{
+    if (cJSON_IsString(value))
+        return gw_parse_u64(value->valuestring, ret_number);
+    if (!cJSON_IsNumber(value) || value->valueint < 0 || value->valuedouble != value->valueint)
+        return false;
+    *ret_number = (uint64_t)value->valueint;
+    return true;
+}
+
 bool gw_policy_wants_flag(const char *operator_name)
 {
     bool if_exists;
@@ -116,6 +149,9 @@ static const struct condition_key {
     {"s3:prefix", NULL, "prefix", false},
     {"s3:delimiter", NULL, "delimiter", false},
     {"s3:max-keys", NULL, "max-keys", false},
+    {"s3:object-lock-mode", NULL, NULL, true},
+    {"s3:object-lock-remaining-retention-days", NULL, NULL, true},
+    {"s3:object-lock-legal-hold", NULL, NULL, true},
     {"s3:x-amz-acl", "x-amz-acl", NULL, true},
     {"s3:x-amz-content-sha256", "x-amz-content-sha256", NULL, false},
     {"s3:x-amz-copy-source", "x-amz-copy-source", NULL, false},
@@ -170,6 +206,12 @@ static const char *value_of(const char *name, const struct gw_policy_question *q
                          key->header);
     if (key->parameter != NULL)
         return gw_query_get(question->query, key->parameter);
+    if (strcmp(key->name, "s3:object-lock-mode") == 0)
+        return question->lock_mode;
+    if (strcmp(key->name, "s3:object-lock-remaining-retention-days") == 0)
+        return question->lock_days;
+    if (strcmp(key->name, "s3:object-lock-legal-hold") == 0)
+        return question->legal_hold;
     if (strcmp(key->name, "aws:SecureTransport") == 0)
         return question->is_secure ? "true" : "false";
     return strcmp(key->name, "aws:username") == 0 ? question->who : question->address;
@@ -244,8 +286,24 @@ static const char *text_of(const cJSON *value)
     return cJSON_IsBool(value) ? (cJSON_IsTrue(value) ? "true" : "false") : value->valuestring;
 }
 
-static bool is_match(enum comparison comparison, const char *value, const char *wanted)
+static bool is_number_match(enum comparison comparison, const char *value, const cJSON *item)
 {
+    uint64_t number = 0;
+    uint64_t wanted = 0;
+    if (!gw_parse_u64(value, &number) || !gw_policy_number(item, &wanted))
+        return false;
+    if (number < wanted)
+        return comparison == BY_LESS || comparison == BY_AT_MOST;
+    if (number > wanted)
+        return comparison == BY_MORE || comparison == BY_AT_LEAST;
+    return comparison != BY_LESS && comparison != BY_MORE;
+}
+
+static bool is_match(enum comparison comparison, const char *value, const cJSON *item,
+                     bool is_source)
+{
+    const char *wanted = cJSON_IsNumber(item) ? "" : text_of(item);
+    wanted += is_source && *wanted == '/';
     switch (comparison) {
     case BY_TEXT:
         return strcmp(value, wanted) == 0;
@@ -256,6 +314,12 @@ static bool is_match(enum comparison comparison, const char *value, const char *
         return gw_policy_matches(wanted, slice_of_text(value), false);
     case BY_ADDRESS:
         return is_in_range(value, wanted);
+    case BY_NUMBER:
+    case BY_LESS:
+    case BY_AT_MOST:
+    case BY_MORE:
+    case BY_AT_LEAST:
+        return is_number_match(comparison, value, item);
     case BY_ABSENCE:
         break;
     }
@@ -285,8 +349,7 @@ static bool does_hold(const struct operator_row *operator_row, bool if_exists, c
     if (value == NULL)
         return if_exists || operator_row->is_negated;
     while ((item = gw_policy_next(wanted, item)) != NULL) {
-        const char *text = text_of(item);
-        if (is_match(operator_row->comparison, value, text + (is_source && *text == '/')))
+        if (is_match(operator_row->comparison, value, item, is_source))
             return !operator_row->is_negated;
     }
     return operator_row->is_negated;

@@ -27,6 +27,10 @@ bool gw_policy_has_operator(const char *name);
 bool gw_policy_compares_addresses(const char *operator_name);
 /* It compares with patterns. */
 bool gw_policy_compares_patterns(const char *operator_name);
+/* It compares whole numbers. */
+bool gw_policy_compares_numbers(const char *operator_name);
+/* Of a value that is one, with quotes or without. */
+bool gw_policy_number(const cJSON *value, uint64_t *ret_number);
 /* False: nothing is known here that could be compared with it. */
 bool gw_policy_has_condition_key(const char *key);
 #define GW_TAGS_OF_OBJECT "s3:ExistingObjectTag/"

@@ -173,6 +173,8 @@ static enum gw_operation section_operation(const char *method, const char *sub)
         {"tagging", GW_OPERATION_GET_BUCKET_TAGGING, GW_OPERATION_PUT_BUCKET_TAGGING,
          GW_OPERATION_DELETE_BUCKET_TAGGING},
         {"policy", GW_OPERATION_GET_POLICY, GW_OPERATION_PUT_POLICY, GW_OPERATION_DELETE_POLICY},
+        {"object-lock", GW_OPERATION_GET_OBJECT_LOCK, GW_OPERATION_PUT_OBJECT_LOCK,
+         GW_OPERATION_NONE},
         {"policyStatus", GW_OPERATION_GET_POLICY_STATUS, GW_OPERATION_NONE, GW_OPERATION_NONE},
     };
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
@@ -207,9 +209,9 @@ static enum gw_operation setting_operation(const char *method, const char *sub)
 static enum gw_operation bucket_sub_operation(const char *method, const char *sub)
 {
     static const char *const stubs[] = {
-        "acl",         "encryption",     "object-lock", "ownershipControls", "publicAccessBlock",
-        "replication", "requestPayment", "website",     "logging",           "notification",
-        "accelerate",
+        "acl",          "encryption",     "ownershipControls", "publicAccessBlock",
+        "replication",  "requestPayment", "website",           "logging",
+        "notification", "accelerate",
     };
     if (strcmp(sub, "versioning") == 0 && strcmp(method, "PUT") == 0)
         return GW_OPERATION_PUT_VERSIONING;
@@ -246,6 +248,10 @@ static enum gw_operation object_sub_operation(const struct gw_request *request, 
         {"GET", "tagging", GW_OPERATION_GET_TAGGING},
         {"PUT", "tagging", GW_OPERATION_PUT_TAGGING},
         {"DELETE", "tagging", GW_OPERATION_DELETE_TAGGING},
+        {"GET", "retention", GW_OPERATION_GET_RETENTION},
+        {"PUT", "retention", GW_OPERATION_PUT_RETENTION},
+        {"GET", "legal-hold", GW_OPERATION_GET_LEGAL_HOLD},
+        {"PUT", "legal-hold", GW_OPERATION_PUT_LEGAL_HOLD},
         {"POST", "uploads", GW_OPERATION_CREATE_UPLOAD},
         {"GET", "uploadId", GW_OPERATION_LIST_PARTS},
         {"PUT", "uploadId", GW_OPERATION_UPLOAD_PART},

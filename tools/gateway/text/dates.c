@@ -164,12 +164,40 @@ bool gw_amz_time_parse(const char *text, int64_t *ret_seconds)
     return finish(&reader, &tm, ret_seconds);
 }
 
+/* Milliseconds of any number of digits: Python sends six, Go up to nine. */
+static int take_fraction(struct reader *reader)
+{
+    take_text(reader, ".");
+    int ms = 100 * take_digits(reader, 1);
+    for (int unit = 10; !reader->is_bad && *reader->cursor >= '0' && *reader->cursor <= '9';
+         unit /= 10)
+        ms += unit * take_digits(reader, 1);
+    return ms;
+}
+
+/* "Z" or "+02:00": seconds ahead of UTC. */
+static int take_offset(struct reader *reader)
+{
+    char sign = *reader->cursor;
+    if (sign != '+' && sign != '-') {
+        take_text(reader, "Z");
+        return 0;
+    }
+    reader->cursor++;
+    int hours = take_digits(reader, 2);
+    take_text(reader, ":");
+    int minutes = take_digits(reader, 2);
+    reader->is_bad |= hours > 23 || minutes > 59;
+    return (sign == '+' ? 60 : -60) * (60 * hours + minutes);
+}
+
 bool gw_iso_time_parse(const char *text, uint64_t *ret_ms)
 {
     struct reader reader = {.cursor = text};
     struct tm tm = {0};
     int64_t seconds;
     int ms = 0;
+    int ahead = 0;
     tm.tm_year = take_digits(&reader, 4) - 1900;
     take_text(&reader, "-");
     tm.tm_mon = take_digits(&reader, 2) - 1;
@@ -178,15 +206,13 @@ bool gw_iso_time_parse(const char *text, uint64_t *ret_ms)
     if (*reader.cursor != '\0') {
         take_text(&reader, "T");
         take_clock(&reader, &tm);
-        if (*reader.cursor == '.') {
-            reader.cursor++;
-            ms = take_digits(&reader, 3);
-        }
-        take_text(&reader, "Z");
+        if (*reader.cursor == '.')
+            ms = take_fraction(&reader);
+        ahead = take_offset(&reader);
     }
-    if (!finish(&reader, &tm, &seconds) || seconds < 0)
+    if (!finish(&reader, &tm, &seconds) || seconds < ahead)
         return false;
-    *ret_ms = (uint64_t)seconds * 1000 + (uint64_t)ms;
+    *ret_ms = (uint64_t)(seconds - ahead) * 1000 + (uint64_t)ms;
     return true;
 }
 

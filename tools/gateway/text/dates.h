@@ -11,7 +11,7 @@ enum { GW_TIME_SIZE = 40 };
 bool gw_http_time_parse(const char *text, int64_t *ret_seconds);
 /* "20130524T000000Z" */
 bool gw_amz_time_parse(const char *text, int64_t *ret_seconds);
-/* "2013-05-24T00:00:00.000Z", the fraction or all of the time left out. ret_ms: since 1970. */
+/* RFC 3339, such as "2013-05-24T00:00:00.000Z", or the day alone. ret_ms: since 1970. */
 bool gw_iso_time_parse(const char *text, uint64_t *ret_ms);
 /* HTTP or amz; timestamp (17 bytes) gets the second form. */
 bool gw_amz_time_from_any(const char *text, char *timestamp, int64_t *ret_seconds);
