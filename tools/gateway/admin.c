@@ -9,6 +9,7 @@
 #include "tools/gateway/audit.h"
 #include "tools/gateway/keys_refresh.h"
 #include "tools/gateway/lifecycle_worker.h"
+#include "tools/gateway/notify/notifier.h"
 #include "tools/gateway/overview.h"
 #include "tools/gateway/page.h"
 
@@ -113,6 +114,7 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
                          atomic_load(&gateway->requests.used) + atomic_load(&gateway->strangers),
                          &text);
         gw_lifecycle_worker_print(gateway->lifecycle, &text);
+        gw_notifier_print(gateway->notifier, &text);
         gw_audit_print(gateway->audit, &text);
         service_print(&(struct service){.tls = gateway->identity}, &text);
         metrics_process(&text);

@@ -70,6 +70,8 @@ struct gw_bucket_cache {
 
 struct gw_audit;
 struct gw_lifecycle_worker;
+struct gw_notifier;
+struct gw_targets;
 struct post;
 struct slow;
 struct tls;
@@ -88,6 +90,8 @@ struct gateway {
     struct gw_bucket_cache cache;
     struct gw_bucket_configs *bucket_configs;
     struct gw_lifecycle_worker *lifecycle;
+    struct gw_targets *targets;   /* of notifications */
+    struct gw_notifier *notifier; /* NULL without a file of targets */
     struct gw_overview *overview; /* for the administrator's page */
     uint32_t port;                /* of the service */
     atomic_uint admin_port;       /* of that page; 0: there is none */

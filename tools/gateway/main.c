@@ -20,6 +20,7 @@
 #include "tools/gateway/known.h"
 #include "tools/gateway/lifecycle_worker.h"
 #include "tools/gateway/memory.h"
+#include "tools/gateway/notify/notifier.h"
 #include "tools/gateway/overview.h"
 #include "tools/gateway/service.h"
 #include "tools/gateway/text/dates.h"
@@ -52,6 +53,7 @@ struct options {
     const char *domain;
     const char *acl_mode;
     const char *audit_log;
+    const char *notify_targets;
     bool is_audit_required;
     bool is_region_strict;
     bool is_access_logged;
@@ -160,6 +162,9 @@ static enum args_outcome read_options(struct options *options, int argc, char **
          "who did what: a JSON line for each request; `syslog`: there; empty: none"},
         {"audit-required", ARGS_BOOL, &options->is_audit_required, "false", 0, 0, false, NULL,
          "while the audit log cannot be written, requests get 503"},
+        {"notify-targets", ARGS_STRING, &options->notify_targets, "", 0, 4096, false, "FILE",
+         "webhooks that notifications of buckets may name, a line each: target NAME URL; only its "
+         "owner may read it"},
         {"workers", ARGS_U32, &options->workers, "64", 1, 1024, false, NULL,
          "threads that talk to the cluster"},
         {"threads", ARGS_U32, &options->threads, "0", 0, 64, false, NULL,
@@ -196,7 +201,8 @@ static enum args_outcome read_options(struct options *options, int argc, char **
         .version = CATENA_RELEASE,
         .summary = "serves a Catena cluster over S3",
         .has_config = true,
-        .footer = "SIGHUP reads keys and certificate again, and opens the audit log anew. SIGTERM "
+        .footer = "SIGHUP reads keys, targets and certificate again, and opens the audit log anew. "
+                  "SIGTERM "
                   "finishes what is under way and ends.",
         .options = table,
         .option_count = sizeof table / sizeof table[0],
@@ -337,6 +343,21 @@ static bool load_ring(struct daemon *daemon, struct text *error)
     return true;
 }
 
+static bool load_targets(struct daemon *daemon, struct text *error)
+{
+    const char *path = daemon->options.notify_targets;
+    return path[0] == '\0' || gw_targets_load(daemon->gateway.targets, path, error);
+}
+
+static bool start_notifier(struct daemon *daemon)
+{
+    struct gateway *gateway = &daemon->gateway;
+    if (daemon->options.notify_targets[0] == '\0')
+        return true;
+    gateway->notifier = gw_notifier_new(gateway->client, gateway->targets, gateway->config.region);
+    return gateway->notifier != NULL;
+}
+
 static bool open_audit(struct daemon *daemon, struct text *error)
 {
     const char *path = daemon->options.audit_log;
@@ -387,6 +408,7 @@ static void init_gateway(struct daemon *daemon)
     gateway->uploads.most = uploads < options->requests ? (uint32_t)uploads : options->requests;
     pthread_mutex_init(&gateway->keys_mutex, NULL);
     pthread_mutex_init(&gateway->cache.mutex, NULL);
+    gateway->targets = gw_targets_new();
     gateway->metrics = gw_metrics_new();
     gateway->bucket_configs = gw_bucket_configs_new();
     static const struct catena_access_keys none = {0};
@@ -416,7 +438,8 @@ static bool start(struct daemon *daemon, struct text *error)
     const struct options *options = &daemon->options;
     struct pems pems;
     if (!check_options(options, error) || !load_keys(daemon, error) || !load_ring(daemon, error) ||
-        !open_audit(daemon, error) || !open_cluster(daemon, error) || !open_identity(daemon, error))
+        !load_targets(daemon, error) || !open_audit(daemon, error) ||
+        !open_cluster(daemon, error) || !open_identity(daemon, error))
         return false;
     daemon->gateway.overview = gw_overview_new(daemon->gateway.client);
     daemon->keys_refresh = gw_keys_refresh_start(&daemon->gateway);
@@ -428,7 +451,8 @@ static bool start(struct daemon *daemon, struct text *error)
         &daemon->gateway, options->lifecycle_interval_us, options->lifecycle_day_us / 1000);
     if (daemon->pool == NULL || daemon->bulk_pool == NULL || daemon->turn_pool == NULL ||
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
-        daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway)) {
+        daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||
+        !start_notifier(daemon)) {
         text_append(error, "cannot start threads");
         return false;
     }
@@ -504,11 +528,12 @@ static void reload(struct daemon *daemon)
                  {"encryption_keys_reloaded", load_ring},
                  {"certificate_reloaded", reload_certificate},
                  {"cluster_certificate_reloaded", reload_identity},
-                 {"audit_log_reopened", reopen_audit}};
-    const bool is_used[] = {daemon->options.keys[0] != '\0',
-                            daemon->options.encryption_keys[0] != '\0',
-                            daemon->options.certificate[0] != '\0',
-                            daemon->gateway.identity != NULL, daemon->gateway.audit != NULL};
+                 {"audit_log_reopened", reopen_audit},
+                 {"notify_targets_reloaded", load_targets}};
+    const bool is_used[] = {
+        daemon->options.keys[0] != '\0',        daemon->options.encryption_keys[0] != '\0',
+        daemon->options.certificate[0] != '\0', daemon->gateway.identity != NULL,
+        daemon->gateway.audit != NULL,          daemon->gateway.notifier != NULL};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         struct text error;
         text_init(&error);
@@ -564,6 +589,8 @@ static void stop(struct daemon *daemon)
     gw_keys_refresh_stop(daemon->keys_refresh);
     gw_bucket_configs_stop(gateway);
     gw_lifecycle_worker_free(gateway->lifecycle);
+    gw_notifier_free(gateway->notifier);
+    gw_targets_free(gateway->targets);
     gw_overview_free(gateway->overview);
     gw_known_free(daemon->known);
     catena_close(gateway->client);

@@ -66,6 +66,7 @@ static const struct kind *kind_of(const struct s3 *s3)
          NULL},
         {"encryption", GW_SECTION_ENCRYPTION, S3_ServerSideEncryptionConfigurationNotFoundError,
          NULL},
+        {"notification", GW_SECTION_NOTIFICATION, S3_OK, NULL}, /* op_notification.c puts it */
         {"", GW_SECTIONS, S3_OK, NULL},
     };
     size_t i = 0;

@@ -73,6 +73,8 @@ enum gw_trait {
     X(PUT_RETENTION,          "PutObjectRetention",              WRITE, op_put_retention, GW_HAS_VERSIONS)                                  \
     X(GET_LEGAL_HOLD,         "GetObjectLegalHold",              READ,  op_get_legal_hold, GW_HAS_VERSIONS)                                 \
     X(PUT_LEGAL_HOLD,         "PutObjectLegalHold",              WRITE, op_put_legal_hold, GW_HAS_VERSIONS)                                 \
+    X(GET_NOTIFICATION,       "GetBucketNotification",           READ,  op_get_bucket_section, 0)                                           \
+    X(PUT_NOTIFICATION,       "PutBucketNotification",           OWNER, op_put_notification, 0)                                             \
     X(PUT_SETTING,            "PutBucketConfiguration",          OWNER, op_put_bucket_section, 0)                                           \
     X(DELETE_SETTING,         "DeleteBucketConfiguration",       OWNER, op_delete_bucket_section, 0)
 /* clang-format on */

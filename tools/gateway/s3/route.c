@@ -175,6 +175,8 @@ static enum gw_operation section_operation(const char *method, const char *sub)
         {"policy", GW_OPERATION_GET_POLICY, GW_OPERATION_PUT_POLICY, GW_OPERATION_DELETE_POLICY},
         {"object-lock", GW_OPERATION_GET_OBJECT_LOCK, GW_OPERATION_PUT_OBJECT_LOCK,
          GW_OPERATION_NONE},
+        {"notification", GW_OPERATION_GET_NOTIFICATION, GW_OPERATION_PUT_NOTIFICATION,
+         GW_OPERATION_NONE},
         {"policyStatus", GW_OPERATION_GET_POLICY_STATUS, GW_OPERATION_NONE, GW_OPERATION_NONE},
     };
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
@@ -193,9 +195,9 @@ static enum gw_operation section_operation(const char *method, const char *sub)
 /* What Catena has not: a PUT may say that it is not wanted, a DELETE that it should not be. */
 static enum gw_operation setting_operation(const char *method, const char *sub)
 {
-    static const char *const put[] = {"accelerate",        "logging",     "notification",
-                                      "ownershipControls", "replication", "publicAccessBlock",
-                                      "requestPayment",    "encryption"};
+    static const char *const put[] = {"accelerate",  "logging",           "ownershipControls",
+                                      "replication", "publicAccessBlock", "requestPayment",
+                                      "encryption"};
     static const char *const deleted[] = {"encryption", "ownershipControls", "publicAccessBlock",
                                           "replication", "website"};
     if (strcmp(method, "PUT") == 0 && is_one_of(sub, put, sizeof put / sizeof put[0]))
@@ -209,9 +211,9 @@ static enum gw_operation setting_operation(const char *method, const char *sub)
 static enum gw_operation bucket_sub_operation(const char *method, const char *sub)
 {
     static const char *const stubs[] = {
-        "acl",          "encryption",     "ownershipControls", "publicAccessBlock",
-        "replication",  "requestPayment", "website",           "logging",
-        "notification", "accelerate",
+        "acl",         "encryption",     "ownershipControls", "publicAccessBlock",
+        "replication", "requestPayment", "website",           "logging",
+        "accelerate",
     };
     if (strcmp(sub, "versioning") == 0 && strcmp(method, "PUT") == 0)
         return GW_OPERATION_PUT_VERSIONING;

@@ -26,7 +26,6 @@ static const struct value {
     {"accelerate", "/AccelerateConfiguration/Status", "Suspended"},
     {"requestPayment", "/RequestPaymentConfiguration/Payer", "BucketOwner"},
     {"logging", "/BucketLoggingStatus", ""},
-    {"notification", "/NotificationConfiguration", ""},
     {"replication", "/ReplicationConfiguration", ""},
 };
 
