@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "tools/gateway/append.h"
 #include "tools/gateway/encryption.h"
 #include "tools/gateway/op_part.h"
 #include "tools/gateway/respond.h"
@@ -168,6 +169,8 @@ static enum s3_error begin_sink(struct s3 *s3, const char **ret_detail)
         kind = GW_CHECKSUM_USUAL;
     sink_begin(&s3->sink, kind, s3->body.has_sha256);
     s3->has_sink = true;
+    if (s3->is_append)
+        return append_begin(s3, ret_detail);
     return s3->wants_document ? S3_OK : encryption_begin(s3, ret_detail);
 }
 

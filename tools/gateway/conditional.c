@@ -76,8 +76,7 @@ static enum catena_status look_token_up(struct catena_client *client, const char
                                      ret_info);
 }
 
-/* Neither etag list says otherwise. */
-static bool is_met(const struct write_conditions *conditions, const char *etag)
+bool write_conditions_are_met(const struct write_conditions *conditions, const char *etag)
 {
     return (conditions->if_match == NULL || gw_etag_matches(conditions->if_match, etag)) &&
            (conditions->if_none_match == NULL || !gw_etag_matches(conditions->if_none_match, etag));
@@ -119,7 +118,8 @@ static enum s3_error resolve(struct catena_client *client, const char *bucket, c
     s3_decode_meta(&info, &meta);
     options->condition = CATENA_IF_VERSION;
     options->version = info.version;
-    enum s3_error error = is_met(conditions, meta.etag) ? S3_OK : S3_PreconditionFailed;
+    enum s3_error error =
+        write_conditions_are_met(conditions, meta.etag) ? S3_OK : S3_PreconditionFailed;
     gw_meta_release(&meta);
     catena_info_release(&info);
     return error;
@@ -239,7 +239,7 @@ static enum round_end restamp_once(struct s3 *s3, const struct restamp *restamp,
     enum s3_error refused = S3_OK;
     if (status == CATENA_NO_KEY)
         refused = s3_missing(s3, &seen);
-    else if (!is_met(restamp->conditions, meta->etag))
+    else if (!write_conditions_are_met(restamp->conditions, meta->etag))
         refused = S3_PreconditionFailed;
     else
         refused = restamp->change(restamp->context, &seen, meta);

@@ -17,6 +17,8 @@ struct write_conditions {
     const struct catena_protection *protection; /* of the new version; NULL: the bucket's default */
 };
 struct write_conditions s3_write_conditions(const struct s3 *s3);
+/* Neither list of ETags says otherwise, of an object that has this one. */
+bool write_conditions_are_met(const struct write_conditions *conditions, const char *etag);
 /* One call of the client library that changes the object, under the condition and token of the
  * options; made again when the condition was overtaken. */
 struct write_attempt {

@@ -107,6 +107,7 @@ struct gateway {
 struct sink {
     struct catena_put_stream *stream; /* NULL while the value is small */
     bool was_staged;                  /* so it is not in `small` */
+    bool is_record;                   /* it is appended to its object */
     uint32_t part_number;             /* not 0: a part of `upload` */
     struct catena_upload_id upload;
     uint8_t *small;
@@ -202,7 +203,9 @@ struct s3 {
     bool has_sink;
     struct catena_upload_id upload; /* of an operation on a multipart upload */
     uint32_t part_number;
-    bool is_body_taken; /* by start */
+    bool is_append;
+    uint64_t append_offset; /* 0 for other requests */
+    bool is_body_taken;     /* by start */
     struct early early;
     struct encryption encryption;
     struct gw_lock_request lock;

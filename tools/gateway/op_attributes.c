@@ -143,7 +143,7 @@ static void respond_attributes(struct s3 *s3, const struct attributes *attribute
         s3_append_checksum(&out, &meta);
         gw_xml_close(&out, "Checksum");
     }
-    if (attributes->are_wanted[ATTRIBUTE_PARTS] && parts->count > 0)
+    if (attributes->are_wanted[ATTRIBUTE_PARTS] && s3_has_parts(info))
         append_parts(&out, attributes, parts);
     if (attributes->are_wanted[ATTRIBUTE_CLASS])
         gw_xml_element(&out, "StorageClass", meta.storage_class);

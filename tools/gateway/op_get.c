@@ -65,7 +65,8 @@ static bool find_part(struct s3 *s3, struct wanted *wanted, struct catena_info *
     uint64_t offset = 0;
     wanted->range = (struct gw_range){.length = s3_size(info)};
     wanted->is_found = false;
-    for (size_t i = 0; i < parts.count && !wanted->is_found; i++) {
+    size_t count = s3_has_parts(info) ? parts.count : 0;
+    for (size_t i = 0; i < count && !wanted->is_found; i++) {
         const struct catena_part *part = &parts.items[i];
         gw_part_decode(slice_of(part->meta, part->meta_length), part->checksum, part->version.epoch,
                        part->version.lsn, &wanted->found);
@@ -74,7 +75,7 @@ static bool find_part(struct s3 *s3, struct wanted *wanted, struct catena_info *
         wanted->range = (struct gw_range){.offset = offset, .length = size};
         offset += size;
     }
-    bool is_there = wanted->is_found || (parts.count == 0 && wanted->part == 1);
+    bool is_there = wanted->is_found || (count == 0 && wanted->part == 1);
     catena_parts_release(&parts);
     if (!is_there) {
         s3_fail(s3, S3_InvalidPartNumber, NULL);
@@ -211,7 +212,7 @@ static unsigned decide(struct s3 *s3, const struct wanted *wanted, const struct 
         s3_add_expiration(s3, size, info->mtime_ms, &meta.tags);
         if (meta.tags.count > 0)
             s3_add_u64(s3, "x-amz-tagging-count", meta.tags.count);
-        if (wanted->part != 0 && info->part_count > 0)
+        if (wanted->part != 0 && s3_has_parts(info))
             s3_add_u64(s3, "x-amz-mp-parts-count", info->part_count);
     }
     if (status == 206) {

@@ -345,7 +345,7 @@ static bool respond_if_finished(struct s3 *s3)
     struct catena_info info = {0};
     enum catena_status status =
         catena_stat(s3->gateway->client, route->bucket, route->key, route->key_length, NULL, &info);
-    bool is_finished = status == CATENA_OK && info.part_count > 0 &&
+    bool is_finished = status == CATENA_OK && s3_has_parts(&info) &&
                        info.upload.high == s3->upload.high && info.upload.low == s3->upload.low;
     if (is_finished) {
         struct gw_meta meta;

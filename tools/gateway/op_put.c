@@ -1,6 +1,7 @@
 /* PutObject. */
 #include "tools/gateway/op_put.h"
 
+#include "tools/gateway/append.h"
 #include "tools/gateway/conditional.h"
 #include "tools/gateway/early.h"
 #include "tools/gateway/encryption.h"
@@ -33,7 +34,10 @@ static void respond_put(struct s3 *s3, const struct gw_meta *meta, const struct 
     s3_add_version(s3, info);
     s3_add_checksum(s3, meta);
     s3_add_encryption(s3, meta);
-    s3_add_expiration(s3, s3->sink.length, info->mtime_ms, &meta->tags);
+    uint64_t size = s3->append_offset + s3->sink.length;
+    if (s3->is_append)
+        s3_add_u64(s3, "x-amz-object-size", size);
+    s3_add_expiration(s3, size, info->mtime_ms, &meta->tags);
     s3_respond_empty(s3, 200);
 }
 
@@ -68,7 +72,7 @@ bool op_put_start(struct s3 *s3)
         gw_header(s3->request, "if-none-match") != NULL ||
         gw_header(s3->request, "x-catena-request-id") != NULL ||
         gw_header(s3->request, "x-amz-tagging") != NULL ||
-        gw_protection_is_set(&s3->lock.protection) || sink->stream != NULL)
+        gw_protection_is_set(&s3->lock.protection) || s3->is_append || sink->stream != NULL)
         return false;
     bool is_answered = !make_meta(s3, &meta);
     (void)text_format(meta.etag, sizeof meta.etag, "%s", sink->md5_hex);
@@ -107,7 +111,8 @@ void op_put_object(struct s3 *s3)
     struct gw_meta meta;
     struct catena_info info = {0};
     struct write_conditions conditions = s3_write_conditions(s3);
-    if (make_meta(s3, &meta) && s3_commit(s3, &conditions, &meta, &info)) {
+    if (make_meta(s3, &meta) && (s3->is_append ? append_commit(s3, &meta, &info)
+                                               : s3_commit(s3, &conditions, &meta, &info))) {
         respond_put(s3, &meta, &info);
         catena_info_release(&info);
     }

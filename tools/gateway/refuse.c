@@ -1,11 +1,13 @@
 /* What is asked for and not there is refused, never accepted and ignored. */
 #include "tools/gateway/refuse.h"
 
+#include "tools/gateway/append.h"
 #include "tools/gateway/encryption.h"
 #include "tools/gateway/op.h"
 #include "tools/gateway/op_part.h"
 #include "tools/gateway/protection.h"
 #include "tools/gateway/respond.h"
+#include "tools/gateway/s3/append.h"
 #include "tools/gateway/text/encode.h"
 #include "tools/gateway/version.h"
 
@@ -20,6 +22,8 @@ static const char *const refused_headers[] = {
 /* Of those, what this operation looks at. */
 static bool is_served(enum gw_operation operation, const char *header)
 {
+    if (gw_is_equal_ignoring_case(header, GW_APPEND_HEADER))
+        return operation == GW_OPERATION_PUT_OBJECT;
     if (gw_is_equal_ignoring_case(header, GW_LOCK_BUCKET_HEADER))
         return operation == GW_OPERATION_CREATE_BUCKET;
     if (gw_is_equal_ignoring_case(header, "x-amz-bucket-object-lock-token")) /* none is needed */
@@ -120,6 +124,8 @@ enum s3_error op_check_headers(struct s3 *s3, const char **ret_detail)
     enum s3_error unfit = encryption_read(s3, ret_detail);
     if (unfit == S3_OK)
         unfit = protection_read(s3, ret_detail);
+    if (unfit == S3_OK)
+        unfit = append_read(s3, ret_detail);
     if (unfit != S3_OK)
         return unfit;
     *ret_detail =

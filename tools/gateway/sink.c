@@ -56,11 +56,14 @@ void sink_seal(struct sink *sink, const struct sealed *sealed, const uint8_t key
 static enum catena_status open_stream(struct sink *sink, struct catena_client *client,
                                       const char *bucket, const void *key, size_t key_length)
 {
-    enum catena_status status =
-        sink->part_number == 0
-            ? catena_put_stream_open(client, bucket, key, key_length, NULL, &sink->stream)
-            : catena_multipart_part_open(client, bucket, key, key_length, sink->upload,
-                                         sink->part_number, NULL, &sink->stream);
+    enum catena_status status;
+    if (sink->is_record)
+        status = catena_append_stream_open(client, bucket, key, key_length, NULL, &sink->stream);
+    else if (sink->part_number == 0)
+        status = catena_put_stream_open(client, bucket, key, key_length, NULL, &sink->stream);
+    else
+        status = catena_multipart_part_open(client, bucket, key, key_length, sink->upload,
+                                            sink->part_number, NULL, &sink->stream);
     if (status == CATENA_OK && sink->small_length > 0)
         status = catena_put_stream_write(sink->stream, sink->small, sink->small_length);
     free(sink->small);
@@ -169,6 +172,10 @@ static enum catena_status publish(void *context, const struct catena_op_options 
     struct sink *sink = publication->sink;
     if (sink->stream == NULL && sink->was_staged)
         return CATENA_INTERNAL; /* ended by an earlier attempt: nothing is left to publish */
+    if (sink->stream == NULL && sink->is_record)
+        return catena_append(publication->client, publication->bucket, publication->key,
+                             publication->key_length, sink->small, sink->small_length, options,
+                             NULL, ret_info);
     if (sink->stream == NULL)
         return catena_put(publication->client, publication->bucket, publication->key,
                           publication->key_length,

@@ -15,6 +15,11 @@ uint64_t s3_size(const struct catena_info *info)
     return size;
 }
 
+bool s3_has_parts(const struct catena_info *info)
+{
+    return info->part_count > 0 && !catena_info_is_appended(info);
+}
+
 bool s3_has_foreign_meta(const struct catena_info *info)
 {
     return info->meta_length > 0 && !gw_meta_is_ours(slice_of(info->meta, info->meta_length));

@@ -50,6 +50,8 @@
     X(InvalidStorageClass, 400, "The storage class you specified is not valid.")                   \
     X(InvalidTag, 400, "The tag provided was not a valid tag.")                                    \
     X(InvalidURI, 400, "Couldn't parse the specified URI.")                                        \
+    X(InvalidWriteOffset, 400,                                                                     \
+      "The write offset value that you specified does not match the current object size.")         \
     X(KeyTooLongError, 400, "Your key is too long.")                                               \
     X(MalformedPolicy, 400, "The policy is not in the valid form.")                                \
     X(MalformedTrailerError, 400, "The trailer of the request is malformed.")                      \
@@ -106,6 +108,9 @@
       "key and signing method.")                                                                   \
     X(SlowDown, 503, "Please reduce your request rate.")                                           \
     X(TooManyBuckets, 400, "You have attempted to create more buckets than allowed.")              \
+    X(TooManyParts, 400,                                                                           \
+      "You have attempted to add more parts than the maximum of 10000 that are allowed for this "  \
+      "object. Copy it to another key, and append there.")                                         \
     X(XAmzContentSHA256Mismatch, 400,                                                              \
       "The provided x-amz-content-sha256 header does not match what was computed.")                \
     X(NotModified, 304, "Not Modified.")                                                           \
