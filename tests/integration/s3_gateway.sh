@@ -17,12 +17,15 @@ grep -q '^masters = 127.0.0.1:1,127.0.0.1:2,127.0.0.1:3$' "$work/example.conf" |
 bad "$bin/catena-gateway" --config "$work/example.conf" --listen 127.0.0.1:0
 grep -q "127.0.0.1:3" "$work/out" || complain "the example of a configuration is not read: $(cat "$work/out")"
 bad "$bin/catena-gateway" --keys "$work/keys" --tls-cert "$work/tls.crt"
+bad "$bin/catena-gateway" --keys "$work/keys" --admin-tls
 bad "$bin/catena-gateway" --keys "$work/keys" --masters 127.0.0.1:1 --timeout 500ms
 
 start one --domain s3.test
 one=$url one_pid=$pid
-start secure --domain s3.test --tls-cert "$work/tls.crt" --tls-key "$work/tls.key"
-secure=$url secure_pid=$pid
+start secure --domain s3.test --admin-tls --tls-cert "$work/tls.crt" --tls-key "$work/tls.key"
+secure=$url secure_pid=$pid secure_admin=${admin/http/https}
+good curl -sfk "$secure_admin/health/live"
+bad curl -sf "$admin/health/live"
 
 section "curl with a presigned URL"
 good "$bin/catena" mb shared
@@ -45,10 +48,11 @@ subject() { openssl s_client -connect "${secure#https://}" </dev/null 2>/dev/nul
 certificate second
 kill -HUP "$secure_pid"
 for _ in $(seq 50); do
-    [[ $(subject) == *second* ]] && break
+    [[ $(secure=$secure_admin subject) == *second* ]] && break
     sleep 0.1
 done
 [[ $(subject) == *second* ]] || complain "the second certificate is not served"
+[[ $(secure=$secure_admin subject) == *second* ]] || complain "the admin port keeps the first certificate"
 good curl -sfk -o /dev/null "$(presign "$secure" GET by-curl)"
 cp "$work/tls.crt" "$work/tls-good.crt" && cp "$work/tls.key" "$work/tls-good.key"
 certificate third

@@ -1,4 +1,4 @@
-/* The administrator's port: health, metrics and a page to look at. Plain HTTP, no keys: bind it
+/* The administrator's port: health, metrics and a page to look at. No keys: bind it
  * where only operators and load balancers reach it. */
 #include "tools/gateway/admin.h"
 

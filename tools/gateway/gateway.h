@@ -40,6 +40,7 @@ struct gw_config {
     bool is_access_logged;
     bool is_audit_required; /* while the audit log cannot be written, nothing is done */
     bool is_tls;
+    bool is_admin_tls;
     uint64_t answer_after_us; /* of a copy: then its answer begins */
 };
 

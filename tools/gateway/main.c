@@ -54,6 +54,7 @@ struct options {
     const char *acl_mode;
     const char *audit_log;
     const char *notify_targets;
+    bool is_admin_tls;
     bool is_audit_required;
     bool is_region_strict;
     bool is_access_logged;
@@ -142,6 +143,8 @@ static enum args_outcome read_options(struct options *options, int argc, char **
          "HOST:PORT", "a page, health and metrics, without keys; empty: none"},
         {"admin-host", ARGS_STRING, &options->admin_hosts, "", 0, 1024, false, "NAME,...",
          "the page is shown under these names, too, as behind a proxy; *: any"},
+        {"admin-tls", ARGS_BOOL, &options->is_admin_tls, "false", 0, 0, false, NULL,
+         "the admin port speaks HTTPS too, with the certificate of --tls-cert"},
         {"tls-cert", ARGS_STRING, &options->certificate, "", 0, 4096, false, "FILE",
          "certificate chain (PEM): HTTPS instead of HTTP; read again on SIGHUP"},
         {"tls-key", ARGS_STRING, &options->private_key, "", 0, 4096, false, "FILE",
@@ -266,6 +269,8 @@ static bool check_options(const struct options *options, struct text *error)
     bool has_certificate = options->certificate[0] != '\0';
     if (has_certificate != (options->private_key[0] != '\0'))
         text_append(error, "--tls-cert and --tls-key belong together");
+    else if (options->is_admin_tls && !has_certificate)
+        text_append(error, "--admin-tls needs --tls-cert and --tls-key");
     else if (options->memory < MEMORY_LEAST)
         text_append(error, "--memory is at least 16MiB");
     else if (strcmp(options->acl_mode, "ignore") != 0 && strcmp(options->acl_mode, "reject") != 0 &&
@@ -401,6 +406,7 @@ static void init_gateway(struct daemon *daemon)
         .keys_max_age_us = options->keys_max_age_us,
         .is_access_logged = options->is_access_logged,
         .is_audit_required = options->is_audit_required,
+        .is_admin_tls = options->is_admin_tls,
         .is_tls = options->certificate[0] != '\0',
     };
     uint64_t uploads = options->memory / UPLOAD_BYTES;
@@ -431,6 +437,30 @@ static uint32_t port_of(const struct http_server *server)
 {
     const char *colon = strrchr(http_server_address(server), ':');
     return colon == NULL ? 0 : (uint32_t)strtoul(colon + 1, NULL, 10);
+}
+
+/* http: as the service has them. */
+static bool start_admin(struct daemon *daemon, struct http_options http, struct text *error)
+{
+    const struct options *options = &daemon->options;
+    if (options->admin_listen[0] == '\0')
+        return true;
+    daemon->gateway.port = port_of(daemon->server);
+    http.address = options->admin_listen;
+    http.callbacks = &gw_admin;
+    http.pool = daemon->admin_pool;
+    http.bulk_pool = NULL;
+    http.turn_pool = NULL;
+    http.threads = ADMIN_THREADS;
+    http.connections_max = ADMIN_CONNECTIONS;
+    if (!options->is_admin_tls) {
+        http.certificate = NULL;
+        http.private_key = NULL;
+    }
+    daemon->admin = http_server_new(&http, error);
+    if (daemon->admin != NULL)
+        atomic_store(&daemon->gateway.admin_port, port_of(daemon->admin));
+    return daemon->admin != NULL;
 }
 
 static bool start(struct daemon *daemon, struct text *error)
@@ -474,23 +504,9 @@ static bool start(struct daemon *daemon, struct text *error)
         http.private_key = pems.private_key;
         daemon->server = http_server_new(&http, error);
     }
+    bool is_good = daemon->server != NULL && start_admin(daemon, http, error);
     release_pems(&pems);
-    if (daemon->server == NULL || options->admin_listen[0] == '\0')
-        return daemon->server != NULL;
-    daemon->gateway.port = port_of(daemon->server);
-    http.address = options->admin_listen;
-    http.callbacks = &gw_admin;
-    http.pool = daemon->admin_pool;
-    http.bulk_pool = NULL;
-    http.turn_pool = NULL;
-    http.threads = ADMIN_THREADS;
-    http.connections_max = ADMIN_CONNECTIONS;
-    http.certificate = NULL;
-    http.private_key = NULL;
-    daemon->admin = http_server_new(&http, error);
-    if (daemon->admin != NULL)
-        atomic_store(&daemon->gateway.admin_port, port_of(daemon->admin));
-    return daemon->admin != NULL;
+    return is_good;
 }
 
 static void announce(struct daemon *daemon)
@@ -514,6 +530,8 @@ static bool reload_certificate(struct daemon *daemon, struct text *error)
     struct pems pems;
     bool is_good = read_pems(&daemon->options, &pems, error) &&
                    http_server_renew(daemon->server, pems.certificate, pems.private_key, error);
+    if (is_good && daemon->admin != NULL && daemon->options.is_admin_tls)
+        is_good = http_server_renew(daemon->admin, pems.certificate, pems.private_key, error);
     release_pems(&pems);
     return is_good;
 }

@@ -51,7 +51,8 @@ static void add_headers(struct s3 *s3, const struct gw_cors_rule *rule, const ch
 static bool is_own_page(const struct s3 *s3, const char *origin)
 {
     const char *host = gw_header(http_request(s3->exchange), "host");
-    return host != NULL && gw_cors_is_own_page(origin, host, atomic_load(&s3->gateway->admin_port));
+    return host != NULL && gw_cors_is_own_page(origin, host, atomic_load(&s3->gateway->admin_port),
+                                               s3->gateway->config.is_admin_tls);
 }
 
 static void add_own_headers(struct s3 *s3, const char *origin)

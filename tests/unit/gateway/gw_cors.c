@@ -110,16 +110,19 @@ END_TEST
 
 START_TEST(the_page_of_the_admin_port_is_known)
 {
-    ck_assert(gw_cors_is_own_page("http://localhost:8334", "localhost:8333", 8334));
-    ck_assert(gw_cors_is_own_page("http://store", "STORE", 80));
-    ck_assert(gw_cors_is_own_page("http://[::1]:8334", "[::1]:8333", 8334));
-    ck_assert(!gw_cors_is_own_page("http://localhost:8335", "localhost:8333", 8334));
-    ck_assert(!gw_cors_is_own_page("http://elsewhere:8334", "localhost:8333", 8334));
-    ck_assert(!gw_cors_is_own_page("http://localhost.elsewhere:8334", "localhost:8333", 8334));
-    ck_assert(!gw_cors_is_own_page("https://localhost:8334", "localhost:8333", 8334));
-    ck_assert(!gw_cors_is_own_page("http://localhost", "localhost:8333", 0));
-    ck_assert(!gw_cors_is_own_page("http://:8334", "", 8334));
-    ck_assert(!gw_cors_is_own_page("null", "localhost:8333", 8334));
+    ck_assert(gw_cors_is_own_page("http://localhost:8334", "localhost:8333", 8334, false));
+    ck_assert(gw_cors_is_own_page("http://store", "STORE", 80, false));
+    ck_assert(gw_cors_is_own_page("http://[::1]:8334", "[::1]:8333", 8334, false));
+    ck_assert(!gw_cors_is_own_page("http://localhost:8335", "localhost:8333", 8334, false));
+    ck_assert(!gw_cors_is_own_page("http://elsewhere:8334", "localhost:8333", 8334, false));
+    ck_assert(
+        !gw_cors_is_own_page("http://localhost.elsewhere:8334", "localhost:8333", 8334, false));
+    ck_assert(!gw_cors_is_own_page("https://localhost:8334", "localhost:8333", 8334, false));
+    ck_assert(!gw_cors_is_own_page("http://localhost", "localhost:8333", 0, false));
+    ck_assert(!gw_cors_is_own_page("http://:8334", "", 8334, false));
+    ck_assert(gw_cors_is_own_page("https://store", "store:8333", 443, true));
+    ck_assert(!gw_cors_is_own_page("http://store:8334", "store:8333", 8334, true));
+    ck_assert(!gw_cors_is_own_page("null", "localhost:8333", 8334, false));
 }
 END_TEST
 

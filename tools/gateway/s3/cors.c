@@ -243,9 +243,10 @@ const struct gw_cors_rule *gw_cors_find(const struct gw_cors *cors, const char *
     return NULL;
 }
 
-bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_port)
+bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_port,
+                         bool is_admin_tls)
 {
-    static const char scheme[] = "http://"; /* the page has no other */
+    const char *scheme = is_admin_tls ? "https://" : "http://";
     char port[12];
     if (admin_port == 0 || strncmp(origin, scheme, strlen(scheme)) != 0)
         return false;
@@ -257,7 +258,7 @@ bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_po
     }
     text_format(port, sizeof port, ":%u", admin_port);
     return length > 0 && strncasecmp(name, host, length) == 0 &&
-           strcmp(name + length, admin_port == 80 ? "" : port) == 0;
+           strcmp(name + length, admin_port == (is_admin_tls ? 443 : 80) ? "" : port) == 0;
 }
 
 void gw_cors_join(const struct gw_cors_values *values, struct text *out)

@@ -39,7 +39,8 @@ const struct gw_cors_rule *gw_cors_find(const struct gw_cors *cors, const char *
                                         const char *method, const char *headers, bool *ret_is_any);
 /* Is it the gateway's own page, that of the admin port, which reaches the gateway by the same host
  * name? It may use every bucket, for its requests are signed like all others. */
-bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_port);
+bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_port,
+                         bool is_admin_tls);
 /* "a, b" */
 void gw_cors_join(const struct gw_cors_values *values, struct text *out);
 
