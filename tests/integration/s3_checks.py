@@ -291,7 +291,7 @@ def bodies():
     expect("many names", put("meta", headers={f"x-amz-meta-{'n' * 20}-{i:02}": "v" for i in range(80)}), 200)
     check("all are there", sum(name.startswith("x-amz-meta-") for name in get("meta").headers) == 80)
     expect("metadata over 2 KiB", put("meta", headers={"x-amz-meta-a": "v" * 2048}), 400, "MetadataTooLarge")
-    for header in ("x-amz-server-side-encryption", "x-amz-object-lock-mode", "x-amz-website-redirect-location"):
+    for header in ("x-amz-server-side-encryption", "x-amz-object-lock-event-hold", "x-amz-website-redirect-location"):
         expect("refused " + header, put("kept", headers={header: "AES256"}), 501, "NotImplemented")
     expect("grant", put("kept", headers={"x-amz-grant-read": "id=1"}), 400, "AccessControlListNotSupported")
     expect("canned acl", put("kept", headers={"x-amz-acl": "public-read"}), 200)

@@ -43,6 +43,12 @@ def await_progress(progress, wanted, seconds=60):
         time.sleep(0.01)
 
 
+def metric(admin, name):
+    """The sum of all figures that begin so."""
+    lines = fetch(admin + "/metrics")[1].decode().splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith("catena_gateway_" + name))
+
+
 def section(name):
     print("-- " + name, flush=True)
 
