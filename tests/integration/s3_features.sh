@@ -16,6 +16,7 @@ KEYS
     section "attempts on locked versions"
     good "$here/s3_lock_attempts.py" "$url" "$admin"
     cat "$work/out"
+    grep -q 'lifecycle_removed.*"key":"unprotected","version":"0' "$work/audit" || complain "the audit log lacks what a rule removed"
     section "appends"
     good "$here/s3_append.py" "$url" "$bin/catena"
     tell

@@ -54,6 +54,8 @@ expect("no other", get("0" * 15 + "1" + "0" * 15 + "5"), 404, "NoSuchVersion")
 answer = client.request("GET", BUCKET, parameters={"versioning": ""})
 check("it says nothing", b"<Status>" not in answer.body, answer.body)
 expect("on", versioning("Enabled"), 200)
+expect("a document without a status", client.request("PUT", BUCKET, parameters={"versioning": ""},
+       body=b"<VersioningConfiguration><MfaDelete>Disabled</MfaDelete></VersioningConfiguration>"), 200)
 check("it says Enabled", b"<Status>Enabled</Status>" in client.request("GET", BUCKET, parameters={"versioning": ""}).body)
 check("what was there is the null version", get().headers.get("x-amz-version-id") == "null")
 answer = client.request("PUT", BUCKET, parameters={"versioning": ""}, body=b"<VersioningConfiguration><Status>Enabled</Status>"
@@ -150,6 +152,12 @@ answer = expect("delete", client.request("POST", BUCKET, parameters={"delete": "
 check("no error", b"<Error>" not in answer.body, answer.body)
 check("a marker was made", answer.body.count(b"<DeleteMarker>true</DeleteMarker>") == 1, answer.body)
 check("the rest is gone", len(listed(prefix="many/")[0]) == 1, listed(prefix="many/")[0])
+
+section("expiration")
+expect("a rule", client.request("PUT", BUCKET, parameters={"lifecycle": ""}, body=b"<LifecycleConfiguration><Rule><Status>Enabled</Status>"
+                                b"<Filter/><Expiration><Days>900</Days></Expiration></Rule></LifecycleConfiguration>"), 200)
+put(b"current")
+check("is that of the current version alone", "x-amz-expiration" in get().headers and "x-amz-expiration" not in get(first).headers)
 
 section("suspended")
 expect("suspend", versioning("Suspended"), 200)

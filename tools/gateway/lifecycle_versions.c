@@ -34,7 +34,8 @@ static void judge(const struct walk *walk, const struct gw_lifecycle_version *ve
     enum catena_status status = catena_delete(removals->client, removals->bucket, walk->key,
                                               walk->key_length, &options, NULL);
     if (status != CATENA_NO_KEY && status != CATENA_CONDITION_FAILED)
-        removals->done(removals->context, status, slice_of(walk->key, walk->key_length), rule->id);
+        removals->done(removals->context, status, slice_of(walk->key, walk->key_length), id,
+                       rule->id);
 }
 
 /* The key has no other version. Should it get one now, the marker was not needed either. */

@@ -12,7 +12,8 @@ struct lifecycle_removals {
     struct slice prefix;
     uint64_t day_ms;
     /* Told of each one: CATENA_OK, or why it is still there. */
-    void (*done)(void *context, enum catena_status status, struct slice key, const char *rule);
+    void (*done)(void *context, enum catena_status status, struct slice key,
+                 struct catena_version id, const char *rule);
     bool (*is_ending)(void *context);
     void *context;
 };

@@ -137,10 +137,13 @@ static bool is_ending(struct gw_lifecycle_worker *worker)
 }
 
 static void log_done(struct gateway *gateway, const char *event, const char *bucket,
-                     const void *key, size_t key_length, const char *rule)
+                     const void *key, size_t key_length, const char *version, const char *rule)
 {
-    const struct gw_audit_entry entry = {
-        .operation = event, .bucket = bucket, .key = slice_of(key, key_length), .status = 204};
+    const struct gw_audit_entry entry = {.operation = event,
+                                         .bucket = bucket,
+                                         .key = slice_of(key, key_length),
+                                         .version = version,
+                                         .status = 204};
     gw_audit_write(gateway->audit, &entry);
     struct text line;
     char time[GW_TIME_SIZE];
@@ -180,7 +183,7 @@ static void judge_object(struct gw_lifecycle_worker *worker, const char *bucket,
         catena_delete(worker->gateway->client, bucket, item->key, item->key_length, &options, NULL);
     if (status == CATENA_OK) {
         atomic_fetch_add(&worker->expired, 1);
-        log_done(worker->gateway, "lifecycle_expired", bucket, item->key, item->key_length,
+        log_done(worker->gateway, "lifecycle_expired", bucket, item->key, item->key_length, NULL,
                  rule->id);
     } else if (status != CATENA_CONDITION_FAILED && status != CATENA_NO_KEY) {
         atomic_fetch_add(&worker->failures, 1);
@@ -244,7 +247,7 @@ static void abort_uploads(struct gw_lifecycle_worker *worker, const char *bucket
             if (status == CATENA_OK) {
                 atomic_fetch_add(&worker->aborted, 1);
                 log_done(worker->gateway, "lifecycle_aborted", bucket, item->key, item->key_length,
-                         "");
+                         NULL, "");
             } else if (status != CATENA_NO_UPLOAD) {
                 atomic_fetch_add(&worker->failures, 1);
             }
@@ -266,8 +269,10 @@ struct removing {
     const char *bucket;
 };
 
-static void on_removed(void *context, enum catena_status status, struct slice key, const char *rule)
+static void on_removed(void *context, enum catena_status status, struct slice key,
+                       struct catena_version id, const char *rule)
 {
+    char version[CATENA_ID_TEXT_SIZE];
     const struct removing *removing = context;
     struct gw_lifecycle_worker *worker = removing->worker;
     if (status == CATENA_PROTECTED) { /* no failure: a later pass removes it */
@@ -277,7 +282,7 @@ static void on_removed(void *context, enum catena_status status, struct slice ke
     atomic_fetch_add(status == CATENA_OK ? &worker->removed : &worker->failures, 1);
     if (status == CATENA_OK)
         log_done(worker->gateway, "lifecycle_removed", removing->bucket, key.data, key.length,
-                 rule);
+                 catena_id_format(id, version), rule);
 }
 
 static bool is_removing_over(void *context)

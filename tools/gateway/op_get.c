@@ -209,7 +209,9 @@ static unsigned decide(struct s3 *s3, const struct wanted *wanted, const struct 
         add_checksum(s3, wanted, &meta, status);
         s3_add_encryption(s3, &meta);
         s3_add_protection(s3, info, &meta.tags);
-        s3_add_expiration(s3, size, info->mtime_ms, &meta.tags);
+        if (!s3_has_version(s3->version) ||
+            !s3_has_version(catena_info_id(info, NULL))) /* else it may be noncurrent */
+            s3_add_expiration(s3, size, info->mtime_ms, &meta.tags);
         if (meta.tags.count > 0)
             s3_add_u64(s3, "x-amz-tagging-count", meta.tags.count);
         if (wanted->part != 0 && s3_has_parts(info))

@@ -94,6 +94,9 @@ void op_put_versioning(struct s3 *s3)
                 error == S3_NotImplemented
                     ? "Versioning is Enabled or Suspended, and there is no MFA delete here."
                     : NULL);
+    } else if (strstr(text_cstr(&kept), "<Status>") == NULL) { /* it stays as it is */
+        if (s3_require_subject(s3))
+            s3_respond_empty(s3, 200);
     } else {
         enum catena_status status =
             strstr(text_cstr(&kept), "<Status>Enabled</Status>") != NULL
