@@ -11,7 +11,7 @@ key STRANGER secret-of-the-test elsewhere:owner
 KEYS
     start one --lifecycle-interval 500ms --lifecycle-day 1s --audit-log "$work/audit"
     section "object lock"
-    good "$here/s3_object_lock.py" "$url" "$work/audit"
+    good "$here/s3_object_lock.py" "$url" "$work/audit" "$bin/catena"
     tell
     section "attempts on locked versions"
     good "$here/s3_lock_attempts.py" "$url" "$admin"

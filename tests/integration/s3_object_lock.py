@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Object lock, over the wire. Usage: s3_object_lock.py ENDPOINT AUDIT_LOG"""
+"""Object lock, over the wire. Usage: s3_object_lock.py ENDPOINT AUDIT_LOG CATENA"""
 
 import json
 import pathlib
 import sys
 
-from s3_harness import await_progress, check, expect, finish, section
+from s3_harness import await_progress, check, expect, finish, run, section
 from s3_locking import BYPASS, DAY, HOLD, Bucket, date, element, retained
 
 owner, writer, stranger, nobody = (Bucket(sys.argv[1], "locked", who) for who in ("AKIATEST", "WRITER", "STRANGER", None))
@@ -66,7 +66,10 @@ expect("form", nobody.post("form", GOVERNED | HOLD), 204)
 expect("upload", writer.upload("parts", GOVERNED | HOLD), 200)
 expect("copy", writer.ask("PUT", "copy", headers={"x-amz-copy-source": "locked/own"} | GOVERNED | HOLD), 200)
 writer.put("large", GOVERNED | HOLD, "x" * 70000)
-for key in ("form", "parts", "copy", "large"):
+run(sys.argv[3], "put", __file__, "locked/native")
+writer.retain("native", "GOVERNANCE", SOON)
+writer.hold("native", "ON")
+for key in ("form", "parts", "copy", "large", "native"):
     expect("tags change", writer.ask("PUT", key, "tagging", "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"), 200)
     check(key, owner.protection(key) == GOVERNED | HOLD, owner.protection(key))
     check(key + " by GET", (GOVERNED | HOLD).items() <= owner.ask("GET", key).headers.items())

@@ -243,6 +243,9 @@ static enum round_end restamp_once(struct s3 *s3, const struct restamp *restamp,
         refused = S3_PreconditionFailed;
     else
         refused = restamp->change(restamp->context, &seen, meta);
+    struct catena_protection protection = catena_info_protection(&seen);
+    if (meta->lacks_etag && gw_protection_is_set(&protection))
+        meta->etag[0] = '\0'; /* its chain lets nobody pin one on it (R54) */
     catena_info_release(&seen);
     if (refused != S3_OK)
         return end_refused_round(client, route->bucket, route->key, route->key_length, options,

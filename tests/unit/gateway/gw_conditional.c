@@ -61,6 +61,12 @@ enum catena_status catena_stat(struct catena_client *client, const char *bucket,
     return CATENA_OK;
 }
 
+struct catena_protection catena_info_protection(const struct catena_info *info)
+{
+    (void)info;
+    return (struct catena_protection){0};
+}
+
 void catena_info_release(struct catena_info *info)
 {
     free(info->meta);

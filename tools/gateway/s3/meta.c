@@ -201,7 +201,8 @@ bool gw_meta_encode(const struct gw_meta *meta, uint8_t *out, size_t *ret_length
     struct gw_record_writer writer;
     struct slice none = {0};
     gw_records_begin(&writer, out);
-    gw_records_put(&writer, GW_RECORD_ETAG, slice_of_text(meta->etag), none);
+    if (!meta->lacks_etag || meta->etag[0] != '\0')
+        gw_records_put(&writer, GW_RECORD_ETAG, slice_of_text(meta->etag), none);
     if (meta->checksum_kind != GW_CHECKSUM_NONE) {
         uint8_t kind = (uint8_t)meta->checksum_kind;
         uint8_t type = (uint8_t)meta->checksum_type;
@@ -315,7 +316,8 @@ void gw_meta_decode(struct slice blob, uint64_t checksum, uint64_t epoch, uint64
     struct slice bytes;
     while (gw_records_next(blob, &offset, &tag, &bytes))
         take_record(ret_meta, tag, bytes);
-    if (ret_meta->etag[0] == '\0')
+    ret_meta->lacks_etag = ret_meta->etag[0] == '\0';
+    if (ret_meta->lacks_etag)
         (void)text_format(ret_meta->etag, sizeof ret_meta->etag, "%016llx-%llu-%llu",
                           (unsigned long long)checksum, (unsigned long long)epoch,
                           (unsigned long long)lsn);

@@ -30,6 +30,7 @@ struct gw_user_meta {
 
 struct gw_meta {
     char etag[GW_ETAG_SIZE]; /* without quotes */
+    bool lacks_etag;         /* the blob had none; it gets none if `etag` is emptied */
     char *content[GW_CONTENT_COUNT];
     struct gw_user_meta *user;
     size_t user_count;
