@@ -136,7 +136,6 @@ struct cn_source {
     struct origin acked;
     uint64_t durable;
     uint64_t progress_us; /* its position advanced, or nothing was owed */
-    uint64_t resent_us;   /* live entries were sent again */
     uint64_t range_us;    /* a range was acknowledged, or was sent again */
     uint64_t marked_committed;
 };
@@ -183,7 +182,6 @@ struct cn_successor {
     uint64_t marked_stable;
     uint64_t heard_us;
     uint64_t progress_us; /* acked advanced, or nothing was owed */
-    uint64_t resent_us;
     bool is_full;
     uint64_t sum_next; /* 0, or its rows had `sum` before this entry */
     struct content_sum sum;

@@ -38,11 +38,9 @@ void cn_idle_chain(struct cn_core *core, struct cn_chain *chain, bool is_forced)
     chain->quiet_beats = 0;
     chain->mark_due = true;
     chain->ack_due = true;
-    uint64_t wait_us = is_forced ? 0 : core->options.idle_us;
-    if (successor->is_known && successor->acked.lsn < successor->sent &&
-        core->now_us - successor->progress_us >= wait_us &&
-        core->now_us - successor->resent_us >= wait_us) {
-        successor->resent_us = core->now_us;
+    /* Only on a new connection. Else the mark makes the successor ask for what it lacks: one that
+     * is merely slow would get all its backlog again in each round, and never catch up. */
+    if (is_forced && successor->is_known && successor->acked.lsn < successor->sent) {
         successor->sent = successor->acked.lsn; /* perhaps lost: from its last position on */
         cn_forward_pump(core, chain);
     }

@@ -501,10 +501,4 @@ void cn_source_idle(struct cn_core *core, struct cn_chain *chain)
         source->progress_us = core->now_us;
     if (PLANTED(R23_HANDOVER_ABANDONED) && core->now_us - source->progress_us >= 2 * idle_us)
         source->is_handover = false;
-    if (source->acked.lsn < source->sent && core->now_us - source->progress_us >= idle_us &&
-        core->now_us - source->resent_us >= idle_us) {
-        source->resent_us = core->now_us;
-        source->sent = source->acked.lsn;
-        cn_forward_pump(core, chain);
-    }
 }

@@ -356,12 +356,36 @@ START_TEST(a_client_that_left_is_not_answered)
 }
 END_TEST
 
+/* Nothing of node 2 gets through, as if it were far behind with reading. */
+static bool counts_forwards(struct world *of, const struct world_message *message, void *count)
+{
+    (void)of;
+    if (message->message.type == WIRE_FORWARD && message->to == 2)
+        ++*(unsigned *)count;
+    return message->from != 2;
+}
+
+START_TEST(a_slow_successor_is_sent_each_update_once)
+{
+    unsigned forwards = 0;
+    world->filter = counts_forwards;
+    world->filter_context = &forwards;
+    uint64_t put = world_put(world, 0, "key", "value");
+    world_advance(world, 1000000);
+    world->filter = NULL;
+    world_advance(world, 300000);
+    assert_outcome(world, put, ERR_OK);
+    ck_assert_uint_eq(forwards, 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("chain_update");
     TCase *tests = tcase_create("chain_update");
     tcase_set_timeout(tests, 60);
     tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_test(tests, a_slow_successor_is_sent_each_update_once);
     tcase_add_test(tests, a_put_is_read_back_at_the_tail);
     tcase_add_test(tests, nothing_is_acknowledged_before_it_is_durable_on_every_member);
     tcase_add_test(tests, a_lost_message_of_any_kind_is_recovered_without_new_traffic);
