@@ -184,7 +184,7 @@ static struct mirror_result put_in_parts(struct link *link, const char *key,
                                                .key = key,
                                                .query = link->upload.data,
                                                .body = slice_of(parts.data, parts.length)});
-    if (result.outcome == MIRROR_DONE && !answer_has(link, "<CompleteMultipartUploadResult"))
+    if (result.outcome == MIRROR_DONE && !answer_has(link, "</ETag>"))
         result = not_s3();
     if (result.outcome == MIRROR_DONE)
         text_clear(&link->upload);
