@@ -14,7 +14,7 @@ ok mb keys
 ok mb deep
 until_true 60 "versioning is on" "$catena" versioning deep on
 
-load() { "$bin/catena-bench" --only put --size 16 --inflight 256 "$@" >"$work/load" || die "catena-bench: $(<"$work/load")"; }
+load() { "$bin/catena-bench" --only put --size 16 --inflight 256 "$@" >"$work/load" 2>&1 || die "catena-bench: $(<"$work/load")"; }
 load --bucket keys --keys "$count" --once --seconds 600
 until [ "$("$catena" du --json deep | jq '[.. | .bytes? // empty][0]')" -ge $((count * 16)) ]; do
     load --bucket deep --keys 1 --seconds 2

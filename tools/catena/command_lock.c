@@ -162,7 +162,7 @@ static enum cli_exit parse_options(const struct cli *cli, struct catena_lock_opt
     wanted->wait_ms = wait != NULL || cli->values[LOCK_NONBLOCK] != NULL ? 0 : CATENA_WAIT_FOREVER;
     wanted->is_shared = cli->values[LOCK_SHARED] != NULL;
     wanted->is_ephemeral = cli->values[LOCK_EPHEMERAL] != NULL;
-    wanted->guards_bucket = !wanted->is_shared && cli->values[LOCK_KEY_ONLY] == NULL;
+    wanted->guards_bucket = cli->values[LOCK_KEY_ONLY] == NULL;
     wanted->note = cli->values[LOCK_NOTE];
     wanted->is_cancelled = is_cancelled;
     if (ttl != NULL && (!cli_parse_duration_ms(ttl, &wanted->ttl_ms) ||
