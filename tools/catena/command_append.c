@@ -15,7 +15,7 @@
 
 enum { APPEND_LINES, APPEND_IF_NONE_MATCH, APPEND_IF_MATCH };
 /* A longer record than GATHER_BYTES uses up one of the object's parts. */
-enum { GATHER_BYTES = 65536, LINE_BYTES_MAX = 16 << 20 };
+enum { GATHER_BYTES = 65536, APPEND_LINE_BYTES_MAX = 16777216 };
 
 static const struct cli_option options[] = {
     {"lines", 'l', NULL, "append each line when it comes, not everything at the end"},
@@ -159,7 +159,7 @@ static enum cli_exit append_lines(struct appender *appender, int fd, char *buffe
     for (;;) {
         if (interrupt_seen())
             return lines_end_early(appender, CLI_INTERRUPTED, "interrupted");
-        if (length == LINE_BYTES_MAX)
+        if (length == APPEND_LINE_BYTES_MAX)
             return lines_end_early(appender, CLI_FAILED, "a line has more than 16 MiB");
         ssize_t got = read(fd, buffer + length, GATHER_BYTES - length % GATHER_BYTES);
         if (got < 0 && errno == EINTR)
@@ -224,7 +224,7 @@ static enum cli_exit append_from(struct appender *appender, int fd)
     interrupt_catch();
     if (appender->cli->values[APPEND_LINES] == NULL)
         return append_whole(appender, fd);
-    char *buffer = cli_alloc(LINE_BYTES_MAX);
+    char *buffer = cli_alloc(APPEND_LINE_BYTES_MAX);
     exit = append_lines(appender, fd, buffer);
     free(buffer);
     return exit;

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "base/bounds.h"
 #include "tools/catena/commands.h"
 #include "tools/catena/fence.h"
 #include "tools/catena/keeper.h"
@@ -20,13 +21,7 @@ enum {
     LOCK_KEY_ONLY,
     LOCK_NOTE
 };
-enum {
-    TTL_DEFAULT_MS = 10000,
-    TTL_MIN_MS = 100,
-    TTL_MAX_MS = 86400000,
-    GRACE_MAX_MS = 2000,
-    LOOK_MS = 50
-};
+enum { LOCK_COMMAND_TTL_MS = 10000, GRACE_MAX_MS = 2000, LOOK_MS = 50 };
 
 static const struct cli_option options[] = {
     {"ttl", 0, "TIME", "how long the lock outlasts a holder that is silent (default 10 s)"},
@@ -158,15 +153,16 @@ static enum cli_exit parse_options(const struct cli *cli, struct catena_lock_opt
     const char *ttl = cli->values[LOCK_TTL];
     const char *wait = cli->values[LOCK_WAIT];
     const char *conflict = cli->values[LOCK_CONFLICT];
-    wanted->ttl_ms = TTL_DEFAULT_MS;
+    wanted->ttl_ms = LOCK_COMMAND_TTL_MS;
     wanted->wait_ms = wait != NULL || cli->values[LOCK_NONBLOCK] != NULL ? 0 : CATENA_WAIT_FOREVER;
     wanted->is_shared = cli->values[LOCK_SHARED] != NULL;
     wanted->is_ephemeral = cli->values[LOCK_EPHEMERAL] != NULL;
     wanted->guards_bucket = cli->values[LOCK_KEY_ONLY] == NULL;
     wanted->note = cli->values[LOCK_NOTE];
     wanted->is_cancelled = is_cancelled;
-    if (ttl != NULL && (!cli_parse_duration_ms(ttl, &wanted->ttl_ms) ||
-                        wanted->ttl_ms < TTL_MIN_MS || wanted->ttl_ms > TTL_MAX_MS))
+    if (ttl != NULL &&
+        (!cli_parse_duration_ms(ttl, &wanted->ttl_ms) || wanted->ttl_ms < BOUND_LOCK_TTL_MS_MIN ||
+         wanted->ttl_ms > BOUND_LOCK_TTL_MS_MAX))
         return cli_error(cli, CLI_USAGE, "--ttl %s: a time from 100ms to 1d is wanted", ttl);
     if (wait != NULL && cli->values[LOCK_NONBLOCK] != NULL)
         return cli_error(cli, CLI_USAGE, "--wait and --nonblock exclude each other");

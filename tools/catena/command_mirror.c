@@ -19,7 +19,7 @@ enum {
     OPTION_FENCE,
     OPTION_ENDPOINT
 };
-enum { JOBS_DEFAULT = 16, JOBS_MAX = 256 };
+enum { MIRROR_JOBS_DEFAULT = 16, MIRROR_JOBS_MAX = 256 };
 
 static const struct cli_option options[] = {
     {"state", 0, "FILE", "keeps the position: the next start need not compare"},
@@ -39,7 +39,7 @@ static const struct cli_option options[] = {
 
 static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
 {
-    uint64_t jobs = JOBS_DEFAULT;
+    uint64_t jobs = MIRROR_JOBS_DEFAULT;
     bool is_s3 = cli->values[OPTION_ENDPOINT] != NULL;
     if (!is_s3 &&
         (cli->values[OPTION_TO_MASTERS] == NULL || cli->values[OPTION_TO_MASTERS][0] == '\0'))
@@ -50,9 +50,9 @@ static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
             return cli_error(cli, CLI_USAGE, "--%s and --%s exclude each other", options[i].name,
                              is_s3 ? "endpoint" : "to-masters");
     if (cli->values[OPTION_JOBS] != NULL &&
-        (!cli_parse_u64(cli->values[OPTION_JOBS], JOBS_MAX, &jobs) || jobs == 0))
+        (!cli_parse_u64(cli->values[OPTION_JOBS], MIRROR_JOBS_MAX, &jobs) || jobs == 0))
         return cli_error(cli, CLI_USAGE, "--jobs %s: 1 to %d is wanted", cli->values[OPTION_JOBS],
-                         JOBS_MAX);
+                         MIRROR_JOBS_MAX);
     plan->jobs = (unsigned)jobs;
     plan->is_once = cli->values[OPTION_ONCE] != NULL;
     plan->deletes = cli->values[OPTION_DELETE] != NULL;

@@ -11,7 +11,7 @@
 #include "tools/shared/escape.h"
 
 /* A part is in memory: it is signed with its hash. Objects of more than 10,000 get larger ones. */
-enum { PART_BYTES = 8 << 20, MD5_TEXT_SIZE = 25 };
+enum { MIRROR_PART_BYTES = 8388608, MD5_TEXT_SIZE = 25 };
 
 struct server {
     struct mirror_target target;
@@ -165,8 +165,8 @@ static struct mirror_result put_in_parts(struct link *link, const char *key,
 {
     struct text parts = {0};
     uint64_t left = source->size;
-    uint64_t length =
-        left / CATENA_PARTS_MAX < PART_BYTES ? PART_BYTES : left / CATENA_PARTS_MAX + 1;
+    uint64_t length = left / CATENA_PARTS_MAX < MIRROR_PART_BYTES ? MIRROR_PART_BYTES
+                                                                  : left / CATENA_PARTS_MAX + 1;
     struct mirror_result result = begin_upload(link, key, headers);
     text_append(&parts, "<CompleteMultipartUpload>");
     for (unsigned number = 1; left > 0 && result.outcome == MIRROR_DONE; number++, left -= length) {
@@ -229,7 +229,7 @@ static struct mirror_result store(void *context, struct slice key, struct mirror
     char *problem = headers_of(&source->info, &headers);
     if (problem != NULL)
         result = (struct mirror_result){MIRROR_REFUSED, CLI_FAILED, problem};
-    else if (source->size > PART_BYTES)
+    else if (source->size > MIRROR_PART_BYTES)
         result = put_in_parts(link, name, &headers, source);
     else
         result = put(link, (struct s3_request){.key = name, .header_count = headers.count},

@@ -5,15 +5,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/bounds.h"
 #include "base/system/clock.h"
 #include "tools/catena/name.h"
 
-enum {
-    DAY_S = 86400,
-    RETAINED_YEARS_MAX = 100,
-    RETAINED_DAYS_MAX = 365 * RETAINED_YEARS_MAX,
-    DRIFT_TOLD_MS = 120000
-};
+enum { DAY_S = 86400, RETAINED_YEARS_MAX = 100, DRIFT_TOLD_MS = 120000 };
 
 static const char *const modes[] = {
     [CATENA_RETENTION_NONE] = "none",
@@ -117,8 +113,8 @@ const char *protection_parse_default(const char *text, struct catena_object_lock
     if (!parse_period(rest, "dy", &count, &unit))
         return "a bucket's default is a number of days or years: 30d, 7y";
     *(unit == 'd' ? &ret_lock->days : &ret_lock->years) = count;
-    return ret_lock->days > RETAINED_DAYS_MAX || ret_lock->years > RETAINED_YEARS_MAX ? too_long
-                                                                                      : NULL;
+    return ret_lock->days > BOUND_RETENTION_DAYS || ret_lock->years > RETAINED_YEARS_MAX ? too_long
+                                                                                         : NULL;
 }
 
 enum catena_status protection_of_bucket(struct cli *cli, const char *bucket,
