@@ -139,7 +139,7 @@ struct kv_walk {
     const struct kv_rows_list *memory; /* rows beside those of RocksDB, which they hide; or NULL */
     struct kv_rows_list *own_memory;
     struct buf *to;
-    size_t at; /* in memory */
+    size_t at; /* in memory; behind all rows until the first seek */
     bool was_in_rows;
     bool was_in_memory;
     struct buf *value; /* of a row in memory */

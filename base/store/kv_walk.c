@@ -31,7 +31,7 @@ static void begin_memory(struct kv_walk *walk, struct kv_rocksdb *store,
 static void begin(struct kv_walk *walk, struct kv_rocksdb *store, const struct kv_moment *moment,
                   unsigned family, struct slice from, struct slice to, bool fill_cache)
 {
-    *walk = (struct kv_walk){.db = store->db, .family = family};
+    *walk = (struct kv_walk){.db = store->db, .family = family, .at = SIZE_MAX};
     begin_memory(walk, store, moment, from, to);
     if (walk->memory != NULL && kv_journal_has(store, family))
         return;

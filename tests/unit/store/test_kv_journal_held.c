@@ -84,6 +84,18 @@ START_TEST(rocksdb_gets_few_versions_but_not_none)
 }
 END_TEST
 
+START_TEST(an_empty_range_has_no_held_rows)
+{
+    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
+    struct kv kv = _i < 2 ? kv_rocksdb_interface(store) : kv_rocksdb_view_interface(view);
+    struct slice from = slice_of_text(_i % 2 == 0 ? "y" : "z");
+    struct kv_scan rows = kv_scan_begin(&kv, STATES, from, slice_of_text("y"));
+    ck_assert(!kv_scan_next(&rows));
+    ck_assert_int_eq(kv_scan_end(&rows), ERR_OK);
+    kv_rocksdb_view_close(view);
+}
+END_TEST
+
 START_TEST(a_view_keeps_what_was_held_when_it_was_opened)
 {
     struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
@@ -138,6 +150,7 @@ int main(void)
     tcase_set_timeout(tcase, 200);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, rocksdb_gets_few_versions_but_not_none);
+    tcase_add_loop_test(tcase, an_empty_range_has_no_held_rows, 0, 4);
     tcase_add_test(tcase, a_view_keeps_what_was_held_when_it_was_opened);
     tcase_add_loop_test(tcase, held_rows_outlive_their_segment, 0, 2);
     tcase_add_test(tcase, readers_see_whole_steps_and_never_go_back);
