@@ -208,13 +208,10 @@ static uint64_t oldest_file(const struct journal *journal)
     return oldest;
 }
 
-static int put_in_place(const struct journal *journal, int fd, const char *spare, uint64_t segment)
+static int put_in_place(const struct journal *journal, int directory, int fd, const char *spare,
+                        uint64_t segment)
 {
     char path[JOURNAL_PATH_BYTES];
-    /* First what may lack a descriptor: once it has its name there is no way back. */
-    int directory = open(journal->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory < 0)
-        return errno;
     int number = journal->system.fdatasync(fd) != 0 ||
                          rename(spare, journal_path(journal->directory, segment, path)) != 0
                      ? errno
@@ -222,7 +219,6 @@ static int put_in_place(const struct journal *journal, int fd, const char *spare
     /* It may keep its name or not: the last one cannot go on. */
     if (number == 0 && fsync(directory) != 0)
         number = EIO;
-    close(directory);
     return number;
 }
 
@@ -235,7 +231,7 @@ static enum err begin_failed(struct journal *journal, int number)
 
 /* After the successor has its name, or a crash in between would look like its loss; and before it
  * takes an update. A full disk may refuse the seal: deletions have to go on all the same. */
-static enum err seal(struct journal *journal)
+static enum err seal(struct journal *journal, bool *ret_is_sealed)
 {
     struct journal_header header = {
         .kind = JOURNAL_SEAL,
@@ -246,16 +242,14 @@ static enum err seal(struct journal *journal)
     int number = write_record(journal, journal->fd, &header, slice_of(NULL, 0));
     if (number == 0 && journal->system.fdatasync(journal->fd) != 0)
         number = errno;
+    *ret_is_sealed = number == 0;
     return number == 0 || err_of_errno(number) == ERR_NO_SPACE ? ERR_OK : latch(journal, number);
 }
 
-enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,
-                       uint64_t *ret_place)
+static enum err begin_segment(struct journal *journal, int directory, uint64_t oldest,
+                              struct slice rows, uint64_t *ret_place)
 {
     char spare[JOURNAL_PATH_BYTES];
-    enum err err = journal_sync(journal);
-    if (err != ERR_OK)
-        return err;
     if (journal->oldest == 0)
         journal->oldest = oldest_file(journal);
     int fd = open_spare(journal, journal_spare_path(journal->directory, spare));
@@ -270,13 +264,15 @@ enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice ro
     };
     int number = write_record(journal, fd, &header, rows);
     if (number == 0)
-        number = put_in_place(journal, fd, spare, header.segment);
+        number = put_in_place(journal, directory, fd, spare, header.segment);
     if (number != 0) {
         close(fd);
         return begin_failed(journal, number);
     }
+    enum err err = ERR_OK;
+    bool is_sealed = false;
     if (journal->fd >= 0) {
-        err = seal(journal);
+        err = seal(journal, &is_sealed);
         close(journal->fd);
     }
     journal->fd = fd;
@@ -289,7 +285,24 @@ enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice ro
     journal->written_bytes += journal->end;
     *ret_place = JOURNAL_HEADER_BYTES;
     drop_older(journal, header.oldest);
-    return ERR_OK;
+    /* The segment that a start finds gets no seal. If a power cut brought its name back and the new
+     * file were lost, it would pass for a whole journal. */
+    return is_sealed || fsync(directory) == 0 ? ERR_OK : latch(journal, EIO);
+}
+
+enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,
+                       uint64_t *ret_place)
+{
+    enum err err = journal_sync(journal);
+    if (err != ERR_OK)
+        return err;
+    /* First what may lack a descriptor: once the segment has its name there is no way back. */
+    int directory = open(journal->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0)
+        return begin_failed(journal, errno);
+    err = begin_segment(journal, directory, oldest, rows, ret_place);
+    close(directory);
+    return err;
 }
 
 uint64_t journal_segment(const struct journal *journal)

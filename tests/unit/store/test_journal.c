@@ -1,5 +1,6 @@
 /* The journal's files, whole, torn and damaged: records come back in order up to where a crash tore
  * them, and what was on stable storage is there or refused. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -263,6 +264,48 @@ START_TEST(newest_segments_that_are_missing_are_told)
 }
 END_TEST
 
+/* Whether a power cut may leave segment 1 in the directory. */
+static bool is_first_name_durable;
+
+/* In place of the C library's; the journal calls it for its directory alone. */
+int fsync(int fd)
+{
+    is_first_name_durable = access(path_of(1), F_OK) == 0;
+    return fdatasync(fd);
+}
+
+START_TEST(the_unsealed_segment_that_a_start_finds_is_dropped_for_good)
+{
+    temp_directory_make(root, sizeof root);
+    fill();
+    ck_assert(is_first_name_durable);
+    journal_free(begin(&(struct journal_end){.segment = 1, .sequence = RECORDS}));
+    ck_assert(!is_first_name_durable);
+    temp_directory_remove(root);
+}
+END_TEST
+
+static ssize_t refuse_seals(int fd, const struct iovec *pieces, int piece_count, off_t offset)
+{
+    errno = ENOSPC;
+    return offset == 0 ? pwritev(fd, pieces, piece_count, offset) : -1;
+}
+
+START_TEST(a_segment_that_a_full_disk_left_unsealed_is_dropped_for_good)
+{
+    const struct journal_system full = {.pwritev = refuse_seals, .fdatasync = fdatasync};
+    uint64_t place = 0;
+    temp_directory_make(root, sizeof root);
+    struct journal *journal = journal_new(root, SEGMENT_BYTES, &(struct journal_end){0}, &full);
+    ck_assert_int_eq(journal_begin(journal, 0, slice_of_text("rows"), &place), ERR_OK);
+    ck_assert(is_first_name_durable);
+    ck_assert_int_eq(journal_begin(journal, 0, slice_of_text("rows"), &place), ERR_OK);
+    ck_assert(!is_first_name_durable);
+    journal_free(journal);
+    temp_directory_remove(root);
+}
+END_TEST
+
 START_TEST(a_directory_without_segments_is_no_empty_journal)
 {
     uint64_t last = 0;
@@ -285,6 +328,8 @@ int main(void)
     tcase_add_test(tcase, what_was_never_synced_may_be_torn_anywhere);
     tcase_add_loop_test(tcase, a_segment_that_is_missing_or_short_is_told, 0, 6);
     tcase_add_test(tcase, newest_segments_that_are_missing_are_told);
+    tcase_add_test(tcase, the_unsealed_segment_that_a_start_finds_is_dropped_for_good);
+    tcase_add_test(tcase, a_segment_that_a_full_disk_left_unsealed_is_dropped_for_good);
     tcase_add_test(tcase, a_directory_without_segments_is_no_empty_journal);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
