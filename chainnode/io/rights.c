@@ -9,6 +9,13 @@ static bool lifts_protection(const struct wire_put *put)
     return put->bypass || hold == WIRE_PROTECT_SET_HOLD;
 }
 
+/* Whoever holds one of these keeps all gateways from notifying (tools/gateway/notify/courier.c).
+ * Not all of ".catena/": the mount locks files by their keys, also those of a home directory. */
+static bool is_reserved(const struct wire_lock *lock)
+{
+    return slice_starts_with(lock->key, slice_of_text(".catena/notifications/"));
+}
+
 enum grant_right rights_needed(const struct wire_message *message)
 {
     switch ((unsigned)message->type) {
@@ -20,6 +27,8 @@ enum grant_right rights_needed(const struct wire_message *message)
         return lifts_protection(&message->u.put) ? GRANT_OWNER : GRANT_WRITE;
     case WIRE_DELETE:
         return message->u.delete.bypass ? GRANT_OWNER : GRANT_WRITE;
+    case WIRE_LOCK:
+        return is_reserved(&message->u.lock) ? GRANT_OWNER : GRANT_WRITE;
     case WIRE_CHUNK_GET:
         return GRANT_NOTHING;
     default: /* a later request is not open to readers by an oversight */

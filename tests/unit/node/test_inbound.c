@@ -384,6 +384,20 @@ START_TEST(a_certificate_with_grants_opens_these_buckets_and_no_others)
 }
 END_TEST
 
+START_TEST(only_an_owner_takes_the_locks_of_notifications)
+{
+    struct wire_message message = {.type = WIRE_LOCK};
+    message.u.lock.key = slice_of_text(".catena/notifications/hook");
+    ck_assert_int_eq(rights_needed(&message), GRANT_OWNER);
+    static const char *const files[] = {".catena/clusters/a", ".catena/notifications",
+                                        "home/.catena/notifications/hook"};
+    for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
+        message.u.lock.key = slice_of_text(files[i]);
+        ck_assert_int_eq(rights_needed(&message), GRANT_WRITE);
+    }
+}
+END_TEST
+
 START_TEST(only_an_owner_lifts_a_protection)
 {
     const struct wire_message lifting[] = {
@@ -663,6 +677,7 @@ int main(void)
     TCase *tcase = tcase_create("inbound");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_client_may_send_requests_and_nothing_else);
+    tcase_add_test(tcase, only_an_owner_takes_the_locks_of_notifications);
     tcase_add_test(tcase, only_an_owner_lifts_a_protection);
     tcase_add_test(tcase, a_certificate_with_grants_opens_these_buckets_and_no_others);
     tcase_add_test(tcase, objects_are_not_for_the_certificates_of_servers);
