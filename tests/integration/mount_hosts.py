@@ -9,7 +9,7 @@ import struct
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from mount_harness import Mount, TwoHosts, fails, put, until
+from mount_harness import Mount, TwoHosts, fails, put, run, until
 
 
 def together(function, *arguments):
@@ -87,6 +87,18 @@ class Sharing(TwoHosts):
                 other.write(b"b")
         self.assertEqual([(host / "log").read_text() for host in (self.a, self.b)], ["baba"] * 2)
 
+    def test_successor_of_a_renamed_name_has_another_inode_number(self):
+        """Or diff and cp take the two for one."""
+        (self.a / "d").mkdir()
+        (self.a / "d/log").write_text("old")
+        with open(self.b / "d/log", "ab", 0) as log:
+            log.write(b"new")
+            os.rename(self.a / "d", self.a / "e")
+            (self.a / "d").mkdir()
+        self.assertEqual([(self.b / name).read_text() for name in ("e/log", "d/log")], ["old", "new"])
+        until("the directories differ", lambda: not (self.b / "d").samefile(self.b / "e"))
+        self.assertFalse((self.b / "d/log").samefile(self.b / "e/log"))
+
     def test_one_of_two_wins_a_name(self, rounds=5):
         def wins(action, refusal):
             def attempt(host):
@@ -148,6 +160,25 @@ class Locks(TwoHosts):
         fcntl.flock(self.opened(self.a), fcntl.LOCK_EX)
         for host in (self.a, self.b):
             self.assertEqual(subprocess.call(["flock", "-w", "0.2", "-E", "9", host / "f", "true"], timeout=90), 9)
+
+    def test_command_line_takes_the_same_lock_and_appends_to_the_same_file(self):
+        name, file = f"{self.bucket}/{self.prefix}f", self.opened(self.a)
+        fcntl.flock(file, fcntl.LOCK_EX)
+        file.write(b"1")
+        fcntl.flock(file, fcntl.LOCK_UN)
+        run(
+            "catena", "lock", name, "--", "sh", "-c", f"! flock -n {self.b}/f true && printf 2 | catena append - {name}"
+        )
+        fcntl.flock(file, fcntl.LOCK_EX)
+        file.write(b"3")
+        file.close()
+        self.assertEqual((self.b / "f").read_text(), "123")
+
+    def test_sqlite_gets_no_shared_memory(self):
+        with contextlib.closing(sqlite3.connect(self.a / "db")) as base, self.assertRaisesRegex(sqlite3.Error, "I/O"):
+            base.executescript("pragma journal_mode=wal; create table t (n)")
+        with contextlib.closing(sqlite3.connect(self.b / "db")) as base:
+            base.executescript("pragma locking_mode=exclusive; create table t (n)")
 
     def test_sqlite_counts_exactly(self):
         self.assertEqual(count_in_sqlite([self.a / "db", self.b / "db"], 8), 16)

@@ -110,7 +110,11 @@ enum inode_news inode_judge(const struct inode *inode, const struct object *obje
     bool is_same = version_equal(inode->stored.version, object->version) &&
                    object_has_same_bytes(&inode->stored, object) &&
                    slice_equal(buf_slice(inode->stored.meta), buf_slice(object->meta));
-    if (S_ISDIR(inode->file.mode)) /* is its name, whatever becomes of the marker */
+    /* A directory is its name, whatever becomes of the marker. But the number goes with that: it
+     * may be under another name now, and programs take equal numbers for the same directory. */
+    if (S_ISDIR(inode->file.mode) && inode->stored.exists && file->identity != inode->file.identity)
+        return INODE_REPLACED;
+    if (S_ISDIR(inode->file.mode))
         return is_same ? INODE_SAME : INODE_CHANGED;
     if (!object->exists || (file->mode & S_IFMT) != (inode->file.mode & S_IFMT))
         return INODE_GONE;

@@ -116,13 +116,14 @@ static void on_readdirplus(fuse_req_t kernel, fuse_ino_t id, size_t size, off_t 
     char *out = mem_alloc(size);
     struct inode *directory = request_begin(&request, kernel, id);
     struct fs *fs = request.fs;
+    struct path path;
     int error = ESTALE;
     request_claim(&request, directory);
     if (offset == 0 || listing->own_count == 0)
         begin_anew(fs, directory, listing);
-    if (request.claim.path_count > 0) {
+    if (inode_path(&fs->inodes, directory, &path)) {
         fs_leave(fs);
-        error = listing_seek(listing, &fs->store, &request.claim.paths[0], (uint64_t)offset);
+        error = listing_seek(listing, &fs->store, &path, (uint64_t)offset);
         fs_enter(fs);
     }
     size_t length =

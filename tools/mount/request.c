@@ -73,9 +73,11 @@ void request_claim(struct request *request, struct inode *inode)
     PRE(!claim->is_granted);
     claim->inode = inode->id;
     claim->is_tree = false;
-    do
-        claim->path_count = inode_path(&request->fs->inodes, inode, &claim->paths[0]) ? 1 : 0;
-    while (!take_turn(request));
+    do {
+        /* Also if a directory above is gone: who claimed the name before may still be at work. */
+        (void)inode_path(&request->fs->inodes, inode, &claim->paths[0]);
+        claim->path_count = inode->state == INODE_LINKED ? 1 : 0;
+    } while (!take_turn(request));
     request->claimed = inode;
     cache_use(&request->fs->cache, &inode->cached);
 }

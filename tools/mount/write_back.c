@@ -70,7 +70,10 @@ static void build_on(struct fs *fs, struct inode *inode, struct slice key, struc
 {
     struct file_meta file = file_meta_read(key, theirs, false, &fs->defaults);
     bool is_file = theirs->exists && S_ISREG(file.mode);
-    inode->file.identity = is_file ? file.identity : store_random();
+    uint64_t identity = is_file ? file.identity : store_random();
+    if (inode->stored.exists && identity != inode->file.identity)
+        inode->number = identity; /* the old one may live on under another name */
+    inode->file.identity = identity;
     inode->file.origin = file.origin;
     if (is_file && !inode->has_new_attributes) {
         inode->file.mode = file.mode;
