@@ -65,7 +65,7 @@ package(client catena net "object store: command line" "${what} This is the comm
         RECOMMENDS catena-server SUGGESTS catena-mount)
 package(server catena-server net "object store: servers"
         "${what} These are its masters, its storage nodes and its S3\ngateway, with units for systemd."
-        DEPENDS adduser RECOMMENDS catena)
+        DEPENDS adduser RECOMMENDS "catena, ca-certificates")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
                                               ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client library" "${what} This is its library for programs in C.")
