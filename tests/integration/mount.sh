@@ -32,8 +32,9 @@ fi
 for id in $(seq "$nodes"); do start_node "$id"; done
 "$catena" admin init --chains $((nodes == 1 ? 2 : 64)) --replicas "$nodes" >/dev/null || die "init"
 healthy
-(umask 077 && echo 'key AKIATEST secret-of-the-test *:owner' >"$work/keys")
-"$bin/catena-gateway" --keys "$work/keys" --listen 127.0.0.1:8333 --ready-fd 3 3>"$work/gateway.ready" 2>"$work/gateway.log" &
+(umask 077 && echo 'key AKIATEST secret-of-the-test *:owner' >"$work/keys" && head -c 32 /dev/urandom | base64 >"$work/master-key")
+"$bin/catena-gateway" --keys "$work/keys" --encryption-keys "$work/master-key" --listen 127.0.0.1:8333 \
+    --ready-fd 3 3>"$work/gateway.ready" 2>"$work/gateway.log" &
 pid_of[gateway]=$!
 until_true 60 "the gateway is ready" test -s "$work/gateway.ready"
 

@@ -4,6 +4,7 @@ import errno
 import hashlib
 import mmap
 import os
+import shutil
 import stat
 import subprocess
 import unittest
@@ -135,6 +136,17 @@ class Files(TwoHosts):
         self.assertEqual((f.st_mode, f.st_size, f.st_mtime_ns), (g.st_mode, g.st_size, g.st_mtime_ns))
         self.assertNotEqual(f.st_ino, g.st_ino)
 
+    def test_encrypted_object_is_listed_and_left_alone(self):
+        put(self.bucket, self.prefix + "d/f", b"secret", x_amz_server_side_encryption="AES256")
+        file = self.a / "d/f"
+        self.assertEqual(file.stat().st_size, 6)
+        for action in (file.read_text, lambda: os.truncate(file, 0), lambda: file.parent.rename(self.a / "e")):
+            with fails(errno.EACCES):
+                action()
+        with fails(errno.ENOTSUP):
+            file.chmod(0o600)
+        self.assertEqual(s3.request("GET", self.bucket, self.prefix + "d/f").body, b"secret")
+
     def test_write_behind_and_local_mappings_arrive(self):
         with Mount(f"{self.bucket}/{self.prefix}", "--write-behind", "--local-mmap", "--no-watch") as mount:
             (mount / "d").mkdir()
@@ -152,12 +164,17 @@ class Files(TwoHosts):
         source, place = f"{self.bucket}/{self.prefix}", new_directory("mount")
         masters = os.environ["CATENA_MASTERS"]
         fstab = WORK / "fstab"
-        fstab.write_text(f"{source} {place} fuse.catena-mount ro,_netdev,masters=127.0.0.1:1,{masters},log={place}.log,"
-                         f"cache-dir={WORK}/fstab-cache\n")
+        fstab.write_text(
+            f"{source} {place} fuse.catena-mount ro,_netdev,masters=127.0.0.1:1,{masters},log={place}.log,"
+            f"cache-dir={WORK}/fstab-cache\n"
+        )
         # mount(8) gives its helpers the system's PATH; this directory is only the test's.
-        run("mount", "--bind", os.environ["PATH"].split(":")[0], "/usr/local/sbin")
+        run("mount", "--bind", os.path.dirname(shutil.which("catena-mount")), "/usr/local/sbin")
         self.addCleanup(run, "umount", "-l", "/usr/local/sbin")
-        for words in (["catena", "mount", "--read-only", "-o", f"log={place}.log", source], ["mount", "-n", "-T", fstab]):
+        for words in (
+            ["catena", "mount", "--read-only", "-o", f"log={place}.log", source],
+            ["mount", "-n", "-T", fstab],
+        ):
             run(*words, place)
             self.assertEqual((place / "f").read_text(), "x")
             with fails(errno.EROFS):

@@ -16,7 +16,7 @@ import time
 import unittest
 import zlib
 
-from mount_harness import Mount, keys, new_bucket, new_directory
+from mount_harness import Mount, keys, new_bucket, new_directory, s3
 
 FLAGS = [os.O_RDONLY, os.O_RDWR] + [
     os.O_RDWR | os.O_CREAT | more for more in (0, 0, os.O_EXCL, os.O_TRUNC, os.O_APPEND)
@@ -131,7 +131,11 @@ class Walk:
     def on_descriptor(self, slot):
         write = ("write", slot, self.size(), self.size(), self.random.getrandbits(32))
         read = ("read", slot, self.size(), self.size())
-        return [write] * 3 + [read] * 3 + [("resize", slot, self.size()), ("fsync", slot), ("fstat", slot), ("close", slot)]
+        return (
+            [write] * 3
+            + [read] * 3
+            + [("resize", slot, self.size()), ("fsync", slot), ("fstat", slot), ("close", slot)]
+        )
 
     def on_name(self, name):
         return [
@@ -184,9 +188,12 @@ class Walk:
         assert self.succeeded > steps / 2
 
 
-def walk(seed, seconds, steps=1000):
+def walk(seed, seconds, has_versions=False, steps=1000):
     """One host watches. The other has a cache so small that it evicts, and reads larger files past it."""
     bucket, deadline, walks = new_bucket(), time.monotonic() + seconds, 0
+    if has_versions:
+        versioning = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+        assert s3.request("PUT", bucket, parameters={"versioning": ""}, body=versioning).status == 200
     with Mount(bucket) as one, Mount(bucket, "--no-watch", "--cache-size=4MiB") as other:
         while walks == 0 or time.monotonic() < deadline:
             Walk(seed + walks, [one, other]).run(steps)
@@ -204,5 +211,8 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=0)
     parser.add_argument("--seed", type=int, default=random.getrandbits(32))
+    parser.add_argument("--versions", action="store_true", help="in a bucket that keeps them")
     options = parser.parse_args()
-    print(f"{walk(options.seed, options.seconds)} operations from seed {options.seed} on: as the model")
+    print(
+        f"{walk(options.seed, options.seconds, options.versions)} operations from seed {options.seed} on: as the model"
+    )

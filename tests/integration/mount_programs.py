@@ -28,8 +28,8 @@ class Programs(TwoHosts):
 
         def build():
             run("cmake", "-GNinja", "-Bbuild", "-DCMAKE_BUILD_TYPE=Debug", "-DCATENA_TESTS=OFF", cwd=there)
-            run("ninja", "-Cbuild", "-j2", "catena", target, cwd=there)
-            self.assertIn("no work to do", run("ninja", "-Cbuild", "catena", target, cwd=there))
+            run("ninja", "-Cbuild", "-j2", target, cwd=there)
+            self.assertIn("no work to do", run("ninja", "-Cbuild", target, cwd=there))
 
         def commit():
             (here / "README.md").write_text("changed")
@@ -40,12 +40,14 @@ class Programs(TwoHosts):
         run("git", "fsck", "--full", cwd=there)
         self.assertEqual(run("git", "status", "--porcelain", cwd=there), "")
         self.assertIn("on a mount", run("git", "log", "-1", cwd=there))
-        self.assertIn("catena", run(here / "build/bin/catena", "--version"))
+        self.assertIn("catena", run(here / "build/bin/catena-bench", "--version"))
 
     def test_tar_and_rsync_leave_nothing_to_do_for_the_other(self):
         self.need("rsync")
         archive = make_archive(int(os.environ.get("MOUNT_FILES", "20000")))
-        together(lambda words: run(*words), ["tar", "xf", archive, "-C", self.a], ["rsync", "-aX", SOURCE / "tools", self.b])
+        together(
+            lambda words: run(*words), ["tar", "xf", archive, "-C", self.a], ["rsync", "-aX", SOURCE / "tools", self.b]
+        )
         run("tar", "--compare", "-f", archive, "-C", self.b)
         self.assertEqual(run("rsync", "-aXcin", "--delete", SOURCE / "tools", self.a), "")
 
@@ -53,7 +55,9 @@ class Programs(TwoHosts):
         self.need("vi")
         (self.a / "text").write_text("x\n")
         for host, way in ((self.a, "yes"), (self.b, "no"), (self.a, "no"), (self.b, "auto")):
-            run("vi", "-u", "NONE", "-N", "-es", host / "text", input=f"set backupskip= backupcopy={way}\ns/x/xx/\nwq\n")
+            run(
+                "vi", "-u", "NONE", "-N", "-es", host / "text", input=f"set backupskip= backupcopy={way}\ns/x/xx/\nwq\n"
+            )
         self.assertEqual((os.listdir(self.a), (self.a / "text").read_text()), (["text"], "xxxxx\n"))
 
     def test_sqlite_counts_exactly(self):

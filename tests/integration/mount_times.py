@@ -1,6 +1,6 @@
 """Times of tar beside s3fs and the local disk, in one run and in turns. It judges the files, not the times.
 
-    mount.sh BIN 3 -m mount_times --files 20000 [--rounds 10]
+mount.sh BIN 3 -m mount_times --files 20000 [--rounds 10]
 """
 
 import argparse
