@@ -3,11 +3,13 @@
  * Of nodes (S1, S5, S11): what one member holds to be committed at a sequence number of a chain is
  * what every other member holds to be committed there, at any time, in any life: the digest of the
  * committed history at (chain, lsn) is written down when it is seen first and never changes.
- * Of masters (R31): never two that may grant leases at the same moment. */
+ * Of masters (R31): never two that may grant leases at the same moment; the committed time
+ * is not ahead of the true one, or under wrong clocks by no more than has passed (R55). */
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
+#include "config_master/core/cm_state.h"
 #include "config_master/server/server.h"
 #include "tests/sim/sim.h"
 
@@ -74,10 +76,22 @@ void agreement_node(struct sim_process *process)
     }
 }
 
+static void note_time(struct world *world, uint64_t time_ms)
+{
+    if (time_ms <= world->committed_ms)
+        return;
+    world->committed_ms = time_ms;
+    uint64_t most_ms = world->now_us / 1000 * (world->was_ahead[SIM_MASTER] ? 2 : 1);
+    if (time_ms > SIM_WALL_MS + most_ms + most_ms * 2 * SIM_DRIFT_PPM / 1000000)
+        world_fail(world, "the committed time is %llu ms ahead",
+                   (unsigned long long)(time_ms - SIM_WALL_MS - world->now_us / 1000));
+}
+
 void agreement_master(struct sim_process *process)
 {
     struct world *world = process->world;
     const struct server *server = sim_master_server(process);
+    note_time(world, cm_core_state(server_core(server))->time_ms);
     if (raft_role(server_raft(server)) != RAFT_LEADER ||
         raft_lease_until_us(server_raft(server)) <= process_clock(process))
         return;

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "chainnode/core/rows_version.h"
+#include "chainnode/core/spaces.h"
 #include "config_master/core/cm_state.h"
 #include "placement/placement.h"
 #include "tests/lib/chunk_census.h"
@@ -74,8 +75,9 @@ static void expect_own_keys(struct world *world, const struct cm_state *state,
             world_fail(world, "chain %u: node %u has a key of nothing", row->chain, node);
             break;
         }
-        uint32_t chain = pl_chain(key.bucket, key.name, state->chains_founded, state->chain_count);
-        if (chain != row->chain)
+        uint32_t chain = pl_chain(cn_without_space(key.bucket), key.name, state->chains_founded,
+                                  state->chain_count);
+        if (chain != row->chain && !cn_is_chain_wide(key.bucket))
             world_fail(world, "chain %u: node %u has an object of chain %u", row->chain, node,
                        chain);
     }

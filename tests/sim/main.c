@@ -13,6 +13,7 @@
 #include "config_master/core/cm_state.h"
 #include "tests/lib/kv_tree.h"
 #include "tests/sim/ledger.h"
+#include "tests/sim/topic.h"
 #include "tests/sim/workload.h"
 
 enum {
@@ -205,6 +206,9 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
     options.versions = wanted.versions || (seed % 3 == 1 && !is_regression(seed));
     options.readers = wanted.readers;
     options.alone = wanted.alone;
+    options.topic =
+        wanted.topic != NULL || is_regression(seed) ? wanted.topic : topic_of_seed(seed);
+    options.short_history = options.topic != NULL && seed % 23 < 10;
     options.masters = options.founders + (uint32_t)(seed / 5 % 2);
     if (wanted.masters > 0)
         options.masters = options.founders = wanted.masters;
@@ -323,19 +327,21 @@ static int merge(char **paths, int count)
 
 static int usage(void)
 {
-    (void)fprintf(stderr, "usage: catena-sim --seed N [--ticks MS] [--trace]\n"
-                          "       catena-sim --suite SECONDS [--ticks MS] [--from SEED]\n"
-                          "       catena-sim --bench SECONDS [--ticks MS]\n"
-                          "       catena-sim --merge-ledgers FILES...\n"
-                          "with --masters N --nodes N --clients N: in place of what the seed says\n"
-                          "     --check-every K: the cores' deep checks each K steps\n"
-                          "     --stops: the cluster is stopped now and then in every world\n"
-                          "     --splits: chains are split in every world\n"
-                          "     --readers: all members read, now and then, in every world\n"
-                          "     --alone: no master reaches one of the clients in every world\n"
-                          "     --drains: nodes are drained and come again in every world\n"
-                          "     --versions: a bucket keeps versions in every world\n"
-                          "     --ledger FILE: append what was hit by what\n");
+    (void)fprintf(stderr,
+                  "usage: catena-sim --seed N [--ticks MS] [--trace]\n"
+                  "       catena-sim --suite SECONDS [--ticks MS] [--from SEED]\n"
+                  "       catena-sim --bench SECONDS [--ticks MS]\n"
+                  "       catena-sim --merge-ledgers FILES...\n"
+                  "with --masters N --nodes N --clients N: in place of what the seed says\n"
+                  "     --check-every K: the cores' deep checks each K steps\n"
+                  "     --stops: the cluster is stopped now and then in every world\n"
+                  "     --splits: chains are split in every world\n"
+                  "     --readers: all members read, now and then, in every world\n"
+                  "     --alone: no master reaches one of the clients in every world\n"
+                  "     --drains: nodes are drained and come again in every world\n"
+                  "     --versions: a bucket keeps versions in every world\n"
+                  "     --topic retention|history|locks|appends: that workload in every world\n"
+                  "     --ledger FILE: append what was hit by what\n");
     return 2;
 }
 
@@ -400,6 +406,8 @@ int main(int argc, char **argv)
             wanted.readers = true;
         else if (strcmp(argv[i], "--alone") == 0)
             wanted.alone = true;
+        else if (strcmp(argv[i], "--topic") == 0 && value != NULL && topic_named(value) != NULL)
+            wanted.topic = topic_named(argv[++i]);
         else if (strcmp(argv[i], "--ledger") == 0 && value != NULL)
             ledger_path = argv[++i];
         else

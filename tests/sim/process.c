@@ -87,6 +87,11 @@ uint64_t process_clock(const struct sim_process *process)
     return (uint64_t)(passed + passed * process->clock_ppm / 1000000) + process->clock_local_us;
 }
 
+uint64_t process_wall_ms(const struct sim_process *process)
+{
+    return SIM_WALL_MS + process->world->now_us / 1000 + process->wall_ahead_ms;
+}
+
 void process_set_drift(struct sim_process *process, int64_t ppm)
 {
     process->clock_local_us = process_clock(process);

@@ -36,6 +36,11 @@ enum {
     SIM_DRIFT_PPM = 500, /* of one clock: half of what two may differ by (cm_options.drift_ppm) */
 };
 
+/* The true time of day when a world begins. */
+#define SIM_WALL_MS UINT64_C(1700000000000)
+
+enum sim_kind { SIM_MASTER, SIM_NODE, SIM_SUPERVISOR, SIM_CLIENT };
+
 struct world;
 struct sim_process;
 
@@ -70,6 +75,9 @@ struct sim_options {
     bool versions;         /* D47: a bucket keeps versions */
     bool alone;            /* R52: no master reaches a client, whatever the seed says */
     uint32_t check_every;  /* the nodes' and masters' deep checks: every so many steps; 0 = 1 */
+
+    const struct topic *topic; /* NULL: none (topic.h) */
+    bool short_history;        /* R56: nodes keep few changes, and not for long */
 };
 
 /* How bad the network is at the moment. Probabilities are one in so many, 0 = never. */
@@ -125,6 +133,9 @@ struct world {
     struct text failure;
     struct workload *workload;
     uint64_t short_until_us; /* walks of a store may end early, as if there were no more rows */
+
+    uint64_t committed_ms;          /* the latest committed time that any master had (R55) */
+    bool was_ahead[SIM_CLIENT + 1]; /* the wall clock of some process of that kind */
 };
 
 struct world *world_new(const struct sim_options *options);
@@ -148,8 +159,6 @@ bool world_once_in(struct world *world, uint64_t of); /* false when of is 0 */
 struct uuid world_uuid(struct world *world);
 
 /* ---- process.c ---- */
-
-enum sim_kind { SIM_MASTER, SIM_NODE, SIM_SUPERVISOR, SIM_CLIENT };
 
 enum sim_item_kind {
     SIM_ITEM_ACCEPTED, /* conn, hello */
@@ -217,6 +226,7 @@ struct sim_process {
     uint64_t run_time_us; /* planned (world.c), UINT64_MAX: nothing */
     uint64_t run_sequence;
     int64_t clock_ppm;
+    uint64_t wall_ahead_ms;  /* of the true time of day */
     uint64_t clock_base_us;  /* world's time at which ... */
     uint64_t clock_local_us; /* ... the local clock showed this */
     uint64_t ran_at_us;
@@ -246,6 +256,7 @@ void process_kill(struct sim_process *process, bool with_host);
 void process_pause(struct sim_process *process, uint64_t us, bool in_batch);
 void process_resume(struct sim_process *process);
 uint64_t process_clock(const struct sim_process *process);
+uint64_t process_wall_ms(const struct sim_process *process);
 /* From now on its clock runs that much faster than the world's. It stays where it is. */
 void process_set_drift(struct sim_process *process, int64_t ppm);
 /* It dies as soon as the step in progress ends; effects that were not run yet are lost. */
@@ -349,6 +360,7 @@ typedef void sim_done(void *context, const struct cl_effect *done);
  * to live until then: the caller's context owns them. */
 void sim_client_submit(struct sim_process *process, const struct cl_submit *submit, sim_done *done,
                        void *context);
+const struct cl_map *sim_client_map(const struct sim_process *process);
 
 /* ---- faults.c ---- */
 
@@ -390,7 +402,8 @@ void agreement_init(struct world *world);
 void agreement_release(struct world *world);
 /* After a step of a node: what it holds to be committed is what everybody held before (S1, S5). */
 void agreement_node(struct sim_process *process);
-/* After a step of a master: no two may grant leases at once (R31). */
+/* After a step of a master: no two may grant leases at once (R31), and the committed time keeps its
+ * pace (R55). */
 void agreement_master(struct sim_process *process);
 
 #endif

@@ -75,6 +75,11 @@ void sim_client_submit(struct sim_process *process, const struct cl_submit *subm
     process_wake(process, 1);
 }
 
+const struct cl_map *sim_client_map(const struct sim_process *process)
+{
+    return cl_core_map(((const struct sim_client *)process->self)->core);
+}
+
 static void client_end(struct sim_process *process)
 {
     struct sim_client *client = process->self;
@@ -139,6 +144,7 @@ static void client_item(struct sim_process *process, struct sim_item *item)
     switch (item->kind) {
     case SIM_ITEM_UP:
         event.kind = CL_EVENT_PEER_UP;
+        event.features = item->hello.features;
         break;
     case SIM_ITEM_DOWN:
         event.kind = CL_EVENT_PEER_DOWN;

@@ -101,6 +101,7 @@ static void step(struct sim_master *master, struct server_event *event)
     if (is_named && kill_point(process, way, event->message, SIM_BEFORE))
         return;
     event->now_us = master->process->local_us;
+    event->wall_ms = process_wall_ms(process);
     server_step(master->server, event, &master->effects);
     if (world->options.check && master->steps++ % world->options.check_every == 0)
         server_check(master->server);

@@ -204,7 +204,7 @@ static void step(struct sim_node *node, struct cn_event *event)
     if (is_named && kill_point(node->process, way, event->message, SIM_BEFORE))
         return;
     event->now_us = node->process->local_us;
-    event->wall_ms = 1700000000000u + world->now_us / 1000;
+    event->wall_ms = process_wall_ms(node->process);
     node->cuts_met = kv_memory_cuts_met(disk_store(node->disk));
     cn_core_step(node->core, event, &node->effects);
     if (world->options.check && node->steps++ % world->options.check_every == 0)
@@ -291,6 +291,9 @@ static void node_start(struct sim_process *process)
         .purge_grace_us = 1000000,
         .pending_bytes_max = BOUND_NODE_PENDING_BYTES,
         .sessions_max = world->options.sessions_max,
+        /* The last change has to be dropped well before replicas are compared. */
+        .history_keep_ms = world->options.short_history ? 2000 : 0,
+        .history_bytes_max = world->options.short_history ? 3000 : 0,
         .trace = process->trace,
     };
     node->kv = kv_memory_interface(disk_store(node->disk));

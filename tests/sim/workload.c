@@ -8,6 +8,7 @@
 #include "client/core/cl_core.h"
 #include "tests/sim/check_history.h"
 #include "tests/sim/ledger.h"
+#include "tests/sim/topic.h"
 
 enum {
     KEYS_MAX = 8,
@@ -108,6 +109,7 @@ void workload_free(struct workload *workload)
     keys_release();
     multi_release();
     versions_release();
+    topic_release();
     mem_free(workload);
 }
 
@@ -648,6 +650,7 @@ void workload_begin(struct workload *workload)
     keys_begin(workload->world);
     multi_begin(workload->world);
     versions_begin(workload->world);
+    topic_begin(workload->world);
 }
 
 void workload_end(struct workload *workload)
@@ -657,18 +660,20 @@ void workload_end(struct workload *workload)
     keys_end();
     multi_end();
     versions_end();
+    topic_end();
 }
 
 bool workload_is_idle(const struct workload *workload)
 {
     return workload->under_way == 0 && buckets_are_idle() && keys_are_idle() && multi_is_idle() &&
-           versions_are_idle();
+           versions_are_idle() && topic_is_idle();
 }
 
 void workload_read_all(struct workload *workload)
 {
     multi_read_all();
     versions_read_all();
+    topic_read_all();
     for (uint32_t k = 0; k <= workload->keys_count; k++) {
         struct work *work = work_new(workload, 1);
         work->must_succeed = true;
@@ -743,4 +748,5 @@ void workload_check(struct workload *workload)
     for (uint32_t k = 0; k < workload->keys_count && !workload->world->failed; k++)
         history_check(workload->world, &workload->keys[k].history, version_of, workload);
     multi_check();
+    topic_check();
 }
