@@ -475,7 +475,7 @@ static void dispatch(struct cm_core *core, const struct cm_event *event)
         on_masters(core, event);
         break;
     case CM_EVENT_CHANGED:
-        cm_admin_changed(core, event->id, event->err);
+        cm_op_masters_changed(core, event->id, event->err);
         break;
     case CM_EVENT_NODE_REFUSED:
         if (event->id <= UINT32_MAX)

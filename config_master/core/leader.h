@@ -20,6 +20,7 @@
 enum {
     CM_WATCHES = 4096,
     CM_REQUESTS = 1024,
+    CM_ORDERS = 8,
     CM_ACCUSATIONS = 4096,
     CM_PAGE_ROWS = 512,
     CM_PAGE_NODES = 256,
@@ -271,6 +272,13 @@ struct cm_request {
     uint8_t text[BOUND_ADDRESS_BYTES + 1];
 };
 
+/* A change of the masters that was handed to Raft and has not failed. The log keeps no answer. */
+struct cm_order {
+    uint64_t nonce; /* 0: none */
+    uint64_t id;
+    bool is_done;
+};
+
 /* A master that is to be added and has not caught up. */
 struct cm_joining {
     uint64_t id; /* of the MASTERS_CHANGE, 0: none */
@@ -365,6 +373,7 @@ struct cm_core {
     struct cm_watch watches[CM_WATCHES];
     uint32_t watch_count;
     struct cm_joining joining;
+    struct cm_order orders[CM_ORDERS]; /* the newest; kept across terms */
     struct list_node requests;
     uint32_t request_count;
     struct cm_backup backup;
@@ -611,7 +620,6 @@ void cm_admin_release(struct cm_core *core);
 /* False: not the id of a request. */
 bool cm_admin_proposed(struct cm_core *core, uint64_t id, enum err err);
 void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err);
-void cm_admin_changed(struct cm_core *core, uint64_t id, enum err err);
 void cm_admin_forget(struct cm_core *core, uint64_t conn);
 /* Leadership is lost: every request is answered. */
 void cm_admin_reset(struct cm_core *core);
@@ -670,6 +678,8 @@ void cm_op_bucket_list_ready(struct cm_core *core, struct cm_request *request);
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin);
 void cm_op_master_add(struct cm_core *core, struct cm_request *request);
 void cm_op_master_remove(struct cm_core *core, struct cm_request *request);
+/* Raft says how a change or a transfer has ended. */
+void cm_op_masters_changed(struct cm_core *core, uint64_t id, enum err err);
 void cm_op_transfer_leader(struct cm_core *core, struct cm_request *request);
 void cm_op_node_remove(struct cm_core *core, struct cm_request *request);
 void cm_op_node_drain(struct cm_core *core, struct cm_request *request);

@@ -1,4 +1,5 @@
 /* MASTER_ADD, MASTER_REMOVE, TRANSFER_LEADER: handed to Raft (R32); it says how they ended. */
+#include "base/contract.h"
 #include "base/planted.h"
 #include "config_master/core/leader.h"
 
@@ -22,8 +23,34 @@ static struct cm_effect *start_change(struct cm_core *core, struct cm_request *r
     return effect;
 }
 
+static void remember(struct cm_core *core, const struct cm_request *request)
+{
+    struct cm_order *oldest = core->orders;
+    for (struct cm_order *order = core->orders; order < core->orders + CM_ORDERS; order++)
+        oldest = order->id < oldest->id ? order : oldest;
+    *oldest = (struct cm_order){.nonce = request->nonce, .id = request->id};
+}
+
+/* A change can take longer than a client waits before it asks again. That copy gets the outcome of
+ * the first: else it would be refused because of its own success. */
+static bool follows_first_copy(struct cm_core *core, struct cm_request *request)
+{
+    for (struct cm_order *order = core->orders; order < core->orders + CM_ORDERS; order++) {
+        if (order->nonce != request->nonce)
+            continue;
+        request->id = order->id;
+        request->phase = CM_PHASE_CHANGING;
+        if (order->is_done)
+            cm_request_reply(core, request, ERR_OK, 0, 0, "%s", "");
+        return true;
+    }
+    return false;
+}
+
 void cm_op_master_add(struct cm_core *core, struct cm_request *request)
 {
+    if (follows_first_copy(core, request))
+        return;
     struct slice address = cm_request_text(request);
     if (request->a == 0 || request->a > UINT32_MAX) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "a master's id is 1 to 4294967295");
@@ -39,6 +66,7 @@ void cm_op_master_add(struct cm_core *core, struct cm_request *request)
                          "the cluster has %u masters, which is the limit", BOUND_MASTERS);
     } else {
         struct cm_effect *effect = start_change(core, request, CM_EFFECT_MASTERS_CHANGE);
+        remember(core, request);
         effect->add = true;
         effect->address = address; /* the request lives until CHANGED */
         core->joining = (struct cm_joining){
@@ -51,6 +79,8 @@ void cm_op_master_add(struct cm_core *core, struct cm_request *request)
  * of before. */
 void cm_op_master_remove(struct cm_core *core, struct cm_request *request)
 {
+    if (follows_first_copy(core, request))
+        return;
     const struct wire_master_info *master = find_master(core, request->a);
     if (master == NULL) {
         cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "master %llu is not a member",
@@ -66,6 +96,7 @@ void cm_op_master_remove(struct cm_core *core, struct cm_request *request)
                          (unsigned long long)request->a);
     } else {
         start_change(core, request, CM_EFFECT_MASTERS_CHANGE);
+        remember(core, request);
     }
 }
 
@@ -78,5 +109,34 @@ void cm_op_transfer_leader(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_OK, 0, 0, "master %u leads already", core->options.id);
     } else {
         start_change(core, request, CM_EFFECT_TRANSFER);
+    }
+}
+
+static void answer_change(struct cm_core *core, struct cm_request *request, enum err err)
+{
+    if (request->op == WIRE_ADMIN_MASTER_REMOVE && err == ERR_UNREACHABLE)
+        cm_request_reply(
+            core, request, err, 0, 0,
+            "without master %llu too few of the masters that answer would be left to elect "
+            "a leader; bring the others back, or remove those that are gone first",
+            (unsigned long long)request->a);
+    else
+        cm_request_reply(core, request, err, 0, 0, "%s", err == ERR_OK ? "" : err_text(err));
+}
+
+void cm_op_masters_changed(struct cm_core *core, uint64_t id, enum err err)
+{
+    if (core->joining.id == id)
+        core->joining = (struct cm_joining){0};
+    for (struct cm_order *order = core->orders; order < core->orders + CM_ORDERS; order++) {
+        if (order->id == id && err == ERR_OK)
+            order->is_done = true;
+        else if (order->id == id)
+            *order = (struct cm_order){0}; /* a copy may try again */
+    }
+    LIST_FOREACH_SAFE (link, &core->requests) {
+        struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
+        if (request->id == id && request->phase == CM_PHASE_CHANGING)
+            answer_change(core, request, err);
     }
 }

@@ -395,6 +395,34 @@ START_TEST(master_changes_are_handed_on_and_answered)
 }
 END_TEST
 
+START_TEST(a_repeated_change_of_masters_does_not_meet_its_own_success)
+{
+    static const struct wire_master_info masters[] = {{.master = 1}, {.master = 2}};
+    bool adds = _i == 0;
+    enum wire_admin_op op = adds ? WIRE_ADMIN_MASTER_ADD : WIRE_ADMIN_MASTER_REMOVE;
+    struct cm_event members = {
+        .kind = CM_EVENT_MASTERS, .masters = masters, .masters_count = adds ? 1 : 2};
+    world_step(&world, &members);
+    world_admin(&world, conn, op, 2, 0, "two:1", 7);
+    uint64_t failed = world.change_id;
+    world_step(&world, &(struct cm_event){.kind = CM_EVENT_CHANGED, .id = failed, .err = ERR_BUSY});
+    world_admin(&world, conn, op, 2, 0, "two:1", 7);
+    ck_assert_uint_ne(world.change_id, failed);
+    members.masters_count = adds ? 2 : 1;
+    world_step(&world, &members);
+    world_disconnect(&world, conn);
+    conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, op, 2, 0, "two:1", 7);
+    ck_assert_int_eq(world.last_reply.type, WIRE_NONE);
+    world_step(&world, &(struct cm_event){.kind = CM_EVENT_CHANGED, .id = world.change_id});
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    world_admin(&world, conn, op, 2, 0, "two:1", 7);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    world_admin(&world, conn, op, 2, 0, "two:1", 8);
+    ck_assert_int_eq(world_reply_err(&world), adds ? ERR_EXISTS : ERR_NOT_FOUND);
+}
+END_TEST
+
 static bool status_says(const char *what)
 {
     uint64_t other = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
@@ -456,6 +484,7 @@ int main(void)
     tcase_add_test(tcase, order_to_remove_a_master_means_the_disk_that_it_names);
     tcase_add_test(tcase, a_master_that_does_not_come_is_told_in_status);
     tcase_add_test(tcase, an_unknown_operation_is_refused);
+    tcase_add_loop_test(tcase, a_repeated_change_of_masters_does_not_meet_its_own_success, 0, 2);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
