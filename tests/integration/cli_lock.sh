@@ -42,6 +42,12 @@ ends 7 $first
 ends 143 $third
 [ ! -e ran ] || complain "a waiter that gave up ran its command"
 gives free lock jobs/a
+"$catena" lock jobs/a -- sh -c 'sleep 100 & echo $!; wait' >child &
+first=$!
+shows child .
+kill -TERM $first
+ends 143 $first
+is_gone "$(<child)" || complain "the child of a command that was ended goes on without the lock"
 
 say "all that the command has started ends when catena is killed, or has lost the lock"
 stubborn='trap "" TERM; (setsid sleep 100 & echo $! $$); exec sleep 100'

@@ -27,6 +27,7 @@ static int shell_status(int status)
 struct kept {
     pid_t command; /* 0: it has ended */
     int status;
+    bool is_broken_off; /* by a signal: its children are not meant to go on */
 };
 
 struct pids {
@@ -90,8 +91,11 @@ static bool reap(struct kept *kept)
     int status = 0;
     pid_t pid;
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-        if (pid == kept->command)
-            *kept = (struct kept){.status = shell_status(status)};
+        if (pid == kept->command) {
+            kept->command = 0;
+            kept->status = shell_status(status);
+            kept->is_broken_off |= WIFSIGNALED(status);
+        }
     return pid == 0;
 }
 
@@ -160,12 +164,13 @@ static int keep(int socket, const struct cli *cli, char *const *command, uint32_
             continue;
         if (ready[1].revents == 0 && read(children, &ended, sizeof ended) > 0)
             continue;
-        if (recv(socket, &number, sizeof number, 0) <= 0) {
-            end_all(&kept, grace_ms);
+        if (recv(socket, &number, sizeof number, 0) <= 0)
             break;
-        }
+        kept.is_broken_off |= number != SIGUSR1 && number != SIGUSR2;
         (void)kill(kept.command, number);
     }
+    if (kept.command != 0 || kept.is_broken_off)
+        end_all(&kept, grace_ms);
     return kept.status;
 }
 
