@@ -52,7 +52,9 @@ attempt() { # STATUS ARGUMENT...
     [ "$status" -eq "$1" ] || complain "status $status instead of $1: $(<stderr)"
     gives precious get --version "$id" vault/dir/db -
     # The next attempt meets the version itself again.
-    [ "$status" -ne 0 ] || refused 10 until "$catena" rm --versions vault/dir/db
+    [ "$status" -ne 0 ] || "$catena" ls --versions vault/dir/db | while read -r above _; do
+        [ "$above" = "$id" ] || "$catena" rm -q --version "$above" vault/dir/db
+    done
 }
 attempt 10 rm --version "$id" vault/dir/db
 attempt 10 rm -f --bypass-governance --version "$id" vault/dir/db
@@ -78,6 +80,13 @@ attempt 0 mirror --once --delete --to-masters "$CATENA_MASTERS" plain vault/dir
 attempt 0 lock --ephemeral vault/dir/db -- true
 holds '.staying | .versions == 1 and (.until_ms / 1000 | todate) == "2090-01-31T00:00:00Z"' rm -r vault/dir
 holds '.retention == "compliance"' stat --version "$id" vault/dir/db
+
+say "rm --versions does not bring a locked version back as the object"
+ok put tree/other vault/dir/db
+for _ in value marker; do
+    refused 10 until "$catena" rm --versions vault/dir/db
+    holds '[.items[].is_marker] == [true, false]' ls --versions vault/dir/db
+done
 
 say "rm --versions leaves a null version that was put after its listing"
 ok versioning plain suspended

@@ -1,9 +1,11 @@
 #include "tools/catena/remove.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tools/catena/pool.h"
+#include "tools/catena/protection.h"
 #include "tools/catena/update.h"
 #include "tools/catena/versions.h"
 #include "tools/catena/walk.h"
@@ -15,7 +17,8 @@ struct removal {
     pthread_mutex_t mutex;
     uint64_t removed;
     uint64_t changed; /* since the listing: they stay */
-    char *refusal;    /* of the first version that object lock keeps; the others go all the same */
+    atomic_uint refused;
+    char *refusal; /* of the first version that object lock keeps; the others go all the same */
     enum catena_status status; /* the first failure */
     char *error;
 };
@@ -29,7 +32,7 @@ static void on_deleted(void *context, const struct catena_result *result)
     } else if (result->status == CATENA_CONDITION_FAILED) {
         removal->changed++;
     } else if (result->status == CATENA_PROTECTED) {
-        if (removal->refusal == NULL)
+        if (removal->refused++ == 0)
             removal->refusal =
                 cli_format("%s", result->error_text != NULL ? result->error_text : "");
     } else if (removal->status == CATENA_OK) {
@@ -138,6 +141,9 @@ struct versions {
      * turn, and Ctrl-C would leave one of them as the object. */
     struct catena_version_item newest; /* key NULL: none waits */
     char key[NAME_KEY_BYTES_MAX];
+    bool has_object_lock;
+    bool awaits_older;       /* of that key, which may be refused, */
+    unsigned refused_before; /* and how many of other keys were */
 };
 
 static void remove_version(struct versions *versions, const struct catena_version_item *item)
@@ -157,8 +163,41 @@ static bool goes_on(struct versions *versions)
     return failure_of(versions->removal) == CATENA_OK && !interrupt_seen();
 }
 
+static unsigned refused_in_the_end(struct removal *removal)
+{
+    while (!pool_is_empty(&removal->pool, 1000))
+        continue;
+    return removal->refused;
+}
+
+/* Puts a delete marker above the newest version, unless somebody has written meanwhile. */
+static void cover_newest(struct versions *versions)
+{
+    struct cli *cli = versions->cli;
+    const char *bucket = versions->name->bucket;
+    struct slice key = slice_of(versions->newest.key, versions->newest.key_length);
+    struct catena_op_options op = update_options(cli, bucket, key, NULL);
+    struct catena_info info = {0};
+    enum catena_status status = catena_stat(cli->client, bucket, key.data, key.length, NULL, &info);
+    op.condition = CATENA_IF_VERSION;
+    op.version = info.version;
+    op.bypass_governance = false;
+    if (status == CATENA_OK && versions_equal(catena_info_id(&info, NULL), versions->newest.id))
+        status = catena_delete(cli->client, bucket, key.data, key.length, &op, NULL);
+    if (status != CATENA_OK && status != CATENA_NO_KEY && status != CATENA_CONDITION_FAILED)
+        note_failure(versions->removal, status);
+    catena_info_release(&info);
+}
+
 static void remove_newest(struct versions *versions)
 {
+    /* An older version that stays must not become the object. */
+    if (versions->awaits_older &&
+        refused_in_the_end(versions->removal) > versions->refused_before) {
+        if (versions->newest.is_marker || !goes_on(versions))
+            return;
+        cover_newest(versions);
+    }
     if (versions->newest.key != NULL && goes_on(versions))
         remove_version(versions, &versions->newest);
 }
@@ -168,9 +207,14 @@ static bool take_version(void *context, const struct catena_version_item *item)
     struct versions *versions = context;
     if (item->is_newest) {
         remove_newest(versions);
+        versions->awaits_older = false;
         versions->newest = *item;
         versions->newest.key = memcpy(versions->key, item->key, item->key_length);
     } else {
+        if (versions->has_object_lock && !versions->awaits_older && versions->newest.key != NULL) {
+            versions->awaits_older = true;
+            versions->refused_before = refused_in_the_end(versions->removal);
+        }
         remove_version(versions, item);
     }
     return goes_on(versions);
@@ -184,7 +228,11 @@ enum cli_exit remove_versions(struct cli *cli, const struct name *name, bool is_
     pool_init(&removal.pool, IN_FLIGHT_MAX, UINT64_MAX);
     (void)pthread_mutex_init(&removal.mutex, NULL);
     interrupt_catch();
-    enum catena_status status = versions_walk_tree(cli, name, is_tree, take_version, &versions);
+    struct catena_object_lock lock;
+    enum catena_status status = protection_of_bucket(cli, name->bucket, &lock);
+    versions.has_object_lock = lock.is_on;
+    if (status == CATENA_OK)
+        status = versions_walk_tree(cli, name, is_tree, take_version, &versions);
     if (status != CATENA_OK)
         note_failure(&removal, status);
     remove_newest(&versions);
