@@ -1,10 +1,11 @@
-/* Linked into a copy of `catena`: right after each listing of versions, somebody puts its first
- * key. */
+/* Linked into a copy of `catena`: somebody else acts between its look and its update. */
 #include "client/include/catena.h"
 
 /* The names are those of the linker's --wrap. */
 __typeof__(catena_versions_list) __real_catena_versions_list, __wrap_catena_versions_list;
+__typeof__(catena_append) __real_catena_append, __wrap_catena_append;
 
+/* Its first key is put anew. */
 enum catena_status __wrap_catena_versions_list(struct catena_client *client, const char *bucket,
                                                const struct catena_versions_options *options,
                                                struct catena_versions *ret_versions)
@@ -16,4 +17,18 @@ enum catena_status __wrap_catena_versions_list(struct catena_client *client, con
     const struct catena_version_item *first = &ret_versions->items[0];
     return catena_put(client, bucket, first->key, first->key_length, value, sizeof value - 1, NULL,
                       NULL);
+}
+
+/* Before the first one the object loses its metadata. */
+enum catena_status __wrap_catena_append(struct catena_client *client, const char *bucket,
+                                        const void *key, size_t key_length, const void *record,
+                                        size_t record_length,
+                                        const struct catena_op_options *options,
+                                        uint64_t *ret_offset, struct catena_info *ret_info)
+{
+    static unsigned calls;
+    if (calls++ == 0)
+        (void)catena_restamp(client, bucket, key, key_length, true, NULL, NULL);
+    return __real_catena_append(client, bucket, key, key_length, record, record_length, options,
+                                ret_offset, ret_info);
 }

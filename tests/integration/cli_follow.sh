@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # catena append, tail and watch.
 #
-#   cli_follow.sh BIN
+#   cli_follow.sh BIN RACED     RACED: the test program catena_raced
 set -uo pipefail
 . "$(dirname "$0")/lib/daemons.sh"
 . "$(dirname "$0")/lib/commands.sh"
+raced=$(realpath "$2")
 small_cluster 1 2
 cd "$work" && echo one >one && seq 300000 >long && printf 'a\n\nb' >ragged
 ok mb logs
@@ -31,6 +32,11 @@ holds '.files == 0' sync down catena:logs/dir
 echo two >down/small && touch -d tomorrow down/small
 holds '.files == 1' sync down catena:logs/dir
 gives two cat logs/dir/small
+
+say "metadata that was changed meanwhile is not set back"
+ok cp --sidecar one catena:logs/raced
+"$raced" append -q --lines one logs/raced || complain "append"
+holds '.size == 8 and .meta_length == 0' stat logs/raced
 
 say "lines of several writers stay whole and in their order"
 writers=()

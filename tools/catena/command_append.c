@@ -16,6 +16,7 @@
 enum { APPEND_LINES, APPEND_IF_NONE_MATCH, APPEND_IF_MATCH };
 /* A longer record than GATHER_BYTES uses up one of the object's parts. */
 enum { GATHER_BYTES = 65536, APPEND_LINE_BYTES_MAX = 16777216 };
+enum { CAREFUL_TRIES = 3 };
 
 static const struct cli_option options[] = {
     {"lines", 'l', NULL, "append each line when it comes, not everything at the end"},
@@ -30,6 +31,7 @@ struct appender {
     const char *path; /* for messages */
     struct catena_op_options op;
     uint8_t meta[GW_META_BYTES_MAX];
+    struct catena_version seen; /* that has this metadata; {0, 0}: there is no object */
     uint64_t records;
     uint64_t bytes;
     uint64_t offset;               /* of the first record */
@@ -72,8 +74,7 @@ static size_t carry_over(struct slice meta, uint8_t *out)
     return writer.length;
 }
 
-/* An append replaces the metadata, so it brings along what is there. No condition ties the two
- * together: with one, many writers would mostly fail each other. */
+/* An append replaces the metadata, so it brings along what is there. */
 static enum catena_status read_meta(void *context, struct catena_op_options *op)
 {
     struct appender *appender = context;
@@ -82,6 +83,7 @@ static enum catena_status read_meta(void *context, struct catena_op_options *op)
     enum catena_status status =
         catena_stat(appender->cli->client, name->bucket, name->key, name->key_length, NULL, &info);
     struct slice meta = slice_of(info.meta, info.meta_length);
+    appender->seen = status == CATENA_OK ? info.version : (struct catena_version){0};
     op->meta = appender->meta;
     /* The head refuses an encrypted object; what replaces it meanwhile must not get its key. */
     op->meta_length = meta_is_sealed(meta) ? 0 : carry_over(meta, appender->meta);
@@ -131,10 +133,21 @@ static enum cli_exit append_record(struct appender *appender, const char *bytes,
     struct catena_info info = {0};
     struct catena_op_options op =
         update_options(cli, name->bucket, slice_of(name->key, name->key_length), NULL);
-    enum catena_status status = read_meta(appender, &op);
-    if (status == CATENA_OK)
-        status = catena_append(cli->client, name->bucket, name->key, name->key_length, bytes,
-                               length, &op, NULL, &info);
+    enum catena_status status = CATENA_CONDITION_FAILED;
+    /* A busy pipe is nearly always between a look and an append, and would undo any new tag or ACL.
+     * The last try has no condition: else many writers could starve one. */
+    for (unsigned try = 0; try <= CAREFUL_TRIES && status == CATENA_CONDITION_FAILED; try++) {
+        status = read_meta(appender, &op);
+        op.version = appender->seen;
+        op.condition = try == CAREFUL_TRIES  ? CATENA_ALWAYS
+                       : op.version.lsn == 0 ? CATENA_IF_ABSENT
+                                             : CATENA_IF_VERSION;
+        if (status == CATENA_OK)
+            status = catena_append(cli->client, name->bucket, name->key, name->key_length, bytes,
+                                   length, &op, NULL, &info);
+        if (status == CATENA_NO_KEY) /* deleted since the look */
+            status = CATENA_CONDITION_FAILED;
+    }
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL,
                                 "cannot append to %s/%s after %" PRIu64 " bytes of %s",

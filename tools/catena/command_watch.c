@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/system/clock.h"
 #include "tools/catena/commands.h"
 #include "tools/catena/follow.h"
 #include "tools/catena/name.h"
@@ -11,6 +12,7 @@
 #include "tools/shared/json.h"
 
 enum { WATCH_STATE, WATCH_ONCE, WATCH_HISTORY };
+enum { FRESH_ROUNDS_MAX = 100 };
 enum { WAIT_MS = 100 }; /* so long Ctrl-C may take */
 
 static const struct cli_option options[] = {
@@ -103,6 +105,8 @@ static enum cli_exit tell_changes(struct cli *cli, const struct name *name,
 {
     bool is_once = cli->values[WATCH_ONCE] != NULL;
     bool is_away = false;
+    uint64_t begun_ms = clock_wall_ms();
+    unsigned fresh_rounds = 0; /* in a row, with nothing from before the start */
     enum cli_exit exit = keep_position(cli, file, watch, false);
     interrupt_catch();
     if (exit == CLI_OK && !is_once && !cli->is_json)
@@ -116,10 +120,15 @@ static enum cli_exit tell_changes(struct cli *cli, const struct name *name,
             continue;
         if (status != CATENA_OK)
             return failed(cli, name, status);
-        for (size_t i = 0; i < count && ferror(stdout) == 0; i++)
+        fresh_rounds++;
+        for (size_t i = 0; i < count && ferror(stdout) == 0; i++) {
             print_change(cli, name->bucket, &changes[i]);
+            if (changes[i].time_ms <= begun_ms)
+                fresh_rounds = 0;
+        }
         exit = keep_position(cli, file, watch, count > 0);
-        if (is_once && count == 0)
+        /* Steady writers leave no round empty. With a wrong clock the next run tells the rest. */
+        if (is_once && (count == 0 || fresh_rounds == FRESH_ROUNDS_MAX))
             break;
     }
     return exit == CLI_OK && interrupt_seen() ? CLI_INTERRUPTED : exit;
