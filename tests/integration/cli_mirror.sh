@@ -9,6 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 cd "$work" && umask 077
 export AWS_ACCESS_KEY_ID=AKIATEST AWS_SECRET_ACCESS_KEY=secret-of-the-test
 echo "key $AWS_ACCESS_KEY_ID $AWS_SECRET_ACCESS_KEY *:owner" >keys
+echo "key AKIAREAD $AWS_SECRET_ACCESS_KEY *:read" >>keys
 openssl rand -hex 32 >sealing
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=far \
     -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt 2>/dev/null
@@ -143,5 +144,25 @@ for _ in first again; do # a position would hide it from the second run
 done
 gives one --masters "$far" cat data/dir-old
 holds '[.. | .upload? // empty] == []' --masters "$far" uploads data
+ok mb anew
+ok put one anew/../up
+ok put one anew/a
+refused 1 'outside' "$catena" mirror "${s3[@]}" --once anew cloud/anew
+refused 1 'cannot mirror anew/a.*AccessDenied' "$catena" mirror "${s3[@]}" --once --access-key AKIAREAD anew cloud/denied
+grep -q ' 2 failed, 0 pending' stdout || complain "denied objects are waited for: $(<stdout)"
+
+say "a bucket that was made anew does not empty the copy of the old one"
+bucket=anew mirror=(mirror --to-masters "$far" anew cloud/anew)
+follow
+shows events '^compared'
+kill -STOP $follower
+ok watch --history off anew
+ok rb -f anew
+until_true 60 "the name is free" "$catena" mb anew
+ok put one anew/b
+kill -CONT $follower
+ends 1 $follower
+refused 2 'something else' "$catena" "${mirror[@]}" --once --delete --state anew.state
+gives one --masters "$far" cat cloud/anew/a
 all_alive
 [ "$failures" -eq 0 ] && say "ok"

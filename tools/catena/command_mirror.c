@@ -1,4 +1,5 @@
 /* mirror: keeps a copy of a bucket in another cluster or at a server of S3. */
+#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 
@@ -110,9 +111,13 @@ static enum cli_exit run_plan(const struct mirror_plan *plan)
     /* OpenSSL writes to sockets without MSG_NOSIGNAL. */
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     (void)sigaction(SIGPIPE, &ignore, NULL);
-    char *subject =
-        cli_format("mirror%s %s/%s to %s/%s at %s", plan->deletes ? " --delete" : "",
-                   plan->from->bucket, plan->from->key, to->bucket, to->key, plan->target->place);
+    char deletes[80] = "";
+    if (plan->deletes)
+        (void)text_format(deletes, sizeof deletes,
+                          ", with --delete, of the bucket with created_ms %" PRIu64,
+                          plan->created_ms);
+    char *subject = cli_format("mirror %s/%s to %s/%s at %s%s", plan->from->bucket, plan->from->key,
+                               to->bucket, to->key, plan->target->place, deletes);
     enum cli_exit exit =
         position_file_open(&file, plan->cli, plan->cli->values[OPTION_STATE], subject);
     if (exit == CLI_OK)
@@ -138,6 +143,12 @@ static enum cli_exit run(struct cli *cli)
         exit = parse_directory(cli, cli->operands[1], &to, &to_key);
     if (exit == CLI_OK)
         exit = cli_open(cli);
+    if (exit == CLI_OK && plan.deletes) {
+        struct mirror_result found = mirror_find_bucket(&plan, &plan.created_ms);
+        if (found.why != NULL)
+            exit = cli_error(cli, found.exit, "cannot mirror %s: %s", from.bucket, found.why);
+        free(found.why);
+    }
     if (exit == CLI_OK)
         exit = cli->values[OPTION_ENDPOINT] != NULL ? mirror_s3_new(cli, &to, &plan.target)
                                                     : mirror_cluster_new(cli, &to, &plan.target);

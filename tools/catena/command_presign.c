@@ -38,18 +38,6 @@ static enum cli_exit find_expires(const struct cli *cli, uint32_t *ret_seconds)
     return CLI_OK;
 }
 
-/* Most programs take "." and ".." out of an address, and then it is another one. */
-static bool has_dots(const struct name *name)
-{
-    for (const char *part = name->key; part != NULL; part = strchr(part, '/')) {
-        part += *part == '/';
-        size_t length = strcspn(part, "/");
-        if ((length == 1 && part[0] == '.') || (length == 2 && part[0] == '.' && part[1] == '.'))
-            return true;
-    }
-    return false;
-}
-
 static void print(const struct cli *cli, const char *url, const char *method, uint64_t until_s)
 {
     struct json json;
@@ -102,7 +90,7 @@ static enum cli_exit run(struct cli *cli)
         print(cli, text_cstr(&url), address.method, (uint64_t)now + address.expires_s);
         text_release(&url);
         free(path);
-        if (has_dots(&name))
+        if (name_has_dots(name.key))
             cli_note(cli,
                      "the key has a part \".\" or \"..\", which browsers take out of an address "
                      "(curl leaves it with --path-as-is)");

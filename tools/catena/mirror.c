@@ -192,6 +192,34 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
     }
 }
 
+struct mirror_result mirror_find_bucket(const struct mirror_plan *plan, uint64_t *ret_created_ms)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    size_t at = 0;
+    enum catena_status status = catena_bucket_list(plan->cli->client, &buckets, &count);
+    while (at < count && strcmp(buckets[at].name, plan->from->bucket) != 0)
+        at++;
+    if (at < count)
+        *ret_created_ms = buckets[at].created_ms;
+    free(buckets);
+    if (status == CATENA_OK && at == count)
+        return (struct mirror_result){MIRROR_REFUSED, CLI_NOT_FOUND, cli_format("no such bucket")};
+    return mirror_result_of(status, "source");
+}
+
+/* After a bucket was removed by mistake, the target is all that is left of it. */
+static struct mirror_result check_bucket(const struct mirror_plan *plan)
+{
+    uint64_t created_ms = 0;
+    struct mirror_result result = mirror_find_bucket(plan, &created_ms);
+    if (result.outcome != MIRROR_DONE || created_ms == plan->created_ms)
+        return result;
+    return mirror_refusal(
+        "the bucket was removed and made anew. The target stays as it is; a start without the old "
+        "state file would remove what the new bucket lacks");
+}
+
 /* True: the workers have all keys. */
 static bool compare(struct mirror *mirror)
 {
@@ -199,6 +227,8 @@ static bool compare(struct mirror *mirror)
     struct cursor target = {.is_target = true, .page.is_last = !mirror->plan->deletes};
     /* A single run without a state has no use for a history, which would be kept for ever. */
     bool watches = !mirror->plan->is_once || mirror->file->path != NULL;
+    if (mirror->plan->deletes && !succeeded(mirror, check_bucket(mirror->plan)))
+        return false;
     if (watches && !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))
         return false;
     add_all(mirror, &source, &target);

@@ -10,6 +10,8 @@
 #include "tools/catena/mirror_workers.h"
 #include "tools/catena/position_file.h"
 
+/* When the source's bucket was made. Connected. */
+struct mirror_result mirror_find_bucket(const struct mirror_plan *plan, uint64_t *ret_created_ms);
 /* Connected. Prints what it does, and the error. */
 enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file);
 

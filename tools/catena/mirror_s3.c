@@ -51,7 +51,8 @@ static struct mirror_result failure(const struct link *link, enum http_outcome o
     text_release(&why);
     bool is_the_objects =
         (status == 400 && !answer_has(link, "RequestTimeout") && !answer_has(link, "Quota")) ||
-        status == 413 || status == 414 || status == 431 || status == 501;
+        answer_has(link, "<Code>AccessDenied<") || status == 413 || status == 414 ||
+        status == 431 || status == 501;
     if (is_the_objects || (status >= 300 && status < 500))
         result.exit = answer_has(link, "NoSuchBucket") ? CLI_NOT_FOUND : CLI_FAILED;
     if (is_the_objects || result.exit == CLI_NOT_FOUND)
@@ -92,8 +93,12 @@ static struct mirror_result look(struct link *link, struct slice key, bool *ret_
     const struct s3_request request = {.method = "HEAD", .key = (const char *)key.data};
     if (strlen(request.key) != key.length)
         return mirror_refusal("the key holds a zero byte");
+    if (name_has_dots(request.key))
+        return mirror_refusal(
+            "servers that resolve the . or .. in its key would write outside its place");
     enum http_outcome outcome = s3_do(&link->s3, &request);
-    *ret_exists = link->s3.answer.status == 200;
+    /* A refused HEAD has no body; the update's answer says whether it is about this key. */
+    *ret_exists = link->s3.answer.status == 200 || link->s3.answer.status == 403;
     return outcome == HTTP_ANSWERED && (*ret_exists || link->s3.answer.status == 404)
                ? mirror_plainly(MIRROR_DONE)
                : failure(link, outcome);

@@ -91,6 +91,17 @@ bool name_is_path(const char *path, size_t length)
     }
 }
 
+bool name_has_dots(const char *key)
+{
+    for (const char *part = key; part != NULL; part = strchr(part, '/')) {
+        part += *part == '/';
+        size_t length = strcspn(part, "/");
+        if ((length == 1 && part[0] == '.') || (length == 2 && part[0] == '.' && part[1] == '.'))
+            return true;
+    }
+    return false;
+}
+
 const char *name_last_part(const char *key)
 {
     const char *part = key;

@@ -36,6 +36,8 @@ char *name_of_target(const char *target, const char *source);
 /* Whether the rest of a key stays below a directory and names something there, perhaps a directory
  * (a '/' at its end). */
 bool name_is_path(const char *path, size_t length);
+/* Most programs take "." and ".." out of an address, and then it is another one. */
+bool name_has_dots(const char *key);
 /* What follows the last '/' that is not at the end. */
 const char *name_last_part(const char *key);
 
