@@ -43,15 +43,10 @@ struct appender {
 /* Would it be false of a longer value? */
 static bool describes_bytes(unsigned kind, struct slice record)
 {
-    /* What the mount, s3fs, rclone, s3cmd and mirror compare to find out that nothing has changed.
-     */
-    static const char *const names[] = {"mtime", "md5chksum", "s3cmd-attrs", GW_USER_MIRROR};
     struct slice name;
     struct slice value;
     if (kind == GW_RECORD_USER && gw_records_split(record, &name, &value))
-        for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-            if (slice_equal(name, slice_of_text(names[i])))
-                return true;
+        return gw_user_describes_bytes(name);
     return kind == GW_RECORD_ETAG || kind == GW_RECORD_CHECKSUM ||
            kind == GW_RECORD_CHECKSUM_TYPE || kind == GW_RECORD_MIRROR;
 }

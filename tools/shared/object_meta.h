@@ -31,6 +31,9 @@ enum gw_record {
 
 /* User metadata by which `catena mirror` knows its copies at a server of S3. */
 #define GW_USER_MIRROR "catena-source"
+/* Whether user metadata of this name is false once the value has changed. An append drops it: tools
+ * would go by it, and take the object for unchanged or for damaged. */
+bool gw_user_describes_bytes(struct slice name);
 
 /* The content headers, in the order of their records. */
 enum gw_content {
