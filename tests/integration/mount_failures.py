@@ -9,6 +9,7 @@ import random
 import signal
 import struct
 import subprocess
+import sys
 import threading
 import time
 import unittest
@@ -21,6 +22,12 @@ MIB = 1 << 20
 class Case(unittest.TestCase):
     def setUp(self):
         self.bucket = new_bucket()
+
+    def begin_rename(self, old, new):
+        """Leaves what a mount does that dies after its first step (tools/mount/journal.h)."""
+        version = json.loads(run("catena", "stat", "--json", f"{self.bucket}/{old}"))["version"]
+        head = struct.pack(">BQQQQQI", 1, 7, *map(int, version.split(".")), 0, 0, len(old))
+        put(self.bucket, f".catena-mount/renames/{old}", head + (old + new).encode())
 
     def mount(self, *options, **more):
         return self.enterContext(Mount(self.bucket, "--no-watch", *options, **more))
@@ -48,12 +55,6 @@ class Quick(Case):
             mount.end()
         self.assertEqual(s3.request("GET", self.bucket, "f").body, b"still open")
 
-    def begin_rename(self, old, new):
-        """Leaves what a mount does that dies after its first step (tools/mount/journal.h)."""
-        version = json.loads(run("catena", "stat", "--json", f"{self.bucket}/{old}"))["version"]
-        head = struct.pack(">BQQQQQI", 1, 7, *map(int, version.split(".")), 0, 0, len(old))
-        put(self.bucket, f".catena-mount/renames/{old}", head + (old + new).encode())
-
     def test_next_mount_finishes_renames_and_spares_newer_files(self):
         for key in ("file", "d/", "d/1", "d/sub/2", "rewritten", "overtaken"):
             put(self.bucket, key, b"" if key == "d/" else key.encode())
@@ -73,6 +74,24 @@ class Quick(Case):
         until("a copy is kept", lambda: [p.read_text() for p in mount.cache.glob("unsaved-*")] == ["precious"])
         self.assertEqual(s3.request("PUT", self.bucket).status, 200)
         until("it works again", lambda: (mount / "g").write_text("x"))
+
+    def test_writer_whose_changes_were_given_up_cannot_go_on(self):
+        mount = self.mount()
+        (mount / "f").write_text("old")
+        with fails(errno.EIO), open(mount / "f", "r+b", 0) as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            file.write(b"first half")
+            put(self.bucket, "f", b"secret", x_amz_server_side_encryption="AES256")
+            with fails(errno.ESTALE):
+                fcntl.flock(file, fcntl.LOCK_UN)
+            for action in (
+                lambda: os.close(os.dup(file.fileno())),
+                lambda: os.fsync(file),
+                lambda: file.write(b"2"),
+                file.truncate,
+            ):
+                with fails(errno.EIO):
+                    action()
 
     def test_cache_keeps_its_size(self):
         mount = self.mount("--cache-size=200KiB")
@@ -96,6 +115,18 @@ class Quick(Case):
             (mount / "new").write_bytes(bytes(100_000))
         os.rename(mount / "large", mount / "moved")
         self.assertEqual(s3.request("GET", self.bucket, "moved").body, content)
+
+
+@contextlib.contextmanager
+def dropping(rule):
+    """Packets of the test's own network; NODE is the port of its node."""
+    port = json.loads(run("catena", "status", "--json"))["nodes"][0]["address"].split(":")[1]
+    chain = f"chain c {{ type filter hook input priority 0; {rule.replace('NODE', port)} drop; }}"
+    run("nft", f"table inet cut {{ {chain}; }}")
+    try:
+        yield
+    finally:
+        run("nft", "delete table inet cut")
 
 
 class Slow(Case):
@@ -136,8 +167,10 @@ class Slow(Case):
             file.write(b"x")
             self.assertEqual(s3.request("DELETE", self.bucket).status, 204)
         until("it has failed", lambda: mount.says("changes_not_saved"))
-        with self.assertRaisesRegex(AssertionError, "No such device"):
-            run("sync", mount.path)
+        for _ in range(2):
+            with self.assertRaisesRegex(AssertionError, "No such device"):
+                run("sync", mount.path)
+        mount.end(status=1)
 
     def test_cut_network_gives_errors_and_lets_kill(self):
         hasty, patient = self.mount("--timeout=2s"), self.mount("--timeout=10m")
@@ -165,6 +198,26 @@ class Slow(Case):
             run("ip", "link", "set", "lo", "up")
         until("it works again", lambda: (hasty / "w").read_text() == (patient / "f").read_text() == "x")
 
+    def test_put_whose_answer_was_lost_counts_once(self):
+        # In a process of its own: each that this one starts would close the file, and so write it back.
+        script = """if True:
+            import contextlib, os
+            file = open("log", "ab", 0); file.write(b"1"); input("\\n")
+            with contextlib.suppress(OSError): os.fsync(file)
+            input("\\n"); file.write(b"2"); exec(input()); file.close()"""
+        mount = self.mount("--timeout=2s")
+        for last_step, wanted in (("os.unlink('log')", []), ("", ["12"])):
+            (mount / "connected").touch()
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
+            with subprocess.Popen([sys.executable, "-c", script], cwd=mount.path, **pipes) as writer:
+                writer.stdout.readline()
+                with dropping("tcp sport NODE tcp flags & psh == psh"):
+                    writer.stdin.write("\n")
+                    writer.stdout.readline()
+                until("it has arrived", lambda: (mount / "connected").exists() and "log" in keys(self.bucket))
+                writer.communicate(f"\n{last_step}\n")
+            self.assertEqual((writer.returncode, [p.read_text() for p in mount.path.glob("log")]), (0, wanted))
+
     def test_paused_holder_cannot_write(self):
         paused, other = self.mount("--lock-ttl=3s"), self.mount()
         (paused / "f").write_text("0")
@@ -180,6 +233,18 @@ class Slow(Case):
                 (paused / "f-journal").write_text("late")
         self.assertEqual([(mount / "f").read_text() for mount in (paused, other)], ["next"] * 2)
         (paused / "f").write_text("free again")
+
+    def test_rename_is_not_finished_when_its_copy_was_removed(self):
+        put(self.bucket, "d/")
+        put(self.bucket, "d/f", b"only copy")
+        self.begin_rename("d/", "e/")
+        # Room for the new marker only.
+        run("catena", "admin", "bucket-quota", self.bucket, "1")
+        self.assertTrue(self.mount().says("rename_not_finished"))
+        run("catena", "rm", f"{self.bucket}/e/")
+        run("catena", "admin", "bucket-quota", self.bucket, "none")
+        self.mount()
+        self.assertEqual(keys(self.bucket), ["d/", "d/f"])
 
     def test_renames_survive_kills_at_any_moment(self):
         def wander(path):

@@ -7,9 +7,10 @@ import os
 import sqlite3
 import struct
 import subprocess
+import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from mount_harness import Mount, TwoHosts, fails, put, run, until
+from mount_harness import Mount, TwoHosts, fails, has_all_users, put, run, until
 
 
 def together(function, *arguments):
@@ -75,10 +76,18 @@ class Sharing(TwoHosts):
         (self.a / "f").write_text("....")
         with open(self.a / "f", "r+b", 0) as last:
             last.write(b"a")
+            os.utime(last.fileno())
             (self.b / "f").write_text("bbbbbbbb")
             os.chmod(self.b / "f", 0o600)
         self.assertEqual(((self.b / "f").read_text(), (self.b / "f").stat().st_mode), ("a...", 0o100600))
         self.assertTrue(self.hosts[0].says("concurrent_change_replaced"))
+
+    @unittest.skipUnless(has_all_users, "there is only one user here")
+    def test_close_does_not_write_into_a_strangers_file(self):
+        with fails(errno.ESTALE), open(self.a / "f", "wb", 0) as file:
+            file.write(b"mine")
+            put(self.bucket, self.prefix + "f", b"theirs", x_amz_meta_uid="1234")
+        self.assertEqual((self.b / "f").read_text(), "theirs")
 
     def test_appends_of_both_are_kept(self):
         for _ in range(2):
@@ -155,6 +164,23 @@ class Locks(TwoHosts):
             fcntl.lockf(reader, fcntl.LOCK_SH)
             self.assertEqual(os.pread(reader.fileno(), 100, 0), content)
             fcntl.lockf(reader, fcntl.LOCK_UN)
+
+    def test_files_beside_it_are_written_before_the_lock_goes(self):
+        file = self.opened(self.a)
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        with open(self.a / "f-journal", "wb", 0) as journal:
+            journal.write(b"guarded")
+            file.close()
+            self.assertEqual((self.b / "f-journal").read_text(), "guarded")
+
+    def test_holder_can_lock_the_successor_of_its_file(self):
+        old = self.opened(self.a)
+        fcntl.flock(old, fcntl.LOCK_EX)
+        os.unlink(self.a / "f")
+        fcntl.flock(self.opened(self.a), fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(old, fcntl.LOCK_UN)
+        with fails(errno.EAGAIN):
+            fcntl.flock(self.opened(self.b), fcntl.LOCK_EX | fcntl.LOCK_NB)
 
     def test_waiter_can_be_interrupted(self):
         fcntl.flock(self.opened(self.a), fcntl.LOCK_EX)

@@ -38,7 +38,9 @@ def s3fs():
     secret.touch(0o600)
     secret.write_text(f"{ACCESS_KEY}:{SECRET}\n")
     options = f"url={ENDPOINT},use_path_request_style,passwd_file={secret},logfile={path}.log"
-    with subprocess.Popen([shutil.which("s3fs"), "-f", new_bucket(), path, "-o", options], env={}) as process:
+    with subprocess.Popen(
+        [shutil.which("s3fs"), "-f", new_bucket(), path, "-o", options], env={}, stdout=subprocess.DEVNULL
+    ) as process:
         try:
             until("s3fs has mounted", lambda: is_mounted(path))
             yield path
@@ -49,7 +51,7 @@ def s3fs():
 def measure(places, archive, rounds):
     steps = {
         "untar": f"tar xf {archive} && sync .",
-        "compare": f"tar --compare -f {archive}",
+        "read": "tar cf - . | wc -c",
         "ls -lR": "ls -lR",
     }
     seconds = collections.Counter()
@@ -60,6 +62,8 @@ def measure(places, archive, rounds):
                 began = time.monotonic()
                 run("sh", "-c", script, cwd=top / str(turn))
                 seconds[name, step] += time.monotonic() - began
+            if name != "s3fs":  # 1.90 loses the times that tar sets
+                run("tar", "--compare", "-f", archive, cwd=top / str(turn))
     print(f"{'':16}" + "".join(f"{step:>12}" for step in steps))
     for name in places:
         print(f"{name:16}" + "".join(f"{seconds[name, step]:10.2f} s" for step in steps))

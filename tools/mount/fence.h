@@ -11,6 +11,7 @@ struct file_lock {
     struct inode *inode;
     struct range_locks ranges;
     struct catena_lock *lease; /* NULL for a file that this mount has unlinked */
+    uint64_t taken_us;
     bool is_shared;
     bool is_changing; /* the lease is being taken or given up; there are no ranges */
     bool is_queued;   /* and that may take as long as another host likes */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/contract.h"
+#include "base/system/clock.h"
 #include "tools/mount/fence.h"
 #include "tools/mount/write_back.h"
 
@@ -10,6 +11,40 @@
  * afterwards, without waiting, still has to get it. */
 enum { FLOCK_GRACE_MS = 100 };
 enum { LOOK_EVERY_NS = 100000000, SECOND_NS = 1000000000 };
+
+static void wait_for_change(struct fs *fs)
+{
+    struct timespec until;
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_nsec += LOOK_EVERY_NS;
+    until.tv_sec += until.tv_nsec / SECOND_NS;
+    until.tv_nsec %= SECOND_NS;
+    (void)pthread_cond_clockwait(&fs->lock_changed, &fs->mutex, CLOCK_MONOTONIC, &until);
+}
+
+/* A file that was unlinked or renamed keeps the lease of its old key. A new file there shares it,
+ * or a program that locks both would wait for itself. */
+static struct file_lock *find_lender(struct fs *fs, const struct path *key, bool is_shared)
+{
+    LIST_FOREACH (node, &fs->locks) {
+        struct file_lock *lock = CONTAINER_OF(node, struct file_lock, node);
+        if (lock->lease == NULL || (lock->is_shared && !is_shared) || fence_is_lost(lock->inode))
+            continue;
+        const struct catena_fence *fence = catena_lock_fence(lock->lease);
+        if (slice_equal(slice_of(fence->key, fence->key_length), path_slice(key)))
+            return lock;
+    }
+    return NULL;
+}
+
+static bool is_in_use(const struct fs *fs, const struct catena_lock *lease)
+{
+    LIST_FOREACH (node, &fs->locks) {
+        if (CONTAINER_OF(node, struct file_lock, node)->lease == lease)
+            return true;
+    }
+    return false;
+}
 
 /* ---- giving up ---- */
 
@@ -19,6 +54,8 @@ static void release_if_unused(struct fs *fs, struct inode *inode)
     if (lock->ranges.count == 0) {
         struct catena_lock *lease = lock->lease;
         lock->lease = NULL;
+        if (is_in_use(fs, lease))
+            lease = NULL;
         lock->is_changing = true;
         fs_leave(fs);
         (void)catena_lock_release(lease); /* if that fails, it runs out */
@@ -30,13 +67,21 @@ static void release_if_unused(struct fs *fs, struct inode *inode)
     (void)pthread_cond_broadcast(&fs->lock_changed);
 }
 
-/* Changes that stayed would be written later, over those of the next holder. */
-static int save(struct fs *fs, struct inode *inode)
+/* What was done under the lock must not arrive after the next holder has begun: the request of a
+ * holder that was killed amid it, and files beside this one that are still open. */
+static void hand_over(struct request *request, struct inode *inode)
 {
-    int error = write_back(fs, inode);
-    if (error != 0)
-        write_back_give_up(fs, inode, error);
-    return error;
+    struct fs *fs = request->fs;
+    struct file_lock *lock = inode->lock;
+    if (lock->ranges.count == 0 && lock->lease != NULL && !lock->is_shared) {
+        lock->is_changing = true;
+        request_unclaim(request);
+        while (request_is_any_abandoned(fs, request->began_us))
+            wait_for_change(fs);
+        (void)write_back_each(fs, inode->parent, lock->taken_us, write_back_or_give_up);
+        request_claim(request, inode);
+    }
+    release_if_unused(fs, inode);
 }
 
 static const struct range_lock *find_own(const struct inode *inode, const struct range_lock *wanted)
@@ -57,24 +102,29 @@ static int unlock(struct request *request, struct inode *inode, struct range_loc
         return 0;
     request_claim(request, inode);
     if (find_own(inode, &range) != NULL) {
-        error = save(request->fs, inode);
+        error = write_back_or_give_up(request->fs, inode);
         range_locks_set(&inode->lock->ranges, &range);
-        release_if_unused(request->fs, inode);
+        hand_over(request, inode);
     }
     request_unclaim(request);
     return error;
 }
 
-void file_lock_close(struct fs *fs, struct inode *inode, uint64_t handle)
+static bool is_locked_through(const struct inode *inode, uint64_t handle)
 {
-    bool has_some = false;
     for (size_t i = 0; inode->lock != NULL && i < inode->lock->ranges.count; i++)
-        has_some |= inode->lock->ranges.items[i].handle == handle;
-    if (!has_some)
+        if (inode->lock->ranges.items[i].handle == handle)
+            return true;
+    return false;
+}
+
+void file_lock_close(struct request *request, struct inode *inode, uint64_t handle)
+{
+    if (!is_locked_through(inode, handle))
         return;
-    (void)write_back_finally(fs, inode);
+    (void)write_back_finally(request->fs, inode);
     range_locks_close(&inode->lock->ranges, handle);
-    release_if_unused(fs, inode);
+    hand_over(request, inode);
 }
 
 void file_lock_release_all(struct fs *fs)
@@ -118,6 +168,12 @@ static int acquire(struct request *request, struct file_lock *lock, uint32_t wai
     options.context = request;
     /* Also of a file that another host has removed: that one may still hold it. */
     (void)fs_key(fs, lock->inode, &key);
+    const struct file_lock *lender = find_lender(fs, &key, lock->is_shared);
+    if (lender != NULL) {
+        lock->lease = lender->lease;
+        lock->is_shared = lender->is_shared;
+        return 0;
+    }
     lock->is_queued = wait_ms == CATENA_WAIT_FOREVER;
     fs_leave(fs);
     int error =
@@ -156,19 +212,10 @@ static int lock_first(struct request *request, struct inode *inode, const struct
     /* A killed caller's files are closed already: nothing would end its lock. */
     if (error == 0 && request->kernel != NULL)
         range_locks_set(&lock->ranges, wanted);
+    lock->taken_us = clock_boot_us();
     lock->is_changing = false;
     release_if_unused(fs, inode);
     return error;
-}
-
-static void wait_for_change(struct fs *fs)
-{
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_nsec += LOOK_EVERY_NS;
-    until.tv_sec += until.tv_nsec / SECOND_NS;
-    until.tv_nsec %= SECOND_NS;
-    (void)pthread_cond_clockwait(&fs->lock_changed, &fs->mutex, CLOCK_MONOTONIC, &until);
 }
 
 /* 0: nothing on this host is in the way any more. */
@@ -187,7 +234,8 @@ static int wait_for_host(struct request *request, struct inode *inode,
             return 0;
         if (is_taken && !may_wait && !has_grace)
             return EAGAIN;
-        if (needs_other_lease && find_own(inode, wanted) != NULL)
+        if (needs_other_lease &&
+            (find_own(inode, wanted) != NULL || is_locked_through(inode, wanted->handle)))
             return EDEADLK;
         if (may_wait && is_interrupted(request))
             break;

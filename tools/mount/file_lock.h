@@ -21,7 +21,7 @@ int file_lock_set(struct request *request, struct inode *inode, const struct ran
 /* *lock becomes what is in its way, or RANGE_UNLOCKED. Another host's is over everything, pid 0. */
 int file_lock_test(struct request *request, struct inode *inode, struct range_lock *lock);
 /* Ends the locks of an open file. The inode is claimed. */
-void file_lock_close(struct fs *fs, struct inode *inode, uint64_t handle);
+void file_lock_close(struct request *request, struct inode *inode, uint64_t handle);
 /* When no request is left. Without the mutex. */
 void file_lock_release_all(struct fs *fs);
 

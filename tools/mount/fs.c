@@ -210,7 +210,12 @@ void fs_set_changes(struct fs *fs, struct inode *inode, enum inode_changes chang
     } else if (inode->changes != INODE_CLEAN && changes == INODE_CLEAN) {
         list_remove(&inode->unsaved);
         fs->unsaved_count--;
-        inode->has_new_attributes = false;
+        inode->new_attributes = 0;
+        inode->doubtful_token = 0;
+    }
+    if (changes != INODE_CLEAN) {
+        inode->written_us = clock_boot_us();
+        inode->unreported_error = 0;
     }
     inode->changes = changes;
     inode->write_back_error = 0;

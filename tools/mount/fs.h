@@ -37,7 +37,7 @@ struct fs {
     uint32_t lock_waiters;
     struct list_node unsaved; /* inodes with changes */
     uint32_t unsaved_count;
-    int unreported_error;      /* of a write-back that nobody waited for */
+    int unreported_error;      /* of a write-back that nobody waited for; it stays */
     uint64_t watched_since_us; /* 0: changes are not announced */
     struct store_space space;
     uint64_t space_us;

@@ -20,6 +20,8 @@ enum inode_changes {
     INODE_WRITTEN,
 };
 
+enum { INODE_NEW_MODE = 1, INODE_NEW_OWNER = 2, INODE_NEW_XATTRS = 4 };
+
 struct file_lock;
 
 struct inode {
@@ -46,7 +48,11 @@ struct inode {
     uint32_t writers;
     enum inode_changes changes;
     struct list_node unsaved; /* while there are changes */
-    bool has_new_attributes;  /* among the changes */
+    unsigned new_attributes;  /* among the changes: INODE_NEW_... */
+    uint64_t written_us;      /* the last change */
+    uint64_t doubtful_token;  /* not 0: a put of the changes got no answer, */
+    uint64_t doubtful_size;   /* when the file was so long */
+    int unreported_error;     /* of a write-back that nobody waited for */
     int write_back_error;     /* of the last try, if nothing was written since */
     uint32_t losses;          /* how often changes were given up */
     bool has_old_attributes;  /* the kernel may: they changed without its doing */

@@ -213,11 +213,14 @@ static void open_store(struct mount *mount)
 }
 
 /* Its owner counts on that, and a mount has no key. */
-static void refuse_encrypting_bucket(struct store *store)
+static void refuse_encrypting_bucket(const struct mount *mount)
 {
+    const struct store *store = &mount->fs.store;
     struct gw_bucket_config *config = NULL;
-    if (gw_bucket_config_fetch(store->client, store->bucket, &config) != CATENA_OK)
+    enum catena_status status = gw_bucket_config_fetch(store->client, store->bucket, &config);
+    if (status == CATENA_CORRUPT) /* the document is no gateway's */
         return;
+    check_status(mount, status);
     if (gw_bucket_config_section(config, GW_SECTION_ENCRYPTION).data != NULL)
         fail(EXIT_FAILURE,
              "gateways encrypt what is put into %s, and a mount would not: mount it with "
@@ -236,7 +239,7 @@ static void open_fs(struct mount *mount)
     fs->has_local_mmap = options->has_local_mmap;
     fs_init(fs, &options->top);
     if (!options->is_read_only) {
-        refuse_encrypting_bucket(&fs->store);
+        refuse_encrypting_bucket(mount);
         (void)move_recover(&fs->store, &options->top, 0); /* logs, and is tried again later */
     }
     if (!session_mount(fs, options, mount->directory))

@@ -12,6 +12,7 @@ enum { MOVERS = 16 };
 struct move {
     struct store *store;
     struct journal journal;
+    bool is_own;     /* begun by this call: nothing was done before */
     struct path key; /* of the journal's object */
     struct catena_version version;
 };
@@ -53,6 +54,18 @@ static int check_origin(struct store *store, struct slice key, uint64_t origin)
     return error;
 }
 
+/* A token says that a copy was made once. Somebody who found both names after a crash may have
+ * removed it since, and then the old one is all there is. */
+static int check_still_there(struct store *store, struct slice key, const struct object *made)
+{
+    struct object object = {0};
+    int error = store_stat(store, key, &object);
+    if (error == 0 && !version_equal(object.version, made->version))
+        error = STORE_CONFLICT;
+    object_release(&object);
+    return error;
+}
+
 /* 0: the copy is made, by whomever. STORE_CONFLICT: one of the two keys has changed. */
 static int copy(const struct move *move, struct slice from, struct catena_version version,
                 struct slice to, struct catena_version replaced)
@@ -81,6 +94,8 @@ static int copy(const struct move *move, struct slice from, struct catena_versio
             .is_move = true,
         };
         error = store_put(move->store, &put, &made);
+        if (error == 0 && !move->is_own)
+            error = check_still_there(move->store, to, &made);
         object_release(&made);
     }
     catena_get_stream_close(source.stream);
@@ -138,17 +153,53 @@ static int check_page(void *context, const struct catena_list *list)
     return 0;
 }
 
+/* EALREADY: the rename is over. The old marker goes last, so while it is there, what was listed
+ * before belongs to the old directory and not to a new one of the same name. */
+static int check_going_on(const struct move *move)
+{
+    const struct journal *journal = &move->journal;
+    struct object old = {0};
+    struct object new = {0};
+    int error = store_stat(move->store, path_slice(&journal->from), &old);
+    if (error == 0 && !version_equal(old.version, journal->source)) { /* perhaps only a chmod */
+        error = store_stat(move->store, path_slice(&journal->to), &new);
+        if (error == 0 && meta_of(path_slice(&journal->from), &old).identity !=
+                              meta_of(path_slice(&journal->to), &new).identity)
+            error = EALREADY;
+    }
+    object_release(&old);
+    object_release(&new);
+    return error;
+}
+
+/* After a conflict. 0: the file was changed since it was listed, and *version is worth a try. */
+static int look_again(const struct move *move, struct slice key, struct catena_version *version)
+{
+    struct object object = {0};
+    int error = store_stat(move->store, key, &object);
+    if (error == 0 && !object.exists)
+        error = ENOENT;
+    if (error == 0)
+        error = version_equal(object.version, *version) ? EEXIST : check_going_on(move);
+    *version = object.version;
+    object_release(&object);
+    return error;
+}
+
 static int move_item(const struct move *move, const struct catena_list_item *item)
 {
     struct path to;
-    int error = STORE_CONFLICT;
-    if (journal_target(&move->journal, key_of(item), &to))
-        error =
-            copy(move, key_of(item), item->version, path_slice(&to), (struct catena_version){0});
-    if (error == 0)
-        return delete_version(move->store, key_of(item), item->version);
-    if (error != STORE_CONFLICT)
-        return error;
+    struct catena_version version = item->version;
+    int error = journal_target(&move->journal, key_of(item), &to) ? 0 : ENAMETOOLONG;
+    for (unsigned i = 0; error == 0 && i < STORE_TRIES; i++) {
+        error = copy(move, key_of(item), version, path_slice(&to), (struct catena_version){0});
+        if (error == 0)
+            return delete_version(move->store, key_of(item), version);
+        if (error == STORE_CONFLICT)
+            error = look_again(move, key_of(item), &version);
+    }
+    if (error != 0 && error != EEXIST && error != ENAMETOOLONG)
+        return error == ENOENT ? 0 : error;
     log_move(LOG_LEVEL_WARNING, "changed_file_not_renamed", key_of(item), path_slice(&to));
     return 0;
 }
@@ -169,25 +220,6 @@ static void *run_mover(void *context)
             page->error = error;
     }
     return NULL;
-}
-
-/* EALREADY: the rename is over. The old marker goes last, so while it is there, what was listed
- * before belongs to the old directory and not to a new one of the same name. */
-static int check_going_on(const struct move *move)
-{
-    const struct journal *journal = &move->journal;
-    struct object old = {0};
-    struct object new = {0};
-    int error = store_stat(move->store, path_slice(&journal->from), &old);
-    if (error == 0 && !version_equal(old.version, journal->source)) { /* perhaps only a chmod */
-        error = store_stat(move->store, path_slice(&journal->to), &new);
-        if (error == 0 && meta_of(path_slice(&journal->from), &old).identity !=
-                              meta_of(path_slice(&journal->to), &new).identity)
-            error = EALREADY;
-    }
-    object_release(&old);
-    object_release(&new);
-    return error;
 }
 
 static int move_page(void *context, const struct catena_list *list)
@@ -211,18 +243,19 @@ static int end(const struct move *move)
     return delete_version(move->store, path_slice(&move->key), move->version);
 }
 
-/* Steps 2 to 5. STORE_CONFLICT: it did not happen and will not. is_own: nothing was done before. */
-static int finish(struct move *move, bool is_own)
+/* Steps 2 to 5. STORE_CONFLICT: it did not happen and will not. */
+static int finish(struct move *move)
 {
     const struct journal *journal = &move->journal;
     struct slice from = path_slice(&journal->from);
     struct slice to = path_slice(&journal->to);
-    int error = is_own ? STORE_CONFLICT
-                       : check_origin(move->store, to, file_meta_stamp(from, journal->source));
+    int error = move->is_own
+                    ? STORE_CONFLICT
+                    : check_origin(move->store, to, file_meta_stamp(from, journal->source));
     if (error == STORE_CONFLICT)
         error = copy(move, from, journal->source, to, journal->replaced);
     /* Who is told that it was refused does not expect it to happen later. */
-    if (error == STORE_CONFLICT || (is_own && error != 0 && error != EIO))
+    if (error == STORE_CONFLICT || (move->is_own && error != 0 && error != EIO))
         return end(move) == 0 ? error : EIO;
     if (error == 0 && journal_is_of_directory(journal))
         error = each_page(move->store, from, move_page, move);
@@ -260,7 +293,7 @@ static int take_over(struct store *store, struct slice key, const struct path *t
     int error = load(&move, key);
     if (error != 0 || !path_is_within(&move.journal.from, top))
         return error == ENOENT ? 0 : error;
-    error = finish(&move, false);
+    error = finish(&move);
     if (error == 0)
         log_move(LOG_LEVEL_INFO, "rename_finished", path_slice(&move.journal.from),
                  path_slice(&move.journal.to));
@@ -273,6 +306,7 @@ static int run(struct move *move)
     uint8_t bytes[JOURNAL_BYTES_MAX];
     struct object made = {0};
     move->key = journal_key(&move->journal);
+    move->is_own = true;
     move->journal.nonce = store_random();
     struct store_put put = {.key = path_slice(&move->key),
                             .bytes = bytes,
@@ -281,7 +315,7 @@ static int run(struct move *move)
     move->version = made.version;
     object_release(&made);
     if (error != STORE_CONFLICT)
-        return error == 0 ? finish(move, true) : error;
+        return error == 0 ? finish(move) : error;
     error = take_over(move->store, path_slice(&move->key), &(struct path){0});
     return error == 0 ? STORE_CONFLICT : error;
 }

@@ -65,6 +65,14 @@ static int apply(const struct change *change, struct file_meta *file, struct buf
     return 0;
 }
 
+static unsigned attributes_of(const struct change *change)
+{
+    if (change->status == NULL)
+        return INODE_NEW_XATTRS;
+    return (change->flags & FUSE_SET_ATTR_MODE ? INODE_NEW_MODE : 0U) |
+           (change->flags & (FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID) ? INODE_NEW_OWNER : 0U);
+}
+
 static int store_attributes(struct fs *fs, struct inode *inode, struct file_meta *file,
                             struct slice rest)
 {
@@ -109,7 +117,7 @@ static int change_once(struct fs *fs, struct inode *inode, const struct change *
     buf_unref(inode->stored.meta);
     inode->stored.meta = meta;
     inode->file = file;
-    inode->has_new_attributes = true;
+    inode->new_attributes |= attributes_of(change);
     return 0;
 }
 
@@ -136,7 +144,9 @@ static void on_setattr(fuse_req_t kernel, fuse_ino_t id, struct stat *status, in
     struct fs *fs = request.fs;
     bool is_resize = (flags & FUSE_SET_ATTR_SIZE) != 0;
     request_claim(&request, inode);
-    int error = is_resize ? contents_resize(fs, inode, (uint64_t)status->st_size) : 0;
+    int error = is_resize && info != NULL ? op_file_check(&request, inode, info) : 0;
+    if (error == 0 && is_resize)
+        error = contents_resize(fs, inode, (uint64_t)status->st_size);
     if (error == 0 && (flags & attributes))
         error = change_attributes(fs, inode, &(struct change){.status = status, .flags = flags});
     if (error == 0 && is_resize && info == NULL) /* truncate(2): no close follows */

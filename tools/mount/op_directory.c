@@ -142,9 +142,10 @@ static void on_fsyncdir(fuse_req_t kernel, fuse_ino_t id, int is_data_only,
     (void)is_data_only;
     (void)info;
     (void)request_begin(&request, kernel, id);
-    fs_leave(request.fs);
-    int error = request.fs->is_write_behind ? write_back_all(request.fs, false) : 0;
-    fs_enter(request.fs);
+    struct fs *fs = request.fs;
+    int error = fs->is_write_behind ? write_back_each(fs, NULL, 0, write_back) : 0;
+    if (error == 0 && fs->is_write_behind)
+        error = fs->unreported_error;
     request_end_status(&request, error);
 }
 

@@ -16,7 +16,7 @@ enum { BEHIND_FILES_MAX = 64 };
 
 struct handle {
     bool can_write;
-    uint32_t losses; /* of the inode, as far as this one was told */
+    uint32_t losses; /* of the inode, when this one opened or locked it */
     struct window window;
 };
 
@@ -50,7 +50,6 @@ static void handle_close(struct fs *fs, struct inode *inode, const struct fuse_f
     inode->writers -= handle->can_write;
     if (inode->writers == 0)
         (void)write_back_finally(fs, inode);
-    file_lock_close(fs, inode, info->fh);
     inode->opens--;
     fs_unref(fs, inode, 1);
     window_release(&handle->window);
@@ -68,6 +67,7 @@ static void drop_privileges(const struct request *request, struct inode *inode)
 static int prepare_open(struct request *request, struct inode *inode, int flags)
 {
     struct fs *fs = request->fs;
+    struct file_meta allowed = inode->file;
     bool is_reader = (flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY;
     bool is_checked = inode->state == INODE_LINKED && !inode->is_from_listing &&
                       request->began_us < inode->checked_us + LOOKUP_AGE_US;
@@ -84,6 +84,10 @@ static int prepare_open(struct request *request, struct inode *inode, int flags)
         fs_tell_kernel(fs, inode);
     if (error == 0 && request->kernel == NULL)
         return EINTR;
+    /* The kernel has checked the caller's rights against what it was. */
+    if (error == 0 && (inode->file.mode != allowed.mode || inode->file.uid != allowed.uid ||
+                       inode->file.gid != allowed.gid))
+        return ESTALE;
     if (error == 0 && (flags & O_TRUNC)) {
         error = contents_resize(fs, inode, 0);
         if (error == 0)
@@ -139,12 +143,12 @@ static void on_create(fuse_req_t kernel, fuse_ino_t parent, const char *name, mo
         (void)fuse_reply_create(kernel, &entry, info);
 }
 
-/* An unlock has given changes up, which may have been this writer's. */
-static int report_loss(const struct inode *inode, struct handle *handle)
+int op_file_check(const struct request *request, const struct inode *inode,
+                  const struct fuse_file_info *info)
 {
-    bool has_lost = handle->can_write && handle->losses != inode->losses;
-    handle->losses = inode->losses;
-    return has_lost ? EIO : 0;
+    if (request->kernel == NULL) /* the handle may be gone */
+        return EINTR;
+    return handle_of(info)->can_write && handle_of(info)->losses != inode->losses ? EIO : 0;
 }
 
 /* Each close(2); the only moment at which its caller can be told. */
@@ -154,16 +158,15 @@ static void on_flush(fuse_req_t kernel, fuse_ino_t id, struct fuse_file_info *in
     struct inode *inode = request_begin(&request, kernel, id);
     struct fs *fs = request.fs;
     bool can_write = handle_of(info)->can_write;
-    int loss = report_loss(inode, handle_of(info));
     struct range_lock all = {.owner = info->lock_owner, .last = INT64_MAX};
     int error = file_lock_set(&request, inode, &all, can_write, false);
-    bool is_left_behind =
-        fs->is_write_behind && fs->unsaved_count <= BEHIND_FILES_MAX && fs->unreported_error == 0;
+    bool is_left_behind = fs->is_write_behind && fs->unsaved_count <= BEHIND_FILES_MAX &&
+                          fs->unreported_error == 0 && inode->write_back_error == 0;
     if (error == 0 && can_write && inode->changes != INODE_CLEAN && !is_left_behind) {
         request_claim(&request, inode);
         error = write_back(fs, inode);
     }
-    request_end_status(&request, error != 0 ? error : loss);
+    request_end_status(&request, error != 0 ? error : op_file_check(&request, inode, info));
 }
 
 /* After the last close, with nobody waiting. */
@@ -172,6 +175,7 @@ static void on_release(fuse_req_t kernel, fuse_ino_t id, struct fuse_file_info *
     struct request request;
     struct inode *inode = request_begin(&request, kernel, id);
     request_claim(&request, inode); /* behind abandoned requests, which still use the handle */
+    file_lock_close(&request, inode, info->fh);
     handle_close(request.fs, inode, info);
     request_end_status(&request, 0);
 }
@@ -181,11 +185,12 @@ static void on_fsync(fuse_req_t kernel, fuse_ino_t id, int is_data_only,
 {
     struct request request;
     struct inode *inode = request_begin(&request, kernel, id);
-    struct handle *handle = handle_of(info);
     (void)is_data_only;
     request_claim(&request, inode);
     int error = write_back(request.fs, inode);
-    request_end_status(&request, error != 0 ? error : report_loss(inode, handle));
+    if (error == 0)
+        error = inode->unreported_error;
+    request_end_status(&request, error != 0 ? error : op_file_check(&request, inode, info));
 }
 
 /* ---- bytes ---- */
@@ -213,6 +218,8 @@ static void on_write(fuse_req_t kernel, fuse_ino_t id, const char *bytes, size_t
     uint64_t at = (info->flags & O_APPEND) && !info->writepage ? CONTENTS_AT_END : (uint64_t)offset;
     request_claim(&request, inode);
     int error = fence_check(request.fs, inode->parent);
+    if (error == 0)
+        error = op_file_check(&request, inode, info);
     if (error == 0)
         error = contents_write(request.fs, inode, at, slice_of(bytes, length));
     if (error == 0)
@@ -260,8 +267,11 @@ static void set_lock(fuse_req_t kernel, fuse_ino_t id, const struct fuse_file_in
 {
     struct request request;
     struct inode *inode = request_begin(&request, kernel, id);
-    request_end_status(&request,
-                       file_lock_set(&request, inode, range, handle_of(info)->can_write, may_wait));
+    bool is_first = inode->lock == NULL && range->kind != RANGE_UNLOCKED;
+    int error = file_lock_set(&request, inode, range, handle_of(info)->can_write, may_wait);
+    if (error == 0 && is_first && request.kernel != NULL) /* it begins with what is there now */
+        handle_of(info)->losses = inode->losses;
+    request_end_status(&request, error);
 }
 
 static void on_setlk(fuse_req_t kernel, fuse_ino_t id, struct fuse_file_info *info,

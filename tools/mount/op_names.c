@@ -149,7 +149,7 @@ static int delete_key(struct fs *fs, struct inode *parent, const struct path *ke
 static int remove_file(struct request *request, struct place place, struct inode *inode)
 {
     bool has_changes = inode != NULL && inode->changes != INODE_CLEAN;
-    if (has_changes && !inode->stored.exists && inode->write_back_error == 0)
+    if (has_changes && !inode->stored.exists && inode->doubtful_token == 0)
         return 0;
     before_removal(request->fs, inode);
     int error = delete_key(request->fs, place.parent, &request->claim.paths[0]);

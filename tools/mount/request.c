@@ -175,6 +175,16 @@ static bool is_killed(pid_t thread)
     return (pending & ~survived & fatal) != 0;
 }
 
+bool request_is_any_abandoned(const struct fs *fs, uint64_t before_us)
+{
+    LIST_FOREACH (node, &fs->claims) {
+        const struct request *request = CONTAINER_OF(node, struct request, claim.node);
+        if (request->is_abandoned && request->began_us < before_us)
+            return true;
+    }
+    return false;
+}
+
 void request_abandon_killed(struct fs *fs)
 {
     fs_enter(fs);
@@ -185,6 +195,7 @@ void request_abandon_killed(struct fs *fs)
             now_us - request->began_us > SLOW_US && is_killed(request->caller.pid)) {
             (void)fuse_reply_err(request->kernel, EINTR);
             request->kernel = NULL;
+            request->is_abandoned = true;
         }
     }
     fs_leave(fs);

@@ -15,6 +15,7 @@ enum { REQUEST_INODES_MAX = 6 };
 struct request {
     struct fs *fs;
     fuse_req_t kernel; /* NULL: abandoned, or the mount's own */
+    bool is_abandoned;
     struct fuse_ctx caller;
     uint64_t began_us;
     struct list_node node;
@@ -52,6 +53,8 @@ bool request_end(struct request *request, int error);
 void request_end_status(struct request *request, int error);
 void request_end_entry(struct request *request, int error, struct inode *inode);
 
+/* Is one from before that time still at work, though its caller is gone? */
+bool request_is_any_abandoned(const struct fs *fs, uint64_t before_us);
 /* Abandons the requests of killed processes. Without the mutex, a few times a second. */
 void request_abandon_killed(struct fs *fs);
 

@@ -105,7 +105,9 @@ bool session_serve(struct fs *fs, const struct mount_options *options)
     is_good = is_good && fuse_session_loop_mt(fs->session, config) >= 0;
     fuse_loop_cfg_destroy(config);
 
-    is_good &= write_back_all(fs, true) == 0;
+    fs_enter(fs);
+    is_good &= write_back_each(fs, NULL, 0, write_back_finally) == 0 && fs->unreported_error == 0;
+    fs_leave(fs);
     file_lock_release_all(fs);
     fuse_session_unmount(fs->session);
     return is_good;

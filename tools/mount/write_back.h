@@ -7,7 +7,7 @@
 
 #include "tools/mount/fs.h"
 
-/* These three: with the mutex and a claim on the inode; they wait. */
+/* These four: with the mutex and a claim on the inode; they wait. */
 
 /* 0: there are no changes any more, all is on every replica. After an error they stay. */
 int write_back(struct fs *fs, struct inode *inode);
@@ -17,9 +17,12 @@ void write_back_give_up(struct fs *fs, struct inode *inode, int error);
 /* Nobody is left to try again. A file whose close or fsync has failed is not tried again here: its
  * program was told, and a late put could replace what was written since. */
 int write_back_finally(struct fs *fs, struct inode *inode);
+/* Before an unlock: changes that stayed would be written later, over those of the next holder. */
+int write_back_or_give_up(struct fs *fs, struct inode *inode);
 
-/* All files that have changes now. Returns the first error, also of those that were given up with
- * nobody to tell. Without the mutex. */
-int write_back_all(struct fs *fs, bool is_final);
+/* One of those for each file in the directory (NULL: anywhere) that was changed since then. Returns
+ * the first error. With the mutex and without a claim. */
+int write_back_each(struct fs *fs, const struct inode *directory, uint64_t since_us,
+                    int (*how)(struct fs *, struct inode *));
 
 #endif
