@@ -123,7 +123,7 @@ def buckets():
     held = {"x-amz-bucket-object-lock-enabled": "false", "x-amz-object-ownership": "BucketOwnerEnforced"}
     expect("create", client.request("PUT", BUCKET, headers=held), 200)
     held["x-amz-bucket-object-lock-enabled"] = "true"
-    expect("create again, with locks", client.request("PUT", BUCKET, headers=held), 409, "BucketAlreadyOwnedByYou")
+    expect("create again, with locks", client.request("PUT", BUCKET, headers=held), 409, "InvalidBucketState")
     bypass = {"x-amz-bypass-governance-retention": "true"}
     expect("delete what nothing locks", client.request("DELETE", BUCKET, "there", headers=bypass), 204)
 

@@ -336,6 +336,9 @@ static enum gw_verdict ask_policy_of_route(struct s3 *s3, const struct gw_bucket
 enum s3_error s3_judge_object(struct s3 *s3, const char *bucket, const char *action,
                               struct slice key, struct catena_version id, enum gw_right right)
 {
+    /* As in s3_authorize: else "s3:*" for everybody would let anybody free locked versions. */
+    if (s3->key == NULL && right == GW_RIGHT_OWNER)
+        return S3_AccessDenied;
     struct gw_bucket_terms *terms = NULL;
     enum catena_status status = gw_bucket_terms_load(s3->gateway, bucket, &terms);
     if (status != CATENA_OK && status != CATENA_NO_BUCKET) /* whoever needs it will say so */

@@ -209,12 +209,13 @@ static enum catena_status lock_new_bucket(struct s3 *s3)
 }
 
 /* A bucket that is there does not get locked in passing: that is for good, and no policy is asked
- * for CreateBucket. */
+ * for CreateBucket. It may be left of an attempt that was cut short, so the answer is not
+ * BucketAlreadyOwnedByYou, which tools take for success. */
 static enum s3_error check_existing_lock(struct s3 *s3, enum catena_status *ret_status)
 {
     struct catena_object_lock lock;
     *ret_status = protection_of_bucket(s3, &lock);
-    return lock.is_on ? S3_OK : S3_BucketAlreadyOwnedByYou;
+    return lock.is_on ? S3_OK : S3_InvalidBucketState;
 }
 
 /* Making one's own bucket again is a success, as in us-east-1. */
@@ -236,6 +237,10 @@ static void create_bucket(struct s3 *s3, const char *location)
     if (status != CATENA_OK || error != S3_OK) {
         if (status == CATENA_UNSUPPORTED)
             s3_fail_configuration(s3, status);
+        else if (status == CATENA_OK && error == S3_InvalidBucketState)
+            s3_fail(s3, error,
+                    "The bucket exists without object lock. Enable its versioning and put an "
+                    "object lock configuration, or delete it and create it again.");
         else
             s3_fail_write(s3, error, status);
         return;
