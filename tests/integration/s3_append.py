@@ -44,7 +44,9 @@ section("records")
 expect("a bucket", bucket.ask("PUT"), 200)
 expect("nothing to append to", append("log", 5, b"x"), 404, "NoSuchKey")
 value = b"first"
-etags = {expect("a new object", append("log", 0, value, {"content-type": "text/plain", "x-amz-meta-a": "b"}), 200).etag()}
+OF_THE_BYTES = {"x-amz-meta-" + name: "1" for name in ("mtime", "md5chksum", "s3cmd-attrs", "catena-source")}
+etags = {expect("a new object", append("log", 0, value, {"content-type": "text/plain", "x-amz-meta-a": "b"} | OF_THE_BYTES), 200).etag()}
+check("has all its metadata", OF_THE_BYTES.items() <= bucket.ask("HEAD", "log").headers.items())
 for size in (1, 20000, 200000, 7):
     record = random.Random(size).randbytes(size)
     answer = expect(f"{size} bytes", append("log", len(value), record), 200)
@@ -54,6 +56,7 @@ for size in (1, 20000, 200000, 7):
     check("a new ETag", answer.etag() == head.etag() and head.etag() not in etags)
     check("the CRC of all", head.headers.get("x-amz-checksum-crc32") == crc32(value))
     check("metadata stays", (head.headers["content-type"], head.headers.get("x-amz-meta-a")) == ("text/plain", "b"))
+    check("unless it describes the bytes", not OF_THE_BYTES.keys() & head.headers.keys(), head.headers)
     etags.add(head.etag())
 expect("other metadata", bucket.ask("DELETE", "log", "tagging"), 204)
 

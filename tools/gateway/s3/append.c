@@ -1,5 +1,7 @@
 #include "tools/gateway/s3/append.h"
 
+#include <stdlib.h>
+
 #include "tools/gateway/text/encode.h"
 
 static void chain_etag(struct gw_meta *object, const struct gw_meta *record)
@@ -35,8 +37,24 @@ static bool combine_checksum(struct gw_meta *object, const struct gw_meta *recor
     return true;
 }
 
+static void drop_stale_user_meta(struct gw_meta *object)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < object->user_count; i++) {
+        struct gw_user_meta entry = object->user[i];
+        if (gw_user_describes_bytes(slice_of_text(entry.name))) {
+            free(entry.name);
+            free(entry.value);
+        } else {
+            object->user[kept++] = entry;
+        }
+    }
+    object->user_count = kept;
+}
+
 void gw_meta_append(struct gw_meta *object, const struct gw_meta *record, uint64_t record_bytes)
 {
+    drop_stale_user_meta(object);
     chain_etag(object, record);
     if (combine_checksum(object, record, record_bytes))
         return;
