@@ -184,12 +184,19 @@ def kills(first):
     grow(second.bucket, "k", range(20))
     check_grown("k", 20)
     check("each once", len(hook.messages) == 120 and second.figure("delivered_total") == 0, len(hook.messages))
-    section("it is paused")
+    section("it is paused while the target fails")
+    hook.status = lambda: 503
+    grow(second.bucket, "k", range(20, 30))
+    await_progress(lambda: first.figure("lag_seconds"), 1)
     first.process.send_signal(signal.SIGSTOP)
-    grow(second.bucket, "k", range(20, 40))
-    check_grown("k", 40)
+    grow(second.bucket, "k", range(30, 40))
+    await_progress(lambda: second.figure("failures_total"), 1)
     first.process.send_signal(signal.SIGCONT)
     await_progress(lambda: first.figure("active_buckets") == 0, 1)
+    check("its lag outlasts its lock", first.figure("lag_seconds") >= 1)
+    hook.status = lambda: 200
+    check_grown("k", 40)
+    await_progress(lambda: first.figure("lag_seconds") + second.figure("lag_seconds") == 0, 1)
     section("a node is killed, then the other gateway")
     nodes = [one["pid"] for one in json.loads((WORK / "cluster/cluster.json").read_text())["processes"] if one["role"] == "node"]
     os.kill(nodes[0], signal.SIGKILL)

@@ -12,6 +12,7 @@
 #include "tools/gateway/notify/subscriptions.h"
 #include "tools/gateway/text/encode.h"
 
+/* Nodes keep it from mere writers (chainnode/io/rights.c). */
 #define LOCK_PREFIX ".catena/notifications/"
 
 enum {
@@ -74,6 +75,15 @@ static void back_off(struct courier *courier, const char *why, unsigned *retry_m
 
 /* ---- what the masters keep ---- */
 
+/* The lag outlasts a shift, or each turn of the gateways would reset an alert. It ends when another
+ * one has moved the position. */
+static void review_lag(struct courier *courier, const struct gw_bucket_config *config)
+{
+    if (courier->left_at != NULL && !slice_equal(subscription_position(config, courier->target),
+                                                 slice_of_text(courier->left_at)))
+        atomic_store(&courier->oldest_ms, 0);
+}
+
 static enum catena_status take_config(struct shift *shift, const struct gw_bucket_config *config)
 {
     struct courier *courier = shift->courier;
@@ -84,8 +94,10 @@ static enum catena_status take_config(struct shift *shift, const struct gw_bucke
         atomic_store(&courier->is_ending, true);
         return CATENA_CANCELLED;
     }
-    if (shift->stored == NULL)
+    if (shift->stored == NULL) {
         shift->stored = gw_copy_bytes(position.data, position.length);
+        review_lag(courier, config);
+    }
     if (!slice_equal(position, slice_of_text(shift->stored)))
         return CATENA_FENCED; /* the target was removed and named again, or the bucket made anew */
     if (region.data == NULL)
@@ -183,12 +195,15 @@ static enum catena_status deliver(struct shift *shift, const struct catena_chang
         .changes = changes,
         .count = count,
     };
-    uint64_t oldest_ms = clock_wall_ms();
+    uint64_t oldest_ms = atomic_load(&courier->oldest_ms);
+    if (oldest_ms == 0 && count > 0)
+        oldest_ms = clock_wall_ms();
     for (size_t i = 0; changes != NULL && i < count; i++)
         oldest_ms = changes[i].time_ms < oldest_ms ? changes[i].time_ms : oldest_ms;
     atomic_store(&courier->oldest_ms, oldest_ms);
     enum catena_status status = post_parcel(shift);
-    atomic_store(&courier->oldest_ms, 0);
+    if (status == CATENA_OK && count > 0)
+        atomic_store(&courier->oldest_ms, 0);
     if (status == CATENA_OK) {
         free(shift->reached);
         shift->reached = catena_watch_position(shift->watch);
@@ -250,17 +265,31 @@ static enum catena_status follow(struct shift *shift)
     return status;
 }
 
-static enum catena_status work_shift(struct courier *courier)
+static enum catena_status await_turn(struct courier *courier, struct catena_lock **ret_lock)
 {
-    struct shift shift = {.courier = courier};
     struct catena_lock_options options = CATENA_LOCK_OPTIONS_INIT;
     char name[sizeof LOCK_PREFIX + GW_TARGET_NAME_SIZE];
-    options.wait_ms = CATENA_WAIT_FOREVER;
     options.is_cancelled = is_ending;
     options.context = courier;
     (void)text_format(name, sizeof name, LOCK_PREFIX "%s", courier->target);
-    enum catena_status status = catena_lock_acquire(courier->client, courier->bucket, name,
-                                                    strlen(name), &options, &shift.lock);
+    for (;;) {
+        options.wait_ms =
+            atomic_load(&courier->oldest_ms) == 0 ? CATENA_WAIT_FOREVER : POSITION_EVERY_MS;
+        enum catena_status status = catena_lock_acquire(courier->client, courier->bucket, name,
+                                                        strlen(name), &options, ret_lock);
+        if (status != CATENA_HELD)
+            return status;
+        struct gw_bucket_config *config = NULL;
+        if (gw_bucket_config_fetch(courier->client, courier->bucket, &config) == CATENA_OK)
+            review_lag(courier, config);
+        gw_bucket_config_drop(config);
+    }
+}
+
+static enum catena_status work_shift(struct courier *courier)
+{
+    struct shift shift = {.courier = courier};
+    enum catena_status status = await_turn(courier, &shift.lock);
     if (status != CATENA_OK)
         return status;
     atomic_fetch_add(&courier->figures[COURIER_ACTIVE], 1);
@@ -274,7 +303,10 @@ static enum catena_status work_shift(struct courier *courier)
     webhook_free(shift.webhook);
     gw_notification_release(&shift.rules);
     explicit_bzero(&shift.target, sizeof shift.target);
-    free(shift.stored);
+    if (shift.stored != NULL) {
+        free(courier->left_at);
+        courier->left_at = shift.stored;
+    }
     free(shift.reached);
     return status;
 }
@@ -293,6 +325,8 @@ void *courier_run(void *context)
         else if (status != CATENA_OK && status != CATENA_CANCELLED && status != CATENA_FENCED)
             back_off(courier, catena_status_text(status), &retry_ms);
     }
+    free(courier->left_at);
+    atomic_store(&courier->oldest_ms, 0);
     atomic_store(&courier->has_ended, true);
     return NULL;
 }

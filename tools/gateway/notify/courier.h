@@ -31,7 +31,9 @@ struct courier {
 
     atomic_bool is_ending; /* set by its owner, or by itself when there is nothing more to tell */
     atomic_bool has_ended;
-    atomic_uint_fast64_t oldest_ms; /* when what it is delivering happened; 0: nothing waits */
+    atomic_uint_fast64_t oldest_ms; /* of the changes that it knows to be undelivered; 0: none */
+
+    char *left_at; /* its thread's: the stored position when its last shift ended; or NULL */
 };
 
 /* For pthread_create, with a struct courier. */

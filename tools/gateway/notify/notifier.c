@@ -252,7 +252,7 @@ void gw_notifier_print(struct gw_notifier *notifier, struct text *out)
         [COURIER_ACTIVE] = {"catena_gateway_notify_active_buckets", "gauge",
                             "Buckets for which this gateway is the one that delivers."},
         [FIGURE_LAG] = {"catena_gateway_notify_lag_seconds", "gauge",
-                        "Age of the oldest of the changes that are being delivered."},
+                        "Age of the oldest change that this gateway knows to be undelivered."},
     };
     if (notifier == NULL)
         return;
