@@ -57,8 +57,9 @@ void cm_time_proposed(struct cm_core *core, uint64_t id)
         core->time.proposal = 0;
 }
 
-uint64_t cm_time_beginning_ms(const struct cm_core *core)
+uint64_t cm_time_begin(struct cm_core *core)
 {
+    core->time.counted_us = core->now_us;
     return clocks_disagree(core) ? 0 : core->time.clocks.low_ms;
 }
 

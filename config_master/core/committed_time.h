@@ -21,8 +21,8 @@ struct cm_time_book {
 void cm_time_reset(struct cm_core *core);
 void cm_time_tick(struct cm_core *core);
 void cm_time_proposed(struct cm_core *core, uint64_t id);
-/* Where it would begin now; 0: the masters' clocks are not known, or disagree. */
-uint64_t cm_time_beginning_ms(const struct cm_core *core);
+/* There is none yet: where it begins now; 0: the masters' clocks are not known, or disagree. */
+uint64_t cm_time_begin(struct cm_core *core);
 void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply);
 /* An alarm; nothing if it is near the clocks. */
 void cm_time_print(const struct cm_core *core, struct text *text);
