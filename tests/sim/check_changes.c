@@ -5,6 +5,7 @@
 
 #include "base/contract.h"
 #include "client/core/cl_feed.h"
+#include "config_master/core/cm_state.h"
 #include "tests/sim/topic.h"
 
 enum { WATCHERS_MAX = 2, POLLS_MAX = 32, LOOK_US = 60000, DOZE_US = 4000000, WAIT_MS_MAX = 1500 };
@@ -27,6 +28,7 @@ struct told {
 
 struct watch {
     struct watch *older;
+    uint64_t history;
     uint64_t begun_us;    /* it had found the ends of all chains; 0: never */
     uint64_t complete_us; /* it has all that was acknowledged before; 0: it ended early */
     struct origin listed[TOPIC_KEYS];
@@ -53,6 +55,8 @@ static struct {
     uint32_t watcher_count;
     struct watch *watches;
     struct update *updates[TOPIC_KEYS];
+    uint64_t dropped_us;   /* somebody first asked to drop the history; 0: never */
+    uint64_t last_history; /* of the bucket, in the end */
 } all;
 
 /* TOPIC_KEYS: none of them. */
@@ -94,6 +98,8 @@ static uint8_t kind_of(const struct cl_submit *submit)
 
 struct update *changes_called(const struct cl_submit *submit)
 {
+    if (submit->admin_op == WIRE_ADMIN_BUCKET_HISTORY && submit->a == 0 && all.dropped_us == 0)
+        all.dropped_us = topic_world()->now_us;
     uint32_t key = key_number(submit->key);
     if (key == TOPIC_KEYS || kind_of(submit) == WIRE_CHANGE_NONE ||
         !slice_equal(submit->bucket, slice_of_text(TOPIC_BUCKET)))
@@ -235,6 +241,7 @@ static void history_kept(void *self, const struct cl_effect *effect)
     const struct cl_position from = {.bucket = bucket->bucket, .history = bucket->history};
     watcher->feed = cl_feed_new(slice_of_text(TOPIC_BUCKET), slice_of_text("k"), &from);
     watcher->watch = topic_alloc(sizeof *watcher->watch);
+    watcher->watch->history = bucket->history;
     watcher->watch->older = all.watches;
     all.watches = watcher->watch;
     look(self);
@@ -299,6 +306,9 @@ static bool is_later(struct origin version, struct origin than)
 
 static bool is_owed(const struct watch *watch, uint32_t key, const struct update *update)
 {
+    /* A tail may hear later than its head that the history was dropped, and answer until then. */
+    if (watch->history != all.last_history && update->returned_us >= all.dropped_us)
+        return false;
     const struct told *last = watch->told[key];
     bool is_after_beginning = (watch->begun_us != 0 && update->called_us > watch->begun_us) ||
                               is_later(update->version, watch->first[key]) ||
@@ -324,6 +334,8 @@ static void check_key(const struct watch *watch, uint32_t key)
 
 void changes_check(void)
 {
+    const struct cm_state *state = verify_leader_state(topic_world());
+    all.last_history = cm_state_bucket(state, slice_of_text(TOPIC_BUCKET))->history;
     for (const struct watch *watch = all.watches; watch != NULL; watch = watch->older)
         for (uint32_t key = 0; key < TOPIC_KEYS; key++)
             check_key(watch, key);

@@ -300,7 +300,9 @@ static void record(struct world *world, const struct conn *conn, const struct wi
  * (cl_core.h). All other messages may come twice. */
 static bool may_repeat(const struct sim_process *from, const struct wire_message *message)
 {
-    return from->kind != SIM_CLIENT || (message->type != WIRE_PUT && message->type != WIRE_DELETE);
+    bool is_update = message->type == WIRE_PUT || message->type == WIRE_DELETE ||
+                     (message->type == WIRE_LOCK && message->u.lock.session != 0);
+    return from->kind != SIM_CLIENT || !is_update;
 }
 
 static bool send_now(struct world *world, uint64_t id, const struct sim_process *from,

@@ -25,7 +25,7 @@ static struct {
 /* By a number that no other choice of a world divides by, so that all of them meet. */
 const struct topic *topic_of_seed(uint64_t seed)
 {
-    uint64_t choice = seed % 19 / 3;
+    uint64_t choice = seed % 19 / 2;
     return choice < ARRAY_COUNT(topics) ? topics[choice] : NULL;
 }
 

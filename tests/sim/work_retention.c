@@ -136,7 +136,8 @@ static void ask_hold(struct version *version, struct cl_submit *submit)
 static void note_version(void *self, const struct cl_effect *effect)
 {
     struct user *user = self;
-    if (effect->result.err != ERR_OK)
+    /* Without an id: a late request has made a deleted bucket again, without object lock. */
+    if (effect->result.err != ERR_OK || origin_is_none(effect->result.id))
         return;
     user->version->id = effect->result.id;
     user->version->older = all.versions;
