@@ -74,3 +74,41 @@ bool meta_keeps_content(struct slice before, struct slice after)
             return false;
     return true;
 }
+
+bool meta_user_describes_bytes(struct slice name)
+{
+    /* Of the mount, s3fs, rclone, s3cmd and mirror. */
+    static const char *const names[] = {"mtime", "md5chksum", "s3cmd-attrs", META_USER_MIRROR};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (slice_equal(name, slice_of_text(names[i])))
+            return true;
+    return false;
+}
+
+static bool describes_bytes(unsigned kind, struct slice bytes)
+{
+    const uint8_t *end = kind == META_RECORD_USER ? memchr(bytes.data, 0, bytes.length) : NULL;
+    if (end != NULL)
+        return meta_user_describes_bytes(slice_of(bytes.data, (size_t)(end - bytes.data)));
+    return kind == META_RECORD_ETAG || kind == META_RECORD_CHECKSUM ||
+           kind == META_RECORD_CHECKSUM_TYPE || kind == META_RECORD_MIRROR;
+}
+
+struct slice meta_after_append(struct slice meta, uint8_t *out)
+{
+    if (!has_records(meta))
+        return meta;
+    size_t used = sizeof meta_records_magic;
+    size_t offset = 0;
+    unsigned kind;
+    struct slice bytes;
+    memcpy(out, meta.data, used);
+    while (meta_records_next(meta, &offset, &kind, &bytes)) {
+        size_t length = META_RECORD_HEAD_BYTES + bytes.length;
+        if (describes_bytes(kind, bytes))
+            continue;
+        memcpy(out + used, meta.data + offset - length, length);
+        used += length;
+    }
+    return slice_of(out, used);
+}

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/meta_records.h"
 #include "base/sealed.h"
 #include "chainnode/core/effects.h"
 
@@ -158,6 +159,8 @@ enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
     if (value.count > BOUND_PARTS)
         return ERR_TOO_LARGE;
     *ret_manifest = manifest_of(&value);
+    if (f.meta.length == 0)
+        f.meta = meta_after_append(newest->meta, cn_arena_alloc(core, newest->meta.length));
     f.record = f.upload;
     f.upload = (struct id128){0};
     f.chunk_count = 0;

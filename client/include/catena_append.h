@@ -11,8 +11,8 @@ extern "C" {
 
 /* Adds a record of at least one byte to the end of an object, which is made if there is none: once
  * and whole, whoever else appends. *ret_offset (may be NULL): where it begins. Conditions, tokens
- * and fences are those of a put, and options->meta replaces the metadata as there. The object is
- * read like any other.
+ * and fences are those of a put, and options->meta replaces the metadata as there. Without it the
+ * object keeps its own, less S3's digests of the bytes. The object is read like any other.
  *
  * CATENA_UNSUPPORTED in a bucket with versions, and for an encrypted object. CATENA_TOO_LARGE: the
  * object has CATENA_PARTS_MAX parts; each record of more than 64 KiB takes up to two. ret_info:

@@ -5,18 +5,15 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/sealed.h"
 #include "tools/catena/commands.h"
 #include "tools/catena/condition.h"
 #include "tools/catena/transfer.h"
 #include "tools/catena/update.h"
 #include "tools/shared/json.h"
-#include "tools/shared/object_meta.h"
 
 enum { APPEND_LINES, APPEND_IF_NONE_MATCH, APPEND_IF_MATCH };
 /* A longer record than GATHER_BYTES uses up one of the object's parts. */
 enum { GATHER_BYTES = 65536, APPEND_LINE_BYTES_MAX = 16777216 };
-enum { CAREFUL_TRIES = 3 };
 
 static const struct cli_option options[] = {
     {"lines", 'l', NULL, "append each line when it comes, not everything at the end"},
@@ -30,63 +27,11 @@ struct appender {
     struct name name;
     const char *path; /* for messages */
     struct catena_op_options op;
-    uint8_t meta[GW_META_BYTES_MAX];
-    struct catena_version seen; /* that has this metadata; {0, 0}: there is no object */
     uint64_t records;
     uint64_t bytes;
     uint64_t offset;               /* of the first record */
     struct catena_version version; /* after the last one */
 };
-
-/* ---- metadata ---- */
-
-/* Would it be false of a longer value? */
-static bool describes_bytes(unsigned kind, struct slice record)
-{
-    struct slice name;
-    struct slice value;
-    if (kind == GW_RECORD_USER && gw_records_split(record, &name, &value))
-        return gw_user_describes_bytes(name);
-    return kind == GW_RECORD_ETAG || kind == GW_RECORD_CHECKSUM ||
-           kind == GW_RECORD_CHECKSUM_TYPE || kind == GW_RECORD_MIRROR;
-}
-
-static size_t carry_over(struct slice meta, uint8_t *out)
-{
-    struct gw_record_writer writer;
-    struct slice record;
-    size_t offset = 0;
-    unsigned kind = 0;
-    if (!gw_records_are_in(meta)) {
-        if (meta.length > 0)
-            memcpy(out, meta.data, meta.length);
-        return meta.length;
-    }
-    gw_records_begin(&writer, out);
-    while (gw_records_next(meta, &offset, &kind, &record))
-        if (!describes_bytes(kind, record))
-            gw_records_put(&writer, kind, record, (struct slice){0});
-    return writer.length;
-}
-
-/* An append replaces the metadata, so it brings along what is there. */
-static enum catena_status read_meta(void *context, struct catena_op_options *op)
-{
-    struct appender *appender = context;
-    const struct name *name = &appender->name;
-    struct catena_info info = {0};
-    enum catena_status status =
-        catena_stat(appender->cli->client, name->bucket, name->key, name->key_length, NULL, &info);
-    struct slice meta = slice_of(info.meta, info.meta_length);
-    appender->seen = status == CATENA_OK ? info.version : (struct catena_version){0};
-    op->meta = appender->meta;
-    /* The head refuses an encrypted object; what replaces it meanwhile must not get its key. */
-    op->meta_length = meta_is_sealed(meta) ? 0 : carry_over(meta, appender->meta);
-    catena_info_release(&info);
-    return status == CATENA_NO_KEY ? CATENA_OK : status;
-}
-
-/* ---- records ---- */
 
 static void count_bytes(void *context, uint64_t bytes)
 {
@@ -110,7 +55,6 @@ static enum cli_exit append_whole(struct appender *appender, int fd)
         .name = &appender->name,
         .path = appender->path,
         .moved = count_bytes,
-        .before_commit = read_meta,
         .context = appender,
         .is_append = true,
     };
@@ -128,21 +72,8 @@ static enum cli_exit append_record(struct appender *appender, const char *bytes,
     struct catena_info info = {0};
     struct catena_op_options op =
         update_options(cli, name->bucket, slice_of(name->key, name->key_length), NULL);
-    enum catena_status status = CATENA_CONDITION_FAILED;
-    /* A busy pipe is nearly always between a look and an append, and would undo any new tag or ACL.
-     * The last try has no condition: else many writers could starve one. */
-    for (unsigned try = 0; try <= CAREFUL_TRIES && status == CATENA_CONDITION_FAILED; try++) {
-        status = read_meta(appender, &op);
-        op.version = appender->seen;
-        op.condition = try == CAREFUL_TRIES  ? CATENA_ALWAYS
-                       : op.version.lsn == 0 ? CATENA_IF_ABSENT
-                                             : CATENA_IF_VERSION;
-        if (status == CATENA_OK)
-            status = catena_append(cli->client, name->bucket, name->key, name->key_length, bytes,
-                                   length, &op, NULL, &info);
-        if (status == CATENA_NO_KEY) /* deleted since the look */
-            status = CATENA_CONDITION_FAILED;
-    }
+    enum catena_status status = catena_append(cli->client, name->bucket, name->key,
+                                              name->key_length, bytes, length, &op, NULL, &info);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL,
                                 "cannot append to %s/%s after %" PRIu64 " bytes of %s",

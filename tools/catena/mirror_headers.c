@@ -32,7 +32,7 @@ static size_t add_attributes(struct mirror_headers *headers, const struct attrib
         const char *user = after(attribute->name, "meta.");
         /* A class is a mere label here, and means prices and delays elsewhere. */
         bool stays_here = strcmp(attribute->name, "storage-class") == 0 ||
-                          strcmp(attribute->name, "meta." GW_USER_MIRROR) == 0;
+                          strcmp(attribute->name, "meta." META_USER_MIRROR) == 0;
         if (stays_here)
             continue;
         if (tag != NULL) {
@@ -86,7 +86,7 @@ char *mirror_headers_make(struct slice meta, uint64_t value_print,
     size_t user_bytes = add_attributes(&headers, &attributes);
     attributes_release(&attributes);
     make_stamp(&headers, value_print);
-    if (user_bytes + strlen(GW_USER_MIRROR) + strlen(headers.stamp) <= GW_USER_META_BYTES_MAX)
+    if (user_bytes + strlen(META_USER_MIRROR) + strlen(headers.stamp) <= GW_USER_META_BYTES_MAX)
         add(&headers, MIRROR_STAMP_HEADER, headers.stamp);
     headers.count = headers.texts.count;
     headers.items = cli_alloc((headers.count + 1) * sizeof *headers.items);

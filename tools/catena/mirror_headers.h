@@ -9,7 +9,7 @@
 #include "tools/shared/attributes.h"
 #include "tools/shared/s3_client.h"
 
-#define MIRROR_STAMP_HEADER "x-amz-meta-" GW_USER_MIRROR
+#define MIRROR_STAMP_HEADER "x-amz-meta-" META_USER_MIRROR
 
 struct mirror_headers {
     struct attributes texts; /* the memory of the items */

@@ -99,13 +99,6 @@ static enum cli_exit stream_up(const struct transfer *transfer, int fd, char *bu
     }
     if (exit == CLI_OK && interrupt_seen())
         exit = interrupted(transfer, "nothing was stored");
-    if (exit == CLI_OK && transfer->before_commit != NULL) {
-        status = transfer->before_commit(transfer->context, op);
-        if (status == CATENA_OK)
-            status = catena_put_stream_set_options(stream, op);
-        if (status != CATENA_OK)
-            exit = status_error(transfer, status, verb_up(transfer));
-    }
     if (exit != CLI_OK) {
         catena_put_stream_abort(stream);
         return exit;
@@ -130,13 +123,11 @@ enum cli_exit transfer_up(const struct transfer *transfer, int fd,
         exit = stream_up(transfer, fd, buffer, &whole, ret_info);
         goto out;
     }
-    enum catena_status status = transfer->before_commit == NULL
-                                    ? CATENA_OK
-                                    : transfer->before_commit(transfer->context, &whole);
-    if (status == CATENA_OK && transfer->is_append)
+    enum catena_status status;
+    if (transfer->is_append)
         status = catena_append(client, name->bucket, name->key, name->key_length, buffer, length,
                                &whole, NULL, ret_info);
-    else if (status == CATENA_OK)
+    else
         status = catena_put(client, name->bucket, name->key, name->key_length, buffer, length,
                             &whole, ret_info);
     if (status != CATENA_OK)

@@ -14,8 +14,6 @@ struct transfer {
     const char *path;                             /* the local side, for messages */
     void (*moved)(void *context, uint64_t bytes); /* told of each piece; may be NULL */
     void (*before_error)(void *context);          /* told before a line is printed; may be NULL */
-    /* Up: has the last word on the options, when all is read; may be NULL. */
-    enum catena_status (*before_commit)(void *context, struct catena_op_options *op);
     void *context;
     bool is_append;                         /* up: as one record; of no bytes nothing is made */
     const struct catena_op_options *source; /* down: which version; NULL: the newest */

@@ -50,16 +50,6 @@ bool gw_records_split(struct slice bytes, struct slice *ret_name, struct slice *
     return true;
 }
 
-bool gw_user_describes_bytes(struct slice name)
-{
-    /* Of the mount, s3fs, rclone, s3cmd and mirror. */
-    static const char *const names[] = {"mtime", "md5chksum", "s3cmd-attrs", GW_USER_MIRROR};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (slice_equal(name, slice_of_text(names[i])))
-            return true;
-    return false;
-}
-
 bool gw_tag_text_is_good(struct slice text, size_t characters_max)
 {
     static const char marks[] = " +-=._:/@";

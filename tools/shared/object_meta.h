@@ -15,25 +15,19 @@ enum { GW_TAGS_OBJECT_MAX = 10, GW_TAG_KEY_MAX = 128, GW_TAG_VALUE_MAX = 256 };
 
 enum gw_record {
     GW_RECORD_ETAG = META_RECORD_ETAG,
-    GW_RECORD_CHECKSUM = 2,                  /* kind, text */
-    GW_RECORD_USER = 3,                      /* name, NUL, value */
-    GW_RECORD_CHECKSUM_TYPE = 4,             /* only if not FULL_OBJECT */
-    GW_RECORD_TAG = META_RECORD_TAG,         /* key, NUL, value */
-    GW_RECORD_PRIVATE = META_RECORD_PRIVATE, /* no bytes */
-    GW_RECORD_CLASS = 7,                     /* only if not STANDARD */
-    GW_RECORD_SEALED = 8,                    /* sealed_meta.h */
-    GW_RECORD_PUBLIC = META_RECORD_PUBLIC,   /* no bytes */
-    GW_RECORD_PROTECTION = 10, /* of an upload alone: mode, legal hold, u64 until_ms */
-    GW_RECORD_MIRROR = 14,     /* tools/catena/mirror_cluster.c; others drop it */
-    GW_RECORD_FILE = 15,       /* tools/mount/file_meta.h; others drop it */
-    GW_RECORD_CONTENT = 16,    /* and on: the content headers, see below */
+    GW_RECORD_CHECKSUM = META_RECORD_CHECKSUM,           /* kind, text */
+    GW_RECORD_USER = META_RECORD_USER,                   /* name, NUL, value */
+    GW_RECORD_CHECKSUM_TYPE = META_RECORD_CHECKSUM_TYPE, /* only if not FULL_OBJECT */
+    GW_RECORD_TAG = META_RECORD_TAG,                     /* key, NUL, value */
+    GW_RECORD_PRIVATE = META_RECORD_PRIVATE,             /* no bytes */
+    GW_RECORD_CLASS = 7,                                 /* only if not STANDARD */
+    GW_RECORD_SEALED = 8,                                /* sealed_meta.h */
+    GW_RECORD_PUBLIC = META_RECORD_PUBLIC,               /* no bytes */
+    GW_RECORD_PROTECTION = 10,             /* of an upload alone: mode, legal hold, u64 until_ms */
+    GW_RECORD_MIRROR = META_RECORD_MIRROR, /* tools/catena/mirror_cluster.c; others drop it */
+    GW_RECORD_FILE = 15,                   /* tools/mount/file_meta.h; others drop it */
+    GW_RECORD_CONTENT = 16,                /* and on: the content headers, see below */
 };
-
-/* User metadata by which `catena mirror` knows its copies at a server of S3. */
-#define GW_USER_MIRROR "catena-source"
-/* Whether user metadata of this name is false once the value has changed. An append drops it: tools
- * would go by it, and take the object for unchanged or for damaged. */
-bool gw_user_describes_bytes(struct slice name);
 
 /* The content headers, in the order of their records. */
 enum gw_content {

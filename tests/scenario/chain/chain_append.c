@@ -257,6 +257,24 @@ START_TEST(what_would_be_misread_is_refused)
 }
 END_TEST
 
+START_TEST(metadata_stay_but_for_digests)
+{
+    static const char before[] = "S3\0\1\1\0\1e\6\0\0\3\0\7mtime\0x\3\0\6mode\0x";
+    static const char after[] = "S3\0\1\6\0\0\3\0\6mode\0x";
+    append(1);
+    send_put(
+        name, slice_of(NULL, 0),
+        (struct wire_put){.step = WIRE_PUT_RESTAMP, .meta = slice_of(before, sizeof before - 1)});
+    append(1);
+    ck_assert(slice_equal(read_back().meta, slice_of(after, sizeof after - 1)));
+    model_add("x");
+    send_put(name, slice_of_text("x"),
+             (struct wire_put){.step = WIRE_PUT_APPEND, .meta = slice_of_text("own")});
+    append(1);
+    ck_assert(slice_equal(read_back().meta, slice_of_text("own")));
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -270,6 +288,7 @@ int main(void)
         a_range_that_was_read_before_an_append_leaves_its_chunks,
         a_log_grows_while_its_chain_is_split,
         what_would_be_misread_is_refused,
+        metadata_stay_but_for_digests,
     };
     return fixture_run("chain_append", tests, ARRAY_COUNT(tests), set_up);
 }

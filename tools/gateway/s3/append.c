@@ -42,7 +42,7 @@ static void drop_stale_user_meta(struct gw_meta *object)
     size_t kept = 0;
     for (size_t i = 0; i < object->user_count; i++) {
         struct gw_user_meta entry = object->user[i];
-        if (gw_user_describes_bytes(slice_of_text(entry.name))) {
+        if (meta_user_describes_bytes(slice_of_text(entry.name))) {
             free(entry.name);
             free(entry.value);
         } else {
