@@ -46,6 +46,7 @@ function complain(text) {
     bad = 1
 }
 FNR == 1 { mine = layer(FILENAME) }
+mine == "gw_s3" && /catena_[a-z_]+\(/ { complain("the formats of S3 are pure: they know types of the library, and call nothing of it") }
 /^[ \t]*#[ \t]*include[ \t]*"/ {
     split($0, part, "\"")
     other = part[2]

@@ -49,7 +49,7 @@ plant layers tools/catena/a.c '#include "tools/bench/b.h"'
 plant layers tools/gateway/http/a.c '#include "tools/gateway/s3/route.h"'
 plant layers tools/gateway/s3/a.c '#include "tools/gateway/http/http.h"'
 plant layers tools/gateway/s3/a.c '#include "tools/gateway/gateway.h"'
-plant layers tools/gateway/s3/a.c '#include "client/include/catena.h"'
+plant layers tools/gateway/s3/a.c 'catena_close(client);'
 plant layers tools/gateway/a.c '#include <sys/socket.h>'
 plant layers base/a.c '#include "a.h"'
 # circle STATEMENT TOP GROUND [DIRECTORY]: high() calls low(), whose body is the statement; the files on each of two floors.
