@@ -43,9 +43,6 @@ bool host_start(struct host *host, const struct network *network, const char *la
 pid_t host_worker(const struct host *host);
 /* To the process, and to its worker. */
 void host_signal(struct host *host, int number);
-/* How many descriptors its worker has open, and how much memory it has mapped; 0: it has ended. */
-uint64_t host_descriptors(const struct host *host);
-uint64_t host_memory(const struct host *host);
 /* From now on it gets no more than that of `resource` (RLIMIT_...). False: it has ended.
  * *ret_former (may be NULL) is what it may have had before. */
 bool host_limit(const struct host *host, int resource, uint64_t most, uint64_t *ret_former);

@@ -2,12 +2,15 @@
 
 #include "tools/chaos/nemesis.h"
 
+/* The limit is on their numbers, so one of as many as it has would leave it every gap. */
+enum { NUMBERS = 8 };
+
 static void run(struct rig *rig)
 {
     struct host *node = rig_any_node(rig);
     uint64_t former = 0;
     node->is_expected_to_end = true;
-    bool is_limited = host_limit(node, RLIMIT_NOFILE, host_descriptors(node), &former);
+    bool is_limited = host_limit(node, RLIMIT_NOFILE, NUMBERS, &former);
     (void)rig_wait(rig, 5000000);
     rig_say(rig, "%s%s", node->name, node->pid > 0 ? "" : ", which ended");
     if (is_limited)

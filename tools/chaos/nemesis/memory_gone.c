@@ -2,16 +2,17 @@
 
 #include "tools/chaos/nemesis.h"
 
+/* Not RLIMIT_AS: malloc has reserved its addresses long before it uses them. */
 static void run(struct rig *rig)
 {
     struct host *node = rig_any_node(rig);
     uint64_t former = 0;
     node->is_expected_to_end = true;
-    bool is_limited = host_limit(node, RLIMIT_AS, host_memory(node), &former);
+    bool is_limited = host_limit(node, RLIMIT_DATA, 1, &former);
     (void)rig_wait(rig, 5000000);
     rig_say(rig, "%s%s", node->name, node->pid > 0 ? "" : ", which ended");
     if (is_limited)
-        (void)host_limit(node, RLIMIT_AS, former, NULL);
+        (void)host_limit(node, RLIMIT_DATA, former, NULL);
 }
 
 const struct nemesis nemesis_memory_gone = {
