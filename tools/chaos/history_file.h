@@ -75,7 +75,7 @@ struct faults {
     uint32_t findings_count;
     struct fault *items;
     uint32_t count;
-    char repeat[512]; /* the command; "": not known */
+    char repeat[1 << 16]; /* the command, which may name a thousand faults; "": not known */
     char notes[2048];
 };
 

@@ -53,6 +53,10 @@ static bool is_run(const struct load *load, size_t index)
 {
     const struct load_options *options = load->options;
     struct offer offer;
+    if (index < workloads_count && workloads[index]->leaves_traces &&
+        !atomic_load(&load->crew.progress->is_of_run) &&
+        strstr(options->workloads, workloads[index]->name) == NULL)
+        return false;
     return offer_get(index, &offer) && offer_is_wanted(options->workloads, offer.name) &&
            offer.level <= load->level && (!offer.needs_gateway || options->gateway[0] != '\0') &&
            (!offer.needs_command || command_is_in(options->bin, "catena"));

@@ -55,8 +55,9 @@ struct worker {
 struct workload {
     const char *name; /* the first part of its keys' names */
     const char *what;
-    uint32_t workers; /* in each client; 0: two for each chain */
-    uint32_t level;   /* of features, below which it is left out */
+    uint32_t workers;   /* in each client; 0: two for each chain */
+    uint32_t level;     /* of features, below which it is left out */
+    bool leaves_traces; /* that are hard to get rid of: on a user's cluster only if it is named */
     /* Makes its bucket, before any worker starts; NULL: it has none of its own. */
     enum catena_status (*prepare)(struct load *load);
     void (*step)(struct worker *worker);

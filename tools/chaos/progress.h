@@ -21,6 +21,7 @@ struct progress_call {
 struct progress {
     atomic_uint_fast64_t answered_us[PROGRESS_WORKERS]; /* 0: no such worker */
     /* Written by the run. */
+    atomic_bool is_of_run;         /* the cluster is thrown away afterwards */
     atomic_uint_fast64_t asked_us; /* it waits for everybody to be answered after that time */
     atomic_uint restores; /* of the masters: counts backups and their ends, so odd between them */
     atomic_uint level;    /* of features, at least: masters that elect do not tell it */

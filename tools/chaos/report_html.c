@@ -44,6 +44,7 @@ static const char style[] =
     "td,th{padding:.2em .8em .2em 0;text-align:left;border-bottom:1px solid var(--line);"
     "vertical-align:top}th{font-weight:600;color:var(--soft)}.over{color:var(--bad);"
     "font-weight:600}summary{cursor:pointer}\n"
+    ".blamed{fill:var(--bad);opacity:.4}.notes{white-space:pre-line}\n"
     ".matrix{font-size:13px}.matrix td,.matrix th{padding:.15em .5em;text-align:right;"
     "vertical-align:bottom;white-space:nowrap}.matrix "
     "tr>:first-child{text-align:left;padding-left:0}"
@@ -66,7 +67,8 @@ static void append_timeline(struct text *out, const struct verdict *verdict,
                     keys[i][0], keys[i][1]);
     if (faults->count > 0)
         text_append(out, "<span><svg viewBox=\"0 0 10 10\" aria-hidden=\"true\"><rect "
-                         "class=\"fault\" width=\"10\" height=\"10\"/></svg> a fault</span>");
+                         "class=\"fault\" width=\"10\" height=\"10\"/></svg> a fault; red if a "
+                         "promise broke</span>");
     text_append(out, "</p>\n");
     report_timeline_svg(verdict, faults, out);
 }
@@ -202,7 +204,7 @@ void report_html(const struct verdict *verdict, const struct faults *faults, str
         text_append(out, "</pre>\n");
     }
     if (faults->notes[0] != '\0') {
-        text_append(out, "<p>");
+        text_append(out, "<p class=\"notes\">");
         report_escape(out, faults->notes);
         text_append(out, "</p>\n");
     }

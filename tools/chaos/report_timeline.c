@@ -17,7 +17,7 @@ enum {
     TOP = 34,
     ROW_HEIGHT = 4,
     NAMED_MAX = 12,    /* faults with names over them; more of them get numbers */
-    NUMBERED_MAX = 60, /* and more than that neither: the names still show when pointed at */
+    NUMBER_WIDTH = 26, /* one that has no room is left out: its name shows when pointed at */
 };
 
 enum mark { MARK_ANSWERED, MARK_REFUSED, MARK_FAILED, MARK_UNKNOWN, MARKS };
@@ -89,8 +89,10 @@ static double x_of(uint32_t column)
     return LEFT + (double)column * (WIDTH - LEFT - 8) / COLUMNS;
 }
 
-static void draw_faults(const struct faults *faults, const struct span *span, struct text *out)
+static void draw_faults(const struct verdict *verdict, const struct faults *faults,
+                        const struct span *span, struct text *out)
 {
+    double taken[2] = {0, 0}; /* how far each line of labels is */
     for (uint32_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->items[i];
         double from = x_of(column_of(span, fault->begin_us, COLUMNS));
@@ -100,12 +102,14 @@ static void draw_faults(const struct faults *faults, const struct span *span, st
         text_append(out, " ");
         report_escape(out, fault->detail);
         text_append(out,
-                    "</title><rect class=\"fault\" x=\"%.1f\" y=\"%d\" width=\"%.1f\" "
+                    "</title><rect class=\"fault%s\" x=\"%.1f\" y=\"%d\" width=\"%.1f\" "
                     "height=\"%d\"/>",
-                    from, TOP, to - from, ROWS * ROW_HEIGHT);
-        if (faults->count <= NUMBERED_MAX) {
+                    verdict->outages[i].is_any_broken ? " blamed" : "", from, TOP, to - from,
+                    ROWS * ROW_HEIGHT);
+        if (from >= taken[i % 2]) {
+            taken[i % 2] = from + NUMBER_WIDTH;
             /* Neighbours on two lines: they do not run into each other. */
-            bool is_late = from > WIDTH * 0.85;
+            bool is_late = faults->count <= NAMED_MAX && from > WIDTH * 0.85;
             text_append(out, "<text x=\"%.1f\" y=\"%d\"%s>%u", is_late ? to : from,
                         TOP - 4 - (int)(i % 2) * 13, is_late ? " text-anchor=\"end\"" : "", i + 1);
             if (faults->count <= NAMED_MAX) {
@@ -169,7 +173,7 @@ void report_timeline_svg(const struct verdict *verdict, const struct faults *fau
                 "<div class=\"wide\"><svg viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"Faults "
                 "over time, and how long each operation took\">\n",
                 WIDTH, TOP + ROWS * ROW_HEIGHT + 22);
-    draw_faults(faults, &span, out);
+    draw_faults(verdict, faults, &span, out);
     draw_axes(&span, out);
     draw_marks(verdict->book, &span, out);
     text_append(out, "</svg></div>\n");

@@ -141,6 +141,9 @@ bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name);
  * "HOST was not `what`". False then, and when the run is to end. */
 bool rig_insist(struct rig *rig, bool (*attempt)(struct rig *rig, const struct host *host),
                 const struct host *host, const char *what);
+/* For orders whose answer was lost: the masters say that it is one of the cluster, or that it is
+ * none. */
+bool rig_lists(struct rig *rig, const struct host *host, bool as_member);
 /* Until it has no chain left. */
 bool rig_drain(struct rig *rig, const struct host *node);
 /* The node is lost and the masters forget it; a new one takes its number, and gets chains. */

@@ -68,10 +68,12 @@ static void start_client(struct rig *rig, struct host *host, const char *history
     (void)text_format(seed, sizeof seed, "--seed=%llu",
                       (unsigned long long)(prng_next(&rig->prng) >> 16));
     rig->progress[host->id - 1] = progress_open(progress);
-    if (rig->progress[host->id - 1] == NULL)
+    if (rig->progress[host->id - 1] == NULL) {
         rig_give_up(rig, "the file for a client's progress cannot be made");
-    else
-        atomic_store(&rig->progress[host->id - 1]->level, rig->level);
+        return;
+    }
+    atomic_store(&rig->progress[host->id - 1]->is_of_run, true);
+    atomic_store(&rig->progress[host->id - 1]->level, rig->level);
     const char *const arguments[] = {program,     "load",  "--masters",   rig->masters,
                                      "--history", history, "--progress",  progress,
                                      "--gateway", url,     "--workloads", wanted,

@@ -29,13 +29,14 @@ static bool add(struct rig *rig, const struct host *master)
 {
     char address[ADDRESS_BYTES];
     network_address(&rig->network, master->index, address);
-    return catena_admin_master_add(rig->client, master->id, address) == CATENA_OK;
+    return catena_admin_master_add(rig->client, master->id, address) == CATENA_OK ||
+           rig_lists(rig, master, true);
 }
 
 static bool forget(struct rig *rig, const struct host *master)
 {
-    enum catena_status status = catena_admin_master_remove(rig->client, master->id);
-    return status == CATENA_OK || status == CATENA_NO_KEY; /* the first answer was lost */
+    return catena_admin_master_remove(rig->client, master->id) == CATENA_OK ||
+           rig_lists(rig, master, false);
 }
 
 static void join(struct rig *rig, struct host *master)

@@ -24,6 +24,23 @@ bool rig_insist(struct rig *rig, bool (*attempt)(struct rig *rig, const struct h
                       what);
 }
 
+bool rig_lists(struct rig *rig, const struct host *host, bool as_member)
+{
+    struct catena_cluster *cluster = NULL;
+    bool is_member = false;
+    bool has_leader = false;
+    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+        return false;
+    for (size_t i = 0; i < cluster->master_count; i++) {
+        has_leader |= cluster->masters[i].is_leader;
+        is_member |= host->kind == HOST_MASTER && cluster->masters[i].master == host->id;
+    }
+    for (size_t i = 0; i < cluster->node_count; i++)
+        is_member |= host->kind == HOST_NODE && cluster->nodes[i].node == host->id;
+    catena_cluster_free(cluster);
+    return has_leader && is_member == as_member;
+}
+
 /* In how many chains it is a whole member; -1: nobody says. */
 static int count_chains(struct rig *rig, const struct host *node)
 {
@@ -67,8 +84,8 @@ bool rig_drain(struct rig *rig, const struct host *node)
 
 static bool forget(struct rig *rig, const struct host *node)
 {
-    enum catena_status status = catena_admin_node_remove(rig->client, node->id);
-    return status == CATENA_OK || status == CATENA_NO_KEY; /* the first answer was lost */
+    return catena_admin_node_remove(rig->client, node->id) == CATENA_OK ||
+           rig_lists(rig, node, false);
 }
 
 static bool has_chains(struct rig *rig, const struct host *node)
@@ -76,7 +93,7 @@ static bool has_chains(struct rig *rig, const struct host *node)
     return count_chains(rig, node) > 0;
 }
 
-static bool is_spare(struct rig *rig, const struct host *node)
+static bool is_all_there(struct rig *rig, const struct host *node)
 {
     struct text why;
     (void)node;
@@ -89,7 +106,7 @@ static bool is_spare(struct rig *rig, const struct host *node)
 void rig_replace_node(struct rig *rig, struct host *node)
 {
     rig_strike_beside(rig); /* it might lose the disks that are left */
-    (void)rig_insist(rig, is_spare, node, "in a whole cluster");
+    (void)rig_insist(rig, is_all_there, node, "in a whole cluster");
     rig_take_away(rig, node);
     bool is_forgotten = rig_insist(rig, forget, node, "removed");
     node->is_taken_away = false;

@@ -29,6 +29,11 @@ static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
 
 static bool cluster_is_whole(const struct catena_cluster *cluster, struct text *why)
 {
+    if (cluster->master_count != RIG_MASTERS || cluster->node_count != RIG_NODES) {
+        text_append(why, "there are %zu masters and %zu nodes", cluster->master_count,
+                    cluster->node_count);
+        return false;
+    }
     for (size_t i = 0; i < cluster->master_count; i++) {
         if (!cluster->masters[i].is_reachable) {
             text_append(why, "master-%u does not answer", cluster->masters[i].master);

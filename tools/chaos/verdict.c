@@ -71,6 +71,7 @@ static void date(struct verdict *verdict, const struct faults *faults,
     const struct fault *fault = &faults->items[begun - 1];
     text_append(why, ", %.1f s after the start of fault %u, %s",
                 (double)(at_us - fault->begin_us) / 1e6, begun, fault->name);
+    verdict->outages[begun - 1].is_any_broken = true;
     if (group != NULL)
         verdict->outages[begun - 1].is_broken[group - verdict->groups] = true;
 }
@@ -171,12 +172,14 @@ static void measure(struct verdict *verdict, const struct book *book, const stru
     if (fault->whole_us == 0 ||
         fault->whole_us - fault->end_us > VERDICT_WHOLE_PATIENCE * outage->whole_limit_us) {
         verdict->broken[PROMISE_WHOLE]++;
+        outage->is_any_broken = true;
         verdict_blame(verdict, "%s (%s): the cluster did not become whole again in time",
                       fault->name, fault->detail);
     }
     if (outage->read_us > outage->read_limit_us + PATIENCE_US ||
         outage->write_us > outage->write_limit_us + PATIENCE_US) {
         verdict->broken[PROMISE_ANSWERED]++;
+        outage->is_any_broken = true;
         verdict_blame(
             verdict, "%s (%s): users waited for %.1f s", fault->name, fault->detail,
             (double)(outage->read_us > outage->write_us ? outage->read_us : outage->write_us) /

@@ -16,6 +16,7 @@ struct outage {
     uint64_t write_us;
     uint64_t longest_us[VERDICT_GROUPS]; /* the longest wait in each group */
     bool is_broken[VERDICT_GROUPS];      /* it was first seen before the next fault began */
+    bool is_any_broken;                  /* also a promise of no workload */
     uint64_t read_limit_us;              /* 0: none */
     uint64_t write_limit_us;
     uint64_t whole_limit_us;

@@ -11,9 +11,8 @@ enum {
     REVOKED_KEPT = 4, /* tried again and again: a restart might bring one back */
 };
 
-static const char secret[] = "secret-of-a-key-that-is-revoked";
-
 /* Of the only worker. */
+static char secret[CREDENTIAL_BYTES_MAX + 1]; /* of all its keys: what the first one was given */
 static struct own {
     unsigned restores;
     char id[LOAD_KEY_BYTES]; /* of the key in use; "": none */
@@ -65,6 +64,8 @@ static void create(struct worker *worker)
     if (catena_access_key_create(worker->load->client, own.id, secret, &grant, 1, &key) !=
         CATENA_OK)
         own.id[0] = '\0';
+    else if (secret[0] == '\0')
+        (void)text_format(secret, sizeof secret, "%s", key.secret);
     catena_access_key_release(&key);
 }
 
@@ -114,5 +115,6 @@ const struct workload work_keys = {
     .name = OFFER_S3 "key",
     .what = "access keys are made, used and revoked: a revoked one opens nothing",
     .workers = 1,
+    .leaves_traces = true,
     .step = step,
 };

@@ -142,6 +142,7 @@ const struct workload work_retention = {
     .name = "retain",
     .what = "object lock: no version that is retained or held can be removed or freed earlier",
     .workers = 1,
+    .leaves_traces = true,
     .level = FEATURES_OBJECT_LOCK,
     .prepare = prepare,
     .step = step,

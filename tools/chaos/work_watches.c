@@ -13,8 +13,8 @@ enum {
     KEYS = 10,
     BYTES_MAX = 200,
     REST_US = 100000,
-    LISTEN_ONCE_IN = 8,
-    AGAIN_ONCE_IN = 5,
+    LISTEN_ONCE_IN = 24,
+    AGAIN_ONCE_IN = 3,
     WAIT_MS = 50
 };
 

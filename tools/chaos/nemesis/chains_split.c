@@ -32,6 +32,8 @@ static void run(struct rig *rig)
         if (!rig_wait(rig, TICK_US))
             break;
     }
+    (void)rig_expect(rig, PROMISE_ORDERS, rig->is_pair || count_chains(rig) > before,
+                     "no chain was split within a minute");
     rig_say(rig, "%zu to %zu", before, count_chains(rig));
 }
 

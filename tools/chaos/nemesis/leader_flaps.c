@@ -3,8 +3,10 @@
 static void run(struct rig *rig)
 {
     rig_say(rig, "all masters");
-    for (uint32_t i = 0; i < 10 && rig_wait(rig, prng_below(&rig->prng, 600000)); i++)
+    for (uint32_t i = 0; i < 10 && rig_wait(rig, prng_below(&rig->prng, 600000)); i++) {
+        rig_start_missing(rig);
         (void)catena_admin_transfer_leader(rig->client, rig_leader(rig)->id % RIG_MASTERS + 1);
+    }
 }
 
 const struct nemesis nemesis_leader_flaps = {
