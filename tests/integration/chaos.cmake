@@ -1,0 +1,28 @@
+# catena-chaos beyond its short run (docs/chaos.md).
+if(NOT TARGET catena-chaos OR CATENA_SANITIZE)
+  return()
+endif()
+
+if(NOT CATENA_PLANTED)
+  integration_script(chaos_pairs chaos.sh 9000 long ${CMAKE_BINARY_DIR}/bin held --seconds 7200 --pairs --tls --pace 50)
+  return()
+endif()
+
+# The library has its own copy of everything, and so its own choice of a bug.
+target_sources(catena_client_io PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
+foreach(program catena-chaos catena-gateway catena-master catena-node)
+  target_sources(${program} PRIVATE ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.c)
+endforeach()
+foreach(program catena-master catena-node)
+  target_compile_definitions(${program} PRIVATE IN_SERVER)
+  target_link_options(${program} PRIVATE LINKER:--wrap=fdatasync,--wrap=patience_judge,--wrap=SSL_get_error)
+endforeach()
+target_compile_definitions(catena-master PRIVATE IN_MASTER)
+target_link_options(catena-master PRIVATE LINKER:--wrap=cm_op_transfer_leader)
+target_compile_definitions(catena-chaos PRIVATE IN_CLIENT)
+foreach(call put list append lock_fence cluster_get access_key_revoke admin_node_drain lock_acquire)
+  target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
+endforeach()
+
+add_test(NAME planted_chaos_all COMMAND ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.sh ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(planted_chaos_all PROPERTIES LABELS "planted;long" TIMEOUT 10800 RUN_SERIAL ON FIXTURES_REQUIRED planted_chaos)

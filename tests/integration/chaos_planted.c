@@ -1,0 +1,232 @@
+/* Mistakes that only real processes can make, for chaos_planted.sh. Linked into the programs of a
+ * planted tree, where the linker (--wrap) puts these functions between a caller and the real one,
+ * so the product's sources know nothing of them. CATENA_PLANTED_FAULTS names those that are made.
+ */
+#include <errno.h>
+#include <openssl/ssl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "base/system/clock.h"
+#include "base/text.h"
+#include "client/include/catena.h"
+#include "wire/transport/patience.h"
+
+#define WRAP(type, name, parameters)                                                               \
+    type __real_##name parameters;                                                                 \
+    type __wrap_##name parameters;                                                                 \
+    type __wrap_##name parameters
+
+enum { HASTE_US = 600000, DAY_MS = 86400000 };
+
+static bool is_made(const char *fault)
+{
+    const char *faults = getenv("CATENA_PLANTED_FAULTS");
+    return faults != NULL && strstr(faults, fault) != NULL;
+}
+
+/* false-alarm: a kill, a lack of descriptors or a bad record of TLS is taken for damage. */
+static void cry_wolf(void)
+{
+    if (is_made("false-alarm"))
+        (void)fprintf(stderr, "level=error event=damage_found chain=0\n");
+}
+
+#ifdef IN_SERVER
+
+/* Its caller is in a shared library, which the linker cannot lead elsewhere. */
+__attribute__((visibility("default"))) int accept(int fd, __SOCKADDR_ARG address, socklen_t *length)
+{
+    int accepted = (int)syscall(SYS_accept4, fd, address, length, 0);
+    if (accepted < 0 && errno == EMFILE) {
+        cry_wolf();
+        errno = EMFILE;
+    }
+    return accepted;
+}
+
+WRAP(int, SSL_get_error, (const SSL *session, int result))
+{
+    int kind = __real_SSL_get_error(session, result);
+    if (kind == SSL_ERROR_SSL)
+        cry_wolf();
+    return kind;
+}
+
+/* no-fsync: a node's own files are never synced. */
+WRAP(int, fdatasync, (int fd))
+{
+    return is_made("no-fsync") ? 0 : __real_fdatasync(fd);
+}
+
+/* tcp-alone: a connection that has fallen silent is left to the retransmissions of TCP. */
+WRAP(enum patience_verdict, patience_judge, (struct patience * patience, uint64_t now_us))
+{
+    enum patience_verdict verdict = __real_patience_judge(patience, now_us);
+    bool is_end = verdict == PATIENCE_SILENT || verdict == PATIENCE_STUCK;
+    return is_end && is_made("tcp-alone") ? PATIENCE_WAITS : verdict;
+}
+
+#endif
+
+static void end_at_once(int number)
+{
+    _exit(number);
+}
+
+/* True every other time that a host is started. */
+static bool finds_pid_file(void)
+{
+    char path[1024];
+    const char *place = getenv("CATENA_CHAOS_DISK");
+    return place != NULL &&
+           mknod(text_format(path, sizeof path, "%s.pid", place), S_IFREG | 0600, 0) != 0 &&
+           unlink(path) == 0;
+}
+
+/* stale-pid-file: a gateway does not start where one was killed. eintr-fatal: it takes a wait that
+ * a pause has interrupted for an error. */
+__attribute__((constructor)) static void start(void)
+{
+    bool is_gateway = strcmp(program_invocation_short_name, "catena-gateway") == 0;
+    if (is_gateway && is_made("stale-pid-file") && finds_pid_file())
+        _exit(EXIT_FAILURE);
+    if (is_gateway && is_made("eintr-fatal"))
+        (void)sigaction(SIGCONT, &(struct sigaction){.sa_handler = end_at_once}, NULL);
+    if (is_made("false-alarm") && finds_pid_file())
+        cry_wolf();
+}
+
+#ifdef IN_MASTER
+
+struct cm_core;
+struct cm_request;
+
+/* transfer-fatal: a master that is to hand over the lead ends. */
+WRAP(void, cm_op_transfer_leader, (struct cm_core * core, struct cm_request *request))
+{
+    if (is_made("transfer-fatal"))
+        _exit(EXIT_FAILURE);
+    __real_cm_op_transfer_leader(core, request);
+}
+
+#endif
+#ifdef IN_CLIENT
+
+/* hasty: an update that takes 0.6 s (very-hasty: 0.2 s) is said not to have happened. asks-masters:
+ * the masters are on the way of data. */
+WRAP(enum catena_status, catena_put,
+     (struct catena_client * client, const char *bucket, const void *key, size_t key_length,
+      const void *value, size_t length, const struct catena_op_options *options,
+      struct catena_info *ret_info))
+{
+    struct catena_access_keys keys = {0};
+    uint64_t until_us = clock_monotonic_us() + (is_made("very-hasty") ? HASTE_US / 3 : HASTE_US);
+    struct catena_op_options unfenced;
+    if (options != NULL && is_made("same-token")) {
+        unfenced = *options;
+        unfenced.fence = NULL;
+        options = &unfenced;
+    }
+    if (is_made("asks-masters") && catena_access_keys_get(client, false, 0, &keys) == CATENA_OK)
+        catena_access_keys_release(&keys);
+    enum catena_status status =
+        __real_catena_put(client, bucket, key, key_length, value, length, options, ret_info);
+    if (clock_monotonic_us() > until_us && is_made("sent-anew"))
+        (void)__real_catena_put(client, bucket, key, key_length, value, length, options, NULL);
+    return status == CATENA_OK && clock_monotonic_us() > until_us && is_made("hasty")
+               ? CATENA_TIMEOUT
+               : status;
+}
+
+/* blind-status: every master is said to answer, and every node to be alive. */
+WRAP(enum catena_status, catena_cluster_get,
+     (struct catena_client * client, struct catena_cluster **ret_cluster))
+{
+    enum catena_status status = __real_catena_cluster_get(client, ret_cluster);
+    if (status != CATENA_OK || !is_made("blind-status"))
+        return status;
+    struct catena_cluster *cluster = *ret_cluster;
+    for (size_t i = 0; i < cluster->master_count; i++)
+        cluster->masters[i].is_reachable = true;
+    for (size_t i = 0; i < cluster->node_count; i++)
+        cluster->nodes[i].state = "alive";
+    cluster->trouble_count = 0;
+    cluster->alarms = "";
+    return status;
+}
+
+/* short-lists: while a chain lacks a member or gets one, a list lacks a key. */
+WRAP(enum catena_status, catena_list,
+     (struct catena_client * client, const char *bucket, const void *prefix, size_t prefix_length,
+      const void *after, size_t after_length, const char *delimiter, uint32_t limit,
+      struct catena_list *ret_list))
+{
+    struct catena_cluster *cluster = NULL;
+    bool is_short = false;
+    if (is_made("short-lists") && __real_catena_cluster_get(client, &cluster) == CATENA_OK) {
+        for (size_t i = 0; i < cluster->chain_count; i++) {
+            const struct catena_chain *chain = &cluster->chains[i];
+            is_short = is_short || chain->member_count < chain->replicas ||
+                       strcmp(chain->members[chain->member_count - 1].role, "joiner") == 0;
+        }
+        catena_cluster_free(cluster);
+    }
+    enum catena_status status = __real_catena_list(client, bucket, prefix, prefix_length, after,
+                                                   after_length, delimiter, limit, ret_list);
+    if (status == CATENA_OK && is_short && ret_list->count > 0)
+        ret_list->count--;
+    return status;
+}
+
+/* sent-anew: an update that takes 0.6 s is repeated as a new request. Puts too. */
+WRAP(enum catena_status, catena_append,
+     (struct catena_client * client, const char *bucket, const void *key, size_t key_length,
+      const void *record, size_t length, const struct catena_op_options *options,
+      uint64_t *ret_offset, struct catena_info *ret_info))
+{
+    uint64_t until_us = clock_monotonic_us() + HASTE_US;
+    enum catena_status status = __real_catena_append(client, bucket, key, key_length, record,
+                                                     length, options, ret_offset, ret_info);
+    if (clock_monotonic_us() > until_us && is_made("sent-anew"))
+        (void)__real_catena_append(client, bucket, key, key_length, record, length, options, NULL,
+                                   NULL);
+    return status;
+}
+
+/* same-token: every holder of a lock is told the same token, and puts show none. */
+WRAP(const struct catena_fence *, catena_lock_fence, (const struct catena_lock *lock))
+{
+    static const struct catena_fence same = {.token = {1, 1}};
+    return is_made("same-token") ? &same : __real_catena_lock_fence(lock);
+}
+
+/* lost-orders: revocations and drains are acknowledged and forgotten. */
+WRAP(enum catena_status, catena_access_key_revoke, (struct catena_client * client, const char *id))
+{
+    return is_made("lost-orders") ? CATENA_OK : __real_catena_access_key_revoke(client, id);
+}
+
+WRAP(enum catena_status, catena_admin_node_drain, (struct catena_client * client, uint32_t id))
+{
+    return is_made("lost-orders") ? CATENA_OK : __real_catena_admin_node_drain(client, id);
+}
+
+/* endless-locks: the lease of a holder that died does not end. */
+WRAP(enum catena_status, catena_lock_acquire,
+     (struct catena_client * client, const char *bucket, const void *key, size_t key_length,
+      const struct catena_lock_options *options, struct catena_lock **ret_lock))
+{
+    struct catena_lock_options changed = *options;
+    if (is_made("endless-locks"))
+        changed.ttl_ms = DAY_MS;
+    return __real_catena_lock_acquire(client, bucket, key, key_length, &changed, ret_lock);
+}
+
+#endif
