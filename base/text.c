@@ -112,6 +112,13 @@ static size_t utf8_sequence_length(struct slice bytes)
 
 bool utf8_is_valid(struct slice bytes)
 {
+    /* Every key is checked, and most are ASCII: eight bytes at a time. */
+    for (uint64_t word; bytes.length >= sizeof word;) {
+        memcpy(&word, bytes.data, sizeof word);
+        if ((word & UINT64_C(0x8080808080808080)) != 0)
+            break;
+        bytes = slice_of(bytes.data + sizeof word, bytes.length - sizeof word);
+    }
     while (bytes.length > 0) {
         size_t length = utf8_sequence_length(bytes);
         if (length == 0)

@@ -173,8 +173,26 @@ static enum err next_item(struct decoder *decoder, struct item *ret_item)
     return ERR_OK;
 }
 
-static enum err next_of_kind(struct decoder *decoder, enum item_kind kind, struct item *ret_item)
+/* Most numbers and counts are below 24, and lie in their item's first byte (RFC 8949, 3). */
+static inline bool next_is_small(struct decoder *decoder, enum item_kind kind,
+                                 struct item *ret_item)
 {
+    if ((kind != ITEM_NUMBER && kind != ITEM_ARRAY) || decoder->left.length == 0)
+        return false;
+    unsigned number = decoder->left.data[0] ^ (kind == ITEM_ARRAY ? 0x80u : 0u);
+    if (number >= 24)
+        return false;
+    ret_item->kind = kind;
+    ret_item->number = number;
+    decoder->left = slice_of(decoder->left.data + 1, decoder->left.length - 1);
+    return true;
+}
+
+static inline enum err next_of_kind(struct decoder *decoder, enum item_kind kind,
+                                    struct item *ret_item)
+{
+    if (next_is_small(decoder, kind, ret_item))
+        return ERR_OK;
     enum err err = next_item(decoder, ret_item);
     if (err != ERR_OK)
         return err;

@@ -72,6 +72,7 @@ START_TEST(well_formed_utf8_is_accepted)
     static const char *const good[] = {
         "",
         "plain",
+        "fifteen bytes, \xc2\x80 across two words",
         "\xc2\x80",
         "\xdf\xbf",
         "\xe0\xa0\x80",
@@ -91,6 +92,7 @@ START_TEST(malformed_utf8_is_refused)
 {
     static const char *const bad[] = {
         "\x80", /* continuation alone */
+        "fifteen bytes, \x80",
         "\xc0\x80",
         "\xc1\xbf",     /* overlong */
         "\xe0\x9f\xbf", /* overlong */
