@@ -107,7 +107,7 @@ endif()
 # Real hosts, real faults (docs/chaos.md). The short run takes a minute; what is judged does not depend on the machine's load.
 if(TARGET catena-chaos AND NOT CATENA_SANITIZE)
   set(bin ${CMAKE_BINARY_DIR}/bin)
-  integration_script(chaos chaos.sh 400 ${bin} held --seed 1 --only kill-worker,kill-host,cut-link,pause-long,kill-all,kill-leader)
+  integration_script(chaos chaos.sh 400 ${bin} held --seed 1 --pace 25 --only kill-worker,kill-host,cut-link,pause-long,kill-all,kill-leader)
   integration_script(chaos_long chaos.sh 5000 long ${bin} held --seconds 3600)
   integration_script(chaos_gateway chaos_gateway.sh 200 ${bin})
   # A server of S3 that breaks promises; a fault that is not noticed is a judge that cannot fail.
