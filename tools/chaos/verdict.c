@@ -124,7 +124,7 @@ static void judge_pages(struct verdict *verdict, struct book *book, const struct
         text_append(&why, " (%s)", judgement_text(judgement));
         if (group->bad++ < DATED_MAX && judgement != JUDGED_TOO_HARD && faults->count > 0)
             date(verdict, faults, group, page_broken_us(page), &why);
-        if (told++ < VERDICT_WHYS_MAX)
+        if (told++ < VERDICT_WHYS_MAX || verdict->faults_of[judgement] == 1)
             verdict_blame(verdict, "%s", text_cstr(&why));
     }
     text_release(&why);
