@@ -249,7 +249,7 @@ static void on_sent(void *argument)
             conn_end(conn, err_of_nng(result), text_of_nng(result));
         else if (has_more(conn))
             send_more(conn);
-        else if (conn->state == CONN_LINGER)
+        else if (conn->state == CONN_LINGER && !conn->lingers_on)
             conn_end(conn, ERR_OK, "");
     }
     notice_room(conn);
@@ -341,6 +341,10 @@ void conn_end_after_sending(struct conn *conn, enum err err, const char *text)
         return;
     }
     report_end(conn, err, text);
+    /* A certificate is refused before its holder's hello is read. Closing then would answer with a
+     * reset, and nng tells the peer of that instead of the reason that came before it. */
+    conn->lingers_on =
+        conn->state == CONN_HELLO && conn->channel != NULL && !conn->is_dialed && !conn->is_surplus;
     conn->state = CONN_LINGER;
     conn->patience.phase = PATIENCE_LINGER;
     conn->patience.since_us = transport_now_us(conn->transport);

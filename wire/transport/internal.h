@@ -67,6 +67,7 @@ struct conn {
     bool is_of_server; /* a node or master is at the other end */
     bool is_unheard;   /* the first byte that arrives tells whether it speaks TLS */
     bool hears_first;  /* accepted, and the peer's hello decides whether it gets ours */
+    bool lingers_on;   /* in LINGER also when all is sent, until the time is over */
     nng_stream *stream;
     nng_aio *receiving;
     nng_aio *sending;

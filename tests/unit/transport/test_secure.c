@@ -1,8 +1,10 @@
 /* Transports with certificates, on loopback, against each other and against plain ones. */
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/text.h"
+#include "base/tls/channel.h"
 #include "harness.h"
 #include "tests/unit/tls/certificates.h"
 
@@ -285,6 +287,39 @@ START_TEST(revoked_certificate_ends_its_connections_and_gets_no_others)
 }
 END_TEST
 
+static void send_pending(int fd, struct channel *channel)
+{
+    uint8_t *bytes;
+    size_t length = channel_pending(channel, &bytes);
+    harness_raw_send(fd, bytes, length);
+    channel_sent(channel, length);
+}
+
+/* The peer's hello may be on its way, and a socket that is closed answers it with a reset. */
+START_TEST(who_is_refused_after_its_handshake_has_time_to_read_why)
+{
+    char address[64];
+    struct transport_options options = options_of(node_1, 1);
+    struct transport *server = harness_listening(&options, address);
+    tell_revoked(node_1, node_2, 5);
+    double since = harness_seconds();
+    struct channel *channel = channel_new(node_2, true);
+    int fd = harness_raw_connect(address);
+    for (uint8_t byte; channel_read(channel, &byte, 1) == 0;) {
+        size_t size;
+        send_pending(fd, channel);
+        uint8_t *space = channel_space(channel, &size);
+        ssize_t got = recv(fd, space, size, 0);
+        ck_assert_int_gt(got, 0);
+        channel_received(channel, (size_t)got);
+    }
+    harness_raw_expect_end(fd, server);
+    ck_assert_double_gt(harness_seconds() - since, 0.5);
+    channel_free(channel);
+    transport_free(server);
+}
+END_TEST
+
 START_TEST(cluster_that_speaks_tls_only_overrules_each_process)
 {
     char address[64];
@@ -339,6 +374,7 @@ int main(void)
     tcase_add_test(tcase, dates_count_on_both_sides);
     tcase_add_test(tcase, only_masters_and_nodes_are_servers);
     tcase_add_test(tcase, plain_connection_ends_when_only_tls_may_go_on);
+    tcase_add_test(tcase, who_is_refused_after_its_handshake_has_time_to_read_why);
     tcase_add_test(tcase, revoked_certificate_ends_its_connections_and_gets_no_others);
     tcase_add_test(tcase, cluster_that_speaks_tls_only_overrules_each_process);
     tcase_add_test(tcase, garbage_after_the_first_byte_ends_the_connection);
