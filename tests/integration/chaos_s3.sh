@@ -32,8 +32,6 @@ for one in "$@"; do
     at=$((at + 1))
     wanted=$([ "$verdict" = held ] || [ "$fault" = no-conditions ] && echo 0 || echo 1)
     [ "$verdict" != held ] || verdict="All promises held"
-    # A lost write is missing only if chance hits the one write of a key that nobody deletes; else an older value is read.
-    [ "$fault" != lost-write ] || verdict+=$'\nnot linearizable'
     if [ "$status" -ne "$wanted" ] || ! grep -F -- "$verdict" "$work/$fault.out" >/dev/null; then
         echo "FAILED: $fault: exit status $status, and \"$verdict\" is wanted with $wanted"
         tail -n 30 "$work/$fault.out" "$work/$fault.log"

@@ -87,7 +87,9 @@ class Handler(BaseHTTPRequestHandler):
             return self.refuse, 404, "NoSuchKey"
         if fault != "no-conditions" and wanted and wanted != etag(there) and not now_and_then("lost-swap", 3):
             return self.refuse, 412, "PreconditionFailed"
-        if not now_and_then("lost-write", 20):
+        # Only a key that nobody deletes can be called missing, and chance may spare all of them.
+        is_always_lost = fault == "lost-write" and "swap-" in key
+        if not is_always_lost and not now_and_then("lost-write", 20):
             former[key] = there
             objects[key] = body
         return self.answer, 200, b"", etag(body)

@@ -25,15 +25,18 @@ def begin(text):
 section("places")
 expect("create", client.request("PUT", "places"), 200)
 expect("put", client.request("PUT", "places", "k", body=b"value"), 200)
+# The forms first: a PUT has a stranger's place until it is denied, and a form that comes in that moment finds none.
+for _ in range(40):
+    begin("POST /places HTTP/1.1\r\nHost: h\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: 100000\r\n\r\n--b\r\n")
+expect("a new connection is served behind them", Client(sys.argv[1], "AKIATEST", SECRET).request("GET", "places", "k"), 200)
 for _ in range(40):
     begin("PUT /places/x HTTP/1.1\r\nHost: h\r\nContent-Length: 8000000\r\n\r\n")
-    begin("POST /places HTTP/1.1\r\nHost: h\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: 100000\r\n\r\n--b\r\n")
 for _ in range(10):
     expect("who has a key is served", client.request("GET", "places", "k"), 200)
     expect("and writes", client.request("PUT", "places", "k", body=b"value"), 200)
 # Three forms have places, whichever the gateway looked at first; who has none hears it when it has sent all.
 answers = []
-for form in opened[1::2]:
+for form in opened[:40]:
     form.settimeout(20)
     form.shutdown(socket.SHUT_WR)
     answers.append(form.recv(1000))
