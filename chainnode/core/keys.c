@@ -24,7 +24,8 @@ bool cn_is_split_so(const struct cn_core *core, const struct cn_chain *chain, ui
     uint32_t founded = cn_chains_founded(core);
     if (chain->row.splits == 0 || PLANTED(R50_OTHER_KEYS_TAKEN))
         return true;
-    return founded != 0 && chain_count >= founded && chain_count > chain->id &&
+    return founded != 0 && chain_count >= founded && chain_count <= BOUND_CHAINS &&
+           chain_count > chain->id &&
            pl_splits(founded, chain_count, chain->id) == chain->row.splits;
 }
 

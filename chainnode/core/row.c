@@ -252,6 +252,13 @@ static bool is_next_page(const struct cn_core *core, const struct wire_config *c
     return first->version == config->version && first->from_version == config->from_version;
 }
 
+/* Placement asserts this of the numbers that it is given (R50). */
+static bool are_counts_sane(const struct wire_config *config)
+{
+    return config->chain_count <= BOUND_CHAINS && config->chains_wanted <= BOUND_CHAINS &&
+           config->chains_founded <= config->chain_count;
+}
+
 /* Those that a complete map does not change: peers may have told newer ones (R5). */
 static void store_rows(struct cn_core *core)
 {
@@ -272,7 +279,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
 {
     const struct wire_config *config = &message->u.config;
     bool is_delta = config->from_version != 0;
-    if (!uuid_equal(&config->cluster, &core->options.cluster) ||
+    if (!uuid_equal(&config->cluster, &core->options.cluster) || !are_counts_sane(config) ||
         config->version <= core->map_version || config->from_version > core->map_version ||
         cn_is_of_former_masters(core, config->version)) {
         core->dropped++;
