@@ -22,6 +22,8 @@ static const struct {
     {"event=store_write_failed ",
      "disk-sync-error disk-full disk-rots memory-gone descriptors-gone"},
     {"event=flush_failed ", "disk-sync-error disk-full disk-rots memory-gone descriptors-gone"},
+    {"are the clocks right?",
+     "clocks-jump"}, /* of a certificate; before the next, which fits too */
     {"event=connections_refused ", "descriptors-gone new-certificates corrupt-packets"},
     {"event=chain-halted ", "disk-lies"},
     {"event=histories-differ ", "disk-lies"},

@@ -31,6 +31,16 @@ START_TEST(what_claims_nothing_is_true)
     ck_assert(!claim_is_true("event=wrong_cluster text=x", "node-2", &faults));
 }
 
+START_TEST(clocks_that_jump_explain_certificates_and_no_other_refusal)
+{
+    static const char early[] = "event=connections_refused text=\"...: are the clocks right?\"";
+    struct fault jump = {.name = "clocks-jump", .detail = "all servers"};
+    const struct faults jumped = {.items = &jump, .count = 1};
+    ck_assert(claim_is_true(early, "node-2", &jumped));
+    ck_assert(!claim_is_true(early, "node-2", &faults));
+    ck_assert(!claim_is_true("event=connections_refused text=x", "node-2", &jumped));
+}
+
 int main(void)
 {
     Suite *suite = suite_create("chaos_claims");
@@ -38,6 +48,7 @@ int main(void)
     tcase_add_test(tcase, damage_is_true_where_it_was_done);
     tcase_add_test(tcase, masters_speak_of_nodes);
     tcase_add_test(tcase, what_claims_nothing_is_true);
+    tcase_add_test(tcase, clocks_that_jump_explain_certificates_and_no_other_refusal);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
