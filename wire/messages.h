@@ -405,7 +405,8 @@ static inline bool origin_is_none(struct origin a)
     F(BOOL, halted, 0)  /* the sender has halted the chain (R27) */                                \
     F(U8, proof, 0)     /* WIRE_PROOF_* (R41) */                                                   \
     F(U64, sum_next, 0) /* to a joiner, not 0: the sender's content sum before this entry */       \
-    WIRE_CONTENT_SUM(F)
+    WIRE_CONTENT_SUM(F)                                                                            \
+    F(U64, items_sent, 0) /* to a joiner: so many SYNC_ITEMS of its copy went before this (D5) */
 
 /* successor -> predecessor, joiner -> tail (R8, R9, R20, R21): cumulative. */
 #define WIRE_FIELDS_ack(F)                                                                         \
@@ -459,9 +460,12 @@ static inline bool origin_is_none(struct origin a)
     F(U64, source_incarnation, 0)                                                                  \
     F(U64, target_incarnation, 0)                                                                  \
     F(U64, sync, 0)                                                                                \
-    F(U64, number, 0)    /* durable up to this one; 0 = ready to begin */                          \
-    F(BOOL, compares, 0) /* ranges may be offered to the sender (R45) */                           \
-    F(U64, differs, 0)   /* not 0: the offered range that is not the sender's; payload: a list */
+    F(U64, number, 0)     /* durable up to this one; 0 = ready to begin */                         \
+    F(BOOL, compares, 0)  /* ranges may be offered to the sender (R45) */                          \
+    F(U64, differs, 0)    /* not 0: the offered range that is not the sender's; payload: a list */ \
+    F(BOOL, echoes, 0)    /* the sender knows the next two */                                      \
+    F(U64, items_sent, 0) /* of the last MARK: those have arrived, or never will */                \
+    F(U32, held, 0)       /* bit i: range `number` + 1 + i is here, whole */
 
 /* Any process -> one with an older row: active rows only (R5, R28). */
 #define WIRE_FIELDS_rows(F) F(ARRAY, rows, row, BOUND_ROWS_PER_MESSAGE)

@@ -102,8 +102,9 @@ struct cn_sync_message {
     struct wire_sync_items items; /* from, to point into `bounds` */
     struct buf *payload;          /* the rows */
     uint8_t *bounds;
-    bool is_asked; /* at the joiner: these are its own, and the source is to tell what differs */
-    bool is_own;   /* at the joiner: chunks that it has just read from its own disk */
+    uint64_t sent_as; /* at the source: `items_sent` when something of it left last */
+    bool is_asked;    /* at the joiner: these are its own, and the source is to tell what differs */
+    bool is_own;      /* at the joiner: chunks that it has just read from its own disk */
 };
 
 /* At the tail: the copy to the joiner. */
@@ -117,7 +118,8 @@ struct cn_source {
     struct cn_sync_message window[CN_SYNC_WINDOW]; /* by number % CN_SYNC_WINDOW */
     uint64_t next_number;
     uint64_t acked_number;
-    unsigned step; /* index in the order of families */
+    uint64_t items_sent; /* messages, in whatever form and however often */
+    unsigned step;       /* index in the order of families */
     uint8_t cursor[CN_KEY_BYTES_MAX];
     size_t cursor_length;
     bool is_all_sent;
@@ -129,6 +131,7 @@ struct cn_source {
     bool is_proving;       /* no copy before this member has shown its sum (R40) */
     bool has_sums;         /* the copy brings sums: proof.ranges are current */
     bool is_comparing;     /* ranges are offered to the joiner (R45) */
+    bool is_echoed;        /* the joiner tells what was lost: nothing is repeated by the clock */
     bool is_joiner_proven; /* it has come to the sum of this member */
     uint32_t range;        /* of proof.ranges: the next to be sent */
     uint32_t probe;        /* the one that is being read; beyond `range` while a large one is cut */
@@ -170,7 +173,8 @@ struct cn_target {
     uint64_t sum_next; /* 0, or the tail's rows had `sum` before this entry */
     struct content_sum sum;
     uint64_t told_committed;
-    uint64_t again_us; /* it asks for no copy before */
+    uint64_t told_items; /* `items_sent` of the last mark */
+    uint64_t again_us;   /* it asks for no copy before */
     bool ack_due;
 };
 

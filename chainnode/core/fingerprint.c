@@ -105,16 +105,16 @@ static uint64_t mix_source(uint64_t hash, const struct cn_source *source)
     hash = mix(mix(mix(hash, source->next_number), source->acked_number), source->step);
     hash = mix(mix(mix(hash, source->sent), source->durable), source->marked_committed);
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
-        hash = mix_origin(hash, source->window[i].items.as_of);
+        hash = mix(mix_origin(hash, source->window[i].items.as_of), source->window[i].sent_as);
     return mix(hash, flag(source->is_accepted, 0) | flag(source->is_all_sent, 1) |
                          flag(source->is_bulk_durable, 2) | flag(source->is_handover, 3) |
                          flag(source->is_synced, 4) | 32 | flag(source->is_full, 6) |
-                         flag(source->is_comparing, 7));
+                         flag(source->is_comparing, 7) | flag(source->is_echoed, 8));
 }
 
 static uint64_t mix_target(uint64_t hash, const struct cn_target *target)
 {
-    hash = mix(mix(hash, target->state), target->sync);
+    hash = mix(mix(mix(hash, target->state), target->sync), target->told_items);
     hash = mix(mix(mix(hash, target->received), target->durable), target->as_of);
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
         hash = mix(hash, target->is_queued[i] ? target->queue[i].items.number << 2 |

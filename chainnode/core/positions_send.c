@@ -43,6 +43,7 @@ static uint8_t proof_above(const struct cn_chain *chain)
 static void tell_joiner(struct cn_core *core, struct cn_chain *chain)
 {
     struct wire_mark *mark = send_mark(core, chain, chain->row.joiner.node, chain->committed);
+    mark->items_sent = chain->source.items_sent;
     if (!chain->source.has_sums || !cn_content_is_comparable(chain))
         return;
     mark->sum_next = chain->apply_emitted + 1;

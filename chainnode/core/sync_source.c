@@ -102,9 +102,8 @@ void cn_source_proven(struct cn_core *core, struct cn_chain *chain)
     begin_copy(core, chain);
 }
 
-static void send_items(struct cn_core *core, const struct cn_chain *chain,
-                       const struct cn_sync_message *range, enum wire_sync_form form,
-                       struct buf *payload)
+static void send_items(struct cn_core *core, struct cn_chain *chain, struct cn_sync_message *range,
+                       enum wire_sync_form form, struct buf *payload)
 {
     struct wire_message *message = cn_send_node(core, chain->row.joiner.node, WIRE_SYNC_ITEMS);
     message->u.sync_items = range->items;
@@ -116,11 +115,11 @@ static void send_items(struct cn_core *core, const struct cn_chain *chain,
     message->u.sync_items.to = slice_of(bounds + range->items.from.length, range->items.to.length);
     message->u.sync_items.form = (uint8_t)form;
     message->payload = buf_ref(payload);
+    range->sent_as = ++chain->source.items_sent;
 }
 
 /* R45: a joiner of an older release takes rows only. */
-static void send_range(struct cn_core *core, const struct cn_chain *chain,
-                       const struct cn_sync_message *range)
+static void send_range(struct cn_core *core, struct cn_chain *chain, struct cn_sync_message *range)
 {
     if (chain->source.is_comparing && range->payload->length >= OFFERED_BYTES_MIN)
         send_items(core, chain, range, WIRE_SYNC_OFFER, NULL);
@@ -135,7 +134,7 @@ static void send_difference(struct cn_core *core, struct cn_chain *chain, uint64
     struct cn_source *source = &chain->source;
     if (number <= source->acked_number || number >= source->next_number)
         return;
-    const struct cn_sync_message *range = &source->window[number % CN_SYNC_WINDOW];
+    struct cn_sync_message *range = &source->window[number % CN_SYNC_WINDOW];
     struct buf *difference =
         cn_difference_make(buf_slice(range->payload), list, core->content_seed);
     if (difference != NULL)
@@ -436,6 +435,20 @@ static void joiner_announced(struct cn_core *core, struct cn_chain *chain)
     cn_chain_touch(core, chain);
 }
 
+/* A mark travels behind the ranges that went before it, so one that the joiner lacks after that
+ * mark is lost. No clock can tell that from a slow link, which copies of ranges would drown. */
+static void send_lost(struct cn_core *core, struct cn_chain *chain, const struct wire_sync_ack *ack)
+{
+    struct cn_source *source = &chain->source;
+    if (ack->number != source->acked_number || cn_source_is_waiting(chain))
+        return;
+    for (unsigned i = 0; ack->number + 1 + i < source->next_number; i++) {
+        struct cn_sync_message *range = &source->window[(ack->number + 1 + i) % CN_SYNC_WINDOW];
+        if (range->sent_as <= ack->items_sent && (ack->held & 1u << i) == 0)
+            send_range(core, chain, range);
+    }
+}
+
 void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_sync_ack *ack = &event->message->u.sync_ack;
@@ -457,12 +470,14 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
         chain->mark_due = true;
     }
     source->is_comparing = ack->compares;
+    source->is_echoed = ack->echoes;
     if (ack->differs != 0)
         send_difference(core, chain, ack->differs, buf_slice(event->message->payload));
     if (ack->number > source->acked_number) {
         source->acked_number = ack->number;
         source->range_us = core->now_us;
     }
+    send_lost(core, chain, ack);
     if (source->is_all_sent && source->acked_number + 1 == source->next_number &&
         !source->is_bulk_durable) {
         source->is_bulk_durable = true;
@@ -475,7 +490,7 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
     cn_chain_touch(core, chain);
 }
 
-/* What got no answer is sent again. */
+/* What got no answer is sent again; ranges only to a joiner of a release that tells no losses. */
 void cn_source_idle(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
@@ -490,7 +505,8 @@ void cn_source_idle(struct cn_core *core, struct cn_chain *chain)
         return;
     }
     bool is_waiting = cn_source_is_waiting(chain);
-    if (core->now_us - source->range_us >= idle_us && (!is_waiting || !source->is_accepted)) {
+    if (core->now_us - source->range_us >= idle_us && !source->is_echoed &&
+        (!is_waiting || !source->is_accepted)) {
         source->range_us = core->now_us;
         if (!source->is_accepted)
             send_begin(core, chain);

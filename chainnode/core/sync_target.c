@@ -40,6 +40,20 @@ void cn_target_begin(struct cn_core *core, struct cn_chain *chain)
     cn_chain_touch(core, chain);
 }
 
+/* Of the ranges behind the durable ones: those that need not come again. */
+static uint32_t held_ranges(const struct cn_target *target)
+{
+    uint32_t held = 0;
+    for (unsigned i = 0; i < CN_SYNC_WINDOW; i++) {
+        uint64_t number = target->durable + 1 + i;
+        unsigned slot = (unsigned)(number % CN_SYNC_WINDOW);
+        if (number <= target->received ||
+            (target->is_queued[slot] && !target->queue[slot].is_asked))
+            held |= 1u << i;
+    }
+    return held;
+}
+
 /* `differs`: 0, or the number of a range and the list of the rows here. */
 static void send_sync_ack(struct cn_core *core, const struct cn_chain *chain, uint64_t differs,
                           struct buf *list)
@@ -58,6 +72,9 @@ static void send_sync_ack(struct cn_core *core, const struct cn_chain *chain, ui
     ack->number = chain->target.durable;
     ack->compares = chain->target.is_comparing;
     ack->differs = differs;
+    ack->echoes = true;
+    ack->items_sent = chain->target.told_items;
+    ack->held = held_ranges(&chain->target);
 }
 
 /* Everything of before is on disk, the reset included: ranges may be compared with rows. */
@@ -536,6 +553,7 @@ void cn_target_mark(struct cn_core *core, struct cn_chain *chain, const struct w
     struct cn_target *target = &chain->target;
     if (target->state != CN_TARGET_COPYING && target->state != CN_TARGET_DONE)
         return;
+    target->told_items = mark->items_sent;
     if (mark->stable > target->told_committed)
         target->told_committed = mark->stable;
     else

@@ -26,7 +26,7 @@ static bool count(struct world *in, const struct world_message *message, void *c
     if (sent->type == WIRE_SYNC_ITEMS && sent->u.sync_items.form == WIRE_SYNC_OFFER)
         offers++;
     if (sent->type == WIRE_SYNC_ACK && is_joiner_old)
-        sent->u.sync_ack.compares = false;
+        sent->u.sync_ack.compares = sent->u.sync_ack.echoes = false;
     return sent->type != WIRE_SYNC_ITEMS || sent->u.sync_items.number <= ranges_max;
 }
 
@@ -99,6 +99,58 @@ static void assert_equal(void)
     world_advance(world, 300000);
     ck_assert(world_same_rows(world, 0, 2, 3));
 }
+
+/* From the first range on nothing of the joiner gets through, as if all were still on its way. */
+static bool hears_nothing(struct world *in, const struct world_message *message, void *context)
+{
+    return count(in, message, context) && (message->from != 4 || copied == 0);
+}
+
+START_TEST(a_joiner_behind_a_slow_link_is_sent_each_range_once)
+{
+    copied = 0;
+    world->filter = hears_nothing;
+    world_row_push(world, 0, "12", 4);
+    world_advance(world, 2000000);
+    ck_assert(!world->rows[0].is_synced);
+    world->filter = count;
+    world_advance(world, 1000000);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert_uint_lt(copied, ROWS * VALUE_BYTES * 5 / 4);
+}
+END_TEST
+
+START_TEST(a_joiner_with_a_slow_disk_is_sent_each_range_once)
+{
+    copied = 0;
+    ranges_max = 0;
+    world_row_push(world, 0, "12", 4);
+    world_advance(world, 300000);
+    world->nodes[4].are_stores_held = true;
+    ranges_max = UINT64_MAX;
+    world_advance(world, 500000);
+    size_t window_bytes = copied;
+    world_advance(world, 2000000);
+    ck_assert_uint_eq(copied, window_bytes);
+    world->nodes[4].are_stores_held = false;
+    world_advance(world, 1000000);
+    ck_assert(world->rows[0].is_synced);
+}
+END_TEST
+
+START_TEST(a_lost_range_comes_again)
+{
+    is_joiner_old = _i == 1;
+    ranges_max = 1;
+    world_row_push(world, 0, "12", 4);
+    world_advance(world, 1000000);
+    ck_assert(!world->rows[0].is_synced);
+    ranges_max = UINT64_MAX;
+    world_advance(world, 500000);
+    ck_assert(world->rows[0].is_synced);
+    ck_assert(world_same_rows(world, 0, 2, 4));
+}
+END_TEST
 
 START_TEST(a_node_that_missed_nothing_gets_nothing)
 {
@@ -216,6 +268,9 @@ int main(void)
     TCase *tests = tcase_create("chain_difference");
     tcase_set_timeout(tests, 60);
     tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_test(tests, a_joiner_behind_a_slow_link_is_sent_each_range_once);
+    tcase_add_test(tests, a_joiner_with_a_slow_disk_is_sent_each_range_once);
+    tcase_add_loop_test(tests, a_lost_range_comes_again, 0, 2);
     tcase_add_test(tests, a_node_that_missed_nothing_gets_nothing);
     tcase_add_test(tests, what_was_changed_or_deleted_meanwhile_is_all_that_travels);
     tcase_add_test(tests, chunks_that_are_there_stay_there);

@@ -55,17 +55,21 @@ static void assert_all_equal(uint32_t a, uint32_t b)
     ck_assert(world_same_rows(world, 0, a, b));
 }
 
-static bool loses_marks(struct world *of, const struct world_message *message, void *context)
+/* Marks say nothing of what is committed. They do arrive: lost ranges are found by them. */
+static bool hides_commits(struct world *of, const struct world_message *message, void *context)
 {
     (void)of;
     (void)context;
-    return message->message.type != WIRE_MARK;
+    struct wire_message *sent = (struct wire_message *)(uintptr_t)&message->message;
+    if (sent->type == WIRE_MARK)
+        sent->u.mark.stable = sent->u.mark.sum_next = 0;
+    return true;
 }
 
-static bool loses_marks_and_rows(struct world *in, const struct world_message *message,
-                                 void *context)
+static bool hides_commits_and_rows(struct world *in, const struct world_message *message,
+                                   void *context)
 {
-    return message->message.type != WIRE_SYNC_ITEMS && loses_marks(in, message, context);
+    return message->message.type != WIRE_SYNC_ITEMS && hides_commits(in, message, context);
 }
 
 START_TEST(an_empty_node_joins)
@@ -376,7 +380,8 @@ START_TEST(what_pending_rows_name_is_not_purged_before_they_are_applied)
 {
     world_row_push(world, 0, "1", 0);
     world_run(world);
-    world->filter = loses_marks_and_rows; /* the copy has begun, and the joiner gets entries only */
+    world->filter =
+        hides_commits_and_rows; /* the copy has begun, and the joiner gets entries only */
     world_row_push(world, 0, "1", 3);
     world_advance(world, 100000);
     world_stage(world, 0, "large", 7, 0, "bytes");
@@ -385,7 +390,7 @@ START_TEST(what_pending_rows_name_is_not_purged_before_they_are_applied)
     world_advance(world, 100000);
     ck_assert_uint_eq(world_view(world, 1, 0).committed, 3);
     ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_PURGE, 0), 1);
-    world->filter = loses_marks;
+    world->filter = hides_commits;
     for (unsigned i = 0; i < 100 && world_rows(world, 3, CN_FAMILY_PURGE, 0) == 0; i++)
         world_advance(world, 10000);
     ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_PURGE, 0), 1);
@@ -429,7 +434,7 @@ static void begin_to_join(void)
 static void join_with_newer_rows(unsigned family, size_t rows)
 {
     world_advance(world, 300000);
-    world->filter = loses_marks;
+    world->filter = hides_commits;
     world_advance(world, 1000000);
     ck_assert_uint_eq(world_rows(world, 3, family, 0), rows);
     ck_assert_uint_ge(world_rows(world, 3, CN_FAMILY_PENDING, 0), 2);
