@@ -27,6 +27,7 @@ _Static_assert(8 + CN_KEY_BYTES_MAX + OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + 
                    (int)BOUND_FRAME_PAYLOAD_BYTES,
                "the longest object row fits one range of a copy");
 
+/* Keys begin by setting their length alone: an initializer would clear a kilobyte for each. */
 static void key_u8(struct cn_key *key, uint8_t value)
 {
     key->bytes[key->length++] = value;
@@ -47,7 +48,8 @@ static void key_u64(struct cn_key *key, uint64_t value)
 /* META is shared with the driver: this core's rows begin with "c/". */
 struct cn_key cn_key_state(uint32_t chain)
 {
-    struct cn_key key = {.length = 0};
+    struct cn_key key;
+    key.length = 0;
     key_u8(&key, 'c');
     key_u8(&key, '/');
     key_u32(&key, chain);
@@ -56,7 +58,8 @@ struct cn_key cn_key_state(uint32_t chain)
 
 struct cn_key cn_key_chain(uint32_t chain)
 {
-    struct cn_key key = {.length = 0};
+    struct cn_key key;
+    key.length = 0;
     key_u32(&key, chain);
     return key;
 }
@@ -64,7 +67,8 @@ struct cn_key cn_key_chain(uint32_t chain)
 struct cn_key cn_key_object(uint32_t chain, uint64_t bucket, struct slice name)
 {
     PRE(name.length <= BOUND_KEY_BYTES);
-    struct cn_key key = {.length = 0};
+    struct cn_key key;
+    key.length = 0;
     key_u32(&key, chain);
     key_u64(&key, bucket);
     if (name.length > 0)
@@ -75,7 +79,8 @@ struct cn_key cn_key_object(uint32_t chain, uint64_t bucket, struct slice name)
 
 struct cn_key cn_key_upload(uint32_t chain, struct id128 id)
 {
-    struct cn_key key = {.length = 0};
+    struct cn_key key;
+    key.length = 0;
     key_u32(&key, chain);
     key_u64(&key, id.high);
     key_u64(&key, id.low);
@@ -98,7 +103,8 @@ void cn_chunk_key(uint32_t chain, struct id128 upload, uint32_t index, uint8_t *
 
 struct cn_key cn_key_session(uint32_t chain, uint64_t session)
 {
-    struct cn_key key = {.length = 0};
+    struct cn_key key;
+    key.length = 0;
     key_u32(&key, chain);
     key_u64(&key, session);
     return key;

@@ -263,35 +263,35 @@ static struct buf *value_of(const struct kv_op *op)
 }
 
 /* RocksDB would bring old values back if these were mixed. */
-static void check_deletes(struct kv_memory *store, const struct kv_op *op,
-                          const struct kv_node *tree)
+static void check_deletes(struct kv_memory *store, const struct kv_op *op, const struct kv_row *row)
 {
     bool *has_deletes = &store->has_deletes[op->family];
     bool *has_single_deletes = &store->has_single_deletes[op->family];
     *has_deletes = *has_deletes || op->kind == KV_OP_DELETE;
     *has_single_deletes = *has_single_deletes || op->kind == KV_OP_SINGLE_DELETE;
     INVARIANT(!*has_deletes || !*has_single_deletes);
-    INVARIANT(op->kind != KV_OP_PUT || !*has_single_deletes || kv_tree_get(tree, op->key) == NULL);
+    INVARIANT(op->kind != KV_OP_PUT || !*has_single_deletes || row == NULL);
 }
 
-static void apply_op(struct kv_node **tree, const struct kv_op *op)
+static void apply_op(struct kv_memory *store, struct kv_node **tree, const struct kv_op *op)
 {
     const struct kv_row *row = NULL;
     if (op->kind != KV_OP_DELETE_RANGE)
         row = kv_tree_get(*tree, op->key);
+    check_deletes(store, op, row);
     switch (op->kind) {
     case KV_OP_PUT: {
         struct buf *value = value_of(op);
-        *tree = kv_tree_put(*tree, op->key, value, row == NULL ? 1 : row->puts + 1);
+        *tree = row == NULL ? kv_tree_insert(*tree, op->key, value)
+                            : kv_tree_replace(*tree, op->key, value, row->puts + 1);
         buf_unref(value);
         break;
     }
     case KV_OP_SINGLE_DELETE:
-        INVARIANT(row == NULL || row->puts == 1);
-        *tree = kv_tree_remove(*tree, op->key);
-        break;
     case KV_OP_DELETE:
-        *tree = kv_tree_remove(*tree, op->key);
+        INVARIANT(op->kind == KV_OP_DELETE || row == NULL || row->puts == 1);
+        if (row != NULL)
+            *tree = kv_tree_remove(*tree, op->key);
         break;
     case KV_OP_DELETE_RANGE:
         *tree = kv_tree_remove_range(*tree, op->key, op->value);
@@ -307,8 +307,7 @@ enum err kv_memory_apply(struct kv_memory *store, const struct kv_batch *batch)
     struct version next = version_ref(store, visible(store));
     for (size_t i = 0; i < batch->count; i++) {
         PRE(batch->ops[i].family < store->families);
-        check_deletes(store, &batch->ops[i], next.trees[batch->ops[i].family]);
-        apply_op(&next.trees[batch->ops[i].family], &batch->ops[i]);
+        apply_op(store, &next.trees[batch->ops[i].family], &batch->ops[i]);
     }
     if (store->unsynced_count == store->unsynced_capacity) {
         store->unsynced_capacity = store->unsynced_capacity == 0 ? 8 : store->unsynced_capacity * 2;
@@ -435,7 +434,7 @@ bool kv_memory_corrupt(struct kv_memory *store, unsigned family, struct slice ke
     uint32_t puts = row->puts;
     kv_memory_sync(store);
     store->changes++;
-    store->durable.trees[family] = kv_tree_put(store->durable.trees[family], key, value, puts);
+    store->durable.trees[family] = kv_tree_replace(store->durable.trees[family], key, value, puts);
     buf_unref(value);
     return true;
 }

@@ -162,13 +162,16 @@ static struct kv_node *replace(struct kv_node *tree, struct kv_row *row)
     return tree;
 }
 
-struct kv_node *kv_tree_put(struct kv_node *tree, struct slice key, struct buf *value,
-                            uint32_t puts)
+struct kv_node *kv_tree_replace(struct kv_node *tree, struct slice key, struct buf *value,
+                                uint32_t puts)
+{
+    return replace(tree, row_new(key, value, puts));
+}
+
+struct kv_node *kv_tree_insert(struct kv_node *tree, struct slice key, struct buf *value)
 {
     enum { PRIORITY_SEED = 77 };
-    struct kv_row *row = row_new(key, value, puts);
-    if (kv_tree_get(tree, key) != NULL)
-        return replace(tree, row);
+    struct kv_row *row = row_new(key, value, 1);
     struct kv_node *node = node_new();
     *node = (struct kv_node){
         .references = 1,
@@ -188,16 +191,16 @@ struct kv_node *kv_tree_damage(struct kv_node *tree, struct slice key)
     return replace(tree, damaged);
 }
 
-static struct kv_node *remove_present(struct kv_node *tree, struct slice key)
+struct kv_node *kv_tree_remove(struct kv_node *tree, struct slice key)
 {
     tree = own(tree);
     int order = slice_compare(key, kv_row_key(tree->row));
     if (order < 0) {
-        tree->left = remove_present(tree->left, key);
+        tree->left = kv_tree_remove(tree->left, key);
         return tree;
     }
     if (order > 0) {
-        tree->right = remove_present(tree->right, key);
+        tree->right = kv_tree_remove(tree->right, key);
         return tree;
     }
     struct kv_node *rest = merge(tree->left, tree->right);
@@ -205,11 +208,6 @@ static struct kv_node *remove_present(struct kv_node *tree, struct slice key)
     tree->right = NULL;
     kv_tree_unref(tree);
     return rest;
-}
-
-struct kv_node *kv_tree_remove(struct kv_node *tree, struct slice key)
-{
-    return kv_tree_get(tree, key) == NULL ? tree : remove_present(tree, key);
 }
 
 struct kv_node *kv_tree_remove_range(struct kv_node *tree, struct slice from, struct slice to)

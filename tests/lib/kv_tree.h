@@ -43,10 +43,14 @@ void kv_tree_unref(struct kv_node *tree);
 /* NULL when absent. Borrowed. */
 const struct kv_row *kv_tree_get(const struct kv_node *tree, struct slice key);
 /* The changing functions consume the reference to `tree` and return the changed tree. */
-struct kv_node *kv_tree_put(struct kv_node *tree, struct slice key, struct buf *value,
-                            uint32_t puts);
+/* The key is absent. */
+struct kv_node *kv_tree_insert(struct kv_node *tree, struct slice key, struct buf *value);
+/* The key is there. */
+struct kv_node *kv_tree_replace(struct kv_node *tree, struct slice key, struct buf *value,
+                                uint32_t puts);
 /* The same row with a value that cannot be read, until it is put again. */
 struct kv_node *kv_tree_damage(struct kv_node *tree, struct slice key);
+/* The key is there. */
 struct kv_node *kv_tree_remove(struct kv_node *tree, struct slice key);
 /* Removes [from, to). */
 struct kv_node *kv_tree_remove_range(struct kv_node *tree, struct slice from, struct slice to);

@@ -295,6 +295,14 @@ static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+static int run_many(uint64_t first, uint64_t count, uint64_t ticks)
+{
+    bool good = true;
+    for (uint64_t seed = first; good && seed - first < count; seed++)
+        good = run_seed(seed, ticks, false);
+    return good ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
 /* How many seconds of the clusters' lives one second of the processor makes. */
 static int run_bench(uint64_t budget_s, uint64_t ticks)
 {
@@ -330,6 +338,7 @@ static int usage(void)
     (void)fprintf(stderr,
                   "usage: catena-sim --seed N [--ticks MS] [--trace]\n"
                   "       catena-sim --suite SECONDS [--ticks MS] [--from SEED]\n"
+                  "       catena-sim --seed N --worlds COUNT [--ticks MS]\n"
                   "       catena-sim --bench SECONDS [--ticks MS]\n"
                   "       catena-sim --merge-ledgers FILES...\n"
                   "with --masters N --nodes N --clients N: in place of what the seed says\n"
@@ -354,7 +363,19 @@ static bool number_of(const char *text, uint64_t *ret_number)
     return *end == '\0';
 }
 
-enum number { SEED, TICKS, SUITE, BENCH, FROM, MASTERS, NODES, CLIENTS, CHECK_EVERY, NUMBERS };
+enum number {
+    SEED,
+    TICKS,
+    SUITE,
+    BENCH,
+    FROM,
+    MASTERS,
+    NODES,
+    CLIENTS,
+    CHECK_EVERY,
+    WORLDS,
+    NUMBERS
+};
 
 static int run_program(const uint64_t *numbers, bool print)
 {
@@ -371,15 +392,17 @@ static int run_program(const uint64_t *numbers, bool print)
         return run_bench(numbers[BENCH], numbers[TICKS]);
     if (numbers[SEED] == 0)
         return usage();
+    if (numbers[WORLDS] > 0)
+        return run_many(numbers[SEED], numbers[WORLDS], numbers[TICKS]);
     return run_seed(numbers[SEED], numbers[TICKS], print) ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int main(int argc, char **argv)
 {
     kv_tree_keep_nodes();
-    static const char *const names[NUMBERS] = {"--seed",  "--ticks",   "--suite",
-                                               "--bench", "--from",    "--masters",
-                                               "--nodes", "--clients", "--check-every"};
+    static const char *const names[NUMBERS] = {"--seed",        "--ticks",   "--suite", "--bench",
+                                               "--from",        "--masters", "--nodes", "--clients",
+                                               "--check-every", "--worlds"};
     uint64_t numbers[NUMBERS] = {[TICKS] = 10000};
     const char *ledger_path = NULL;
     bool print = false;

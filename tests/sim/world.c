@@ -8,6 +8,7 @@
 #include "tests/sim/sim.h"
 
 enum { TRACE_BYTES = 4096 };
+_Static_assert(SIM_PROCESSES_MAX <= 32, "find_runner has a bit for each");
 
 struct world *world_new(const struct sim_options *options)
 {
@@ -92,13 +93,22 @@ static bool runs_earlier(const struct sim_process *a, const struct sim_process *
     return a->run_sequence < b->run_sequence;
 }
 
+/* After every run. Which process is next is as good as random, so branches would be guessed
+ * wrong: the earliest moment is found without any. */
 static void find_runner(struct world *world)
 {
-    world->runner = NULL;
+    uint64_t first_us = UINT64_MAX;
     for (uint32_t i = 0; i < world->processes_count; i++) {
-        struct sim_process *process = world->processes[i];
-        if (process->run_time_us != UINT64_MAX &&
-            (world->runner == NULL || runs_earlier(process, world->runner)))
+        uint64_t time_us = world->processes[i]->run_time_us;
+        first_us = time_us < first_us ? time_us : first_us;
+    }
+    uint32_t due = 0;
+    for (uint32_t i = 0; i < world->processes_count; i++)
+        due |= (uint32_t)(world->processes[i]->run_time_us == first_us) << i;
+    world->runner = NULL;
+    for (; first_us != UINT64_MAX && due != 0; due &= due - 1) {
+        struct sim_process *process = world->processes[__builtin_ctz(due)];
+        if (world->runner == NULL || runs_earlier(process, world->runner))
             world->runner = process;
     }
 }
