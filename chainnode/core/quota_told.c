@@ -187,10 +187,13 @@ void cn_quotas_heard(struct cn_core *core, const struct wire_beat_reply *reply)
     struct cn_quotas *quotas = &core->quotas;
     if (reply->err != ERR_OK || reply->quotas_term == 0) /* below level 4 there are none */
         return;
+    /* An answer has only what changed since its own heartbeat. One that was overtaken would take
+     * back what is never told again: a quota would be forgotten here. */
+    if (reply->beat <= quotas->replied)
+        return;
+    quotas->replied = reply->beat;
     if (reply->quotas_term != quotas->term)
         begin_term(core, reply->quotas_term);
-    if (reply->beat > quotas->replied)
-        quotas->replied = reply->beat;
     for (uint32_t i = 0; i < reply->rooms_count; i++)
         hear(core, &reply->rooms[i]);
     if (reply->quotas_told > quotas->heard)

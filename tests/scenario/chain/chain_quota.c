@@ -19,6 +19,7 @@ static struct {
     unsigned lost; /* so many of the next heartbeats with news do not arrive */
     bool is_unknown;
     struct wire_usage usages[WORLD_CHAINS];
+    struct wire_heartbeat last_of_head; /* of chain 0; without what it points to */
 } master;
 
 static void answer(uint32_t node, const struct wire_heartbeat *beat)
@@ -58,6 +59,8 @@ static bool on_beat(struct world *same, uint32_t node, const struct wire_heartbe
 {
     (void)context;
     ck_assert_ptr_eq(same, world);
+    if (node == 1)
+        master.last_of_head = *beat;
     if (beat->usages_count > 0 && master.lost > 0) {
         master.lost--;
         return true;
@@ -308,6 +311,22 @@ START_TEST(a_new_leader_is_told_everything_and_the_old_word_holds_meanwhile)
 }
 END_TEST
 
+/* Simulator seed 2000001528. What a leader has told already it does not tell again. */
+START_TEST(a_late_answer_of_the_former_leader_ends_no_quota)
+{
+    limit(1, 0);
+    assert_outcome(world, settled(world_put(world, 0, "a", "1")), ERR_OK);
+    const struct wire_heartbeat early = master.last_of_head;
+    master.term = 8;
+    world_advance(world, 300000);
+    master.term = 7;
+    master.is_named = false;
+    answer(1, &early);
+    master.term = 8;
+    assert_over(world_put(world, 0, "b", "1"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("chain_quota");
@@ -326,6 +345,7 @@ int main(void)
     tcase_add_test(tests, what_was_told_in_a_lost_heartbeat_is_told_again);
     tcase_add_test(tests, a_new_head_knows_what_the_chain_has);
     tcase_add_test(tests, a_new_leader_is_told_everything_and_the_old_word_holds_meanwhile);
+    tcase_add_test(tests, a_late_answer_of_the_former_leader_ends_no_quota);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
