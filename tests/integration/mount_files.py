@@ -113,6 +113,20 @@ class Files(TwoHosts):
         os.rename(self.a / "d", self.a / "e")
         self.assertEqual(keys(self.bucket, self.prefix)[2:], [f"{self.prefix}e/{name}" for name in odd])
 
+    def test_name_is_found_among_those_that_begin_with_it(self):
+        """In the order of keys any number of them can stand between the object "a" and the directory "a/"."""
+        for between in (0, 3, 4, 5):
+            top = f"{self.prefix}{between}/"
+            for name in ("none", "file", "both", "marked"):
+                for end in [*"!+,-."[:between], "0", "é"]:
+                    put(self.bucket, top + name + end)
+            for key in ("file", "both", "both/in"):
+                put(self.bucket, top + key, x_amz_meta_mode=str(0o100600))
+            put(self.bucket, top + "marked/", x_amz_meta_mode=str(0o40700))
+            modes = [(self.a / f"{between}/{name}").stat().st_mode for name in ("file", "both", "marked")]
+            self.assertEqual(modes, [0o100600, 0o40755, 0o40700])
+            self.assertFalse((self.a / f"{between}/none").exists())
+
     def test_directory_outlives_its_last_object(self):
         put(self.bucket, self.prefix + "d/f")
         os.unlink(self.a / "d/f")

@@ -6,25 +6,20 @@
 static int find(struct request *request, struct place place, struct inode **inode)
 {
     struct fs *fs = request->fs;
-    const struct path *path = &request->claim.paths[0];
-    struct store_directory directory;
     struct object object = {0};
+    bool is_directory = false;
     uint64_t asked_us = clock_boot_us();
     fs_leave(fs);
-    int error = store_find_directory(&fs->store, path, &directory);
-    if (error == 0 && !directory.exists)
-        error = store_stat(&fs->store, path_slice(path), &object);
+    int error = store_find(&fs->store, &request->claim.paths[0], &is_directory, &object);
     fs_enter(fs);
     bool was_directory = *inode != NULL && S_ISDIR((*inode)->file.mode);
-    if (error == 0 && was_directory && (directory.exists || fs_has_unsaved_child(fs, *inode)))
-        error = fs_adopt(fs, *inode, &directory.marker, asked_us);
-    else if (error == 0 && (directory.exists || object.exists))
-        *inode =
-            request_keep(request, fs_add(fs, place.parent, place.name, directory.exists,
-                                         directory.exists ? &directory.marker : &object, asked_us));
+    if (error == 0 && was_directory && (is_directory || fs_has_unsaved_child(fs, *inode)))
+        error = fs_adopt(fs, *inode, is_directory ? &object : &(struct object){0}, asked_us);
+    else if (error == 0 && (is_directory || object.exists))
+        *inode = request_keep(
+            request, fs_add(fs, place.parent, place.name, is_directory, &object, asked_us));
     else if (error == 0)
         error = ENOENT;
-    object_release(&directory.marker);
     object_release(&object);
     return error;
 }

@@ -11,6 +11,8 @@
 #include "base/text.h"
 
 enum { LOG_EVERY_US = 100000, MD5_BYTES = 16 };
+/* Enough to get past "a.c", "a.h" and "a.o" on the way to "a/". */
+enum { FIND_KEYS = 5 };
 
 static int errno_of(enum catena_status status)
 {
@@ -141,6 +143,47 @@ int store_find_directory(struct store *store, const struct path *path,
         ret_directory->has_content |= !is_marker || list.items[i].size > 0;
         if (is_marker)
             ret_directory->marker = object_of_item(&list.items[i]);
+    }
+    catena_list_release(&list);
+    return error;
+}
+
+/* Keys that begin with "a" are in this order: "a", such as "a.c", "a/", "a/b", such as "ab".
+ * False: the listing ends among the second kind, so a directory may follow. */
+static bool read_name(const struct catena_list *list, size_t name_length, bool *ret_is_directory,
+                      const struct catena_list_item **ret_item)
+{
+    *ret_is_directory = false;
+    *ret_item = NULL;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct catena_list_item *item = &list->items[i];
+        if (item->key_length == name_length) {
+            *ret_item = item;
+            continue;
+        }
+        uint8_t next = (uint8_t)item->key[name_length];
+        *ret_is_directory = next == '/';
+        if (*ret_is_directory)
+            *ret_item = item->key_length == name_length + 1 ? item : NULL;
+        if (next >= '/')
+            return true;
+    }
+    return !list->truncated;
+}
+
+int store_find(struct store *store, const struct path *path, bool *ret_is_directory,
+               struct object *ret_object)
+{
+    struct catena_list list = {0};
+    struct store_directory directory = {0};
+    const struct catena_list_item *item = NULL;
+    bool is_directory = false;
+    int error = store_list(store, path_slice(path), (struct slice){0}, NULL, FIND_KEYS, &list);
+    if (error == 0 && !read_name(&list, path->length, &is_directory, &item))
+        error = store_find_directory(store, path, &directory);
+    if (error == 0) {
+        *ret_is_directory = is_directory || directory.exists;
+        *ret_object = directory.exists || item == NULL ? directory.marker : object_of_item(item);
     }
     catena_list_release(&list);
     return error;

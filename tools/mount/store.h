@@ -50,6 +50,10 @@ struct store_directory {
 };
 int store_find_directory(struct store *store, const struct path *path,
                          struct store_directory *ret_directory);
+/* What a name stands for: the marker, if any, of a directory, which hides an object of that name;
+ * or else that object, if any. Mostly in one round trip. */
+int store_find(struct store *store, const struct path *path, bool *ret_is_directory,
+               struct object *ret_object);
 
 /* *ret_stream is NULL if there is no object; catena_get_stream_close() ends it. */
 int store_open(struct store *store, struct slice key, uint64_t offset, uint64_t length,
