@@ -37,6 +37,7 @@ int cache_init(struct cache *cache, const char *directory, uint64_t bytes_max, u
     *cache = (struct cache){.directory = directory, .bytes_max = bytes_max, .files_max = files_max};
     (void)pthread_mutex_init(&cache->mutex, NULL);
     list_init(&cache->resting);
+    cache->spare_fd = -1;
     int fd = open_nameless(cache);
     if (fd < 0)
         return errno;
@@ -127,11 +128,32 @@ static int make_room(struct cache *cache, int error)
     return has_evicted ? 0 : ENOSPC;
 }
 
+static int exchange_spare(struct cache *cache, int fd)
+{
+    (void)pthread_mutex_lock(&cache->mutex);
+    int old = cache->spare_fd;
+    cache->spare_fd = fd;
+    (void)pthread_mutex_unlock(&cache->mutex);
+    return old;
+}
+
+void cache_make_spare(struct cache *cache)
+{
+    (void)pthread_mutex_lock(&cache->mutex);
+    bool has_one = cache->spare_fd >= 0;
+    (void)pthread_mutex_unlock(&cache->mutex);
+    int surplus = has_one ? -1 : exchange_spare(cache, open_nameless(cache));
+    if (surplus >= 0)
+        (void)close(surplus);
+}
+
 static int prepare(struct cache *cache, struct cache_file *file, uint64_t size)
 {
     int error = size > cache->disk_bytes ? ENOSPC : 0;
     while (error == 0 && file->fd < 0) {
-        int fd = open_nameless(cache);
+        int fd = exchange_spare(cache, -1);
+        if (fd < 0)
+            fd = open_nameless(cache);
         if (fd < 0)
             error = make_room(cache, errno);
         else

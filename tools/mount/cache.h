@@ -21,6 +21,7 @@ struct cache {
     uint64_t bytes;
     uint64_t files;
     struct list_node resting;
+    int spare_fd; /* an empty file for who needs the next; -1: none */
 };
 
 struct cache_file {
@@ -32,6 +33,9 @@ struct cache_file {
 
 /* Tries the directory. */
 int cache_init(struct cache *cache, const char *directory, uint64_t bytes_max, uint64_t files_max);
+
+/* Makes the next file ahead of its first write. For a moment at which nobody waits. */
+void cache_make_spare(struct cache *cache);
 
 void cache_file_init(struct cache_file *file);
 void cache_use(struct cache *cache, struct cache_file *file);

@@ -178,6 +178,7 @@ static void on_release(fuse_req_t kernel, fuse_ino_t id, struct fuse_file_info *
     file_lock_close(&request, inode, info->fh);
     handle_close(request.fs, inode, info);
     request_end_status(&request, 0);
+    cache_make_spare(&request.fs->cache);
 }
 
 static void on_fsync(fuse_req_t kernel, fuse_ino_t id, int is_data_only,
