@@ -245,8 +245,9 @@ static void open_fs(struct mount *mount)
     if (!session_mount(fs, options, mount->directory))
         fail(EXIT_FAILURE,
              "cannot mount on %s: that takes access to /dev/fuse and the package fuse3, and for "
-             "users other than root the right to write to the directory",
-             options->directory);
+             "users other than root the right to write to the directory%s",
+             options->directory,
+             options->allows_others ? " and user_allow_other in /etc/fuse.conf" : "");
 }
 
 int main(int argc, char **argv)
