@@ -93,6 +93,22 @@ class Quick(Case):
                 with fails(errno.EIO):
                     action()
 
+    def test_write_behind_tells_of_a_file_that_an_unlock_gave_up(self):
+        mount = self.mount("--write-behind")
+        put(self.bucket, "f", b"old")
+        with open(mount / "f", "rb", 0) as holder:
+            fcntl.flock(holder, fcntl.LOCK_EX)
+            with fails(errno.EIO), open(mount / "f", "r+b", 0) as file:
+                file.write(b"new")
+                put(self.bucket, "f", b"secret", x_amz_server_side_encryption="AES256")
+                with fails(errno.ESTALE):
+                    fcntl.flock(holder, fcntl.LOCK_UN)
+            with fails(errno.ESTALE):
+                os.fsync(holder)
+        with self.assertRaisesRegex(AssertionError, "Stale"):
+            run("sync", mount.path)
+        mount.end(status=1)
+
     def test_cache_keeps_its_size(self):
         mount = self.mount("--cache-size=200KiB")
         for i in range(8):
@@ -217,6 +233,48 @@ class Slow(Case):
                 until("it has arrived", lambda: (mount / "connected").exists() and "log" in keys(self.bucket))
                 writer.communicate(f"\n{last_step}\n")
             self.assertEqual((writer.returncode, [p.read_text() for p in mount.path.glob("log")]), (0, wanted))
+
+    @contextlib.contextmanager
+    def stalled_rename(self, mount):
+        """Yields a process that has the lock of "lock" and is amid renaming d to e. That has listed its files, and
+        cannot copy any until the end."""
+        for i in range(200):
+            put(self.bucket, f"d/{i:03}", bytes(20_000))
+        script = "import fcntl, os; file = open('lock', 'a'); fcntl.lockf(file, fcntl.LOCK_EX); os.rename('d', 'e')"
+        with contextlib.ExitStack() as processes, dropping("tcp dport NODE meta length > 10000 counter"):
+            process = processes.enter_context(subprocess.Popen([sys.executable, "-c", script], cwd=mount.path))
+            until("a copy is stuck", lambda: "packets 0 " not in run("nft", "list table inet cut"))
+            yield process
+
+    def test_file_that_changes_amid_a_rename_goes_with_its_directory(self):
+        with self.stalled_rename(self.mount()) as process:
+            put(self.bucket, "d/199", b"changed")
+        self.assertEqual((process.returncode, keys(self.bucket, "d/")), (0, []))
+        self.assertEqual(s3.request("GET", self.bucket, "e/199").body, b"changed")
+
+    def test_lock_of_a_killed_holder_outlasts_its_last_request(self):
+        one, other = self.mount(), self.mount()
+        with open(other / "lock", "a") as file:
+            with self.stalled_rename(one) as holder:
+                holder.kill()
+                holder.wait(60)
+            fcntl.lockf(file, fcntl.LOCK_EX)
+            self.assertEqual(keys(self.bucket, "d/"), [])
+
+    def test_bucket_that_encrypts_or_might_is_not_mounted(self):
+        rule = "<ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>"
+        rule += "</ApplyServerSideEncryptionByDefault>"
+        body = f"<ServerSideEncryptionConfiguration><Rule>{rule}</Rule></ServerSideEncryptionConfiguration>"
+        self.assertEqual(s3.request("PUT", self.bucket, parameters={"encryption": ""}, body=body.encode()).status, 200)
+        with self.assertRaisesRegex(AssertionError, "gateways encrypt"):
+            self.mount()
+        # Of all that a mount sends to the master, only the question for the configuration has the bucket's name.
+        port, name = os.environ["CATENA_MASTERS"].split(":")[1], self.bucket.encode()
+        rules = (f"tcp dport {port} @th,{8 * at},{8 * len(name)} 0x{name.hex()}" for at in range(20, 100))
+        with dropping(" drop; ".join(rules)):
+            self.mount("--timeout=2s", "--read-only")
+            with self.assertRaisesRegex(AssertionError, "cannot mount"):
+                self.mount("--timeout=2s")
 
     def test_paused_holder_cannot_write(self):
         paused, other = self.mount("--lock-ttl=3s"), self.mount()

@@ -7,6 +7,7 @@ import os
 import sqlite3
 import struct
 import subprocess
+import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -88,6 +89,35 @@ class Sharing(TwoHosts):
             file.write(b"mine")
             put(self.bucket, self.prefix + "f", b"theirs", x_amz_meta_uid="1234")
         self.assertEqual((self.b / "f").read_text(), "theirs")
+
+    @unittest.skipUnless(has_all_users, "there is only one user here")
+    def test_owner_of_one_host_and_mode_of_the_other_both_last(self):
+        (self.a / "f").write_text("old")
+        with open(self.a / "f", "r+b", 0) as file:
+            file.write(b"new")
+            os.chown(file.fileno(), 1234, 5678)
+            os.chmod(self.b / "f", 0o660)
+        seen = (self.b / "f").stat()
+        self.assertEqual((seen.st_uid, seen.st_gid, seen.st_mode), (1234, 5678, 0o100660))
+
+    def test_bytes_gain_no_readers_by_landing_in_another_file(self):
+        (self.a / "f").touch(0o600)
+        with open(self.a / "f", "r+b", 0) as file:
+            file.write(b"secret")
+            put(self.bucket, self.prefix + "f", b"public", x_amz_meta_mode=str(0o100644))
+        self.assertEqual(((self.b / "f").read_text(), (self.b / "f").stat().st_mode), ("secret", 0o100600))
+
+    @unittest.skipUnless(has_all_users, "there is only one user here")
+    def test_open_after_a_listing_obeys_the_newest_mode(self):
+        (self.a / "f").write_text("secret")
+        os.chmod(self.a / "f", 0o644)
+        os.listdir(self.b)
+        os.chmod(self.a / "f", 0o600)
+        self.addCleanup(os.seteuid, 0)
+        os.seteuid(1)
+        self.assertTrue(os.access(self.b, os.X_OK, effective_ids=True))
+        with fails(errno.EACCES):
+            (self.b / "f").read_text()
 
     def test_appends_of_both_are_kept(self):
         for _ in range(2):
@@ -181,6 +211,13 @@ class Locks(TwoHosts):
         fcntl.flock(old, fcntl.LOCK_UN)
         with fails(errno.EAGAIN):
             fcntl.flock(self.opened(self.b), fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+    def test_holder_of_a_shared_lock_does_not_wait_for_itself(self):
+        file = self.opened(self.a)
+        fcntl.flock(file, fcntl.LOCK_SH)
+        script = "import fcntl; fcntl.lockf(0, fcntl.LOCK_EX)"
+        with self.assertRaisesRegex(AssertionError, f"Errno {errno.EDEADLK}"):
+            run(sys.executable, "-Sc", script, stdin=file, timeout=60)
 
     def test_waiter_can_be_interrupted(self):
         fcntl.flock(self.opened(self.a), fcntl.LOCK_EX)
