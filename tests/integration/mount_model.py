@@ -1,7 +1,7 @@
 """Random operations on two mounts and on a model, which is a directory of the local disk. Every result and every errno
 has to be the same. One host works at a time, with several files open; it closes them and the other goes on.
 
-    mount.sh BIN 3 -m mount_model --seconds 3600 [--seed N]
+    mount.sh BIN 3 -m mount_model --seconds 3600 [--seed N] [--pace OPERATIONS-PER-SECOND]
 """
 
 import argparse
@@ -21,6 +21,7 @@ from mount_harness import Mount, keys, new_bucket, new_directory, s3
 FLAGS = [os.O_RDONLY, os.O_RDWR] + [
     os.O_RDWR | os.O_CREAT | more for more in (0, 0, os.O_EXCL, os.O_TRUNC, os.O_APPEND)
 ]
+BURST = 100
 
 
 def summary(content):
@@ -177,9 +178,15 @@ class Walk:
         else:
             self.do("open", slot, self.file(), self.random.choice(FLAGS))
 
-    def run(self, steps):
-        for _ in range(steps):
+    def run(self, steps, pace):
+        began = time.monotonic()
+        for done in range(steps):
+            # In bursts: a pause after each step would give every release and announcement time to arrive.
+            if pace and done % BURST == 0:
+                time.sleep(max(0, began + done / pace - time.monotonic()))
             self.step()
+        if pace:
+            time.sleep(max(0, began + steps / pace - time.monotonic()))
         for _ in self.tops:
             self.change_host()
             self.do("tree")
@@ -188,7 +195,7 @@ class Walk:
         assert self.succeeded > steps / 2
 
 
-def walk(seed, seconds, has_versions=False, steps=1000):
+def walk(seed, seconds, has_versions=False, pace=None, steps=1000):
     """One host watches. The other has a cache so small that it evicts, and reads larger files past it."""
     bucket, deadline, walks = new_bucket(), time.monotonic() + seconds, 0
     if has_versions:
@@ -196,7 +203,7 @@ def walk(seed, seconds, has_versions=False, steps=1000):
         assert s3.request("PUT", bucket, parameters={"versioning": ""}, body=versioning).status == 200
     with Mount(bucket) as one, Mount(bucket, "--no-watch", "--cache-size=4MiB") as other:
         while walks == 0 or time.monotonic() < deadline:
-            Walk(seed + walks, [one, other]).run(steps)
+            Walk(seed + walks, [one, other]).run(steps, pace)
             assert keys(bucket) == []
             walks += 1
     return walks * steps
@@ -212,7 +219,7 @@ if __name__ == "__main__":
     parser.add_argument("--seconds", type=float, default=0)
     parser.add_argument("--seed", type=int, default=random.getrandbits(32))
     parser.add_argument("--versions", action="store_true", help="in a bucket that keeps them")
+    parser.add_argument("--pace", type=float, help="operations a second at most, to leave the machine to others")
     options = parser.parse_args()
-    print(
-        f"{walk(options.seed, options.seconds, options.versions)} operations from seed {options.seed} on: as the model"
-    )
+    operations = walk(options.seed, options.seconds, options.versions, options.pace)
+    print(f"{operations} operations from seed {options.seed} on: as the model")
