@@ -16,7 +16,7 @@
 #include "base/text.h"
 
 /* Below this many segments of free space nothing is reserved: tables need what is left. */
-enum { RESERVE_FREE_TIMES = 4 };
+enum { RESERVE_FREE_TIMES = 4, PAGE_BYTES = 4096 };
 
 struct journal {
     char *directory;
@@ -87,6 +87,16 @@ static void skip(struct iovec **pieces, int *count, size_t written)
     }
 }
 
+/* Zeros to fill the last page of a record, if the record is the first in it. Files are used again,
+ * and where the kernel has dropped their pages it reads each from the disk before it takes a part:
+ * an update would wait for the disk twice. */
+static struct slice padding_of(uint64_t begin, uint64_t end)
+{
+    static const uint8_t zeros[PAGE_BYTES];
+    uint64_t used = end % PAGE_BYTES;
+    return slice_of(zeros, used > 0 && end - used >= begin ? PAGE_BYTES - used : 0);
+}
+
 /* 0 or an errno. */
 static int write_record(const struct journal *journal, int fd, struct journal_header *header,
                         struct slice body)
@@ -95,11 +105,13 @@ static int write_record(const struct journal *journal, int fd, struct journal_he
     header->length = body.length;
     header->checksum = checksum_bytes(body);
     journal_header_encode(header, encoded);
-    struct iovec parts[2] = {iovec_of(slice_of(encoded, sizeof encoded)), iovec_of(body)};
+    uint64_t end = header->offset + sizeof encoded + body.length;
+    struct iovec parts[3] = {iovec_of(slice_of(encoded, sizeof encoded)), iovec_of(body),
+                             iovec_of(padding_of(header->offset, end))};
     struct iovec *pieces = parts;
-    int count = 2;
+    int count = 3;
     off_t offset = (off_t)header->offset;
-    while (count > 0) {
+    while ((uint64_t)offset < end) {
         ssize_t written = journal->system.pwritev(fd, pieces, count, offset);
         if (written < 0 && errno == EINTR)
             continue;

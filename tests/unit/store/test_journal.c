@@ -317,6 +317,35 @@ START_TEST(a_directory_without_segments_is_no_empty_journal)
 }
 END_TEST
 
+static off_t reach; /* of all writes so far */
+
+/* The kernel would have to read a page first that a write enters and does not fill. */
+static ssize_t whole_pwritev(int fd, const struct iovec *pieces, int count, off_t offset)
+{
+    ssize_t written = pwritev(fd, pieces, count, offset);
+    reach = offset + written > reach ? offset + written : reach;
+    ck_assert_int_eq(reach % 4096, 0);
+    return written;
+}
+
+START_TEST(a_page_is_written_whole_before_a_part_of_it_is)
+{
+    const struct journal_system system = {.pwritev = whole_pwritev, .fdatasync = fdatasync};
+    uint8_t bytes[BODY_BYTES_MAX];
+    uint64_t place = 0;
+    uint64_t last = 0;
+    struct journal_end end = {0};
+    temp_directory_make(root, sizeof root);
+    struct journal *journal = journal_new(root, SEGMENT_BYTES, &end, &system);
+    ck_assert_int_eq(journal_begin(journal, 0, body_of(1, bytes), &place), ERR_OK);
+    for (uint64_t i = 2; i <= 5000; i++)
+        append(journal, i, false);
+    journal_free(journal);
+    ck_assert_int_eq(read_all(&last, &end), ERR_OK);
+    ck_assert_uint_eq(last, 5000);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("journal");
@@ -331,6 +360,7 @@ int main(void)
     tcase_add_test(tcase, the_unsealed_segment_that_a_start_finds_is_dropped_for_good);
     tcase_add_test(tcase, a_segment_that_a_full_disk_left_unsealed_is_dropped_for_good);
     tcase_add_test(tcase, a_directory_without_segments_is_no_empty_journal);
+    tcase_add_test(tcase, a_page_is_written_whole_before_a_part_of_it_is);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
