@@ -62,6 +62,23 @@ static bool next_op(const struct kv_rocksdb *store, struct slice batch, size_t *
     return has_op;
 }
 
+/* Twice for a batch. Its rows are forgotten before RocksDB has it, or a reader could find one of
+ * them there and then the former version of another here. */
+static void tell_recent(struct kv_rocksdb *store, struct slice batch, bool is_written)
+{
+    struct kv_journal_op op;
+    if (store->recent == NULL)
+        return;
+    kv_recent_begin(store->recent);
+    for (size_t at = 0; next_op(store, batch, &at, &op);) {
+        if (store->is_read_soon[op.family] && is_written && op.kind == KV_OP_PUT)
+            kv_recent_put(store->recent, op.family, op.key, op.value);
+        else if (store->is_read_soon[op.family])
+            kv_recent_forget(store->recent, op.family, op.key);
+    }
+    kv_recent_end(store->recent);
+}
+
 enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, char *ret_text,
                           size_t text_size)
 {
@@ -70,11 +87,14 @@ enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, char *re
     for (size_t at = 0; next_op(store, batch, &at, &op);)
         if (!store->is_often_replaced[op.family])
             add_op(store, others, &op);
+    tell_recent(store, batch, false);
     /* First what can fail: nobody may see half of a batch. */
     enum err err = write_and_free(store, others, ret_text, text_size);
     for (size_t at = 0; err == ERR_OK && next_op(store, batch, &at, &op);)
         if (store->is_often_replaced[op.family])
             kv_journal_hold(kv_journal_of(store), &op);
+    if (err == ERR_OK)
+        tell_recent(store, batch, true);
     return err;
 }
 

@@ -11,6 +11,8 @@
 
 enum {
     CACHE_BYTES_DEFAULT = 32 << 20,
+    RECENT_SHARE = 4,           /* of the cache */
+    RECENT_BYTES_MAX = 1 << 30, /* one allocation, which the kernel must not refuse */
     WRITE_BUFFER_BYTES_DEFAULT = 16 << 20,
     WAL_BYTES_DEFAULT = 128 << 20,
     OPEN_FILES_DEFAULT = 512,
@@ -19,6 +21,7 @@ enum {
     INFO_LOG_BYTES = 1 << 20,
     SYNC_CHUNK_BYTES = 1 << 20,
     JOURNAL_ARENA_BYTES = 256 << 10,
+    MEMORY_FILTER_BYTES = 256 << 10,
     CHECKSUM_XXH3 = 4,    /* rocksdb::ChecksumType */
     INFO_LEVEL_FATAL = 4, /* rocksdb::InfoLogLevel */
 };
@@ -81,6 +84,16 @@ static rocksdb_options_t *with_places(rocksdb_options_t *options, unsigned key_b
                                  "memtable_insert_with_hint_prefix_extractor=fixed:%u", key_bytes));
 }
 
+/* Most updates ask first for a row that is not there. With a filter RocksDB says so without a
+ * search in its memory. It takes the filter's size as a share of the buffer's, which a journal
+ * makes huge: the share is made for that, and without a journal the filter is next to nothing. */
+static rocksdb_options_t *with_memory_filter(rocksdb_options_t *options)
+{
+    rocksdb_options_set_memtable_prefix_bloom_size_ratio(
+        options, (double)MEMORY_FILTER_BYTES / (double)KV_JOURNAL_BUFFER_BYTES);
+    return with_text(options, "memtable_whole_key_filtering=true");
+}
+
 static rocksdb_options_t *family_options(const struct kv_rocksdb *store,
                                          const struct kv_rocksdb_family *family)
 {
@@ -96,6 +109,8 @@ static rocksdb_options_t *family_options(const struct kv_rocksdb *store,
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
     rocksdb_options_set_compression(options, family->compress ? rocksdb_lz4_compression
                                                               : rocksdb_no_compression);
+    if (family->bloom_bits > 0)
+        options = with_memory_filter(options);
     return family->replaced_key_bytes == 0 ? options
                                            : with_places(options, family->replaced_key_bytes);
 }
@@ -223,12 +238,29 @@ static void note_families(struct kv_rocksdb *store, const struct kv_rocksdb_opti
         PRE(!family->short_lived || family->external_min_bytes == 0);
         PRE(!family->often_replaced ||
             (!family->short_lived && !family->single_deletes && family->external_min_bytes == 0));
+        PRE(!family->read_soon ||
+            (!family->short_lived && !family->often_replaced && family->external_min_bytes == 0));
+        store->is_read_soon[i] = family->read_soon;
         store->is_often_replaced[i] = family->often_replaced;
         store->has_single_deletes[i] = family->single_deletes;
         store->is_short_lived[i] = family->short_lived;
         store->table_bytes_max +=
             or_default(family->write_buffer_bytes, WRITE_BUFFER_BYTES_DEFAULT);
     }
+}
+
+static void make_caches(struct kv_rocksdb *store, const struct kv_rocksdb_options *options)
+{
+    uint64_t bytes = or_default(options->cache_bytes, CACHE_BYTES_DEFAULT);
+    uint64_t recent_bytes = 0;
+    for (unsigned i = 0; i < store->family_count && !options->read_only; i++)
+        if (store->is_read_soon[i])
+            recent_bytes = bytes / RECENT_SHARE;
+    if (recent_bytes > RECENT_BYTES_MAX)
+        recent_bytes = RECENT_BYTES_MAX;
+    if (recent_bytes > 0)
+        store->recent = kv_recent_new(recent_bytes);
+    store->cache = rocksdb_cache_create_lru(bytes - recent_bytes);
 }
 
 static char *copy_text(const char *text)
@@ -246,7 +278,7 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
     store->directory = copy_text(options->directory);
     store->journal_system = options->journal_system;
     store->journal_family_is_there = lists_journal(options->directory);
-    store->cache = rocksdb_cache_create_lru(or_default(options->cache_bytes, CACHE_BYTES_DEFAULT));
+    make_caches(store, options);
     store->read_options = rocksdb_readoptions_create();
     store->synced = rocksdb_writeoptions_create();
     rocksdb_writeoptions_set_sync(store->synced, 1);
@@ -297,6 +329,7 @@ void kv_rocksdb_close(struct kv_rocksdb *store)
     rocksdb_writeoptions_destroy(store->unsynced);
     rocksdb_writeoptions_destroy(store->unlogged);
     rocksdb_cache_destroy(store->cache);
+    kv_recent_free(store->recent);
     mem_free(store->directory);
     mem_free(store);
 }

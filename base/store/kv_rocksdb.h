@@ -38,6 +38,9 @@ struct kv_rocksdb_family {
     /* Most rows are small and soon replaced: with a journal RocksDB gets only some of their
      * versions. Not together with single_deletes, short_lived or external_min_bytes. */
     bool often_replaced;
+    /* Rows are mostly read soon after they were written: with a journal the newest ones are kept at
+     * hand, in a quarter of cache_bytes. Not together with the two above or external_min_bytes. */
+    bool read_soon;
     /* Puts with a payload from this size go to the value log; 0 = none do, and the rows have
      * another format: a family keeps its choice between 0 and not 0 for ever. */
     uint64_t external_min_bytes;
@@ -49,7 +52,7 @@ struct kv_rocksdb_options {
     unsigned family_count;                    /* at most KV_FAMILIES_MAX */
     bool create;                              /* make it if absent; else ERR_NOT_FOUND */
     bool read_only;       /* changes nothing on disk; external values are rows as they lie there */
-    uint64_t cache_bytes; /* shared block cache; 0 = 32 MiB */
+    uint64_t cache_bytes; /* shared by all families; 0 = 32 MiB */
     uint64_t wal_bytes_max;                /* write-ahead logs on disk; 0 = 128 MiB */
     int open_files_max;                    /* 0 = 512, at most a quarter of the process's limit */
     uint64_t segment_bytes;                /* of the value log; 0 = as value_log.h */

@@ -5,6 +5,7 @@
 #include <rocksdb/c.h>
 #include <stdatomic.h>
 
+#include "base/store/kv_recent.h"
 #include "base/store/kv_rocksdb.h"
 #include "base/store/kv_rows.h"
 #include "base/store/value_log.h"
@@ -38,6 +39,8 @@ struct kv_rocksdb {
     rocksdb_column_family_handle_t *journal_family; /* empty: builds without journal refuse it */
     bool is_short_lived[KV_FAMILIES_MAX];
     bool is_often_replaced[KV_FAMILIES_MAX];
+    bool is_read_soon[KV_FAMILIES_MAX];
+    struct kv_recent *recent;             /* of those families; NULL: there are none */
     uint32_t family_ids[KV_FAMILIES_MAX]; /* in batches of RocksDB */
     char *directory;
     uint64_t table_bytes_max; /* of rows in memory that are not being written out */

@@ -70,6 +70,11 @@ static enum err rocksdb_ops_get(void *context, unsigned family, struct slice key
     PRE(family < store->family_count);
     if (kv_journal_get(store, NULL, family, key, ret_value))
         return ERR_OK;
+    *ret_value = store->is_read_soon[family] && store->recent != NULL
+                     ? kv_recent_get(store->recent, family, key)
+                     : NULL;
+    if (*ret_value != NULL)
+        return ERR_OK;
     if (!kv_values_has(store, family)) {
         enum err plain_err = get_row(store, store->read_options, family, key, ret_value);
         /* As in kv_walk_begin. */

@@ -35,6 +35,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
                             .write_buffer_bytes = SMALL_BUFFER_BYTES,
                             .replaced_key_bytes = STATE_KEY_BYTES},
         [CN_FAMILY_OBJECTS] = {.name = "objects",
+                               .read_soon = true,
                                .bloom_bits = BLOOM_BITS,
                                .write_buffer_bytes = share(write_buffer_bytes, SHARE_OBJECTS)},
         [CN_FAMILY_CHUNKS] = {.name = "chunks",

@@ -43,7 +43,7 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
         {.name = "weight", .kind = ARGS_U32, .value = &s->weight, .initial = "100", .minimum = 1,
          .maximum = 1000000, .help = "share of the data, relative to other nodes"},
         {.name = "cache", .kind = ARGS_SIZE, .value = &s->cache_bytes, .initial = "64MiB",
-         .minimum = 1 << 20, .maximum = 1ull << 40, .help = "memory for cached blocks"},
+         .minimum = 1 << 20, .maximum = 1ull << 40, .help = "memory for cached blocks and new rows"},
         {.name = "write-buffers", .kind = ARGS_SIZE, .value = &s->write_buffer_bytes,
          .initial = "96MiB", .minimum = 4 << 20, .maximum = 1ull << 40,
          .help = "memory for rows not yet written to tables, all families"},

@@ -39,7 +39,7 @@ static const struct journal_system *fake_system;
 
 /* Small buffers: tables are written and segments begun every few steps. */
 static const struct kv_rocksdb_family families[FAMILIES] = {
-    {.name = "rows", .bloom_bits = 10, .write_buffer_bytes = 20000},
+    {.name = "rows", .bloom_bits = 10, .write_buffer_bytes = 20000, .read_soon = true},
     {.name = "chunks", .write_buffer_bytes = 20000, .external_min_bytes = 4096},
     {.name = "pending", .write_buffer_bytes = 20000, .single_deletes = true, .short_lived = true},
     {.name = "states", .write_buffer_bytes = 1000, .often_replaced = true},
@@ -730,7 +730,8 @@ static uint64_t journal_bytes;
 static ssize_t counted_pwritev(int fd, const struct iovec *pieces, int count, off_t offset)
 {
     ssize_t written = pwritev(fd, pieces, count, offset);
-    journal_bytes += written > 0 ? (uint64_t)written : 0;
+    for (int i = 0; i + 1 < count; i++) /* the last piece is zeros, where the next record goes */
+        journal_bytes += pieces[i].iov_len;
     return written;
 }
 

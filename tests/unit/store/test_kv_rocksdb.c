@@ -63,6 +63,7 @@ static struct kv_rocksdb *must_open(bool create)
 static void *rocksdb_open_empty(void)
 {
     families[0].often_replaced = true; /* one family of each kind */
+    families[1].read_soon = true;
     new_directory();
     return must_open(true);
 }
@@ -89,6 +90,7 @@ static void rocksdb_close_and_remove(void *store)
     kv_rocksdb_close(store);
     remove_directory();
     families[0].often_replaced = false;
+    families[1].read_soon = false;
 }
 
 static const struct kv_conformance rocksdb_implementation = {
