@@ -187,6 +187,12 @@ void wait_release(struct wait *wait)
     pthread_cond_destroy(&wait->is_done_cond);
 }
 
+void wait_take_value(struct wait *wait, const struct call_end *end)
+{
+    if (end->result->admin != NULL)
+        *(uint64_t *)wait->context = end->result->admin->value;
+}
+
 enum catena_status wait_finish(struct wait *wait)
 {
     (void)wait_run(wait);

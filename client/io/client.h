@@ -176,6 +176,8 @@ void wait_give_info(struct wait *wait, struct catena_info *ret_info);
 void wait_release(struct wait *wait);
 /* Runs, converts and releases: for calls whose only result is a status. */
 enum catena_status wait_finish(struct wait *wait);
+/* For `take`: the number in the masters' answer, into the uint64_t that is the context. */
+void wait_take_value(struct wait *wait, const struct call_end *end);
 
 /* target.c */
 /* The parts of an operation that the public calls share, checked and copied. */

@@ -1,5 +1,4 @@
-/* The cluster as people see it: the leader's status and a map at least as new; and administration.
- */
+/* The cluster as people see it: the leader's status and a map at least as new. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -369,12 +368,6 @@ enum catena_status catena_cluster_get(struct catena_client *client,
     return succeed();
 }
 
-static void take_value(struct wait *wait, const struct call_end *end)
-{
-    if (end->result->admin != NULL)
-        *(uint64_t *)wait->context = end->result->admin->value;
-}
-
 enum catena_status catena_locate(struct catena_client *client, const char *bucket, const void *key,
                                  size_t key_length, struct catena_cluster **ret_cluster,
                                  const struct catena_chain **ret_chain)
@@ -392,7 +385,7 @@ enum catena_status catena_locate(struct catena_client *client, const char *bucke
     uint64_t bucket_id = 0;
     struct wait wait;
     wait_init(&wait, client);
-    wait.take = take_value;
+    wait.take = wait_take_value;
     wait.context = &bucket_id;
     wait.call.submit = (struct cl_submit){
         .kind = CL_OP_ADMIN,
@@ -416,204 +409,5 @@ enum catena_status catena_locate(struct catena_client *client, const char *bucke
                               (uint32_t)cluster->chain_count);
     *ret_cluster = cluster;
     *ret_chain = &cluster->chains[chain];
-    return succeed();
-}
-
-static enum catena_status run_admin_named(struct catena_client *client, uint32_t op,
-                                          const char *name, uint64_t a, uint64_t b,
-                                          const char *text)
-{
-    if (client == NULL)
-        return fail_text(CATENA_INVALID, "the client is NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = op,
-        .bucket = name == NULL ? slice_of(NULL, 0) : slice_of_text(name),
-        .a = a,
-        .b = b,
-        .text = text == NULL ? slice_of(NULL, 0) : slice_of_text(text),
-        .wall_ms = engine_wall_ms(),
-        .deadline_us = deadline_after(client, 0),
-    };
-    return wait_finish(&wait);
-}
-
-static enum catena_status run_admin(struct catena_client *client, uint32_t op, uint64_t a,
-                                    uint64_t b, const char *text)
-{
-    return run_admin_named(client, op, NULL, a, b, text);
-}
-
-enum catena_status catena_admin_set(struct catena_client *client, const char *name, uint64_t value)
-{
-    if (name == NULL)
-        return fail_text(CATENA_INVALID, "the setting has no name");
-    return run_admin_named(client, WIRE_ADMIN_SETTING_SET, name, value, 0, NULL);
-}
-
-enum catena_status catena_admin_stop(struct catena_client *client)
-{
-    return catena_admin_set(client, "stop", 1);
-}
-
-enum catena_status catena_admin_start(struct catena_client *client)
-{
-    return catena_admin_set(client, "stop", 0);
-}
-
-enum catena_status catena_admin_init_chains(struct catena_client *client, uint32_t chains,
-                                            uint32_t replicas)
-{
-    return run_admin(client, WIRE_ADMIN_INIT_CHAINS, chains, replicas, NULL);
-}
-
-enum catena_status catena_admin_master_add(struct catena_client *client, uint32_t id,
-                                           const char *address)
-{
-    return run_admin(client, WIRE_ADMIN_MASTER_ADD, id, 0, address);
-}
-
-struct master_disk {
-    uint32_t master;
-    uint64_t tag; /* 0: not a member, or its disk is not known */
-};
-
-static void take_disk(struct wait *wait, const struct call_end *end)
-{
-    struct master_disk *disk = wait->context;
-    const struct wire_admin_reply *reply = end->result->admin;
-    for (uint32_t i = 0; reply != NULL && i < reply->masters_count; i++)
-        if (reply->masters[i].master == disk->master)
-            disk->tag = uuid_tag(&reply->masters[i].disk);
-}
-
-/* The order names the disk that is meant: a copy of it that arrives late must not remove the master
- * that was added in its place. */
-enum catena_status catena_admin_master_remove(struct catena_client *client, uint32_t id)
-{
-    if (client == NULL)
-        return fail_text(CATENA_INVALID, "the client is NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct master_disk disk = {.master = id};
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_disk;
-    wait.context = &disk;
-    wait.call.submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_STATUS,
-                                          .deadline_us = deadline_after(client, 0)};
-    status = wait_finish(&wait);
-    return status != CATENA_OK ? status
-                               : run_admin(client, WIRE_ADMIN_MASTER_REMOVE, id, disk.tag, NULL);
-}
-
-enum catena_status catena_admin_transfer_leader(struct catena_client *client, uint32_t id)
-{
-    return run_admin(client, WIRE_ADMIN_TRANSFER_LEADER, id, 0, NULL);
-}
-
-enum catena_status catena_admin_node_remove(struct catena_client *client, uint32_t id)
-{
-    return run_admin(client, WIRE_ADMIN_NODE_REMOVE, id, 0, NULL);
-}
-
-enum catena_status catena_admin_node_drain(struct catena_client *client, uint32_t id)
-{
-    return run_admin(client, WIRE_ADMIN_NODE_DRAIN, id, WIRE_DRAIN_BEGIN, NULL);
-}
-
-enum catena_status catena_admin_node_undrain(struct catena_client *client, uint32_t id)
-{
-    return run_admin(client, WIRE_ADMIN_NODE_DRAIN, id, WIRE_DRAIN_END, NULL);
-}
-
-enum catena_status catena_admin_node_maintenance(struct catena_client *client, uint32_t id,
-                                                 uint64_t seconds)
-{
-    return run_admin(client, WIRE_ADMIN_NODE_MAINTENANCE, id, seconds, NULL);
-}
-
-struct drain_plan {
-    uint32_t chains;
-    uint64_t bytes;
-};
-
-static void take_drain_plan(struct wait *wait, const struct call_end *end)
-{
-    const struct wire_admin_reply *reply = end->result->admin;
-    if (reply != NULL)
-        *(struct drain_plan *)wait->context =
-            (struct drain_plan){(uint32_t)reply->value, reply->moves.bytes_left};
-}
-
-enum catena_status catena_admin_node_drain_ask(struct catena_client *client, uint32_t id,
-                                               uint32_t *ret_chains, uint64_t *ret_bytes)
-{
-    if (client == NULL || ret_chains == NULL || ret_bytes == NULL)
-        return fail_text(CATENA_INVALID, "client and results must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct drain_plan plan = {0, 0};
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_drain_plan;
-    wait.context = &plan;
-    wait.call.submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_NODE_DRAIN,
-                                          .a = id,
-                                          .b = WIRE_DRAIN_ASK,
-                                          .deadline_us = deadline_after(client, 0)};
-    status = wait_finish(&wait);
-    if (status != CATENA_OK)
-        return status;
-    *ret_chains = plan.chains;
-    *ret_bytes = plan.bytes;
-    return succeed();
-}
-
-enum catena_status catena_admin_chain_restart_from(struct catena_client *client, uint32_t chain,
-                                                   uint32_t id)
-{
-    return run_admin(client, WIRE_ADMIN_CHAIN_FORGET, chain, id, NULL);
-}
-
-enum catena_status catena_admin_scrub_start(struct catena_client *client, uint32_t node,
-                                            uint64_t bytes_per_second)
-{
-    return run_admin(client, WIRE_ADMIN_SCRUB, node, bytes_per_second, NULL);
-}
-
-enum catena_status catena_admin_scrub_stop(struct catena_client *client, uint32_t node)
-{
-    return run_admin_named(client, WIRE_ADMIN_SCRUB, "stop", node, 0, NULL);
-}
-
-enum catena_status catena_admin_split_chains(struct catena_client *client, uint32_t *ret_chains)
-{
-    if (client == NULL || ret_chains == NULL)
-        return fail_text(CATENA_INVALID, "client and result must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    uint64_t chains = 0;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_value;
-    wait.context = &chains;
-    wait.call.submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_CHAINS_SPLIT,
-                                          .deadline_us = deadline_after(client, 0)};
-    status = wait_finish(&wait);
-    if (status != CATENA_OK)
-        return status;
-    *ret_chains = (uint32_t)chains;
     return succeed();
 }

@@ -104,6 +104,8 @@ static void recv_admin(struct fake_cluster *c, uint64_t conn, const struct wire_
                                       .is_leader = true,
                                       .reachable = true,
                                       .pid = 41};
+    const struct wire_master_info masters[] = {
+        master, {.master = 3, .address = slice_of_text("third:1"), .disk = {.bytes = {3}}}};
     struct bucket *bucket = find_bucket(c, admin->name);
     out->request = admin->request;
     out->version = c->version;
@@ -135,11 +137,19 @@ static void recv_admin(struct fake_cluster *c, uint64_t conn, const struct wire_
         out->value = 1;
         out->leader = 1;
         out->term = 3;
-        out->masters = &master;
-        out->masters_count = 1;
+        out->masters = masters;
+        out->masters_count = c->has_third_master ? 2 : 1;
         break;
     case WIRE_ADMIN_MASTER_REMOVE: /* only of the very disk, which no client may leave open */
         out->err = admin->b == uuid_tag(&master.disk) ? ERR_OK : ERR_CONDITION;
+        if (admin->a == 3) {
+            c->has_third_master = false;
+            out->err = ERR_NOT_FOUND;
+        }
+        break;
+    case WIRE_ADMIN_MASTER_ADD:
+        c->has_third_master = true;
+        out->err = ERR_EXISTS;
         break;
     case WIRE_ADMIN_INIT_CHAINS:
         atomic_store(&c->knobs.bare, 0);

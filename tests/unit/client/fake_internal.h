@@ -86,6 +86,7 @@ struct fake_cluster {
     atomic_bool is_stopping;
     char address[64];
     struct fake_knobs knobs;
+    bool has_third_master; /* orders about it take effect, and are answered as by the next leader */
     struct fake_documents *documents;
     struct object *objects;
     uint32_t object_count;

@@ -502,6 +502,20 @@ START_TEST(an_order_to_remove_a_master_names_its_disk)
 }
 END_TEST
 
+START_TEST(a_change_of_masters_that_outlasts_its_leader_is_a_success)
+{
+    struct catena_client *client = open_client(0);
+    ck_assert_int_eq(catena_admin_master_add(client, 3, "third:1"), CATENA_OK);
+    ck_assert_int_eq(catena_admin_master_add(client, 3, "third:1"), CATENA_INVALID);
+    ck_assert_int_eq(catena_admin_master_remove(client, 3), CATENA_OK);
+    ck_assert_int_eq(catena_admin_master_remove(client, 3), CATENA_INVALID);
+    /* Somebody else's order came first. */
+    ck_assert_int_eq(catena_admin_master_add(client, 3, "other:1"), CATENA_INVALID);
+    ck_assert(strstr(catena_error_text(), "add master") != NULL);
+    catena_close(client);
+}
+END_TEST
+
 /* The fake cluster's HELLO names no feature level. */
 START_TEST(an_older_cluster_gets_nothing_that_it_would_misread)
 {
@@ -573,6 +587,7 @@ int main(void)
         versions_are_written_and_read,
         every_status_has_a_name_and_a_sentence,
         an_order_to_remove_a_master_names_its_disk,
+        a_change_of_masters_that_outlasts_its_leader_is_a_success,
         an_older_cluster_gets_nothing_that_it_would_misread,
         nothing_behind_the_options_of_an_older_program_is_read,
     };
