@@ -203,7 +203,8 @@ static enum err open_database(struct kv_rocksdb *store, const struct kv_rocksdb_
     for (unsigned i = 0; i < count; i++)
         rocksdb_options_destroy(options[i]);
     if (message != NULL)
-        return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
+        return kv_rocksdb_take_err(message, kv_rocksdb_err_of_opening(message), ret_text,
+                                   text_size);
     store->default_family = handles[0];
     for (unsigned i = 1; i <= given->family_count; i++) {
         store->families[i - 1] = handles[i];
@@ -288,6 +289,8 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
     store->batch = rocksdb_writebatch_create();
     enum err err =
         options->create ? make_directory(options->directory, ret_text, text_size) : ERR_OK;
+    if (err == ERR_OK)
+        err = kv_files_check(store, ret_text, text_size);
     if (err == ERR_OK)
         err = open_database(store, options, ret_text, text_size);
     if (err == ERR_OK && store->journal_family_is_there)

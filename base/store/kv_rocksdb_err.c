@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "base/store/kv_rocksdb.h"
+#include "base/store/kv_rocksdb_internal.h"
 
 static bool has(const char *message, const char *part)
 {
@@ -31,4 +31,11 @@ enum err kv_rocksdb_err(const char *message, enum err fallback)
     if (strncmp(message, "Invalid argument", strlen("Invalid argument")) == 0)
         return has(message, "Column family not found") ? ERR_NOT_OURS : fallback;
     return fallback;
+}
+
+/* A disk that works has lost a file that the store names: the operator has something to do. */
+enum err kv_rocksdb_err_of_opening(const char *message)
+{
+    bool is_missing = has(message, "/MANIFEST-") && has(message, "No such file or directory");
+    return is_missing ? ERR_CORRUPT : ERR_DISK_LOST;
 }

@@ -43,6 +43,7 @@ struct kv_rocksdb {
     struct kv_recent *recent;             /* of those families; NULL: there are none */
     uint32_t family_ids[KV_FAMILIES_MAX]; /* in batches of RocksDB */
     char *directory;
+    bool has_lost_log;        /* RocksDB's write-ahead log was not there when it was opened */
     uint64_t table_bytes_max; /* of rows in memory that are not being written out */
     const struct journal_system *journal_system;
     atomic_uint guards; /* the journal is synced with every write as long as there are some */
@@ -53,6 +54,9 @@ extern const struct kv_ops kv_rocksdb_ops;
 /* Translates and frees RocksDB's message; copies it to ret_text (may be NULL). */
 enum err kv_rocksdb_take_err(char *message, enum err fallback, char *ret_text, size_t text_size);
 
+/* The fallback for a message of an opening. */
+enum err kv_rocksdb_err_of_opening(const char *message);
+
 /* Writes and clears store->batch. */
 enum err kv_rocksdb_write_batch(struct kv_rocksdb *store, bool sync, char *ret_text,
                                 size_t text_size);
@@ -61,6 +65,13 @@ enum err kv_rocksdb_write_ahead(struct kv_rocksdb *store, rocksdb_writebatch_t *
 
 /* Down to the last level, which RocksDB otherwise leaves alone. */
 void kv_rocksdb_compact_all(struct kv_rocksdb *store, unsigned family);
+
+/* ---- files (kv_files.c) ---- */
+
+/* Before RocksDB opens the store. ERR_CORRUPT: a file is missing that it needs. */
+enum err kv_files_check(struct kv_rocksdb *store, char *ret_text, size_t text_size);
+/* ERR_CORRUPT, and the words for it. */
+enum err kv_files_lost_log(char *ret_text, size_t text_size);
 
 /* ---- the journal (kv_journal*.c) ---- */
 

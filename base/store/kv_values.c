@@ -82,6 +82,9 @@ static enum err check_format(struct kv_rocksdb *store, const struct kv_rocksdb_f
     bool is_known =
         is_marked && slice_equal(slice_of(format, length), slice_of_text(FORMAT_POINTERS));
     rocksdb_free(format);
+    /* The mark is the first thing that was written: it went with the log, and so did rows. */
+    if (!is_marked && family->external_min_bytes > 0 && store->has_lost_log)
+        return kv_files_lost_log(ret_text, text_size);
     if (is_marked != (family->external_min_bytes > 0)) {
         bool has_row = false;
         enum err err = find_row(store, number, &has_row, ret_text, text_size);

@@ -1,5 +1,6 @@
 /* kv_rocksdb with values in the value log: the suite of every store, space, failures, readers. */
 #include <errno.h>
+#include <glob.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -243,6 +244,48 @@ START_TEST(damaged_value_is_corrupt_for_get_and_iterator)
 }
 END_TEST
 
+static void remove_files(const char *pattern)
+{
+    char path[300];
+    glob_t found;
+    ck_assert_int_eq(
+        glob(text_format(path, sizeof path, "%s/%s", directory, pattern), 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        ck_assert_int_eq(unlink(found.gl_pathv[i]), 0);
+    globfree(&found);
+}
+
+/* As by a job that clears old logs away. With a journal RocksDB's log matters only at first. */
+START_TEST(a_missing_file_is_damage_and_is_named)
+{
+    static const struct {
+        const char *files;
+        const char *told;
+        bool is_flushed;
+    } cases[] = {
+        {"*.log", "NUMBER.log", false},   {"*.log", "NUMBER.log", true},
+        {"MANIFEST-*", "MANIFEST", true}, {"*.sst", "No such file", true},
+        {"CURRENT", "CURRENT", true},     {"[0-9C]*", "CURRENT", true},
+    };
+    struct kv_rocksdb *store = must_open();
+    put(store, CHUNKS, 1, VALUE_BYTES);
+    if (cases[_i].is_flushed)
+        ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    put(store, CHUNKS, 2, VALUE_BYTES);
+    kv_rocksdb_close(store);
+    store = NULL;
+    remove_files(cases[_i].files);
+    char text[600] = "";
+    enum err err = open_with(families, &store, text, sizeof text);
+    if (_i == 1 && kv_conformance_with_journal())
+        ck_assert_int_eq(err, ERR_OK);
+    else
+        ck_assert_msg(err == ERR_CORRUPT && strstr(text, cases[_i].told) != NULL, "%s: %s",
+                      err_name(err), text);
+    kv_rocksdb_close(store);
+}
+END_TEST
+
 START_TEST(rows_of_another_format_are_refused)
 {
     static const struct kv_rocksdb_family old[] = {
@@ -467,6 +510,7 @@ int main(void)
     tcase_add_test(tcase, collection_moves_what_is_live);
     tcase_add_test(tcase, iterator_keeps_its_snapshot_while_segments_go);
     tcase_add_test(tcase, damaged_value_is_corrupt_for_get_and_iterator);
+    tcase_add_loop_test(tcase, a_missing_file_is_damage_and_is_named, 0, 6);
     tcase_add_test(tcase, rows_of_another_format_are_refused);
     tcase_add_test(tcase, full_disk_applies_nothing_and_deletes_still_work);
     tcase_add_test(tcase, no_space_for_a_sync_applies_nothing_and_the_next_write_works);
