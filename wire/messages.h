@@ -508,7 +508,8 @@ static inline bool origin_is_none(struct origin a)
     F(U64, quotas_used, 0)       /* and up to this one it has told what its chains have */         \
     F(ARRAY, usages, usage, BOUND_USAGES)                                                          \
     F(U8, tls, 0)                                 /* WIRE_TLS_* */                                 \
-    F(ARRAY, vacancies, vacancy, BOUND_VACANCIES) /* as of map_version */
+    F(ARRAY, vacancies, vacancy, BOUND_VACANCIES) /* as of map_version */                          \
+    F(U64, wall_ms, 0) /* its time of day, for people alone; 0: not told */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \

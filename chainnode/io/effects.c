@@ -52,6 +52,7 @@ static void send_master(struct node *node, struct wire_message *message)
             beat->disk_wait_ms = read_ms;
         beat->certificate_end_s = tls_end_s(node->settings->own.tls);
         beat->tls = transport_tls(node->transport);
+        beat->wall_ms = node->wall_ms;
     }
     masters_send(node->masters, message, node->now_us);
     if (message->type == WIRE_HEARTBEAT)

@@ -108,6 +108,14 @@ static void print_node(const struct cm_core *core, uint32_t index, struct text *
         cm_disk_print(core, live, text);
 }
 
+static void print_clock(const struct cm_core *core, uint32_t index, struct text *text)
+{
+    const struct cm_node *node = core->state->nodes[index];
+    const struct cm_live *live = node == NULL ? NULL : map_get(&core->lives, node->id);
+    if (live != NULL && cm_is_alive(core, node->id))
+        cm_clock_error_print(live->clock, "node", node->id, text);
+}
+
 /* Whoever asked may be gone: the address may be wrong, or nobody has started it. */
 static void print_joining(const struct cm_core *core, struct text *text)
 {
@@ -146,6 +154,18 @@ void cm_alarms_print(const struct cm_core *core, struct text *text)
     for (uint32_t i = 0; i < core->book_count; i++) {
         text_clear(&one);
         print_chain(core, i, &one);
+        add_sentence(text, &one, &more);
+    }
+    /* Last: they must not take the place of what puts data at risk. */
+    const struct cm_clocks *clocks = &core->time.clocks;
+    text_clear(&one);
+    if (clocks->farthest != 0)
+        cm_clock_error_print(cm_clock_error_of(core, clocks->farthest_ms), "master",
+                             clocks->farthest, &one);
+    add_sentence(text, &one, &more);
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        text_clear(&one);
+        print_clock(core, i, &one);
         add_sentence(text, &one, &more);
     }
     if (more > 0)

@@ -264,6 +264,8 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
     live->features = beat->features;
     live->certificate_end_s = beat->certificate_end_s;
     live->tls = beat->tls;
+    if (beat->wall_ms != 0)
+        live->clock = cm_clock_error_of(core, beat->wall_ms);
     if (beat->echo > live->echo)
         live->echo = beat->echo;
     cm_scrub_told(core, live, &beat->scrub);

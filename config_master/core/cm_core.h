@@ -67,6 +67,8 @@ enum cm_event_kind {
 struct cm_clocks {
     uint64_t low_ms;
     uint64_t high_ms;
+    uint32_t farthest; /* the master whose clock is farthest from both, and what that shows */
+    uint64_t farthest_ms;
 };
 
 struct cm_event {

@@ -103,6 +103,24 @@ void cm_time_print(const struct cm_core *core, struct text *text)
     }
 }
 
+struct cm_clock_error cm_clock_error_of(const struct cm_core *core, uint64_t wall_ms)
+{
+    uint64_t median_ms = median_near(core, wall_ms);
+    bool is_ahead = wall_ms > median_ms;
+    return (struct cm_clock_error){is_ahead ? wall_ms - median_ms : median_ms - wall_ms, is_ahead};
+}
+
+void cm_clock_error_print(struct cm_clock_error error, const char *role, uint32_t id,
+                          struct text *text)
+{
+    if (error.off_ms <= FAR_MS)
+        return;
+    text_append(text, "The clock of %s %u is ", role, id);
+    print_span(error.off_ms, text);
+    text_append(text, " %s those of most masters: set what is wrong. ",
+                error.is_ahead ? "ahead of" : "behind");
+}
+
 /* The time may have ended with its last bucket, and begun anew, since the item was proposed. */
 void cm_apply_time(struct cm_apply *apply, const struct cm_item *item)
 {

@@ -18,6 +18,12 @@ struct cm_time_book {
     uint64_t proposal;       /* id, 0: none */
 };
 
+/* A server's time of day beside the median of the masters'. Nothing is decided by it. */
+struct cm_clock_error {
+    uint64_t off_ms; /* 0 also where the median is not known */
+    bool is_ahead;
+};
+
 void cm_time_reset(struct cm_core *core);
 void cm_time_tick(struct cm_core *core);
 void cm_time_proposed(struct cm_core *core, uint64_t id);
@@ -26,5 +32,9 @@ uint64_t cm_time_begin(struct cm_core *core);
 void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply);
 /* An alarm; nothing if it is near the clocks. */
 void cm_time_print(const struct cm_core *core, struct text *text);
+struct cm_clock_error cm_clock_error_of(const struct cm_core *core, uint64_t wall_ms);
+/* An alarm; nothing if the error is small. */
+void cm_clock_error_print(struct cm_clock_error error, const char *role, uint32_t id,
+                          struct text *text);
 
 #endif

@@ -86,15 +86,16 @@ struct cm_live {
     uint64_t maintenance_due_us; /* what is left of it is not written down again before */
     uint64_t space_total;
     uint64_t space_free;
-    uint64_t data_bytes;        /* of all its chains, as it says; 0: not known */
-    uint32_t old_copies;        /* of chains that it has left, as it says (R44) */
-    bool is_full;               /* it refuses puts */
-    uint32_t features;          /* what its build knows (base/features.h) */
-    uint8_t tls;                /* WIRE_TLS_*, as it says */
-    uint64_t certificate_end_s; /* as it says; 0: it has none */
-    uint64_t space_due_us;      /* not written down again before */
-    bool was_full;              /* when it was written down last */
-    uint64_t registering;       /* proposal id of its registration, 0: none */
+    uint64_t data_bytes;         /* of all its chains, as it says; 0: not known */
+    uint32_t old_copies;         /* of chains that it has left, as it says (R44) */
+    bool is_full;                /* it refuses puts */
+    uint32_t features;           /* what its build knows (base/features.h) */
+    uint8_t tls;                 /* WIRE_TLS_*, as it says */
+    uint64_t certificate_end_s;  /* as it says; 0: it has none */
+    struct cm_clock_error clock; /* at the last heartbeat that told it */
+    uint64_t space_due_us;       /* not written down again before */
+    bool was_full;               /* when it was written down last */
+    uint64_t registering;        /* proposal id of its registration, 0: none */
     uint64_t registering_incarnation;
     uint64_t state_proposal; /* proposal id of a NODE_STATE, 0: none */
     uint32_t joins;          /* copies with this node at either end (scratch of the planner) */

@@ -223,6 +223,24 @@ START_TEST(time_is_told_to_nodes_and_changes_no_map)
 }
 END_TEST
 
+START_TEST(status_names_a_server_whose_clock_is_wrong)
+{
+    world_node(&world, 1)->wall_ms = TODAY_MS + 60000;
+    world_beat(&world, world_node(&world, 1));
+    ck_assert(!status_says("clock"));
+    world_node(&world, 2)->wall_ms = TODAY_MS - 3 * DAY_MS;
+    world_beat(&world, world_node(&world, 2));
+    world.clocks.farthest = 3;
+    world.clocks.farthest_ms = TODAY_MS + DAY_MS / 24;
+    ck_assert(status_says("The clock of node 2 is 3 days behind"));
+    ck_assert(status_says("The clock of master 3 is 60 minutes ahead"));
+    world_node(&world, 2)->wall_ms = TODAY_MS;
+    world_beat(&world, world_node(&world, 2));
+    set_clocks(TODAY_MS, TODAY_MS);
+    ck_assert(!status_says("clock"));
+}
+END_TEST
+
 START_TEST(wrong_clocks_double_the_pace_or_stop_it)
 {
     lock();
@@ -239,7 +257,8 @@ END_TEST
 
 START_TEST(clocks_that_are_unheard_or_disagree_neither_begin_nor_pull_it)
 {
-    const struct cm_clocks unsure[] = {{0, 0}, {TODAY_MS - DAY_MS, TODAY_MS + 400 * DAY_MS}};
+    const struct cm_clocks unsure[] = {
+        {0}, {.low_ms = TODAY_MS - DAY_MS, .high_ms = TODAY_MS + 400 * DAY_MS}};
     world.clocks = unsure[_i];
     ck_assert_int_eq(lock_with(0, 0, ""), ERR_NOT_READY);
     set_clocks(TODAY_MS, TODAY_MS);
@@ -359,6 +378,7 @@ int main(void)
     tcase_add_test(tcase, one_head_with_versions_keeps_the_bucket);
     tcase_add_test(tcase, a_head_without_the_marked_map_proves_nothing);
     tcase_add_test(tcase, time_is_told_to_nodes_and_changes_no_map);
+    tcase_add_test(tcase, status_names_a_server_whose_clock_is_wrong);
     tcase_add_test(tcase, wrong_clocks_double_the_pace_or_stop_it);
     tcase_add_loop_test(tcase, clocks_that_are_unheard_or_disagree_neither_begin_nor_pull_it, 0, 2);
     tcase_add_test(tcase, another_leader_catches_up_with_what_passed_without_one);

@@ -310,8 +310,11 @@ static void step_once(struct world *world, struct cm_event *event)
 {
     event->now_us = world->now_us;
     if (world->clocks.low_ms != 0)
-        event->clocks = (struct cm_clocks){.low_ms = world->clocks.low_ms + world->now_us / 1000,
-                                           .high_ms = world->clocks.high_ms + world->now_us / 1000};
+        event->clocks =
+            (struct cm_clocks){.low_ms = world->clocks.low_ms + world->now_us / 1000,
+                               .high_ms = world->clocks.high_ms + world->now_us / 1000,
+                               .farthest = world->clocks.farthest,
+                               .farthest_ms = world->clocks.farthest_ms + world->now_us / 1000};
     event->lease_until_us = world->is_leader && world->grants ? world->now_us + 300000 : 0;
     cm_core_step(world->core, event, &world->effects);
     /* Judges everything: of much only now and then, or it is most of what the test does. */
@@ -554,6 +557,7 @@ void world_beat(struct world *world, struct world_node *node)
         .weight = 1,
         .pid = node->pid,
         .beat = ++node->beat,
+        .wall_ms = node->wall_ms == 0 ? 0 : node->wall_ms + world->now_us / 1000,
         .map_version = node->map_version,
         .full_report = node->is_full,
         .chains = reports,

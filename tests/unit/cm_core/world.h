@@ -29,6 +29,7 @@ struct world_node {
     bool syncs;    /* declares joiners synced as soon as it is their tail */
     bool deaf;     /* maps and DECIDED do not arrive; replies to heartbeats do */
     uint64_t beat;
+    uint64_t wall_ms;   /* when now_us was 0; 0: it does not tell */
     uint64_t challenge; /* highest that it was told */
     uint64_t map_version;
     uint32_t page;                 /* of a map that comes in pages: the next */

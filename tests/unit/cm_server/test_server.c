@@ -81,6 +81,7 @@ START_TEST(the_median_of_the_clocks_is_known_as_far_as_they_are_heard)
     masters_run(masters, 500000);
     ck_assert_uint_eq(server_clocks(server).low_ms / day_ms, 2);
     ck_assert_uint_eq(server_clocks(server).high_ms / day_ms, 2);
+    ck_assert_uint_eq(server_clocks(server).farthest, leader);
     masters_crash(masters, middle);
     masters_run(masters, 11000000);
     ck_assert_uint_eq(server_clocks(server).low_ms / day_ms, 1);
