@@ -200,6 +200,7 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
         .check = true,
         .check_every = wanted.check_every == 0 ? 1 : wanted.check_every,
     };
+    options.is_mute = wanted.is_mute;
     options.drains = wanted.drains;
     options.stops = wanted.stops;
     options.splits = wanted.splits;
@@ -295,8 +296,10 @@ static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+/* Without their stories, so the hashes are 0: who wants one runs its seed again. */
 static int run_many(uint64_t first, uint64_t count, uint64_t ticks)
 {
+    wanted.is_mute = true;
     bool good = true;
     for (uint64_t seed = first; good && seed - first < count; seed++)
         good = run_seed(seed, ticks, false);

@@ -32,7 +32,7 @@ struct sim_process *process_new(struct world *world, enum sim_kind kind, uint32_
     process->clock_local_us = world_draw(world, 1000000, 100000000);
     process->run_at_us = UINT64_MAX;
     process->run_time_us = UINT64_MAX;
-    process->trace = (struct trace){core_trace, process};
+    process->trace = (struct trace){world->options.is_mute ? NULL : core_trace, process};
     list_init(&process->inbox);
     text_format(process->name, sizeof process->name, "%s%u", kinds[kind], id);
     text_format(process->address, sizeof process->address, "%s:7000", process->name);

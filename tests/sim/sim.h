@@ -67,6 +67,7 @@ struct sim_options {
     uint32_t replicas;
     uint32_t sessions_max; /* per chain; 0: as shipped */
     bool print;            /* every trace line to standard output */
+    bool is_mute;          /* no story is written, not even for its hash */
     bool check;            /* run the cores' own checks after each step */
     bool stops;            /* R49: the cluster is stopped now and then, whatever the seed says */
     bool readers;          /* R17: all members read, whatever the seed says */
@@ -74,7 +75,7 @@ struct sim_options {
     bool drains;           /* D31: nodes are drained and come again, whatever the seed says */
     bool versions;         /* D47: a bucket keeps versions */
     bool alone;            /* R52: no master reaches a client, whatever the seed says */
-    uint32_t check_every;  /* the nodes' and masters' deep checks: every so many steps; 0 = 1 */
+    uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */
     bool short_history;        /* R56: nodes keep few changes, and not for long */

@@ -20,6 +20,7 @@ struct sim_client {
     struct map pending; /* op -> struct pending, submitted */
     struct list_node queue;
     uint64_t last_op;
+    uint64_t steps;
 };
 
 static void run_effects(struct sim_client *client)
@@ -55,7 +56,8 @@ static void step(struct sim_client *client, struct cl_event *event)
         return;
     event->now_us = client->process->local_us;
     cl_core_step(client->core, event, &client->effects);
-    if (client->process->world->options.check)
+    const struct sim_options *options = &client->process->world->options;
+    if (options->check && client->steps++ % options->check_every == 0)
         cl_core_check(client->core);
     run_effects(client);
 }

@@ -195,6 +195,8 @@ static void tell(struct world *world, const char *line, size_t length)
 
 void world_trace(struct world *world, const char *format, ...)
 {
+    if (world->options.is_mute)
+        return;
     char line[TRACE_BYTES];
     size_t start = write_time(world, line);
     va_list arguments;
