@@ -275,6 +275,7 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
 {
     PRE(options->family_count > 0 && options->family_count <= KV_FAMILIES_MAX);
     struct kv_rocksdb *store = mem_calloc(1, sizeof *store);
+    store->witness_fd = -1;
     note_families(store, options);
     store->directory = copy_text(options->directory);
     store->journal_system = options->journal_system;
@@ -293,6 +294,8 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
         err = kv_files_check(store, ret_text, text_size);
     if (err == ERR_OK)
         err = open_database(store, options, ret_text, text_size);
+    if (err == ERR_OK && options->has_witness && !options->read_only)
+        err = kv_witness_open(store, ret_text, text_size);
     if (err == ERR_OK && store->journal_family_is_there)
         err = kv_journal_open(store, options->read_only, ret_text, text_size);
     if (err == ERR_OK)
@@ -326,6 +329,7 @@ void kv_rocksdb_close(struct kv_rocksdb *store)
     }
     kv_values_close(store->values);
     kv_journal_close(store);
+    kv_witness_close(store);
     rocksdb_writebatch_destroy(store->batch);
     rocksdb_readoptions_destroy(store->read_options);
     rocksdb_writeoptions_destroy(store->synced);

@@ -58,6 +58,9 @@ struct kv_rocksdb_options {
     uint64_t segment_bytes;                /* of the value log; 0 = as value_log.h */
     const struct value_log_system *system; /* of the value log; NULL = the kernel */
     bool journal;                          /* kv_rocksdb_begin_journal, as soon as it is open */
+    /* For a store that never gets a journal: it is refused if RocksDB's own log has lost a synced
+     * write. Otherwise it opens as of before the damage. */
+    bool has_witness;
     const struct journal_system *journal_system; /* NULL = the kernel */
 };
 

@@ -43,6 +43,7 @@ struct kv_rocksdb {
     struct kv_recent *recent;             /* of those families; NULL: there are none */
     uint32_t family_ids[KV_FAMILIES_MAX]; /* in batches of RocksDB */
     char *directory;
+    int witness_fd;           /* -1: none is kept */
     bool has_lost_log;        /* RocksDB's write-ahead log was not there when it was opened */
     uint64_t table_bytes_max; /* of rows in memory that are not being written out */
     const struct journal_system *journal_system;
@@ -72,6 +73,14 @@ void kv_rocksdb_compact_all(struct kv_rocksdb *store, unsigned family);
 enum err kv_files_check(struct kv_rocksdb *store, char *ret_text, size_t text_size);
 /* ERR_CORRUPT, and the words for it. */
 enum err kv_files_lost_log(char *ret_text, size_t text_size);
+
+/* ---- the witness (kv_witness.c) ---- */
+
+/* Before anything is written. ERR_CORRUPT: what was on stable storage is not there. */
+enum err kv_witness_open(struct kv_rocksdb *store, char *ret_text, size_t text_size);
+/* All that was written is on stable storage. */
+void kv_witness_synced(struct kv_rocksdb *store);
+void kv_witness_close(struct kv_rocksdb *store);
 
 /* ---- the journal (kv_journal*.c) ---- */
 

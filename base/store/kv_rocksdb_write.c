@@ -84,6 +84,8 @@ enum err kv_rocksdb_write_batch(struct kv_rocksdb *store, bool sync, char *ret_t
     }
     rocksdb_write(store->db, sync ? store->synced : store->unsynced, store->batch, &message);
     clear_batch(store);
+    if (sync && message == NULL)
+        kv_witness_synced(store);
     return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
 }
 

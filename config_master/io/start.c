@@ -190,6 +190,7 @@ static enum err open_store(struct process *process)
         .create = true,
         .cache_bytes = 8 << 20,
         .wal_bytes_max = 32 << 20,
+        .has_witness = true, /* a master that forgets a vote or an entry breaks Raft for all */
     };
     enum err err = kv_rocksdb_open(&options, &master->store, text, sizeof text);
     if (err != ERR_OK) {

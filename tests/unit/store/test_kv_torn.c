@@ -21,6 +21,7 @@ static char root[128];
 static char original[160]; /* closed, with everything in its log */
 static char copied[160];
 static char log_name[64];
+static bool has_witness;
 
 static enum err open_store(const char *directory, struct kv_rocksdb **ret_store, char *text,
                            size_t size)
@@ -30,6 +31,7 @@ static enum err open_store(const char *directory, struct kv_rocksdb **ret_store,
         .families = families,
         .family_count = 2,
         .create = true, /* as the daemons do */
+        .has_witness = has_witness,
     };
     return kv_rocksdb_open(&options, ret_store, text, size);
 }
@@ -191,6 +193,7 @@ START_TEST(what_a_power_cut_leaves_behind_the_log_is_no_write)
     prng_init(&prng, 7);
     for (size_t i = 0; i < sizeof noise; i++)
         noise[i] = (uint8_t)prng_below(&prng, 256);
+    has_witness = true; /* it must not object */
     make_original();
     for (int i = 0; i < 2; i++) {
         make_copy();
@@ -204,6 +207,15 @@ START_TEST(what_a_power_cut_leaves_behind_the_log_is_no_write)
 }
 END_TEST
 
+static void flip(const char *name, long at, unsigned bit)
+{
+    FILE *file = fopen(copied_path(name), "r+b");
+    ck_assert(file != NULL && fseek(file, at, SEEK_SET) == 0);
+    int byte = fgetc(file);
+    ck_assert(fseek(file, at, SEEK_SET) == 0 && fputc(byte ^ (1 << bit), file) != EOF);
+    ck_assert_int_eq(fclose(file), 0);
+}
+
 START_TEST(a_damaged_log_shows_whole_writes_or_nothing)
 {
     struct prng prng;
@@ -212,14 +224,8 @@ START_TEST(a_damaged_log_shows_whole_writes_or_nothing)
     uint64_t bytes = (uint64_t)log_bytes();
     for (int i = 0; i < FLIPS; i++) {
         make_copy();
-        FILE *log = fopen(copied_path(log_name), "r+b");
-        ck_assert_ptr_nonnull(log);
         long at = (long)prng_below(&prng, bytes);
-        ck_assert_int_eq(fseek(log, at, SEEK_SET), 0);
-        int byte = fgetc(log);
-        ck_assert_int_eq(fseek(log, at, SEEK_SET), 0);
-        ck_assert_int_ne(fputc(byte ^ (1 << prng_below(&prng, 8)), log), EOF);
-        ck_assert_int_eq(fclose(log), 0);
+        flip(log_name, at, (unsigned)prng_below(&prng, 8));
         struct kv_rocksdb *store = NULL;
         char text[300] = "";
         enum err err = open_store(copied, &store, text, sizeof text);
@@ -231,6 +237,41 @@ START_TEST(a_damaged_log_shows_whole_writes_or_nothing)
             ck_assert_int_ne(text[0], '\0');
         }
     }
+    temp_directory_remove(root);
+}
+END_TEST
+
+START_TEST(with_a_witness_no_synced_write_is_lost_in_silence)
+{
+    has_witness = true;
+    make_original();
+    for (long i = 0; i < 10; i++) {
+        make_copy();
+        long at = (log_bytes() - 1) * (i / 2) / 4;
+        if (i % 2 == 0)
+            flip(log_name, at, 4);
+        else
+            ck_assert_int_eq(truncate(copied_path(log_name), at), 0);
+        for (int again = 0; again < 2; again++) { /* RocksDB has dropped the damaged log by then */
+            struct kv_rocksdb *store = NULL;
+            char text[300] = "";
+            ck_assert_int_eq(open_store(copied, &store, text, sizeof text), ERR_CORRUPT);
+            ck_assert_int_ne(text[0], '\0');
+        }
+    }
+    temp_directory_remove(root);
+}
+END_TEST
+
+START_TEST(a_witness_that_is_torn_or_gone_says_nothing)
+{
+    has_witness = true;
+    make_original();
+    make_copy();
+    flip("witness", 0, 4);
+    ck_assert_uint_eq(writes_of_copy(), WRITES);
+    ck_assert_int_eq(unlink(copied_path("witness")), 0);
+    ck_assert_uint_eq(writes_of_copy(), WRITES);
     temp_directory_remove(root);
 }
 END_TEST
@@ -262,4 +303,6 @@ END_TEST
 SUITE_MAIN("kv_torn", a_log_that_ends_anywhere_gives_the_writes_before_its_end,
            what_a_power_cut_leaves_behind_the_log_is_no_write,
            a_damaged_log_shows_whole_writes_or_nothing,
+           with_a_witness_no_synced_write_is_lost_in_silence,
+           a_witness_that_is_torn_or_gone_says_nothing,
            a_store_that_lacks_a_file_is_not_taken_for_a_new_one)
