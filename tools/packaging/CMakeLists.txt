@@ -61,11 +61,16 @@ endmacro()
 
 set(what "Catena keeps each object on several servers and loses none that it\nhas acknowledged.")
 set(same "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
+# Loaded where it is installed, so no program is seen to need it (base/tls/vector_gcm.h).
+set(cipher "")
+if(IPSEC_MB_DIRECTORY)
+  set(cipher ", libipsec-mb1")
+endif()
 package(client catena net "object store: command line" "${what} This is the command catena, and a benchmark."
-        RECOMMENDS catena-server SUGGESTS catena-mount)
+        RECOMMENDS "catena-server${cipher}" SUGGESTS catena-mount)
 package(server catena-server net "object store: servers"
         "${what} These are its masters, its storage nodes and its S3\ngateway, with units for systemd."
-        DEPENDS adduser RECOMMENDS "catena, ca-certificates")
+        DEPENDS adduser RECOMMENDS "catena, ca-certificates${cipher}")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
                                               ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client library" "${what} This is its library for programs in C.")
