@@ -64,11 +64,13 @@ class Tls(unittest.TestCase):
         (writer / "new").write_bytes(content)
         os.rename(writer / "new", writer / "f")
         with open(writer / "f", "ab") as file:
-            fcntl.flock(file, fcntl.LOCK_EX)
+            until("the new cluster has locks", lambda: fcntl.flock(file, fcntl.LOCK_EX) is None)
         self.assertEqual((os.listdir(reader.path), (reader / "f").read_bytes()), (["f"], content))
         for action in ((reader / "f").unlink, (reader / "d").mkdir, lambda: (reader / "f").write_text("x")):
             with fails(errno.EACCES):
                 action()
+        with open(reader / "f") as file, fails(errno.ENOLCK):
+            fcntl.flock(file, fcntl.LOCK_SH)
         self.assertGreater(os.statvfs(reader.path).f_blocks, 0)
         until("it watches", lambda: writer.says("watch_began"))
 
