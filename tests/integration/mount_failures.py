@@ -155,6 +155,8 @@ class Slow(Case):
             return False
 
         until(errno.errorcode[number], is_refused)
+        # close does not wait for the release. A mount that is ended before it has an open file that it cannot save.
+        until("the file is given up", lambda: mount.says("changes_not_saved"))
 
     def test_full_cluster_fails_the_close_and_lets_delete(self):
         mount = self.mount()
