@@ -45,7 +45,7 @@ static const char style[] =
     "vertical-align:top}th{font-weight:600;color:var(--soft)}.over{color:var(--bad);"
     "font-weight:600}summary{cursor:pointer}\n"
     ".blamed{fill:var(--bad);opacity:.4}.notes{white-space:pre-line}\n"
-    ".matrix{font-size:13px}.matrix td,.matrix th{padding:.15em .5em;text-align:right;"
+    ".matrix{font-size:13px}.matrix td,.matrix th{padding:.15em .3em;text-align:right;"
     "vertical-align:bottom;white-space:nowrap}.matrix "
     "tr>:first-child{text-align:left;padding-left:0}"
     ".matrix span{writing-mode:vertical-rl;rotate:180deg}.noticed{background:#e8a0302e}"
@@ -106,10 +106,13 @@ static void append_rounds(struct text *out, const struct verdict *verdict,
 {
     uint32_t count = 0;
     struct report_rounds *rounds = report_rounds(verdict, faults, &count);
-    text_append(out, "<h2>Outage by kind of fault</h2>\n<p>How long the unluckiest client waited "
-                     "for a read and for a write, and how long it took until all was whole again: "
-                     "the median of the rounds, and the worst.</p>\n<div class=\"wide\"><table>\n"
-                     "<tr><th>fault<th>rounds<th>reads<th>writes<th>whole after</tr>\n");
+    text_append(
+        out,
+        "<h2>Outage by kind of fault</h2>\n<p>How long the unluckiest client waited "
+        "for a read and for a write, and how long it took until all was whole again: "
+        "the median of the rounds, and the worst. A wait lasts from one answer to the next, so "
+        "below full pace it includes the client's own rest.</p>\n<div class=\"wide\"><table>\n"
+        "<tr><th>fault<th>rounds<th>reads<th>writes<th>whole after</tr>\n");
     for (uint32_t i = 0; i < count; i++) {
         text_append(out, "<tr><td>");
         report_escape(out, rounds[i].name);

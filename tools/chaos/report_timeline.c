@@ -16,7 +16,8 @@ enum {
     LEFT = 52,
     TOP = 34,
     ROW_HEIGHT = 4,
-    NAMED_MAX = 12,    /* faults with names over them; more of them get numbers */
+    NAMED_MAX = 12, /* faults with names over them; more of them get numbers */
+    LETTER_WIDTH = 6,
     NUMBER_WIDTH = 26, /* one that has no room is left out: its name shows when pointed at */
 };
 
@@ -107,12 +108,17 @@ static void draw_faults(const struct verdict *verdict, const struct faults *faul
                     verdict->outages[i].is_any_broken ? " blamed" : "", from, TOP, to - from,
                     ROWS * ROW_HEIGHT);
         if (from >= taken[i % 2]) {
-            taken[i % 2] = from + NUMBER_WIDTH;
-            /* Neighbours on two lines: they do not run into each other. */
-            bool is_late = faults->count <= NAMED_MAX && from > WIDTH * 0.85;
-            text_append(out, "<text x=\"%.1f\" y=\"%d\"%s>%u", is_late ? to : from,
-                        TOP - 4 - (int)(i % 2) * 13, is_late ? " text-anchor=\"end\"" : "", i + 1);
-            if (faults->count <= NAMED_MAX) {
+            /* Neighbours on two lines; a name ends before the next label of its line begins. */
+            double next = i + 2 < faults->count
+                              ? x_of(column_of(span, faults->items[i + 2].begin_us, COLUMNS))
+                              : WIDTH;
+            double width = NUMBER_WIDTH + LETTER_WIDTH * (double)strlen(fault->name);
+            double x = next == WIDTH && from + width > WIDTH ? WIDTH - width : from;
+            bool is_named = faults->count <= NAMED_MAX && x >= taken[i % 2] && x + width <= next;
+            x = is_named ? x : from;
+            taken[i % 2] = x + (is_named ? width : NUMBER_WIDTH);
+            text_append(out, "<text x=\"%.1f\" y=\"%d\">%u", x, TOP - 4 - (int)(i % 2) * 13, i + 1);
+            if (is_named) {
                 text_append(out, " ");
                 report_escape(out, fault->name);
             }
