@@ -154,6 +154,16 @@ static void set_limits(struct outage *outage, const struct nemesis *nemesis)
     outage->whole_limit_us += nemesis->whole_ms * 1000ull;
 }
 
+/* The first harm of a pair stays while the second is done. If clients may wait for all of it, they
+ * may for that time too. */
+static void allow_overtime(struct outage *outage, const struct nemesis *first, uint64_t lasted_us)
+{
+    uint64_t usual_us = first->lasts_ms * 1000ull;
+    uint64_t over_us = lasted_us > usual_us ? lasted_us - usual_us : 0;
+    outage->read_limit_us += first->read_ms >= first->lasts_ms ? over_us : 0;
+    outage->write_limit_us += first->write_ms >= first->lasts_ms ? over_us : 0;
+}
+
 static void measure(struct verdict *verdict, const struct book *book, const struct faults *faults,
                     uint32_t at)
 {
@@ -167,8 +177,10 @@ static void measure(struct verdict *verdict, const struct book *book, const stru
         return;
     verdict->is_judged[PROMISE_WHOLE] = verdict->is_judged[PROMISE_ANSWERED] = true;
     set_limits(outage, strike.nemesis);
-    if (strike.beside != NULL)
+    if (strike.beside != NULL) {
         set_limits(outage, strike.beside);
+        allow_overtime(outage, strike.nemesis, fault->end_us - fault->begin_us);
+    }
     if (fault->whole_us == 0 ||
         fault->whole_us - fault->end_us > VERDICT_WHOLE_PATIENCE * outage->whole_limit_us) {
         verdict->broken[PROMISE_WHOLE]++;

@@ -111,6 +111,18 @@ START_TEST(a_value_may_be_seen_with_its_version_and_without)
     ck_assert(holds());
 }
 
+/* 40 s without an answer, for as long as the pair lasted. */
+START_TEST(a_pair_may_stall_clients_only_for_as_long_as_its_first_harm_does)
+{
+    static const char *const names[] = {"cut-all-14s+disk-sync-error", "cut-link+disk-sync-error"};
+    struct fault pair = {.begin_us = 2000000, .end_us = 41000000, .whole_us = 42000000};
+    (void)text_format(pair.name, sizeof pair.name, "%s", names[_i]);
+    history_write_fault(&crew.history, &pair);
+    done(LINEAR_READ, "register-1", 0, 2);
+    done(LINEAR_READ, "register-1", 0, 42);
+    ck_assert_int_eq(holds(), _i == 0);
+}
+
 START_TEST(a_broken_promise_is_laid_to_its_fault_and_workload)
 {
     fault("first", 10);
@@ -166,6 +178,8 @@ int main(void)
     tcase_add_test(tcase, an_update_that_failed_before_the_kill_stays_failed);
     tcase_add_test(tcase, a_worker_that_was_never_answered_is_waited_for);
     tcase_add_test(tcase, a_value_may_be_seen_with_its_version_and_without);
+    tcase_add_loop_test(tcase, a_pair_may_stall_clients_only_for_as_long_as_its_first_harm_does, 0,
+                        2);
     tcase_add_test(tcase, a_broken_promise_is_laid_to_its_fault_and_workload);
     tcase_add_test(tcase, the_report_names_only_promises_that_were_judged);
     tcase_add_test(tcase, a_finding_counts_once_for_its_key_and_stays_text);
