@@ -16,6 +16,8 @@ enum {
     TRY_AGAIN_US = 200000,
 };
 
+enum { LIST_PAGE = 1000 };
+
 const struct workload *const workloads[] = {
     &work_registers, &work_swaps,       &work_races,   &work_large,     &work_lists,
     &work_versions,  &work_locks,       &work_appends, &work_retention, &work_watches,
@@ -216,6 +218,29 @@ int load_run(const struct load_options *options)
     return status;
 }
 
+/* A client that is shown a key by two chains gives up, and its worker goes on with other calls: so
+ * lists that fail for good would count as no more than failed operations. */
+static void list_again(struct catena_client *client, struct text *why)
+{
+    struct text after;
+    bool is_more = true;
+    text_init(&after);
+    while (is_more) {
+        struct catena_list page = {0};
+        if (catena_list(client, load_bucket, "", 0, text_cstr(&after), after.length, "", LIST_PAGE,
+                        &page) != CATENA_OK) {
+            text_append(why, "the keys could not be listed at the end: %s", catena_error_text());
+            break;
+        }
+        is_more = page.truncated && page.count > 0;
+        text_clear(&after);
+        if (is_more)
+            text_append(&after, "%s", page.items[page.count - 1].key);
+        catena_list_release(&page);
+    }
+    text_release(&after);
+}
+
 bool load_read_again(struct catena_client *client, const struct book *book, const char *history,
                      struct text *why)
 {
@@ -228,6 +253,8 @@ bool load_read_again(struct catena_client *client, const struct book *book, cons
         if (status != CATENA_OK && status != CATENA_NO_KEY)
             text_append(why, "a key could not be read at the end: %s", catena_error_text());
     }
+    if (why->length == 0)
+        list_again(client, why);
     close_files(&load.crew, history, why);
     return why->length == 0;
 }

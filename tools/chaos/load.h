@@ -106,7 +106,7 @@ enum catena_status load_make_bucket(struct load *load, const char *bucket);
 /* Runs the workloads. Exit status. */
 int load_run(const struct load_options *options);
 /* Reads every key of the book once more, after everything else, and adds what it saw to the
- * history. False: a key could not be read. */
+ * history. False: a key could not be read, or the keys could not be listed. */
 bool load_read_again(struct catena_client *client, const struct book *book, const char *history,
                      struct text *why);
 
