@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "base/system/clock.h"
 #include "base/text.h"
 #include "client/include/catena.h"
@@ -80,6 +81,15 @@ static void end_at_once(int number)
     _exit(number);
 }
 
+/* crash-on-error: a server that cannot start, or a node that cannot read, runs into an assertion.
+ */
+static void abort_on_error(int status, void *context)
+{
+    (void)context;
+    if (status != EXIT_SUCCESS)
+        abort();
+}
+
 /* True every other time that a host is started. */
 static bool finds_pid_file(void)
 {
@@ -99,6 +109,8 @@ __attribute__((constructor)) static void start(void)
         _exit(EXIT_FAILURE);
     if (is_gateway && is_made("eintr-fatal"))
         (void)sigaction(SIGCONT, &(struct sigaction){.sa_handler = end_at_once}, NULL);
+    if (is_made("crash-on-error") && strcmp(program_invocation_short_name, "catena-chaos") != 0)
+        (void)on_exit(abort_on_error, NULL);
     if (is_made("false-alarm") && finds_pid_file())
         cry_wolf();
 }
@@ -114,6 +126,26 @@ WRAP(void, cm_op_transfer_leader, (struct cm_core * core, struct cm_request *req
     if (is_made("transfer-fatal"))
         _exit(EXIT_FAILURE);
     __real_cm_op_transfer_leader(core, request);
+}
+
+#endif
+#ifdef IN_NODE
+
+WRAP(ssize_t, pread, (int fd, void *bytes, size_t length, off_t offset))
+{
+    ssize_t got = __real_pread(fd, bytes, length, offset);
+    if (got < 0 && errno == EIO && is_made("crash-on-error"))
+        abort();
+    return got;
+}
+
+struct cn_core;
+
+/* refusal-ignored: a node goes on when the masters say that another process has its id. */
+WRAP(void, cn_halt, (struct cn_core * core, enum err err, const char *text))
+{
+    if (err != ERR_DUPLICATE_ID || !is_made("refusal-ignored"))
+        __real_cn_halt(core, err, text);
 }
 
 #endif
@@ -145,7 +177,7 @@ WRAP(enum catena_status, catena_put,
                : status;
 }
 
-/* blind-status: every master is said to answer, and every node to be alive. */
+/* blind-status: every master is said to answer, every node to be alive, and nothing to be wrong. */
 WRAP(enum catena_status, catena_cluster_get,
      (struct catena_client * client, struct catena_cluster **ret_cluster))
 {

@@ -7,21 +7,23 @@
 #include "base/buf.h"
 #include "base/contract.h"
 
+#define DAMAGE "disk-rots files-truncated file-lost disk-read-error"
+
 /* What is not in the table claims nothing that a run could refute. */
 static const struct {
     const char *event;  /* as it stands in the line */
     const char *causes; /* names of nemeses; "": it is never true here */
 } claims[] = {
-    {"event=damage_found ", "disk-rots"},
-    {"event=chunk_corrupt ", "disk-rots"},
-    {"event=member-damaged ", "disk-rots"},
-    {"event=rebuild_ordered ", "disk-rots"},
-    {"event=store_written_anew ", "disk-rots"},
-    {"event=values_lost ", "disk-rots"},
-    {"event=disk-rolled-back ", "disk-older older-disk-first disk-lies"},
-    {"event=store_write_failed ",
-     "disk-sync-error disk-full disk-rots memory-gone descriptors-gone"},
-    {"event=flush_failed ", "disk-sync-error disk-full disk-rots memory-gone descriptors-gone"},
+    {"event=damage_found ", DAMAGE},
+    {"event=chunk_corrupt ", DAMAGE},
+    {"event=member-damaged ", DAMAGE},
+    {"event=rebuild_ordered ", DAMAGE},
+    {"event=store_written_anew ", DAMAGE},
+    {"event=values_lost ", DAMAGE},
+    {"event=disk-rolled-back ",
+     "disk-older older-disk-first disk-lies disk-cloned files-truncated file-lost"},
+    {"event=store_write_failed ", "disk-sync-error disk-full memory-gone descriptors-gone " DAMAGE},
+    {"event=flush_failed ", "disk-sync-error disk-full memory-gone descriptors-gone " DAMAGE},
     {"are the clocks right?",
      "clocks-jump"}, /* of a certificate; before the next, which fits too */
     {"event=connections_refused ", "descriptors-gone new-certificates corrupt-packets"},

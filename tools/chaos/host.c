@@ -147,7 +147,7 @@ bool host_note_end(struct host *host, int status)
 {
     host->pid = 0;
     host->status = status;
-    return !host->is_expected_to_end;
+    return !host->is_expected_to_end && !host->has_bad_disk;
 }
 
 void host_release(struct host *host)

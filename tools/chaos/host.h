@@ -26,6 +26,8 @@ struct host {
     pid_t pid;                             /* of the process that was started; 0: none runs */
     bool is_expected_to_end;               /* somebody killed or stopped it */
     bool is_taken_away;                    /* its disk is lost: only who did that starts it again */
+    bool has_bad_disk;                     /* it may end over that, whoever has started it */
+    bool is_new; /* its disk was wiped, and the cluster has not been whole since */
     uint32_t starts;
     int status;  /* of the last that ended, as by waitpid */
     char **argv; /* owned; NULL: the run does without this host */

@@ -44,17 +44,22 @@
     X(disk_hang)                                                                                   \
     X(disk_slow)                                                                                   \
     X(disk_sync_error)                                                                             \
+    X(disk_read_error)                                                                             \
     X(disk_full)                                                                                   \
     X(power_cut_host)                                                                              \
     X(power_cut_all)                                                                               \
+    X(power_cut_torn)                                                                              \
     X(disk_older)                                                                                  \
     X(older_disk_first)                                                                            \
     X(disk_wiped)                                                                                  \
     X(disks_swapped)                                                                               \
+    X(disk_cloned)                                                                                 \
     X(clocks_jump)                                                                                 \
     X(clocks_drift)                                                                                \
     X(clocks_crawl)                                                                                \
     X(disk_rots)                                                                                   \
+    X(files_truncated)                                                                             \
+    X(file_lost)                                                                                   \
     X(descriptors_gone)                                                                            \
     X(memory_gone)                                                                                 \
     X(change_release)                                                                              \
@@ -66,6 +71,7 @@
     X(cluster_grows)                                                                               \
     X(chains_split)                                                                                \
     X(master_replaced)                                                                             \
+    X(master_rots)                                                                                 \
     X(masters_restored)                                                                            \
     X(new_certificates)                                                                            \
     X(disk_lies)                                                                                   \

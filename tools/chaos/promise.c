@@ -17,10 +17,11 @@ static const struct {
     [PROMISE_WHOLE] = {"whole", "the cluster is whole again in time"},
     [PROMISE_ORDERS] = {"orders", "what an operator orders is done"},
     [PROMISE_ALIVE] = {"alive", "no process ends by itself"},
-    [PROMISE_STATUS] = {"status", "catena status names who is away"},
+    [PROMISE_STATUS] = {"status", "catena status names the fault"},
     [PROMISE_LOGS] = {"logs", "logs claim only damage that was done"},
     [PROMISE_READABLE] = {"readable", "every key can be read in the end"},
     [PROMISE_REPLICAS] = {"replicas", "replicas hold the same rows"},
+    [PROMISE_CLONE] = {"clone", "of a node and its clone one ends"},
 };
 
 const char *promise_name(enum promise promise)

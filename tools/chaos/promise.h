@@ -21,6 +21,7 @@ enum promise {
     PROMISE_LOGS,
     PROMISE_READABLE,
     PROMISE_REPLICAS,
+    PROMISE_CLONE,
     PROMISES,
 };
 

@@ -15,6 +15,7 @@
 #include "tools/chaos/load.h"
 
 enum { TICK_US = 20000, STOP_LIMIT_US = 60000000, DYING_LIMIT_US = 3000000 };
+enum { SLOWEST_US = 60000, SLOW_FOR_US = 700000 };
 
 void rig_give_up(struct rig *rig, const char *text)
 {
@@ -65,7 +66,7 @@ static void bury(struct rig *rig)
     int status = 0;
     pid_t dead;
     while ((dead = waitpid(-1, &status, WNOHANG)) > 0) {
-        for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+        for (uint32_t i = 0; i <= RIG_SPARE; i++) {
             if (rig->hosts[i].pid == dead && host_note_end(&rig->hosts[i], status))
                 note_surprise(rig, &rig->hosts[i]);
         }
@@ -180,11 +181,12 @@ void rig_crash(struct rig *rig, struct host *host)
     rig_kill(rig, host);
 }
 
-static void forget(struct rig *rig, const struct host *host)
+static void forget(struct rig *rig, const struct host *host, bool tears)
 {
     struct text why;
     text_init(&why);
-    if (!disk_forget(host, host->disk, &why))
+    if (!(tears ? disk_tear(host, host->disk, &rig->prng, &why)
+                : disk_forget(host, host->disk, &why)))
         rig_give_up(rig, text_cstr(&why));
     text_release(&why);
 }
@@ -192,14 +194,36 @@ static void forget(struct rig *rig, const struct host *host)
 void rig_cut_power(struct rig *rig, struct host *host)
 {
     rig_crash(rig, host);
-    forget(rig, host);
+    forget(rig, host, false);
 }
 
 void rig_cut_power_everywhere(struct rig *rig)
 {
     rig_kill_servers(rig);
     for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++)
-        forget(rig, &rig->hosts[i]);
+        forget(rig, &rig->hosts[i], false);
+}
+
+static void set_disk_pace(struct rig *rig, uint64_t slowest_us)
+{
+    for (uint32_t id = 1; id <= RIG_NODES; id++)
+        atomic_store(&rig_node(rig, id)->disk->slow_us,
+                     slowest_us == 0 ? 0u : (unsigned)prng_below(&rig->prng, slowest_us));
+}
+
+/* Disks of different pace have synced different parts of the same updates. */
+void rig_black_out(struct rig *rig, bool tears)
+{
+    rig_say(rig, "all servers");
+    set_disk_pace(rig, SLOWEST_US);
+    (void)rig_wait(rig, SLOW_FOR_US);
+    rig_kill_servers(rig);
+    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+        forget(rig, &rig->hosts[i], tears);
+    set_disk_pace(rig, 0);
+    (void)rig_wait(rig, 500000);
+    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+        rig_start(rig, &rig->hosts[i]);
 }
 
 void rig_stop(struct rig *rig, struct host *host)
@@ -325,7 +349,7 @@ static void wait_for_orphans(void)
 void rig_close(struct rig *rig)
 {
     catena_close(rig->client);
-    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+    for (uint32_t i = 0; i <= RIG_SPARE; i++) {
         if (rig->hosts[i].pid > 0)
             rig_kill(rig, &rig->hosts[i]);
         host_release(&rig->hosts[i]);

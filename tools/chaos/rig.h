@@ -20,6 +20,7 @@ enum {
     RIG_GATEWAYS = RIG_CLIENTS,
     RIG_SERVERS = RIG_MASTERS + RIG_NODES, /* those with disks */
     RIG_HOSTS = RIG_SERVERS + RIG_GATEWAYS + RIG_CLIENTS,
+    RIG_SPARE = RIG_HOSTS, /* index of a host that only a nemesis uses; no link of it is cut */
     RIG_CHAINS = 8,
     RIG_REPLICAS = 3,
     RIG_SMALL_DISK_MIB = 512,
@@ -28,7 +29,7 @@ enum {
 struct progress;
 
 struct rig {
-    struct host hosts[RIG_HOSTS]; /* masters, nodes, gateways, clients */
+    struct host hosts[RIG_HOSTS + 1]; /* masters, nodes, gateways, clients, the spare one */
     struct network network;
     struct prng prng;
     struct catena_client *client;
@@ -75,8 +76,13 @@ void rig_close(struct rig *rig);
 /* Until it is whole and every client was answered after `since_us`. Time of that moment; 0: not
  * within the limit. */
 uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, struct text *why);
+/* What `catena status` shows. NULL: the masters do not answer; the test goes on and asks again. */
+struct catena_cluster *rig_ask(struct rig *rig);
 /* Does the second harm if nobody has waited so far. */
 void rig_strike_beside(struct rig *rig);
+/* The same, and waits until the cluster is whole: for harms that no cluster is promised to survive
+ * together with any other. False: it is not. */
+bool rig_strike_beside_first(struct rig *rig);
 /* Waits, and buries who dies meanwhile. False: the run is to end. */
 bool rig_wait(struct rig *rig, uint64_t us);
 
@@ -94,6 +100,8 @@ void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_nex
 /* While it is away: `catena status` has to name it, soon.  Judges
  * nothing where two harms are done at once: the other one may have hidden or repaired it. */
 void rig_expect_told(struct rig *rig, const struct host *host);
+/* Likewise while most masters' clocks are hours wrong, if a bucket has object lock. */
+void rig_expect_clocks_told(struct rig *rig);
 /* Remembers what was chosen, for the report. */
 void rig_say(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -113,6 +121,9 @@ void rig_kill_servers(struct rig *rig);
 void rig_crash(struct rig *rig, struct host *host);
 /* The same, and what was not synced is gone from its disk. */
 void rig_cut_power(struct rig *rig, struct host *host);
+/* All servers at once, while some disks are slower than others; then they are started again.
+ * `tears`: a part of what was not synced stays (disk_tear). */
+void rig_black_out(struct rig *rig, bool tears);
 void rig_cut_power_everywhere(struct rig *rig);
 /* SIGTERM, and waits for the end. */
 void rig_stop(struct rig *rig, struct host *host);
@@ -120,13 +131,20 @@ void rig_stop(struct rig *rig, struct host *host);
 void rig_start(struct rig *rig, struct host *host);
 /* From its next start on it runs the program of the other release. */
 void rig_change_release(struct rig *rig, struct host *host);
+/* The spare host becomes that node, at another address, with the same program and certificate. Its
+ * directory and its start are the caller's. */
+struct host *rig_prepare_clone(struct rig *rig, const struct host *node);
 /* Hosts that ended although nobody killed them: the run goes on, its verdict is known. */
 void rig_start_missing(struct rig *rig);
 
 /* ---- disks of hosts that are off (rig_disks.c) ---- */
 /* Everything in the directory `to`, which is made if it is not there, is replaced. */
 void rig_copy_disk(struct rig *rig, const char *from, const char *to);
-void rig_wipe_disk(struct rig *rig, const struct host *host);
+/* Of a host that runs, as a snapshot of its machine: it stands still meanwhile. */
+void rig_snapshot_disk(struct rig *rig, struct host *host, const char *to);
+/* Its clock is right until the cluster is whole: an empty disk takes its first incarnation from the
+ * time of day, and the masters refuse one that is lower than the last until an operator acts. */
+void rig_wipe_disk(struct rig *rig, struct host *host);
 /* Killed and wiped; nobody starts it while host->is_taken_away. */
 void rig_take_away(struct rig *rig, struct host *host);
 void rig_swap_disks(struct rig *rig, const struct host *one, const struct host *other);
@@ -135,6 +153,17 @@ void rig_scrub(struct rig *rig, const struct host *node);
 /* One byte of a file below it is another one, wherever; *ret_name (of HOST_PATH_BYTES): in which
  * file. False: there is none. Legal while the host runs, too. */
 bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name);
+/* A file loses its end, or is removed; otherwise the same. */
+bool rig_truncate_file(struct rig *rig, const struct host *host, char *ret_name);
+bool rig_remove_file(struct rig *rig, const struct host *host, char *ret_name);
+/* Of a server that has ended over its disk: with a message it may, by a signal it may not. */
+void rig_expect_no_crash(struct rig *rig, const struct host *host);
+/* Starts a server whose disk was spoilt. False: it does not stay up, and is off. */
+bool rig_start_spoilt(struct rig *rig, struct host *host);
+/* A node is killed, `spoil` is done so often, and then what the operations manual says: nothing, as
+ * a rule; where the node says that it cannot start, an empty directory. */
+void rig_spoil_node(struct rig *rig, bool (*spoil)(struct rig *, const struct host *, char *),
+                    uint32_t times);
 
 /* ---- what an operator orders (rig_orders.c) ---- */
 /* Tries until it is true, and starts who ends meanwhile. After two minutes a promise is broken:
@@ -169,6 +198,9 @@ void rig_link(struct rig *rig, const struct host *from, const struct host *to,
 void rig_link_all(struct rig *rig, uint32_t count, enum link_state state);
 /* Makes the links true for so long, and then all are open. */
 void rig_hold_links(struct rig *rig, uint64_t us);
+/* The same, and `catena status` has to name one of those links or a server at its end, if the
+ * cluster is affected. */
+void rig_hold_cut(struct rig *rig, uint64_t us);
 /* The indexes of masters and nodes, in an order that is drawn anew. */
 void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS]);
 /* From and to all other servers and clients. */

@@ -2,13 +2,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "tools/chaos/command.h"
+#include "tools/chaos/disk.h"
 #include "tools/chaos/rig.h"
+
+enum { SNAPSHOT_TRIES = 3, STARTS = 4, TICK_US = 250000, TICKS = 12 };
+enum { SIGNAL_STATUS_BASE = 128 }; /* how a node's supervisor tells of its worker's signal */
 
 static void run(struct rig *rig, const char *const *arguments)
 {
@@ -26,19 +32,44 @@ static void empty(struct rig *rig, const char *dir)
     run(rig, arguments);
 }
 
-void rig_copy_disk(struct rig *rig, const char *from, const char *to)
+static void copy(struct rig *rig, const char *from, const char *to, int tries)
 {
     char content[HOST_PATH_BYTES + 8];
+    struct text why;
+    bool is_done = false;
     (void)text_format(content, sizeof content, "%s/.", from);
     const char *const arguments[] = {"cp", "-a", "--reflink=auto", "--", content, to, NULL};
     if (mkdir(to, 0777) != 0 && errno != EEXIST)
         rig_give_up(rig, "no directory for the copy of a disk can be made");
-    empty(rig, to);
-    run(rig, arguments);
+    text_init(&why);
+    for (int i = 0; i < tries && !is_done; i++) {
+        text_clear(&why);
+        empty(rig, to);
+        is_done = rig->is_broken || command_run(arguments, NULL, &why);
+    }
+    if (!is_done)
+        rig_give_up(rig, text_cstr(&why));
+    text_release(&why);
 }
 
-void rig_wipe_disk(struct rig *rig, const struct host *host)
+void rig_copy_disk(struct rig *rig, const char *from, const char *to)
 {
+    copy(rig, from, to, 1);
+}
+
+/* A thread stops only when its call of the kernel is over, so a file may still vanish under cp. */
+void rig_snapshot_disk(struct rig *rig, struct host *host, const char *to)
+{
+    host_signal(host, SIGSTOP);
+    copy(rig, host->dir, to, SNAPSHOT_TRIES);
+    host_signal(host, SIGCONT);
+}
+
+void rig_wipe_disk(struct rig *rig, struct host *host)
+{
+    host->is_new = true;
+    if (host->disk != NULL)
+        atomic_store(&host->disk->clock.wall_ahead_us, 0);
     empty(rig, host->dir);
 }
 
@@ -59,27 +90,27 @@ void rig_swap_disks(struct rig *rig, const struct host *one, const struct host *
     empty(rig, aside);
 }
 
-/* Each byte of the disk has the same chance: of the walk, the one in whose file it falls. */
-static uint64_t walk(const char *dir, uint64_t until, char *ret_name)
+/* Counts bytes, or files that are not empty, until there are more than `until`. */
+static uint64_t walk(const char *dir, bool by_bytes, uint64_t until, char *ret_name)
 {
     char root[HOST_PATH_BYTES];
-    uint64_t bytes = 0;
+    uint64_t count = 0;
     (void)text_format(root, sizeof root, "%s", dir);
     char *roots[] = {root, NULL};
     FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     FTSENT *entry;
-    while (tree != NULL && bytes <= until && (entry = fts_read(tree)) != NULL) {
+    while (tree != NULL && count <= until && (entry = fts_read(tree)) != NULL) {
         if (entry->fts_info != FTS_F || entry->fts_statp->st_size <= 0)
             continue;
-        bytes += (uint64_t)entry->fts_statp->st_size;
+        count += by_bytes ? (uint64_t)entry->fts_statp->st_size : 1;
         (void)text_format(ret_name, HOST_PATH_BYTES, "%s", entry->fts_path);
     }
     if (tree != NULL)
         (void)fts_close(tree);
-    return bytes;
+    return count;
 }
 
-static bool spoil(const char *path, uint64_t at, uint8_t change)
+static bool change_byte(const char *path, uint64_t at, uint8_t change)
 {
     uint8_t byte = 0;
     int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
@@ -91,13 +122,85 @@ static bool spoil(const char *path, uint64_t at, uint8_t change)
     return is_done;
 }
 
-bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name)
+/* Each byte of the disk has the same chance, or each file. Returns its size; 0: there is none. */
+static uint64_t draw_file(struct rig *rig, const struct host *host, bool by_bytes, char *ret_name)
 {
     struct stat info;
-    uint64_t bytes = walk(host->dir, UINT64_MAX, ret_name);
-    if (bytes == 0 || walk(host->dir, prng_below(&rig->prng, bytes), ret_name) == 0 ||
-        stat(ret_name, &info) != 0 || info.st_size <= 0)
-        return false;
-    return spoil(ret_name, prng_below(&rig->prng, (uint64_t)info.st_size),
-                 (uint8_t)(1 + prng_below(&rig->prng, 255)));
+    uint64_t count = walk(host->dir, by_bytes, UINT64_MAX, ret_name);
+    if (count == 0 || walk(host->dir, by_bytes, prng_below(&rig->prng, count), ret_name) == 0 ||
+        stat(ret_name, &info) != 0)
+        return 0;
+    return (uint64_t)info.st_size;
+}
+
+bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name)
+{
+    uint64_t size = draw_file(rig, host, true, ret_name);
+    return size > 0 && change_byte(ret_name, prng_below(&rig->prng, size),
+                                   (uint8_t)(1 + prng_below(&rig->prng, 255)));
+}
+
+/* By bytes alone it would never be one of the small files that say what the large ones are. Space
+ * is reserved ahead of what is written, so short lengths are made likely: they hit content. */
+bool rig_truncate_file(struct rig *rig, const struct host *host, char *ret_name)
+{
+    uint64_t size = draw_file(rig, host, prng_once_in(&rig->prng, 2), ret_name);
+    uint64_t left = size == 0 ? 0 : prng_below(&rig->prng, size);
+    return size > 0 && truncate(ret_name, (off_t)(left >> 3 * prng_below(&rig->prng, 4))) == 0;
+}
+
+bool rig_remove_file(struct rig *rig, const struct host *host, char *ret_name)
+{
+    return draw_file(rig, host, prng_once_in(&rig->prng, 2), ret_name) > 0 && unlink(ret_name) == 0;
+}
+
+void rig_expect_no_crash(struct rig *rig, const struct host *host)
+{
+    bool has_crashed = WIFSIGNALED(host->status) || WEXITSTATUS(host->status) > SIGNAL_STATUS_BASE;
+    /* The other harm of a pair may have killed it. */
+    (void)rig_expect(rig, PROMISE_ALIVE, rig->is_pair || !has_crashed,
+                     "%s crashed on its bad disk, see %s.log", host->name, host->dir);
+}
+
+/* It stays up for three seconds. */
+static bool stays(struct rig *rig, struct host *host)
+{
+    for (int tick = 0; tick < TICKS && host->pid > 0; tick++) {
+        if (!rig_wait(rig, TICK_US))
+            return true;
+    }
+    return host->pid > 0;
+}
+
+/* More than once: a node ends to write its store anew, and masters refuse an incarnation that the
+ * disk has counted before. */
+bool rig_start_spoilt(struct rig *rig, struct host *host)
+{
+    host->has_bad_disk = true;
+    for (int i = 0; i < STARTS; i++) {
+        rig_start(rig, host);
+        if (stays(rig, host))
+            return true;
+        rig_expect_no_crash(rig, host);
+    }
+    return false;
+}
+
+void rig_spoil_node(struct rig *rig, bool (*spoil)(struct rig *, const struct host *, char *),
+                    uint32_t times)
+{
+    struct host *node = rig_any_node(rig);
+    char name[HOST_PATH_BYTES] = "";
+    rig_kill(rig, node);
+    for (uint32_t i = 0; i < times; i++)
+        (void)spoil(rig, node, name);
+    const char *slash = strrchr(name, '/');
+    const char *file = slash == NULL ? "" : slash + 1;
+    rig_say(rig, "%s, %s", node->name, file);
+    if (!rig_start_spoilt(rig, node)) {
+        rig_wipe_disk(rig, node);
+        rig_start(rig, node);
+        rig_say(rig, "%s, replaced after %s", node->name, file);
+    }
+    rig_scrub(rig, node);
 }

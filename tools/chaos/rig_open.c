@@ -60,6 +60,20 @@ static void set_server_command(struct rig *rig, struct host *host, const char *f
     host_set_command(host, arguments);
 }
 
+struct host *rig_prepare_clone(struct rig *rig, const struct host *node)
+{
+    struct host *clone = &rig->hosts[RIG_SPARE];
+    clone->kind = HOST_NODE;
+    clone->id = node->id;
+    clone->index = RIG_SPARE;
+    (void)text_format(clone->name, sizeof clone->name, "clone");
+    (void)text_format(clone->dir, sizeof clone->dir, "%s/clone", rig->dir);
+    (void)text_format(clone->certificate, sizeof clone->certificate, "%s", node->certificate);
+    set_server_command(rig, clone, "");
+    host_set_program(clone, node->argv[0]);
+    return clone;
+}
+
 void rig_change_release(struct rig *rig, struct host *host)
 {
     char program[HOST_PATH_BYTES + 16];
@@ -212,7 +226,7 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
     }
     if (!make_disks(rig, with_namespaces))
         return false;
-    if (!network_open(&rig->network, RIG_HOSTS, with_namespaces, &rig->trouble))
+    if (!network_open(&rig->network, RIG_SPARE + 1, with_namespaces, &rig->trouble))
         return false;
     if (!read_uuid(rig->cluster)) {
         text_append(&rig->trouble, "no UUID: %s", strerror(errno));

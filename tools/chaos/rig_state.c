@@ -6,11 +6,10 @@
 #include "tools/chaos/progress.h"
 #include "tools/chaos/rig.h"
 
-enum { TOLD_LIMIT_US = 10000000 };
+enum { PEACE_LIMIT_US = 60000000 };
 enum { SCRUB_LIMIT_US = 60000000, SCRUB_RATE = 200 << 20 };
 
-/* The library says when the masters do not answer; the test goes on and asks again. */
-static struct catena_cluster *ask(struct rig *rig)
+struct catena_cluster *rig_ask(struct rig *rig)
 {
     struct catena_cluster *cluster = NULL;
     return catena_cluster_get(rig->client, &cluster) == CATENA_OK ? cluster : NULL;
@@ -61,7 +60,7 @@ static bool cluster_is_whole(const struct catena_cluster *cluster, struct text *
  * answer, there is no alarm. Otherwise *why is appended what is missing. */
 static bool rig_is_whole(struct rig *rig, struct text *why)
 {
-    struct catena_cluster *cluster = ask(rig);
+    struct catena_cluster *cluster = rig_ask(rig);
     if (cluster == NULL) {
         text_append(why, "the masters do not answer: %s", catena_error_text());
         return false;
@@ -85,8 +84,11 @@ static bool clients_are_served(const struct rig *rig, uint64_t since_us, struct 
 
 static uint64_t note_whole(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_HOSTS; i++)
+    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
         rig->hosts[i].is_expected_to_end = false;
+        rig->hosts[i].has_bad_disk = false;
+        rig->hosts[i].is_new = false;
+    }
     return clock_monotonic_us();
 }
 
@@ -109,9 +111,19 @@ uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, s
     return rig_is_whole(rig, why) && clients_are_served(rig, since_us, why) ? note_whole(rig) : 0;
 }
 
+bool rig_strike_beside_first(struct rig *rig)
+{
+    struct text why;
+    text_init(&why);
+    rig_strike_beside(rig);
+    bool is_whole = !rig->is_pair || rig_wait_whole(rig, 0, PEACE_LIMIT_US, &why) != 0;
+    text_release(&why);
+    return is_whole;
+}
+
 struct host *rig_leader(struct rig *rig)
 {
-    struct catena_cluster *cluster = ask(rig);
+    struct catena_cluster *cluster = rig_ask(rig);
     uint32_t leader = 1 + (uint32_t)prng_below(&rig->prng, RIG_MASTERS);
     for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++) {
         if (cluster->masters[i].is_leader)
@@ -124,7 +136,7 @@ struct host *rig_leader(struct rig *rig)
 /* With four nodes for three replicas, one that was away may serve nothing for a while. */
 struct host *rig_any_node(struct rig *rig)
 {
-    struct catena_cluster *cluster = ask(rig);
+    struct catena_cluster *cluster = rig_ask(rig);
     uint32_t node = 1 + (uint32_t)prng_below(&rig->prng, RIG_NODES);
     if (cluster != NULL && cluster->chain_count > 0) {
         const struct catena_chain *chain =
@@ -138,7 +150,7 @@ struct host *rig_any_node(struct rig *rig)
 
 void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_next)
 {
-    struct catena_cluster *cluster = ask(rig);
+    struct catena_cluster *cluster = rig_ask(rig);
     *ret_head = rig_node(rig, 1);
     *ret_next = rig_node(rig, 2);
     if (cluster != NULL && cluster->chain_count > 0) {
@@ -160,7 +172,7 @@ void rig_scrub(struct rig *rig, const struct host *node)
     uint64_t since_ms = clock_wall_ms();
     bool is_done = false;
     while (!is_done && clock_monotonic_us() < until_us && rig_wait(rig, 200000)) {
-        struct catena_cluster *cluster = ask(rig);
+        struct catena_cluster *cluster = rig_ask(rig);
         bool is_idle = false;
         rig_start_missing(rig);
         for (size_t i = 0; cluster != NULL && i < cluster->scrub_count; i++) {
@@ -174,41 +186,4 @@ void rig_scrub(struct rig *rig, const struct host *node)
             (void)catena_admin_scrub_start(rig->client, node->id, SCRUB_RATE);
         catena_cluster_free(cluster);
     }
-}
-
-/* A master that does not answer, a node that is not alive or on whose disk a chain waits. */
-static bool is_told(const struct catena_cluster *cluster, const struct host *host)
-{
-    char name[32];
-    for (size_t i = 0; host->kind == HOST_MASTER && i < cluster->master_count; i++) {
-        if (cluster->masters[i].master == host->id)
-            return !cluster->masters[i].is_reachable;
-    }
-    for (size_t i = 0; i < cluster->node_count; i++) {
-        if (cluster->nodes[i].node == host->id && strcmp(cluster->nodes[i].state, "alive") != 0)
-            return true;
-    }
-    (void)text_format(name, sizeof name, "node %u", host->id);
-    for (size_t i = 0; i < cluster->trouble_count; i++) {
-        if (strstr(cluster->troubles[i].why, name) != NULL)
-            return true;
-    }
-    return strstr(cluster->alarms, name) != NULL;
-}
-
-void rig_expect_told(struct rig *rig, const struct host *host)
-{
-    uint64_t until_us = clock_monotonic_us() + TOLD_LIMIT_US;
-    bool is_done = false;
-    if (rig->is_pair)
-        return;
-    while (!is_done && clock_monotonic_us() < until_us) {
-        struct catena_cluster *cluster = ask(rig);
-        is_done = cluster != NULL && is_told(cluster, host);
-        catena_cluster_free(cluster);
-        if (!is_done && !rig_wait(rig, 50000))
-            return;
-    }
-    (void)rig_expect(rig, PROMISE_STATUS, is_done, "catena status did not say that %s was away",
-                     host->name);
 }

@@ -167,6 +167,32 @@ START_TEST(reserved_space_is_empty_after_a_power_cut)
     expect_content("reserved", wanted, sizeof wanted);
 }
 
+START_TEST(a_torn_write_keeps_what_was_synced_and_any_part_of_the_rest)
+{
+    enum { ROUNDS = 200 };
+    char path[HOST_PATH_BYTES + 16];
+    bool is_seen[5] = {false};
+    struct prng prng;
+    struct text why;
+    prng_init(&prng, 1);
+    text_init(&why);
+    ck_assert_int_eq(on_host("reserved"), 0);
+    path_of("reserved", path, sizeof path);
+    int fd = open(path, O_RDWR);
+    for (int i = 0; i < ROUNDS; i++) {
+        char found[101] = "";
+        ck_assert_int_eq(pwrite(fd, "lost", 4, 4), 4);
+        ck_assert(disk_tear(&host, host.disk, &prng, &why));
+        ck_assert_int_eq(pread(fd, found, sizeof found, 0), 100);
+        ck_assert_uint_ge(strlen(found), 4);
+        ck_assert_mem_eq(found, "keptlost", strlen(found));
+        is_seen[strlen(found) - 4] = true;
+    }
+    ck_assert(is_seen[0] && (is_seen[1] || is_seen[2] || is_seen[3]) && is_seen[4]);
+    (void)close(fd);
+    text_release(&why);
+}
+
 START_TEST(a_failed_sync_syncs_nothing)
 {
     atomic_store(&host.disk->syncs_to_fail, 1);
@@ -197,6 +223,7 @@ int main(int argc, char **argv)
     tcase_add_checked_fixture(tcase, begin, end);
     tcase_add_test(tcase, a_power_cut_keeps_what_was_synced);
     tcase_add_test(tcase, reserved_space_is_empty_after_a_power_cut);
+    tcase_add_test(tcase, a_torn_write_keeps_what_was_synced_and_any_part_of_the_rest);
     tcase_add_test(tcase, a_failed_sync_syncs_nothing);
     tcase_add_test(tcase, clocks_are_wrong_when_they_are_told_to_be);
     suite_add_tcase(suite, tcase);

@@ -13,6 +13,7 @@ struct disk_control {
     atomic_uint syncs_to_fail;  /* so many fail with EIO, and write nothing */
     atomic_uint is_lying;       /* a sync does nothing and says that it did */
     atomic_uint is_unsupported; /* what was synced cannot be remembered on this file system */
+    atomic_uint is_unreadable;  /* pread, by which stores read, fails with EIO */
     struct clock_control clock;
 };
 

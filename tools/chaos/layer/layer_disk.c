@@ -1,5 +1,5 @@
 /* Loaded into a daemon before everything else (LD_PRELOAD): a disk that hangs, is slow, fails a
- * sync, and remembers what was synced, so that a power cut can take back the rest.
+ * sync or reads, and remembers what was synced, so that a power cut can take back the rest.
  *
  * Each regular file that is written below the host's directory counts; its log does not. */
 #include <dlfcn.h>
@@ -165,7 +165,13 @@ LAYER ssize_t read(int fd, void *bytes, size_t length)
 
 LAYER ssize_t pread(int fd, void *bytes, size_t length, off_t offset)
 {
+    struct stat info;
     before_read(fd);
+    if (atomic_load_explicit(&control->is_unreadable, memory_order_relaxed) != 0 &&
+        is_file(fd, &info)) {
+        errno = EIO;
+        return -1;
+    }
     return real_pread(fd, bytes, length, offset);
 }
 

@@ -5,9 +5,7 @@ static void run(struct rig *rig)
     for (uint32_t i = 0; i < RIG_HOSTS; i++)
         rig_isolate(rig, &rig->hosts[i]);
     rig_say(rig, "everybody from everybody");
-    rig_apply_links(rig);
-    (void)rig_wait(rig, 60000000);
-    rig_reconnect(rig);
+    rig_hold_cut(rig, 60000000);
 }
 
 const struct nemesis nemesis_cut_all_60s = {

@@ -14,7 +14,7 @@ static void run(struct rig *rig)
                 rig_link(rig, &rig->hosts[order[from]], &rig->hosts[order[to]], LINK_CUT);
         }
     }
-    rig_hold_links(rig, 5000000);
+    rig_hold_cut(rig, 5000000);
 }
 
 const struct nemesis nemesis_cut_halves = {

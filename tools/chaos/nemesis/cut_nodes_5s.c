@@ -9,9 +9,7 @@ static void run(struct rig *rig)
         }
     }
     rig_say(rig, "nodes from masters");
-    rig_apply_links(rig);
-    (void)rig_wait(rig, 5000000);
-    rig_reconnect(rig);
+    rig_hold_cut(rig, 5000000);
 }
 
 const struct nemesis nemesis_cut_nodes_5s = {

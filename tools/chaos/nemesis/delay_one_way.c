@@ -8,7 +8,7 @@ static void run(struct rig *rig)
     for (uint32_t i = 0; i < RIG_HOSTS; i++)
         rig_link(rig, is_outward ? node : &rig->hosts[i], is_outward ? &rig->hosts[i] : node,
                  LINK_LATE);
-    rig_hold_links(rig, 5000000);
+    rig_hold_cut(rig, 5000000);
 }
 
 const struct nemesis nemesis_delay_one_way = {

@@ -7,9 +7,7 @@ static void run(struct rig *rig)
     rig_any_link(rig, &head, &next);
     rig_say(rig, "from %s to %s", head->name, next->name);
     rig_link(rig, head, next, LINK_SMALL);
-    rig_apply_links(rig);
-    (void)rig_wait(rig, 8000000);
-    rig_reconnect(rig);
+    rig_hold_cut(rig, 8000000);
 }
 
 const struct nemesis nemesis_drop_large = {

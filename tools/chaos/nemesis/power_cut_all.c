@@ -1,26 +1,8 @@
-#include "tools/chaos/disk.h"
 #include "tools/chaos/nemesis.h"
 
-enum { SLOWEST_US = 60000, SLOW_FOR_US = 700000 };
-
-static void set_pace(struct rig *rig, uint64_t slowest_us)
-{
-    for (uint32_t id = 1; id <= RIG_NODES; id++)
-        atomic_store(&rig_node(rig, id)->disk->slow_us,
-                     slowest_us == 0 ? 0u : (unsigned)prng_below(&rig->prng, slowest_us));
-}
-
-/* Disks of different pace have synced different parts of the same updates. */
 static void run(struct rig *rig)
 {
-    rig_say(rig, "all servers");
-    set_pace(rig, SLOWEST_US);
-    (void)rig_wait(rig, SLOW_FOR_US);
-    rig_cut_power_everywhere(rig);
-    set_pace(rig, 0);
-    (void)rig_wait(rig, 500000);
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++)
-        rig_start(rig, &rig->hosts[i]);
+    rig_black_out(rig, false);
 }
 
 const struct nemesis nemesis_power_cut_all = {

@@ -8,9 +8,7 @@ static void run(struct rig *rig)
         rig_link(rig, leader, rig_master(rig, id), LINK_CUT);
         rig_link(rig, rig_master(rig, id), leader, LINK_CUT);
     }
-    rig_apply_links(rig);
-    (void)rig_wait(rig, 5000000);
-    rig_reconnect(rig);
+    rig_hold_cut(rig, 5000000);
 }
 
 const struct nemesis nemesis_split_masters = {
