@@ -100,8 +100,10 @@ void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_nex
 /* While it is away: `catena status` has to name it, soon.  Judges
  * nothing where two harms are done at once: the other one may have hidden or repaired it. */
 void rig_expect_told(struct rig *rig, const struct host *host);
-/* Likewise while most masters' clocks are hours wrong, if a bucket has object lock. */
-void rig_expect_clocks_told(struct rig *rig);
+/* Likewise while its clock alone is a day ahead. */
+void rig_expect_clock_told(struct rig *rig, const struct host *server);
+/* Likewise while most masters' clocks are, if a bucket has object lock. */
+void rig_expect_time_told(struct rig *rig);
 /* Remembers what was chosen, for the report. */
 void rig_say(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -189,7 +189,7 @@ void rig_hold_cut(struct rig *rig, uint64_t us)
 
 /* ---- clocks ---- */
 
-void rig_expect_clocks_told(struct rig *rig)
+static void expect_alarm(struct rig *rig, const char *words, bool needs_object_lock)
 {
     uint64_t until_us = clock_monotonic_us() + TOLD_LIMIT_US;
     bool is_told = false;
@@ -197,13 +197,27 @@ void rig_expect_clocks_told(struct rig *rig)
     while (counts && !is_told && clock_monotonic_us() < until_us) {
         struct catena_cluster *cluster = rig_ask(rig);
         if (cluster != NULL && has_leader(cluster)) {
-            counts = cluster->time_ms != 0; /* without object lock nothing depends on them */
-            is_told = strstr(cluster->alarms, "masters' clocks") != NULL;
+            counts = !needs_object_lock || cluster->time_ms != 0;
+            is_told = strstr(cluster->alarms, words) != NULL;
         }
         catena_cluster_free(cluster);
         counts = counts && (is_told || rig_wait(rig, TICK_US));
     }
     if (counts)
-        (void)rig_expect(rig, PROMISE_STATUS, is_told,
-                         "catena status did not say that the masters' clocks were wrong");
+        (void)rig_expect(rig, PROMISE_STATUS, is_told, "catena status had no alarm with \"%s\"",
+                         words);
+}
+
+void rig_expect_clock_told(struct rig *rig, const struct host *server)
+{
+    char words[64];
+    (void)text_format(words, sizeof words, "clock of %s %u is 24 hours ahead",
+                      server->kind == HOST_MASTER ? "master" : "node", server->id);
+    if (rig->older[0] == '\0') /* older releases do not tell */
+        expect_alarm(rig, words, false);
+}
+
+void rig_expect_time_told(struct rig *rig)
+{
+    expect_alarm(rig, "behind the masters' clocks", true);
 }

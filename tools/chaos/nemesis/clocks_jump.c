@@ -4,6 +4,27 @@
 enum { JUMPS = 20, EACH_US = 250000 };
 static const uint64_t day_us = 86400000000;
 
+static void set_ahead(struct rig *rig, uint32_t from, uint32_t to, uint64_t us)
+{
+    for (uint32_t h = from; h < to; h++)
+        atomic_store(&rig->hosts[h].disk->clock.wall_ahead_us, (long long)us);
+}
+
+/* Clocks that stay wrong: of jumping ones nobody can say what status has to show. Ahead, so that
+ * certificates are valid. */
+static void judge_status(struct rig *rig)
+{
+    const struct host *servers[] = {rig_any_node(rig), rig_leader(rig)};
+    for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
+        set_ahead(rig, servers[i]->index, servers[i]->index + 1, day_us);
+        rig_expect_clock_told(rig, servers[i]);
+        set_ahead(rig, 0, RIG_SERVERS, 0);
+    }
+    set_ahead(rig, 0, RIG_MASTERS, day_us);
+    rig_expect_time_told(rig);
+    set_ahead(rig, 0, RIG_MASTERS, 0);
+}
+
 static void run(struct rig *rig)
 {
     for (uint32_t i = 0; i < JUMPS; i++) {
@@ -15,12 +36,9 @@ static void run(struct rig *rig)
         if (!rig_wait(rig, EACH_US))
             break;
     }
-    /* By chance their median may be right. Ahead, so that certificates are valid. */
-    for (uint32_t h = 0; h < RIG_MASTERS; h++)
-        atomic_store(&rig->hosts[h].disk->clock.wall_ahead_us, (long long)day_us);
-    rig_expect_clocks_told(rig);
-    for (uint32_t h = 0; h < RIG_MASTERS + RIG_NODES; h++)
-        atomic_store(&rig->hosts[h].disk->clock.wall_ahead_us, 0);
+    set_ahead(rig, 0, RIG_SERVERS, 0);
+    if (!rig->is_pair)
+        judge_status(rig);
     rig_say(rig, "all servers");
 }
 
