@@ -1,6 +1,7 @@
 /* STATUS: what this master knows about the masters. Any master answers, also without a leader: it
  * is how people find out that there is none. Nodes, chains and buckets come by WATCH. */
 #include "base/text.h"
+#include "config_master/core/cut_links.h"
 #include "config_master/core/leader.h"
 
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)
@@ -23,6 +24,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
     cm_tls_only_status(core, message);
     if (core->is_leader) {
         cm_outlook_status(core, message);
+        cm_cut_links_status(core, message);
         cm_quotas_status(core, message);
         reply->time_ms = core->state->time_ms;
     }

@@ -4,7 +4,6 @@
 #include "base/daemon/log.h"
 #include "base/system/clock.h"
 #include "base/text.h"
-#include "config_master/io/cut_links.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
 
@@ -204,15 +203,6 @@ static void log_role(struct master *master)
     master->leader = status.leader;
 }
 
-/* An answer does not name its question, but that to STATUS is made in the same step. */
-static bool answers_status(const struct server_event *event, const struct server_effect *effect)
-{
-    return event->kind == SERVER_EVENT_RECEIVE && event->message->type == WIRE_ADMIN &&
-           event->message->u.admin.op == WIRE_ADMIN_STATUS && effect->kind == SERVER_EFFECT_SEND &&
-           effect->conn == event->conn && effect->message.type == WIRE_ADMIN_REPLY &&
-           effect->message.u.admin_reply.request == event->message->u.admin.request;
-}
-
 void master_step(struct master *master, struct server_event *event)
 {
     if (master->is_halted)
@@ -220,12 +210,8 @@ void master_step(struct master *master, struct server_event *event)
     event->now_us = master->now_us;
     event->wall_ms = clock_wall_ms();
     server_step(master->server, event, &master->effects);
-    for (uint32_t i = 0; i < master->effects.count; i++) {
-        struct server_effect *effect = &master->effects.items[i];
-        if (answers_status(event, effect))
-            cut_links_explain(server_core(master->server), &effect->message);
-        run_effect(master, effect);
-    }
+    for (uint32_t i = 0; i < master->effects.count; i++)
+        run_effect(master, &master->effects.items[i]);
     server_effects_clear(&master->effects);
     log_role(master);
 }

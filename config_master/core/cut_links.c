@@ -1,6 +1,6 @@
-#include "config_master/io/cut_links.h"
+#include "config_master/core/cut_links.h"
 
-#include "config_master/core/leader.h" /* times are not replicated: only the leader has them */
+#include "config_master/core/leader.h"
 
 enum {
     LINKS_TOLD = 16,
@@ -69,11 +69,11 @@ static struct wire_trouble of_whole_chain(uint32_t chain)
     };
 }
 
-void cut_links_explain(const struct cm_core *core, struct wire_message *message)
+void cm_cut_links_status(const struct cm_core *core, struct wire_message *message)
 {
     struct wire_admin_reply *reply = &message->u.admin_reply;
     struct failure failures[LINKS_TOLD + 1];
-    uint32_t failure_count = core->is_leader ? find_failures(core, failures) : 0;
+    uint32_t failure_count = find_failures(core, failures);
     if (failure_count == 0)
         return;
     struct wire_trouble *troubles = cm_message_alloc(message, BOUND_TROUBLES * sizeof *troubles);

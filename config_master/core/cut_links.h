@@ -4,16 +4,16 @@
  *
  * Nobody tries a link that no chain uses, so its repair cannot be told, only the age of its last
  * failure. It decides nothing and raises no alarm: health is that of the chains. */
-#ifndef CATENA_CONFIG_MASTER_IO_CUT_LINKS_H
-#define CATENA_CONFIG_MASTER_IO_CUT_LINKS_H
+#ifndef CATENA_CONFIG_MASTER_CORE_CUT_LINKS_H
+#define CATENA_CONFIG_MASTER_CORE_CUT_LINKS_H
 
 #include "config_master/core/cm_core.h"
 
 /* Longer than the longest pause, by default, before the masters try a link again. */
 enum { CUT_LINKS_TOLD_US = 120000000 };
 
-/* For an answer to STATUS that the core has just made. Each chain with a member at the end of such
- * a link gets a trouble, or its own is continued. The new texts belong to the message. */
-void cut_links_explain(const struct cm_core *core, struct wire_message *message);
+/* At the leader, after cm_outlook_status. Each chain with a member at the end of such a link gets a
+ * trouble, or its own is continued. */
+void cm_cut_links_status(const struct cm_core *core, struct wire_message *message);
 
 #endif

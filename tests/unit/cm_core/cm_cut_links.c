@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config_master/io/cut_links.h"
+#include "config_master/core/cut_links.h"
 #include "tests/unit/cm_core/world.h"
 
 enum { CHAINS = 4, SECOND_US = 1000000, WHY_BYTES = 256 };
@@ -40,7 +40,6 @@ static const struct wire_admin_reply *status(void)
 {
     world_admin(&world, world_connect(&world, WIRE_ROLE_CLIENT, 0, 0), WIRE_ADMIN_STATUS, 0, 0, "",
                 0);
-    cut_links_explain(world.core, &world.last_reply);
     return &world.last_reply.u.admin_reply;
 }
 
