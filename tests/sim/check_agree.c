@@ -64,7 +64,8 @@ void agreement_node(struct sim_process *process)
     struct agreement *agreement = world->agreement;
     bool is_new_life = agreement->lives[process->id] != process->generation;
     agreement->lives[process->id] = process->generation;
-    for (uint32_t chain = 0; chain < SIM_CHAINS_MAX; chain++) {
+    uint32_t chains = world->may_split ? SIM_CHAINS_MAX : world->options.chains;
+    for (uint32_t chain = 0; chain < chains; chain++) {
         struct cn_chain_view view;
         if (!cn_core_view(sim_node_core(process), chain, &view) || view.is_syncing ||
             view.committed == 0)

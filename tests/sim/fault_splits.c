@@ -31,6 +31,7 @@ static void order(struct world *world, void *subject, uint64_t number)
 void fault_splits_begin(struct world *world)
 {
     static const bool splits[17] = {[0] = true, [7] = true, [11] = true, [12] = true, [13] = true};
-    if (world->options.splits || splits[world->options.seed % ARRAY_COUNT(splits)])
+    world->may_split = world->options.splits || splits[world->options.seed % ARRAY_COUNT(splits)];
+    if (world->may_split)
         world_plan(world, world_draw(world, 100000, 2000000), order, NULL, 0);
 }

@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "tests/sim/sim.h"
+#include "wire/schema.h"
 
 enum {
     SILENT_MAX_US = 3000000, /* then the connection is given up */
@@ -30,8 +31,8 @@ struct packet {
     struct list_node node;
     enum packet_kind kind;
     uint64_t arrival_us;
-    struct wire_message message;
-    struct conn *conn; /* for packets outside the order */
+    struct sim_item *item; /* what the process gets, with the message; NULL once it has */
+    struct conn *conn;     /* for packets outside the order */
     unsigned to;
 };
 
@@ -98,7 +99,7 @@ static uint64_t latency(struct world *world, const struct sim_process *from,
 
 static void packet_free(struct packet *packet)
 {
-    wire_message_release(&packet->message);
+    sim_item_free(packet->item);
     mem_free(packet);
 }
 
@@ -160,15 +161,13 @@ static void deliver(struct world *world, struct conn *conn, unsigned to, struct 
     if (packet->kind == PACKET_CLOSE) {
         side_ends(conn, to);
     } else if (side->is_open && (to == 1 || link != NULL)) {
-        struct sim_item *item =
-            sim_item_new(packet->kind == PACKET_HELLO ? SIM_ITEM_UP : SIM_ITEM_MESSAGE);
+        struct sim_item *item = packet->item;
+        packet->item = NULL;
         item->conn = to == 1 ? conn->id : 0;
         item->token = conn->attempt;
         if (link != NULL)
             item->link = link->peer;
         item->hello = conn->sides[1 - to].hello;
-        item->message = packet->message;
-        packet->message = (struct wire_message){0};
         process_post(side->process, side->generation, item);
     }
     packet_free(packet);
@@ -230,13 +229,40 @@ static void pump(struct world *world, void *subject, uint64_t to)
     conn_collect(world, conn);
 }
 
+static bool points_to_nothing(const struct wire_schema *schema)
+{
+    for (uint32_t i = 0; i < schema->field_count; i++)
+        if (schema->fields[i].kind == WIRE_KIND_BYTES || schema->fields[i].type != NULL)
+            return false;
+    return true;
+}
+
+/* Marks and acks are the most frequent messages, and looking through their fields for something to
+ * copy takes longer than all else that the network does with them. */
+static void copy_message(const struct wire_message *message, struct wire_message *copy)
+{
+    static enum { UNKNOWN, FLAT, DEEP } kinds[256];
+    PRE(message->type < ARRAY_COUNT(kinds));
+    if (kinds[message->type] == UNKNOWN)
+        kinds[message->type] = points_to_nothing(wire_schema_of(message->type)) ? FLAT : DEEP;
+    if (kinds[message->type] == DEEP) {
+        wire_message_copy(message, copy);
+        return;
+    }
+    copy->type = message->type;
+    copy->payload = buf_ref(message->payload);
+    memcpy(&copy->u, &message->u, wire_schema_of(message->type)->size);
+}
+
 static struct packet *packet_new(enum packet_kind kind, const struct wire_message *message)
 {
     struct packet *packet = mem_calloc(1, sizeof *packet);
     list_init(&packet->node);
     packet->kind = kind;
+    if (kind != PACKET_CLOSE)
+        packet->item = sim_item_new(kind == PACKET_HELLO ? SIM_ITEM_UP : SIM_ITEM_MESSAGE);
     if (message != NULL)
-        wire_message_copy(message, &packet->message);
+        copy_message(message, &packet->item->message);
     return packet;
 }
 

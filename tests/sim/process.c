@@ -31,7 +31,6 @@ struct sim_process *process_new(struct world *world, enum sim_kind kind, uint32_
     process->clock_base_us = world->now_us;
     process->clock_local_us = world_draw(world, 1000000, 100000000);
     process->run_at_us = UINT64_MAX;
-    process->run_time_us = UINT64_MAX;
     process->trace = (struct trace){world->options.is_mute ? NULL : core_trace, process};
     list_init(&process->inbox);
     text_format(process->name, sizeof process->name, "%s%u", kinds[kind], id);
@@ -40,8 +39,10 @@ struct sim_process *process_new(struct world *world, enum sim_kind kind, uint32_
     return process;
 }
 
-static void item_free(struct sim_item *item)
+void sim_item_free(struct sim_item *item)
 {
+    if (item == NULL)
+        return;
     wire_message_release(&item->message);
     mem_free(item);
 }
@@ -51,7 +52,7 @@ static void empty_inbox(struct sim_process *process)
     while (!list_is_empty(&process->inbox)) {
         struct list_node *node = process->inbox.next;
         list_remove(node);
-        item_free(CONTAINER_OF(node, struct sim_item, node));
+        sim_item_free(CONTAINER_OF(node, struct sim_item, node));
     }
 }
 
@@ -186,7 +187,7 @@ void process_run(struct sim_process *process)
         list_remove(&item->node);
         if (process->is_up && process->generation == generation)
             links_item(process, item);
-        item_free(item);
+        sim_item_free(item);
         (void)meets_its_fate(process);
     }
     if (!process->is_up || process->generation != generation)
@@ -208,7 +209,7 @@ void process_wake(struct sim_process *process, uint64_t delay_us)
 void process_post(struct sim_process *process, uint64_t generation, struct sim_item *item)
 {
     if (!process->is_up || process->generation != generation) {
-        item_free(item);
+        sim_item_free(item);
         return;
     }
     list_append(&process->inbox, &item->node);

@@ -30,6 +30,7 @@ enum {
     SIM_NODES_MAX = 8,
     SIM_CLIENTS_MAX = 8,
     SIM_PROCESSES_MAX = SIM_MASTERS_MAX + 2 * SIM_NODES_MAX + SIM_CLIENTS_MAX,
+    SIM_RUNS = 32, /* at least as many: a bit for each fits a word */
     SIM_LINKS_MAX = 64,
     SIM_ADDRESS_BYTES = 32,
     SIM_CHAINS_MAX = 8,
@@ -111,8 +112,10 @@ struct world {
     size_t heap_count;
     size_t heap_capacity;
     struct sim_process *runner; /* the first to run, NULL: none is planned */
-    struct prng prng;           /* network, disks, faults */
-    struct prng work_prng;      /* workload */
+    /* When each process is planned to run; UINT64_MAX: it is not, or there is none. */
+    uint64_t runs_us[SIM_RUNS];
+    struct prng prng;      /* network, disks, faults */
+    struct prng work_prng; /* workload */
     struct sim_process *processes[SIM_PROCESSES_MAX];
     uint32_t processes_count;
     struct sim_weather weather;
@@ -134,6 +137,8 @@ struct world {
     struct text failure;
     struct workload *workload;
     uint64_t short_until_us; /* walks of a store may end early, as if there were no more rows */
+
+    bool may_split; /* otherwise there are never more chains than at first */
 
     uint64_t committed_ms;          /* the latest committed time that any master had (R55) */
     bool was_ahead[SIM_CLIENT + 1]; /* the wall clock of some process of that kind */
@@ -223,8 +228,7 @@ struct sim_process {
         stops_in_batch_us; /* > 0: its next batch is done, but what it sends leaves this late */
     uint64_t output_held_until_us;
     struct list_node inbox;
-    uint64_t run_at_us;   /* wanted, UINT64_MAX: nothing */
-    uint64_t run_time_us; /* planned (world.c), UINT64_MAX: nothing */
+    uint64_t run_at_us; /* wanted, UINT64_MAX: nothing */
     uint64_t run_sequence;
     int64_t clock_ppm;
     uint64_t wall_ahead_ms;  /* of the true time of day */
@@ -265,6 +269,7 @@ void process_doom(struct sim_process *process, bool with_host);
 /* Takes the item over. Ignored unless the process is up in that generation. */
 void process_post(struct sim_process *process, uint64_t generation, struct sim_item *item);
 struct sim_item *sim_item_new(enum sim_item_kind kind);
+void sim_item_free(struct sim_item *item); /* NULL is allowed */
 void process_wake(struct sim_process *process, uint64_t delay_us);
 /* Links. */
 void process_link(struct sim_process *process, uint32_t peer, const char *address);

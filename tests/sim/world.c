@@ -8,7 +8,7 @@
 #include "tests/sim/sim.h"
 
 enum { TRACE_BYTES = 4096 };
-_Static_assert(SIM_PROCESSES_MAX <= 32, "find_runner has a bit for each");
+_Static_assert(SIM_PROCESSES_MAX <= SIM_RUNS, "find_runner has a bit for each");
 
 struct world *world_new(const struct sim_options *options)
 {
@@ -18,6 +18,8 @@ struct world *world_new(const struct sim_options *options)
     prng_init(&world->prng, options->seed);
     prng_init(&world->work_prng, options->seed ^ 0x776f726b6c6f6164u);
     map_init(&world->conns);
+    for (uint32_t i = 0; i < SIM_RUNS; i++)
+        world->runs_us[i] = UINT64_MAX;
     text_init(&world->failure);
     world->weather = (struct sim_weather){.latency_min_us = 30, .latency_max_us = 300};
     world->cluster = world_uuid(world);
@@ -86,10 +88,15 @@ static struct sim_event take_first(struct world *world)
 
 /* ---- when processes run: each at one moment at most, and planned again most of the time ---- */
 
+static uint64_t run_us(const struct sim_process *process)
+{
+    return process->world->runs_us[process->number];
+}
+
 static bool runs_earlier(const struct sim_process *a, const struct sim_process *b)
 {
-    if (a->run_time_us != b->run_time_us)
-        return a->run_time_us < b->run_time_us;
+    if (run_us(a) != run_us(b))
+        return run_us(a) < run_us(b);
     return a->run_sequence < b->run_sequence;
 }
 
@@ -98,16 +105,14 @@ static bool runs_earlier(const struct sim_process *a, const struct sim_process *
 static void find_runner(struct world *world)
 {
     uint64_t first_us = UINT64_MAX;
-    for (uint32_t i = 0; i < world->processes_count; i++) {
-        uint64_t time_us = world->processes[i]->run_time_us;
-        first_us = time_us < first_us ? time_us : first_us;
-    }
-    uint32_t due = 0;
-    for (uint32_t i = 0; i < world->processes_count; i++)
-        due |= (uint32_t)(world->processes[i]->run_time_us == first_us) << i;
+    for (uint32_t i = 0; i < SIM_RUNS; i++)
+        first_us = world->runs_us[i] < first_us ? world->runs_us[i] : first_us;
+    uint64_t due = 0;
+    for (uint64_t i = 0; i < SIM_RUNS; i++)
+        due |= (uint64_t)(world->runs_us[i] == first_us) << i;
     world->runner = NULL;
     for (; first_us != UINT64_MAX && due != 0; due &= due - 1) {
-        struct sim_process *process = world->processes[__builtin_ctz(due)];
+        struct sim_process *process = world->processes[__builtin_ctzll(due)];
         if (world->runner == NULL || runs_earlier(process, world->runner))
             world->runner = process;
     }
@@ -116,8 +121,8 @@ static void find_runner(struct world *world)
 void world_plan_run(struct sim_process *process, uint64_t delay_us)
 {
     struct world *world = process->world;
-    PRE(world->now_us + delay_us <= process->run_time_us);
-    process->run_time_us = world->now_us + delay_us;
+    PRE(world->now_us + delay_us <= run_us(process));
+    world->runs_us[process->number] = world->now_us + delay_us;
     process->run_sequence = ++world->sequence;
     if (world->runner == process)
         find_runner(world);
@@ -127,7 +132,7 @@ void world_plan_run(struct sim_process *process, uint64_t delay_us)
 
 void world_cancel_run(struct sim_process *process)
 {
-    process->run_time_us = UINT64_MAX;
+    process->world->runs_us[process->number] = UINT64_MAX;
     if (process->world->runner == process)
         find_runner(process->world);
 }
@@ -138,14 +143,14 @@ static bool runner_is_next(const struct world *world)
     if (runner == NULL || world->heap_count == 0)
         return runner != NULL;
     const struct sim_event *first = &world->heap[0];
-    return runner->run_time_us < first->time_us ||
-           (runner->run_time_us == first->time_us && runner->run_sequence < first->sequence);
+    return run_us(runner) < first->time_us ||
+           (run_us(runner) == first->time_us && runner->run_sequence < first->sequence);
 }
 
 static uint64_t next_time_us(const struct world *world)
 {
     if (runner_is_next(world))
-        return world->runner->run_time_us;
+        return run_us(world->runner);
     return world->heap_count == 0 ? UINT64_MAX : world->heap[0].time_us;
 }
 
