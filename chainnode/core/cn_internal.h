@@ -155,6 +155,7 @@ enum cn_target_state {
 struct cn_target {
     enum cn_target_state state;
     uint64_t sync;
+    uint64_t given_up; /* the last copy that was dropped in this epoch, or 0 */
     uint64_t received; /* number handed to the store */
     uint64_t durable;  /* number durable */
     uint64_t as_of;    /* live entries above are not applied yet */

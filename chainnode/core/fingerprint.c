@@ -115,6 +115,7 @@ static uint64_t mix_source(uint64_t hash, const struct cn_source *source)
 static uint64_t mix_target(uint64_t hash, const struct cn_target *target)
 {
     hash = mix(mix(mix(hash, target->state), target->sync), target->told_items);
+    hash = mix(hash, target->given_up);
     hash = mix(mix(mix(hash, target->received), target->durable), target->as_of);
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
         hash = mix(hash, target->is_queued[i] ? target->queue[i].items.number << 2 |

@@ -97,21 +97,24 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
             return;
         core->is_proof_running = false;
     }
-    bool is_copy = chain != NULL && chain->role == CN_ROLE_JOINER && is_asked;
-    if (chain == NULL || (!cn_is_serving(chain) && !is_copy) || chain->is_halted ||
-        (is_asked && !chain->proof.is_running))
+    if (chain == NULL || (is_asked && !chain->proof.is_running))
         return;
-    if (event->err == ERR_OK && is_copy) {
+    bool is_heard = event->err == ERR_OK && !chain->is_halted;
+    if (is_heard && is_asked && chain->role == CN_ROLE_JOINER) {
         cn_target_judge(core, chain, event->verified);
-    } else if (event->err == ERR_OK && !event->verified->is_syncing && event->verified->has_chain) {
+    } else if (is_heard && cn_is_serving(chain) && !event->verified->is_syncing &&
+               event->verified->has_chain) {
         judge(core, chain, event->verified);
         if (is_asked)
             keep_ranges(core, chain, event->verified);
     }
     if (!is_asked)
         return;
+    /* Also at a member that has left: it may be named again (R28), and would never walk again. */
     chain->proof.is_running = false;
     cn_changes_release(&chain->proof.changes);
+    if (chain->role == CN_ROLE_NONE || chain->is_halted)
+        return;
     if (event->err == ERR_OK && chain->proof.is_rotten)
         cn_rotten_again(core, chain);
     if (event->err != ERR_OK) {

@@ -458,12 +458,14 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
         ack->source_incarnation != core->options.incarnation ||
         ack->target_incarnation != chain->row.joiner.incarnation)
         return;
-    if (ack->sync == 0) {
+    struct cn_source *source = &chain->source;
+    /* Also one that is in a copy which has ended here (R42): it does not know, and asks for none.
+     */
+    if (ack->sync == 0 || !source->is_begun) {
         joiner_announced(core, chain);
         return;
     }
-    struct cn_source *source = &chain->source;
-    if (!source->is_begun || ack->sync != source->sync || ack->number >= source->next_number)
+    if (ack->sync != source->sync || ack->number >= source->next_number)
         return;
     if (!source->is_accepted) {
         source->is_accepted = true;

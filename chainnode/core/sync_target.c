@@ -40,6 +40,15 @@ void cn_target_begin(struct cn_core *core, struct cn_chain *chain)
     cn_chain_touch(core, chain);
 }
 
+/* In the same epoch, so from the same source: its copies have ever higher numbers. */
+static void give_up_copy(struct cn_core *core, struct cn_chain *chain)
+{
+    uint64_t sync = chain->target.sync;
+    cn_entries_drop(core, chain);
+    cn_target_begin(core, chain);
+    chain->target.given_up = sync;
+}
+
 /* Of the ranges behind the durable ones: those that need not come again. */
 static uint32_t held_ranges(const struct cn_target *target)
 {
@@ -137,7 +146,9 @@ void cn_recv_sync_begin(struct cn_core *core, const struct cn_event *event)
         return;
     struct cn_target *target = &chain->target;
     chain->predecessor.heard_us = core->now_us;
-    if (target->state == CN_TARGET_SETTLING || begin->sync < target->sync)
+    /* A late message must not begin a copy again whose ranges the source has sent and forgotten. */
+    if (target->state == CN_TARGET_SETTLING || begin->sync < target->sync ||
+        begin->sync <= target->given_up)
         return;
     if (cn_sums_are_asked(core) && !begin->has_sums && begin->sync != target->sync &&
         !PLANTED(R40_SOURCE_NOT_PROVEN)) {
@@ -150,8 +161,7 @@ void cn_recv_sync_begin(struct cn_core *core, const struct cn_event *event)
             cn_chain_touch(core, chain);
             return;
         }
-        cn_entries_drop(core, chain); /* the source starts again: so do we */
-        cn_target_begin(core, chain);
+        give_up_copy(core, chain); /* the source starts again: so do we */
         return;
     }
     cn_entries_reset(core, chain, begin->base, begin->digest);
@@ -607,8 +617,7 @@ void cn_target_progress(struct cn_core *core, struct cn_chain *chain)
         cn_alarm(core, chain, "DIFFERENT",
                  "the rows copied here are not those of the tail: they "
                  "are copied again");
-        cn_entries_drop(core, chain);
-        cn_target_begin(core, chain);
+        give_up_copy(core, chain);
         chain->target.again_us = core->now_us + COPY_AGAIN_US;
         return;
     }

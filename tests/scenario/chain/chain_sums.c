@@ -290,14 +290,8 @@ static bool loses_marks_to_3(struct world *of, const struct world_message *messa
     return message->message.type != WIRE_MARK || message->to != 3;
 }
 
-START_TEST(a_joiner_needs_the_sum_of_the_tail)
+static void tell_3_another_sum(void)
 {
-    put_many(0, 100);
-    world->filter = loses_marks_to_3; /* they bring the sum */
-    world_row_push(world, 0, "12", 3);
-    world_advance(world, 1000000);
-    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), 100);
-    ck_assert(!world->rows[0].is_synced);
     struct wire_message other = {.type = WIRE_MARK}; /* a sum that its rows do not have */
     other.u.mark = (struct wire_mark){.epoch = 2,
                                       .applied = world_view(world, 2, 0).applied,
@@ -307,6 +301,17 @@ START_TEST(a_joiner_needs_the_sum_of_the_tail)
     struct cn_event event = {
         .kind = CN_EVENT_RECEIVE_NODE, .node = 2, .incarnation = 1, .message = &other};
     world_event(world, 3, &event);
+}
+
+START_TEST(a_joiner_needs_the_sum_of_the_tail)
+{
+    put_many(0, 100);
+    world->filter = loses_marks_to_3; /* they bring the sum */
+    world_row_push(world, 0, "12", 3);
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_OBJECTS, 0), 100);
+    ck_assert(!world->rows[0].is_synced);
+    tell_3_another_sum();
     world_advance(world, 1000000);
     ck_assert(has_alarmed("n3: chain 0 epoch 2: DIFFERENT"));
     ck_assert(!world->rows[0].is_synced);
@@ -527,6 +532,70 @@ START_TEST(the_last_copy_is_sound_when_its_rows_are_read_again)
 }
 END_TEST
 
+/* Simulator seed 2200043889. */
+START_TEST(a_walk_that_ends_while_its_member_has_left_is_made_again)
+{
+    put_many(0, 20);
+    world->nodes[2].is_verifier_held = true;
+    cut(2, CN_FAMILY_OBJECTS, row_of(name(7)), ERR_CORRUPT);
+    (void)world_list(world, 2, "", "", "", 100);
+    world_advance(world, 300000);
+    ck_assert(says(2, WIRE_REPORT_ROTTEN));
+    mend(2);
+    world_decided(world, 0, 2);
+    world->nodes[2].is_verifier_held = false;
+    world_run(world);
+    world_row_push(world, 0, "2", 0); /* the other one has died (R28) */
+    world_advance(world, 1000000);
+    ck_assert(!says(2, WIRE_REPORT_ROTTEN));
+}
+END_TEST
+
+/* Simulator seed 2200045435. The joiner is in the middle of a copy, and asks for none. */
+START_TEST(a_copy_that_damage_has_ended_begins_again_when_the_rows_are_whole)
+{
+    put_many(0, 20);
+    world->filter = loses_ranges;
+    world_row_push(world, 0, "2", 3);
+    world_advance(world, 300000);
+    cut(2, CN_FAMILY_OBJECTS, row_of(name(7)), ERR_CORRUPT);
+    (void)world_list(world, 2, "", "", "", 100);
+    world_advance(world, 300000);
+    ck_assert(says(2, WIRE_REPORT_ROTTEN));
+    mend(2);
+    world->filter = NULL;
+    world_advance(world, 61000000);
+    ck_assert(is_synced_soon());
+}
+END_TEST
+
+static bool keeps_begin(struct world *of, const struct world_message *message, void *begin)
+{
+    if (message->message.type == WIRE_SYNC_BEGIN)
+        *(struct wire_message *)begin = message->message;
+    return loses_marks_to_3(of, message, NULL);
+}
+
+/* Simulator seed 2200042948. The source has sent all of that copy, and would send nothing more. */
+START_TEST(a_copy_that_was_given_up_is_not_begun_by_a_late_message)
+{
+    struct wire_message begin = {0};
+    put_many(0, 100);
+    world->filter = keeps_begin;
+    world->filter_context = &begin;
+    world_row_push(world, 0, "12", 3);
+    world_advance(world, 300000);
+    tell_3_another_sum();
+    world_advance(world, 100000);
+    ck_assert(has_alarmed("n3: chain 0 epoch 2: DIFFERENT"));
+    struct cn_event late = {
+        .kind = CN_EVENT_RECEIVE_NODE, .node = 2, .incarnation = 1, .message = &begin};
+    world_event(world, 3, &late);
+    world->filter = NULL;
+    ck_assert(is_synced_soon());
+}
+END_TEST
+
 START_TEST(a_store_without_sums_is_counted_once)
 {
     put_many(0, 100);
@@ -570,6 +639,9 @@ int main(void)
     tcase_add_test(tests, proven_rows_that_differ_halt_the_chain);
     tcase_add_test(tests, the_last_copy_shows_what_it_has);
     tcase_add_test(tests, the_last_copy_is_sound_when_its_rows_are_read_again);
+    tcase_add_test(tests, a_walk_that_ends_while_its_member_has_left_is_made_again);
+    tcase_add_test(tests, a_copy_that_damage_has_ended_begins_again_when_the_rows_are_whole);
+    tcase_add_test(tests, a_copy_that_was_given_up_is_not_begun_by_a_late_message);
     tcase_add_test(tests, a_store_without_sums_is_counted_once);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
