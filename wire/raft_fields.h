@@ -12,7 +12,8 @@
     F(U64, last_index, 0)                                                                          \
     F(U64, last_term, 0)                                                                           \
     F(BOOL, is_prevote, 0)                                                                         \
-    F(BOOL, is_transfer, 0) /* started by TimeoutNow: voters do not hold it off */
+    F(BOOL, is_transfer, 0) /* started by TimeoutNow: voters do not hold it off */                 \
+    F(UUID, witness, 0)     /* as in raft_append */
 
 #define WIRE_FIELDS_raft_voted(F)                                                                  \
     F(U64, term, 0) F(U32, sender, 0) F(BOOL, granted, 0) F(BOOL, is_prevote, 0)
@@ -24,7 +25,8 @@
     F(U64, previous_term, 0)                                                                       \
     F(U64, commit, 0)                                                                              \
     F(U64, round, 0) /* of leadership confirmation, echoed: read index and leases (R31) */         \
-    F(ARRAY, entries, raft_entry, 4096)
+    F(ARRAY, entries, raft_entry, 4096)                                                            \
+    F(UUID, witness, 0) /* another master's disk, as the sender's log records it (D11) */
 
 #define WIRE_FIELDS_raft_appended(F)                                                               \
     F(U64, term, 0)                                                                                \
@@ -47,7 +49,8 @@
     F(U64, offset, 0) /* of the payload in the snapshot */                                         \
     F(U64, total, 0)                                                                               \
     F(BOOL, last, 0)                                                                               \
-    F(U64, round, 0)
+    F(U64, round, 0)                                                                               \
+    F(UUID, witness, 0) /* as in raft_append */
 
 #define WIRE_FIELDS_raft_snapshot_ack(F)                                                           \
     F(U64, term, 0) F(U32, sender, 0) F(U64, last_index, 0) F(U64, received, 0) F(U64, round, 0)

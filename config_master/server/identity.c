@@ -97,6 +97,85 @@ bool server_identity_allows(const struct server *server, uint32_t master, const 
            is_about_to_be_forgotten(server, master);
 }
 
+/* As they will be when the whole log is applied. A master that has just started has applied its
+ * snapshot at most, and would believe anybody whom that does not name. */
+static struct server_identities at_end_of_log(const struct server *server)
+{
+    struct server_identities identities = server->identities;
+    const struct raft *raft = server->raft;
+    uint64_t last = raft_last_index(raft);
+    for (uint64_t index = raft_applied_index(raft) + 1; index <= last; index++) {
+        struct slice command;
+        if (!raft_command_at(raft, index, &command) || command.length < 1 + FORGET_BYTES)
+            continue;
+        uint32_t master = bytes_get_u32(command.data + 1);
+        if (command.data[0] == SERVER_COMMAND_FORGET) {
+            forget(&identities, master);
+        } else if (command.data[0] == SERVER_COMMAND_RECORD && command.length >= 1 + RECORD_BYTES) {
+            struct uuid disk;
+            memcpy(disk.bytes, command.data + 1 + 4, sizeof disk.bytes);
+            record(&identities, master, &disk);
+        }
+    }
+    return identities;
+}
+
+static bool has_disk(const struct server_identities *identities, const struct uuid *disk)
+{
+    for (uint32_t i = 0; i < identities->count; i++)
+        if (uuid_equal(&identities->items[i].disk, disk))
+            return true;
+    return false;
+}
+
+bool server_identity_is_recorded(const struct server *server)
+{
+    struct server_identities identities = at_end_of_log(server);
+    return has_disk(&identities, &server->options.disk);
+}
+
+struct uuid server_identity_witness(const struct server *server, uint32_t to)
+{
+    struct server_identities identities = at_end_of_log(server);
+    const struct server_identity *own = server_identity_find(&identities, server->options.raft.id);
+    if (own != NULL && !uuid_equal(&own->disk, &server->options.disk))
+        return (struct uuid){0}; /* a log without the votes that went with it */
+    const struct server_identity *witness = server_identity_find(&identities, to);
+    /* Who is added again is forgotten, but may come with the log that it had. */
+    for (uint32_t i = 0; witness == NULL && i < identities.count; i++)
+        if (identities.items[i].master != server->options.raft.id)
+            witness = &identities.items[i];
+    return witness == NULL ? (struct uuid){0} : witness->disk;
+}
+
+/* A master that lags may record the disk that a leader or candidate had before it was replaced.
+ * Only a leader can tell it so; to refuse it would be for ever. Yet not everybody may be believed:
+ * masters that were founded anew on empty disks elect each other, and would overwrite the one that
+ * is left. They know no disk of before. So the sender names one that its log records, and is heard
+ * by those who record it too. A joiner has nothing to lose and takes any leader's entries. Votes
+ * that are given and acknowledgements are never excused: they go to one that does not lag. */
+bool server_identity_admits(const struct server *server, uint32_t master, const struct uuid *disk,
+                            const struct wire_message *message)
+{
+    if (uuid_is_zero(disk))
+        return false;
+    const struct server_identity *identity = server_identity_find(&server->identities, master);
+    if (identity != NULL && uuid_equal(&identity->disk, disk))
+        return true;
+    struct server_identities identities = at_end_of_log(server);
+    identity = server_identity_find(&identities, master);
+    if (identity == NULL || uuid_equal(&identity->disk, disk))
+        return true;
+    if (message->type == WIRE_RAFT_VOTE)
+        return has_disk(&identities, &message->u.raft_vote.witness);
+    if (message->type != WIRE_RAFT_APPEND && message->type != WIRE_RAFT_SNAPSHOT)
+        return false;
+    return !has_disk(&identities, &server->options.disk) ||
+           has_disk(&identities, message->type == WIRE_RAFT_APPEND
+                                     ? &message->u.raft_append.witness
+                                     : &message->u.raft_snapshot.witness);
+}
+
 static void propose_record(struct server *server, uint32_t master, const struct uuid *disk)
 {
     uint8_t body[RECORD_BYTES];

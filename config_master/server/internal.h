@@ -57,7 +57,8 @@ struct server_peer {
     uint64_t wall_heard_us;     /* ... as we heard then */
     uint64_t log_term;    /* the newest term of ours in which it has acknowledged entries, or 0, */
     struct uuid log_disk; /* ... and the disk that it named on that connection */
-    bool is_recording;    /* a RECORD of it is in the log and not answered */
+    struct uuid admitted_disk; /* from which its last message was admitted, and so is answered */
+    bool is_recording;         /* a RECORD of it is in the log and not answered */
 };
 
 /* An addition whose FORGET is not committed yet. */
@@ -135,6 +136,13 @@ void server_identity_apply(struct server *server, enum server_command command, u
                            struct slice body);
 /* False: another disk is recorded for that master. */
 bool server_identity_allows(const struct server *server, uint32_t master, const struct uuid *disk);
+/* False while this master reads the log of before it was added: what that records may be over. */
+bool server_identity_is_recorded(const struct server *server);
+/* What a leader or candidate names to that master as `witness`; zero if it knows none. */
+struct uuid server_identity_witness(const struct server *server, uint32_t to);
+/* Whether that Raft message is taken from that disk. Reads the log beyond what is applied. */
+bool server_identity_admits(const struct server *server, uint32_t master, const struct uuid *disk,
+                            const struct wire_message *message);
 /* The leader records the members that it has seen. */
 void server_identity_record(struct server *server);
 /* A Raft message of that master on a connection that named that disk. */

@@ -19,11 +19,17 @@ struct server_peer *server_peer_of_conn(struct server *server, uint64_t conn)
     return NULL;
 }
 
+static bool is_connected_rightly(const struct server *server, const struct server_peer *peer)
+{
+    return peer != NULL && peer->conn != 0 &&
+           server_identity_allows(server, peer->id, &peer->conn_disk);
+}
+
 bool server_is_master(const struct server *server, uint64_t conn)
 {
     for (uint32_t i = 0; conn != 0 && i < SERVER_PEERS_MAX; i++)
         if (server->peers[i].conn == conn)
-            return true;
+            return is_connected_rightly(server, &server->peers[i]);
     return false;
 }
 
@@ -105,7 +111,11 @@ void server_master_connected(struct server *server, uint64_t conn, const struct 
         refuse_conn(server, conn, ERR_DUPLICATE_ID, "that master id is taken by this process");
         return;
     }
-    if (!server_identity_allows(server, hello->id, &hello->disk)) {
+    /* Another disk than the recorded one may be that of a leader who knows better, which its first
+     * message shows. But it does not push the recorded one aside. */
+    if (uuid_is_zero(&hello->disk) ||
+        (!server_identity_allows(server, hello->id, &hello->disk) &&
+         is_connected_rightly(server, server_peer_find(server, hello->id)))) {
         refuse_disk(server, hello->id, &hello->disk);
         refuse_conn(server, conn, ERR_WRONG_DISK, WRONG_DISK);
         return;
@@ -156,7 +166,8 @@ void server_master_link(struct server *server, uint32_t master, const struct wir
     if (hello->id != master || hello->role != WIRE_ROLE_MASTER)
         TRACE(&server->options.trace, "at the address of master %u answers %u: not used", master,
               hello->id);
-    else if (!server_identity_allows(server, master, &hello->disk))
+    else if (server_identity_is_recorded(server) &&
+             !server_identity_allows(server, master, &hello->disk))
         refuse_disk(server, master, &hello->disk);
 }
 
@@ -186,7 +197,7 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
         return;
     }
     const struct uuid *disk = on_link ? &peer->link_disk : &peer->conn_disk;
-    if (!server_identity_allows(server, peer->id, disk)) {
+    if (!server_identity_admits(server, peer->id, disk, message)) {
         refuse_disk(server, peer->id, disk);
         if (!on_link) {
             refuse_conn(server, peer->conn, ERR_WRONG_DISK, WRONG_DISK);
@@ -194,6 +205,7 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
         }
         return;
     }
+    peer->admitted_disk = *disk;
     server_identity_note(server, peer, disk, message);
     if (message->type == WIRE_RAFT_APPENDED) {
         peer->certificate_end_s = message->u.raft_appended.certificate_end_s;
@@ -205,6 +217,15 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
     server_step_raft(server, &event);
 }
 
+static bool may_hear(const struct server *server, const struct server_peer *peer,
+                     const struct uuid *disk, const struct wire_message *message)
+{
+    bool is_answer = message->type == WIRE_RAFT_APPENDED || message->type == WIRE_RAFT_VOTED ||
+                     message->type == WIRE_RAFT_SNAPSHOT_ACK;
+    return server_identity_allows(server, peer->id, disk) ||
+           (is_answer && !uuid_is_zero(disk) && uuid_equal(disk, &peer->admitted_disk));
+}
+
 /* Takes the message over. */
 void server_master_send(struct server *server, uint32_t to, struct wire_message *message)
 {
@@ -212,7 +233,7 @@ void server_master_send(struct server *server, uint32_t to, struct wire_message 
     const struct uuid *disk = peer == NULL ? NULL : server_peer_disk(peer);
     bool is_wrong = peer != NULL && ((peer->is_linked && peer->link_id != to) ||
                                      is_too_old(server, peer->features));
-    if (is_wrong || (disk != NULL && !server_identity_allows(server, to, disk)))
+    if (is_wrong || (disk != NULL && !may_hear(server, peer, disk, message)))
         return;
     struct server_effect *effect = server_emit(server, SERVER_EFFECT_SEND_MASTER);
     effect->to = to;
@@ -222,6 +243,12 @@ void server_master_send(struct server *server, uint32_t to, struct wire_message 
         effect->message.u.raft_appended.certificate_end_s = server->certificate_end_s;
         effect->message.u.raft_appended.tls = server->tls;
         effect->message.u.raft_appended.wall_ms = server->wall_ms;
+    } else if (message->type == WIRE_RAFT_VOTE) {
+        effect->message.u.raft_vote.witness = server_identity_witness(server, to);
+    } else if (message->type == WIRE_RAFT_APPEND) {
+        effect->message.u.raft_append.witness = server_identity_witness(server, to);
+    } else if (message->type == WIRE_RAFT_SNAPSHOT) {
+        effect->message.u.raft_snapshot.witness = server_identity_witness(server, to);
     }
     *message = (struct wire_message){0};
 }

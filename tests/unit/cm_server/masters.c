@@ -317,6 +317,17 @@ void masters_wipe(struct masters *masters, uint32_t id)
     one->disk_id.bytes[1]++;
 }
 
+void masters_found(struct masters *masters, uint32_t id, const struct raft_configuration *founders)
+{
+    struct masters_one *one = masters_get(masters, id);
+    struct kv_batch *batch = kv_batch_new();
+    server_bootstrap(batch, founders);
+    PRE(kv_memory_apply(one->disk, batch) == ERR_OK);
+    kv_memory_sync(one->disk);
+    kv_batch_free(batch);
+    masters_start(masters, id);
+}
+
 struct masters *masters_new(uint32_t founding)
 {
     struct masters *masters = mem_calloc(1, sizeof *masters);
@@ -335,14 +346,8 @@ struct masters *masters_new(uint32_t founding)
         one->features = FEATURES_KNOWN;
         one->disk_id.bytes[0] = (uint8_t)id;
         one->disk = kv_memory_new(2);
-        if (id > founding)
-            continue;
-        struct kv_batch *batch = kv_batch_new();
-        server_bootstrap(batch, &configuration);
-        PRE(kv_memory_apply(one->disk, batch) == ERR_OK);
-        kv_memory_sync(one->disk);
-        kv_batch_free(batch);
-        masters_start(masters, id);
+        if (id <= founding)
+            masters_found(masters, id, &configuration);
     }
     return masters;
 }

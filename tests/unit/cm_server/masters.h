@@ -52,6 +52,8 @@ struct masters {
 };
 
 struct masters *masters_new(uint32_t founding);
+/* Starts it on its empty disk as one of these founders. */
+void masters_found(struct masters *masters, uint32_t id, const struct raft_configuration *founders);
 void masters_free(struct masters *masters);
 struct masters_one *masters_get(struct masters *masters, uint32_t id);
 void masters_start(struct masters *masters, uint32_t id);

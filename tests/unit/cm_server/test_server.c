@@ -268,6 +268,129 @@ START_TEST(a_master_that_starts_from_its_snapshot_knows_who_was_replaced_since)
 }
 END_TEST
 
+static void lose_and_replace(uint32_t lost)
+{
+    masters_crash(masters, lost);
+    masters_wipe(masters, lost);
+    masters_start(masters, lost);
+    replace(masters_leader(masters), lost, "127.0.0.1:7009");
+    masters_run(masters, 1000000);
+}
+
+static void hand_over(uint32_t next)
+{
+    uint32_t leader = masters_leader(masters);
+    uint64_t client = masters_client(masters, leader);
+    ck_assert_int_eq(ask(leader, client, WIRE_ADMIN_TRANSFER_LEADER, next, NULL, NULL), ERR_OK);
+    masters_run(masters, 500000);
+    ck_assert_uint_eq(masters_leader(masters), next);
+}
+
+static struct server_status status_of(uint32_t id)
+{
+    struct server_status status;
+    server_status(masters_get(masters, id)->server, &status);
+    return status;
+}
+
+/* What a joiner gets first is old: it names the disk that the leader had before it was replaced. */
+START_TEST(a_joiner_goes_on_with_a_leader_that_was_replaced_once)
+{
+    for (uint64_t i = 1; i <= 100; i++) /* more than one message holds */
+        ck_assert_uint_eq(open_session(), i);
+    uint32_t first = follower_of(masters_leader(masters));
+    lose_and_replace(first);
+    hand_over(first);
+    uint32_t second = follower_of(first);
+    lose_and_replace(second);
+    ck_assert_uint_eq(status_of(second).applied_index, status_of(first).applied_index);
+    ck_assert_uint_eq(status_of(second).refused_disks, 0);
+}
+END_TEST
+
+START_TEST(a_master_that_was_away_follows_a_leader_that_was_replaced_meanwhile)
+{
+    masters_free(masters);
+    masters = masters_new(5);
+    ck_assert_uint_eq(open_session(), 1);
+    masters_run(masters, 1000000);
+    uint32_t lost = 1 + masters_leader(masters) % 5;
+    uint32_t away = 1 + lost % 5;
+    masters_crash(masters, away);
+    if (_i == 1) {
+        uint32_t leader = masters_leader(masters);
+        uint64_t client = masters_client(masters, leader);
+        ck_assert_int_eq(ask(leader, client, WIRE_ADMIN_MASTER_REMOVE, away, NULL, NULL), ERR_OK);
+    }
+    lose_and_replace(lost);
+    hand_over(lost);
+    masters_start(masters, away);
+    if (_i == 1) {
+        uint64_t client = masters_client(masters, lost);
+        ck_assert_int_eq(ask(lost, client, WIRE_ADMIN_MASTER_ADD, away, "127.0.0.1:7009", NULL),
+                         ERR_OK);
+    }
+    masters_run(masters, 2000000);
+    ck_assert_uint_eq(masters_leader(masters), lost);
+    ck_assert_uint_eq(status_of(away).applied_index, status_of(lost).applied_index);
+}
+END_TEST
+
+/* Of the three that are left the replaced one has the longest log, so nobody else can lead; and it
+ * needs the vote of one that knows its former disk only. */
+START_TEST(a_master_that_was_away_votes_for_one_that_was_replaced_meanwhile)
+{
+    masters_free(masters);
+    masters = masters_new(5);
+    ck_assert_uint_eq(open_session(), 1);
+    masters_run(masters, 1000000);
+    uint32_t leader = masters_leader(masters);
+    uint32_t lost = 1 + leader % 5;
+    uint32_t away = 1 + lost % 5;
+    uint32_t behind = 1 + away % 5;
+    masters_crash(masters, away);
+    lose_and_replace(lost);
+    masters_crash(masters, behind);
+    ck_assert_uint_eq(open_session(), 2);
+    masters_crash(masters, leader);
+    masters_crash(masters, 1 + behind % 5);
+    masters_crash(masters, lost);
+    masters_start(masters, lost);
+    masters_start(masters, away);
+    masters_start(masters, behind);
+    ck_assert_uint_eq(masters_wait_leader(masters), lost);
+    ck_assert_uint_eq(open_session(), 3);
+}
+END_TEST
+
+/* Two that lost their disks are started as founders, elect one of them and reach a higher term. The
+ * third holds the only copy of what was. */
+START_TEST(masters_that_were_founded_anew_do_not_overwrite_the_one_that_is_left)
+{
+    for (uint64_t i = 1; i <= 3; i++)
+        ck_assert_uint_eq(open_session(), i);
+    masters_run(masters, 1000000);
+    struct raft_configuration founders = *raft_configuration(masters_get(masters, 3)->server->raft);
+    for (uint32_t id = 1; id <= 3; id++)
+        masters_crash(masters, id);
+    for (uint32_t id = 1; id <= 2; id++) {
+        masters_wipe(masters, id);
+        masters_found(masters, id, &founders);
+    }
+    ck_assert_uint_eq(open_session(), 1);
+    for (int i = 0; i < 3; i++)
+        hand_over(3 - masters_leader(masters));
+    masters_start(masters, 3);
+    struct server_status before = status_of(3);
+    ck_assert_uint_lt(before.term, status_of(1).term);
+    masters_run(masters, 3000000);
+    ck_assert_ptr_null(masters_get(masters, 3)->halted);
+    ck_assert_uint_gt(status_of(3).refused_disks, 0);
+    ck_assert_uint_eq(status_of(3).last_index, before.last_index);
+    ck_assert_uint_eq(status_of(3).leader, 0);
+}
+END_TEST
+
 /* Master 3 came once with another disk, which is gone; that connection is dead, but nobody has
  * noticed. Once that disk were written down, the one that follows would be refused for ever. */
 START_TEST(the_disk_of_a_dead_connection_is_not_recorded)
@@ -537,6 +660,11 @@ int main(void)
     tcase_add_test(tcase, a_master_that_lost_its_disk_is_refused_until_added_again);
     tcase_add_test(tcase, a_master_that_starts_from_its_snapshot_knows_who_was_replaced_since);
     tcase_add_test(tcase, the_disk_of_a_dead_connection_is_not_recorded);
+    tcase_add_test(tcase, a_joiner_goes_on_with_a_leader_that_was_replaced_once);
+    tcase_add_loop_test(tcase, a_master_that_was_away_follows_a_leader_that_was_replaced_meanwhile,
+                        0, 2);
+    tcase_add_test(tcase, a_master_that_was_away_votes_for_one_that_was_replaced_meanwhile);
+    tcase_add_test(tcase, masters_that_were_founded_anew_do_not_overwrite_the_one_that_is_left);
     tcase_add_test(tcase, a_copied_log_on_another_disk_is_refused);
     tcase_add_test(tcase, a_new_master_waits_until_it_is_added);
     tcase_add_test(tcase, the_leader_can_be_removed_and_leadership_handed_over);
