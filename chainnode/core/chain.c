@@ -52,6 +52,7 @@ static enum cn_role role_in(const struct cn_core *core, const struct cn_row *row
 static void set_role(struct cn_core *core, struct cn_chain *chain, enum cn_role role)
 {
     chain->role = role;
+    chain->has_served = chain->has_served || cn_is_serving(chain);
     list_remove(&chain->active);
     if (!cn_is_serving(chain))
         cn_twin_end(core, chain);

@@ -9,6 +9,13 @@ bool cn_chain_has_report(const struct cn_chain *chain)
            (chain->role != CN_ROLE_NONE || chain->is_on_disk || chain->is_halted);
 }
 
+/* R39. If this copy started the chain alone, those that are whole would be out of date before the
+ * damage is found. Once it has served, it was either checked by a copy or the best there is. */
+static bool may_lack_values(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->options.has_lost_values && chain->role == CN_ROLE_NONE && !chain->has_served;
+}
+
 static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *chain)
 {
     uint32_t flags = 0;
@@ -23,7 +30,7 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_SYNCING;
     if (chain->source.is_damaged || (chain->proof.is_rotten && chain->row.joiner.node != 0))
         flags |= WIRE_REPORT_DAMAGED;
-    if (chain->proof.is_rotten)
+    if (chain->proof.is_rotten || may_lack_values(core, chain))
         flags |= WIRE_REPORT_ROTTEN;
     else if (chain->proof.is_proven && cn_is_serving(chain))
         flags |= WIRE_REPORT_PROVEN;

@@ -66,6 +66,7 @@ struct cn_options {
     uint64_t token_keep_ms;     /* a token is remembered this long (D19); 0 = an hour */
     uint64_t history_keep_ms;   /* R56; 0 = BOUND_HISTORY_MS */
     uint64_t history_bytes_max; /* per chain; 0 = BOUND_HISTORY_BYTES */
+    bool has_lost_values; /* the store has found files missing, and does not know of which chains */
     struct trace trace;
     struct trace alarm; /* what a person must hear of; in the trace too */
 };

@@ -280,6 +280,7 @@ struct cn_chain {
     uint64_t row_token; /* of the batch that stores it */
     uint64_t epoch;     /* entered, or left by DECIDED: never goes back (R5) */
     enum cn_role role;
+    bool has_served; /* in this incarnation */
     bool is_halted;
     const char *halt_why; /* static text, for the alarm */
     bool is_load_wanted;  /* named as a member, earlier batches still under way */

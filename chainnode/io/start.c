@@ -50,6 +50,7 @@ struct worker {
     struct reclaimer *reclaimer;
     uint64_t journal_retry_us; /* the writing thread's */
     struct rebuild_result rebuild;
+    bool has_lost_values;
     struct daemon_stop stop;
     char text[TEXT_BYTES];
 };
@@ -250,7 +251,8 @@ static enum err start_store(struct worker *worker)
                     settings->own.directory, err_text(err), text, advice);
         return err;
     }
-    if (text[0] != '\0')
+    worker->has_lost_values = text[0] != '\0';
+    if (worker->has_lost_values)
         log_error("values_lost", "text=%s", log_quote(slice_of_text(text), quoted, sizeof quoted));
     worker->kv = kv_rocksdb_interface(worker->store);
     worker->node.kv = &worker->kv;
@@ -366,6 +368,7 @@ static enum err start_core(struct worker *worker)
         .upload_idle_us = settings->upload_idle_us,
         .purge_grace_us = settings->purge_grace_us,
         .pending_bytes_max = settings->pending_bytes,
+        .has_lost_values = worker->has_lost_values,
     };
     if (host_boot_id(&options.boot) != ERR_OK)
         options.boot = uuid_random(); /* never equal: a higher incarnation proves nothing (R4) */
