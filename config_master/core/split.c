@@ -155,7 +155,9 @@ void cm_split_row_changed(struct cm_core *core, uint32_t chain, unsigned change_
             return; /* told once, with the new one */
         TRACE(&core->options.trace, "chain-split chain=%u chains=%u wanted=%u", chain,
               core->state->chain_count, core->state->chains_wanted);
-        *book = (struct cm_split_book){.begun_us = book->begun_us, .done = book->done + 1};
+        /* The next order is told from this one by nothing being done yet. */
+        uint32_t done = cm_split_is_running(core) ? book->done + 1 : 0;
+        *book = (struct cm_split_book){.begun_us = book->begun_us, .done = done};
         note_turn(core);
         if (cm_split_is_running(core))
             cm_planner_mark(core, parent_of(core));

@@ -354,6 +354,21 @@ START_TEST(a_chain_that_is_frozen_already_when_its_turn_comes_goes_on)
 }
 END_TEST
 
+/* Simulator seed 2300003770: the second order was taken for the first going on, so a chain that was
+ * frozen at that moment had no time limit, and stayed so. */
+START_TEST(a_second_split_begins_anew)
+{
+    start(FEATURES_KNOWN, 3, CHAINS);
+    order_split();
+    world_run(&world, 2000000);
+    expect_split(2 * CHAINS);
+    prepare(0);
+    order_split();
+    ck_assert_uint_eq(status()->done, 0);
+    ck_assert_uint_lt(status()->elapsed_ms, 1000);
+}
+END_TEST
+
 START_TEST(programs_that_know_no_splits_are_refused)
 {
     start(FEATURES_KNOWN, 3, CHAINS);
@@ -431,6 +446,7 @@ int main(void)
     tcase_add_test(tcase, there_must_be_chains);
     tcase_add_test(tcase, the_limit_is_kept);
     tcase_add_test(tcase, a_stop_comes_first);
+    tcase_add_test(tcase, a_second_split_begins_anew);
     tcase_add_test(tcase, programs_that_know_no_splits_are_refused);
     tcase_add_loop_test(tcase, a_snapshot_has_the_split, 0, 2);
     tcase_add_test(tcase, a_bucket_is_not_deleted_behind_a_new_chain);
