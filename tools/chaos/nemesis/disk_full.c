@@ -10,7 +10,7 @@ enum { TRIES = 8 };
 /* The node goes on writing and deleting meanwhile: what it gave back is taken too. */
 static void fill(int fd)
 {
-    off_t at = 0;
+    off_t at = lseek(fd, 0, SEEK_END);
     struct statvfs info;
     for (int i = 0; i < TRIES && fstatvfs(fd, &info) == 0 && info.f_bavail > 0; i++) {
         off_t bytes = (off_t)(info.f_bavail * info.f_frsize);
@@ -26,9 +26,13 @@ static void run(struct rig *rig)
     (void)text_format(path, sizeof path, "%s/ballast", node->dir);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
     node->is_expected_to_end = true;
-    if (fd >= 0)
-        fill(fd);
-    (void)rig_wait(rig, 5000000);
+    node->has_bad_disk = true;
+    for (int second = 0; second <= 5; second++) {
+        if (fd >= 0)
+            fill(fd);
+        if (second < 5 && !rig_wait(rig, 1000000))
+            break;
+    }
     rig_expect_told(rig, node);
     (void)unlink(path);
     if (fd >= 0)

@@ -18,6 +18,7 @@ static void run(struct rig *rig)
     if (rig_wait_whole(rig, 0, WHOLE_LIMIT_US, &why) != 0 &&
         rig_wait(rig, prng_below(&rig->prng, 4000000))) {
         rig_kill(rig, node);
+        node->has_bad_disk = true;
         rig_copy_disk(rig, copy, node->dir);
         rig_start(rig, node);
         node->is_expected_to_end = true; /* its masters may refuse its first starts */

@@ -5,6 +5,8 @@ static void run(struct rig *rig)
     struct host *one;
     struct host *other;
     rig_any_link(rig, &one, &other);
+    one->has_bad_disk = true; /* also when the other fault of a pair starts them */
+    other->has_bad_disk = true;
     rig_kill(rig, one);
     rig_kill(rig, other);
     rig_swap_disks(rig, one, other);
