@@ -7,12 +7,11 @@ here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-keys-XXXXXX")
 cluster="$work/cluster"
 failures=0
-gateways=()
 unset CATENA_MASTERS HTTP_PROXY http_proxy
 export PYTHONDONTWRITEBYTECODE=1
 
 finish() {
-    for pid in "${gateways[@]}"; do kill "$pid" 2>/dev/null; done
+    for pid in $(jobs -pr); do kill "$pid" 2>/dev/null; done
     "$bin/catena" down --dir "$cluster" >/dev/null 2>&1 || true
     if [ "$failures" -eq 0 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
 }
@@ -111,7 +110,6 @@ start() {
     "$bin/catena-gateway" --listen 127.0.0.1:0 --admin-listen 127.0.0.1:0 --ready-fd 3 "$@" \
         3>"$work/$name.ready" 2>"$work/$name.log" &
     pid=$!
-    gateways+=("$pid")
     for _ in $(seq 200); do
         grep -q '^ready' "$work/$name.ready" && break
         sleep 0.05

@@ -6,14 +6,12 @@ bin=${1:?usage: chaos_s3.sh BIN FAULT=VERDICT...}
 shift
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d "${TMPDIR:-/tmp}/chaos-s3-XXXXXX")
-servers=()
-trap 'kill "${servers[@]}" 2>/dev/null; rm -rf -- "$work"' EXIT
+trap 'kill $(jobs -pr) 2>/dev/null; rm -rf -- "$work"' EXIT
 export AWS_ACCESS_KEY_ID=key AWS_SECRET_ACCESS_KEY=secret
 
 for one in "$@"; do
     fault=${one%%=*}
     python3 "$here/s3_faulty.py" "$work/$fault.port" "$fault" 2>"$work/$fault.log" &
-    servers+=("$!")
 done
 judges=()
 for one in "$@"; do

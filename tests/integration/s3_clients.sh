@@ -17,7 +17,7 @@ unset CATENA_MASTERS AWS_PROFILE AWS_CA_BUNDLE SSL_CERT_FILE HTTP_PROXY HTTPS_PR
 export PYTHONDONTWRITEBYTECODE=1 NODE_NO_WARNINGS=1
 
 finish() {
-    for pid in "${gateways[@]}"; do kill "$pid" 2>/dev/null; done
+    for pid in $(jobs -pr); do kill "$pid" 2>/dev/null; done
     "$bin/catena" down --dir "$work/cluster" >/dev/null 2>&1 || true
     if [ "$failures" -eq 0 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
 }

@@ -9,8 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 export PYTHONDONTWRITEBYTECODE=1
 what=$2
 cluster=$work/cluster
-gateways=()
-trap 'for pid in "${gateways[@]}"; do kill "$pid" 2>/dev/null; done; "$catena" down --dir "$cluster" >/dev/null 2>&1; finish' EXIT
+trap 'for pid in $(jobs -pr); do kill "$pid" 2>/dev/null; done; "$catena" down --dir "$cluster" >/dev/null 2>&1; finish' EXIT
 
 "$catena" up --dir "$cluster" --json >"$work/up.json" || die "no cluster"
 CATENA_MASTERS=$(jq -r .masters "$work/up.json")
@@ -20,7 +19,6 @@ export CATENA_MASTERS AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY
 one=$(jq -r .s3.endpoint "$work/up.json")
 second() { # a second gateway: sets two
     "$bin/catena-gateway" --listen 127.0.0.1:0 --admin-listen "" --ready-fd 3 3>"$work/two.ready" 2>"$work/two.log" &
-    gateways+=("$!")
     until_true 20 "the second gateway serves" grep -q '^ready' "$work/two.ready"
     two=http://$(sed -n 's/.*address=\([^ ]*\).*/\1/p' "$work/two.ready")
 }

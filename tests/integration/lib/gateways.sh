@@ -5,12 +5,12 @@ bin=$(cd "$1" && pwd)
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-s3-XXXXXX")
 failures=0
-gateways=()
 unset CATENA_MASTERS AWS_PROFILE AWS_CA_BUNDLE SSL_CERT_FILE HTTP_PROXY HTTPS_PROXY http_proxy https_proxy
 export PYTHONDONTWRITEBYTECODE=1 AWS_EC2_METADATA_DISABLED=true
 
+# Only who still runs: the number of a gateway that has ended may by now be that of another test's process.
 finish() {
-    for pid in "${gateways[@]}"; do kill "$pid" 2>/dev/null; done
+    for pid in $(jobs -pr); do kill "$pid" 2>/dev/null; done
     "$bin/catena" down --dir "$work/cluster" >/dev/null 2>&1 || true
     if [ "$failures" -eq 0 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
 }
@@ -60,7 +60,6 @@ start() {
     "$bin/catena-gateway" --keys "$work/keys" --listen 127.0.0.1:0 --admin-listen 127.0.0.1:0 --ready-fd 3 "$@" \
         3>"$work/$name.ready" 2>"$work/$name.log" &
     pid=$!
-    gateways+=("$pid")
     for _ in $(seq 200); do
         grep -q '^ready' "$work/$name.ready" && break
         sleep 0.05
