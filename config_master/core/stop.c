@@ -247,6 +247,44 @@ uint64_t cm_stop_deadline_us(const struct cm_core *core)
 
 /* ---- requests ---- */
 
+/* Those that stood still anyway were never frozen. */
+static bool has_a_chain_gone_on(const struct cm_core *core)
+{
+    for (uint32_t i = 0; i < core->state->chain_count; i++)
+        if (!core->state->chains[i].active.frozen && who_is_awaited(core, i) != 0)
+            return true;
+    return false;
+}
+
+/* A member that was switched off and on lets its chain go on by itself, sooner or later. */
+static bool has_a_member_come_back(const struct cm_core *core)
+{
+    for (uint32_t i = 0; i < core->state->chain_count; i++) {
+        const struct plan_row *row = &core->state->chains[i].active;
+        for (uint32_t k = 0; row->frozen && k < row->members_count; k++)
+            if (cm_is_alive(core, row->members[k].node) && !member_lives(core, row->members[k]))
+                return true;
+    }
+    return false;
+}
+
+/* The setting is behind the chains, and a stop that is DONE would be taken for the one that is
+ * ordered now: the operator would switch off a cluster that takes writes. So the former one is
+ * ended first. False: that cannot be done yet. */
+static bool end_former_stop(struct cm_core *core)
+{
+    enum wire_stop stop = cm_stop_state(core->state);
+    if (stop != WIRE_STOP_DONE && stop != WIRE_STOP_LEAVING)
+        return true;
+    if (stop == WIRE_STOP_DONE && !has_a_chain_gone_on(core))
+        return !has_a_member_come_back(core);
+    if (stop == WIRE_STOP_LEAVING && !is_over(core, stop))
+        return false;
+    if (core->stop.proposal == 0)
+        set_state(core, WIRE_STOP_NONE);
+    return true;
+}
+
 void cm_stop_set(struct cm_core *core, struct cm_request *request)
 {
     struct cm_item item = {.kind = CM_ITEM_SETTING_SET};
@@ -259,6 +297,12 @@ void cm_stop_set(struct cm_core *core, struct cm_request *request)
                          "a planned stop needs feature level %u; `catena status` says what that "
                          "waits for",
                          FEATURES_STOPS);
+        return;
+    }
+    if (request->a == 1 && !end_former_stop(core)) {
+        cm_request_reply(core, request, ERR_BUSY, 0, 0,
+                         "the cluster is being started; stop it when it takes writes, or see "
+                         "`catena status` for what it waits for");
         return;
     }
     core->stop.is_ordered = core->stop.is_ordered || request->a == 1;

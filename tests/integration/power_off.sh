@@ -58,8 +58,8 @@ until_true 20 "the cluster is writable" is_writable
 say "all three: writable after $((($(date +%s%N) - began_on) / 1000000)) ms"
 healthy 20
 [ "$(copies)" -eq "$before" ] || complain "$(($(copies) - before)) copies were begun though all were there"
-is_stopped none >/dev/null || complain "the stop is not over"
 
+# At once: the masters may not have written down yet that the former stop is over.
 "$catena" admin stop >/dev/null || complain "stop"
 switch_off node-1 node-3
 is_stopped stopped >/dev/null || complain "nodes that end are taken for failures"

@@ -308,6 +308,43 @@ START_TEST(a_stop_can_be_taken_back)
 }
 END_TEST
 
+/* The former stop ends a moment after its chains have gone on, and may not stand for this one. */
+START_TEST(a_stop_right_after_a_start_is_a_new_one)
+{
+    start(FEATURES_KNOWN);
+    stop_all();
+    if (_i == 0) {
+        order("stop", 0);
+    } else {
+        switch_off(1);
+        world_restart(&world, 1);
+    }
+    for (uint32_t i = 0; i < CHAINS; i++)
+        while (world_row(&world, i)->frozen)
+            world_run(&world, 1000);
+    ck_assert_uint_ne(status()->stop, WIRE_STOP_NONE);
+    stop_all();
+    expect_members(3);
+}
+END_TEST
+
+/* These chains stand still now, but would go on under the operator's hands. */
+START_TEST(a_cluster_whose_nodes_are_coming_back_is_not_called_stopped)
+{
+    start(FEATURES_KNOWN);
+    stop_all();
+    switch_off(1);
+    switch_off(2);
+    world_restart(&world, 1);
+    world_run(&world, 500000);
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 1, 0, "stop", 77);
+    ck_assert_int_eq(world_reply_err(&world), ERR_BUSY);
+    world_run(&world, 8000000);
+    expect_started(2);
+}
+END_TEST
+
 START_TEST(what_does_not_drain_is_called_off)
 {
     start(FEATURES_KNOWN);
@@ -365,6 +402,8 @@ int main(void)
     tcase_add_test(tcase, who_lacks_the_end_gets_a_copy);
     tcase_add_test(tcase, who_was_cut_off_need_not_stand_where_the_chain_ended);
     tcase_add_test(tcase, a_stop_can_be_taken_back);
+    tcase_add_loop_test(tcase, a_stop_right_after_a_start_is_a_new_one, 0, 2);
+    tcase_add_test(tcase, a_cluster_whose_nodes_are_coming_back_is_not_called_stopped);
     tcase_add_test(tcase, what_does_not_drain_is_called_off);
     tcase_add_test(tcase, a_node_that_dies_meanwhile_does_not_keep_the_others);
     tcase_add_test(tcase, a_new_leader_calls_off_what_was_not_done);
