@@ -171,6 +171,7 @@ void cm_apply_init_chains(struct cm_apply *apply, const struct cm_item *item,
     }
     uint32_t replicas = item->u.init_chains.replicas;
     if (replicas == 0 || replicas >= BOUND_CHAIN_MEMBERS ||
+        item->u.init_chains.write_floor > BOUND_CHAIN_MEMBERS ||
         item->u.init_chains.members_each > replicas || !orderings_are_sound(item)) {
         cm_answer_refuse(answer, ERR_INVALID, "the orderings are not sound");
         return;

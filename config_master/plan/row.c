@@ -18,7 +18,8 @@ static bool nodes_are_distinct(const struct wire_member *members, uint32_t count
 enum err plan_row_from_wire(const struct wire_row *wire, struct plan_row *ret_row)
 {
     if (wire->epoch == 0 || wire->members_count > BOUND_CHAIN_MEMBERS ||
-        wire->serving_count > BOUND_CHAIN_MEMBERS)
+        wire->serving_count > BOUND_CHAIN_MEMBERS || wire->replicas > BOUND_CHAIN_MEMBERS ||
+        wire->write_floor > BOUND_CHAIN_MEMBERS)
         return ERR_PROTOCOL;
     if (!nodes_are_distinct(wire->members, wire->members_count) ||
         !nodes_are_distinct(wire->serving, wire->serving_count))

@@ -195,6 +195,25 @@ START_TEST(a_snapshot_of_another_cluster_is_refused)
 }
 END_TEST
 
+/* The master counts up to it: four billion would keep it busy for minutes. */
+START_TEST(a_row_that_wants_more_members_than_there_can_be_is_refused)
+{
+    struct cm_state *state = NULL;
+    struct buf *bytes = cm_state_snapshot(cm_core_state(world.core));
+    ck_assert_int_eq(
+        cm_state_restore(buf_slice(bytes), &world.options.cluster, world.index, &state), ERR_OK);
+    buf_unref(bytes);
+    struct plan_row *row = &state->chains[0].active;
+    *(_i == 0 ? &row->replicas : &row->write_floor) = BOUND_CHAIN_MEMBERS + 1;
+    bytes = cm_state_snapshot(state);
+    cm_state_free(state);
+    ck_assert_int_eq(
+        cm_state_restore(buf_slice(bytes), &world.options.cluster, world.index, &state),
+        ERR_CORRUPT);
+    buf_unref(bytes);
+}
+END_TEST
+
 START_TEST(a_change_planned_from_an_old_row_is_ignored)
 {
     struct cm_state *state = NULL;
@@ -255,6 +274,7 @@ int main(void)
     tcase_add_test(tcase, a_snapshot_that_contradicts_itself_is_corrupt);
     tcase_add_test(tcase, a_snapshot_of_the_release_before_still_loads);
     tcase_add_test(tcase, a_snapshot_of_another_cluster_is_refused);
+    tcase_add_loop_test(tcase, a_row_that_wants_more_members_than_there_can_be_is_refused, 0, 2);
     tcase_add_test(tcase, a_change_planned_from_an_old_row_is_ignored);
     tcase_add_test(tcase, the_core_answers_snapshot_and_restore_events);
     suite_add_tcase(suite, tcase);
