@@ -203,6 +203,8 @@ void local_cluster_release(struct local_cluster *cluster)
 {
     for (size_t i = 0; i < cluster->count; i++)
         process_release(&cluster->processes[i]);
+    for (size_t i = 0; i < cluster->port_holder_count; i++)
+        (void)close(cluster->port_holders[i]);
     free(cluster->master_list);
     free(cluster->origin);
     free(cluster->dir);

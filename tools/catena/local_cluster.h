@@ -52,6 +52,9 @@ struct local_cluster {
     char *master_list; /* "127.0.0.1:1,127.0.0.1:2": for clients */
     struct local_process processes[LOCAL_PROCESSES_MAX]; /* masters, nodes, gateways */
     size_t count;
+    /* Sockets that keep newly chosen ports until the daemons listen; a gateway has two. */
+    int port_holders[LOCAL_PROCESSES_MAX + LOCAL_GATEWAYS_MAX];
+    size_t port_holder_count;
 };
 
 /* "master", "node", "gateway". */

@@ -36,40 +36,40 @@ static void make_uuid(char *out)
     }
 }
 
-/* A socket bound to that port on loopback, -1 if it is taken. */
-static int bind_port(unsigned port)
+/* A socket that holds that port on loopback, -1 if it is taken. SO_REUSEADDR comes after the bind:
+ * so a daemon can listen there, and another `up` that looks for a port cannot have it. */
+static int hold_port(unsigned port)
 {
+    static const int one = 1;
     struct sockaddr_in address = {
         .sin_family = AF_INET,
         .sin_port = htons((uint16_t)port),
         .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)},
     };
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && bind(fd, (struct sockaddr *)&address, sizeof address) != 0) {
+    if (fd >= 0 && (bind(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
+                    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0)) {
         (void)close(fd);
         return -1;
     }
     return fd;
 }
 
-/* Free ports for all, held together until the last is found so that none is given twice. */
-static bool choose_ports(size_t count, unsigned *ports)
+/* Free ports, which are held until the cluster is released. */
+static bool choose_ports(struct local_cluster *cluster, size_t count, unsigned *ports)
 {
-    int held[LOCAL_PROCESSES_MAX + LOCAL_GATEWAYS_MAX]; /* a gateway has two */
     size_t found = 0;
     for (unsigned tries = 0; found < count && tries < PORT_TRIES; tries++) {
         uint32_t draw = 0;
         if (!random_bytes(&draw, sizeof draw))
             break;
         unsigned port = PORT_FIRST + draw % PORT_COUNT;
-        int fd = bind_port(port);
+        int fd = hold_port(port);
         if (fd < 0)
             continue;
-        held[found] = fd;
+        cluster->port_holders[cluster->port_holder_count++] = fd;
         ports[found++] = port;
     }
-    for (size_t i = 0; i < found; i++)
-        (void)close(held[i]);
     return found == count;
 }
 
@@ -99,7 +99,7 @@ enum cli_exit local_cluster_plan(const struct cli *cli, const char *dir,
     cluster->dir = realpath(dir, NULL);
     if (cluster->dir == NULL)
         return cli_error(cli, CLI_FAILED, "cannot find %s: %s", dir, strerror(errno));
-    if (!choose_ports(wanted, ports))
+    if (!choose_ports(cluster, wanted, ports))
         return cli_error(cli, CLI_FAILED, "cannot find %zu free ports on 127.0.0.1", wanted);
     make_uuid(cluster->uuid);
     cluster->master_list = cli_format("%s", "");
@@ -142,7 +142,7 @@ enum cli_exit local_cluster_add_nodes(const struct cli *cli, struct local_cluste
 {
     unsigned ports[LOCAL_PROCESSES_MAX + LOCAL_GATEWAYS_MAX];
     uint32_t more = nodes - cluster->nodes;
-    if (!choose_ports(more, ports))
+    if (!choose_ports(cluster, more, ports))
         return cli_error(cli, CLI_FAILED, "cannot find %" PRIu32 " free ports on 127.0.0.1", more);
     for (uint32_t i = 0; i < more; i++) {
         /* Gateways stay last. */
@@ -160,7 +160,7 @@ enum cli_exit local_cluster_add_nodes(const struct cli *cli, struct local_cluste
 enum cli_exit local_cluster_add_gateway(const struct cli *cli, struct local_cluster *cluster)
 {
     unsigned ports[2];
-    if (!choose_ports(2, ports))
+    if (!choose_ports(cluster, 2, ports))
         return cli_error(cli, CLI_FAILED, "cannot find 2 free ports on 127.0.0.1");
     cluster->gateways = 1;
     plan_gateway(cluster, ports[0], ports[1]);

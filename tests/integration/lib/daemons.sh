@@ -7,6 +7,7 @@ catena="$bin/catena"
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-$(basename "$0" .sh)-XXXXXX")
 cluster_uuid=$(cat /proc/sys/kernel/random/uuid)
 declare -A pid_of address_of
+port_claims=${TMPDIR:-/tmp}/catena-port-
 failures=0
 mounts=()
 unset CATENA_MASTERS
@@ -14,9 +15,9 @@ unset CATENA_MASTERS
 finish() {
     local status=$? name mount
     trap - EXIT
-    for name in "${!pid_of[@]}"; do kill -KILL "${pid_of[$name]}" 2>/dev/null; done
-    for name in $(jobs -p); do kill -KILL "$name" 2>/dev/null; done
+    for name in $(jobs -pr; jobs -ps); do kill -KILL "$name" 2>/dev/null; done
     wait 2>/dev/null
+    for name in "$port_claims"*; do [ "$(readlink "$name")" != "$work" ] || rm -f -- "$name"; done
     for mount in "${mounts[@]}"; do until_true 10 "$mount is unmounted" umount "$mount"; done
     [ "$failures" -eq 0 ] || status=1
     if [ "$status" -eq 0 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
@@ -58,11 +59,13 @@ refused() {
     fi
 }
 
-free_port() { # one that nobody listens on, below the range of outgoing connections
+# One that nobody listens on, below those of `catena up` and of outgoing connections. A link claims it until this test
+# ends, so that no other test takes it before the daemon listens, or while that is down.
+free_port() {
     local port
     while :; do
-        port=$((10000 + (RANDOM * 32768 + RANDOM) % 20000))
-        (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null || break
+        port=$((10000 + SRANDOM % 2000))
+        (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null || ! ln -sT "$work" "$port_claims$port" 2>/dev/null || break
     done
     echo "$port"
 }

@@ -1,9 +1,12 @@
 #include "tools/catena/local.h"
 
 #include <dirent.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -226,6 +229,33 @@ START_TEST(copied_cluster_is_where_its_file_is)
 }
 END_TEST
 
+static bool can_listen(unsigned port, int reuses)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons((uint16_t)port),
+                                  .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses), 0);
+    bool can = bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 1) == 0;
+    (void)close(fd);
+    return can;
+}
+
+START_TEST(planned_ports_are_kept_for_the_daemons)
+{
+    struct local_cluster cluster = {.masters = 1, .nodes = 1, .chains = 4, .replicas = 1};
+    ck_assert_int_eq(local_cluster_plan(&cli, top, &cluster), CLI_OK);
+    ck_assert_int_eq(local_cluster_add_nodes(&cli, &cluster, 2), CLI_OK);
+    ck_assert_int_eq(local_cluster_add_gateway(&cli, &cluster), CLI_OK);
+    for (size_t i = 0; i < cluster.count; i++) {
+        unsigned port = (unsigned)strtoul(strchr(cluster.processes[i].address, ':') + 1, NULL, 10);
+        ck_assert(!can_listen(port, 0)); /* as another `up` looks for one */
+        ck_assert(can_listen(port, 1));  /* as a daemon does */
+    }
+    local_cluster_release(&cluster);
+}
+END_TEST
+
 START_TEST(copy_of_a_running_cluster_is_refused)
 {
     struct local_cluster cluster = {.masters = 1, .nodes = 1, .chains = 4, .replicas = 1};
@@ -331,6 +361,7 @@ int main(void)
     tcase_add_test(tcase, directory_in_the_way_is_an_error);
     tcase_add_test(tcase, directories_are_made_with_their_parents);
     tcase_add_test(tcase, planned_cluster_survives_its_file);
+    tcase_add_test(tcase, planned_ports_are_kept_for_the_daemons);
     tcase_add_test(tcase, copied_cluster_is_where_its_file_is);
     tcase_add_test(tcase, copy_of_a_running_cluster_is_refused);
     tcase_add_test(tcase, log_that_cannot_be_written_is_named);
