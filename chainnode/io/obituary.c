@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "chainnode/io/keeper.h"
 #include "wire/transport/links.h"
+#include "wire/transport/thread_room.h"
 
 enum { EVENTS_MAX = 32, RESEND_US = 100000, LAST_WAIT_US = 500000, TAG_BASE = 1 };
 
@@ -124,6 +125,8 @@ bool obituary_send(const struct node_settings *settings, const struct worker_rep
         .redial_max_ms = 200,
         .seed = report->incarnation,
     };
+    if (!thread_room_is_there(0, NULL))
+        return false; /* the masters wait for its lease instead */
     struct obituary obituary = {0};
     obituary.message.type = WIRE_OBITUARY;
     obituary.message.u.obituary.request = 1;

@@ -27,6 +27,7 @@
 #include "chainnode/io/reclaimer.h"
 #include "chainnode/io/supervisor.h"
 #include "wire/transport/advertise.h"
+#include "wire/transport/thread_room.h"
 
 enum {
     TEXT_BYTES = 512,
@@ -522,6 +523,11 @@ static void reload(void *context)
 
 int node_run(const struct node_settings *settings, int report_fd, uint32_t supervisor_pid)
 {
+    char why[THREAD_ROOM_TEXT_BYTES];
+    if (!thread_room_is_there(THREAD_ROOM_SERVER, why)) {
+        (void)fprintf(stderr, "catena-node: %s\n", why);
+        return 1;
+    }
     struct worker *worker = mem_calloc(1, sizeof *worker);
     struct node *node = &worker->node;
     node->settings = settings;

@@ -5,6 +5,7 @@
 #include "base/contract.h"
 #include "base/tls/tls.h"
 #include "client/io/client.h"
+#include "wire/transport/thread_room.h"
 
 enum {
     DEFAULT_TIMEOUT_MS = 30000,
@@ -207,6 +208,9 @@ enum catena_status catena_open(const struct catena_options *options,
         return fail_text(CATENA_INVALID, "ret_client is NULL");
     struct catena_client *client = client_new();
     enum catena_status status = configure(client, options);
+    char why[THREAD_ROOM_TEXT_BYTES];
+    if (status == CATENA_OK && !thread_room_is_there(1, why))
+        status = fail_text(CATENA_INTERNAL, "%s", why);
     if (status == CATENA_OK && engine_start(client) != ERR_OK)
         status = fail_text(CATENA_INTERNAL, "the library's thread or transport could not be "
                                             "started; is there memory left?");

@@ -4,6 +4,7 @@
 #include "base/features.h"
 #include "client/io/client.h"
 #include "wire/admin.h"
+#include "wire/transport/thread_room.h"
 
 enum { ANSWER_MS = 2000, EVENTS_MAX = 16, LIST_BYTES = 4096 };
 
@@ -91,7 +92,7 @@ enum catena_status catena_plain_clients_get(struct catena_client *client, char *
             .tls = client->tls,
         };
         options.hello.incarnation = random_u64();
-        asking.transport = transport_new(&options);
+        asking.transport = thread_room_is_there(0, NULL) ? transport_new(&options) : NULL;
         if (asking.transport != NULL)
             ask(&asking, cluster);
         else

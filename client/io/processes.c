@@ -5,6 +5,7 @@
 
 #include "base/features.h"
 #include "client/io/client.h"
+#include "wire/transport/thread_room.h"
 
 /* A process on a host that is gone does not answer: so long is waited for one. */
 enum { ANSWER_MS = 3000, EVENTS_MAX = 64 };
@@ -107,7 +108,7 @@ enum catena_status catena_processes_get(struct catena_client *client,
         .tls = client->tls,
     };
     (void)uuid_parse(cluster->cluster, &options.hello.cluster); /* others refuse us, and say why */
-    struct transport *transport = transport_new(&options);
+    struct transport *transport = thread_room_is_there(0, NULL) ? transport_new(&options) : NULL;
     struct catena_process *processes =
         mem_calloc(cluster->master_count + cluster->node_count + 1, sizeof *processes);
     if (transport == NULL) {

@@ -22,6 +22,7 @@
 #include "config_master/io/master.h"
 #include "config_master/io/restore.h"
 #include "wire/transport/address.h"
+#include "wire/transport/thread_room.h"
 
 enum {
     TEXT_BYTES = 1024,
@@ -487,6 +488,11 @@ static void reload(void *context)
 
 int master_run(const struct master_settings *settings)
 {
+    char why[THREAD_ROOM_TEXT_BYTES];
+    if (!thread_room_is_there(THREAD_ROOM_SERVER, why)) {
+        (void)fprintf(stderr, "catena-master: %s\n", why);
+        return 1;
+    }
     struct process *process = mem_calloc(1, sizeof *process);
     struct master *master = &process->master;
     master->settings = settings;

@@ -17,7 +17,8 @@ if(TARGET catena_static AND TARGET catena_replicas)
   target_link_libraries(catena_chaos PUBLIC catena_history catena_replicas catena_static catena_daemon catena_tools_shared PkgConfig::CJSON PkgConfig::SSL Threads::Threads m)
   # Loaded into the daemons that are tested. Sanitizers want to be loaded first themselves: without it then.
   if(NOT CATENA_SANITIZE)
-    add_library(catena_chaos_layer MODULE layer/layer_clock.c layer/layer_connect.c layer/layer_disk.c)
+    add_library(catena_chaos_layer MODULE layer/layer.c layer/layer_clock.c layer/layer_connect.c layer/layer_disk.c
+                                          layer/layer_threads.c)
     target_link_libraries(catena_chaos_layer PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
     set_target_properties(catena_chaos_layer PROPERTIES PREFIX "" OUTPUT_NAME chaos-layer
                           LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/catena)

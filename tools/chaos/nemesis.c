@@ -61,6 +61,7 @@
     X(files_truncated)                                                                             \
     X(file_lost)                                                                                   \
     X(descriptors_gone)                                                                            \
+    X(threads_gone)                                                                                \
     X(memory_gone)                                                                                 \
     X(change_release)                                                                              \
     X(host_flaps)                                                                                  \

@@ -158,7 +158,7 @@ bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name);
 /* A file loses its end, or is removed; otherwise the same. */
 bool rig_truncate_file(struct rig *rig, const struct host *host, char *ret_name);
 bool rig_remove_file(struct rig *rig, const struct host *host, char *ret_name);
-/* Of a server that has ended over its disk: with a message it may, by a signal it may not. */
+/* Of a server that has ended by itself: with a message it may, by a signal it may not. */
 void rig_expect_no_crash(struct rig *rig, const struct host *host);
 /* Starts a server whose disk was spoilt. False: it does not stay up, and is off. */
 bool rig_start_spoilt(struct rig *rig, struct host *host);

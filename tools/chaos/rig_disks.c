@@ -159,7 +159,7 @@ void rig_expect_no_crash(struct rig *rig, const struct host *host)
     bool has_crashed = WIFSIGNALED(host->status) || WEXITSTATUS(host->status) > SIGNAL_STATUS_BASE;
     /* The other harm of a pair may have killed it. */
     (void)rig_expect(rig, PROMISE_ALIVE, rig->is_pair || !has_crashed,
-                     "%s crashed on its bad disk, see %s.log", host->name, host->dir);
+                     "%s crashed instead of saying why it ends, see %s.log", host->name, host->dir);
 }
 
 /* It stays up for three seconds. */

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "wire/transport/address.h"
 #include "wire/transport/internal.h"
+#include "wire/transport/thread_room.h"
 
 /* Of a dial that is over; under transport.lock. */
 static void report_failed(struct dial *dial, bool is_refused, enum err err, const char *text)
@@ -86,6 +87,7 @@ static void start_attempt(struct dial *dial, uint64_t now_us)
         dial->result = result;
         return;
     }
+    thread_room_note_nng();
     result = nng_aio_alloc(&attempt->aio, on_dialed, attempt);
     INVARIANT(result == 0);
     nng_aio_set_timeout(attempt->aio, NNG_DURATION_INFINITE);

@@ -14,6 +14,7 @@ struct disk_control {
     atomic_uint is_lying;       /* a sync does nothing and says that it did */
     atomic_uint is_unsupported; /* what was synced cannot be remembered on this file system */
     atomic_uint is_unreadable;  /* pread, by which stores read, fails with EIO */
+    atomic_uint has_no_threads; /* layer_threads.c */
     struct clock_control clock;
 };
 

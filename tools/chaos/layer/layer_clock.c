@@ -8,19 +8,13 @@
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "tools/chaos/layer/disk_control.h"
-
-#define LAYER __attribute__((visibility("default")))
+#include "tools/chaos/layer/layer.h"
 
 enum { MILLION = 1000000, YEAR_2001_S = 1000000000 };
-
-static struct disk_control right;
-static struct disk_control *control = &right;
 
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static int (*real_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
@@ -33,18 +27,6 @@ static void find(void)
     *(void **)&real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
     *(void **)&real_timedwait = dlsym(RTLD_NEXT, "pthread_cond_timedwait");
     *(void **)&real_clockwait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
-}
-
-__attribute__((constructor)) static void start(void)
-{
-    const char *path = getenv("CATENA_CHAOS_DISK");
-    int fd = path == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    void *memory = mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (memory != MAP_FAILED)
-        control = memory;
-    (void)close(fd);
 }
 
 static bool is_wall(clockid_t id)
@@ -63,11 +45,12 @@ static long long ahead_us(clockid_t id)
 {
     struct timespec now;
     if (is_wall(id))
-        return atomic_load_explicit(&control->clock.wall_ahead_us, memory_order_relaxed);
-    if (!is_steady(id) || atomic_load_explicit(&control->clock.edits, memory_order_relaxed) == 0 ||
+        return atomic_load_explicit(&layer_control->clock.wall_ahead_us, memory_order_relaxed);
+    if (!is_steady(id) ||
+        atomic_load_explicit(&layer_control->clock.edits, memory_order_relaxed) == 0 ||
         real_clock_gettime(CLOCK_MONOTONIC, &now) != 0)
         return 0;
-    return clock_control_ahead(&control->clock,
+    return clock_control_ahead(&layer_control->clock,
                                (long long)now.tv_sec * MILLION + now.tv_nsec / 1000);
 }
 

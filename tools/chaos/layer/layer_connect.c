@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-#define LAYER __attribute__((visibility("default")))
+#include "tools/chaos/layer/layer.h"
 
 enum { HOSTS_NETWORK = 0x7f000100 };
 

@@ -10,21 +10,15 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "tools/chaos/layer/disk_control.h"
-
-#define LAYER __attribute__((visibility("default")))
+#include "tools/chaos/layer/layer.h"
 
 enum { FILES_MAX = 65536, FIRST_FILE = 3, HANG_SLICE_US = 2000 };
-
-static struct disk_control idle;
-static struct disk_control *control = &idle;
 
 /* By descriptor: how far this file was written. Two threads may write one file; the larger wins. */
 static struct {
@@ -53,14 +47,6 @@ __attribute__((constructor)) static void start(void)
     *(void **)&real_write = dlsym(RTLD_NEXT, "write");
     *(void **)&real_pwrite = dlsym(RTLD_NEXT, "pwrite");
     *(void **)&real_pwritev = dlsym(RTLD_NEXT, "pwritev");
-    const char *path = getenv("CATENA_CHAOS_DISK");
-    int fd = path == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    void *memory = mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (memory != MAP_FAILED)
-        control = memory;
-    (void)close(fd);
 }
 
 static bool is_file(int fd, struct stat *ret_info)
@@ -77,17 +63,17 @@ static void pause_us(uint64_t us)
 
 static void wait_for_disk(void)
 {
-    unsigned slow_us = atomic_load_explicit(&control->slow_us, memory_order_relaxed);
+    unsigned slow_us = atomic_load_explicit(&layer_control->slow_us, memory_order_relaxed);
     if (slow_us > 0)
         pause_us(slow_us);
-    while (atomic_load_explicit(&control->is_hanging, memory_order_relaxed) != 0)
+    while (atomic_load_explicit(&layer_control->is_hanging, memory_order_relaxed) != 0)
         pause_us(HANG_SLICE_US);
 }
 
 static bool is_troubled(void)
 {
-    return atomic_load_explicit(&control->slow_us, memory_order_relaxed) != 0 ||
-           atomic_load_explicit(&control->is_hanging, memory_order_relaxed) != 0;
+    return atomic_load_explicit(&layer_control->slow_us, memory_order_relaxed) != 0 ||
+           atomic_load_explicit(&layer_control->is_hanging, memory_order_relaxed) != 0;
 }
 
 static void before_read(int fd)
@@ -121,10 +107,11 @@ static int sync_file(int fd, int (*real)(int))
     if (!is_file(fd, &info))
         return real(fd);
     wait_for_disk();
-    if (atomic_load(&control->is_lying) != 0)
+    if (atomic_load(&layer_control->is_lying) != 0)
         return 0;
-    unsigned left = atomic_load(&control->syncs_to_fail);
-    while (left > 0 && !atomic_compare_exchange_weak(&control->syncs_to_fail, &left, left - 1))
+    unsigned left = atomic_load(&layer_control->syncs_to_fail);
+    while (left > 0 &&
+           !atomic_compare_exchange_weak(&layer_control->syncs_to_fail, &left, left - 1))
         ;
     if (left > 0) {
         errno = EIO;
@@ -142,7 +129,7 @@ static int sync_file(int fd, int (*real)(int))
     int result = real(fd);
     int error = errno;
     if (result == 0 && fsetxattr(fd, DISK_SYNCED_NAME, &synced, sizeof synced, 0) != 0)
-        atomic_store(&control->is_unsupported, 1);
+        atomic_store(&layer_control->is_unsupported, 1);
     errno = error;
     return result;
 }
@@ -167,7 +154,7 @@ LAYER ssize_t pread(int fd, void *bytes, size_t length, off_t offset)
 {
     struct stat info;
     before_read(fd);
-    if (atomic_load_explicit(&control->is_unreadable, memory_order_relaxed) != 0 &&
+    if (atomic_load_explicit(&layer_control->is_unreadable, memory_order_relaxed) != 0 &&
         is_file(fd, &info)) {
         errno = EIO;
         return -1;

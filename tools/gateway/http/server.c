@@ -49,7 +49,8 @@ static bool start(struct http_server *server, struct text *error)
     server->loop_count = wanted;
     for (uint32_t i = wanted; i > 0; i--) {
         if (!http_loop_start(&server->loops[i - 1], server)) {
-            text_append(error, "cannot start threads: %s", strerror(errno));
+            text_append(error, "cannot start threads (%s): raise TasksMax or LimitNOFILE",
+                        strerror(errno));
             return false;
         }
     }

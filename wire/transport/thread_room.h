@@ -1,0 +1,25 @@
+/* Whether the system has the threads that a transport will start. Ask first: nng and RocksDB crash
+ * or hang when one is refused. */
+#ifndef CATENA_WIRE_TRANSPORT_THREAD_ROOM_H
+#define CATENA_WIRE_TRANSPORT_THREAD_ROOM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    /* Of a master or node beside its transport's: RocksDB opens its files with 16. */
+    THREAD_ROOM_SERVER = 32,
+    THREAD_ROOM_TEXT_BYTES = 200,
+};
+
+/* What a user can do about too few. */
+#define THREAD_ROOM_ADVICE "raise the limit (TasksMax of the service, pids.max, ulimit -u)"
+
+/* For a new transport and so many threads of the caller. False: ret_why (of THREAD_ROOM_TEXT_BYTES,
+ * or NULL) says what to do. */
+bool thread_room_is_there(uint32_t others, char *ret_why);
+/* nng has its threads, for as long as the process lives. */
+void thread_room_note_nng(void);
+
+#endif
