@@ -48,7 +48,8 @@
 #define BOUND_NODES 1024u
 #define BOUND_MASTERS 7u
 #define BOUND_ADDRESS_BYTES 255u
-#define BOUND_NAME_BYTES 255u /* zones, labels */
+#define BOUND_DIRECT_PATH_BYTES 1024u /* of a file that a gateway reads directly */
+#define BOUND_NAME_BYTES 255u         /* zones, labels */
 #define BOUND_DAMAGES 4u /* the newest that a node tells of in status: all nodes' fit a frame */
 #define BOUND_DAMAGE_BYTES 160u
 #define BOUND_REVOCATIONS 1024u /* certificates that count no more before they end */

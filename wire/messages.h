@@ -298,9 +298,20 @@ static inline bool origin_is_none(struct origin a)
     F(U64, request, 0)                                                                             \
     F(U32, chain, 0)                                                                               \
     F(ID128, upload, 0)                                                                            \
-    F(U32, index, 0)
+    F(U32, index, 0)                                                                               \
+    F(U64, host_user, 0) /* host_user_id(): if the node has the same, a place will do (D53) */
 
-#define WIRE_FIELDS_chunk(F) F(U64, request, 0) F(U32, index, 0) F(U64, checksum, 0)
+/* Where a chunk's row lies, which is its checksum and its bytes; and what to ask for otherwise. */
+#define WIRE_FIELDS_chunk_place(F)                                                                 \
+    F(BYTES, file, BOUND_DIRECT_PATH_BYTES) /* empty: the payload is the chunk */                  \
+    F(U64, offset, 0)                                                                              \
+    F(U32, length, 0)                                                                              \
+    F(U64, checksum, 0) /* of the row */                                                           \
+    F(U32, chain, 0)                                                                               \
+    F(ID128, upload, 0)
+
+#define WIRE_FIELDS_chunk(F)                                                                       \
+    F(U64, request, 0) F(U32, index, 0) F(U64, checksum, 0) F(STRUCT, place, chunk_place)
 
 /* client -> node: ordered listing over those chains of the bucket whose tail the node is. */
 #define WIRE_FIELDS_list(F)                                                                        \
@@ -621,6 +632,7 @@ static inline bool origin_is_none(struct origin a)
     X(master_info)                                                                                 \
     X(bucket_info)                                                                                 \
     X(chain_at)                                                                                    \
+    X(chunk_place)                                                                                 \
     X(list_item)                                                                                   \
     X(part_item)                                                                                   \
     X(chain_report)                                                                                \

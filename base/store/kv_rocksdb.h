@@ -20,6 +20,7 @@
 struct kv_rocksdb;
 struct journal_system;
 struct value_log_system;
+struct value_place;
 
 struct kv_rocksdb_family {
     const char *name;
@@ -74,6 +75,11 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
 void kv_rocksdb_close(struct kv_rocksdb *store);
 /* Valid until closed. A get error that is not corruption is ERR_IO. */
 struct kv kv_rocksdb_interface(struct kv_rocksdb *store);
+
+/* Where the value of a key lies in the value log. False: elsewhere, nowhere, or a get will say what
+ * is wrong. For any thread. */
+bool kv_rocksdb_place(struct kv_rocksdb *store, unsigned family, struct slice key,
+                      struct value_place *ret_place);
 
 /* The rows of all families as they are at one moment, for threads that look through the data beside
  * the writing one: what later writes put or delete is not seen, checksums are verified, and nothing

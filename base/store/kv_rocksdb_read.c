@@ -90,6 +90,30 @@ static enum err rocksdb_ops_get(void *context, unsigned family, struct slice key
     return err;
 }
 
+bool kv_rocksdb_place(struct kv_rocksdb *store, unsigned family, struct slice key,
+                      struct value_place *ret_place)
+{
+    PRE(family < store->family_count);
+    if (!kv_values_has(store, family))
+        return false;
+    char *message = NULL;
+    rocksdb_pinnableslice_t *pinned =
+        rocksdb_get_pinned_cf(store->db, store->read_options, store->families[family],
+                              (const char *)key.data, key.length, &message);
+    rocksdb_free(message);
+    if (pinned == NULL)
+        return false;
+    size_t length = 0;
+    const char *row = rocksdb_pinnableslice_value(pinned, &length);
+    enum kv_values_tag tag = KV_VALUES_PLAIN;
+    struct slice plain;
+    struct value_pointer pointer;
+    enum err err = kv_values_row_decode(slice_of(row, length), &tag, &plain, &pointer);
+    rocksdb_pinnableslice_destroy(pinned);
+    return err == ERR_OK && tag != KV_VALUES_PLAIN &&
+           value_log_place(store->values->log, &pointer, key.length, ret_place);
+}
+
 /* With a moment: of it, and what is read does not push anything out of the cache. Without values:
  * what the rows of a family with external ones hold is not looked at. */
 static struct kv_iterator *iterate(struct kv_rocksdb *store, const struct kv_moment *moment,

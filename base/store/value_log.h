@@ -27,6 +27,7 @@
 #ifndef CATENA_BASE_STORE_VALUE_LOG_H
 #define CATENA_BASE_STORE_VALUE_LOG_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -156,5 +157,17 @@ void value_log_leave(struct value_log *log, struct value_reader *reader);
  * pointer, or is the writing thread. */
 enum err value_log_read(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length, uint8_t *into);
+
+/* For whoever reads a value from its file without being inside: that may be gone by then. */
+struct value_place {
+    char file[PATH_MAX]; /* absolute, without links */
+    uint64_t offset;     /* of the value */
+    uint32_t length;
+    uint64_t checksum;
+};
+
+/* False: the file is not there. */
+bool value_log_place(const struct value_log *log, const struct value_pointer *pointer,
+                     size_t key_length, struct value_place *ret_place);
 
 #endif

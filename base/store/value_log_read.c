@@ -1,6 +1,7 @@
 /* Reading: open files that are kept, and who is inside. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/contract.h"
@@ -169,4 +170,14 @@ enum err value_log_read(struct value_log *log, const struct value_pointer *point
     if (err == ERR_OK && checksum_bytes(slice_of(into, pointer->length)) != pointer->checksum)
         err = ERR_CORRUPT;
     return err;
+}
+
+bool value_log_place(const struct value_log *log, const struct value_pointer *pointer,
+                     size_t key_length, struct value_place *ret_place)
+{
+    char path[SEGMENT_PATH_BYTES];
+    ret_place->offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
+    ret_place->length = pointer->length;
+    ret_place->checksum = pointer->checksum;
+    return realpath(segment_path(log, pointer->segment, path), ret_place->file) != NULL;
 }

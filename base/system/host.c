@@ -2,11 +2,13 @@
 
 #include <sys/random.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include <errno.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/hash.h"
 #include "base/system/file.h"
 
 static void fill_random(void *out, size_t length)
@@ -55,6 +57,14 @@ enum err host_boot_id(struct uuid *ret_boot)
     }
     buf_unref(file);
     return err;
+}
+
+uint64_t host_user_id(void)
+{
+    struct uuid boot;
+    if (host_boot_id(&boot) != ERR_OK)
+        return 0;
+    return checksum_bytes(slice_of(&boot, sizeof boot)) + geteuid();
 }
 
 enum err host_disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret_free)

@@ -1,12 +1,14 @@
 #include "chainnode/io/chunk_reader.h"
 
 #include <pthread.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/hash.h"
+#include "base/store/value_log.h"
 #include "base/system/clock.h"
 #include "chainnode/core/cn_core.h"
 
@@ -81,10 +83,39 @@ static void note_reading(struct chunk_reader *reader, uint32_t thread, uint64_t 
     (void)pthread_mutex_unlock(&reader->mutex);
 }
 
+static bool has_told_place(struct chunk_reader *reader, const struct request *request)
+{
+    const struct wire_chunk_get *get = &request->get;
+    uint8_t key[CN_CHUNK_KEY_BYTES];
+    struct value_place place;
+    if (get->host_user == 0 || get->host_user != reader->options.host_user)
+        return false;
+    cn_chunk_key(get->chain, get->upload, get->index, key);
+    if (!reader->options.place(reader->options.context, slice_of(key, sizeof key), &place) ||
+        place.length < CHECKSUM_BYTES || strlen(place.file) > BOUND_DIRECT_PATH_BYTES)
+        return false;
+    struct wire_message message = {.type = WIRE_CHUNK};
+    message.u.chunk = (struct wire_chunk){.request = get->request,
+                                          .index = get->index,
+                                          .place = {.file = slice_of_text(place.file),
+                                                    .offset = place.offset,
+                                                    .length = place.length,
+                                                    .checksum = place.checksum,
+                                                    .chain = get->chain,
+                                                    .upload = get->upload}};
+    count(reader, ERR_OK, place.length - CHECKSUM_BYTES);
+    reader->options.reply(reader->options.context, request->conn, &message);
+    return true;
+}
+
 static void serve(struct chunk_reader *reader, uint32_t thread, const struct request *request)
 {
     struct buf *row = NULL;
     note_reading(reader, thread, clock_monotonic_us());
+    if (has_told_place(reader, request)) {
+        note_reading(reader, thread, 0);
+        return;
+    }
     enum err err = chunk_read(reader, &request->get, &row);
     note_reading(reader, thread, 0);
     count(reader, err, err == ERR_OK ? row->length - CHECKSUM_BYTES : 0);

@@ -7,6 +7,8 @@
  * bounded; beyond it the answer is ERR_BUSY, given by the caller. A client that takes its chunks
  * slowly leaves them on the disk, not in memory.
  *
+ * A client that can read the file itself gets the chunk's place, and checks it itself (D53).
+ *
  * Threads: submit from the loop; `reply` and `corrupt` are called on the readers' threads. */
 #ifndef CATENA_CHAINNODE_IO_CHUNK_READER_H
 #define CATENA_CHAINNODE_IO_CHUNK_READER_H
@@ -18,6 +20,7 @@
 #include "wire/messages.h"
 
 struct chunk_reader;
+struct value_place;
 
 struct chunk_reader_options {
     const struct kv *kv; /* reads from several threads at once */
@@ -27,6 +30,9 @@ struct chunk_reader_options {
      * until it has room, and others are served first. Called with the reader's lock. */
     bool (*is_full)(void *context, uint64_t conn);
     void (*corrupt)(void *context, const struct wire_chunk_get *request, enum err err);
+    /* Who names this `host_user` is told where a chunk lies, if this finds it; 0: nobody. */
+    bool (*place)(void *context, struct slice key, struct value_place *ret_place);
+    uint64_t host_user;
     void *context;
     uint32_t threads;
     uint32_t queue_max;

@@ -60,12 +60,17 @@ static void refuse(struct node *node, uint64_t conn, uint64_t request, enum err 
     (void)transport_send(node->transport, conn, &message);
 }
 
-static void on_chunk_get(struct node *node, uint64_t conn, const struct wire_chunk_get *request)
+static void on_chunk_get(struct node *node, const struct inbound *inbound,
+                         struct wire_chunk_get request)
 {
-    if (chunk_reader_submit(node->reader, conn, request))
+    /* A segment has the values of all buckets. */
+    if (inbound->holder.is_proven && inbound->holder.role == CERTIFICATE_CLIENT)
+        request.host_user = 0;
+    if (chunk_reader_submit(node->reader, inbound->conn, &request))
         return;
     node->counters.refused_busy++;
-    refuse(node, conn, request->request, ERR_BUSY, "too many chunk reads are queued; try again");
+    refuse(node, inbound->conn, request.request, ERR_BUSY,
+           "too many chunk reads are queued; try again");
 }
 
 /* False: it was refused. */
@@ -108,7 +113,7 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         node_step(node, &event);
         return;
     case ROUTE_CHUNK:
-        on_chunk_get(node, inbound->conn, &message->u.chunk_get);
+        on_chunk_get(node, inbound, message->u.chunk_get);
         return;
     case ROUTE_IGNORE:
         return;

@@ -144,6 +144,12 @@ static bool chunk_is_full(void *context, uint64_t conn)
     return transport_is_full(worker->node.transport, conn);
 }
 
+static bool chunk_place(void *context, struct slice key, struct value_place *ret_place)
+{
+    struct worker *worker = context;
+    return kv_rocksdb_place(worker->store, CN_FAMILY_CHUNKS, key, ret_place);
+}
+
 static void chunk_corrupt(void *context, const struct wire_chunk_get *request, enum err err)
 {
     struct worker *worker = context;
@@ -403,6 +409,8 @@ static void start_threads(struct worker *worker)
         .reply = chunk_reply,
         .is_full = chunk_is_full,
         .corrupt = chunk_corrupt,
+        .place = chunk_place,
+        .host_user = host_user_id(),
         .context = worker,
         .threads = node->settings->readers,
         .queue_max = READS_QUEUED_MAX,

@@ -103,6 +103,9 @@ struct catena_options {
      * without either, the one that this user's `catena up` made for the cluster of these masters,
      * if it takes nothing but TLS. "" in either place, or none: plain. */
     const char *certificate;
+    /* For gateways. Where this process runs on a node's host and as its user, it reads large values
+     * from that node's files while the kernel has them in memory, instead of having them sent. */
+    bool reads_directly;
 };
 
 #define CATENA_OPTIONS_INIT                                                                        \

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/system/host.h"
 #include "base/tls/tls.h"
 #include "client/io/client.h"
 #include "wire/transport/thread_room.h"
@@ -111,6 +112,7 @@ static enum catena_status configure(struct catena_client *client,
         options->requests_max == 0 ? DEFAULT_REQUESTS_MAX : options->requests_max;
     client->memory.limit = options->memory_bytes == 0 ? UINT64_MAX : options->memory_bytes;
     client->knows_encrypted = options->knows_encrypted;
+    client->host_user = options->reads_directly ? host_user_id() : 0;
     client->round_ended = options->round_ended;
     client->round_context = options->round_context;
     const char *masters = options->masters != NULL ? options->masters : getenv("CATENA_MASTERS");

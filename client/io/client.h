@@ -89,6 +89,7 @@ struct catena_client {
     uint32_t window_bytes;
     uint32_t requests_max;
     bool knows_encrypted;
+    uint64_t host_user; /* for direct reads; 0: none */
     void (*round_ended)(void *context);
     void *round_context;
     char **addresses;

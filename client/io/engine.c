@@ -20,6 +20,7 @@
 #include "base/features.h"
 #include "base/tls/certificate.h"
 #include "client/io/client.h"
+#include "client/io/direct.h"
 #include "wire/transport/trust.h"
 
 enum { EVENTS_MAX = 64, GATHERED_MAX = 64, CALLS_MAX = 256 };
@@ -99,6 +100,8 @@ static bool run_effects(struct catena_client *client, bool may_call_back)
         case CL_EFFECT_SEND:
             if (effect->message.type == WIRE_WATCH)
                 tell_certificate(client, &effect->message.u.watch);
+            else if (effect->message.type == WIRE_CHUNK_GET)
+                effect->message.u.chunk_get.host_user = client->host_user;
             /* A lost message is legal: the core hears of the connection's end. */
             (void)links_send(client->links, effect->peer, &effect->message);
             break;
@@ -173,6 +176,16 @@ static bool drain_queues(struct catena_client *client, bool may_call_back)
     return true;
 }
 
+/* False: it only named a chunk's place, in vain, and the chunk is asked for again. */
+static bool complete(struct catena_client *client, uint32_t peer, struct wire_message *message)
+{
+    struct wire_message again;
+    if (client->host_user == 0 || !direct_is_offered(message) || direct_read(message, &again))
+        return true;
+    (void)links_send(client->links, peer, &again);
+    return false;
+}
+
 static void handle_event(struct catena_client *client, struct transport_event *network)
 {
     uint32_t peer = 0;
@@ -197,7 +210,7 @@ static void handle_event(struct catena_client *client, struct transport_event *n
         (void)step(client, &event, true);
         break;
     case LINKS_NOTHING:
-        if (network->kind != TRANSPORT_MESSAGE)
+        if (network->kind != TRANSPORT_MESSAGE || !complete(client, peer, &network->message))
             break;
         if (!network->is_proven || network->role == CERTIFICATE_MASTER)
             trust_take(client->tls, &network->message, false);

@@ -57,6 +57,7 @@ struct options {
     const char *notify_targets;
     bool is_admin_tls;
     bool is_audit_required;
+    bool reads_directly;
     bool is_region_strict;
     bool is_access_logged;
     uint32_t workers;
@@ -169,6 +170,8 @@ static enum args_outcome read_options(struct options *options, int argc, char **
         {"notify-targets", ARGS_STRING, &options->notify_targets, "", 0, 4096, false, "FILE",
          "webhooks that notifications of buckets may name, a line each: target NAME URL; only its "
          "owner may read it"},
+        {"direct-reads", ARGS_BOOL, &options->reads_directly, "true", 0, 0, false, NULL,
+         "large values are read from the files of a node that has the same host and user"},
         {"workers", ARGS_U32, &options->workers, "64", 1, 1024, false, NULL,
          "threads that talk to the cluster"},
         {"threads", ARGS_U32, &options->threads, "0", 0, 64, false, NULL,
@@ -296,6 +299,7 @@ static bool open_cluster(struct daemon *daemon, struct text *error)
     client.memory_bytes = options->memory / 2;
     client.round_ended = gateway_round_ended;
     client.knows_encrypted = true;
+    client.reads_directly = options->reads_directly;
     daemon->known = gw_known_new(options->state, options->masters);
     if (gw_known_open(daemon->known, &client, &daemon->gateway.client) == CATENA_OK) {
         const char *remark = catena_remark(daemon->gateway.client);
