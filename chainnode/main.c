@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/daemon/daemon.h"
 #include "base/daemon/log.h"
 #include "chainnode/io/node.h"
 #include "chainnode/io/supervisor.h"
@@ -34,6 +35,7 @@ int main(int argc, char **argv)
     int status = 0;
     if (outcome == ARGS_RUN) {
         log_keep_name();
+        daemon_arenas_bound();
         buf_keep_large(CHUNKS_KEPT);
         log_set_level(settings.own.level);
         if (!node_settings_certify(&settings, &text))

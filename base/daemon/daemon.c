@@ -1,5 +1,6 @@
 #include "base/daemon/daemon.h"
 
+#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -81,6 +82,13 @@ uint32_t daemon_connections_bound(uint32_t wanted, uint32_t kept)
     rlim_t room = limit.rlim_cur / 2 > kept ? limit.rlim_cur - kept : limit.rlim_cur / 2;
     rlim_t bound = room > 2 * FEW ? (room - FEW) / 5 * 4 : FEW;
     return bound < wanted ? (uint32_t)bound : wanted;
+}
+
+void daemon_arenas_bound(void)
+{
+    enum { PROCESSORS_PER_ARENA = 4 };
+    long arenas = sysconf(_SC_NPROCESSORS_ONLN) / PROCESSORS_PER_ARENA;
+    (void)mallopt(M_ARENA_MAX, arenas > 1 ? (int)arenas : 1);
 }
 
 void daemon_files_limit_raise(void)

@@ -33,6 +33,9 @@ void daemon_stop_attach(struct daemon_stop *stop, void (*wake)(void *context), v
 void daemon_stop_reload(struct daemon_stop *stop, void (*reload)(void *context), void *context);
 void daemon_stop_end(struct daemon_stop *stop);
 
+/* Few arenas of malloc. One thread allocates and another frees: with an arena for each, all of them
+ * would hold what one could use again. Before any other thread is started. */
+void daemon_arenas_bound(void);
 /* The soft limit of open files becomes the hard one. */
 void daemon_files_limit_raise(void);
 /* How many of the wanted connections may be accepted so that `kept` descriptors, or half of them

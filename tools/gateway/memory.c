@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "base/daemon/args.h"
+#include "base/daemon/daemon.h"
 
 enum {
     KEPT_BYTES = 4 << 20,
-    PROCESSORS_PER_ARENA = 4,
     SPARE_SECONDS = 5,
     SPARE_BYTES = 32 << 20,
 };
@@ -21,10 +21,7 @@ void gw_memory_keep(void)
 {
     (void)mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, KEPT_BYTES);
-    /* One thread receives a piece of a value, another frees it: with an arena for each, all of them
-     * would hold what one could use again. */
-    long arenas = sysconf(_SC_NPROCESSORS_ONLN) / PROCESSORS_PER_ARENA;
-    (void)mallopt(M_ARENA_MAX, arenas > 1 ? (int)arenas : 1);
+    daemon_arenas_bound();
 }
 
 /* What stays free between buffers in use never reaches the end of the heap, where glibc trims by
