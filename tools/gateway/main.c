@@ -25,7 +25,6 @@
 #include "tools/gateway/service.h"
 #include "tools/gateway/text/dates.h"
 #include "tools/gateway/text/encode.h"
-#include "wire/transport/thread_room.h"
 
 enum {
     ADMIN_THREADS = 1,
@@ -488,7 +487,8 @@ static bool start(struct daemon *daemon, struct text *error)
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
         daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||
         !start_notifier(daemon)) {
-        text_append(error, "cannot start its threads: lower --workers, or " THREAD_ROOM_ADVICE);
+        text_append(error, "cannot start its threads: lower --workers, or raise the limit "
+                           "(TasksMax of the service, pids.max, ulimit -u)");
         return false;
     }
     struct http_options http = {

@@ -54,10 +54,10 @@ bool thread_room_is_there(uint32_t others, char *ret_why)
     uint32_t wanted = others + OWN + (atomic_load(&has_nng_threads) ? 0 : nng_threads());
     uint32_t possible = count_possible(wanted);
     if (possible < wanted && ret_why != NULL)
-        (void)text_format(
-            ret_why, THREAD_ROOM_TEXT_BYTES,
-            "%u more threads are needed, and the system gives %u: " THREAD_ROOM_ADVICE, wanted,
-            possible);
+        (void)text_format(ret_why, THREAD_ROOM_TEXT_BYTES,
+                          "%u more threads are needed, and the system gives %u: raise the limit "
+                          "(TasksMax of the service, pids.max, ulimit -u)",
+                          wanted, possible);
     return possible == wanted;
 }
 

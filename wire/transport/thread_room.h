@@ -13,9 +13,6 @@ enum {
     THREAD_ROOM_TEXT_BYTES = 200,
 };
 
-/* What a user can do about too few. */
-#define THREAD_ROOM_ADVICE "raise the limit (TasksMax of the service, pids.max, ulimit -u)"
-
 /* For a new transport and so many threads of the caller. False: ret_why (of THREAD_ROOM_TEXT_BYTES,
  * or NULL) says what to do. */
 bool thread_room_is_there(uint32_t others, char *ret_why);
