@@ -22,7 +22,7 @@ target_link_options(catena-master PRIVATE LINKER:--wrap=cm_op_transfer_leader)
 target_compile_definitions(catena-node PRIVATE IN_NODE)
 target_link_options(catena-node PRIVATE LINKER:--wrap=cn_halt,--wrap=pread)
 target_compile_definitions(catena-chaos PRIVATE IN_CLIENT)
-foreach(call put list append lock_fence cluster_get access_key_revoke admin_node_drain lock_acquire)
+foreach(call put list append lock_fence cluster_get access_key_revoke admin_node_drain lock_acquire watch_next)
   target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
 endforeach()
 

@@ -194,6 +194,17 @@ WRAP(enum catena_status, catena_cluster_get,
     return status;
 }
 
+/* short-watches: of several changes that a watcher gets at once, the last is left out. */
+WRAP(enum catena_status, catena_watch_next,
+     (struct catena_watch * watch, uint32_t wait_ms, const struct catena_change **ret_changes,
+      size_t *ret_count))
+{
+    enum catena_status status = __real_catena_watch_next(watch, wait_ms, ret_changes, ret_count);
+    if (status == CATENA_OK && *ret_count > 1 && is_made("short-watches"))
+        --*ret_count;
+    return status;
+}
+
 /* short-lists: while a chain lacks a member or gets one, a list lacks a key. */
 WRAP(enum catena_status, catena_list,
      (struct catena_client * client, const char *bucket, const void *prefix, size_t prefix_length,
