@@ -94,23 +94,10 @@ bool kv_rocksdb_place(struct kv_rocksdb *store, unsigned family, struct slice ke
                       struct value_place *ret_place)
 {
     PRE(family < store->family_count);
-    if (!kv_values_has(store, family))
-        return false;
-    char *message = NULL;
-    rocksdb_pinnableslice_t *pinned =
-        rocksdb_get_pinned_cf(store->db, store->read_options, store->families[family],
-                              (const char *)key.data, key.length, &message);
-    rocksdb_free(message);
-    if (pinned == NULL)
-        return false;
-    size_t length = 0;
-    const char *row = rocksdb_pinnableslice_value(pinned, &length);
-    enum kv_values_tag tag = KV_VALUES_PLAIN;
-    struct slice plain;
+    bool is_pointer = false;
     struct value_pointer pointer;
-    enum err err = kv_values_row_decode(slice_of(row, length), &tag, &plain, &pointer);
-    rocksdb_pinnableslice_destroy(pinned);
-    return err == ERR_OK && tag != KV_VALUES_PLAIN &&
+    return kv_values_has(store, family) &&
+           kv_values_look_up(store, family, key, &is_pointer, &pointer) == ERR_OK && is_pointer &&
            value_log_place(store->values->log, &pointer, key.length, ret_place);
 }
 

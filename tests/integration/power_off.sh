@@ -67,6 +67,7 @@ is_stopped stopped >/dev/null || complain "nodes that end are taken for failures
 start_node 3
 start_node 1
 healthy 20
+until_true 5 "the stop is over" is_stopped none
 members_are 3 >/dev/null || complain "not every chain has three members after two were away"
 [ "$(copies)" -eq "$before" ] || complain "$(($(copies) - before)) copies were begun after a stop"
 
