@@ -2,9 +2,9 @@
  *
  * A scan covers every chain exactly once. Each part's answer has to name exactly the (chain, epoch)
  * pairs that were asked, of epochs not older than any seen (R19); a part that fails is asked again,
- * perhaps of another node. Each node answers with its first `limit` keys. If a node has more, then
- * keys beyond its last one are not known from it, so the merged answer is cut at the smallest such
- * last key.
+ * perhaps of another node. Each node answers with its first `limit` keys, or its share of them. If
+ * a node has more, then keys beyond its last one are not known from it, so the merged answer is cut
+ * at the smallest such last key.
  *
  * Multipart uploads and versions are listed in the same way, by (key, id): all of one key are on
  * one chain. A bucket is empty when it has no versions either. */
@@ -12,6 +12,7 @@
 #include "client/core/internal.h"
 
 enum { CHAIN_OPEN, CHAIN_ASKED, CHAIN_ANSWERED };
+enum { SHARE_DEVIATIONS = 3, SHARE_SPARE = 4 /* small shares scatter more than that says */ };
 
 void list_release(struct op *op)
 {
@@ -170,6 +171,22 @@ static uint32_t limit_of(const struct op *op)
     return op->in.limit == 0 || op->in.limit > BOUND_LIST_ITEMS ? BOUND_LIST_ITEMS : op->in.limit;
 }
 
+/* Keys are spread over the chains by a hash. Of a page, a node has about as many as it has chains,
+ * and three standard deviations more in one case of a thousand. If each sent a whole page, a
+ * listing would cost as many times more as the cluster has nodes. */
+static uint32_t limit_for(const struct op *op, const struct list_part *part)
+{
+    uint32_t limit = limit_of(op);
+    if (!op->in.in_shares)
+        return limit;
+    uint32_t expected = (uint32_t)((uint64_t)limit * part->chains_count / op->scan->chain_count);
+    uint32_t deviation = 1;
+    while (deviation * deviation < expected)
+        deviation++;
+    uint32_t share = expected + SHARE_DEVIATIONS * deviation + SHARE_SPARE;
+    return share < limit ? share : limit;
+}
+
 static bool wants_versions(const struct op *op)
 {
     return op->in.versions || op->phase == PHASE_LOOK;
@@ -191,7 +208,7 @@ static void send_part(struct cl_core *core, struct op *op, uint32_t number)
         .prefix = op->in.key,
         .start_after = op->in.start_after,
         .delimiter = op->in.delimiter,
-        .limit = limit_of(op),
+        .limit = limit_for(op, part),
         .chains = part->chains,
         .chains_count = part->chains_count,
         .want_meta = op->in.want_meta,

@@ -238,6 +238,21 @@ def listing():
     check("etags", b"<ETag>&quot;" + etag + b"&quot;</ETag>" in client.request("GET", "listing").body)
 
 
+def full_pages():
+    """Each node is asked for its share of a page. Groups are at all nodes, so that is too little."""
+    section("full pages")
+    client.request("PUT", "pages")
+    groups = [f"in/{number:02}/" for number in range(40)]
+    names = [group + leaf for group in groups for leaf in "abcdef"]
+    for name in names:
+        client.request("PUT", "pages", name)
+    for what, wanted, tag, more in (("groups", groups, "Prefix", {"delimiter": "/"}), ("keys", names, "Key", {})):
+        answer = client.request("GET", "pages", parameters={"prefix": "in/", "max-keys": "39", **more})
+        found = re.findall(f"<{tag}>(in/[^<]+)</{tag}>", answer.body.decode())
+        check("a full page of " + what, found == wanted[:39] and b"<IsTruncated>true" in answer.body, found)
+    check("all pages", all_keys({"max-keys": "100"}, "pages") == names)
+
+
 def bodies():
     section("forms of bodies")
     body = os.urandom(200_000)
@@ -538,6 +553,7 @@ def administration():
     check("metrics", status == 200 and b'catena_gateway_requests_total{operation="PutObject",status="2xx"}' in text)
 
 
-for part in (buckets, objects, torture, many_headers, listing, bodies, conditions, copies, access, framing, race, administration):
+for part in (buckets, objects, torture, many_headers, listing, full_pages, bodies, conditions, copies, access, framing, race,
+             administration):
     part()
 finish()

@@ -93,6 +93,29 @@ START_TEST(the_answer_is_cut_at_the_smallest_last_key_of_a_cut_part)
 }
 END_TEST
 
+static void expect_asked_for(uint32_t limit, bool in_shares, uint32_t least, uint32_t most)
+{
+    struct bench *b = bench_new();
+    bench_submit(
+        b, (struct cl_submit){.kind = CL_OP_LIST, .op = 1, .limit = limit, .in_shares = in_shares});
+    for (int part = 0; part < 3; part++) {
+        uint32_t asked = expect_sent(b, WIRE_LIST)->message.u.list.limit;
+        ck_assert_uint_ge(asked, least);
+        ck_assert_uint_le(asked, most);
+    }
+    bench_free(b);
+}
+
+START_TEST(a_node_is_asked_for_a_little_more_than_its_share)
+{
+    expect_asked_for(1000, false, 1000, 1000);
+    expect_asked_for(1000, true, 378, 400); /* 333 and three times 15 at least */
+    expect_asked_for(0, true, 378, 400);
+    expect_asked_for(2, true, 2, 2);
+    expect_asked_for(1, true, 1, 1); /* 0 would ask for a whole page */
+}
+END_TEST
+
 START_TEST(the_limit_cuts_and_says_so)
 {
     struct bench *b = bench_new();
@@ -253,6 +276,7 @@ int main(void)
         one_request_per_tail_covers_every_chain_once,
         parts_are_merged_in_key_order,
         the_answer_is_cut_at_the_smallest_last_key_of_a_cut_part,
+        a_node_is_asked_for_a_little_more_than_its_share,
         the_limit_cuts_and_says_so,
         a_group_folded_by_several_nodes_comes_once,
         an_answer_that_lacks_a_chain_is_refused,
