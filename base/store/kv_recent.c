@@ -9,6 +9,13 @@ enum {
     BYTES_MIN = 4096,
     BYTES_PER_SLOT = 128, /* about the smallest row of an object */
     ROW_SHARE_MAX = 16,   /* of the ring */
+    WAYS = 7,             /* a set fills one line of the processor's cache */
+};
+
+/* No two slots of a set have the same tag, unless the later one is empty. */
+struct set {
+    uint64_t places[WAYS];
+    uint8_t tags[WAYS];
 };
 
 /* Before the key and the value of each row. */
@@ -22,8 +29,8 @@ struct head {
  * They begin a whole ring on: the 0 of an empty slot is then a place that is overwritten. */
 struct kv_recent {
     pthread_mutex_t mutex;
-    uint64_t *slots; /* places */
-    size_t slot_count;
+    struct set *sets;
+    size_t set_count;
     uint8_t *ring;
     size_t ring_bytes;
     uint64_t end; /* place of the next row */
@@ -35,9 +42,9 @@ struct kv_recent *kv_recent_new(size_t bytes)
     struct kv_recent *recent = mem_calloc(1, sizeof *recent);
     int failed = pthread_mutex_init(&recent->mutex, NULL);
     PRE(failed == 0);
-    recent->slot_count = bytes / BYTES_PER_SLOT;
-    recent->slots = mem_calloc(recent->slot_count, sizeof *recent->slots);
-    recent->ring_bytes = bytes - recent->slot_count * sizeof *recent->slots;
+    recent->set_count = bytes / BYTES_PER_SLOT / (WAYS + 1);
+    recent->sets = mem_calloc(recent->set_count, sizeof *recent->sets);
+    recent->ring_bytes = bytes - recent->set_count * sizeof *recent->sets;
     recent->ring = mem_alloc(recent->ring_bytes);
     recent->end = recent->ring_bytes + 1;
     return recent;
@@ -48,14 +55,28 @@ void kv_recent_free(struct kv_recent *recent)
     if (recent == NULL)
         return;
     (void)pthread_mutex_destroy(&recent->mutex);
-    mem_free(recent->slots);
+    mem_free(recent->sets);
     mem_free(recent->ring);
     mem_free(recent);
 }
 
-static uint64_t *slot_of(const struct kv_recent *recent, unsigned family, struct slice key)
+/* NULL: the key has no slot. To be taken, it gets the one with the oldest row then. */
+static uint64_t *slot_of(struct kv_recent *recent, unsigned family, struct slice key, bool takes)
 {
-    return &recent->slots[hash_bytes(key, family) % recent->slot_count];
+    uint64_t hash = hash_bytes(key, family);
+    uint8_t tag = (uint8_t)hash;
+    struct set *set = &recent->sets[(hash >> 8) % recent->set_count];
+    unsigned oldest = 0;
+    for (unsigned i = 0; i < WAYS; i++) {
+        if (set->tags[i] == tag)
+            return &set->places[i];
+        if (set->places[i] < set->places[oldest])
+            oldest = i;
+    }
+    if (!takes)
+        return NULL;
+    set->tags[oldest] = tag;
+    return &set->places[oldest];
 }
 
 static uint8_t *copy_to(uint8_t *at, struct slice bytes)
@@ -88,21 +109,23 @@ void kv_recent_put(struct kv_recent *recent, unsigned family, struct slice key, 
         recent->end += room;
     uint8_t *at = recent->ring + recent->end % recent->ring_bytes;
     (void)copy_to(copy_to(copy_to(at, slice_of(&head, sizeof head)), key), value);
-    *slot_of(recent, family, key) = recent->end;
+    *slot_of(recent, family, key, true) = recent->end;
     recent->end += bytes;
 }
 
 void kv_recent_forget(struct kv_recent *recent, unsigned family, struct slice key)
 {
-    *slot_of(recent, family, key) = 0;
+    uint64_t *slot = slot_of(recent, family, key, false);
+    if (slot != NULL)
+        *slot = 0;
 }
 
 struct buf *kv_recent_get(struct kv_recent *recent, unsigned family, struct slice key)
 {
     struct buf *value = NULL;
-    const uint64_t *slot = slot_of(recent, family, key);
     (void)pthread_mutex_lock(&recent->mutex);
-    if (*slot + recent->ring_bytes >= recent->end) {
+    const uint64_t *slot = slot_of(recent, family, key, false);
+    if (slot != NULL && *slot + recent->ring_bytes >= recent->end) {
         struct head head;
         const uint8_t *at = recent->ring + *slot % recent->ring_bytes;
         memcpy(&head, at, sizeof head);

@@ -3,9 +3,9 @@
  * Every update reads the row that it replaces, and what was just stored is what is fetched next.
  * RocksDB takes 4 us to find such a row in its own memory; this takes a tenth of that.
  *
- * Rows lie in a ring, where new ones overwrite the oldest. Each key has one slot, which it shares
- * with others: whoever writes last has it. So a slot never names an older version of a key than
- * the newest, and nothing has to be evicted.
+ * Rows lie in a ring, where new ones overwrite the oldest. A key has at most one slot, in a set of
+ * a few, and shares it with the others of its set and tag: whoever writes last has it. So a slot
+ * never names an older version of a key than the newest, and nothing has to be evicted.
  *
  * It knows only what it is told: whoever changes a row elsewhere forgets it here first. Any thread.
  */

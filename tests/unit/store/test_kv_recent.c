@@ -67,7 +67,7 @@ START_TEST(nearly_all_rows_that_fit_are_kept)
         found += row != NULL ? 1 : 0;
         buf_unref(row);
     }
-    ck_assert_uint_gt(found, 800);
+    ck_assert_uint_gt(found, 890);
     kv_recent_free(recent);
 }
 END_TEST
