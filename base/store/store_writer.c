@@ -232,8 +232,8 @@ void store_writer_free(struct store_writer *writer)
     mem_free(writer);
 }
 
-void store_writer_submit(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
-                         bool sync)
+void store_writer_queue(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
+                        bool sync)
 {
     PRE(batch != NULL);
     struct job *job = mem_calloc(1, sizeof *job);
@@ -245,8 +245,19 @@ void store_writer_submit(struct store_writer *writer, uint64_t token, struct kv_
     PRE(!writer->is_stopping);
     list_append(&writer->queued, &job->node);
     (void)pthread_mutex_unlock(&writer->mutex);
-    /* Not before: the thread would wake only to wait for the mutex. */
+}
+
+/* Without the mutex: the thread would wake only to wait for it. */
+void store_writer_wake(struct store_writer *writer)
+{
     (void)pthread_cond_signal(&writer->changed);
+}
+
+void store_writer_submit(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
+                         bool sync)
+{
+    store_writer_queue(writer, token, batch, sync);
+    store_writer_wake(writer);
 }
 
 uint32_t store_writer_take(struct store_writer *writer, struct store_done *done, uint32_t max)

@@ -62,6 +62,11 @@ void store_writer_free(struct store_writer *writer);
 /* Takes the batch. */
 void store_writer_submit(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
                          bool sync);
+/* The same in two steps. A thread that is woken often takes the processor of who woke it, so a
+ * caller with something more urgent to do does that in between. */
+void store_writer_queue(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
+                        bool sync);
+void store_writer_wake(struct store_writer *writer);
 /* Moves up to max reports into done, oldest first; returns how many. */
 uint32_t store_writer_take(struct store_writer *writer, struct store_done *done, uint32_t max);
 struct store_writer_stats store_writer_stats(struct store_writer *writer);

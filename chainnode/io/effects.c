@@ -90,7 +90,7 @@ static void run(struct node *node, struct cn_effect *effect)
         space_submitted(&node->space, effect->batch->bytes);
         atomic_fetch_add(&node->batches_waiting, 1u);
         tell_cold(node, effect->batch);
-        store_writer_submit(node->writer, effect->token, effect->batch, effect->sync);
+        store_writer_queue(node->writer, effect->token, effect->batch, effect->sync);
         effect->batch = NULL;
         node->batches_submitted++;
         return;

@@ -171,7 +171,10 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
         return;
     if (masters_features(node->masters) >= FEATURES_JOURNAL)
         atomic_store_explicit(&node->may_journal, true, memory_order_relaxed);
+    /* Acknowledgements first: the writer would take the processor for what nobody waits for. */
     transport_flush(node->transport);
+    if (atomic_load(&node->batches_waiting) != 0)
+        store_writer_wake(node->writer);
     node_figures_look(node->figures);
     /* More reports than fit: come back at once. */
     if (done_count == DONE_MAX)

@@ -180,8 +180,8 @@ bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
     return !fake.chunk_queue_full;
 }
 
-void store_writer_submit(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
-                         bool sync)
+void store_writer_queue(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
+                        bool sync)
 {
     (void)writer;
     (void)token;
