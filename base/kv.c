@@ -77,6 +77,12 @@ void kv_batch_put(struct kv_batch *batch, unsigned family, struct slice key, str
     append(batch, KV_OP_PUT, family, key, value, payload);
 }
 
+void kv_batch_put_new(struct kv_batch *batch, unsigned family, struct slice key, struct slice value)
+{
+    append(batch, KV_OP_PUT, family, key, value, NULL);
+    batch->ops[batch->count - 1].is_new = true;
+}
+
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key)
 {
     append(batch, KV_OP_DELETE, family, key, slice_of(NULL, 0), NULL);

@@ -125,6 +125,7 @@ struct kv_op {
     struct slice key;    /* points into the batch's arena */
     struct slice value;  /* points into the batch's arena: the first part of the value */
     struct buf *payload; /* owned reference or NULL: the second part of the value, not copied */
+    bool is_new;         /* of a put: see kv_batch_put_new */
     bool is_cold;        /* for drivers: nobody is expected to read the value here soon */
 };
 
@@ -142,6 +143,10 @@ void kv_batch_free(struct kv_batch *batch);
 /* Key and value are copied; payload (may be NULL) is referenced and follows the value. */
 void kv_batch_put(struct kv_batch *batch, unsigned family, struct slice key, struct slice value,
                   struct buf *payload);
+/* For who knows that the key has no row: if it is deleted soon, a store need write neither. Where
+ * it has one after all, that may be there again after the deletion. */
+void kv_batch_put_new(struct kv_batch *batch, unsigned family, struct slice key,
+                      struct slice value);
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_single_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete_range(struct kv_batch *batch, unsigned family, struct slice from,

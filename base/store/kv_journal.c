@@ -24,6 +24,8 @@ struct kv_journal *kv_journal_new(void)
     failed |= pthread_mutex_init(&journal->mutex, NULL);
     PRE(failed == 0);
     journal->rows = kv_rows_new();
+    journal->held = kv_held_new();
+    journal->passed = rocksdb_writebatch_create();
     return journal;
 }
 
@@ -33,11 +35,15 @@ void kv_journal_free(struct kv_journal *journal)
         return;
     journal_free(journal->log);
     kv_rows_free(journal->rows);
+    kv_held_free(journal->held);
+    rocksdb_writebatch_destroy(journal->passed);
     (void)pthread_mutex_destroy(&journal->writing);
     (void)pthread_mutex_destroy(&journal->mutex);
     mem_free(journal->body.bytes);
     mem_free(journal->added);
     mem_free(journal->copies);
+    mem_free(journal->news);
+    mem_free(journal->ops);
     mem_free(journal);
 }
 
@@ -63,7 +69,16 @@ void kv_journal_moment(struct kv_rocksdb *store, struct kv_moment *ret_moment)
     (void)pthread_mutex_lock(&journal->mutex);
     ret_moment->snapshot = rocksdb_create_snapshot(store->db);
     ret_moment->rows = kv_rows_list_all(journal->rows);
+    size_t ordered = ret_moment->rows->count;
+    kv_held_list_all(journal->held, ret_moment->rows);
     (void)pthread_mutex_unlock(&journal->mutex);
+    if (ret_moment->rows->count > ordered)
+        kv_rows_list_sort(ret_moment->rows);
+}
+
+static bool is_held(const struct kv_rocksdb *store, unsigned family)
+{
+    return kv_journal_of(store)->log != NULL && store->is_often_replaced[family];
 }
 
 bool kv_journal_may_have(const struct kv_rocksdb *store, unsigned family)
@@ -81,10 +96,14 @@ struct kv_rows_list *kv_journal_list(const struct kv_rocksdb *store, unsigned fa
         return NULL;
     struct kv_journal *journal = kv_journal_of(store);
     (void)pthread_mutex_lock(&journal->mutex);
-    if (journal->log != NULL && store->is_often_replaced[family])
-        *ret_snapshot = rocksdb_create_snapshot(store->db);
     struct kv_rows_list *list = kv_rows_list(journal->rows, family, from, to);
+    if (is_held(store, family)) {
+        *ret_snapshot = rocksdb_create_snapshot(store->db);
+        kv_held_list(journal->held, family, from, to, list);
+    }
     (void)pthread_mutex_unlock(&journal->mutex);
+    if (is_held(store, family))
+        kv_rows_list_sort(list);
     return list;
 }
 
@@ -108,7 +127,9 @@ bool kv_journal_get(const struct kv_rocksdb *store, const struct kv_moment *mome
         return value_of(is_it ? row : NULL, is_alone, ret_value);
     }
     (void)pthread_mutex_lock(&journal->mutex);
-    bool is_known = value_of(kv_rows_get(journal->rows, family, key), is_alone, ret_value);
+    bool is_known = is_held(store, family)
+                        ? kv_held_get(journal->held, family, key, ret_value)
+                        : value_of(kv_rows_get(journal->rows, family, key), is_alone, ret_value);
     (void)pthread_mutex_unlock(&journal->mutex);
     return is_known;
 }
@@ -146,6 +167,18 @@ void kv_journal_note_payload(struct kv_rocksdb *store, const struct buf *payload
         .at = length - payload->length, .length = (uint32_t)payload->length, .place = row->place};
 }
 
+void kv_journal_note_new(struct kv_rocksdb *store)
+{
+    struct kv_journal *journal = kv_journal_of(store);
+    if (journal == NULL)
+        return;
+    if (journal->new_count == journal->new_capacity) {
+        journal->new_capacity = journal->new_capacity == 0 ? 64 : journal->new_capacity * 2;
+        journal->news = mem_realloc(journal->news, journal->new_capacity * sizeof *journal->news);
+    }
+    journal->news[journal->new_count++] = rocksdb_writebatch_count(store->batch);
+}
+
 void kv_journal_clear(struct kv_rocksdb *store)
 {
     struct kv_journal *journal = kv_journal_of(store);
@@ -153,6 +186,7 @@ void kv_journal_clear(struct kv_rocksdb *store)
         return;
     journal->added_count = 0;
     journal->copy_count = 0;
+    journal->new_count = 0;
 }
 
 /* Takes the group into the body of a record. Rows that it puts are returned, for apply. */
@@ -262,7 +296,8 @@ static enum err write_group(struct kv_rocksdb *store, rocksdb_writebatch_t *batc
         journal->table_bytes += length + (uint64_t)batch_count * ROW_BYTES;
         (void)pthread_mutex_lock(&journal->mutex);
         if (batch_count > 0)
-            err = kv_journal_apply(store, slice_of(bytes, length), ret_text, text_size);
+            err = kv_journal_apply(store, slice_of(bytes, length),
+                                   has_group ? journal->new_count : 0, ret_text, text_size);
         apply(journal, rows, added_count, place);
         (void)pthread_mutex_unlock(&journal->mutex);
         if (err == ERR_OK && kv_journal_holds_much(journal))
@@ -369,7 +404,7 @@ uint64_t kv_journal_segment_bytes(const struct kv_rocksdb *store)
 enum err kv_journal_begin_segment(struct kv_rocksdb *store, struct kv_journal *journal,
                                   uint64_t oldest)
 {
-    PRE(journal->held_bytes == 0);
+    PRE(kv_held_bytes(journal->held) == 0);
     struct kv_rows_list *list = kv_rows_list_all(journal->rows);
     uint64_t *places = mem_calloc(list->count + 1, sizeof *places);
     kv_journal_body_begin(&journal->body, list->count);

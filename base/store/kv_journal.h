@@ -15,6 +15,7 @@
 #include <pthread.h>
 
 #include "base/store/journal.h"
+#include "base/store/kv_held.h"
 #include "base/store/kv_rocksdb_internal.h"
 #include "base/text.h"
 
@@ -74,13 +75,16 @@ struct kv_journal {
     unsigned small_buffers; /* families whose buffers are still those from before the journal */
     bool is_flushing;       /* tables are being written, or have failed to be */
     uint64_t table_bytes;   /* about what RocksDB has in memory since the segment began */
-    uint64_t held_bytes;    /* of operations that were held back since the last handover */
     uint64_t turn_at;       /* with so much written the next segment begins */
     uint64_t needed;        /* the oldest segment with rows that no table has */
     struct kv_journal_body body;
+    struct kv_journal_op *ops; /* of the batch that is applied; reused, as is `passed` */
+    size_t op_capacity;
+    rocksdb_writebatch_t *passed; /* what RocksDB gets of it */
 
     pthread_mutex_t mutex; /* of the rows, and that they are as new as RocksDB's */
-    struct kv_rows *rows;
+    struct kv_rows *rows;  /* of short life; in a store that is only read, all that tables lack */
+    struct kv_held *held;
 
     /* As of kv_rocksdb_journal, for threads that never wait for the disk. */
     struct {
@@ -97,6 +101,9 @@ struct kv_journal {
     struct kv_journal_copy *copies;
     size_t copy_count;
     size_t copy_capacity;
+    int *news; /* which operations of store->batch put a new key, counted from 0 */
+    size_t new_count;
+    size_t new_capacity;
 };
 
 struct kv_journal *kv_journal_new(void);
@@ -114,11 +121,10 @@ const char *kv_journal_directory(const struct kv_rocksdb *store, struct text *pa
 
 /* RocksDB's number of the family becomes ours. False: there is no such family. */
 bool kv_journal_find_family(const struct kv_rocksdb *store, struct kv_journal_op *op);
-/* With the mutex. The operation's row hides that of RocksDB. */
-void kv_journal_hold(struct kv_journal *journal, const struct kv_journal_op *op);
-/* With the mutex. Each operation of a batch of RocksDB's goes there, or is held back. */
-enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, char *ret_text,
-                          size_t text_size);
+/* With the mutex. Each operation of a batch of RocksDB's goes there, or is held back. The first
+ * new_count of journal->news are of this batch. */
+enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, size_t new_count,
+                          char *ret_text, size_t text_size);
 bool kv_journal_holds_much(const struct kv_journal *journal);
 /* RocksDB gets all that was held back. It must before it writes the tables that make a segment
  * needless: else those rows would be in neither. */

@@ -2,14 +2,16 @@
  *
  * An update of one object also replaces the state and the sum of its chain and the row of its
  * session. RocksDB keeps every version of them in memory, and each takes longer to put in than the
- * one before. The journal has them anyway, so they stay among the rows in memory, where readers
+ * one before. The journal has them anyway, so they stay in memory (kv_held.h), where readers
  * look first, and RocksDB gets the last version of each from time to time, in the order of keys.
  * Records are the same with and without this, and a start gives RocksDB all that they have. */
 #include "base/contract.h"
 #include "base/store/kv_journal.h"
 
-/* Of operations between two handovers: bounds the memory, and how long one takes. */
-enum { HELD_BYTES_MAX = 512 << 10 };
+/* Bounds the memory, and how long a handover or a walk takes. */
+enum { HELD_BYTES_MAX = 256 << 10 };
+/* What was made for a larger batch is given back. */
+enum { BATCH_BYTES_KEPT = 1 << 20 };
 
 static void add_op(const struct kv_rocksdb *store, rocksdb_writebatch_t *batch,
                    const struct kv_journal_op *op)
@@ -25,13 +27,19 @@ static void add_op(const struct kv_rocksdb *store, rocksdb_writebatch_t *batch,
         rocksdb_writebatch_delete_cf(batch, family, key, op->key.length);
 }
 
-static enum err write_and_free(struct kv_rocksdb *store, rocksdb_writebatch_t *batch,
-                               char *ret_text, size_t text_size)
+static enum err write_passed(struct kv_rocksdb *store, char *ret_text, size_t text_size)
 {
+    struct kv_journal *journal = kv_journal_of(store);
     char *message = NULL;
-    if (rocksdb_writebatch_count(batch) > 0)
-        rocksdb_write(store->db, store->unlogged, batch, &message);
-    rocksdb_writebatch_destroy(batch);
+    size_t length = 0;
+    if (rocksdb_writebatch_count(journal->passed) > 0)
+        rocksdb_write(store->db, store->unlogged, journal->passed, &message);
+    (void)rocksdb_writebatch_data(journal->passed, &length);
+    rocksdb_writebatch_clear(journal->passed);
+    if (length > BATCH_BYTES_KEPT) {
+        rocksdb_writebatch_destroy(journal->passed);
+        journal->passed = rocksdb_writebatch_create();
+    }
     return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
 }
 
@@ -44,99 +52,108 @@ bool kv_journal_find_family(const struct kv_rocksdb *store, struct kv_journal_op
     return family < store->family_count;
 }
 
-void kv_journal_hold(struct kv_journal *journal, const struct kv_journal_op *op)
+/* Into journal->ops; returns how many. */
+static size_t read_ops(const struct kv_rocksdb *store, struct slice batch)
 {
-    struct kv_row *row = kv_row_new(op->family, op->key, op->value, NULL);
-    row->is_deleted = op->kind != KV_OP_PUT;
-    kv_rows_put(journal->rows, row);
-    journal->held_bytes += sizeof *row + op->key.length + op->value.length;
-}
-
-static bool next_op(const struct kv_rocksdb *store, struct slice batch, size_t *at,
-                    struct kv_journal_op *ret_op)
-{
+    struct kv_journal *journal = kv_journal_of(store);
+    struct kv_journal_op op;
     bool is_broken = false;
-    bool has_op = kv_journal_batch_next(batch, at, ret_op, &is_broken);
-    bool is_known = !has_op || kv_journal_find_family(store, ret_op);
-    INVARIANT(!is_broken && is_known); /* this process has just made it */
-    return has_op;
+    size_t count = 0;
+    for (size_t at = 0; kv_journal_batch_next(batch, &at, &op, &is_broken);) {
+        bool is_known = kv_journal_find_family(store, &op);
+        INVARIANT(is_known); /* this process has just made it */
+        if (count == journal->op_capacity) {
+            journal->op_capacity = count == 0 ? 64 : count * 2;
+            journal->ops = mem_realloc(journal->ops, journal->op_capacity * sizeof op);
+        }
+        journal->ops[count++] = op;
+    }
+    INVARIANT(!is_broken);
+    return count;
 }
 
 /* Twice for a batch. Its rows are forgotten before RocksDB has it, or a reader could find one of
  * them there and then the former version of another here. */
-static void tell_recent(struct kv_rocksdb *store, struct slice batch, bool is_written)
+static void tell_recent(struct kv_rocksdb *store, const struct kv_journal_op *ops, size_t count,
+                        bool is_written)
 {
-    struct kv_journal_op op;
     if (store->recent == NULL)
         return;
     kv_recent_begin(store->recent);
-    for (size_t at = 0; next_op(store, batch, &at, &op);) {
-        if (store->is_read_soon[op.family] && is_written && op.kind == KV_OP_PUT)
-            kv_recent_put(store->recent, op.family, op.key, op.value);
-        else if (store->is_read_soon[op.family])
-            kv_recent_forget(store->recent, op.family, op.key);
+    for (const struct kv_journal_op *op = ops; op < ops + count; op++) {
+        if (store->is_read_soon[op->family] && is_written && op->kind == KV_OP_PUT)
+            kv_recent_put(store->recent, op->family, op->key, op->value);
+        else if (store->is_read_soon[op->family])
+            kv_recent_forget(store->recent, op->family, op->key);
     }
     kv_recent_end(store->recent);
 }
 
-enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, char *ret_text,
-                          size_t text_size)
+static void hold(struct kv_rocksdb *store, size_t count, size_t new_count)
 {
-    struct kv_journal_op op;
-    rocksdb_writebatch_t *others = rocksdb_writebatch_create();
-    for (size_t at = 0; next_op(store, batch, &at, &op);)
-        if (!store->is_often_replaced[op.family])
-            add_op(store, others, &op);
-    tell_recent(store, batch, false);
+    struct kv_journal *journal = kv_journal_of(store);
+    for (size_t i = 0, next_new = 0; i < count; i++) {
+        const struct kv_journal_op *op = &journal->ops[i];
+        bool is_new = next_new < new_count && (size_t)journal->news[next_new] == i;
+        next_new += is_new ? 1 : 0;
+        if (store->is_often_replaced[op->family] && op->kind == KV_OP_PUT)
+            kv_held_put(journal->held, op->family, op->key, op->value, is_new);
+        else if (store->is_often_replaced[op->family])
+            kv_held_delete(journal->held, op->family, op->key);
+    }
+}
+
+enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, size_t new_count,
+                          char *ret_text, size_t text_size)
+{
+    struct kv_journal *journal = kv_journal_of(store);
+    size_t count = read_ops(store, batch);
+    for (size_t i = 0; i < count; i++)
+        if (!store->is_often_replaced[journal->ops[i].family])
+            add_op(store, journal->passed, &journal->ops[i]);
+    tell_recent(store, journal->ops, count, false);
     /* First what can fail: nobody may see half of a batch. */
-    enum err err = write_and_free(store, others, ret_text, text_size);
-    for (size_t at = 0; err == ERR_OK && next_op(store, batch, &at, &op);)
-        if (store->is_often_replaced[op.family])
-            kv_journal_hold(kv_journal_of(store), &op);
-    if (err == ERR_OK)
-        tell_recent(store, batch, true);
+    enum err err = write_passed(store, ret_text, text_size);
+    if (err == ERR_OK) {
+        hold(store, count, new_count);
+        tell_recent(store, journal->ops, count, true);
+    }
+    if (journal->op_capacity * sizeof *journal->ops > BATCH_BYTES_KEPT) {
+        mem_free(journal->ops);
+        journal->ops = NULL;
+        journal->op_capacity = 0;
+    }
     return err;
 }
 
 bool kv_journal_holds_much(const struct kv_journal *journal)
 {
-    return journal->held_bytes >= HELD_BYTES_MAX;
+    return kv_held_bytes(journal->held) >= HELD_BYTES_MAX;
 }
 
 /* Readers need not wait for RocksDB: until the rows leave memory, both say the same. */
-static enum err hand_over_family(struct kv_rocksdb *store, unsigned family, char *ret_text,
-                                 size_t text_size)
+enum err kv_journal_hand_over(struct kv_rocksdb *store, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
-    struct slice none = slice_of(NULL, 0);
-    struct kv_rows_list *list = kv_rows_list(journal->rows, family, none, none);
-    rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
+    struct kv_rows_list *list = mem_calloc(1, sizeof *list);
+    kv_held_list_all(journal->held, list);
+    kv_rows_list_sort(list);
     for (size_t i = 0; i < list->count; i++) {
         const struct kv_row *row = list->rows[i];
         const struct kv_journal_op op = {
             .kind = row->is_deleted ? KV_OP_DELETE : KV_OP_PUT,
-            .family = family,
+            .family = row->family,
             .key = kv_row_key(row),
             .value = slice_of(row->bytes + row->key_length, row->value_length),
         };
-        add_op(store, batch, &op);
+        add_op(store, journal->passed, &op);
     }
-    enum err err = write_and_free(store, batch, ret_text, text_size);
-    (void)pthread_mutex_lock(&journal->mutex);
-    for (size_t i = 0; i < list->count && err == ERR_OK; i++)
-        kv_rows_remove(journal->rows, family, kv_row_key(list->rows[i]));
-    (void)pthread_mutex_unlock(&journal->mutex);
     kv_rows_list_free(list);
-    return err;
-}
-
-enum err kv_journal_hand_over(struct kv_rocksdb *store, char *ret_text, size_t text_size)
-{
-    enum err err = ERR_OK;
-    for (unsigned i = 0; i < store->family_count && err == ERR_OK; i++)
-        if (store->is_often_replaced[i])
-            err = hand_over_family(store, i, ret_text, text_size);
-    if (err == ERR_OK)
-        kv_journal_of(store)->held_bytes = 0;
-    return err;
+    enum err err = write_passed(store, ret_text, text_size);
+    if (err != ERR_OK)
+        return err;
+    (void)pthread_mutex_lock(&journal->mutex);
+    kv_held_clear(journal->held);
+    (void)pthread_mutex_unlock(&journal->mutex);
+    return ERR_OK;
 }

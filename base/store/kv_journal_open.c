@@ -26,7 +26,9 @@ static enum err keep_batch(struct replay *replay, struct slice batch)
     for (size_t at = 0; kv_journal_batch_next(batch, &at, &op, &is_broken);) {
         if (!kv_journal_find_family(store, &op))
             return ERR_CORRUPT;
-        kv_journal_hold(replay->journal, &op);
+        struct kv_row *row = kv_row_new(op.family, op.key, op.value, NULL);
+        row->is_deleted = op.kind != KV_OP_PUT;
+        kv_rows_put(replay->journal->rows, row);
     }
     return is_broken ? ERR_CORRUPT : ERR_OK;
 }

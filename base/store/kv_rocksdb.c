@@ -74,8 +74,8 @@ static rocksdb_options_t *with_text(rocksdb_options_t *options, const char *text
     return result;
 }
 
-/* A new version of a row lies beside the last one: RocksDB remembers where that was, for each key,
- * and does not search for it. */
+/* RocksDB remembers the place of the last row for each beginning of keys, and searches from there.
+ */
 static rocksdb_options_t *with_places(rocksdb_options_t *options, unsigned key_bytes)
 {
     char text[80];
@@ -111,8 +111,7 @@ static rocksdb_options_t *family_options(const struct kv_rocksdb *store,
                                                               : rocksdb_no_compression);
     if (family->bloom_bits > 0)
         options = with_memory_filter(options);
-    return family->replaced_key_bytes == 0 ? options
-                                           : with_places(options, family->replaced_key_bytes);
+    return family->place_key_bytes == 0 ? options : with_places(options, family->place_key_bytes);
 }
 
 /* After an error that it thinks is passing, RocksDB writes again by itself, from a thread of its

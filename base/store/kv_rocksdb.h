@@ -27,10 +27,11 @@ struct kv_rocksdb_family {
     unsigned bloom_bits;         /* per key; 0 = no filter (families that are only scanned) */
     uint64_t write_buffer_bytes; /* 0 = 16 MiB */
     bool compress;               /* LZ4 */
-    /* Few rows, replaced all the time, with keys of that length: writing them costs less; 0 = no.
+    /* A row is often written beside the last one whose key begins with the same so many bytes, and
+     * such beginnings are few: writing it costs less; 0 = no.
      * Only for a family in which no release has ever written a range tombstone: RocksDB 7.8 mixes
      * up the places of rows and tombstones when it reads such a log. */
-    unsigned replaced_key_bytes;
+    unsigned place_key_bytes;
     /* Rows are deleted by KV_OP_SINGLE_DELETE and in ranges only, never by KV_OP_DELETE. */
     bool single_deletes;
     /* Most rows are deleted soon: with a journal they live in memory and there. Not together with

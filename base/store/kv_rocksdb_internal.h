@@ -129,6 +129,8 @@ bool kv_journal_get(const struct kv_rocksdb *store, const struct kv_moment *mome
 void kv_journal_add(struct kv_rocksdb *store, const struct kv_op *op);
 /* store->batch ends with this payload. */
 void kv_journal_note_payload(struct kv_rocksdb *store, const struct buf *payload);
+/* The next operation of store->batch puts a key that has no row. */
+void kv_journal_note_new(struct kv_rocksdb *store);
 /* Forgets what was added and noted. */
 void kv_journal_clear(struct kv_rocksdb *store);
 /* Writes the batch; with `has_group` also what was added, and with what was noted. */

@@ -20,6 +20,8 @@ static const char *chars(struct slice bytes)
 static void add_put(struct kv_rocksdb *store, const struct kv_op *op)
 {
     rocksdb_column_family_handle_t *family = store->families[op->family];
+    if (op->is_new)
+        kv_journal_note_new(store);
     if (op->payload == NULL) {
         rocksdb_writebatch_put_cf(store->batch, family, chars(op->key), op->key.length,
                                   chars(op->value), op->value.length);

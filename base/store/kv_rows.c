@@ -1,5 +1,7 @@
 #include "base/store/kv_rows.h"
 
+#include <stdlib.h>
+
 #include "base/contract.h"
 #include "base/map.h"
 
@@ -224,13 +226,25 @@ struct kv_row *kv_rows_with_payload(const struct kv_rows *rows, const struct buf
 
 /* ---- at one moment ---- */
 
-static void list_add(struct kv_rows_list *list, struct kv_row *row)
+void kv_rows_list_add(struct kv_rows_list *list, struct kv_row *row)
 {
     if (list->count == list->capacity) {
         list->capacity = list->capacity == 0 ? 16 : list->capacity * 2;
         list->rows = mem_realloc(list->rows, list->capacity * sizeof(struct kv_row *));
     }
-    list->rows[list->count++] = row_ref(row);
+    list->rows[list->count++] = row;
+}
+
+static int by_order(const void *one, const void *other)
+{
+    const struct kv_row *row = *(struct kv_row *const *)other;
+    return compare(*(struct kv_row *const *)one, row->family, kv_row_key(row));
+}
+
+void kv_rows_list_sort(struct kv_rows_list *list)
+{
+    if (list->count > 1)
+        qsort(list->rows, list->count, sizeof(struct kv_row *), by_order);
 }
 
 struct kv_rows_list *kv_rows_list(const struct kv_rows *rows, unsigned family, struct slice from,
@@ -241,7 +255,7 @@ struct kv_rows_list *kv_rows_list(const struct kv_rows *rows, unsigned family, s
          node != NULL && node->row->family == family &&
          (to.length == 0 || slice_compare(kv_row_key(node->row), to) < 0);
          node = node->next[0])
-        list_add(list, node->row);
+        kv_rows_list_add(list, row_ref(node->row));
     return list;
 }
 
@@ -249,7 +263,7 @@ struct kv_rows_list *kv_rows_list_all(const struct kv_rows *rows)
 {
     struct kv_rows_list *list = mem_calloc(1, sizeof *list);
     for (const struct node *node = rows->first[0]; node != NULL; node = node->next[0])
-        list_add(list, node->row);
+        kv_rows_list_add(list, row_ref(node->row));
     return list;
 }
 

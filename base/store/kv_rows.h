@@ -58,6 +58,9 @@ struct kv_rows_list {
 struct kv_rows_list *kv_rows_list(const struct kv_rows *rows, unsigned family, struct slice from,
                                   struct slice to);
 struct kv_rows_list *kv_rows_list_all(const struct kv_rows *rows);
+/* Takes the reference. The list has no order until it is sorted. */
+void kv_rows_list_add(struct kv_rows_list *list, struct kv_row *row);
+void kv_rows_list_sort(struct kv_rows_list *list);
 void kv_rows_list_free(struct kv_rows_list *list); /* NULL is allowed */
 /* The place of the first row that is not before that key. */
 size_t kv_rows_list_find(const struct kv_rows_list *list, unsigned family, struct slice key);

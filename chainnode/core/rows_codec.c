@@ -389,7 +389,7 @@ bool cn_outcome_row_decode(struct slice value, struct cn_outcome_row *ret_row)
     return true;
 }
 
-void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry)
+void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry, bool is_new)
 {
     const struct wire_forward *f = &entry->f;
     struct origin none = {0};
@@ -398,8 +398,11 @@ void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     put_origin(value + 5, f->outcome == ERR_OK ? f->origin : none);
     put_origin(value + 21, f->current);
     struct cn_key key = cn_key_outcome(f->chain, f->session, f->seq);
-    kv_batch_put(batch, CN_FAMILY_SESSIONS, cn_key_slice(&key), slice_of(value, sizeof value),
-                 NULL);
+    struct slice row = slice_of(value, sizeof value);
+    if (is_new)
+        kv_batch_put_new(batch, CN_FAMILY_SESSIONS, cn_key_slice(&key), row);
+    else
+        kv_batch_put(batch, CN_FAMILY_SESSIONS, cn_key_slice(&key), row, NULL);
 }
 
 bool cn_purge_key(struct slice key, struct id128 *ret_id)

@@ -29,7 +29,7 @@ bool cn_session_row_decode(struct slice value, struct cn_session_state *ret_row)
 void cn_session_row_put(struct kv_batch *batch, uint32_t chain, uint64_t session,
                         const struct cn_session_state *row);
 bool cn_outcome_row_decode(struct slice value, struct cn_outcome_row *ret_row);
-void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry);
+void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry, bool is_new);
 bool cn_purge_key(struct slice key, struct id128 *ret_id);
 bool cn_purge_row_decode(struct slice value, uint64_t *ret_lsn);
 void cn_purge_row_put(struct kv_batch *batch, uint32_t chain, struct id128 id, uint64_t lsn);

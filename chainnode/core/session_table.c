@@ -165,8 +165,11 @@ void cn_session_apply(struct cn_core *core, struct cn_chain *chain, const struct
         uint64_t end = f->seq_floor <= state->max_seq ? f->seq_floor : state->max_seq + 1;
         delete_outcomes(chain, session->id, state->floor, end, batch);
     }
+    /* A copy may have brought outcomes that are newer than the session's row. */
+    bool is_new =
+        state->exists && f->seq > state->max_seq && f->origin.lsn > chain->content.copied_lsn;
     raise(state, f);
     cn_session_row_put(batch, chain->id, session->id, state);
     if (f->seq >= state->floor)
-        cn_outcome_row_put(batch, entry);
+        cn_outcome_row_put(batch, entry, is_new);
 }

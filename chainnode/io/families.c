@@ -11,6 +11,7 @@ enum {
     EXTERNAL_BYTES_MIN = 16384,
     SMALL_BUFFER_BYTES = 1 << 20,
     STATE_KEY_BYTES = 6,    /* state and sum of a chain, with every write to it */
+    CHAIN_KEY_BYTES = 4,    /* copies, backups and logs write keys in their order */
     BUFFERS_PER_FAMILY = 2, /* one fills while the other is written out */
 };
 
@@ -33,9 +34,10 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
         [CN_FAMILY_META] = {.name = "meta",
                             .often_replaced = true,
                             .write_buffer_bytes = SMALL_BUFFER_BYTES,
-                            .replaced_key_bytes = STATE_KEY_BYTES},
+                            .place_key_bytes = STATE_KEY_BYTES},
         [CN_FAMILY_OBJECTS] = {.name = "objects",
                                .read_soon = true,
+                               .place_key_bytes = CHAIN_KEY_BYTES,
                                .bloom_bits = BLOOM_BITS,
                                .write_buffer_bytes = share(write_buffer_bytes, SHARE_OBJECTS)},
         [CN_FAMILY_CHUNKS] = {.name = "chunks",

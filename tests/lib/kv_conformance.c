@@ -156,6 +156,30 @@ START_TEST(delete_removes_and_is_harmless_on_absent_keys)
 }
 END_TEST
 
+/* Of each family: stores treat them differently. */
+START_TEST(a_new_row_is_a_row_and_brings_no_old_one_back)
+{
+    unsigned family = (unsigned)_i;
+    put(family, "again", "old");
+    store = implementation->reopen(store);
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_delete(batch, family, text("again"));
+    kv_batch_put_new(batch, family, text("again"), text("new"));
+    kv_batch_put_new(batch, family, text("gone"), text("new"));
+    kv_batch_put_new(batch, family, text("stays"), text("new"));
+    kv_batch_delete(batch, family, text("again"));
+    kv_batch_delete(batch, family, text("gone"));
+    write_and_free(batch);
+    for (int round = 0; round < 2; round++) {
+        kv = implementation->interface(store);
+        expect(family, "again", NULL);
+        expect(family, "stays", "new");
+        expect_keys(family, "", "", "stays ");
+        store = implementation->reopen(store);
+    }
+}
+END_TEST
+
 START_TEST(single_delete_removes_a_key_put_once)
 {
     put(KV_CONFORMANCE_SINGLE_DELETES, "a", "one");
@@ -434,6 +458,7 @@ void kv_conformance_add(Suite *suite, const struct kv_conformance *tested)
     tcase_add_test(tcase, payload_follows_the_value);
     tcase_add_test(tcase, large_payload_survives_whole);
     tcase_add_test(tcase, delete_removes_and_is_harmless_on_absent_keys);
+    tcase_add_loop_test(tcase, a_new_row_is_a_row_and_brings_no_old_one_back, 0, 2);
     tcase_add_test(tcase, single_delete_removes_a_key_put_once);
     tcase_add_test(tcase, delete_range_takes_the_start_and_leaves_the_end);
     tcase_add_test(tcase, empty_delete_range_removes_nothing);

@@ -281,6 +281,7 @@ static void apply_op(struct kv_memory *store, struct kv_node **tree, const struc
     check_deletes(store, op, row);
     switch (op->kind) {
     case KV_OP_PUT: {
+        INVARIANT(!op->is_new || row == NULL);
         struct buf *value = value_of(op);
         *tree = row == NULL ? kv_tree_insert(*tree, op->key, value)
                             : kv_tree_replace(*tree, op->key, value, row->puts + 1);

@@ -230,7 +230,7 @@ START_TEST(session_outcome_state_and_purge_rows_round_trip)
     f.current = (struct origin){.epoch = 1, .lsn = 2};
     struct cn_entry *entry = sample_entry(&f, NULL);
     batch = kv_batch_new();
-    cn_outcome_row_put(batch, entry);
+    cn_outcome_row_put(batch, entry, false);
     row = row_of(batch, NULL);
     struct cn_outcome_row outcome;
     ck_assert(cn_outcome_row_decode(buf_slice(row), &outcome));

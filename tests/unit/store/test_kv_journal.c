@@ -116,7 +116,7 @@ static void make_step(struct kv_batch *batch, unsigned step, struct buf *payload
     kv_batch_put(batch, ROWS, slice_of_text("step"), slice_of(&step, sizeof step), NULL);
     /* One row that moves, and rows that stay: only tables keep those. */
     kv_batch_delete(batch, STATES, key_of('m', step - 1, key));
-    kv_batch_put(batch, STATES, key_of('m', step, key), slice_of(NULL, 0), NULL);
+    kv_batch_put_new(batch, STATES, key_of('m', step, key), slice_of(NULL, 0));
     if (step % KEYS == 0)
         kv_batch_put(batch, STATES, key_of('s', step, key), slice_of(NULL, 0), NULL);
     struct buf *large = buf_new(LARGE_BYTES); /* its row names it in the log of values */

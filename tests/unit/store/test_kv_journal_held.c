@@ -10,7 +10,7 @@
 #include "tests/unit/base/suite.h"
 
 enum { OBJECTS, STATES, FAMILIES };
-enum { STEPS = 3000, PLACES = 7, VALUE_BYTES = 2000 };
+enum { STEPS = 3000, PLACES = 251 /* more than are held */, VALUE_BYTES = 2000 };
 
 static char root[128];
 static struct kv_rocksdb *store;
@@ -74,13 +74,61 @@ static void teardown(void)
     temp_directory_remove(root);
 }
 
+static uint64_t versions_in_rocksdb(void)
+{
+    return kv_rocksdb_property(store, STATES, "rocksdb.num-entries-active-mem-table");
+}
+
+/* As a node keeps outcomes: a row that is replaced, and one that comes as the last one goes. */
+static void write_outcomes(bool is_new)
+{
+    uint8_t key[4];
+    uint8_t value[100] = {0};
+    for (uint32_t step = 1; step <= 4 * STEPS; step++) {
+        struct kv_batch *batch = kv_batch_new();
+        kv_batch_put(batch, OBJECTS, slice_of_text("object"), slice_of(value, 1), NULL);
+        bytes_put_u32(key, step - 1);
+        kv_batch_delete(batch, STATES, slice_of(key, sizeof key));
+        kv_batch_put(batch, STATES, slice_of_text("session"), slice_of(key, sizeof key), NULL);
+        bytes_put_u32(key, step);
+        if (is_new)
+            kv_batch_put_new(batch, STATES, slice_of(key, sizeof key),
+                             slice_of(value, sizeof value));
+        else
+            kv_batch_put(batch, STATES, slice_of(key, sizeof key), slice_of(value, sizeof value),
+                         NULL);
+        ck_assert_int_eq(kv_rocksdb_write(store, batch, false, NULL, 0), ERR_OK);
+        kv_batch_free(batch);
+    }
+}
+
+static unsigned count_states(void)
+{
+    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_scan rows = kv_scan_begin(&kv, STATES, slice_of(NULL, 0), slice_of(NULL, 0));
+    unsigned count = 0;
+    while (kv_scan_next(&rows))
+        count++;
+    ck_assert_int_eq(kv_scan_end(&rows), ERR_OK);
+    return count;
+}
+
 START_TEST(rocksdb_gets_few_versions_but_not_none)
 {
-    write_steps(2, STEPS);
-    uint64_t versions = kv_rocksdb_property(store, STATES, "rocksdb.num-entries-active-mem-table");
-    ck_assert_uint_gt(versions, 0);
-    ck_assert_uint_lt(versions, STEPS / 10);
-    ck_assert_uint_eq(step_of(kv_rocksdb_interface(store), STATES), STEPS);
+    write_outcomes(true);
+    ck_assert_uint_gt(versions_in_rocksdb(), 0);
+    ck_assert_uint_lt(versions_in_rocksdb(), 100);
+    ck_assert_uint_eq(count_states(), 3); /* with that of the first step */
+    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_uint_eq(count_states(), 3);
+}
+END_TEST
+
+START_TEST(rocksdb_hears_of_the_end_of_each_row_that_it_may_have)
+{
+    write_outcomes(false);
+    ck_assert_uint_gt(versions_in_rocksdb(), 2 * STEPS);
+    ck_assert_uint_eq(count_states(), 3);
 }
 END_TEST
 
@@ -150,6 +198,7 @@ int main(void)
     tcase_set_timeout(tcase, 200);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, rocksdb_gets_few_versions_but_not_none);
+    tcase_add_test(tcase, rocksdb_hears_of_the_end_of_each_row_that_it_may_have);
     tcase_add_loop_test(tcase, an_empty_range_has_no_held_rows, 0, 4);
     tcase_add_test(tcase, a_view_keeps_what_was_held_when_it_was_opened);
     tcase_add_loop_test(tcase, held_rows_outlive_their_segment, 0, 2);
