@@ -25,6 +25,7 @@ static struct {
     uint64_t last_conn;
     uint32_t closed;
     uint32_t chunks;
+    uint64_t host_user; /* of the last one */
     bool chunk_queue_full;
     bool is_master_event;
     enum masters_news master_news;
@@ -175,7 +176,7 @@ bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
 {
     (void)reader;
     (void)conn;
-    (void)request;
+    fake.host_user = request->host_user;
     fake.chunks++;
     return !fake.chunk_queue_full;
 }
@@ -470,6 +471,26 @@ START_TEST(chunk_reads_of_clients_bypass_the_core)
 }
 END_TEST
 
+static uint64_t host_user_passed_on(uint64_t conn)
+{
+    struct transport_event event = {.kind = TRANSPORT_MESSAGE, .conn = conn};
+    event.message.type = WIRE_CHUNK_GET;
+    event.message.u.chunk_get.host_user = 77;
+    fake.host_user = UINT64_MAX;
+    node_on_event(&node, &event);
+    return fake.host_user;
+}
+
+/* D53. The reader tells a place only to who names its host and user. */
+START_TEST(the_certificate_of_a_client_gets_bytes_and_no_place)
+{
+    open_certified(20, CERTIFICATE_CLIENT, NULL);
+    open_certified(21, CERTIFICATE_GATEWAY, NULL);
+    ck_assert_uint_eq(host_user_passed_on(20), 0);
+    ck_assert_uint_eq(host_user_passed_on(21), 77);
+}
+END_TEST
+
 START_TEST(a_full_read_queue_is_told)
 {
     fake.chunk_queue_full = true;
@@ -686,6 +707,7 @@ int main(void)
     tcase_add_test(tcase, a_master_may_send_nothing_on_a_connection_that_it_made);
     tcase_add_test(tcase, a_refusal_is_never_answered);
     tcase_add_test(tcase, chunk_reads_of_clients_bypass_the_core);
+    tcase_add_test(tcase, the_certificate_of_a_client_gets_bytes_and_no_place);
     tcase_add_test(tcase, a_full_read_queue_is_told);
     tcase_add_test(tcase, a_hello_that_names_no_node_or_no_cluster_is_turned_away);
     tcase_add_test(tcase, a_client_that_left_is_told_to_the_core_once);
