@@ -223,6 +223,8 @@ void node_arrived(void *context)
     turn_visit(&node->turn, &guest);
 }
 
+/* Even if a batch waits: the core answers with one of all that has come meanwhile, and the two are
+ * written together. Else each update would wait for one more write. */
 void node_stored(struct node *node)
 {
     const struct turn_guest writer = {

@@ -53,8 +53,8 @@ bool turn_give_back(struct turn *turn)
 void turn_visit(struct turn *turn, const struct turn_guest *guest)
 {
     bool has_more = true;
-    while (has_more) {
-        if (guest->has_to_leave != NULL && guest->has_to_leave(guest->context)) {
+    for (bool is_first = true; has_more; is_first = false) {
+        if (!is_first && guest->has_to_leave != NULL && guest->has_to_leave(guest->context)) {
             guest->wake(guest->context);
             return;
         }

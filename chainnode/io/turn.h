@@ -1,7 +1,7 @@
 /* Whose turn it is to run the node's loop: one thread at a time, and mostly the one that has
  * something for it.
  *
- * A thread of the network that has received, and the store's writer when it has nothing to write,
+ * A thread of the network that has received, and the store's writer when it has written,
  * run a batch themselves instead of waking a thread that does: a change of threads costs as much as
  * serving a small request. Who finds the turn taken leaves: whoever has it looks once more after
  * giving it back. The loop's own thread waits for it, and goes first. */
@@ -35,8 +35,8 @@ struct turn_guest {
     /* NULL: never. Otherwise only this thread can do what the loop waits for, once this is true. */
     bool (*has_to_leave)(void *context);
 };
-/* The guest has something for the loop: runs it while more comes. If the guest has to leave before
- * that, the loop's own thread is woken: nobody else would look. */
+/* The guest has something for the loop: runs it once, and on while more comes. If the guest has to
+ * leave before that ends, the loop's own thread is woken: nobody else would look. */
 void turn_visit(struct turn *turn, const struct turn_guest *guest);
 /* Instead: the loop has ended, and nobody gets the turn again. */
 void turn_close(struct turn *turn);

@@ -131,8 +131,8 @@ START_TEST(a_guest_that_is_needed_elsewhere_leaves_and_wakes_who_goes_on)
     visit(3, 1000, false, true);
     ck_assert_uint_eq(guest.runs, 3);
     ck_assert_uint_eq(guest.wakes, 1);
-    visit(0, 1000, false, true); /* needed from the beginning: what it brings is seen to as well */
-    ck_assert_uint_eq(guest.runs, 0);
+    visit(0, 1000, false, true); /* needed from the beginning: it sees to what it brings */
+    ck_assert_uint_eq(guest.runs, 1);
     ck_assert_uint_eq(guest.wakes, 1);
 }
 END_TEST
