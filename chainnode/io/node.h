@@ -119,8 +119,8 @@ void node_loop(struct node *node);
 /* Any thread that holds no lock: something arrived from the network. Runs the loop here, or leaves
  * that to the thread that does. `context` is the node. */
 void node_arrived(void *context);
-/* The store's writer has stored something. It runs the loop itself while it has nothing to write:
- * what comes of that is mostly for the writer again. */
+/* The store's writer has stored something. It runs the loop itself, once and while it has nothing
+ * to write: what comes of that is mostly for the writer again. */
 void node_stored(struct node *node);
 
 /* start.c: the worker's whole life; see supervisor.h. */
