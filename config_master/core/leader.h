@@ -532,6 +532,8 @@ void cm_patience_reset(struct cm_core *core, bool is_founding);
 void cm_patience_row_changed(struct cm_core *core, uint32_t chain);
 /* There are more chains, or there is to be room for more. */
 void cm_patience_grow(struct cm_core *core);
+/* A node was removed; on every master. If it registers again, no chain waits for it. */
+void cm_patience_removed(struct cm_core *core, uint32_t node);
 /* A node's maintenance began, goes on or ended; on every master. */
 void cm_patience_maintained(struct cm_core *core, uint32_t node);
 void cm_patience_tick(struct cm_core *core);

@@ -88,6 +88,18 @@ void cm_patience_row_changed(struct cm_core *core, uint32_t chain)
     note_row(core, &core->state->chains[chain].active);
 }
 
+void cm_patience_removed(struct cm_core *core, uint32_t node)
+{
+    for (uint32_t chain = 0; chain < core->absence_count; chain++) {
+        struct cm_absences *absences = &core->absences[chain];
+        uint32_t kept = 0;
+        for (uint32_t i = 0; i < absences->count; i++)
+            if (absences->places[i].member.node != node)
+                absences->places[kept++] = absences->places[i];
+        absences->count = kept;
+    }
+}
+
 /* ---- maintenance ---- */
 
 void cm_patience_maintained(struct cm_core *core, uint32_t id)

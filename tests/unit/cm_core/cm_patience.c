@@ -21,8 +21,8 @@ static enum err admin(enum wire_admin_op op, uint64_t a, uint64_t b, const char 
     return world_reply_err(&world);
 }
 
-/* Five nodes, chains of three. */
-static void start(void)
+/* Chains of three. */
+static void start_with(uint32_t nodes)
 {
     const struct wire_master_info masters[] = {
         {.master = 1, .reachable = true, .features = FEATURES_KNOWN},
@@ -34,9 +34,14 @@ static void start(void)
     nonce = 100;
     world_step(&world, &(struct cm_event){
                            .kind = CM_EVENT_MASTERS, .masters = masters, .masters_count = 1});
-    world_start(&world, 5, CHAINS);
+    world_start(&world, nodes, CHAINS);
     for (uint32_t i = 0; i < world.node_count; i++)
         world.nodes[i].syncs = true;
+}
+
+static void start(void)
+{
+    start_with(5);
 }
 
 static uint32_t held_by(uint32_t node)
@@ -170,6 +175,31 @@ START_TEST(who_is_removed_or_drained_is_not_waited_for)
     lose(3);
     world_run(&world, 5 * SECOND_US);
     ck_assert_uint_gt(short_chains(), 0);
+    world_release(&world);
+}
+END_TEST
+
+/* A late heartbeat, or a machine that was cut off and is heard for a moment, makes it known again.
+ */
+START_TEST(who_was_removed_is_not_waited_for_after_a_sign_of_life)
+{
+    start_with(3);
+    for (uint32_t i = 0; i < world.node_count; i++)
+        world.nodes[i].syncs = false; /* it becomes no member again */
+    world_node(&world, 2)->is_cut = true;
+    world_run(&world, 5 * SECOND_US);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_OK);
+    world_node(&world, 2)->is_cut = false;
+    world_run(&world, SECOND_US);
+    ck_assert_ptr_nonnull(cm_state_node(cm_core_state(world.core), 2));
+    world_node(&world, 2)->is_cut = true;
+    world_run(&world, 5 * SECOND_US);
+    ck_assert_uint_eq(short_chains(), CHAINS);
+    (void)world_add_node(&world, 4);
+    for (uint32_t i = 0; i < world.node_count; i++)
+        world.nodes[i].syncs = true;
+    world_run(&world, 30 * SECOND_US);
+    ck_assert_uint_eq(short_chains(), 0);
     world_release(&world);
 }
 END_TEST
@@ -334,6 +364,7 @@ SUITE_MAIN("cm_patience", who_is_away_is_waited_for_and_then_replaced,
            who_returns_and_takes_nothing_back_is_replaced, the_last_copy_waits_for_nobody,
            a_chain_below_its_write_floor_waits_for_nobody,
            who_is_removed_or_drained_is_not_waited_for,
+           who_was_removed_is_not_waited_for_after_a_sign_of_life,
            who_returns_with_another_disk_is_not_waited_for,
            who_cannot_be_reached_by_the_tail_is_not_waited_for, the_time_is_a_setting,
            another_leader_goes_on_with_the_time_that_it_saw,
