@@ -34,7 +34,7 @@ static void ask_members(struct cl_core *core, uint32_t chain, const struct cl_ro
     ask_node(core, chain, row->joiner.node);
 }
 
-static void ask_about(struct cl_core *core, uint32_t chain)
+void ask_about(struct cl_core *core, uint32_t chain)
 {
     if (chain >= core->map.chain_count) /* a chunk's: that chain was split off since the map */
         return;

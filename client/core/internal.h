@@ -158,10 +158,11 @@ struct op {
     uint32_t tries;     /* CHUNK: rounds begun anew; GET: corrupt answers */
     /* CHUNK: bit i is member i of the row of chunk_epoch */
     uint64_t chunk_epoch;
-    uint32_t asked;   /* in this round */
-    uint32_t damaged; /* it said so, or its bytes did not match */
-    uint32_t absent;  /* it does not have it */
-    bool is_unpaid;   /* the coming retry costs a token of the budget */
+    uint32_t asked;      /* in this round */
+    uint32_t damaged;    /* it said so, or its bytes did not match */
+    uint32_t absent;     /* it does not have it */
+    bool has_asked_rows; /* of all chains that may have it: this is its second search */
+    bool is_unpaid;      /* the coming retry costs a token of the budget */
     uint32_t chain;
     bool is_routed;
     uint64_t bucket_id;
@@ -266,6 +267,8 @@ void watch_answered(struct cl_core *core, struct peer *peer, bool was_news);
 /* ask.c */
 /* Nodes are asked for the rows of an operation that finds no server, if that lasts (R52). */
 void ask_if_alone(struct cl_core *core, const struct op *op);
+/* Now, whatever operations wait. */
+void ask_about(struct cl_core *core, uint32_t chain);
 void ask_tick(struct cl_core *core);
 
 /* bucket.c */

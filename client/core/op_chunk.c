@@ -82,6 +82,25 @@ static bool go_to_half(struct cl_core *core, struct op *op)
     return true;
 }
 
+/* No member has it. But a chunk is read without an epoch, so nobody says that the row is old: they
+ * may be former members, or have given it to a half that is not known here (R52). So they are asked
+ * for their rows, and the search is made once more. False: that was the second one. */
+static bool search_on(struct cl_core *core, struct op *op)
+{
+    if (!op->has_asked_rows)
+        ask_about(core, op->chain);
+    if (go_to_half(core, op))
+        return true;
+    if (op->has_asked_rows)
+        return false;
+    op->has_asked_rows = true;
+    op->chain = op->in.chain;
+    op->chunk_epoch = 0;
+    op->failures = 0;
+    retry_later(core, op, false);
+    return true;
+}
+
 void chunk_refused(struct cl_core *core, struct op *op, uint32_t node, enum err err,
                    bool is_awaited)
 {
@@ -93,7 +112,7 @@ void chunk_refused(struct cl_core *core, struct op *op, uint32_t node, enum err 
         if (place < row->members_count)
             *(is_absent ? &op->absent : &op->damaged) |= 1u << place;
         bool is_last = (op->absent | op->damaged) == (1u << row->members_count) - 1;
-        if (is_last && op->damaged == 0 && go_to_half(core, op))
+        if (is_last && op->damaged == 0 && search_on(core, op))
             return;
         if (is_last) {
             op_fail(core, op, op->damaged != 0 ? ERR_CORRUPT : ERR_NOT_FOUND);

@@ -168,11 +168,33 @@ START_TEST(a_chunk_that_is_bad_everywhere_is_corrupt)
     }
     (void)expect_done(b, 1, ERR_CORRUPT);
     ask_chunk(b, 2);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 2 * 3; i++) { /* before and after it has asked for the row */
         answer_refused(b, expect_sent(b, WIRE_CHUNK_GET), ERR_NOT_FOUND, NULL);
-        bench_advance(b, 100000);
+        bench_advance(b, 20000);
     }
     (void)expect_done(b, 2, ERR_NOT_FOUND);
+    bench_free(b);
+}
+END_TEST
+
+/* No master has told that the chain has moved, and its former members have deleted their copies. */
+START_TEST(a_chunk_is_not_gone_by_the_word_of_former_members)
+{
+    struct bench *b = bench_new();
+    struct wire_member members[1];
+    ask_chunk(b, 1);
+    uint32_t chain = 0;
+    for (int i = 0; i < 3; i++) {
+        bench_advance(b, 20000);
+        struct bench_sent *get = expect_sent(b, WIRE_CHUNK_GET);
+        chain = get->message.u.chunk_get.chain;
+        answer_refused(b, get, ERR_NOT_FOUND, NULL);
+    }
+    expect_not_done(b, 1);
+    struct wire_row row = bench_row(members, chain, BENCH_EPOCH + 1, 1, 1);
+    answer_refused(b, expect_sent(b, WIRE_GET), ERR_WRONG_EPOCH, &row);
+    bench_advance(b, 20000);
+    ck_assert_uint_eq(expect_sent(b, WIRE_CHUNK_GET)->peer, members[0].node);
     bench_free(b);
 }
 END_TEST
@@ -383,6 +405,7 @@ int main(void)
         an_answer_that_contradicts_itself_is_asked_again,
         a_chunk_comes_from_the_tail_and_else_from_another_member,
         a_chunk_that_is_bad_everywhere_is_corrupt,
+        a_chunk_is_not_gone_by_the_word_of_former_members,
         a_chunk_of_the_wrong_length_is_not_taken,
         a_damaged_chunk_waits_for_the_member_that_is_not_connected_yet,
         a_damaged_chunk_is_not_corrupt_while_a_member_cannot_be_reached,
