@@ -146,12 +146,19 @@ void cm_patience_tick(struct cm_core *core)
 
 /* ---- whom a chain waits for ---- */
 
+/* Since it became known. One that was removed and heard again has a fresh record, and has not. */
+static bool has_left_a_chain(const struct cm_node *node)
+{
+    return node->fence_version != 0;
+}
+
 /* Who left before this master started: some node that is away and could have been the one. */
 static const struct cm_node *guess_absent(const struct cm_core *core, const struct plan_row *row)
 {
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
-        if (!cm_is_alive(core, node->id) && !cm_row_has_node(row, node->id) && node->weight > 0)
+        if (!cm_is_alive(core, node->id) && !cm_row_has_node(row, node->id) && node->weight > 0 &&
+            has_left_a_chain(node))
             return node;
     }
     return NULL;

@@ -66,6 +66,17 @@ static void lose(uint32_t node)
     world_obituary(&world, node);
 }
 
+/* A snapshot, unlike the log, does not tell who has left a chain: this master has to guess. */
+static void take_over_from_a_snapshot(void)
+{
+    struct buf *snapshot = cm_state_snapshot(cm_core_state(world.core));
+    world_take_over(&world);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_RESTORE, .index = world.index, .data = snapshot});
+    buf_unref(snapshot);
+    world_become_leader(&world);
+}
+
 /* The first trouble that status tells, as text. */
 static const char *trouble(char *out, size_t size)
 {
@@ -181,7 +192,7 @@ END_TEST
 
 /* A late heartbeat, or a machine that was cut off and is heard for a moment, makes it known again.
  */
-START_TEST(who_was_removed_is_not_waited_for_after_a_sign_of_life)
+static void hear_a_removed_node_once_more(void)
 {
     start_with(3);
     for (uint32_t i = 0; i < world.node_count; i++)
@@ -195,11 +206,30 @@ START_TEST(who_was_removed_is_not_waited_for_after_a_sign_of_life)
     world_node(&world, 2)->is_cut = true;
     world_run(&world, 5 * SECOND_US);
     ck_assert_uint_eq(short_chains(), CHAINS);
+}
+
+static void assert_that_a_new_node_gets_copies_at_once(void)
+{
     (void)world_add_node(&world, 4);
     for (uint32_t i = 0; i < world.node_count; i++)
         world.nodes[i].syncs = true;
     world_run(&world, 30 * SECOND_US);
     ck_assert_uint_eq(short_chains(), 0);
+}
+
+START_TEST(who_was_removed_is_not_waited_for_after_a_sign_of_life)
+{
+    hear_a_removed_node_once_more();
+    assert_that_a_new_node_gets_copies_at_once();
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_master_that_has_to_guess_waits_for_no_removed_node)
+{
+    hear_a_removed_node_once_more();
+    take_over_from_a_snapshot();
+    assert_that_a_new_node_gets_copies_at_once();
     world_release(&world);
 }
 END_TEST
@@ -292,6 +322,21 @@ START_TEST(a_master_that_started_since_counts_from_its_start)
 }
 END_TEST
 
+START_TEST(a_master_that_has_to_guess_waits_for_who_is_away)
+{
+    start();
+    uint32_t held = held_by(2);
+    lose(2);
+    world_run(&world, PATIENCE_US / 2);
+    take_over_from_a_snapshot();
+    world_run(&world, PATIENCE_US - 5 * SECOND_US);
+    ck_assert_uint_eq(short_chains(), held);
+    world_run(&world, 10 * SECOND_US);
+    ck_assert_uint_eq(short_chains(), 0);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_maintenance_extends_the_time)
 {
     start();
@@ -365,6 +410,8 @@ SUITE_MAIN("cm_patience", who_is_away_is_waited_for_and_then_replaced,
            a_chain_below_its_write_floor_waits_for_nobody,
            who_is_removed_or_drained_is_not_waited_for,
            who_was_removed_is_not_waited_for_after_a_sign_of_life,
+           a_master_that_has_to_guess_waits_for_no_removed_node,
+           a_master_that_has_to_guess_waits_for_who_is_away,
            who_returns_with_another_disk_is_not_waited_for,
            who_cannot_be_reached_by_the_tail_is_not_waited_for, the_time_is_a_setting,
            another_leader_goes_on_with_the_time_that_it_saw,
