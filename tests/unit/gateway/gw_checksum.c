@@ -70,6 +70,31 @@ static void value_of(enum gw_checksum_kind kind, const uint8_t *bytes, size_t le
     gw_checksum_free(sum);
 }
 
+/* Multiplication takes 64 bytes at a time, after a value that is not the first one. */
+START_TEST(every_length_gives_the_value_of_single_bytes)
+{
+    uint8_t bytes[300];
+    for (size_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (uint8_t)(i * 101 + i / 3);
+    for (int i = GW_CHECKSUM_CRC32; i <= GW_CHECKSUM_CRC64NVME; i++) {
+        for (size_t length = 1; length <= sizeof bytes; length++) {
+            struct gw_checksum *sums[] = {gw_checksum_new((enum gw_checksum_kind)i),
+                                          gw_checksum_new((enum gw_checksum_kind)i)};
+            uint8_t values[2][GW_CHECKSUM_BYTES_MAX] = {0};
+            gw_checksum_update(sums[0], slice_of(bytes, 1));
+            gw_checksum_update(sums[0], slice_of(bytes + 1, length - 1));
+            for (size_t at = 0; at < length; at++)
+                gw_checksum_update(sums[1], slice_of(bytes + at, 1));
+            for (size_t k = 0; k < 2; k++) {
+                (void)gw_checksum_final(sums[k], values[k]);
+                gw_checksum_free(sums[k]);
+            }
+            ck_assert_mem_eq(values[0], values[1], sizeof values[0]);
+        }
+    }
+}
+END_TEST
+
 START_TEST(values_of_pieces_make_that_of_the_whole)
 {
     static uint8_t bytes[100000];
@@ -131,5 +156,5 @@ START_TEST(names_and_headers_find_their_kind)
 END_TEST
 
 SUITE_MAIN("gw_checksum", published_check_values, pieces_of_any_length_give_the_same_value,
-           values_of_pieces_make_that_of_the_whole, combining_is_associative_over_huge_lengths,
-           names_and_headers_find_their_kind)
+           every_length_gives_the_value_of_single_bytes, values_of_pieces_make_that_of_the_whole,
+           combining_is_associative_over_huge_lengths, names_and_headers_find_their_kind)

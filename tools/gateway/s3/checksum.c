@@ -36,7 +36,7 @@ struct gw_checksum {
     struct hash_stream *hash;
 };
 
-enum { LANES = 8, FOLD_FROM_BYTES = 64 };
+enum { LANES = 8, BLOCK_BYTES = 16, STRIDE_BYTES = 4 * BLOCK_BYTES };
 static uint64_t tables[GW_CHECKSUM_CRC64NVME + 1][LANES][256];
 static pthread_once_t tables_once = PTHREAD_ONCE_INIT;
 
@@ -61,29 +61,39 @@ static void make_tables(void)
     }
 }
 
-/* ---- CRC64NVME by carry-less multiplication: it is computed for every object ----
- * Sixteen bytes are a polynomial that stands for all before them. It moves up by sixteen bytes when
- * each half is multiplied by what its place is worth modulo the CRC's polynomial (Gopal et al.,
- * "Fast CRC Computation for Generic Polynomials Using PCLMULQDQ Instruction", Intel 2009). Bits are
- * reflected, which makes each product one place too low: hence the powers 191 and 127. */
+/* ---- by carry-less multiplication: every object has a CRC, unless its client wants another ----
+ * Sixteen bytes are a polynomial that stands for all before them. It moves up by some distance when
+ * each half is multiplied by what its place is worth there, modulo the CRC's polynomial (Gopal et
+ * al., "Fast CRC Computation for Generic Polynomials Using PCLMULQDQ Instruction", Intel 2009).
+ * Four such sums take turns, since one would wait for its own products. */
 #if defined(__x86_64__)
 
-static uint64_t fold_low;
-static uint64_t fold_high;
+static __m128i by_a_block[GW_CHECKSUM_CRC64NVME + 1];
+static __m128i by_a_stride[GW_CHECKSUM_CRC64NVME + 1];
 
-static uint64_t power_of_x(unsigned exponent)
+/* The highest of the 64 bits is x^0. */
+static long long power_of_x(unsigned kind, unsigned exponent)
 {
-    uint64_t value = 1ull << 63; /* x^0 */
+    size_t bits = 8 * kinds[kind].bytes;
+    uint64_t value = 1ull << (bits - 1);
     for (; exponent > 0; exponent--)
-        value =
-            (value & 1) != 0 ? value >> 1 ^ kinds[GW_CHECKSUM_CRC64NVME].polynomial : value >> 1;
-    return value;
+        value = (value & 1) != 0 ? value >> 1 ^ kinds[kind].polynomial : value >> 1;
+    return (long long)(value << (64 - bits));
+}
+
+/* Bits are reflected, which makes each product one place too low. */
+static __m128i factors(unsigned kind, unsigned distance_bytes)
+{
+    return _mm_set_epi64x(power_of_x(kind, 8 * distance_bytes - 1),
+                          power_of_x(kind, 8 * distance_bytes + 64 - 1));
 }
 
 static void make_folds(void)
 {
-    fold_low = power_of_x(191);
-    fold_high = power_of_x(127);
+    for (unsigned kind = GW_CHECKSUM_CRC32; kind <= GW_CHECKSUM_CRC64NVME; kind++) {
+        by_a_block[kind] = factors(kind, BLOCK_BYTES);
+        by_a_stride[kind] = factors(kind, STRIDE_BYTES);
+    }
 }
 
 static bool can_fold(void)
@@ -91,22 +101,39 @@ static bool can_fold(void)
     return __builtin_cpu_supports("pclmul") != 0;
 }
 
-/* Takes whole blocks from *bytes, of which there has to be one; `block` stands for all of them. */
-__attribute__((target("pclmul,sse2"))) static void fold(uint64_t crc, struct slice *bytes,
-                                                        uint8_t block[16])
+static __m128i block_at(const uint8_t *bytes, size_t index)
 {
-    const __m128i folds = _mm_set_epi64x((long long)fold_high, (long long)fold_low);
+    return _mm_loadu_si128((const __m128i *)(const void *)(bytes + index * BLOCK_BYTES));
+}
+
+__attribute__((target("pclmul"))) static __m128i move_onto(__m128i sum, __m128i by, __m128i next)
+{
+    __m128i low = _mm_clmulepi64_si128(sum, by, 0x00);
+    __m128i high = _mm_clmulepi64_si128(sum, by, 0x11);
+    return _mm_xor_si128(_mm_xor_si128(low, next), high);
+}
+
+/* Takes whole strides from *bytes, of which there has to be one; `block` stands for all of them. */
+__attribute__((target("pclmul"))) static void fold(enum gw_checksum_kind kind, uint64_t crc,
+                                                   struct slice *bytes, uint8_t block[BLOCK_BYTES])
+{
     const uint8_t *cursor = bytes->data;
-    size_t rest = bytes->length;
-    __m128i sum = _mm_xor_si128(_mm_loadu_si128((const __m128i *)(const void *)cursor),
-                                _mm_set_epi64x(0, (long long)crc));
-    for (cursor += 16, rest -= 16; rest >= 16; cursor += 16, rest -= 16) {
-        __m128i next = _mm_loadu_si128((const __m128i *)(const void *)cursor);
-        __m128i low = _mm_clmulepi64_si128(sum, folds, 0x00);
-        __m128i high = _mm_clmulepi64_si128(sum, folds, 0x11);
-        sum = _mm_xor_si128(_mm_xor_si128(low, high), next);
+    size_t rest = bytes->length - STRIDE_BYTES;
+    __m128i a = _mm_xor_si128(block_at(cursor, 0), _mm_set_epi64x(0, (long long)crc));
+    __m128i b = block_at(cursor, 1);
+    __m128i c = block_at(cursor, 2);
+    __m128i d = block_at(cursor, 3);
+    __m128i by = by_a_stride[kind];
+    for (cursor += STRIDE_BYTES; rest >= STRIDE_BYTES;
+         cursor += STRIDE_BYTES, rest -= STRIDE_BYTES) {
+        a = move_onto(a, by, block_at(cursor, 0));
+        b = move_onto(b, by, block_at(cursor, 1));
+        c = move_onto(c, by, block_at(cursor, 2));
+        d = move_onto(d, by, block_at(cursor, 3));
     }
-    _mm_storeu_si128((__m128i *)(void *)block, sum);
+    by = by_a_block[kind];
+    _mm_storeu_si128((__m128i *)(void *)block,
+                     move_onto(move_onto(move_onto(a, by, b), by, c), by, d));
     *bytes = slice_of(cursor, rest);
 }
 
@@ -121,8 +148,10 @@ static bool can_fold(void)
     return false;
 }
 
-static void fold(uint64_t crc, struct slice *bytes, uint8_t block[16])
+static void fold(enum gw_checksum_kind kind, uint64_t crc, struct slice *bytes,
+                 uint8_t block[BLOCK_BYTES])
 {
+    (void)kind;
     (void)crc;
     (void)bytes;
     (void)block;
@@ -132,9 +161,9 @@ static void fold(uint64_t crc, struct slice *bytes, uint8_t block[16])
 
 static uint64_t crc_update(enum gw_checksum_kind kind, uint64_t crc, struct slice bytes)
 {
-    uint8_t block[16];
-    if (kind == GW_CHECKSUM_CRC64NVME && bytes.length >= FOLD_FROM_BYTES && can_fold()) {
-        fold(crc, &bytes, block);
+    uint8_t block[BLOCK_BYTES];
+    if (bytes.length >= STRIDE_BYTES && can_fold()) {
+        fold(kind, crc, &bytes, block);
         crc = crc_update(kind, 0, slice_of(block, sizeof block));
     }
     uint64_t(*const table)[256] = tables[kind];
