@@ -18,6 +18,11 @@ if(TARGET catena_static AND TARGET catena_daemon)
     s3/multipart.c s3/notification.c s3/object_lock.c s3/operations.c s3/policy.c s3/policy_document.c s3/policy_pattern.c s3/policy_terms.c s3/post_policy.c s3/range.c s3/route.c s3/settings.c s3/sigv2.c s3/sigv4.c s3/tagging.c s3/xml.c s3/xml_document.c s3/xml_read.c)
   target_link_libraries(catena_gateway_s3 PUBLIC catena_gateway_text catena_tools_shared PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::EXPAT Threads::Threads)
 
+  add_library(catena_gateway_md5 STATIC md5/lanes.c md5/streams.c)
+  # Without optimization vectors live in memory, and lanes are far slower than OpenSSL alone.
+  set_source_files_properties(md5/lanes.c PROPERTIES COMPILE_OPTIONS -O2)
+  target_link_libraries(catena_gateway_md5 PUBLIC catena_gateway_text PkgConfig::CRYPTO Threads::Threads)
+
   # What the service keeps without a cluster.
   add_library(catena_gateway_tables STATIC audit.c keys.c log.c metrics.c signing_keys.c)
   target_link_libraries(catena_gateway_tables PUBLIC catena_gateway_s3 catena_tools_shared)
@@ -33,6 +38,6 @@ if(TARGET catena_static AND TARGET catena_daemon)
     notify/courier.c notify/notifier.c notify/parcel.c notify/subscriptions.c notify/targets.c notify/webhook.c
     op_acl.c op_attributes.c op_bucket.c op_bucket_config.c op_copy.c op_cors.c op_delete.c op_get.c op_list.c op_list_versions.c op_multipart.c op_notification.c op_object_lock.c op_part.c
     op_parts_list.c op_policy.c op_post.c op_put.c op_tagging.c op_versioning.c opened.c overview.c page.c places.c protection.c refuse.c respond.c service.c sink.c slow.c stored_meta.c ticker.c version.c)
-  target_link_libraries(catena-gateway PRIVATE catena_gateway_http catena_gateway_tables catena_static PkgConfig::CURL)
+  target_link_libraries(catena-gateway PRIVATE catena_gateway_http catena_gateway_md5 catena_gateway_tables catena_static PkgConfig::CURL)
   install(TARGETS catena-gateway COMPONENT server)
 endif()

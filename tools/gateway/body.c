@@ -167,7 +167,7 @@ static enum s3_error begin_sink(struct s3 *s3, const char **ret_detail)
     enum gw_checksum_kind kind = s3->body.checksum_kind;
     if (kind == GW_CHECKSUM_NONE && !s3->wants_document)
         kind = GW_CHECKSUM_USUAL;
-    sink_begin(&s3->sink, kind, s3->body.has_sha256);
+    sink_begin(&s3->sink, s3->gateway->md5_pool, kind, s3->body.has_sha256);
     s3->has_sink = true;
     if (s3->is_append)
         return append_begin(s3, ret_detail);

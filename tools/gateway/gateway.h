@@ -10,6 +10,7 @@
 #include "tools/gateway/bucket_config.h"
 #include "tools/gateway/http/http.h"
 #include "tools/gateway/keys.h"
+#include "tools/gateway/md5/streams.h"
 #include "tools/gateway/metrics.h"
 #include "tools/gateway/s3/aws_chunked.h"
 #include "tools/gateway/s3/meta.h"
@@ -81,6 +82,7 @@ struct gateway {
     struct gw_config config;
     struct catena_client *client;
     struct gw_metrics *metrics;
+    struct md5_pool *md5_pool;
     struct gw_audit *audit; /* NULL: none */
     struct tls *identity;   /* its certificate in the cluster, for metrics; NULL: none */
     pthread_mutex_t keys_mutex;
@@ -115,11 +117,11 @@ struct sink {
     size_t small_length;
     size_t small_capacity;
     uint64_t length;
-    struct gw_checksum *md5;
+    struct md5_stream *md5;
     struct gw_checksum *sha256;
     struct gw_checksum *checksum;
     enum gw_checksum_kind checksum_kind;
-    uint8_t md5_value[GW_CHECKSUM_BYTES_MAX]; /* the first 16 */
+    uint8_t md5_value[MD5_BYTES];
     char md5_hex[33];
     struct sealing *sealing; /* NULL: it is stored as it comes */
 };

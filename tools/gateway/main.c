@@ -33,6 +33,7 @@ enum {
     PEM_BYTES_MAX = 1 << 20,
     FILES_KEPT = 2048, /* for connections to nodes and masters */
     BUFFERS_PART = 16,
+    MD5_PART = 16,
     TURNS_PART = 4, /* of the workers: so many large uploads are worked on at a time */
     MEMORY_LEAST = 16 << 20,
     UPLOAD_BYTES = 256 * 1024, /* for each large one: two chunks, a buffer, what is left free */
@@ -420,6 +421,7 @@ static void init_gateway(struct daemon *daemon)
     pthread_mutex_init(&gateway->cache.mutex, NULL);
     gateway->targets = gw_targets_new();
     gateway->metrics = gw_metrics_new();
+    gateway->md5_pool = md5_pool_new(md5_vectors_best(), options->memory / MD5_PART);
     gateway->bucket_configs = gw_bucket_configs_new();
     static const struct catena_access_keys none = {0};
     for (unsigned source = 0; source < GW_KEY_SOURCES; source++) /* until they are known */
@@ -621,6 +623,7 @@ static void stop(struct daemon *daemon)
         gateway_keys_drop(gateway->keys[source]);
     key_ring_free(gateway->ring);
     gw_metrics_free(gateway->metrics);
+    md5_pool_free(gateway->md5_pool);
     gw_audit_close(gateway->audit);
     tls_free(gateway->identity);
     gw_bucket_configs_free(gateway->bucket_configs);

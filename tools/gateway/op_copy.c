@@ -250,7 +250,7 @@ static void copy_bytes(struct copy *copy)
         enum s3_error error = judge_tags(copy, &source->meta);
         if (error == S3_OK) {
             sink_release(&s3->sink); /* of the empty body */
-            sink_begin(&s3->sink, kind_to_compute(copy), false);
+            sink_begin(&s3->sink, s3->gateway->md5_pool, kind_to_compute(copy), false);
             s3->has_sink = true;
             error = encryption_begin(s3, &detail);
         }

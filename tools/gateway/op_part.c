@@ -66,7 +66,7 @@ enum s3_error part_begin(struct s3 *s3, const char **ret_detail, enum catena_sta
         sink_release(&s3->sink);
         if (kind == GW_CHECKSUM_NONE)
             kind = wanted != GW_CHECKSUM_NONE ? wanted : GW_CHECKSUM_USUAL;
-        sink_begin(&s3->sink, kind, s3->body.has_sha256);
+        sink_begin(&s3->sink, s3->gateway->md5_pool, kind, s3->body.has_sha256);
         sink_be_part(&s3->sink, s3->upload, s3->part_number);
         s3->has_sink = true;
         error = encryption_begin_part(s3, &meta, ret_detail);

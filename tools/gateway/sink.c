@@ -15,10 +15,11 @@ struct sealing {
     struct sealed sealed;
 };
 
-void sink_begin(struct sink *sink, enum gw_checksum_kind kind, bool with_sha256)
+void sink_begin(struct sink *sink, struct md5_pool *md5_pool, enum gw_checksum_kind kind,
+                bool with_sha256)
 {
     *sink = (struct sink){.checksum_kind = kind};
-    sink->md5 = gw_checksum_new(GW_CHECKSUM_MD5);
+    sink->md5 = md5_stream_new(md5_pool);
     if (with_sha256)
         sink->sha256 = gw_checksum_new(GW_CHECKSUM_SHA256);
     if (kind != GW_CHECKSUM_NONE)
@@ -27,7 +28,7 @@ void sink_begin(struct sink *sink, enum gw_checksum_kind kind, bool with_sha256)
 
 static void hash(struct sink *sink, struct slice bytes)
 {
-    gw_checksum_update(sink->md5, bytes);
+    md5_stream_update(sink->md5, bytes);
     if (sink->sha256 != NULL)
         gw_checksum_update(sink->sha256, bytes);
     if (sink->checksum != NULL)
@@ -152,7 +153,7 @@ void sink_tell_sealed(const struct sink *sink, struct gw_meta *meta)
 
 void sink_digest(struct sink *sink)
 {
-    (void)gw_checksum_final(sink->md5, sink->md5_value);
+    md5_stream_final(sink->md5, sink->md5_value);
     gw_hex_encode(sink->md5_value, 16, sink->md5_hex);
 }
 
@@ -228,7 +229,7 @@ enum catena_status sink_commit_part(struct sink *sink, struct catena_client *cli
 void sink_release(struct sink *sink)
 {
     catena_put_stream_abort(sink->stream);
-    gw_checksum_free(sink->md5);
+    md5_stream_free(sink->md5);
     gw_checksum_free(sink->sha256);
     gw_checksum_free(sink->checksum);
     free(sink->small);

@@ -6,7 +6,8 @@
 
 struct write_conditions;
 
-void sink_begin(struct sink *sink, enum gw_checksum_kind kind, bool with_sha256);
+void sink_begin(struct sink *sink, struct md5_pool *md5_pool, enum gw_checksum_kind kind,
+                bool with_sha256);
 enum catena_status sink_write(struct sink *sink, struct catena_client *client, const char *bucket,
                               const void *key, size_t key_length, struct slice bytes);
 /* Ends the digests. */

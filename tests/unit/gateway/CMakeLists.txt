@@ -12,6 +12,9 @@ if(TARGET catena_gateway_s3)
   foreach(name gw_audit gw_bucket_config gw_keys gw_log gw_metrics gw_signing_keys)
     catena_unit_test(${name} LIBS catena_gateway_tables)
   endforeach()
+  set(area_label threaded)
+  catena_unit_test(gw_md5 LIBS catena_gateway_md5)
+  unset(area_label)
   # The client library is in the test.
   catena_unit_test(gw_conditional LIBS catena_gateway_tables SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/conditional.c ${CMAKE_SOURCE_DIR}/tools/gateway/version.c)
   catena_unit_test(gw_bucket_terms LIBS catena_gateway_tables
