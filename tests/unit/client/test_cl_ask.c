@@ -164,6 +164,43 @@ START_TEST(halves_of_a_chain_are_found)
 }
 END_TEST
 
+static void refuse_chunk_everywhere(struct bench *b, uint32_t chain)
+{
+    for (int i = 0; i < 3; i++) {
+        bench_advance(b, 20000);
+        struct bench_sent *get = expect_sent(b, WIRE_CHUNK_GET);
+        ck_assert_uint_eq(get->message.u.chunk_get.chain, chain);
+        answer_refused(b, get, ERR_NOT_FOUND, NULL);
+    }
+    expect_not_done(b, 1);
+}
+
+START_TEST(a_chunk_is_found_in_a_half_that_no_master_told_of)
+{
+    struct bench *b = bench_new();
+    struct wire_member members[3];
+    bench_submit(b, (struct cl_submit){
+                        .kind = CL_OP_CHUNK, .op = 1, .chain = 0, .upload.low = 5, .size = 4});
+    refuse_chunk_everywhere(b, 0);
+    struct wire_row row = bench_row(members, 0, NEWER, 0, 3);
+    row.splits = 1;
+    const struct wire_refused refused = {.rows = &row,
+                                         .rows_count = 1,
+                                         .chain_count = BENCH_CHAINS + 1,
+                                         .chains_founded = BENCH_CHAINS};
+    refuse_with(b, expect_question(b, 0), &refused);
+    refuse_chunk_everywhere(b, 0);
+    while (count_sent(b, WIRE_GET) > 0)
+        (void)expect_sent(b, WIRE_GET);
+    bench_advance(b, ASKED_US);
+    row.chain = BENCH_CHAINS;
+    answer_refused(b, expect_question(b, BENCH_CHAINS), ERR_WRONG_EPOCH, &row);
+    bench_advance(b, 20000);
+    ck_assert_uint_eq(expect_sent(b, WIRE_CHUNK_GET)->message.u.chunk_get.chain, BENCH_CHAINS);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(an_answer_that_takes_long_asks_nobody)
 {
     struct bench *b = bench_new();
@@ -183,6 +220,7 @@ int main(void)
         members_that_the_map_does_not_name_are_found,
         a_node_that_moved_is_found_where_it_is,
         halves_of_a_chain_are_found,
+        a_chunk_is_found_in_a_half_that_no_master_told_of,
         an_answer_that_takes_long_asks_nobody,
     };
     return bench_run("cl_ask", tests, ARRAY_COUNT(tests));
