@@ -38,9 +38,9 @@ USUAL = "put,get,put-large,get-large"
 COPYING = {0, 1, 17, 18, 19, 20, 44, 45, 46, 47, 295, 296, 327, 328}
 NAMES = {0: "read", 1: "write", 7: "poll", 8: "lseek", 10: "mprotect", 11: "munmap", 12: "brk", 17: "pread",
          18: "pwrite", 19: "readv", 20: "writev", 28: "madvise", 44: "sendto", 45: "recvfrom", 46: "sendmsg",
-         47: "recvmsg", 74: "fsync", 75: "fdatasync", 137: "statfs", 202: "futex", 230: "nanosleep", 232: "epoll_wait",
-         233: "epoll_ctl", 277: "sync_file_range", 281: "epoll_pwait", 295: "preadv", 296: "pwritev",
-         441: "epoll_pwait2"}
+         47: "recvmsg", 74: "fsync", 75: "fdatasync", 89: "readlink", 137: "statfs", 202: "futex", 230: "nanosleep",
+         232: "epoll_wait", 233: "epoll_ctl", 277: "sync_file_range", 281: "epoll_pwait", 295: "preadv", 296: "pwritev",
+         318: "getrandom", 327: "preadv2", 437: "openat2", 441: "epoll_pwait2"}
 EVENT = re.compile(r"^\s*(\d+)/(\d+)\s+(\S+): (.*)$")
 
 
