@@ -69,7 +69,8 @@ static struct {
     struct prng prng;
     bool is_running;
     bool is_made;
-    bool is_on; /* surely: no update makes a null version */
+    bool is_on;                /* surely: no update makes a null version */
+    bool has_stray_suspension; /* without an answer: it may arrive behind any later request */
     uint32_t toggles;
     uint32_t suspensions;
     uint32_t under_way;
@@ -695,10 +696,12 @@ static void setup_done(void *context, const struct cl_effect *effect)
     all.under_way--;
     world_trace(all.world, "versions: %s %s",
                 job->submit.kind == CL_OP_ADMIN ? "versioning" : "bucket", err_name(err));
-    if (job->submit.kind == CL_OP_ADMIN)
-        all.is_on = err == ERR_OK && job->submit.a == WIRE_VERSIONING_ON;
-    else if (err == ERR_OK || err == ERR_BUCKET_EXISTS)
-        all.is_made = true;
+    if (job->submit.kind != CL_OP_ADMIN)
+        all.is_made = err == ERR_OK || err == ERR_BUCKET_EXISTS;
+    else if (job->submit.a == WIRE_VERSIONING_ON)
+        all.is_on = err == ERR_OK && !all.has_stray_suspension;
+    else if (err == ERR_OUTCOME_UNKNOWN)
+        all.has_stray_suspension = true;
     world_plan(all.world, draw(1000, TOGGLE_MAX_US), setup, job, 0);
 }
 
