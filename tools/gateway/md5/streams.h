@@ -17,7 +17,7 @@ enum {
     MD5_SHORT_BYTES = 128 * 1024,
     MD5_PIECE_BYTES = 64 * 1024,   /* backlogs consist of these */
     MD5_BACKLOG_PIECES = 32,       /* of one stream: its end has to wait for them */
-    MD5_POOL_BYTES_MAX = 10 << 20, /* more would fill no more lanes */
+    MD5_POOL_BYTES_MAX = 10 << 20, /* 1 MiB for each lane, and pieces being filled */
 };
 
 struct md5_pool;
