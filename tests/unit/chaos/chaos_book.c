@@ -111,6 +111,17 @@ START_TEST(two_creators_are_one_too_many)
     expect(JUDGED_WINNERS);
 }
 
+START_TEST(a_loss_is_not_hidden_by_the_second_creator_that_it_lets_in)
+{
+    struct record first = put(1, 1, 10);
+    struct record second = put(2, 2, 11);
+    first.condition = second.condition = WIRE_CONDITION_ABSENT;
+    add(first);
+    add(second);
+    add(get(0, 0, 30));
+    expect(JUDGED_MISSING);
+}
+
 START_TEST(two_versions_of_one_value_are_two_executions)
 {
     add(put(1, 1, 10));
@@ -265,6 +276,7 @@ int main(void)
     tcase_add_test(tcase, what_failed_may_not_show);
     tcase_add_test(tcase, what_was_lost_may_show_or_not);
     tcase_add_test(tcase, two_creators_are_one_too_many);
+    tcase_add_test(tcase, a_loss_is_not_hidden_by_the_second_creator_that_it_lets_in);
     tcase_add_test(tcase, two_versions_of_one_value_are_two_executions);
     tcase_add_test(tcase, unknown_bytes_are_told);
     tcase_add_test(tcase, a_version_known_from_a_refusal_may_be_replaced);

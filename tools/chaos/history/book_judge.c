@@ -73,11 +73,45 @@ static struct origin version_of(const void *context, uint32_t value)
     return witness == NULL ? (struct origin){0, 0} : witness->version;
 }
 
+/* Of a key that nobody deletes. */
+static enum judgement judge_presence(const struct page *page, const struct record *first,
+                                     struct text *why)
+{
+    for (uint32_t i = 0; i < page->count; i++) {
+        const struct record *record = &page->records[i];
+        if (record->outcome == RECORD_DONE && record->kind == LINEAR_READ && record->value == 0 &&
+            record->call_us > first->return_us) {
+            text_append(why, "%s: value %u was acknowledged, and worker %u found nothing later",
+                        page->name, first->value, record->worker);
+            return JUDGED_MISSING;
+        }
+    }
+    return JUDGED_GOOD;
+}
+
+/* Of a key that nobody deletes. */
+static enum judgement judge_creators(const struct page *page, struct text *why)
+{
+    const struct record *creator = NULL;
+    for (uint32_t i = 0; i < page->count; i++) {
+        const struct record *record = &page->records[i];
+        if (record->outcome != RECORD_DONE || record->kind != LINEAR_PUT ||
+            record->condition != WIRE_CONDITION_ABSENT)
+            continue;
+        if (creator != NULL) {
+            text_append(why, "%s: workers %u and %u both created it", page->name, creator->worker,
+                        record->worker);
+            return JUDGED_WINNERS;
+        }
+        creator = record;
+    }
+    return JUDGED_GOOD;
+}
+
 /* What can be said without a search, in plainer words than "not linearizable". */
 static enum judgement judge_plainly(const struct page *page, struct text *why)
 {
     const struct record *first = NULL; /* the earliest acknowledged put */
-    const struct record *creator = NULL;
     bool is_deleted = false;
     for (uint32_t i = 0; i < page->count; i++) {
         const struct record *record = &page->records[i];
@@ -92,26 +126,12 @@ static enum judgement judge_plainly(const struct page *page, struct text *why)
             (first == NULL || record->return_us < first->return_us))
             first = record;
     }
-    for (uint32_t i = 0; i < page->count && !is_deleted; i++) {
-        const struct record *record = &page->records[i];
-        if (record->outcome != RECORD_DONE)
-            continue;
-        if (record->kind == LINEAR_READ && record->value == 0 && first != NULL &&
-            record->call_us > first->return_us) {
-            text_append(why, "%s: value %u was acknowledged, and worker %u found nothing later",
-                        page->name, first->value, record->worker);
-            return JUDGED_MISSING;
-        }
-        if (record->kind == LINEAR_PUT && record->condition == WIRE_CONDITION_ABSENT) {
-            if (creator != NULL) {
-                text_append(why, "%s: workers %u and %u both created it", page->name,
-                            creator->worker, record->worker);
-                return JUDGED_WINNERS;
-            }
-            creator = record;
-        }
-    }
-    return JUDGED_GOOD;
+    if (is_deleted || first == NULL)
+        return JUDGED_GOOD;
+    /* A key has one verdict, and a lost value lets a second creator in: whichever showed first, the
+     * loss is told, or the report would say that nothing acknowledged is missing. */
+    enum judgement judgement = judge_presence(page, first, why);
+    return judgement == JUDGED_GOOD ? judge_creators(page, why) : judgement;
 }
 
 /* A value is there once, so only one can replace it. */
