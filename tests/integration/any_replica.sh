@@ -48,7 +48,7 @@ say "all nodes read one key"
 "$bin/catena-chaos" load --masters "$CATENA_MASTERS" --history "$work/history" --seconds 6 >"$work/load" 2>&1 &
 load=$!
 for value in off on off on; do
-    read -rt 0.5 <> <(:) || true # so long the clients go on
+    sleep 0.5 # so long the clients go on
     rows_say "$value" || complain "set any-replica $value"
 done
 kill_9 "node-$("$catena" status --json | jq -r '.chains[0].members[0].node')"

@@ -24,6 +24,7 @@ noticed() {
     broken=$(sed -En '/^promise /,/^$/s/ +[1-9][0-9]*$//p' "$work/out" | grep -Em1 -- "$promise")
 }
 
+grep -v '^#\|^$' "$table" | grep -E -- "${2:-.}" >"$work/rows"
 while read -r faults planted promise arguments; do
     began=$SECONDS
     for seed in $(seq "${CHAOS_TRIES:-5}") none; do
@@ -35,7 +36,7 @@ while read -r faults planted promise arguments; do
     else
         echo "| $faults | $planted | $broken | $seed | $((SECONDS - began)) |"
     fi
-done < <(grep -v '^#\|^$' "$table" | grep -E -- "${2:-.}")
+done <"$work/rows"
 
 for nemesis in $("$bin/catena-chaos" list | sed '/^$/,$d; s/ .*//'); do
     grep -E "^${nemesis}[ ,]" "$table" >/dev/null || { echo "FAILED: $table has no line for $nemesis" && bad=1; }

@@ -50,8 +50,10 @@ for pid in "${writers[@]}"; do ends 0 "$pid"; done
 say "tail, beside tail(1)"
 ok put ragged logs/ragged
 for option in -n0 -n2 -n99999 -n+3 -c3 -c+9; do
-    "$catena" tail $option logs/dir/a | cmp - <(tail $option whole) || complain "tail $option"
-    "$catena" tail $option logs/ragged | cmp - <(tail $option ragged) || complain "tail $option without a last newline"
+    tail $option whole >whole.end
+    tail $option ragged >ragged.end
+    "$catena" tail $option logs/dir/a | cmp - whole.end || complain "tail $option"
+    "$catena" tail $option logs/ragged | cmp - ragged.end || complain "tail $option without a last newline"
 done
 refused 3 'no such key' "$catena" tail logs/live
 "$catena" tail -f -s 50ms logs/live >followed 2>remarks &

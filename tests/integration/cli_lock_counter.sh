@@ -78,7 +78,8 @@ if [ -n "$unfenced" ]; then
     ! seq 0 $puts | cmp -s - values || complain "exact without tokens: the pauses prove nothing"
 else
     seq 0 $puts | cmp -s - values || complain "the counter is not exact"
-    [ -z "$(sort raised | comm -23 - <(sort values))" ] || complain "an acknowledged put is missing"
+    sort values >values.sorted
+    [ -z "$(sort raised | comm -23 - values.sorted)" ] || complain "an acknowledged put is missing"
     [ -s refused ] || complain "no late put was tried"
 fi
 all_alive

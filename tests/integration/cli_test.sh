@@ -234,7 +234,7 @@ expect 0 put "$work/large" first/large
 expect 0 get first/large "$work/large.back"
 cmp -s "$work/large" "$work/large.back" || complain "large came back changed"
 expect 0 get first/large - --offset 1048570 --length 20
-cmp -s <(tail -c +1048571 "$work/large" | head -c 20) "$work/out" || complain "a range over a chunk's end is wrong"
+head -c 1048590 "$work/large" | tail -c 20 | cmp -s - "$work/out" || complain "a range over a chunk's end is wrong"
 
 section "conditions"
 expect 4 put "$work/hello" first/hello --if-none-match '*'

@@ -103,7 +103,7 @@ serve() {
         set -m
         { ulimit -n "$files" 2>/dev/null || ulimit -n "$(ulimit -Hn)"; while :; do
             on "$host" $start
-            read -rt "$delay" <> <(:)
+            sleep "$delay"
         done; } >>"$work/$name-$host.log" 2>&1 </dev/null &
         echo $! >"$work/$name-$host.pid"
     )

@@ -94,7 +94,7 @@ is_empty() {
     grep -qE '^(uploads 0 chunks 0 multi 0 purge 0 objects 0 ){3}$' "$work/rows" && return 0
     for id in 1 2 3; do start_node "$id" "${options[@]}"; done
     healthy
-    read -rt 2 <> <(:) || true # what is due is purged by a running node only
+    sleep 2 # what is due is purged by a running node only
     return 1
 }
 until_true 60 "the stores are empty" is_empty

@@ -34,11 +34,12 @@ CATENA_MASTERS=$(jq -r .masters "$work/cluster/cluster.json")
 export CATENA_MASTERS
 export AWS_ACCESS_KEY_ID=AKIATEST AWS_SECRET_ACCESS_KEY=secret-of-the-test AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1
 (umask 077 && echo "key $AWS_ACCESS_KEY_ID $AWS_SECRET_ACCESS_KEY *:owner" >"$work/keys")
+echo "subjectAltName=IP:127.0.0.1,DNS:localhost" >"$work/tls.names"
 # An authority, and a certificate of it: some clients take none that is both.
 openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj "/CN=Authority of the test" -keyout "$work/ca.key" -out "$work/ca.crt" >/dev/null 2>&1 &&
     openssl req -newkey rsa:2048 -nodes -subj /CN=localhost -keyout "$work/tls.key" -out "$work/tls.csr" >/dev/null 2>&1 &&
     openssl x509 -req -in "$work/tls.csr" -CA "$work/ca.crt" -CAkey "$work/ca.key" -CAcreateserial -days 2 -out "$work/tls.crt" \
-        -extfile <(echo "subjectAltName=IP:127.0.0.1,DNS:localhost") >/dev/null 2>&1 || die "openssl makes no certificate"
+        -extfile "$work/tls.names" >/dev/null 2>&1 || die "openssl makes no certificate"
 
 declare -A endpoint
 start() { # TRANSPORT OPTION...

@@ -25,12 +25,12 @@ node_of() { # OBJECT ROLE
     "$catena" locate "rot/in/$1" --json | jq ".members[] | select(.role == \"$2\").node"
 }
 rot() { # NODE OBJECT SUFFIX: wherever a file of that kind has the object's first bytes
-    local hit found=0
+    local file offset
+    grep -robUaF --include="*.$3" -- "$2-" "$work/node-$1/store" >"$work/hits"
+    [ -s "$work/hits" ] || die "no $3 file of node $1 has $2"
     while IFS=: read -r file offset _; do
         printf 'XX' | dd of="$file" bs=1 seek="$((offset + 100))" conv=notrunc status=none
-        found=1
-    done < <(grep -robUaF --include="*.$3" -- "$2-" "$work/node-$1/store")
-    [ "$found" -eq 1 ] || die "no $3 file of node $1 has $2"
+    done <"$work/hits"
 }
 scrub() { # STATUS ARGUMENT...
     local wanted=$1 status=0

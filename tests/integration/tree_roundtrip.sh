@@ -49,6 +49,11 @@ for parent, _, names in os.walk(sys.argv[1]):
 END
 }
 
+same_attributes() { # DIRECTORY DIRECTORY
+    attributes_of "$1" >"$work/wanted"
+    attributes_of "$2" | diff "$work/wanted" -
+}
+
 attributes_come_along() {
     local gateway object
     mkdir -p "$work/site/sub"
@@ -82,10 +87,10 @@ print(next(p["address"] for p in json.load(open(sys.argv[1]))["processes"] if p[
     "$catena" rm tree/site/alone
     "$catena" cp -r //tree/site "$work/site.out"
     diff -r "$work/site" "$work/site.out"
-    diff <(attributes_of "$work/site") <(attributes_of "$work/site.out")
+    same_attributes "$work/site" "$work/site.out"
     "$catena" cp //tree/site/index.html "$work/site.out/sub/large"
-    diff <(attributes_of "$work/site" | grep index | cut -d' ' -f2-) \
-        <(attributes_of "$work/site.out" | grep large | cut -d' ' -f2-)
+    attributes_of "$work/site" | grep index | cut -d' ' -f2- >"$work/wanted"
+    attributes_of "$work/site.out" | grep large | cut -d' ' -f2- | diff "$work/wanted" -
     echo "attributes: content type, metadata and tags are equal"
 }
 
@@ -123,10 +128,11 @@ object_beside_directory() {
         [ "$(cat "$work/nest/dir/.catena-object")" = dir ]
         "$catena" cp -r "$work/nest" "//tree/$times"
         "$catena" cp -r --sidecar "$work/nest.sidecar" "//tree/$times.sidecar"
-        diff <("$catena" ls -r tree/nest/ | cut -d/ -f2-) <("$catena" ls -r "tree/$times/" | cut -d/ -f2-)
+        "$catena" ls -r tree/nest/ | cut -d/ -f2- >"$work/wanted"
+        "$catena" ls -r "tree/$times/" | cut -d/ -f2- | diff "$work/wanted" -
         "$catena" cp -r "//tree/$times.sidecar" "$work/nest.$times"
         diff -r "$work/nest" "$work/nest.$times"
-        diff <(attributes_of "$work/nest") <(attributes_of "$work/nest.$times")
+        same_attributes "$work/nest" "$work/nest.$times"
     done
     echo "an object beside a directory of its name: both are kept"
 }

@@ -67,11 +67,13 @@ sort -r "$work"/acknowledged.* >"$work/wanted"
 "$catena" ls -r --versions --json keep/hot >"$work/listed.json" || die "ls --versions"
 jq -r '.items[].id' "$work/listed.json" >"$work/listed"
 [ "$(sort -ru "$work/listed" | cmp - "$work/listed" 2>&1)" = "" ] || complain "versions are not listed once and in their order"
-missing=$(cut -d ' ' -f 1 "$work/wanted" | sort | comm -23 - <(sort "$work/listed") | wc -l)
+sort "$work/listed" >"$work/listed.sorted"
+missing=$(cut -d ' ' -f 1 "$work/wanted" | sort | comm -23 - "$work/listed.sorted" | wc -l)
 [ "$missing" -eq 0 ] || complain "$missing acknowledged versions are missing"
+shuf -n 20 "$work/wanted" >"$work/some"
 while read -r id value; do
     [ "$("$catena" get --version "$id" keep/hot -)" = "$value" ] || complain "version $id is not $value"
-done < <(shuf -n 20 "$work/wanted")
+done <"$work/some"
 say "$(wc -l <"$work/wanted") versions were acknowledged, $(wc -l <"$work/listed") are there"
 
 "$catena" rm --versions keep/hot >/dev/null || complain "rm --versions"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# No source file is longer than 800 lines, none sounds unfinished, each header has the guard of its path.
+# No source file is longer than 800 lines, none sounds unfinished, each header has the guard of its path, and no
+# script that may keep a process in the background substitutes another.
 set -u
 . tests/style/sources.sh
 bad=0
@@ -26,5 +27,12 @@ while read -r file; do
     grep -qE "^#define CATENA_([A-Z0-9_]*_)?$name\$" "$file" || [ "$file" = client/include/catena.h ] ||
         complain "$file: the include guard should be CATENA_..._$name"
 done < <(sources '*.h')
+
+# Bash 5.2 can reap the child of <(...) before it has noted it, and then takes it for running. When process ids have gone
+# round and a command gets the same one, the script waits for that command as long as any other child lives.
+while read -r line; do
+    complain "$line: process substitution can hang bash for good; use a pipe or a file"
+done < <({ sources '*.sh' && grep -rIl '^#!.*bash' tools tests; } | grep -E '^(tools|tests/(integration|lib))/' |
+    sort -u | xargs -r grep -nHE '(^|[ =])[<>]\(' | cut -c1-120)
 
 exit $bad

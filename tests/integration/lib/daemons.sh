@@ -43,7 +43,7 @@ until_true() {
     shift 2
     until "$@" >/dev/null 2>&1; do
         [ "$SECONDS" -lt "$deadline" ] || die "not in time: $what"
-        read -rt 0.05 <> <(:) || true
+        sleep 0.05
     done
 }
 

@@ -24,7 +24,7 @@ metadata() {
 }
 range() {
     api get-object --key meta --range bytes=10-99 "$w/range" &&
-        cmp "$w/range" <(tail -c +11 "$S3_DATA/small" | head -c 90)
+        same_range small "$w/range"
 }
 copy() {
     s3 cp --only-show-errors "s3://$b/meta" "s3://$b/copied" && s3 cp --only-show-errors "s3://$b/copied" "$w/copied" && same small "$w/copied"

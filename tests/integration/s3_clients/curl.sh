@@ -10,7 +10,7 @@ sigv4() {
 }
 put() { sigv4 -T "$S3_DATA/small" "$S3_ENDPOINT/$S3_BUCKET/small"; }
 get() { sigv4 -o "$w/small" "$S3_ENDPOINT/$S3_BUCKET/small" && same small "$w/small"; }
-range() { sigv4 -r 10-99 -o "$w/range" "$S3_ENDPOINT/$S3_BUCKET/small" && cmp "$w/range" <(tail -c +11 "$S3_DATA/small" | head -c 90); }
+range() { sigv4 -r 10-99 -o "$w/range" "$S3_ENDPOINT/$S3_BUCKET/small" && same_range small "$w/range"; }
 presigned_put() { fetch -T "$S3_DATA/large" "$(signed PUT "a b+é")"; }
 presigned_get() { fetch -o "$w/large" "$(signed GET "a b+é")" && same large "$w/large"; }
 http_chunks() {
@@ -23,7 +23,7 @@ form_upload() {
     local policy signature date scope form
     date=$(date -u +%Y%m%dT%H%M%SZ)
     scope=$AWS_ACCESS_KEY_ID/${date%T*}/$AWS_REGION/s3/aws4_request
-    read -r policy signature < <("$here/form_policy.py" "$date" "$S3_BUCKET" form/)
+    read -r policy signature <<<"$("$here/form_policy.py" "$date" "$S3_BUCKET" form/)"
     form=(-F "key=form/\${filename}" -F "policy=$policy" -F x-amz-algorithm=AWS4-HMAC-SHA256 -F "x-amz-credential=$scope" -F "x-amz-date=$date"
         -F "x-amz-signature=$signature" -F success_action_status=201)
     fetch "${form[@]}" -F "file=@$S3_DATA/small" "$S3_ENDPOINT/$S3_BUCKET" | grep '<Key>form/small</Key>' &&

@@ -30,6 +30,7 @@ op() {
 }
 
 same() { cmp "$S3_DATA/$1" "$2"; }
+same_range() { head -c 100 "$S3_DATA/$1" | tail -c 90 | cmp - "$2"; } # its bytes 10 to 99
 # signed METHOD KEY: a presigned URL of our own making.
 signed() {
     PYTHONPATH=$here/.. python3 -c 'import os, sys

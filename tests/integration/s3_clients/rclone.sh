@@ -32,7 +32,7 @@ multipart() {
 }
 copy() { rc copyto "$at/tree/one" "$at/copied" && [ "$(rc cat "$at/copied")" = "$(cat "$tree/one")" ]; }
 multipart_copy() { rc copyto --s3-copy-cutoff 5M "$at/large" "$at/large-2" && rc cat "$at/large-2" | cmp - "$S3_DATA/large"; }
-range() { rc cat --offset 10 --count 90 "$at/large" | cmp - <(tail -c +11 "$S3_DATA/large" | head -c 90); }
+range() { rc cat --offset 10 --count 90 "$at/large" >"$w/range" && same_range large "$w/range"; }
 list() { [ "$(rc lsf -R --files-only "$at/tree" | sort)" = "$(cd "$tree" && find . -type f -printf '%P\n' | sort)" ]; }
 presigned_get() { fetch -o "$w/linked" "$(rc link --expire 1m "$at/copied")" && cmp "$w/linked" "$tree/one"; }
 delete() { rc deletefile "$at/copied" && [ -z "$(rc lsf "$at/copied")" ]; }
