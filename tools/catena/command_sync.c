@@ -83,6 +83,7 @@ static enum cli_exit run(struct cli *cli)
     name_make_directory(&name, &key);
     exit = is_down ? copy_down(cli, &name, to, false, &sync, &unseal)
                    : sync_up(cli, from, &name, &sync);
+    sync_release(&sync);
     free(key);
     return exit;
 }

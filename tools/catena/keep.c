@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -42,7 +43,7 @@ static void note_lost(struct keep *keep, const char *path, int why)
 {
     (void)pthread_mutex_lock(&keep->mutex);
     if (keep->lost++ == 0)
-        keep->first = cli_format("%s: %s", path, strerror(why));
+        (void)snprintf(keep->first, sizeof keep->first, "%s: %s", path, strerror(why));
     (void)pthread_mutex_unlock(&keep->mutex);
 }
 

@@ -6,6 +6,7 @@
 #ifndef CATENA_TOOLS_CATENA_KEEP_H
 #define CATENA_TOOLS_CATENA_KEEP_H
 
+#include <linux/limits.h>
 #include <pthread.h>
 
 #include "tools/catena/cli.h"
@@ -15,9 +16,9 @@
 
 struct keep {
     bool is_sidecar;
-    pthread_mutex_t mutex; /* guards what follows */
-    uint64_t lost;         /* files that did not take everything */
-    char *first;           /* the first of them, and why */
+    pthread_mutex_t mutex;      /* guards what follows */
+    uint64_t lost;              /* files that did not take everything */
+    char first[PATH_MAX + 100]; /* the first of them, and why */
 };
 
 void keep_init(struct keep *keep, bool is_sidecar);

@@ -36,6 +36,13 @@ enum catena_status sync_begin(struct sync *sync, struct cli *cli, const struct n
     return walk_keys_with_meta(cli, name, sync_add, sync);
 }
 
+void sync_release(struct sync *sync)
+{
+    for (size_t i = 0; i < sync->count; i++)
+        free(sync->objects[i].key);
+    free(sync->objects);
+}
+
 /* Where the keys begin that are not before this one: they come in the order of their bytes. */
 static size_t first_from(const struct sync *sync, const char *key)
 {

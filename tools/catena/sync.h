@@ -29,6 +29,8 @@ struct sync {
 
 /* Reads what is below name. */
 enum catena_status sync_begin(struct sync *sync, struct cli *cli, const struct name *name);
+/* Also of one that is all zeros. */
+void sync_release(struct sync *sync);
 /* One of them with its metadata, in the order of their keys; context: the sync. Returns true. */
 bool sync_add(void *context, const struct catena_list_item *item);
 /* What is here under the key is not copied, such as a link to a directory: neither its object nor

@@ -1,6 +1,5 @@
 #include "tools/catena/sync.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/base/suite.h"
@@ -9,13 +8,6 @@ static void add(struct sync *sync, const char *key, size_t length)
 {
     const struct catena_list_item item = {.key = (char *)(uintptr_t)key, .key_length = length};
     ck_assert(sync_add(sync, &item));
-}
-
-static void release(struct sync *sync)
-{
-    for (size_t i = 0; i < sync->count; i++)
-        free(sync->objects[i].key);
-    free(sync->objects);
 }
 
 START_TEST(what_is_no_file_keeps_its_object_and_those_below)
@@ -34,7 +26,7 @@ START_TEST(what_is_no_file_keeps_its_object_and_those_below)
     sync_keep(&sync, "none");
     for (size_t i = 0; i < sync.count; i++)
         ck_assert_msg(sync.objects[i].is_wanted == objects[i].stays, "%s", objects[i].key);
-    release(&sync);
+    sync_release(&sync);
 }
 END_TEST
 
@@ -46,7 +38,7 @@ START_TEST(key_with_a_zero_byte_is_nobodys)
     ck_assert(sync_has_directory(&sync, "a"));
     for (size_t i = 0; i < sync.count; i++)
         ck_assert(sync.objects[i].is_wanted);
-    release(&sync);
+    sync_release(&sync);
 }
 END_TEST
 
@@ -65,7 +57,7 @@ START_TEST(objects_that_cannot_be_files_are_not_removed)
     add(&sync, long_name, strlen(long_name));
     add(&sync, "top/a/", 6);
     ck_assert_uint_eq(sync.count, 2);
-    release(&sync);
+    sync_release(&sync);
 }
 END_TEST
 
