@@ -19,6 +19,19 @@ def check(what, is_good, detail=""):
         print(f"FAILED: {what} {detail}", file=sys.stderr)
 
 
+def is_sanitized(pid):
+    """Then most of its resident memory is the address sanitizer's, which holds back what was freed."""
+    with open(f"/proc/{pid}/maps", "rb") as maps:
+        return b"/libasan.so" in maps.read()
+
+
+def check_memory(pid, what, is_good, detail):
+    if is_sanitized(pid):
+        print(f"not judged under the address sanitizer: {what}, {detail}")
+    else:
+        check(what, is_good, detail)
+
+
 def expect(what, answer, status, code=None):
     check(what, answer.status == status and (code is None or answer.code() == code),
           f"status {answer.status} {answer.code()} instead of {status} {code or ''}")

@@ -9,7 +9,7 @@ import socket
 import sys
 import urllib.parse
 
-from s3_harness import SECRET, TRUSTING, check, finish
+from s3_harness import SECRET, TRUSTING, check, check_memory, finish
 from s3_signer import Client
 
 AT_ONCE = 50
@@ -62,9 +62,9 @@ while len(connections) < count:
 after = rss()
 check("every connection served a request", good == count, f"{good} of {count}")
 if url.scheme == "http":
-    check("in bounded memory", after < 100 << 20, f"{after >> 20} MiB")
+    check_memory(pid, "in bounded memory", after < 100 << 20, f"{after >> 20} MiB")
 else:
-    check("in bounded memory", after - before < count * 20 * 1024, f"{(after - before) // count} bytes each")
+    check_memory(pid, "in bounded memory", after - before < count * 20 * 1024, f"{(after - before) // count} bytes each")
 for connection in connections[:: max(1, count // 100)]:
     connection.sendall(request)
     check("they are still there", answer(connection))

@@ -7,7 +7,7 @@ import sys
 import time
 import urllib.parse
 
-from s3_harness import SECRET, check, expect, finish, section
+from s3_harness import SECRET, check, check_memory, expect, finish, section
 from s3_signer import Client
 
 MOST, MORE = 64, 100
@@ -47,6 +47,6 @@ check("there is room for some", 0 < good <= MOST, answers)
 check("the others are told to come again", answers.count(b"503") > 0, answers)
 # Those that stall while others want their places give them up.
 check("and nothing else", set(answers) <= {b"200", b"400", b"503"}, answers)
-check("in bounded memory", gauge("VmHWM") < 64, f"{gauge('VmHWM')} MiB")
+check_memory(sys.argv[2], "in bounded memory", gauge("VmHWM") < 64, f"{gauge('VmHWM')} MiB")
 print(f"{good} of {len(answers)} at once have room, with {gauge('VmHWM')} MiB")
 finish()

@@ -14,7 +14,7 @@ import tempfile
 import time
 import urllib.parse
 
-from s3_harness import SECRET, check, expect, finish, section
+from s3_harness import SECRET, check, check_memory, expect, finish, is_sanitized, section
 from s3_signer import Client
 
 url = urllib.parse.urlsplit(sys.argv[1])
@@ -59,7 +59,7 @@ class Others:
         told = ", ".join(f"{method} {medians[method]:.1f} ms (worst {max(those):.0f})" for method, those in times.items())
         print(f"{what}: {len(times['PUT'])} small {told}; {most} MiB", flush=True)
         check("others are served", failures == 0, f"{failures} fail")
-        check("in bounded memory", most < memory, f"{most} MiB")
+        check_memory(pid, "in bounded memory", most < memory, f"{most} MiB")
         return medians
 
 
@@ -167,8 +167,8 @@ for reader in readers:
     reader.close()
 left = max(memory / 4, 64)
 deadline = time.monotonic() + 20
-while rss() > left and time.monotonic() < deadline:
+while rss() > left and not is_sanitized(pid) and time.monotonic() < deadline:
     time.sleep(0.2)
-check("afterwards memory goes back", rss() <= left, f"{rss()} MiB")
+check_memory(pid, "afterwards memory goes back", rss() <= left, f"{rss()} MiB")
 print(f"afterwards: {rss()} MiB")
 finish()
