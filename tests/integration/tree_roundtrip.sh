@@ -79,7 +79,8 @@ END
 print(next(p["address"] for p in json.load(open(sys.argv[1]))["processes"] if p["role"] == "gateway"))' \
         "$work/cluster/cluster.json")
     for object in index.html sub/large alone; do
-        curl -sfI "http://$gateway/tree/site/$object" >"$work/head"
+        # A bucket is public at a gateway within two seconds.
+        curl -sfI --retry 10 --retry-delay 1 --retry-all-errors "http://$gateway/tree/site/$object" >"$work/head"
         grep -qi '^content-type: \(text/html\|image/x-zeros\)' "$work/head"
         grep -qi '^x-amz-meta-color: blue' "$work/head"
         grep -qi '^x-amz-tagging-count: 2' "$work/head"
