@@ -163,7 +163,7 @@ struct catena_op_options {
     uint64_t token_low;
     /* In buckets with versions (catena_bucket_versioning_set). Get, stat, delete, restamp: this
      * version of the object instead of the newest one, as catena_info_id() or a listing names it.
-     */
+     * If it is a delete marker, the info that comes with CATENA_NO_KEY has to be released. */
     struct catena_version id;
     /* Get, stat: if the newest version is a delete marker, the info that comes with CATENA_NO_KEY
      * has its id, and has to be released. */

@@ -173,13 +173,13 @@ static enum catena_status load_object_tags(const struct s3 *s3, const char *buck
     options.id = id;
     enum catena_status status =
         catena_stat(s3->gateway->client, bucket, key.data, key.length, &options, &info);
-    if (status != CATENA_OK)
-        return status == CATENA_NO_KEY || status == CATENA_NO_BUCKET ? CATENA_OK : status;
-    s3_decode_meta(&info, &meta);
-    gw_tags_copy(&meta.tags, ret_tags);
-    gw_meta_release(&meta);
-    catena_info_release(&info);
-    return CATENA_OK;
+    if (status == CATENA_OK) {
+        s3_decode_meta(&info, &meta);
+        gw_tags_copy(&meta.tags, ret_tags);
+        gw_meta_release(&meta);
+    }
+    catena_info_release(&info); /* also that of a delete marker */
+    return status == CATENA_NO_KEY || status == CATENA_NO_BUCKET ? CATENA_OK : status;
 }
 
 /* In a header, a field of a form, or the document of PutObjectTagging. What cannot be read is
