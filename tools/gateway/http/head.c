@@ -208,8 +208,9 @@ static struct gw_header *room_for_headers(const char *bytes, size_t length)
     size_t lines = 1;
     for (const char *at = bytes; lines < GW_HEADERS_MAX; lines++) {
         at = memchr(at, '\n', length - (size_t)(at - bytes));
-        if (at++ == NULL)
+        if (at == NULL)
             break;
+        at++;
     }
     return gw_zalloc(lines * sizeof(struct gw_header));
 }
