@@ -172,7 +172,10 @@ static const char *judge_remove(const struct plan_input *input, const struct pla
     bool is_restart = stands && compare(input->active, input->decided).added > 0;
     if (change.added > 0 || (of_active.added > 0 && !is_restart))
         return "a removal adds nobody (S8)";
-    if (change.removed == 0)
+    /* A decided row that nobody can enter is replaced by the live members. If an operator's restart
+     * named a node outside the chain, that can be all of them. */
+    bool withdraws = input->decided != NULL && !stands;
+    if (change.removed == 0 && !withdraws)
         return "a removal removes somebody";
     if (!change.order_is_kept)
         return "a removal keeps the order (S8)";

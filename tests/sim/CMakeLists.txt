@@ -34,8 +34,10 @@ if(TARGET catena_cm_server AND TARGET catena_cn_core AND TARGET catena_client_co
   set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
   # Worlds in which a resync never began, and a chain halted, after chain-restart-from, and one in which a split copied
   # a corrupt record. They are not among the regressions of main.c, which get no splits or events.
-  # In the last two an old answer extended a leader's lease, and a replica waited too long for its next verification.
-  foreach(seed 7000000631 7000001532 1049904666 4207355572 4207356030)
+  # In 4207355572 and 4207356030 an old answer extended a leader's lease, and a replica waited too long for its
+  # next verification.
+  # In 8100100671 the node of a chain-restart-from dies before its row is active, and the only member comes back.
+  foreach(seed 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671)
     add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
     set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
   endforeach()

@@ -240,6 +240,30 @@ START_TEST(every_input_up_to_four_members_has_a_legal_answer)
 }
 END_TEST
 
+/* chain-restart-from decides a row of any one node, member or not. That node and the members may
+ * die or come back before the row is active. */
+START_TEST(every_input_after_an_operators_restart_has_a_legal_answer)
+{
+    for (uint32_t length = 1, combinations = STATUS_COUNT * STATUS_COUNT; length <= 3; length++) {
+        for (uint32_t statuses = 0; statuses < combinations; statuses++)
+            for (int joiner = JOINER_NONE; joiner <= JOINER_DEAD; joiner++)
+                for (uint32_t chosen = 0; chosen < 2 * FIXTURE_NODES; chosen++) {
+                    uint32_t node = chosen / 2 + 1;
+                    build(length, 3, statuses / STATUS_COUNT, (enum joiner_case)joiner, FREEZE_NO,
+                          3);
+                    if (node > length)
+                        fixture_status(&f, node, (enum fixture_status)(statuses % STATUS_COUNT));
+                    fixture_decide_restart(&f, node);
+                    if (chosen % 2 == 0)
+                        f.decided.members[0] = fixture_member(node);
+                    try_input();
+                    heal_reaches_full_length();
+                }
+        combinations *= STATUS_COUNT;
+    }
+}
+END_TEST
+
 /* A copy from damaged rows is never complete; one from whole rows is. */
 static void take_step_with_rot(void)
 {
@@ -528,6 +552,7 @@ int main(void)
     TCase *tcase = tcase_create("all");
     tcase_set_timeout(tcase, 240);
     tcase_add_test(tcase, every_input_up_to_four_members_has_a_legal_answer);
+    tcase_add_test(tcase, every_input_after_an_operators_restart_has_a_legal_answer);
     tcase_add_test(tcase, damaged_members_leave_only_on_proof);
     tcase_add_test(tcase, a_damaged_disk_starts_a_chain_only_when_no_better_one_can_come);
     tcase_add_test(tcase, equals_start_a_chain_together);
