@@ -89,7 +89,5 @@ if(CATENA_TESTS)
 endif()
 
 foreach(directory base wire placement config_master chainnode client tools tests)
-  if(EXISTS ${CMAKE_SOURCE_DIR}/${directory}/CMakeLists.txt)
-    add_subdirectory(${directory})
-  endif()
+  add_subdirectory(${directory})
 endforeach()

@@ -1,5 +1,2 @@
-foreach(directory core io)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${directory}/CMakeLists.txt)
-    add_subdirectory(${directory})
-  endif()
-endforeach()
+add_subdirectory(core)
+add_subdirectory(io)

@@ -1,7 +1,5 @@
 foreach(directory shared catena bench gateway mount chaos)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${directory}/CMakeLists.txt)
-    add_subdirectory(${directory})
-  endif()
+  add_subdirectory(${directory})
 endforeach()
 
 set(docs ${CMAKE_SOURCE_DIR}/docs)

@@ -1,18 +1,14 @@
 # The driver of the node's core, in two libraries: parts that tests use alone, and the loop with its network.
-if(TARGET catena_store)
-  add_library(catena_node_parts STATIC chunk_reader.c families.c reclaimer.c scrub.c scrub_codec.c settings.c space.c turn.c)
-  target_link_libraries(catena_node_parts PUBLIC catena_store catena_wire Threads::Threads)
-endif()
+add_library(catena_node_parts STATIC chunk_reader.c families.c reclaimer.c scrub.c scrub_codec.c settings.c space.c turn.c)
+target_link_libraries(catena_node_parts PUBLIC catena_store catena_wire Threads::Threads)
 
-if(TARGET catena_node_parts AND TARGET catena_cn_core AND TARGET catena_transport)
-  add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c effects.c figures.c figures_print.c inbound.c keeper.c learn.c loop.c masters.c obituary.c own_disk.c pulse.c rebuild.c rights.c start.c
-                                    scrub_set_aside.c supervisor.c verifier.c)
-  target_link_libraries(catena_node_io PUBLIC catena_node_parts catena_cn_core catena_transport)
+add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c effects.c figures.c figures_print.c inbound.c keeper.c learn.c loop.c masters.c obituary.c own_disk.c pulse.c rebuild.c rights.c start.c
+                                  scrub_set_aside.c supervisor.c verifier.c)
+target_link_libraries(catena_node_io PUBLIC catena_node_parts catena_cn_core catena_transport)
 
-  add_executable(catena-node ../main.c)
-  target_link_libraries(catena-node PRIVATE catena_node_io)
-  install(TARGETS catena-node COMPONENT server)
-  if(CATENA_PLANTED)
-    target_sources(catena-node PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
-  endif()
+add_executable(catena-node ../main.c)
+target_link_libraries(catena-node PRIVATE catena_node_io)
+install(TARGETS catena-node COMPONENT server)
+if(CATENA_PLANTED)
+  target_sources(catena-node PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
 endif()

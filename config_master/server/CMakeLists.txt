@@ -1,5 +1,3 @@
 # The cluster core may not exist yet in a partial tree.
-if(TARGET catena_cm_core)
-  add_library(catena_cm_server STATIC clocks.c identity.c masters.c route.c server.c)
-  target_link_libraries(catena_cm_server PUBLIC catena_raft catena_cm_core)
-endif()
+add_library(catena_cm_server STATIC clocks.c identity.c masters.c route.c server.c)
+target_link_libraries(catena_cm_server PUBLIC catena_raft catena_cm_core)

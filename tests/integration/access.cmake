@@ -1,3 +1,1 @@
-if(TARGET catena AND TARGET catena-gateway)
-  integration_script(s3_access s3_access.sh 200 ${CMAKE_BINARY_DIR}/bin)
-endif()
+integration_script(s3_access s3_access.sh 200 ${CMAKE_BINARY_DIR}/bin)

@@ -1,5 +1,5 @@
 # catena-chaos beyond its short run (docs/chaos.md).
-if(NOT TARGET catena-chaos OR CATENA_SANITIZE)
+if(CATENA_SANITIZE)
   return()
 endif()
 

@@ -1,8 +1,4 @@
 # Full disks beyond full_disk.sh: each kind of object, and a disk that is full to the last byte.
-if(NOT TARGET catena OR NOT TARGET catena-gateway)
-  return()
-endif()
-
 integration_script(full_disk_inline full_disk_recovers.sh 300 ${CMAKE_BINARY_DIR}/bin inline)
 foreach(kind tiny chunked large multipart versions history)
   integration_script(full_disk_${kind} full_disk_recovers.sh 600 long ${CMAKE_BINARY_DIR}/bin ${kind})

@@ -1,3 +1,1 @@
-if(TARGET catena AND TARGET catena-node AND TARGET catena-master)
-  integration_script(disk_not_mounted disk_not_mounted.sh 300 ${CMAKE_BINARY_DIR}/bin)
-endif()
+integration_script(disk_not_mounted disk_not_mounted.sh 300 ${CMAKE_BINARY_DIR}/bin)

@@ -1,3 +1,1 @@
-if(TARGET catena AND TARGET catena-gateway)
-  integration_script(restore_pauses restore_pauses.sh 300 ${CMAKE_BINARY_DIR}/bin)
-endif()
+integration_script(restore_pauses restore_pauses.sh 300 ${CMAKE_BINARY_DIR}/bin)

@@ -12,7 +12,5 @@ add_library(catena_test_files STATIC temp_directory.c)
 target_link_libraries(catena_test_files PUBLIC catena_base)
 
 # Looks into a chain node's store.
-if(TARGET catena_cn_core)
-  add_library(catena_test_census STATIC chunk_census.c content_check.c)
-  target_link_libraries(catena_test_census PUBLIC catena_cn_core catena_base)
-endif()
+add_library(catena_test_census STATIC chunk_census.c content_check.c)
+target_link_libraries(catena_test_census PUBLIC catena_cn_core catena_base)

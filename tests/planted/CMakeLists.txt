@@ -43,7 +43,7 @@ if(CATENA_PLANTED)
     set_tests_properties(planted_chaos_${bug} PROPERTIES LABELS "planted;long" TIMEOUT 900 RUN_SERIAL ON
                          ENVIRONMENT CATENA_PLANTED_BUG=${bug} FIXTURES_REQUIRED planted_chaos)
   endforeach()
-elseif(EXISTS ${CMAKE_SOURCE_DIR}/tests/style/planted.sh)
+else()
   add_test(NAME style_planted COMMAND ${CMAKE_SOURCE_DIR}/tests/style/planted.sh ${CMAKE_BINARY_DIR})
   set_tests_properties(style_planted PROPERTIES LABELS style TIMEOUT 60)
 endif()

@@ -3,48 +3,46 @@ catena_unit_test(sim_check_linear LIBS catena_history)
 catena_unit_test(sim_check_others LIBS catena_history)
 
 # Whole clusters in one thread. Needs every core.
-if(TARGET catena_cm_server AND TARGET catena_cn_core AND TARGET catena_client_core AND TARGET catena_test_lib)
-  add_library(catena_sim_world STATIC
-              check_agree.c check_changes.c check_heal.c check_history.c check_replicas.c disk.c
-              event_corruption.c event_faults.c event_recreate.c event_restart_from.c event_restore.c event_upgrade.c events.c
-              fault_chores.c fault_deaths.c fault_disks.c
-              fault_network.c fault_quotas.c fault_readers.c fault_splits.c fault_stops.c faults.c kill_points.c ledger.c ledger_file.c network.c process.c sim_client.c
-              sim_master.c sim_node.c sim_restorer.c sim_supervisor.c topic.c work_appends.c work_archive.c
-              work_buckets.c work_full_bucket.c work_history.c work_keys.c work_locks.c work_multi.c
-              work_multi_books.c work_retention.c work_versions.c workload.c world.c)
-  target_link_libraries(catena_sim_world PUBLIC catena_history catena_cm_server catena_cn_core catena_client_core
-                                                catena_test_lib catena_test_census)
-  add_executable(catena-sim main.c)
-  target_link_libraries(catena-sim PRIVATE catena_sim_world)
-  # A simulated world is a million small allocations. Sanitizers bring a heap of their own.
-  find_library(MIMALLOC_LIBRARY mimalloc)
-  if(MIMALLOC_LIBRARY AND NOT CATENA_SANITIZE)
-    target_link_libraries(catena-sim PRIVATE -Wl,--push-state,--no-as-needed ${MIMALLOC_LIBRARY} -Wl,--pop-state)
-  endif()
-  if(CATENA_PLANTED)
-    target_sources(catena-sim PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
-  endif()
-  set_target_properties(catena-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-  # The longest test: COST starts it first. Sanitizers see a faulty access in any world: fewer, and no regressions.
-  set(suite --suite 80)
-  if(CATENA_SANITIZE)
-    set(suite --suite 30 --from 1)
-  endif()
-  add_test(NAME sim COMMAND catena-sim ${suite})
-  set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
-  # Worlds in which a resync never began, and a chain halted, after chain-restart-from, and one in which a split copied
-  # a corrupt record. They are not among the regressions of main.c, which get no splits or events.
-  # In 4207355572 and 4207356030 an old answer extended a leader's lease, and a replica waited too long for its
-  # next verification.
-  # In 8100100671 the node of a chain-restart-from dies before its row is active, and the only member comes back.
-  foreach(seed 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671)
-    add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
-    set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
-  endforeach()
-  add_test(NAME sim_corrupt_records COMMAND catena-sim --events corruption --corrupt-records --seed 1 --worlds 700)
-  set_tests_properties(sim_corrupt_records PROPERTIES TIMEOUT 1800 LABELS long)
-  add_test(NAME sim_determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/determinism.sh)
-  set_tests_properties(sim_determinism PROPERTIES TIMEOUT 3600 LABELS long)
-  add_test(NAME sim_long COMMAND catena-sim --suite 3600)
-  set_tests_properties(sim_long PROPERTIES TIMEOUT 5400 LABELS long)
+add_library(catena_sim_world STATIC
+            check_agree.c check_changes.c check_heal.c check_history.c check_replicas.c disk.c
+            event_corruption.c event_faults.c event_recreate.c event_restart_from.c event_restore.c event_upgrade.c events.c
+            fault_chores.c fault_deaths.c fault_disks.c
+            fault_network.c fault_quotas.c fault_readers.c fault_splits.c fault_stops.c faults.c kill_points.c ledger.c ledger_file.c network.c process.c sim_client.c
+            sim_master.c sim_node.c sim_restorer.c sim_supervisor.c topic.c work_appends.c work_archive.c
+            work_buckets.c work_full_bucket.c work_history.c work_keys.c work_locks.c work_multi.c
+            work_multi_books.c work_retention.c work_versions.c workload.c world.c)
+target_link_libraries(catena_sim_world PUBLIC catena_history catena_cm_server catena_cn_core catena_client_core
+                                              catena_test_lib catena_test_census)
+add_executable(catena-sim main.c)
+target_link_libraries(catena-sim PRIVATE catena_sim_world)
+# A simulated world is a million small allocations. Sanitizers bring a heap of their own.
+find_library(MIMALLOC_LIBRARY mimalloc)
+if(MIMALLOC_LIBRARY AND NOT CATENA_SANITIZE)
+  target_link_libraries(catena-sim PRIVATE -Wl,--push-state,--no-as-needed ${MIMALLOC_LIBRARY} -Wl,--pop-state)
 endif()
+if(CATENA_PLANTED)
+  target_sources(catena-sim PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
+endif()
+set_target_properties(catena-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+# The longest test: COST starts it first. Sanitizers see a faulty access in any world: fewer, and no regressions.
+set(suite --suite 80)
+if(CATENA_SANITIZE)
+  set(suite --suite 30 --from 1)
+endif()
+add_test(NAME sim COMMAND catena-sim ${suite})
+set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
+# Worlds in which a resync never began, and a chain halted, after chain-restart-from, and one in which a split copied
+# a corrupt record. They are not among the regressions of main.c, which get no splits or events.
+# In 4207355572 and 4207356030 an old answer extended a leader's lease, and a replica waited too long for its
+# next verification.
+# In 8100100671 the node of a chain-restart-from dies before its row is active, and the only member comes back.
+foreach(seed 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671)
+  add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
+  set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
+endforeach()
+add_test(NAME sim_corrupt_records COMMAND catena-sim --events corruption --corrupt-records --seed 1 --worlds 700)
+set_tests_properties(sim_corrupt_records PROPERTIES TIMEOUT 1800 LABELS long)
+add_test(NAME sim_determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/determinism.sh)
+set_tests_properties(sim_determinism PROPERTIES TIMEOUT 3600 LABELS long)
+add_test(NAME sim_long COMMAND catena-sim --suite 3600)
+set_tests_properties(sim_long PROPERTIES TIMEOUT 5400 LABELS long)

@@ -6,9 +6,7 @@ foreach(check layers circles headers_alone format banned files docs limits self_
   set_tests_properties(style_${check} PROPERTIES LABELS style TIMEOUT 300)
 endforeach()
 
-if(TARGET catena-node AND TARGET catena)
-  add_test(NAME style_options
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/options.sh ${CMAKE_BINARY_DIR}/bin
-           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)
-endif()
+add_test(NAME style_options
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/options.sh ${CMAKE_BINARY_DIR}/bin
+         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)

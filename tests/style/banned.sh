@@ -38,4 +38,11 @@ if sources '*.sh' | xargs -r grep -nE '\| *grep -[a-zA-Z]*q'; then
     bad=1
 fi
 
+# A misspelled or moved name in such a condition drops targets and tests without a word.
+if { echo CMakeLists.txt && sources CMakeLists.txt '*.cmake'; } |
+    xargs -r grep -snHE '^ *(else)?if *\(((.* )?(TARGET|TEST)|EXISTS \$\{CMAKE_[A-Z_]*SOURCE_DIR\}[^ ]*)[ )]'; then
+    echo "    instead: no condition, or one that names the reason (CATENA_SANITIZE, FUSE_FOUND)"
+    bad=1
+fi
+
 exit $bad

@@ -2,40 +2,36 @@ add_subdirectory(history)
 add_subdirectory(replicas)
 
 # Breaks clusters. Knows the product by its public library and its programs only.
-if(TARGET catena_static AND TARGET catena_replicas)
-  pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson)
-  pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
-  file(GLOB nemeses CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/nemesis/*.c)
-  file(GLOB workloads CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/work_*.c)
-  add_library(catena_chaos STATIC
-    appended.c check.c choose.c claims.c command.c crew.c disk.c enclosure.c history_file.c host.c host_limits.c load.c nemesis.c
-    campaign.c corruption.c events.c filling.c gateway_objects.c probe.c
-    network.c network_delay.c network_namespaces.c offer.c own_mount.c place.c progress.c promise.c proxy.c
-    report.c report_html.c report_json.c report_matrix.c report_rounds.c report_timeline.c
-    rig.c rig_certificates.c rig_clients.c rig_disks.c rig_masters.c rig_open.c rig_orders.c rig_replicas.c rig_state.c rig_told.c run.c
-    s3_bucket.c s3_command.c s3_hook.c s3_run.c s3_work.c s3_work_list.c s3_work_upload.c s3_worker.c
-    untold.c value.c verdict.c versions.c worker.c ${workloads} ${nemeses})
-  target_link_libraries(catena_chaos PUBLIC catena_history catena_replicas catena_static catena_daemon catena_tools_shared PkgConfig::CJSON PkgConfig::SSL Threads::Threads m)
-  # Loaded into the daemons that are tested. Sanitizers want to be loaded first themselves: without it then.
-  if(NOT CATENA_SANITIZE)
-    add_library(catena_chaos_layer MODULE layer/layer.c layer/layer_clock.c layer/layer_connect.c layer/layer_disk.c
-                                          layer/layer_threads.c)
-    target_link_libraries(catena_chaos_layer PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
-    set_target_properties(catena_chaos_layer PROPERTIES PREFIX "" OUTPUT_NAME chaos-layer
-                          LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/catena)
-    install(TARGETS catena_chaos_layer DESTINATION lib/catena COMPONENT chaos)
-  endif()
-  add_executable(catena-chaos main.c)
-  # What it runs.
-  add_dependencies(catena-chaos catena-master catena-node)
-  foreach(program catena catena-gateway catena-mount)
-    if(TARGET ${program})
-      add_dependencies(catena-chaos ${program})
-    endif()
-  endforeach()
-  if(TARGET catena_chaos_layer)
-    add_dependencies(catena-chaos catena_chaos_layer)
-  endif()
-  target_link_libraries(catena-chaos PRIVATE catena_chaos)
-  install(TARGETS catena-chaos COMPONENT chaos)
+pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson)
+pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
+file(GLOB nemeses CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/nemesis/*.c)
+file(GLOB workloads CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/work_*.c)
+add_library(catena_chaos STATIC
+  appended.c check.c choose.c claims.c command.c crew.c disk.c enclosure.c history_file.c host.c host_limits.c load.c nemesis.c
+  campaign.c corruption.c events.c filling.c gateway_objects.c probe.c
+  network.c network_delay.c network_namespaces.c offer.c own_mount.c place.c progress.c promise.c proxy.c
+  report.c report_html.c report_json.c report_matrix.c report_rounds.c report_timeline.c
+  rig.c rig_certificates.c rig_clients.c rig_disks.c rig_masters.c rig_open.c rig_orders.c rig_replicas.c rig_state.c rig_told.c run.c
+  s3_bucket.c s3_command.c s3_hook.c s3_run.c s3_work.c s3_work_list.c s3_work_upload.c s3_worker.c
+  untold.c value.c verdict.c versions.c worker.c ${workloads} ${nemeses})
+target_link_libraries(catena_chaos PUBLIC catena_history catena_replicas catena_static catena_daemon catena_tools_shared PkgConfig::CJSON PkgConfig::SSL Threads::Threads m)
+# Loaded into the daemons that are tested. Sanitizers want to be loaded first themselves: without it then.
+if(NOT CATENA_SANITIZE)
+  add_library(catena_chaos_layer MODULE layer/layer.c layer/layer_clock.c layer/layer_connect.c layer/layer_disk.c
+                                        layer/layer_threads.c)
+  target_link_libraries(catena_chaos_layer PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
+  set_target_properties(catena_chaos_layer PROPERTIES PREFIX "" OUTPUT_NAME chaos-layer
+                        LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/catena)
+  install(TARGETS catena_chaos_layer DESTINATION lib/catena COMPONENT chaos)
 endif()
+add_executable(catena-chaos main.c)
+# What it runs.
+add_dependencies(catena-chaos catena catena-gateway catena-master catena-node)
+if(FUSE_FOUND)
+  add_dependencies(catena-chaos catena-mount)
+endif()
+if(NOT CATENA_SANITIZE)
+  add_dependencies(catena-chaos catena_chaos_layer)
+endif()
+target_link_libraries(catena-chaos PRIVATE catena_chaos)
+install(TARGETS catena-chaos COMPONENT chaos)

@@ -2,7 +2,7 @@
 pkg_check_modules(FUSE IMPORTED_TARGET fuse3>=3.12)
 if(NOT FUSE_FOUND)
   message(WARNING "catena-mount is not built: it needs libfuse 3.12 or newer (libfuse3-dev)")
-elseif(TARGET catena_tools_shared)
+else()
   add_library(catena_mount STATIC
     cache.c callback.c claim.c conflict.c content_guess.c contents.c fence.c file_lock.c fs.c inode.c journal.c listing.c move.c
     op_attributes.c op_directory.c op_file.c op_lookup.c op_names.c options.c path.c placeholder.c range_lock.c request.c session.c

@@ -80,7 +80,7 @@ package(development libcatena-dev libdevel "object store: development files"
         DEPENDS "libcatena${PROJECT_VERSION_MAJOR} ${same}" RECOMMENDS "libnng-dev, libcbor-dev, libssl-dev, libxxhash-dev")
 package(chaos catena-chaos net "object store: breaks clusters of its own and judges them"
         "${what} This is a program that tries it." DEPENDS "catena-server ${same}" RECOMMENDS "iproute2, nftables, catena-mount")
-if(TARGET catena-mount)
+if(FUSE_FOUND)
   package(mount catena-mount net "object store: buckets as directories"
           "${what} This is the file system behind catena mount." DEPENDS "fuse3, media-types" RECOMMENDS catena)
 endif()

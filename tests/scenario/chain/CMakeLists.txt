@@ -28,7 +28,5 @@ endforeach()
 catena_unit_test(chain_rules LIBS catena_chain_world)
 catena_unit_test(chain_random LIBS catena_chain_world SOURCES random_check.c random_clients.c random_master.c)
 catena_unit_test(chain_golden LIBS catena_chain_world)
-if(TARGET chain_golden)
-  target_compile_definitions(chain_golden PRIVATE
-    CHAIN_GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/golden")
-endif()
+target_compile_definitions(chain_golden PRIVATE
+  CHAIN_GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/golden")

@@ -1,3 +1,1 @@
-if(TARGET catena_cm_server AND TARGET catena_test_lib)
-  catena_unit_test(test_server SOURCES masters.c LIBS catena_cm_server catena_test_lib)
-endif()
+catena_unit_test(test_server SOURCES masters.c LIBS catena_cm_server catena_test_lib)

@@ -2,15 +2,11 @@
 add_library(catena_test_faults STATIC kv_failing.c)
 target_link_libraries(catena_test_faults PUBLIC catena_base)
 
-if(TARGET catena_cn_core AND TARGET catena_cm_server)
-  catena_unit_test(fault_store_reads LIBS catena_chain_world catena_cm_server catena_test_faults)
-  catena_unit_test(fault_memory LIBS catena_chain_world)
-  # Reads and allocations of the objects in these programs alone.
-  target_link_options(fault_memory PRIVATE -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
-endif()
-if(TARGET catena_store)
-  catena_unit_test(fault_writer LIBS catena_store catena_test_lib)
-  catena_unit_test(fault_files LIBS catena_store catena_test_files)
-  target_link_options(fault_files PRIVATE
-    -Wl,--wrap=open,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=close)
-endif()
+catena_unit_test(fault_store_reads LIBS catena_chain_world catena_cm_server catena_test_faults)
+catena_unit_test(fault_memory LIBS catena_chain_world)
+# Reads and allocations of the objects in these programs alone.
+target_link_options(fault_memory PRIVATE -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+catena_unit_test(fault_writer LIBS catena_store catena_test_lib)
+catena_unit_test(fault_files LIBS catena_store catena_test_files)
+target_link_options(fault_files PRIVATE
+  -Wl,--wrap=open,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=close)

@@ -1,5 +1,3 @@
 # Looks into the stores of stopped nodes.
-if(TARGET catena_node_parts)
-  add_library(catena_replicas STATIC replicas.c)
-  target_link_libraries(catena_replicas PUBLIC catena_node_parts catena_base)
-endif()
+add_library(catena_replicas STATIC replicas.c)
+target_link_libraries(catena_replicas PUBLIC catena_node_parts catena_base)
