@@ -64,13 +64,22 @@ find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
 include_directories(${CMAKE_SOURCE_DIR})
 enable_testing()
 
-# catena_unit_test(name LIBS lib... [SOURCES file...]): one libcheck program from name.c.
-function(catena_unit_test name)
+# catena_sources(VARIABLE FOLDER...): the C files in these folders and below them, without main.c.
+function(catena_sources variable)
+  list(TRANSFORM ARGN APPEND /*.c)
+  file(GLOB_RECURSE found CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
+  list(FILTER found EXCLUDE REGEX "(^|/)main\\.c$")
+  set(${variable} ${found} PARENT_SCOPE)
+endfunction()
+
+# catena_unit_test([folder/]name LIBS lib... [SOURCES file...]): one libcheck program from name.c.
+function(catena_unit_test path)
+  cmake_path(GET path FILENAME name)
   cmake_parse_arguments(ARG "" "" "LIBS;SOURCES" ${ARGN})
   if(NOT CATENA_TESTS)
     return()
   endif()
-  add_executable(${name} ${name}.c ${ARG_SOURCES})
+  add_executable(${name} ${path}.c ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LIBS} PkgConfig::CHECK)
   # A test's own file is run for milliseconds: optimizing it takes the compiler longer than it saves.
   target_compile_options(${name} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)

@@ -8,7 +8,7 @@
  *    52  bytes of the description             u64
  *    60  bytes of the state                   u64
  *    68  the description: JSON without secrets, for people and programs that know no more
- *        the state: config_master/core/snapshot.c; has the secrets of access keys
+ *        the state: config_master/core/state/snapshot.c; has the secrets of access keys
  *        XXH3-64 of everything before         u64
  *
  * Big-endian. Lengths and checksum are at opposite ends, so no part of a backup passes for one. */

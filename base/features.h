@@ -47,7 +47,7 @@
 /* Single certificates are revoked, and the whole cluster can refuse plain connections (D42). */
 #define FEATURES_TRUST 4u
 
-/* Stores of nodes have a journal (base/store/journal.h); builds before refuse such a store. */
+/* Stores of nodes have a journal (base/store/journal); builds before refuse such a store. */
 #define FEATURES_JOURNAL 4u
 
 /* Versions are protected by retention and legal holds, and the masters keep a time (R54, R55). */

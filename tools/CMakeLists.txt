@@ -8,9 +8,7 @@ install(FILES ${docs}/man/catena-master.1 ${docs}/man/catena-node.1 ${docs}/man/
         DESTINATION share/man/man1 COMPONENT server)
 install(FILES ${docs}/man/catena-chaos.1 DESTINATION share/man/man1 COMPONENT chaos)
 # Examples to begin with: configuration files and units of systemd (docs/install.md). Packages have units of their own.
-install(DIRECTORY ${docs}/ DESTINATION share/doc/catena COMPONENT server
-        FILES_MATCHING PATTERN "*.conf.example" PATTERN man EXCLUDE)
-install(DIRECTORY ${docs}/ DESTINATION share/doc/catena COMPONENT units
-        FILES_MATCHING PATTERN "*.service" PATTERN man EXCLUDE)
+install(DIRECTORY packaging/etc/ DESTINATION share/doc/catena COMPONENT server)
+install(DIRECTORY packaging/systemd/ DESTINATION share/doc/catena COMPONENT units)
 install(FILES ${docs}/example.c DESTINATION share/doc/catena COMPONENT development)
 add_subdirectory(packaging)

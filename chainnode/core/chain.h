@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_CHAIN_H
 #define CATENA_CHAINNODE_CORE_CHAIN_H
 
-#include "chainnode/core/cn_internal.h"
+#include "chainnode/core/types/cn_internal.h"
 
 void cn_chain_free(struct cn_core *core, struct cn_chain *chain);
 /* The row in chain->row is newer than the epoch entered: take the role that it gives (R4-R20). */

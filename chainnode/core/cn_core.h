@@ -26,7 +26,7 @@
 #include "wire/messages.h"
 
 struct cn_core;
-struct cn_verified; /* chainnode/core/verify.h */
+struct cn_verified; /* chainnode/core/integrity/verify.h */
 
 /* Families of the node's store. Every key but META's begins with the chain (u32, big-endian). */
 enum cn_family {

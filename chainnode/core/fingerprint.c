@@ -1,8 +1,8 @@
 /* One number for what a core knows, for the models that explore its states (tests/model). */
-#include "chainnode/core/cn_internal.h"
-#include "chainnode/core/entry.h"
-#include "chainnode/core/map.h"
-#include "chainnode/core/state.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/cn_internal.h"
 
 static uint64_t mix(uint64_t hash, uint64_t word)
 {

@@ -1,14 +1,14 @@
 #include "chainnode/core/rescue.h"
 
 #include "chainnode/core/chain.h"
-#include "chainnode/core/commit.h"
-#include "chainnode/core/effects.h"
-#include "chainnode/core/entry.h"
-#include "chainnode/core/lineage.h"
-#include "chainnode/core/load.h"
-#include "chainnode/core/set_aside.h"
-#include "chainnode/core/stale_split.h"
-#include "chainnode/core/state.h"
+#include "chainnode/core/objects/load.h"
+#include "chainnode/core/replica/commit.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/rescue/set_aside.h"
+#include "chainnode/core/rescue/stale_split.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/state.h"
 
 enum { PAUSE_US = 10000 };
 

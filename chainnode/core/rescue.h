@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_RESCUE_H
 #define CATENA_CHAINNODE_CORE_RESCUE_H
 
-#include "chainnode/core/cn_internal.h"
+#include "chainnode/core/types/cn_internal.h"
 
 /* At each FLUSH: ends a job that is stored, releases chains, and begins the next job. */
 void cn_rescue_look(struct cn_core *core);

@@ -1,14 +1,14 @@
 #include "chainnode/core/row.h"
 
 #include "chainnode/core/chain.h"
-#include "chainnode/core/effects.h"
-#include "chainnode/core/keys.h"
-#include "chainnode/core/lease.h"
-#include "chainnode/core/map.h"
-#include "chainnode/core/membership.h"
-#include "chainnode/core/state.h"
-#include "chainnode/core/stored_map.h"
-#include "chainnode/core/twin.h"
+#include "chainnode/core/replica/lease.h"
+#include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/split/twin.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/state.h"
 
 static void row_from_wire(const struct wire_row *wire, struct cn_row *row)
 {

@@ -2,7 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_ROW_H
 #define CATENA_CHAINNODE_CORE_ROW_H
 
-#include "chainnode/core/cn_internal.h"
+#include "chainnode/core/types/cn_internal.h"
 
 void cn_recv_rows(struct cn_core *core, const struct wire_rows *rows);
 void cn_recv_row_ask(struct cn_core *core, uint32_t node, const struct wire_row_ask *ask);

@@ -3,7 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_STORE_H
 #define CATENA_CHAINNODE_CORE_STORE_H
 
-#include "chainnode/core/cn_internal.h"
+#include "chainnode/core/types/cn_internal.h"
 
 void cn_flush(struct cn_core *core);
 void cn_recv_stored(struct cn_core *core, const struct cn_event *event);

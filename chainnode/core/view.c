@@ -1,11 +1,11 @@
 /* Looking at a core without changing it: views for oracles, and every invariant in one place. */
-#include "chainnode/core/bad_chunks.h"
-#include "chainnode/core/cn_internal.h"
-#include "chainnode/core/entry.h"
-#include "chainnode/core/lease.h"
-#include "chainnode/core/lineage.h"
-#include "chainnode/core/map.h"
-#include "chainnode/core/state.h"
+#include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/replica/lease.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/cn_internal.h"
 
 /* Others serve the chain now, as the masters say, and this disk was no part of that, whatever the
  * incarnation: after a restart a row may wait for this very disk (R33), and an operator may be left

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/hash.h"
-#include "base/store/value_log.h"
+#include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
 #include "chainnode/core/cn_core.h"
 

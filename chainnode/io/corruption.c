@@ -1,7 +1,7 @@
 #include "chainnode/io/corruption.h"
 
 #include "base/contract.h"
-#include "chainnode/core/disk_chains.h"
+#include "chainnode/core/format/disk_chains.h"
 #include "chainnode/io/node.h"
 #include "chainnode/io/scrub_set_aside.h"
 

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "chainnode/core/cn_core.h"
-#include "chainnode/core/rows_version.h"
+#include "chainnode/core/format/rows_version.h"
 
 enum { NAME_SHOWN_BYTES = 40 };
 

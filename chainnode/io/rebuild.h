@@ -1,12 +1,12 @@
 /* A node whose store has a table with a corrupt block, and how it gets rid of it.
  *
  * RocksDB neither reads past such a block nor drops it, and sooner or later it writes nothing more.
- * So such tables are replaced (base/store/kv_rebuild.h) by every record of them that can be read.
- * All other files stay where they are. A replica that has lost records this way is marked:
+ * So such tables are replaced (base/store/rocksdb/kv_rebuild.h) by every record of them that can be
+ * read. All other files stay where they are. A replica that has lost records this way is marked:
  * - as incomplete, if other nodes serve its chain. A resync then sends what it lacks, and until
  * then it still has intact pieces for the repairs of others;
- * - with its gaps (chainnode/core/gaps.h), if it serves and other nodes are known to have the
- *   records in them (R60).
+ * - with its gaps (chainnode/core/format/gaps.h), if it serves and other nodes are known to have
+ * the records in them (R60).
  *
  * That needs a start of the process: it leaves with an order in its directory, and begins again
  * by itself (main.c). */

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 
 #include "base/daemon/log.h"
-#include "chainnode/core/disk_chains.h"
-#include "chainnode/core/set_aside_stored.h"
-#include "chainnode/core/verify.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/set_aside_stored.h"
+#include "chainnode/core/integrity/verify.h"
 
 enum err scrub_targets_count(const struct kv *kv, uint32_t *ret_count)
 {

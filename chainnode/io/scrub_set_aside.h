@@ -5,7 +5,7 @@
 #define CATENA_CHAINNODE_IO_SCRUB_SET_ASIDE_H
 
 #include "base/kv.h"
-#include "chainnode/core/verified.h"
+#include "chainnode/core/types/verified.h"
 #include "chainnode/io/scrub.h"
 
 /* Like cn_disk_chains_count() and cn_disk_chain_next(), for chains and set-aside copies together.

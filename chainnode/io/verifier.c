@@ -10,7 +10,7 @@
 #include "base/list.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
-#include "chainnode/core/disk_chains.h"
+#include "chainnode/core/format/disk_chains.h"
 #include "chainnode/io/damage_text.h"
 #include "chainnode/io/scrub_set_aside.h"
 

@@ -14,7 +14,7 @@
 #ifndef CATENA_CHAINNODE_IO_VERIFIER_H
 #define CATENA_CHAINNODE_IO_VERIFIER_H
 
-#include "chainnode/core/verify.h"
+#include "chainnode/core/integrity/verify.h"
 #include "chainnode/io/scrub.h"
 
 struct verifier;

@@ -1,11 +1,7 @@
 include(GNUInstallDirs)
 
-add_library(catena_client_io STATIC
-  access_key.c admin.c append.c backup.c bucket.c bucket_config.c call.c certificate.c client.c cluster.c direct.c download.c
-  engine.c fold.c known.c lease.c list.c lock.c memory.c multipart.c object.c parts.c plain.c processes.c quota.c retention.c
-  attributes.c attributes_set.c copy.c damaged.c own_transport.c
-  rights.c status.c stream.c target.c upload.c uploads.c versions.c watch.c)
-target_sources(catena_client_io PRIVATE rescue.c rescue_bucket.c rescue_copies.c rescue_link.c rescue_value.c)
+catena_sources(sources .)
+add_library(catena_client_io STATIC ${sources})
 target_link_libraries(catena_client_io PUBLIC catena_client_core catena_placement catena_transport catena_system
                                               Threads::Threads)
 

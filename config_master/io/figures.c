@@ -3,7 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures_internal.h"
 
 enum { PERIOD_US = 1000000, STATUS_PERIOD_US = 5000000, CHAINS_PER_BATCH = 2048 };

@@ -5,7 +5,7 @@
 #include <pthread.h>
 
 #include "base/daemon/admin_port.h"
-#include "config_master/core/jobs.h"
+#include "config_master/core/status/jobs.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
 

@@ -1,7 +1,7 @@
 #include "base/features.h"
 #include "base/system/clock.h"
 #include "base/tls/tls.h"
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures.h"
 #include "config_master/io/master.h"
 

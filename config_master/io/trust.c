@@ -3,7 +3,7 @@
 #include "base/daemon/log.h"
 #include "base/daemon/tls_only.h"
 #include "base/tls/tls.h"
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "config_master/io/master.h"
 
 void master_trust_look(struct master *master)

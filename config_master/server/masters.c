@@ -1,6 +1,6 @@
 /* The other masters: connections to and from them, who may speak, membership, status rows. */
 #include "base/features.h"
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "config_master/server/internal.h"
 
 struct server_peer *server_peer_find(struct server *server, uint32_t id)

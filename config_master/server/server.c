@@ -1,7 +1,7 @@
 /* The joined master's interface: events in, effects out. */
 #include "config_master/server/server.h"
 
-#include "config_master/core/restore.h"
+#include "config_master/core/restore/restore.h"
 #include "config_master/server/internal.h"
 
 void server_effects_init(struct server_effects *effects)

@@ -42,7 +42,7 @@ bool server_store_is_empty(const struct kv *kv, enum err *ret_err);
  * master waits until it is added to a cluster. Sync the batch before server_new(). */
 void server_bootstrap(struct kv_batch *batch, const struct raft_configuration *configuration);
 /* The same for the only master of a group that begins with the cluster core's snapshot `state`, of
- * that index (config_master/core/restore.h). */
+ * that index (config_master/core/restore/restore.h). */
 void server_bootstrap_state(struct kv_batch *batch, const struct raft_configuration *configuration,
                             uint64_t index, struct buf *state);
 

@@ -11,7 +11,7 @@
 
 #include "base/bounds.h"
 #include "base/hash.h"
-#include "tests/scenario/chain/chain_world.h"
+#include "tests/scenario/chain/lib/chain_world.h"
 #include "tests/unit/client/core_bench.h"
 #include "wire/transport/frame.h"
 

@@ -1,8 +1,8 @@
 /* What a configuration master reads back: commands of the log, snapshots, rows from the wire. */
 #include <string.h>
 
-#include "config_master/core/cm_state.h"
-#include "config_master/core/codec.h"
+#include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/codec.h"
 #include "config_master/plan/validate.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/schema.h"

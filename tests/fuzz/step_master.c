@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "config_master/core/cm_core.h"
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { QUEUE_MAX = 4096, STEPS_MAX = 1500, CONNS = 8 };

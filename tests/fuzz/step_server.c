@@ -5,7 +5,7 @@
  * begin with what a crash left. */
 #include <string.h>
 
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "config_master/server/server.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/kv_memory.h"

@@ -14,9 +14,9 @@
 #include "client/include/catena.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/temp_directory.h"
-#include "tools/catena/json_read.h"
-#include "tools/catena/local_cluster.h"
-#include "tools/catena/name.h"
+#include "tools/catena/common/json_read.h"
+#include "tools/catena/common/name.h"
+#include "tools/catena/local_cluster/local_cluster.h"
 #include "tools/shared/json.h"
 
 static char directory[256];

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/contract.h"
-#include "tools/catena/sync_target.h"
-#include "tools/catena/upload.h"
+#include "tools/catena/copy/sync_target.h"
+#include "tools/catena/copy/upload.h"
 
 /* The names are those of the linker's --wrap. */
 __typeof__(upload_confirm) __real_upload_confirm, __wrap_upload_confirm;

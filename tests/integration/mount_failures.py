@@ -25,7 +25,7 @@ class Case(unittest.TestCase):
         self.bucket = new_bucket()
 
     def begin_rename(self, old, new):
-        """Leaves what a mount does that dies after its first step (tools/mount/journal.h)."""
+        """Leaves what a mount does that dies after its first step (tools/mount/rules/journal.h)."""
         version = json.loads(run("catena", "stat", "--json", f"{self.bucket}/{old}"))["version"]
         head = struct.pack(">BQQQQQI", 1, 7, *map(int, version.split(".")), 0, 0, len(old))
         put(self.bucket, f".catena-mount/renames/{old}", head + (old + new).encode())

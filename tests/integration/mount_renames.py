@@ -50,7 +50,7 @@ class Case(unittest.TestCase):
         until("the usage is counted", is_counted)
 
     def leave_journal(self, state):
-        """Of a rename of a to b whose mount has died (tools/mount/journal.h)."""
+        """Of a rename of a to b whose mount has died (tools/mount/rules/journal.h)."""
         version = json.loads(run("catena", "stat", "--json", f"{self.bucket}/a/"))["version"]
         head = struct.pack(">BQQQQQI", state, 7, *map(int, version.split(".")), 0, 0, 2)
         put(self.bucket, ".catena-mount/renames/a", head + b"a/b/")

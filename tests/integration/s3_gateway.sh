@@ -12,7 +12,7 @@ install -m 644 "$work/keys" "$work/keys-open"
 bad "$bin/catena-gateway" --keys "$work/keys-open"
 grep -q "chmod 600" "$work/out" || complain "an open key file is not explained"
 # Its masters are somebody's hosts: here they are closed ports of this one.
-sed -E 's/10\.0\.0\.([1-3]):7000/127.0.0.1:\1/g' "$here/../../docs/catena-gateway.conf.example" >"$work/example.conf"
+sed -E 's/10\.0\.0\.([1-3]):7000/127.0.0.1:\1/g' "$here/../../tools/packaging/etc/catena-gateway.conf.example" >"$work/example.conf"
 grep -q '^masters = 127.0.0.1:1,127.0.0.1:2,127.0.0.1:3$' "$work/example.conf" || { complain "the example names other masters" && exit 1; }
 bad "$bin/catena-gateway" --config "$work/example.conf" --listen 127.0.0.1:0
 grep -q "127.0.0.1:3" "$work/out" || complain "the example of a configuration is not read: $(cat "$work/out")"

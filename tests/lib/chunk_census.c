@@ -2,10 +2,10 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "chainnode/core/cn_internal.h"
-#include "chainnode/core/cn_rows.h"
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/rows_multi.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/cn_rows.h"
 
 struct upload {
     struct upload *next; /* same hash */

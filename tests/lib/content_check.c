@@ -4,9 +4,9 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/text.h"
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/rows_sum.h"
-#include "chainnode/core/verify.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/integrity/verify.h"
 
 static void bucket_check(const struct kv *kv, uint32_t chain, uint64_t counts, uint64_t bucket,
                          uint64_t objects, uint64_t bytes, struct text *ret_fault)

@@ -11,7 +11,7 @@
 #ifndef CATENA_TESTS_MODEL_CHAIN_H
 #define CATENA_TESTS_MODEL_CHAIN_H
 
-#include "chainnode/core/cn_internal.h"
+#include "chainnode/core/types/cn_internal.h"
 #include "config_master/plan/chain_plan.h"
 #include "config_master/plan/validate.h"
 #include "tests/lib/kv_memory.h"

@@ -1,7 +1,7 @@
 /* What the chain model holds the cores to, after each event: S1-S6, S9, S10 and one history. */
 #include "base/text.h"
-#include "chainnode/core/entry.h"
-#include "chainnode/core/state.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/state.h"
 #include "tests/model/chain.h"
 
 /* R7: what is committed for the first time, in an epoch, shows that every member is in that epoch.

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "chainnode/core/state.h"
+#include "chainnode/core/state/state.h"
 #include "tests/model/chain.h"
 #include "tests/model/mix.h"
 

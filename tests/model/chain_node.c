@@ -1,8 +1,8 @@
 /* A node of the chain model: the shipped core, a memory store, and what its driver does. */
 #include <string.h>
 
-#include "chainnode/core/chain_report.h"
-#include "chainnode/core/state.h"
+#include "chainnode/core/reports/chain_report.h"
+#include "chainnode/core/state/state.h"
 #include "tests/model/chain.h"
 #include "tests/model/mix.h"
 

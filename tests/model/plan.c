@@ -11,8 +11,8 @@
  * shorter also: whose rows are damaged.
  *
  * Not varied here: bad links. Every set of cut links among four members and a joiner is in
- * tests/unit/plan/plan_enumerate.c, remembered ones are single cases in plan_next.c. Orders: one,
- * the reverse. Candidates: nobody, or everybody in the order of their numbers.
+ * tests/unit/config_master/plan/plan_enumerate.c, remembered ones are single cases in plan_next.c.
+ * Orders: one, the reverse. Candidates: nobody, or everybody in the order of their numbers.
  *
  * Left out by symmetry: members are numbered in chain order. The planner compares node numbers for
  * equality alone, so renaming the nodes renames the step. cancel_joiner is varied only where there

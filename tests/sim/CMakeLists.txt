@@ -1,16 +1,11 @@
 # The judges of histories (tools/chaos/history) have tests of their own.
-catena_unit_test(sim_check_linear LIBS catena_history)
-catena_unit_test(sim_check_others LIBS catena_history)
+catena_unit_test(check/sim_check_linear LIBS catena_history)
+catena_unit_test(check/sim_check_others LIBS catena_history)
 
 # Whole clusters in one thread. Needs every core.
-add_library(catena_sim_world STATIC
-            check_agree.c check_changes.c check_heal.c check_history.c check_replicas.c disk.c
-            event_corruption.c event_faults.c event_recreate.c event_restart_from.c event_restore.c event_upgrade.c events.c
-            fault_chores.c fault_deaths.c fault_disks.c
-            fault_network.c fault_quotas.c fault_readers.c fault_splits.c fault_stops.c faults.c kill_points.c ledger.c ledger_file.c network.c process.c sim_client.c
-            sim_master.c sim_node.c sim_restorer.c sim_supervisor.c topic.c work_appends.c work_archive.c
-            work_buckets.c work_full_bucket.c work_history.c work_keys.c work_locks.c work_multi.c
-            work_multi_books.c work_retention.c work_versions.c workload.c world.c)
+catena_sources(sources .)
+list(FILTER sources EXCLUDE REGEX /sim_check_)
+add_library(catena_sim_world STATIC ${sources})
 target_link_libraries(catena_sim_world PUBLIC catena_history catena_cm_server catena_cn_core catena_client_core
                                               catena_test_lib catena_test_census)
 add_executable(catena-sim main.c)

@@ -10,12 +10,12 @@
 #include <time.h>
 
 #include "base/contract.h"
-#include "config_master/core/cm_state.h"
+#include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
-#include "tests/sim/events.h"
+#include "tests/sim/event/events.h"
 #include "tests/sim/ledger.h"
-#include "tests/sim/topic.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/workload/topic.h"
+#include "tests/sim/workload/workload.h"
 
 enum {
     PREPARE_US = 20000000,

@@ -4,7 +4,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "client/core/cl_core.h"
-#include "tests/sim/events.h"
+#include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
 
 struct pending {

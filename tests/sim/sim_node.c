@@ -8,8 +8,8 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
-#include "chainnode/core/verify.h"
-#include "tests/sim/events.h"
+#include "chainnode/core/integrity/verify.h"
+#include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
 
 enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, CHECKSUM_BYTES = 8, WALK_US_MAX = 50000 };

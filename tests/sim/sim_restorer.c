@@ -1,5 +1,6 @@
 /* The driver of a master that was started with --restore, until it has its founding state:
- * config_master/core/restore.h over simulated parts, as config_master/io/restore.c runs it. */
+ * config_master/core/restore/restore.h over simulated parts, as config_master/io/restore.c runs it.
+ */
 #include "tests/sim/sim_restorer.h"
 
 #include "base/buf.h"

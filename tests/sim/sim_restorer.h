@@ -3,7 +3,7 @@
 #ifndef CATENA_TESTS_SIM_SIM_RESTORER_H
 #define CATENA_TESTS_SIM_SIM_RESTORER_H
 
-#include "config_master/core/restore.h"
+#include "config_master/core/restore/restore.h"
 #include "tests/sim/sim.h"
 
 /* What --restore and --without say. */

@@ -45,7 +45,7 @@ for program in catena-master catena-node catena-gateway catena-bench catena-chao
     page=$(mdoc_options <docs/man/$program.1)
     compare "docs/man/$program.1" "$options" "$page" "$page"
 
-    example=docs/$program.conf.example
+    example=tools/packaging/etc/$program.conf.example
     [ -e "$example" ] || continue
     keys=$(sed -nE 's/^(# )?([a-z][a-z0-9-]+) =( .*)?$/--\2/p' "$example")
     options=$(grep -vwE -- '--(help|version|config|ready-fd|foreground-single|lifecycle-day)' <<<"$options")

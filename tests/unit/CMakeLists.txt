@@ -1,7 +1,9 @@
 # Those that own threads or sockets: where the thread sanitizer has something to say.
-set(threaded transport cm_server node client tools)
+set(threaded transport config_master/server chainnode/io client cli)
 
-foreach(area base system tls daemon store lib wire transport placement plan raft cm_core cm_server cm_io cn_core node client tools faults gateway chaos mount)
+foreach(area base system tls daemon store lib wire transport placement
+             config_master/plan config_master/raft config_master/core config_master/server config_master/io
+             chainnode/core chainnode/io client cli faults gateway chaos mount)
   set(area_label)
   if(area IN_LIST threaded)
     set(area_label threaded)

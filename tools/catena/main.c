@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/catena/commands.h"
-#include "tools/catena/similar.h"
-#include "tools/catena/update.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/similar.h"
+#include "tools/catena/common/update.h"
 
 static const struct cli_command *const commands[] = {
     &command_up,      &command_down,       &command_mb,      &command_rb,        &command_ls,

@@ -4,16 +4,8 @@ add_subdirectory(replicas)
 # Breaks clusters. Knows the product by its public library and its programs only.
 pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson)
 pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
-file(GLOB nemeses CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/nemesis/*.c)
-file(GLOB workloads CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/work_*.c)
-add_library(catena_chaos STATIC
-  appended.c check.c choose.c claims.c command.c crew.c disk.c enclosure.c history_file.c host.c host_limits.c load.c nemesis.c
-  campaign.c corruption.c events.c filling.c gateway_objects.c probe.c
-  network.c network_delay.c network_namespaces.c offer.c own_mount.c place.c progress.c promise.c proxy.c
-  report.c report_html.c report_json.c report_matrix.c report_rounds.c report_timeline.c
-  rig.c rig_certificates.c rig_clients.c rig_disks.c rig_masters.c rig_open.c rig_orders.c rig_replicas.c rig_state.c rig_told.c run.c
-  s3_bucket.c s3_command.c s3_hook.c s3_run.c s3_work.c s3_work_list.c s3_work_upload.c s3_worker.c
-  untold.c value.c verdict.c versions.c worker.c ${workloads} ${nemeses})
+catena_sources(sources host nemesis report rig workload)
+add_library(catena_chaos STATIC campaign.c check.c choose.c run.c s3_bucket.c s3_command.c s3_hook.c s3_run.c ${sources})
 target_link_libraries(catena_chaos PUBLIC catena_history catena_replicas catena_static catena_daemon catena_tools_shared PkgConfig::CJSON PkgConfig::SSL Threads::Threads m)
 # Loaded into the daemons that are tested. Sanitizers want to be loaded first themselves: without it then.
 if(NOT CATENA_SANITIZE)

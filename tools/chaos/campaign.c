@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/system/clock.h"
-#include "tools/chaos/events.h"
-#include "tools/chaos/place.h"
-#include "tools/chaos/report.h"
+#include "tools/chaos/host/place.h"
+#include "tools/chaos/nemesis/events.h"
+#include "tools/chaos/report/report.h"
 #include "tools/chaos/run.h"
 
 /* So many rounds in a row without a verdict mean that the machine cannot run any. */

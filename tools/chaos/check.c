@@ -5,8 +5,8 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "tools/chaos/commands.h"
+#include "tools/chaos/report/verdict.h"
 #include "tools/chaos/run.h"
-#include "tools/chaos/verdict.h"
 
 const char chaos_version[] = CATENA_RELEASE;
 

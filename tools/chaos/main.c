@@ -9,10 +9,10 @@
 #include "base/daemon/args.h"
 #include "base/text.h"
 #include "tools/chaos/commands.h"
-#include "tools/chaos/events.h"
-#include "tools/chaos/load.h"
-#include "tools/chaos/offer.h"
+#include "tools/chaos/nemesis/events.h"
 #include "tools/chaos/run.h"
+#include "tools/chaos/workload/load.h"
+#include "tools/chaos/workload/offer.h"
 
 enum { REPLAY_ARGUMENTS_MAX = 32 };
 

@@ -11,14 +11,14 @@
 #include "base/buf.h"
 #include "base/daemon/daemon.h"
 #include "base/system/clock.h"
-#include "tools/chaos/claims.h"
-#include "tools/chaos/command.h"
-#include "tools/chaos/enclosure.h"
-#include "tools/chaos/events.h"
-#include "tools/chaos/load.h"
-#include "tools/chaos/offer.h"
-#include "tools/chaos/place.h"
-#include "tools/chaos/verdict.h"
+#include "tools/chaos/host/command.h"
+#include "tools/chaos/host/enclosure.h"
+#include "tools/chaos/host/place.h"
+#include "tools/chaos/nemesis/events.h"
+#include "tools/chaos/report/claims.h"
+#include "tools/chaos/report/verdict.h"
+#include "tools/chaos/workload/load.h"
+#include "tools/chaos/workload/offer.h"
 
 enum {
     WARM_UP_US = 1000000,

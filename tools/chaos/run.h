@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "base/text.h"
-#include "tools/chaos/nemesis.h"
+#include "tools/chaos/nemesis/nemesis.h"
 
 enum { RUN_FAULTS_MAX = 1000 };
 

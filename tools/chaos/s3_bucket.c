@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "tools/chaos/s3_run.h"
-#include "tools/chaos/value.h"
+#include "tools/chaos/workload/value.h"
 #include "tools/shared/escape.h"
 
 enum { PROBE_BYTES = 64, ROUNDS_MAX = 1000, TRIES = 3 };

@@ -9,9 +9,9 @@
 #include "base/buf.h"
 #include "base/daemon/daemon.h"
 #include "base/system/clock.h"
-#include "tools/chaos/place.h"
+#include "tools/chaos/host/place.h"
+#include "tools/chaos/report/verdict.h"
 #include "tools/chaos/run.h"
-#include "tools/chaos/verdict.h"
 
 enum {
     WARM_UP_US = 3000000,

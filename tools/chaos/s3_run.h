@@ -3,7 +3,7 @@
 #ifndef CATENA_TOOLS_CHAOS_S3_RUN_H
 #define CATENA_TOOLS_CHAOS_S3_RUN_H
 
-#include "tools/chaos/s3_load.h"
+#include "tools/chaos/workload/s3/s3_load.h"
 
 enum { S3_HOOK_NAMES_MAX = 200, S3_REQUESTS_USUAL = 1000000 };
 

@@ -2,7 +2,7 @@
 #ifndef CATENA_TOOLS_GATEWAY_SERVICE_H
 #define CATENA_TOOLS_GATEWAY_SERVICE_H
 
-#include "tools/gateway/gateway.h"
+#include "tools/gateway/state/gateway.h"
 
 extern const struct http_callbacks gw_service;
 /* For the listener of --website-listen. */

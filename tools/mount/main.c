@@ -10,7 +10,7 @@
 
 #include "base/daemon/log.h"
 #include "base/system/file.h"
-#include "tools/mount/move.h"
+#include "tools/mount/move/move.h"
 #include "tools/mount/session.h"
 #include "tools/shared/bucket_document.h"
 

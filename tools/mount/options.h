@@ -4,7 +4,7 @@
 #define CATENA_TOOLS_MOUNT_OPTIONS_H
 
 #include "base/daemon/args.h"
-#include "tools/mount/path.h"
+#include "tools/mount/rules/path.h"
 
 struct mount_options {
     const char *source; /* BUCKET[/PREFIX], as it was written but for "s3://" and the like */

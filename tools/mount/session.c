@@ -4,12 +4,12 @@
 
 #include "base/contract.h"
 #include "base/daemon/log.h"
-#include "tools/mount/callback.h"
-#include "tools/mount/file_lock.h"
-#include "tools/mount/move.h"
-#include "tools/mount/operations.h"
+#include "tools/mount/files/callback.h"
+#include "tools/mount/files/file_lock.h"
+#include "tools/mount/files/write_back.h"
+#include "tools/mount/move/move.h"
+#include "tools/mount/ops/operations.h"
 #include "tools/mount/shutdown.h"
-#include "tools/mount/write_back.h"
 
 /* Started as they are needed. Those that wait for locks leave enough for who unlocks. */
 enum { THREADS_MAX = 2 * FILE_LOCK_WAITERS_MAX, BACKGROUND_REQUESTS_MAX = 128 };

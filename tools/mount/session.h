@@ -2,8 +2,8 @@
 #ifndef CATENA_TOOLS_MOUNT_SESSION_H
 #define CATENA_TOOLS_MOUNT_SESSION_H
 
-#include "tools/mount/fs.h"
 #include "tools/mount/options.h"
+#include "tools/mount/state/fs.h"
 
 /* directory: absolute. False: libfuse has said why on standard error. */
 bool session_mount(struct fs *fs, const struct mount_options *options, const char *directory);

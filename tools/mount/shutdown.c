@@ -4,7 +4,7 @@
 #include <signal.h>
 
 #include "base/contract.h"
-#include "tools/mount/file_lock.h"
+#include "tools/mount/files/file_lock.h"
 
 enum { WAKE_EVERY_NS = 10000000 };
 

@@ -5,7 +5,7 @@
 #ifndef CATENA_TOOLS_MOUNT_SHUTDOWN_H
 #define CATENA_TOOLS_MOUNT_SHUTDOWN_H
 
-#include "tools/mount/fs.h"
+#include "tools/mount/state/fs.h"
 
 /* Once, on the thread that will run libfuse's loop. A signal that is ignored stays ignored. */
 void shutdown_catch_signals(void);

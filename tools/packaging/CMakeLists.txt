@@ -1,12 +1,11 @@
 # Debian packages of what `cmake --install` installs (tools/build-packages, docs/install.md). Files that only packages have
 # are in components of their own kind: EXCLUDE_FROM_ALL.
-set(docs ${CMAKE_SOURCE_DIR}/docs)
 set(units catena-master.service catena-node.service catena-gateway.service)
 
 # The units name the programs where the package has them. Manual pages and changelogs are compressed, as Debian wants it.
 install(CODE "
   foreach(unit ${units})
-    file(READ \"${docs}/\${unit}\" text)
+    file(READ \"${CMAKE_CURRENT_SOURCE_DIR}/systemd/\${unit}\" text)
     string(REGEX REPLACE \"^#[^\\n]*\\n\" \"\" text \"\${text}\")
     string(REPLACE /usr/local/bin \"\${CMAKE_INSTALL_PREFIX}/bin\" text \"\${text}\")
     file(WRITE \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}\" \"\${text}\")

@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "base/sealed.h"
 #include "placement/placement.h"
-#include "tests/scenario/chain/fixture.h"
+#include "tests/scenario/chain/lib/fixture.h"
 
 enum { CHUNK = WIRE_GROWN_CHUNK_BYTES, PURGED_US = 5000000 };
 

@@ -1,9 +1,9 @@
 /* Corrupt chunks are repaired in place from any node that has them (R59). */
 #include "base/features.h"
-#include "chainnode/core/chunk_record.h"
-#include "chainnode/core/rows_codec.h"
+#include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "tests/lib/chunk_census.h"
-#include "tests/scenario/chain/fixture.h"
+#include "tests/scenario/chain/lib/fixture.h"
 
 enum { FIRST_UPLOAD = 100, OBJECTS = 8, CLIENT = 7 };
 

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "base/features.h"
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/rows_sum.h"
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 
 static struct world *world;
 

@@ -1,10 +1,10 @@
 /* A returning node gets what differs, and only that (R45): bytes of SYNC_ITEMS are counted. */
 #include <stdlib.h>
 
-#include "chainnode/core/cn_internal.h"
-#include "chainnode/core/cn_rows.h"
-#include "chainnode/core/rows_codec.h"
-#include "tests/scenario/chain/chain_assert.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/cn_rows.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 #include "wire/sync_form.h"
 
 enum { ROWS = 600, VALUE_BYTES = 2000 };

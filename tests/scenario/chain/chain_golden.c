@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/scenario/chain/chain_assert.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 
 static struct world *world;
 

@@ -2,8 +2,8 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "base/meta_records.h"
-#include "chainnode/core/spaces.h"
-#include "tests/scenario/chain/fixture.h"
+#include "chainnode/core/types/spaces.h"
+#include "tests/scenario/chain/lib/fixture.h"
 #include "wire/version_id.h"
 
 static void watch(bool is_on)

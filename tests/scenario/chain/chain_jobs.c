@@ -1,7 +1,7 @@
 /* A node reports each background job while it runs, with a position that grows only by work. */
 #include <string.h>
 
-#include "tests/scenario/chain/fixture.h"
+#include "tests/scenario/chain/lib/fixture.h"
 
 /* What the heartbeats of one node have said about one kind of job. */
 struct reports {

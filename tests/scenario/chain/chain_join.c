@@ -1,8 +1,8 @@
 /* Joiners: empty and returned nodes, copy, handover, append (R21-R26). */
 #include <stdlib.h>
 
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 
 static struct world *world;
 static const struct origin none;

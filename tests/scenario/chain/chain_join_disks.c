@@ -4,8 +4,8 @@
 
 #include "base/bytes.h"
 #include "base/features.h"
-#include "chainnode/core/cn_internal.h"
-#include "tests/scenario/chain/chain_assert.h"
+#include "chainnode/core/types/cn_internal.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 
 static struct world *world;
 

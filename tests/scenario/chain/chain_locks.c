@@ -1,6 +1,6 @@
 /* Locks, their leases and their tokens (R57). */
 #include "base/features.h"
-#include "tests/scenario/chain/fixture.h"
+#include "tests/scenario/chain/lib/fixture.h"
 #include "wire/claims.h"
 
 enum {

@@ -1,5 +1,5 @@
 /* What nodes keep for masters that are founded anew, and whom they obey then (R47, R48). */
-#include "tests/scenario/chain/chain_assert.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/unit/base/suite.h"
 
 /* What a node tells of the map on its disk. */

@@ -3,8 +3,8 @@
 
 #include "base/hash.h"
 #include "tests/lib/chunk_census.h"
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 
 static struct world *world;
 static const uint32_t one[] = {1, 0};

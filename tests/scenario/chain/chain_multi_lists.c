@@ -2,8 +2,8 @@
  */
 #include <stdlib.h>
 
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 #include "wire/codec/codec.h"
 
 static struct world *world;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
-#include "tests/scenario/chain/chain_assert.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 
 static struct world *world;
 static const struct origin none;

@@ -1,6 +1,6 @@
 /* A node deletes what it has of chains that it has left, when the masters need it no more (R44). */
-#include "chainnode/core/disk_chains.h"
-#include "tests/scenario/chain/chain_assert.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/unit/base/suite.h"
 
 enum { OBJECTS = 700 };

@@ -2,9 +2,9 @@
  * not. The masters of this world add up what heads tell and answer what is left. */
 #include <stdlib.h>
 
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
-#include "tests/scenario/chain/world_split.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
+#include "tests/scenario/chain/lib/world_split.h"
 #include "wire/admin.h"
 #include "wire/version_id.h"
 

@@ -5,7 +5,7 @@
  *
  * CATENA_SEED runs one seed (and tells the story with CATENA_STORY); CATENA_STEPS its length,
  * CATENA_SEEDS how many. */
-#include "tests/scenario/chain/random.h"
+#include "tests/scenario/chain/lib/random.h"
 
 /* Memory errors need no rare worlds: with a sanitizer, which makes each ten times as long, fewer.
  */

@@ -1,8 +1,8 @@
 /* A replica that nobody can replace gets its lost records back from other nodes (R60). */
-#include "chainnode/core/gaps.h"
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/rows_version.h"
-#include "tests/scenario/chain/fixture.h"
+#include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "tests/scenario/chain/lib/fixture.h"
 
 enum { OBJECTS = 20, CLIENT = 7 };
 

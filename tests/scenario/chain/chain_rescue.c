@@ -1,12 +1,12 @@
 /* After chain-restart-from, a copy from before a split serves all chains that came from it, and a
  * replica that returns sets aside what the restart lost (R62). */
-#include "chainnode/core/disk_chains.h"
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/rows_multi.h"
-#include "chainnode/core/set_aside_table.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "tests/lib/chunk_census.h"
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_split.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_split.h"
 #include "tests/unit/base/suite.h"
 
 enum { KEPT = 40, LOST = 300, LARGE = 2, SETTLE_US = 1000000 };

@@ -1,8 +1,8 @@
 /* RESTAMP (D18): other metadata and a new version over the same bytes. */
 #include <stdlib.h>
 
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 
 static struct world *world;
 

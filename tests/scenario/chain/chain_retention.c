@@ -1,5 +1,5 @@
 /* Object lock (R54, R55). */
-#include "tests/scenario/chain/fixture.h"
+#include "tests/scenario/chain/lib/fixture.h"
 #include "wire/version_id.h"
 
 /* The nodes' own clocks are far beyond all of these. */

@@ -10,7 +10,7 @@
 
 #include "base/contract.h"
 #include "base/planted.h"
-#include "tests/scenario/chain/chain_assert.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 
 enum { A = 1, B, C, D };
 
@@ -589,7 +589,7 @@ static bool r27_ahead(void)
 /* ---- R29, R30: the node's half ---- */
 
 /* C was removed as tail while its lease ran; when that is over, it shows nothing although the
- * others went on (R29_no_wait: the master's half is in tests/unit/cm_core). */
+ * others went on (R29_no_wait: the master's half is in tests/unit/config_master/core). */
 static bool r29_no_wait(void)
 {
     begin("123");

@@ -1,6 +1,6 @@
 /* Whose a session is, and which ids a chain accepts (R63). */
 #include "base/features.h"
-#include "tests/scenario/chain/fixture.h"
+#include "tests/scenario/chain/lib/fixture.h"
 
 enum { ALICE = 11, BOB = 12 };
 

@@ -2,14 +2,14 @@
  * own, and nothing is lost, comes back or is shown twice. */
 #include <stdlib.h>
 
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/state.h"
-#include "chainnode/core/verified.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/verified.h"
 #include "placement/placement.h"
 #include "tests/lib/chunk_census.h"
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
-#include "tests/scenario/chain/world_split.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
+#include "tests/scenario/chain/lib/world_split.h"
 
 enum { KEYS = 300, VALUE_BYTES = 32 };
 

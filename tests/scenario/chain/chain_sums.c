@@ -3,11 +3,11 @@
 #include <stdlib.h>
 
 #include "base/features.h"
-#include "chainnode/core/cn_internal.h"
-#include "chainnode/core/cn_rows.h"
-#include "chainnode/core/rows_codec.h"
-#include "chainnode/core/rows_sum.h"
-#include "tests/scenario/chain/chain_assert.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/cn_rows.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
 
 enum { ROWS = 1500 };
 

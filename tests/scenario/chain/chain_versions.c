@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "tests/lib/chunk_census.h"
-#include "tests/scenario/chain/chain_assert.h"
-#include "tests/scenario/chain/world_multi.h"
-#include "tests/scenario/chain/world_split.h"
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
+#include "tests/scenario/chain/lib/world_split.h"
 #include "wire/version_id.h"
 
 static struct world *world;

@@ -1,7 +1,7 @@
 /* Logs that claim damage, held against what was done. */
 #include <check.h>
 
-#include "tools/chaos/claims.h"
+#include "tools/chaos/report/claims.h"
 
 static struct fault done[] = {
     {.name = "disk-rots", .detail = "node-2, 000004.log"},

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "tools/chaos/corruption.h"
-#include "tools/chaos/value.h"
+#include "tools/chaos/nemesis/corruption.h"
+#include "tools/chaos/workload/value.h"
 
 enum { BYTES = CORRUPTION_CHUNK_BYTES + 5000 };
 

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/system/clock.h"
-#include "tools/chaos/disk.h"
+#include "tools/chaos/host/disk.h"
 
 static struct host host = {.name = "node-1"};
 

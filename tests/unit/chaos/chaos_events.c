@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "tools/chaos/events.h"
+#include "tools/chaos/nemesis/events.h"
 #include "tools/chaos/run.h"
 
 static void write_read(struct history_writer *writer, const char *key, uint64_t at_us,

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "tools/chaos/history_file.h"
+#include "tools/chaos/workload/history_file.h"
 
 static char path[] = "/tmp/chaos-history-XXXXXX";
 static struct book book;

@@ -2,9 +2,9 @@
 #include <check.h>
 #include <string.h>
 
-#include "tools/chaos/appended.h"
-#include "tools/chaos/untold.h"
-#include "tools/chaos/value.h"
+#include "tools/chaos/workload/appended.h"
+#include "tools/chaos/workload/untold.h"
+#include "tools/chaos/workload/value.h"
 
 enum { BYTES = 20 };
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "tools/chaos/run.h"
-#include "tools/chaos/value.h"
+#include "tools/chaos/workload/value.h"
 
 START_TEST(a_value_names_its_put)
 {

@@ -4,9 +4,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "tools/chaos/crew.h"
-#include "tools/chaos/offer.h"
-#include "tools/chaos/verdict.h"
+#include "tools/chaos/report/verdict.h"
+#include "tools/chaos/workload/crew.h"
+#include "tools/chaos/workload/offer.h"
 
 static int fd;
 static char path[64];

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/daemon/identity.h"
-#include "tests/unit/node/temp_dir.h"
+#include "tests/unit/chainnode/io/temp_dir.h"
 
 static char root[64];
 static char directory[128];

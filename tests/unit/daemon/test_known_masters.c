@@ -5,7 +5,7 @@
 
 #include "base/daemon/known_masters.h"
 #include "base/system/file.h"
-#include "tests/unit/node/temp_dir.h"
+#include "tests/unit/chainnode/io/temp_dir.h"
 
 static char root[64];
 static char path[128];

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/contract.h"
-#include "tests/scenario/chain/chain_world.h"
+#include "tests/scenario/chain/lib/chain_world.h"
 
 static uint64_t allocations;
 static uint64_t fail_at; /* 0: never */

@@ -3,9 +3,9 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "chainnode/core/cn_internal.h"
+#include "chainnode/core/types/cn_internal.h"
 #include "config_master/server/server.h"
-#include "tests/scenario/chain/chain_world.h"
+#include "tests/scenario/chain/lib/chain_world.h"
 #include "tests/unit/faults/kv_failing.h"
 
 enum { READS_MAX = 100000 };

@@ -1,4 +1,4 @@
-#include "tools/gateway/s3/actions.h"
+#include "tools/gateway/s3/policy/actions.h"
 
 #include "tests/lib/page_table.h"
 #include "tests/unit/base/suite.h"

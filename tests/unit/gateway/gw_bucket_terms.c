@@ -4,8 +4,8 @@
 
 #include "base/system/clock.h"
 #include "tests/unit/base/suite.h"
-#include "tools/gateway/gateway.h"
-#include "tools/gateway/keys_refresh.h"
+#include "tools/gateway/state/gateway.h"
+#include "tools/gateway/state/keys_refresh.h"
 
 static atomic_uint asked_there;
 static atomic_uint asked_missing;

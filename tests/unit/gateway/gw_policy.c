@@ -1,9 +1,9 @@
-#include "tools/gateway/s3/policy.h"
+#include "tools/gateway/s3/policy/policy.h"
 
 #include <time.h>
 
 #include "tests/unit/base/suite.h"
-#include "tools/gateway/s3/policy_pattern.h"
+#include "tools/gateway/s3/policy/policy_pattern.h"
 
 #define OBJECTS "\"Resource\": \"arn:aws:s3:::photos/*\""
 #define BOTH "\"Resource\": [\"arn:aws:s3:::photos\", \"arn:aws:s3:::photos/*\"]"

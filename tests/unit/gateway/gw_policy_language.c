@@ -1,6 +1,6 @@
 /* Negated elements, variables, dates and condition keys of policies; what is public; positions. */
 #include "tests/unit/base/suite.h"
-#include "tools/gateway/s3/policy.h"
+#include "tools/gateway/s3/policy/policy.h"
 #include "tools/shared/policy_names.h"
 
 /* Policies are written with ` for ", and a statement's other elements take their usual values. */

@@ -1,8 +1,8 @@
 /* Who waits for whom on one host: claim.c and range_lock.c. */
 #include "base/prng.h"
 #include "tests/unit/base/suite.h"
-#include "tools/mount/claim.h"
-#include "tools/mount/range_lock.h"
+#include "tools/mount/rules/claim.h"
+#include "tools/mount/rules/range_lock.h"
 
 static bool enter(struct list_node *queue, struct claim *claim, const char *path, bool is_tree)
 {

@@ -4,8 +4,8 @@
 #include <sys/xattr.h>
 
 #include "tests/unit/base/suite.h"
-#include "tools/mount/content_guess.h"
-#include "tools/mount/xattr.h"
+#include "tools/mount/rules/content_guess.h"
+#include "tools/mount/rules/xattr.h"
 #include "tools/shared/file_meta.h"
 
 #define KEY slice_of_text("key")

@@ -3,10 +3,10 @@
 #include <sys/stat.h>
 
 #include "tests/unit/base/suite.h"
-#include "tools/mount/inode.h"
-#include "tools/mount/journal.h"
 #include "tools/mount/options.h"
-#include "tools/mount/scan.h"
+#include "tools/mount/rules/journal.h"
+#include "tools/mount/rules/scan.h"
+#include "tools/mount/state/inode.h"
 
 static struct path path_of(const char *text)
 {

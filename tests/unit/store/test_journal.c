@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "base/prng.h"
-#include "base/store/journal.h"
+#include "base/store/journal/journal.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/unit/base/suite.h"

@@ -1,6 +1,6 @@
 /* Held rows over a stand-in for RocksDB: together they are what was written. */
 #include "base/prng.h"
-#include "base/store/kv_held.h"
+#include "base/store/memtable/kv_held.h"
 #include "tests/unit/base/suite.h"
 
 enum { FAMILIES = 2, KEYS = 200, VALUE_BYTES_MAX = 90, ABSENT = -1 };

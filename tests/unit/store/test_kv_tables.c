@@ -1,7 +1,7 @@
-/* base/store/kv_tables.c */
+/* base/store/rocksdb/kv_tables.c */
 #include <check.h>
 
-#include "base/store/kv_tables.h"
+#include "base/store/rocksdb/kv_tables.h"
 
 static struct kv_table table(int level, const char *first, const char *last, uint64_t bytes)
 {

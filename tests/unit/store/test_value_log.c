@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "base/store/value_log.h"
+#include "base/store/value_log/value_log.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
 

@@ -4,8 +4,8 @@
 
 #include <check.h>
 
-#include "base/store/kv_rocksdb.h"
-#include "base/store/value_log.h"
+#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/value_log/value_log.h"
 #include "tests/lib/kv_conformance.h"
 
 enum { SEGMENT_BYTES = 256 << 10, VALUE_BYTES = 20000, CHUNKS = 1, STEP_BYTES = 1 << 20 };

@@ -1,4 +1,4 @@
-#include "tools/chaos/nemesis.h"
+#include "tools/chaos/nemesis/nemesis.h"
 
 static void run(struct rig *rig)
 {

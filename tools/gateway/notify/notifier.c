@@ -8,8 +8,8 @@
 #include "tools/gateway/notify/courier.h"
 #include "tools/gateway/notify/subscriptions.h"
 #include "tools/gateway/notify/webhook.h"
+#include "tools/gateway/state/ticker.h"
 #include "tools/gateway/text/encode.h"
-#include "tools/gateway/ticker.h"
 
 enum {
     TICK_US = 250 * 1000,

@@ -1,9 +1,9 @@
 #include "tools/gateway/notify/parcel.h"
 
 #include "base/system/clock.h"
+#include "tools/gateway/response/stored_meta.h"
+#include "tools/gateway/response/version.h"
 #include "tools/gateway/s3/event.h"
-#include "tools/gateway/stored_meta.h"
-#include "tools/gateway/version.h"
 
 static unsigned lane_of(const struct catena_change *change)
 {

@@ -1,8 +1,8 @@
 #include "tools/gateway/s3/tag_rules.h"
 
-#include "tools/gateway/s3/policy_keys.h"
-#include "tools/gateway/s3/policy_pattern.h"
-#include "tools/gateway/s3/policy_terms.h"
+#include "tools/gateway/s3/policy/policy_keys.h"
+#include "tools/gateway/s3/policy/policy_pattern.h"
+#include "tools/gateway/s3/policy/policy_terms.h"
 
 /* A statement without a list of actions may be about any. */
 static bool may_concern(const cJSON *statement, const char *action)

@@ -2,7 +2,7 @@
 #ifndef CATENA_TOOLS_GATEWAY_S3_TAG_RULES_H
 #define CATENA_TOOLS_GATEWAY_S3_TAG_RULES_H
 
-#include "tools/gateway/s3/policy_document.h"
+#include "tools/gateway/s3/policy/policy_document.h"
 
 /* False: the policy says the same about this action ("GetObject") whatever tags the object has. The
  * object need not be read then, and a write need not be conditional on its version. */

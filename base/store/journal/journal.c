@@ -1,0 +1,354 @@
+/* Writing the journal. */
+#include "base/store/journal/journal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/buf.h"
+#include "base/contract.h"
+#include "base/hash.h"
+#include "base/store/journal/journal_internal.h"
+#include "base/system/file.h"
+#include "base/system/host.h"
+#include "base/text.h"
+
+/* Below this many segments of free space nothing is reserved: tables need what is left. */
+enum { RESERVE_FREE_TIMES = 4, PAGE_BYTES = 4096 };
+
+struct journal {
+    char *directory;
+    uint64_t segment_bytes;
+    struct journal_system system;
+    uint64_t segment; /* the newest one */
+    uint64_t oldest;  /* that may have a file */
+    uint64_t sequence;
+    uint64_t synced;
+    uint64_t end; /* behind the last record */
+    uint64_t written_bytes;
+    bool is_marked; /* the last record is a mark, or the first of the segment */
+    int fd;         /* -1: none yet */
+    enum err latched;
+    bool (*make_space)(void *context, uint64_t bytes); /* may be NULL */
+    void *context;
+};
+
+static enum err latch(struct journal *journal, int number)
+{
+    enum err err = err_of_errno(number);
+    journal->latched = err == ERR_NO_SPACE ? ERR_NO_SPACE : ERR_DISK_LOST;
+    return journal->latched;
+}
+
+struct journal *journal_new(const char *directory, uint64_t segment_bytes,
+                            const struct journal_end *end, const struct journal_system *system)
+{
+    PRE(segment_bytes > 0);
+    size_t length = strlen(directory) + 1;
+    struct journal *journal = mem_calloc(1, sizeof *journal);
+    journal->directory = memcpy(mem_alloc(length), directory, length);
+    journal->segment_bytes = segment_bytes;
+    journal->system = system != NULL
+                          ? *system
+                          : (struct journal_system){.pwritev = pwritev, .fdatasync = fdatasync};
+    journal->segment = end->segment;
+    journal->sequence = journal->synced = end->sequence;
+    journal->fd = -1;
+    return journal;
+}
+
+void journal_free(struct journal *journal)
+{
+    if (journal == NULL)
+        return;
+    if (journal->fd >= 0)
+        close(journal->fd);
+    mem_free(journal->directory);
+    mem_free(journal);
+}
+
+void journal_on_full_disk(struct journal *journal,
+                          bool (*make_space)(void *context, uint64_t bytes), void *context)
+{
+    journal->make_space = make_space;
+    journal->context = context;
+}
+
+/* ---- records ---- */
+
+static struct iovec iovec_of(struct slice bytes)
+{
+    return (struct iovec){.iov_base = (void *)(uintptr_t)bytes.data, .iov_len = bytes.length};
+}
+
+static void skip(struct iovec **pieces, int *count, size_t written)
+{
+    while (*count > 0 && written >= (*pieces)->iov_len) {
+        written -= (*pieces)->iov_len;
+        (*pieces)++;
+        (*count)--;
+    }
+    if (*count > 0) {
+        (*pieces)->iov_base = (uint8_t *)(*pieces)->iov_base + written;
+        (*pieces)->iov_len -= written;
+    }
+}
+
+/* Zeros to fill the last page of a record, if the record is the first in it. Files are used again,
+ * and where the kernel has dropped their pages it reads each from the disk before it takes a part:
+ * an update would wait for the disk twice. */
+static struct slice padding_of(uint64_t begin, uint64_t end)
+{
+    static const uint8_t zeros[PAGE_BYTES];
+    uint64_t used = end % PAGE_BYTES;
+    return slice_of(zeros, used > 0 && end - used >= begin ? PAGE_BYTES - used : 0);
+}
+
+/* 0 or an errno. */
+static int write_record(const struct journal *journal, int fd, struct journal_header *header,
+                        struct slice body)
+{
+    uint8_t encoded[JOURNAL_HEADER_BYTES];
+    header->length = body.length;
+    header->checksum = checksum_bytes(body);
+    journal_header_encode(header, encoded);
+    uint64_t end = header->offset + sizeof encoded + body.length;
+    struct iovec parts[3] = {iovec_of(slice_of(encoded, sizeof encoded)), iovec_of(body),
+                             iovec_of(padding_of(header->offset, end))};
+    struct iovec *pieces = parts;
+    int count = 3;
+    off_t offset = (off_t)header->offset;
+    while ((uint64_t)offset < end) {
+        ssize_t written = journal->system.pwritev(fd, pieces, count, offset);
+        int number = written < 0 ? errno : EIO;
+        if (written < 0 && number == EINTR)
+            continue;
+        if (written < 0 && err_of_errno(number) == ERR_NO_SPACE && journal->make_space != NULL &&
+            journal->make_space(journal->context, end - (uint64_t)offset))
+            continue;
+        if (written <= 0)
+            return number;
+        offset += written;
+        skip(&pieces, &count, (size_t)written);
+    }
+    return 0;
+}
+
+static enum err append(struct journal *journal, enum journal_kind kind, struct slice body,
+                       uint64_t *ret_place)
+{
+    PRE(journal->fd >= 0);
+    if (journal->latched != ERR_OK)
+        return journal->latched;
+    struct journal_header header = {
+        .kind = kind,
+        .segment = journal->segment,
+        .offset = journal_aligned(journal->end),
+        .sequence = journal->sequence + 1,
+        .synced = journal->synced,
+    };
+    int number = write_record(journal, journal->fd, &header, body);
+    if (number != 0)
+        return latch(journal, number);
+    journal->sequence++;
+    *ret_place = header.offset + JOURNAL_HEADER_BYTES;
+    journal->end = *ret_place + body.length;
+    journal->written_bytes += JOURNAL_HEADER_BYTES + body.length;
+    return ERR_OK;
+}
+
+enum err journal_append(struct journal *journal, struct slice body, uint64_t *ret_place)
+{
+    journal->is_marked = false;
+    return append(journal, JOURNAL_GROUP, body, ret_place);
+}
+
+enum err journal_mark(struct journal *journal)
+{
+    uint64_t place = 0;
+    if (journal->is_marked || journal->synced != journal->sequence)
+        return journal->latched;
+    journal->is_marked = true;
+    return append(journal, JOURNAL_MARK, slice_of(NULL, 0), &place);
+}
+
+enum err journal_sync(struct journal *journal)
+{
+    if (journal->latched != ERR_OK)
+        return journal->latched;
+    if (journal->synced == journal->sequence)
+        return ERR_OK;
+    if (journal->system.fdatasync(journal->fd) != 0)
+        return latch(journal, errno);
+    journal->synced = journal->sequence;
+    return ERR_OK;
+}
+
+/* ---- segments ---- */
+
+/* Space that is there already makes a sync cheaper; a file that was used before is cheaper still,
+ * for its blocks have been written. */
+static int open_spare(const struct journal *journal, const char *path)
+{
+    struct stat status;
+    /* With another name it is still a segment of another store (kv_clone.h). */
+    if (stat(path, &status) == 0 && status.st_nlink > 1 && unlink(path) != 0)
+        return -1;
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0 || fstat(fd, &status) != 0 || (uint64_t)status.st_size >= journal->segment_bytes)
+        return fd;
+    uint64_t total = 0;
+    uint64_t available = 0;
+    if (host_disk_space(journal->directory, &total, &available) == ERR_OK &&
+        available >= RESERVE_FREE_TIMES * journal->segment_bytes &&
+        fallocate(fd, 0, 0, (off_t)journal->segment_bytes) != 0)
+        (void)!ftruncate(fd, 0); /* what it got before it failed */
+    return fd;
+}
+
+/* The files before the oldest segment; one of them stays for the next one. */
+static void drop_older(struct journal *journal, uint64_t oldest)
+{
+    char path[JOURNAL_PATH_BYTES];
+    char spare[JOURNAL_PATH_BYTES];
+    bool has_spare = false;
+    (void)journal_spare_path(journal->directory, spare);
+    for (; journal->oldest < oldest; journal->oldest++) {
+        (void)journal_path(journal->directory, journal->oldest, path);
+        if (!has_spare && rename(path, spare) == 0)
+            has_spare = true;
+        else
+            (void)unlink(path);
+    }
+}
+
+/* The oldest that a start finds: one that a crash kept from being removed is removed now. */
+static uint64_t oldest_file(const struct journal *journal)
+{
+    uint64_t *segments = NULL;
+    size_t count = 0;
+    if (journal_list(journal->directory, &segments, &count) != ERR_OK || count == 0)
+        return journal->segment;
+    uint64_t oldest = segments[0];
+    mem_free(segments);
+    return oldest;
+}
+
+static int put_in_place(const struct journal *journal, int directory, int fd, const char *spare,
+                        uint64_t segment)
+{
+    char path[JOURNAL_PATH_BYTES];
+    int number = journal->system.fdatasync(fd) != 0 ||
+                         rename(spare, journal_path(journal->directory, segment, path)) != 0
+                     ? errno
+                     : 0;
+    /* It may keep its name or not: the last one cannot go on. */
+    if (number == 0 && fsync(directory) != 0)
+        number = EIO;
+    return number;
+}
+
+/* What a full disk or a lack of descriptors has refused may be tried again: it is written anew. */
+static enum err begin_failed(struct journal *journal, int number)
+{
+    enum err err = err_of_errno(number);
+    return err == ERR_NO_SPACE || err == ERR_SHORTAGE ? err : latch(journal, number);
+}
+
+/* After the successor has its name, or a crash in between would look like its loss; and before it
+ * takes an update. A full disk may refuse the seal: deletions have to go on all the same. */
+static enum err seal(struct journal *journal, bool *ret_is_sealed)
+{
+    struct journal_header header = {
+        .kind = JOURNAL_SEAL,
+        .segment = journal->segment,
+        .offset = journal_aligned(journal->end),
+        .synced = journal->synced,
+    };
+    int number = write_record(journal, journal->fd, &header, slice_of(NULL, 0));
+    if (number == 0 && journal->system.fdatasync(journal->fd) != 0)
+        number = errno;
+    *ret_is_sealed = number == 0;
+    return number == 0 || err_of_errno(number) == ERR_NO_SPACE ? ERR_OK : latch(journal, number);
+}
+
+static enum err begin_segment(struct journal *journal, int directory, uint64_t oldest,
+                              struct slice rows, uint64_t *ret_place)
+{
+    char spare[JOURNAL_PATH_BYTES];
+    if (journal->oldest == 0)
+        journal->oldest = oldest_file(journal);
+    int fd = open_spare(journal, journal_spare_path(journal->directory, spare));
+    if (fd < 0)
+        return begin_failed(journal, errno);
+    struct journal_header header = {
+        .kind = JOURNAL_BEGIN,
+        .segment = journal->segment + 1,
+        .sequence = journal->sequence + 1,
+        .synced = journal->synced,
+        .oldest = oldest == 0 ? journal->segment + 1 : oldest,
+    };
+    int number = write_record(journal, fd, &header, rows);
+    if (number == 0)
+        number = put_in_place(journal, directory, fd, spare, header.segment);
+    if (number != 0) {
+        close(fd);
+        return begin_failed(journal, number);
+    }
+    enum err err = ERR_OK;
+    bool is_sealed = false;
+    if (journal->fd >= 0) {
+        err = seal(journal, &is_sealed);
+        close(journal->fd);
+    }
+    journal->fd = fd;
+    if (err != ERR_OK)
+        return err;
+    journal->segment = header.segment;
+    journal->sequence = journal->synced = header.sequence;
+    journal->is_marked = true;
+    journal->end = JOURNAL_HEADER_BYTES + rows.length;
+    journal->written_bytes += journal->end;
+    *ret_place = JOURNAL_HEADER_BYTES;
+    drop_older(journal, header.oldest);
+    /* The segment that a start finds gets no seal. If a power cut brought its name back and the new
+     * file were lost, it would pass for a whole journal. */
+    return is_sealed || fsync(directory) == 0 ? ERR_OK : latch(journal, EIO);
+}
+
+enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,
+                       uint64_t *ret_place)
+{
+    enum err err = journal_sync(journal);
+    if (err != ERR_OK)
+        return err;
+    /* First what may lack a descriptor: once the segment has its name there is no way back. */
+    int directory = open(journal->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0)
+        return begin_failed(journal, errno);
+    err = begin_segment(journal, directory, oldest, rows, ret_place);
+    close(directory);
+    return err;
+}
+
+uint64_t journal_segment(const struct journal *journal)
+{
+    return journal->segment;
+}
+
+bool journal_is_full(const struct journal *journal)
+{
+    return journal->end >= journal->segment_bytes;
+}
+
+uint64_t journal_written_bytes(const struct journal *journal)
+{
+    return journal->written_bytes;
+}
+
+uint64_t journal_segments(const struct journal *journal)
+{
+    return journal->segment - journal->oldest + 1;
+}

@@ -1,0 +1,43 @@
+/* Shared by the files of base/store/journal*; nobody else includes it. */
+#ifndef CATENA_BASE_STORE_JOURNAL_INTERNAL_H
+#define CATENA_BASE_STORE_JOURNAL_INTERNAL_H
+
+#include "base/store/journal/journal.h"
+
+enum {
+    JOURNAL_HEADER_BYTES = 72,
+    JOURNAL_ALIGNMENT = 8,
+    JOURNAL_NAME_DIGITS = 16,
+    JOURNAL_PATH_BYTES = 4096,
+};
+
+enum journal_kind { JOURNAL_BEGIN = 1, JOURNAL_GROUP = 2, JOURNAL_MARK = 3, JOURNAL_SEAL = 4 };
+
+struct journal_header {
+    enum journal_kind kind;
+    uint64_t segment;
+    uint64_t offset;
+    uint64_t sequence;
+    uint64_t synced;
+    uint64_t oldest;
+    uint64_t length;
+    uint64_t checksum;
+};
+
+/* Where the record begins that follows so many bytes. */
+static inline uint64_t journal_aligned(uint64_t offset)
+{
+    return (offset + JOURNAL_ALIGNMENT - 1) / JOURNAL_ALIGNMENT * JOURNAL_ALIGNMENT;
+}
+
+void journal_header_encode(const struct journal_header *header, uint8_t *out);
+/* False: no whole header of a known kind. */
+bool journal_header_decode(const uint8_t *in, struct journal_header *ret_header);
+
+const char *journal_path(const char *directory, uint64_t segment, char path[JOURNAL_PATH_BYTES]);
+/* The file that the next segment is written to. */
+const char *journal_spare_path(const char *directory, char path[JOURNAL_PATH_BYTES]);
+/* The segments that are there, ascending; the caller frees them with mem_free. */
+enum err journal_list(const char *directory, uint64_t **ret_segments, size_t *ret_count);
+
+#endif

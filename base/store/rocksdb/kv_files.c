@@ -1,0 +1,81 @@
+/* Files of RocksDB whose loss it does not notice, or takes for something else. */
+#include <dirent.h>
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/system/file.h"
+#include "base/text.h"
+
+struct files {
+    bool has_options; /* written last by an opening: the store has been whole */
+    bool has_current;
+    bool has_log;
+};
+
+/* A number between the two. */
+static bool is_named(const char *name, const char *before, const char *after)
+{
+    size_t length = strlen(before);
+    size_t digits = strncmp(name, before, length) == 0 ? strspn(name + length, "0123456789") : 0;
+    return digits > 0 && strcmp(name + length + digits, after) == 0;
+}
+
+static enum err look(const char *directory, struct files *files)
+{
+    DIR *names = opendir(directory);
+    if (names == NULL)
+        return err_of_errno(errno);
+    errno = 0;
+    for (struct dirent *entry; (entry = readdir(names)) != NULL; errno = 0) {
+        files->has_options |= is_named(entry->d_name, "OPTIONS-", "");
+        files->has_current |= strcmp(entry->d_name, "CURRENT") == 0;
+        files->has_log |= is_named(entry->d_name, "", ".log");
+    }
+    enum err err = errno == 0 ? ERR_OK : ERR_IO;
+    (void)closedir(names);
+    return err;
+}
+
+uint64_t kv_files_table_bytes(const char *directory)
+{
+    DIR *names = opendir(directory);
+    if (names == NULL)
+        return 0;
+    uint64_t bytes = 0;
+    struct stat status;
+    for (struct dirent *entry; (entry = readdir(names)) != NULL;)
+        if (is_named(entry->d_name, "", ".sst") &&
+            fstatat(dirfd(names), entry->d_name, &status, 0) == 0)
+            bytes += (uint64_t)status.st_size;
+    (void)closedir(names);
+    return bytes;
+}
+
+static enum err missing(const char *what, char *ret_text, size_t text_size)
+{
+    if (ret_text != NULL)
+        text_format(ret_text, text_size, "%s is missing", what);
+    return ERR_CORRUPT;
+}
+
+enum err kv_files_lost_log(char *ret_text, size_t text_size)
+{
+    return missing("the file NUMBER.log, which holds its newest updates and is no log for people,",
+                   ret_text, text_size);
+}
+
+/* Without CURRENT RocksDB would begin anew and delete the tables. Without its write-ahead log it
+ * opens as of the last tables, and a master would forget how it has voted. */
+enum err kv_files_check(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+{
+    struct files files = {0};
+    if (look(store->directory, &files) != ERR_OK || !files.has_options)
+        return ERR_OK; /* it is new, or RocksDB tells what is wrong */
+    if (!files.has_current)
+        return missing("the file CURRENT", ret_text, text_size);
+    store->has_lost_log = !files.has_log;
+    /* With a journal the log stays empty: kv_values.c notices if it had not been emptied yet. */
+    return files.has_log || store->journal_family_is_there ? ERR_OK
+                                                           : kv_files_lost_log(ret_text, text_size);
+}

@@ -1,0 +1,521 @@
+#include "base/store/rocksdb/kv_headroom.h"
+
+#include <limits.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/buf.h"
+#include "base/contract.h"
+#include "base/store/rocksdb/kv_ballast.h"
+#include "base/store/rocksdb/kv_tables.h"
+#include "base/system/clock.h"
+#include "base/system/host.h"
+
+enum {
+    /* From a disk of 128 GiB on, these are RocksDB's defaults. */
+    TABLES_PER_DISK = 1024,
+    TABLE_BYTES_MIN = 256 << 10,
+    TABLE_BYTES_MAX = 64 << 20,
+    BASE_LEVEL_TABLES = 4,
+    COMPACTIONS_PER_DISK = 80,
+    COMPACTION_BYTES_MIN = 12 * TABLE_BYTES_MIN, /* a level is ten times the one above */
+    COMPACTION_BYTES_MAX = 25 * TABLE_BYTES_MAX,
+    MANIFEST_TABLES = 16,
+    WAL_TABLES = 8,
+
+    /* One headroom to work in, and one for what is written before work frees anything: updates
+     * that were accepted before the disk filled up, and the tombstones. */
+    BALLAST_HEADROOMS = 2,
+    MARGINS_PER_DISK = 128,
+    MARGIN_BYTES_MIN = 512 << 10,
+    MARGIN_BYTES_MAX = 4 << 20,
+    STEP_BYTES = 256 << 10,          /* enough for RocksDB's manifest and its file of options */
+    GROWTH_BYTES_MAX = 64 << 20,     /* of the ballast at once */
+    BUSY_GROWTH_BYTES_MAX = 2 << 20, /* the writing thread may wait, and tmpfs is slow at it */
+    CLAIM_US = 1000000,              /* released ballast is left alone this long */
+    SHRINK_US = 3000000,             /* ballast that was not needed this long is given up */
+    FALLING_US = 2000000,            /* space counts as falling this long after it fell */
+    LISTING_PAUSE_TIMES = 100,       /* listing the files takes at most 1 % of the time */
+    AMPLE_HEADROOMS = 16,            /* with this much space, only kv_headroom_tend lists them */
+    TIGHT_HEADROOMS = 3,             /* with less, writes yield to work that frees space */
+
+    ADMIT_BYTES = 1 << 20, /* the writing thread checks once in so many */
+    LEVEL0_TABLES_MAX = 20,
+    POLL_US = 2000,
+    STALLED_US = 100000, /* no compaction has run this long: none will */
+    YIELD_US = 200000,   /* well below the time after which a replica counts as hung */
+};
+
+#define BACKLOG_BYTES_MAX (64ull << 30) /* where RocksDB would slow writes down */
+
+struct kv_headroom {
+    uint64_t table_bytes; /* the size of the files that compactions write */
+    uint64_t compaction_bytes_max;
+    uint64_t margin_bytes; /* for the journal and small files; work never gets it */
+    bool opens_paused;
+    bool stays_paused;
+    uint64_t unchecked_bytes; /* written since the writing thread last checked; its own */
+
+    pthread_mutex_t mutex; /* of what follows */
+    uint64_t ballast_bytes;
+    uint64_t needed_bytes;                      /* the headroom */
+    uint64_t compaction_bytes[KV_FAMILIES_MAX]; /* with the flush before it */
+    struct kv_compactions compactions[KV_FAMILIES_MAX];
+    bool is_paused[KV_FAMILIES_MAX];
+    uint64_t listed_version; /* of RocksDB's set of files */
+    uint64_t list_again_us;
+    uint64_t claimed_until_us;
+    uint64_t shrink_at_us;
+    uint64_t seen_usable_bytes;
+    uint64_t falling_until_us;
+
+    atomic_uint_fast64_t reserve_bytes; /* as kv_rocksdb_reserve_bytes */
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t less(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* A file system that does not tell its size counts as large and empty. */
+static void disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret_free)
+{
+    if (host_disk_space(directory, ret_total, ret_free) != ERR_OK || *ret_total == 0)
+        *ret_total = *ret_free = UINT64_MAX / 2;
+}
+
+static uint64_t free_bytes(const struct kv_rocksdb *store)
+{
+    uint64_t total = 0;
+    uint64_t available = 0;
+    disk_space(store->directory, &total, &available);
+    return available;
+}
+
+/* ---- opening ---- */
+
+struct kv_headroom *kv_headroom_new(const char *directory, bool stays_paused)
+{
+    struct kv_headroom *headroom = mem_calloc(1, sizeof *headroom);
+    uint64_t total = 0;
+    uint64_t available = 0;
+    disk_space(directory, &total, &available);
+    headroom->table_bytes =
+        larger(TABLE_BYTES_MIN, smaller(total / TABLES_PER_DISK, TABLE_BYTES_MAX));
+    headroom->compaction_bytes_max =
+        larger(COMPACTION_BYTES_MIN, smaller(total / COMPACTIONS_PER_DISK, COMPACTION_BYTES_MAX));
+    headroom->margin_bytes =
+        larger(MARGIN_BYTES_MIN, smaller(total / MARGINS_PER_DISK, MARGIN_BYTES_MAX));
+    headroom->ballast_bytes = kv_ballast_bytes(directory);
+    /* RocksDB starts compactions before its files can be listed. Not always paused, because
+     * resuming costs several syncs for each family. */
+    uint64_t largest_bytes = 2ull * COMPACTION_BYTES_MAX;
+    headroom->stays_paused = stays_paused;
+    headroom->opens_paused =
+        stays_paused || (available < largest_bytes &&
+                         available < kv_files_table_bytes(directory) + headroom->margin_bytes);
+    for (unsigned i = 0; i < KV_FAMILIES_MAX; i++)
+        headroom->is_paused[i] = headroom->opens_paused;
+    int failed = pthread_mutex_init(&headroom->mutex, NULL);
+    PRE(failed == 0);
+    return headroom;
+}
+
+void kv_headroom_free(struct kv_headroom *headroom)
+{
+    if (headroom == NULL)
+        return;
+    (void)pthread_mutex_destroy(&headroom->mutex);
+    mem_free(headroom);
+}
+
+void kv_headroom_set_options(const struct kv_headroom *headroom, rocksdb_options_t *options)
+{
+    uint64_t table_bytes = headroom->table_bytes;
+    rocksdb_options_set_target_file_size_base(options, table_bytes);
+    rocksdb_options_set_max_bytes_for_level_base(options, BASE_LEVEL_TABLES * table_bytes);
+    rocksdb_options_set_max_compaction_bytes(options, headroom->compaction_bytes_max);
+    rocksdb_options_set_disable_auto_compactions(options, headroom->opens_paused);
+    rocksdb_options_set_level0_slowdown_writes_trigger(options, INT_MAX / 4);
+    rocksdb_options_set_level0_stop_writes_trigger(options, INT_MAX / 2);
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, SIZE_MAX / 4);
+    rocksdb_options_set_hard_pending_compaction_bytes_limit(options, SIZE_MAX / 2);
+}
+
+void kv_headroom_set_database_options(const struct kv_headroom *headroom,
+                                      rocksdb_options_t *options, uint64_t wal_bytes_max)
+{
+    /* RocksDB preallocates up to this much for each write-ahead log. */
+    rocksdb_options_set_max_total_wal_size(
+        options, smaller(wal_bytes_max, WAL_TABLES * headroom->table_bytes));
+    rocksdb_options_set_max_manifest_file_size(options, MANIFEST_TABLES * headroom->table_bytes);
+    rocksdb_options_set_manifest_preallocation_size(options, STEP_BYTES / 4);
+}
+
+/* ---- the ballast; all with the mutex ---- */
+
+static void publish(struct kv_headroom *headroom)
+{
+    uint64_t bytes = BALLAST_HEADROOMS * headroom->needed_bytes + headroom->margin_bytes;
+    atomic_store(&headroom->reserve_bytes, less(bytes, headroom->ballast_bytes));
+}
+
+static void resize_ballast(struct kv_rocksdb *store, uint64_t bytes)
+{
+    struct kv_headroom *headroom = store->headroom;
+    if (bytes != headroom->ballast_bytes)
+        headroom->ballast_bytes = kv_ballast_resize(store->directory, bytes);
+    publish(headroom);
+}
+
+static uint64_t usable_bytes(const struct kv_rocksdb *store)
+{
+    return less(free_bytes(store) + store->headroom->ballast_bytes, store->headroom->margin_bytes);
+}
+
+/* While space is falling, another program may be taking whatever is released. One headroom then
+ * stays in the ballast for the deletions to come, and automatic compactions do without it. */
+static uint64_t withheld_bytes(const struct kv_headroom *headroom)
+{
+    return clock_monotonic_us() < headroom->falling_until_us
+               ? smaller(headroom->ballast_bytes, headroom->needed_bytes)
+               : 0;
+}
+
+static void note_usable(struct kv_headroom *headroom, uint64_t usable)
+{
+    bool has_fallen = usable + STEP_BYTES < headroom->seen_usable_bytes;
+    if (has_fallen)
+        headroom->falling_until_us = clock_monotonic_us() + FALLING_US;
+    if (has_fallen || usable > headroom->seen_usable_bytes)
+        headroom->seen_usable_bytes = usable;
+}
+
+/* All of the headroom and not only `bytes`, for other work may run at the same time. */
+static void release_for_work(struct kv_rocksdb *store, uint64_t bytes)
+{
+    struct kv_headroom *headroom = store->headroom;
+    uint64_t available = free_bytes(store);
+    uint64_t for_others = smaller(less(headroom->needed_bytes, headroom->margin_bytes + available),
+                                  less(headroom->ballast_bytes, withheld_bytes(headroom)));
+    uint64_t missing = larger(less(bytes, available), for_others);
+    uint64_t spare = less(headroom->ballast_bytes, headroom->margin_bytes);
+    resize_ballast(store, headroom->ballast_bytes - smaller(missing, spare));
+    headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;
+}
+
+static void fit_ballast(struct kv_rocksdb *store)
+{
+    struct kv_headroom *headroom = store->headroom;
+    uint64_t now_us = clock_monotonic_us();
+    uint64_t needed = headroom->needed_bytes;
+    uint64_t held = headroom->ballast_bytes = kv_ballast_bytes(store->directory);
+    uint64_t wanted = BALLAST_HEADROOMS * needed;
+    bool is_working = now_us < headroom->claimed_until_us;
+    if (is_working || held <= wanted + wanted / 8)
+        headroom->shrink_at_us = now_us + SHRINK_US;
+    if (now_us >= headroom->shrink_at_us) {
+        resize_ballast(store, wanted);
+    } else if (held < wanted) {
+        uint64_t left_free = is_working ? needed : STEP_BYTES;
+        uint64_t growth = smaller(larger(wanted - held, STEP_BYTES),
+                                  is_working ? BUSY_GROWTH_BYTES_MAX : GROWTH_BYTES_MAX);
+        resize_ballast(store, held + smaller(growth, less(free_bytes(store), left_free)));
+    }
+    publish(headroom);
+}
+
+/* ---- measuring; all with the mutex ---- */
+
+static uint64_t sum_of(struct kv_rocksdb *store, const char *property)
+{
+    uint64_t sum = 0;
+    for (unsigned i = 0; i < store->family_count; i++)
+        sum += kv_rocksdb_property(store, i, property);
+    return sum;
+}
+
+static void list_tables(struct kv_rocksdb *store)
+{
+    struct kv_headroom *headroom = store->headroom;
+    uint64_t begun_us = clock_monotonic_us();
+    uint64_t version = sum_of(store, "rocksdb.current-super-version-number");
+    if (version == headroom->listed_version || begun_us < headroom->list_again_us)
+        return;
+    struct kv_tables all;
+    kv_tables_list(store, &all);
+    for (unsigned i = 0; i < store->family_count; i++) {
+        struct kv_tables tables = kv_tables_of(&all, i);
+        struct kv_compactions *found = &headroom->compactions[i];
+        *found = kv_tables_compactions(&tables,
+                                       (int)kv_rocksdb_property(store, i, "rocksdb.base-level"));
+        /* Files that do not exist yet are cut so that their compactions stay about this small. */
+        uint64_t later_bytes = headroom->compaction_bytes_max + 2 * headroom->table_bytes;
+        found->deeper_bytes =
+            larger(found->deeper_bytes, smaller(later_bytes, kv_tables_bytes(&tables)));
+    }
+    /* By the number of files and not by the clock, which a busy machine would stretch. */
+    headroom->list_again_us = begun_us + all.count * LISTING_PAUSE_TIMES * KV_TABLES_LISTING_US;
+    headroom->listed_version = version;
+    kv_tables_release(&all);
+}
+
+static void measure(struct kv_rocksdb *store)
+{
+    struct kv_headroom *headroom = store->headroom;
+    uint64_t flush_bytes = 0;
+    uint64_t compaction_bytes = 0; /* RocksDB runs one at a time */
+    for (unsigned i = 0; i < store->family_count; i++) {
+        const struct kv_compactions *found = &headroom->compactions[i];
+        uint64_t memory = kv_rocksdb_property(store, i, "rocksdb.cur-size-all-mem-tables");
+        uint64_t bytes = larger(found->level0_bytes + memory, found->deeper_bytes);
+        bytes += bytes / 10; /* RocksDB preallocates that much more */
+        flush_bytes += memory;
+        compaction_bytes = larger(compaction_bytes, bytes);
+        headroom->compaction_bytes[i] = bytes + memory;
+    }
+    uint64_t collection_bytes = store->values == NULL
+                                    ? 0
+                                    : smaller(value_log_segment_bytes(store->values->log),
+                                              value_log_live_bytes(store->values->log));
+    headroom->needed_bytes =
+        2 * headroom->margin_bytes + flush_bytes + compaction_bytes + collection_bytes;
+    publish(headroom);
+}
+
+/* RocksDB gives up if it cannot write to its manifest. */
+static bool release_for_manifest(struct kv_rocksdb *store, uint64_t kept_bytes)
+{
+    struct kv_headroom *headroom = store->headroom;
+    uint64_t missing = less(STEP_BYTES, free_bytes(store));
+    if (missing > less(headroom->ballast_bytes, kept_bytes))
+        return false;
+    resize_ballast(store, headroom->ballast_bytes - missing);
+    return true;
+}
+
+static void set_paused(struct kv_rocksdb *store, unsigned family, bool is_paused)
+{
+    struct kv_headroom *headroom = store->headroom;
+    if (!release_for_manifest(store, 0))
+        return;
+    const char *const name = "disable_auto_compactions";
+    const char *const value = is_paused ? "true" : "false";
+    char *message = NULL;
+    rocksdb_set_options_cf(store->db, store->families[family], 1, &name, &value, &message);
+    if (message == NULL)
+        headroom->is_paused[family] = is_paused;
+    rocksdb_free(message);
+}
+
+static void check(struct kv_rocksdb *store, bool may_list)
+{
+    struct kv_headroom *headroom = store->headroom;
+    uint64_t usable = usable_bytes(store);
+    if (may_list || usable / AMPLE_HEADROOMS < headroom->needed_bytes)
+        list_tables(store);
+    measure(store);
+    note_usable(headroom, usable);
+    usable = less(usable, withheld_bytes(headroom));
+    bool is_due = kv_headroom_is_busy(store);
+    for (unsigned i = 0; i < store->family_count && !headroom->stays_paused; i++) {
+        bool was_paused = headroom->is_paused[i];
+        bool fits = headroom->compaction_bytes[i] + (was_paused ? STEP_BYTES : 0) <= usable;
+        if (fits && (is_due || kv_rocksdb_property(store, i, "rocksdb.compaction-pending") > 0))
+            release_for_work(store, 0);
+        if (fits == was_paused)
+            set_paused(store, i, !fits);
+    }
+}
+
+/* ---- for the rest of the store ---- */
+
+static void lock(struct kv_rocksdb *store)
+{
+    (void)pthread_mutex_lock(&store->headroom->mutex);
+}
+
+static void unlock(struct kv_rocksdb *store)
+{
+    (void)pthread_mutex_unlock(&store->headroom->mutex);
+}
+
+bool kv_headroom_is_busy(struct kv_rocksdb *store)
+{
+    return kv_rocksdb_property(store, 0, "rocksdb.num-running-compactions") > 0 ||
+           kv_rocksdb_property(store, 0, "rocksdb.num-running-flushes") > 0;
+}
+
+void kv_headroom_check(struct kv_rocksdb *store)
+{
+    lock(store);
+    check(store, true);
+    unlock(store);
+}
+
+void kv_headroom_tend(struct kv_rocksdb *store)
+{
+    lock(store);
+    check(store, true);
+    fit_ballast(store);
+    unlock(store);
+}
+
+bool kv_headroom_claim(struct kv_rocksdb *store, uint64_t bytes)
+{
+    lock(store);
+    check(store, false);
+    bool fits = bytes <= usable_bytes(store);
+    if (fits)
+        release_for_work(store, bytes);
+    unlock(store);
+    return fits;
+}
+
+bool kv_headroom_claim_flush(struct kv_rocksdb *store)
+{
+    return kv_headroom_claim(store, sum_of(store, "rocksdb.cur-size-all-mem-tables"));
+}
+
+bool kv_headroom_claim_manifest(struct kv_rocksdb *store)
+{
+    lock(store);
+    bool fits = release_for_manifest(store, withheld_bytes(store->headroom));
+    unlock(store);
+    return fits;
+}
+
+uint64_t kv_headroom_usable_bytes(struct kv_rocksdb *store)
+{
+    lock(store);
+    uint64_t bytes = usable_bytes(store);
+    unlock(store);
+    return bytes;
+}
+
+bool kv_headroom_is_draining(struct kv_rocksdb *store)
+{
+    lock(store);
+    uint64_t usable = usable_bytes(store);
+    note_usable(store->headroom, usable);
+    uint64_t withheld = withheld_bytes(store->headroom);
+    bool is_draining = withheld > 0 && less(usable, withheld) < store->headroom->needed_bytes;
+    unlock(store);
+    return is_draining;
+}
+
+uint64_t kv_headroom_compaction_bytes(struct kv_rocksdb *store, unsigned family)
+{
+    lock(store);
+    check(store, false);
+    uint64_t bytes = store->headroom->compaction_bytes[family];
+    unlock(store);
+    return bytes;
+}
+
+bool kv_headroom_release(void *context, uint64_t bytes)
+{
+    struct kv_rocksdb *store = context;
+    struct kv_headroom *headroom = store->headroom;
+    lock(store);
+    uint64_t before = headroom->ballast_bytes;
+    resize_ballast(store, less(before, bytes + STEP_BYTES));
+    headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;
+    bool has_released = headroom->ballast_bytes < before;
+    unlock(store);
+    return has_released;
+}
+
+uint64_t kv_rocksdb_reserve_bytes(const struct kv_rocksdb *store)
+{
+    return atomic_load(&store->headroom->reserve_bytes);
+}
+
+/* ---- backpressure ---- */
+
+static void pause_briefly(void)
+{
+    const struct timespec period = {.tv_nsec = POLL_US * 1000L};
+    (void)nanosleep(&period, NULL);
+}
+
+static bool is_behind(struct kv_rocksdb *store, unsigned family)
+{
+    char *text = rocksdb_property_value_cf(store->db, store->families[family],
+                                           "rocksdb.num-files-at-level0");
+    uint64_t tables = text == NULL ? 0 : strtoull(text, NULL, 10);
+    rocksdb_free(text);
+    return tables >= LEVEL0_TABLES_MAX ||
+           kv_rocksdb_property(store, family, "rocksdb.estimate-pending-compaction-bytes") >=
+               BACKLOG_BYTES_MAX;
+}
+
+/* RocksDB counts its background errors in the default family. */
+uint64_t kv_headroom_background_errors(struct kv_rocksdb *store)
+{
+    uint64_t count = 0;
+    (void)rocksdb_property_int(store->db, "rocksdb.background-errors", &count);
+    return count;
+}
+
+static bool is_paused(struct kv_rocksdb *store, unsigned family)
+{
+    lock(store);
+    bool result = store->headroom->is_paused[family];
+    unlock(store);
+    return result;
+}
+
+/* A compaction that RocksDB refuses for lack of space counts as running, and as an error. */
+static void wait_for_compactions(struct kv_rocksdb *store, unsigned family)
+{
+    if (!is_behind(store, family))
+        return;
+    uint64_t errors = kv_headroom_background_errors(store);
+    uint64_t running_us = clock_monotonic_us();
+    while (!is_paused(store, family) && is_behind(store, family) &&
+           kv_headroom_background_errors(store) == errors &&
+           clock_monotonic_us() - running_us < STALLED_US) {
+        pause_briefly();
+        if (kv_headroom_is_busy(store))
+            running_us = clock_monotonic_us();
+    }
+}
+
+/* Deletions can write as much as they free: a delete marker moves the version that it hides. On
+ * the last of the space they must not outrun the work that frees the old copies. */
+static void yield_to_reclaiming(struct kv_rocksdb *store)
+{
+    uint64_t until_us = clock_monotonic_us() + YIELD_US;
+    while ((kv_headroom_is_busy(store) || kv_reclaim_is_due(store)) &&
+           clock_monotonic_us() < until_us)
+        pause_briefly();
+}
+
+void kv_headroom_admit(struct kv_rocksdb *store, uint64_t bytes)
+{
+    struct kv_headroom *headroom = store->headroom;
+    headroom->unchecked_bytes += bytes;
+    if (headroom->unchecked_bytes < ADMIT_BYTES)
+        return;
+    lock(store);
+    check(store, false);
+    bool is_tight = usable_bytes(store) / TIGHT_HEADROOMS < headroom->needed_bytes;
+    unlock(store);
+    for (unsigned i = 0; i < store->family_count; i++)
+        wait_for_compactions(store, i);
+    if (is_tight)
+        yield_to_reclaiming(store);
+    headroom->unchecked_bytes = 0;
+}

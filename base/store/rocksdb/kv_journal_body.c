@@ -1,0 +1,223 @@
+#include "base/bytes.h"
+#include "base/contract.h"
+#include "base/store/rocksdb/kv_journal.h"
+
+enum { OP_BYTES = 14, COPY_BYTES = 20, BODY_BYTES_KEPT = 8 << 20 };
+/* Of rocksdb::ValueType and the header of a batch (db/write_batch.cc). */
+enum {
+    BATCH_HEADER_BYTES = 12,
+    TAG_DELETE = 0x4,
+    TAG_PUT = 0x5,
+    TAG_SINGLE_DELETE = 0x8,
+};
+
+/* ---- writing ---- */
+
+static uint8_t *extend(struct kv_journal_body *body, size_t bytes)
+{
+    if (body->length + bytes > body->capacity) {
+        body->capacity = (body->length + bytes) * 3 / 2;
+        body->bytes = mem_realloc(body->bytes, body->capacity);
+    }
+    uint8_t *at = body->bytes + body->length;
+    body->length += bytes;
+    return at;
+}
+
+static void append(struct kv_journal_body *body, struct slice bytes)
+{
+    if (bytes.length > 0)
+        memcpy(extend(body, bytes.length), bytes.data, bytes.length);
+}
+
+void kv_journal_body_begin(struct kv_journal_body *body, size_t operations)
+{
+    PRE(operations <= UINT32_MAX);
+    if (body->capacity > BODY_BYTES_KEPT) {
+        mem_free(body->bytes);
+        *body = (struct kv_journal_body){0};
+    }
+    body->length = 0;
+    bytes_put_u32(extend(body, 4), (uint32_t)operations);
+}
+
+uint64_t kv_journal_body_add(struct kv_journal_body *body, enum kv_op_kind kind, unsigned family,
+                             struct slice key, struct slice value, struct slice payload)
+{
+    PRE(key.length <= UINT32_MAX && value.length <= UINT32_MAX && payload.length <= UINT32_MAX);
+    uint8_t *at = extend(body, OP_BYTES);
+    at[0] = (uint8_t)kind;
+    at[1] = (uint8_t)family;
+    bytes_put_u32(at + 2, (uint32_t)key.length);
+    bytes_put_u32(at + 6, (uint32_t)value.length);
+    bytes_put_u32(at + 10, (uint32_t)payload.length);
+    append(body, key);
+    append(body, value);
+    uint64_t place = body->length;
+    append(body, payload);
+    return place;
+}
+
+void kv_journal_body_end(struct kv_journal_body *body, struct slice batch,
+                         const struct kv_journal_copy *copies, size_t count)
+{
+    uint8_t *at = extend(body, 12);
+    bytes_put_u64(at, batch.length);
+    bytes_put_u32(at + 8, (uint32_t)count);
+    for (size_t i = 0; i < count; i++) {
+        at = extend(body, COPY_BYTES);
+        bytes_put_u64(at, copies[i].at);
+        bytes_put_u32(at + 8, copies[i].length);
+        bytes_put_u64(at + 12, copies[i].place);
+    }
+    uint64_t done = 0;
+    for (size_t i = 0; i < count; i++) {
+        append(body, slice_of(batch.data + done, copies[i].at - done));
+        done = copies[i].at + copies[i].length;
+    }
+    append(body, slice_of(batch.data + done, batch.length - done));
+}
+
+/* ---- reading ---- */
+
+/* So many bytes from the front, or NULL. */
+static const uint8_t *take(struct slice *rest, uint64_t bytes)
+{
+    if (bytes > rest->length)
+        return NULL;
+    const uint8_t *at = rest->data;
+    *rest = slice_of(rest->data + bytes, rest->length - bytes);
+    return at;
+}
+
+struct kv_journal_reader kv_journal_reader_of(struct slice body, struct slice segment)
+{
+    struct kv_journal_reader reader = {.rest = body, .segment = segment};
+    const uint8_t *at = take(&reader.rest, 4);
+    reader.is_broken = at == NULL;
+    reader.operations = at == NULL ? 0 : bytes_get_u32(at);
+    return reader;
+}
+
+bool kv_journal_reader_next(struct kv_journal_reader *reader, struct kv_journal_op *ret_op)
+{
+    if (reader->operations == 0 || reader->is_broken)
+        return false;
+    reader->operations--;
+    const uint8_t *at = take(&reader->rest, OP_BYTES);
+    reader->is_broken = true;
+    if (at == NULL || at[0] > KV_OP_DELETE_RANGE || at[1] >= KV_FAMILIES_MAX)
+        return false;
+    struct slice parts[3];
+    for (unsigned i = 0; i < 3; i++) {
+        uint32_t length = bytes_get_u32(at + 2 + 4 * i);
+        const uint8_t *bytes = take(&reader->rest, length);
+        if (bytes == NULL)
+            return false;
+        parts[i] = slice_of(bytes, length);
+    }
+    reader->is_broken = false;
+    *ret_op = (struct kv_journal_op){.kind = (enum kv_op_kind)at[0],
+                                     .family = at[1],
+                                     .key = parts[0],
+                                     .value = parts[1],
+                                     .payload = parts[2]};
+    return true;
+}
+
+static bool put_together(struct kv_journal_reader *reader, const uint8_t *copies, uint32_t count,
+                         struct buf *batch)
+{
+    uint64_t done = 0;
+    for (uint32_t i = 0; i < count; i++, copies += COPY_BYTES) {
+        uint64_t at = bytes_get_u64(copies);
+        uint32_t length = bytes_get_u32(copies + 8);
+        uint64_t place = bytes_get_u64(copies + 12);
+        if (at < done || at > batch->length || length > batch->length - at ||
+            place > reader->segment.length || length > reader->segment.length - place)
+            return false;
+        const uint8_t *literal = take(&reader->rest, at - done);
+        if (literal == NULL)
+            return false;
+        memcpy(batch->data + done, literal, at - done);
+        memcpy(batch->data + at, reader->segment.data + place, length);
+        done = at + length;
+    }
+    if (reader->rest.length != batch->length - done)
+        return false;
+    if (reader->rest.length > 0)
+        memcpy(batch->data + done, reader->rest.data, reader->rest.length);
+    return true;
+}
+
+enum err kv_journal_reader_batch(struct kv_journal_reader *reader, struct buf **ret_batch)
+{
+    const uint8_t *at = reader->is_broken ? NULL : take(&reader->rest, 12);
+    if (at == NULL)
+        return ERR_CORRUPT;
+    uint64_t length = bytes_get_u64(at);
+    uint32_t count = bytes_get_u32(at + 8);
+    const uint8_t *copies = take(&reader->rest, (uint64_t)count * COPY_BYTES);
+    /* What is copied lies in the segment, so a batch is bounded by what its record could name. */
+    uint64_t length_max = reader->rest.length + (uint64_t)count * reader->segment.length;
+    if (copies == NULL || length > length_max)
+        return ERR_CORRUPT;
+    struct buf *batch = buf_new(length);
+    if (!put_together(reader, copies, count, batch)) {
+        buf_unref(batch);
+        return ERR_CORRUPT;
+    }
+    *ret_batch = batch;
+    return ERR_OK;
+}
+
+/* ---- batches of RocksDB ---- */
+
+static bool take_varint(struct slice *rest, uint32_t *ret_value)
+{
+    uint64_t value = 0;
+    for (unsigned shift = 0; shift < 35; shift += 7) {
+        const uint8_t *at = take(rest, 1);
+        if (at == NULL)
+            return false;
+        value |= (uint64_t)(*at & 127) << shift;
+        if (*at < 128) {
+            *ret_value = (uint32_t)value;
+            return value <= UINT32_MAX;
+        }
+    }
+    return false;
+}
+
+static bool take_string(struct slice *rest, struct slice *ret_bytes)
+{
+    uint32_t length = 0;
+    if (!take_varint(rest, &length))
+        return false;
+    const uint8_t *at = take(rest, length);
+    *ret_bytes = slice_of(at, length);
+    return at != NULL;
+}
+
+bool kv_journal_batch_next(struct slice batch, size_t *at, struct kv_journal_op *ret_op,
+                           bool *ret_is_broken)
+{
+    size_t begin = *at == 0 ? BATCH_HEADER_BYTES : *at;
+    *ret_is_broken = begin > batch.length;
+    if (begin >= batch.length)
+        return false;
+    struct slice rest = slice_of(batch.data + begin, batch.length - begin);
+    const uint8_t *tag = take(&rest, 1);
+    uint32_t family = 0;
+    *ret_is_broken = true;
+    enum kv_op_kind deletion = *tag == TAG_SINGLE_DELETE ? KV_OP_SINGLE_DELETE : KV_OP_DELETE;
+    *ret_op = (struct kv_journal_op){.kind = *tag == TAG_PUT ? KV_OP_PUT : deletion};
+    if ((*tag != TAG_PUT && *tag != TAG_DELETE && *tag != TAG_SINGLE_DELETE) ||
+        !take_varint(&rest, &family) || !take_string(&rest, &ret_op->key) ||
+        (*tag == TAG_PUT && !take_string(&rest, &ret_op->value)))
+        return false;
+    *ret_is_broken = false;
+    ret_op->family = family;
+    *at = batch.length - rest.length;
+    return true;
+}

@@ -1,0 +1,112 @@
+#include "base/store/rocksdb/kv_tables.h"
+
+#include <stdlib.h>
+
+#include "base/buf.h"
+
+static int compare_tables(const void *a, const void *b)
+{
+    const struct kv_table *left = a;
+    const struct kv_table *right = b;
+    if (left->family != right->family)
+        return left->family < right->family ? -1 : 1;
+    if (left->level != right->level)
+        return left->level < right->level ? -1 : 1;
+    return slice_compare(left->first, right->first);
+}
+
+/* family_count for RocksDB's default family. */
+static unsigned family_named(const struct kv_rocksdb *store, const char *name)
+{
+    unsigned family = 0;
+    while (family < store->family_count && strcmp(store->family_names[family], name) != 0)
+        family++;
+    return family;
+}
+
+void kv_tables_list(struct kv_rocksdb *store, struct kv_tables *ret_tables)
+{
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
+    int count = rocksdb_livefiles_count(files);
+    struct kv_table *items = mem_calloc((size_t)count + 1, sizeof *items);
+    for (int i = 0; i < count; i++) {
+        size_t first_length = 0;
+        size_t last_length = 0;
+        const char *first = rocksdb_livefiles_smallestkey(files, i, &first_length);
+        const char *last = rocksdb_livefiles_largestkey(files, i, &last_length);
+        items[i] = (struct kv_table){
+            .family = family_named(store, rocksdb_livefiles_column_family_name(files, i)),
+            .level = rocksdb_livefiles_level(files, i),
+            .bytes = rocksdb_livefiles_size(files, i),
+            .name = rocksdb_livefiles_name(files, i),
+            .first = slice_of(first, first_length),
+            .last = slice_of(last, last_length),
+        };
+    }
+    qsort(items, (size_t)count, sizeof *items, compare_tables);
+    *ret_tables = (struct kv_tables){.items = items, .count = (size_t)count, .files = files};
+}
+
+void kv_tables_release(struct kv_tables *tables)
+{
+    rocksdb_livefiles_destroy(tables->files);
+    mem_free(tables->items);
+}
+
+struct kv_tables kv_tables_of(const struct kv_tables *tables, unsigned family)
+{
+    size_t begin = 0;
+    while (begin < tables->count && tables->items[begin].family < family)
+        begin++;
+    size_t end = begin;
+    while (end < tables->count && tables->items[end].family == family)
+        end++;
+    return (struct kv_tables){.items = tables->items + begin, .count = end - begin};
+}
+
+uint64_t kv_tables_bytes(const struct kv_tables *tables)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < tables->count; i++)
+        bytes += tables->items[i].bytes;
+    return bytes;
+}
+
+struct buf *kv_table_end(const struct kv_table *table)
+{
+    struct buf *end = buf_new(table->last.length + 1);
+    memcpy(end->data, table->last.data, table->last.length);
+    end->data[table->last.length] = 0;
+    return end;
+}
+
+/* `below` lies at the next level, or deeper, and does not end before `table` begins. */
+static bool has_reached(const struct kv_table *below, const struct kv_table *table)
+{
+    if (below->level != table->level + 1)
+        return below->level > table->level;
+    return slice_compare(below->last, table->first) >= 0;
+}
+
+struct kv_compactions kv_tables_compactions(const struct kv_tables *tables, int base_level)
+{
+    struct kv_compactions found = {0};
+    const struct kv_table *end = tables->items + tables->count;
+    const struct kv_table *next = tables->items;
+    for (const struct kv_table *table = tables->items; table < end; table++) {
+        if (table->level == 0 || table->level == base_level)
+            found.level0_bytes += table->bytes;
+        if (table->level == 0)
+            continue;
+        while (next < end && !has_reached(next, table))
+            next++;
+        uint64_t bytes = table->bytes;
+        for (const struct kv_table *below = next; below < end && below->level == table->level + 1 &&
+                                                  slice_compare(below->first, table->last) <= 0;
+             below++)
+            bytes += below->bytes;
+        if (bytes > found.deeper_bytes)
+            found.deeper_bytes = bytes;
+    }
+    return found;
+}

@@ -1,0 +1,72 @@
+#include "chainnode/core/format/chunk_record.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
+
+enum { PREFIX_BYTES = CN_BAD_KEY_BYTES - CN_CHUNK_KEY_BYTES };
+
+bool cn_chunk_name_of(struct slice key, struct cn_chunk_name *ret_name)
+{
+    if (key.length != CN_CHUNK_KEY_BYTES)
+        return false;
+    *ret_name = (struct cn_chunk_name){.chain = bytes_get_u32(key.data),
+                                       .upload = id128_get(key.data + 4),
+                                       .index = bytes_get_u32(key.data + 20)};
+    return true;
+}
+
+bool cn_chunk_is_intact(struct slice record)
+{
+    if (record.length <= CN_CHUNK_CHECKSUM_BYTES)
+        return false;
+    struct slice bytes =
+        slice_of(record.data + CN_CHUNK_CHECKSUM_BYTES, record.length - CN_CHUNK_CHECKSUM_BYTES);
+    return checksum_bytes(bytes) == bytes_get_u64(record.data);
+}
+
+struct slice cn_chunk_placeholder(void)
+{
+    static const uint8_t zeros[CN_CHUNK_CHECKSUM_BYTES];
+    return slice_of(zeros, sizeof zeros);
+}
+
+enum err cn_chunk_read(const struct kv *kv, struct cn_chunk_name name, struct buf **ret_record)
+{
+    struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
+    struct buf *record;
+    enum err err = kv_get(kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &record);
+    if (err != ERR_OK)
+        return err;
+    if (record == NULL)
+        return ERR_NOT_FOUND;
+    if (!cn_chunk_is_intact(buf_slice(record))) {
+        buf_unref(record);
+        return ERR_CORRUPT;
+    }
+    *ret_record = record;
+    return ERR_OK;
+}
+
+struct slice cn_bad_key(struct cn_chunk_name name, uint8_t key[CN_BAD_KEY_BYTES])
+{
+    key[0] = 'd';
+    key[1] = '/';
+    cn_chunk_key(name.chain, name.upload, name.index, key + PREFIX_BYTES);
+    return slice_of(key, CN_BAD_KEY_BYTES);
+}
+
+bool cn_bad_key_decode(struct slice key, struct cn_chunk_name *ret_name)
+{
+    return key.length == CN_BAD_KEY_BYTES &&
+           cn_chunk_name_of(slice_of(key.data + PREFIX_BYTES, CN_CHUNK_KEY_BYTES), ret_name);
+}
+
+struct kv_scan cn_bad_keys_scan(const struct kv *kv, uint32_t first, uint32_t end)
+{
+    uint8_t from[CN_BAD_KEY_BYTES];
+    uint8_t to[CN_BAD_KEY_BYTES];
+    return kv_scan_begin(kv, CN_FAMILY_META,
+                         cn_bad_key((struct cn_chunk_name){.chain = first}, from),
+                         cn_bad_key((struct cn_chunk_name){.chain = end}, to));
+}

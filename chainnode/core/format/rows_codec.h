@@ -1,0 +1,37 @@
+/* Rows of the families META, OBJECTS, UPLOADS, SESSIONS and PURGE. The first byte of every value is
+ * its format; decoders are bounded and refuse what they do not know. */
+#ifndef CATENA_CHAINNODE_CORE_ROWS_CODEC_H
+#define CATENA_CHAINNODE_CORE_ROWS_CODEC_H
+
+#include "chainnode/core/types/cn_rows.h"
+
+struct cn_key cn_key_state(uint32_t chain);
+struct cn_key cn_key_chain(uint32_t chain);
+struct cn_key cn_key_object(uint32_t chain, uint64_t bucket, struct slice key);
+struct cn_key cn_key_upload(uint32_t chain, struct id128 id);
+struct cn_key cn_key_chunk(uint32_t chain, struct id128 id, uint32_t index);
+struct cn_key cn_key_session(uint32_t chain, uint64_t session);
+struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq);
+struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn);
+bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row);
+void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_state_row *row);
+bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row);
+void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry);
+/* In the form of an object with neither a time nor metadata (spaces.h). */
+void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
+                       const struct cn_row_facts *facts, struct buf *payload);
+/* In buckets with versions; the payload is the inline value or the manifest. */
+void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
+                        const struct cn_object_row *row, struct buf *payload);
+bool cn_upload_row_decode(struct slice value, struct cn_upload_row *ret_row);
+void cn_upload_row_put(struct kv_batch *batch, const struct cn_entry *entry);
+bool cn_session_row_decode(struct slice value, struct cn_session_state *ret_row);
+void cn_session_row_put(struct kv_batch *batch, uint32_t chain, uint64_t session,
+                        const struct cn_session_state *row);
+bool cn_outcome_row_decode(struct slice value, struct cn_outcome_row *ret_row);
+void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry, bool is_new);
+bool cn_purge_key(struct slice key, struct id128 *ret_id);
+bool cn_purge_row_decode(struct slice value, uint64_t *ret_lsn);
+void cn_purge_row_put(struct kv_batch *batch, uint32_t chain, struct id128 id, uint64_t lsn);
+
+#endif

@@ -1,0 +1,196 @@
+#include "chainnode/core/integrity/counts.h"
+
+#include "base/bytes.h"
+#include "base/features.h"
+#include "base/hash.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/integrity/tally.h"
+#include "chainnode/core/integrity/usage.h"
+#include "chainnode/core/state/state.h"
+
+enum { KEPT_MAX = 256, BUCKET_OFFSET = 4 /* chain u32 */ };
+
+struct cn_count {
+    uint64_t bucket;
+    struct cn_count_row row; /* as it was written last, if is_read */
+    uint64_t rows;           /* what comes to it, modulo 2^64 */
+    uint64_t bytes;
+    bool is_read;
+    bool is_changed;
+    struct cn_count *next; /* of the changed ones */
+};
+
+/* All buckets start at zero. Stored counts of an earlier copy name another id and are ignored. */
+static void begin(struct cn_core *core, struct cn_chain *chain)
+{
+    uint8_t which[16];
+    bytes_put_u64(which, core->options.incarnation);
+    bytes_put_u64(which + 8, ++core->counts_begun);
+    chain->counts.id = checksum_bytes(slice_of(which, sizeof which)) | 1;
+    chain->counts.is_new = true;
+    chain->counts.is_complete = true;
+}
+
+static void add(struct cn_counts *counts, uint64_t bucket, uint64_t rows, uint64_t bytes)
+{
+    struct cn_count *count = map_get(&counts->buckets, bucket);
+    if (count == NULL) {
+        count = mem_calloc(1, sizeof *count);
+        count->bucket = bucket;
+        count->is_read = counts->is_complete;
+        (void)map_put(&counts->buckets, bucket, count);
+    }
+    count->rows += rows;
+    count->bytes += bytes;
+    if (count->is_changed)
+        return;
+    count->is_changed = true;
+    count->next = counts->changed;
+    counts->changed = count;
+}
+
+void cn_counts_row(struct cn_core *core, struct cn_chain *chain, unsigned family, struct slice key,
+                   uint64_t bytes, bool is_there)
+{
+    struct cn_counts *counts = &chain->counts;
+    /* A chain without records, or a resync that has just begun, counts from its first one. */
+    if (counts->id == 0 && chain->content.sum.rows == 0 && !chain->content.is_relative &&
+        core->features >= FEATURES_COUNTS)
+        begin(core, chain);
+    cn_tallies_change(core, chain, family, key, bytes, is_there);
+    uint64_t bucket = bytes_get_u64(key.data + BUCKET_OFFSET);
+    if (family == CN_FAMILY_OBJECTS && counts->id != 0)
+        add(counts, bucket, is_there ? 1 : UINT64_MAX, is_there ? bytes : 0 - bytes);
+    cn_usage_changed(core, chain, bucket);
+}
+
+void cn_counts_adopt(struct cn_core *core, struct cn_chain *chain, const struct map *amounts)
+{
+    PRE(chain->counts.id == 0);
+    begin(core, chain);
+    size_t cursor = 0;
+    uint64_t bucket;
+    const struct cn_amount *amount;
+    while ((amount = map_next(amounts, &cursor, &bucket)) != NULL)
+        add(&chain->counts, bucket, (uint64_t)amount->objects, (uint64_t)amount->bytes);
+    chain->is_state_dirty = true;
+    cn_chain_touch(core, chain);
+}
+
+/* For an object that is overwritten with one of the same size nothing is read or written. */
+static enum err write_count(struct cn_core *core, struct cn_chain *chain, struct cn_count *count,
+                            struct kv_batch *batch)
+{
+    struct cn_count_row *row = &count->row;
+    if (count->rows == 0 && count->bytes == 0)
+        return ERR_OK;
+    if (!count->is_read) {
+        enum err err = cn_counts_get(core, chain, count->bucket, row);
+        if (err != ERR_OK)
+            return err;
+    }
+    count->is_read = true;
+    if (count->rows != 0)
+        row->lsn = chain->apply_emitted;
+    row->counts = chain->counts.id;
+    row->rows += count->rows;
+    row->bytes += count->bytes;
+    count->rows = 0;
+    count->bytes = 0;
+    struct cn_key key = cn_key_count(chain->id, count->bucket);
+    if (row->rows == 0)
+        kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    else
+        cn_count_row_put(batch, chain->id, count->bucket, row);
+    return ERR_OK;
+}
+
+enum err cn_counts_write(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
+{
+    if (chain->counts.is_new)
+        cn_counts_delete(chain->id, batch);
+    chain->counts.is_new = false;
+    while (chain->counts.changed != NULL) {
+        struct cn_count *count = chain->counts.changed;
+        enum err err = write_count(core, chain, count, batch);
+        if (err != ERR_OK) {
+            cn_counts_lose(core, chain);
+            cn_counts_delete(chain->id, batch);
+            return err;
+        }
+        count->is_changed = false;
+        chain->counts.changed = count->next;
+    }
+    return ERR_OK;
+}
+
+/* The last replica has to keep working (R42). A background scan counts again (recount.h). */
+void cn_counts_lose(struct cn_core *core, struct cn_chain *chain)
+{
+    cn_counts_drop(chain, 0);
+    core->quotas.are_heads_new = true; /* its usage is reported as uncounted */
+    chain->is_state_dirty = true;
+    cn_chain_touch(core, chain);
+}
+
+static void empty_cache(struct cn_chain *chain, uint64_t id)
+{
+    size_t cursor = 0;
+    struct cn_count *count;
+    while ((count = map_next(&chain->counts.buckets, &cursor, NULL)) != NULL)
+        mem_free(count);
+    map_release(&chain->counts.buckets);
+    chain->counts = (struct cn_counts){.id = id};
+}
+
+void cn_counts_drop(struct cn_chain *chain, uint64_t id)
+{
+    empty_cache(chain, id);
+    for (unsigned kind = 0; kind < CN_TALLY_KINDS; kind++)
+        cn_tally_drop(chain, (enum cn_tally_kind)kind);
+}
+
+void cn_counts_delete(uint32_t chain, struct kv_batch *batch)
+{
+    struct cn_key from = cn_key_count(chain, 0);
+    struct cn_key to = cn_key_count(chain + 1, 0);
+    kv_batch_delete_range(batch, CN_FAMILY_META, cn_key_slice(&from), cn_key_slice(&to));
+}
+
+void cn_counts_forget(struct cn_chain *chain)
+{
+    if (chain->counts.buckets.count > KEPT_MAX && chain->counts.changed == NULL)
+        empty_cache(chain, chain->counts.id);
+}
+
+enum err cn_counts_get(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       struct cn_count_row *ret_row)
+{
+    struct cn_key key = cn_key_count(chain->id, bucket);
+    struct buf *value;
+    *ret_row = (struct cn_count_row){0};
+    enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    if (err != ERR_OK || value == NULL)
+        return err;
+    struct cn_count_row row;
+    bool is_sound = cn_count_row_decode(buf_slice(value), &row);
+    buf_unref(value);
+    if (is_sound && row.counts == chain->counts.id)
+        *ret_row = row;
+    return is_sound ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err cn_counts_newest(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                          struct cn_count_row *ret_row)
+{
+    const struct cn_count *count = map_get(&chain->counts.buckets, bucket);
+    *ret_row = (struct cn_count_row){0};
+    if (count == NULL && chain->counts.is_complete)
+        return ERR_OK;
+    if (count == NULL || !count->is_read)
+        return cn_counts_get(core, chain, bucket, ret_row);
+    *ret_row = count->row;
+    ret_row->rows += count->rows;
+    ret_row->bytes += count->bytes;
+    return ERR_OK;
+}

@@ -1,0 +1,18 @@
+/* Which node a repair asks next (R59, R60): first the replicas and the joiner of the chain, then
+ * every other running node, because any of them may have kept a stale replica. */
+#ifndef CATENA_CHAINNODE_CORE_DONOR_H
+#define CATENA_CHAINNODE_CORE_DONOR_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* Moves on to the next node that is not in `skipped` (which may be NULL). False: all were asked. */
+bool cn_donor_next(struct cn_core *core, const struct cn_chain *chain, const struct map *skipped,
+                   struct cn_donor *donor);
+/* Counts one more sending of the request and sets donor->due_us. False: the node has had three
+ * seconds to answer. */
+bool cn_donor_try(const struct cn_core *core, struct cn_donor *donor);
+/* Has the driver connect to that node. What is sent before the connection is up is lost, so every
+ * request is repeated. */
+void cn_donor_connect(struct cn_core *core, uint32_t node);
+
+#endif

@@ -1,0 +1,121 @@
+#include "chainnode/core/objects/apply_version.h"
+
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/objects/give_away.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/versions.h"
+#include "chainnode/core/state/effects.h"
+#include "wire/version_id.h"
+
+/* An entry changes one row of its version, and perhaps the one that shows what is newest. Both
+ * follow from the entry alone, so at a joiner either of them may be newer already (R25): then it
+ * stays, and so do the chunks that it names. */
+struct place {
+    struct cn_key key;
+    bool is_shown; /* the bucket's own row of the key: it names no chunks */
+};
+
+static enum err state_at(struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_forward *f, const struct place *place, uint64_t limit,
+                         struct cn_object_state *ret_state)
+{
+    if (place->is_shown)
+        return cn_object_state(core, chain, f->bucket, f->key, limit, ret_state);
+    return cn_version_state(core, chain, f->bucket, f->key, wire_id_of(f->current), limit,
+                            ret_state);
+}
+
+static enum err state_before(struct cn_core *core, const struct cn_chain *chain,
+                             const struct wire_forward *f, const struct place *place,
+                             struct cn_object_state *ret_before, bool *ret_newer)
+{
+    *ret_newer = false;
+    if (f->origin.lsn <= chain->content.copied_lsn && !PLANTED(D47_COPIED_VERSION_REPLACED)) {
+        enum err err = state_at(core, chain, f, place, 0, ret_before);
+        *ret_newer = err == ERR_OK && ret_before->exists &&
+                     origin_compare(ret_before->version, f->origin) >= 0;
+        if (err != ERR_OK || *ret_newer)
+            return err;
+        cn_object_state_release(ret_before);
+    }
+    return state_at(core, chain, f, place, f->origin.lsn - 1, ret_before);
+}
+
+static void put_row(const struct place *place, const struct cn_object_state *state,
+                    struct kv_batch *batch)
+{
+    struct cn_object_row row = {
+        .version = state->version,
+        .size = state->size,
+        .checksum = state->checksum,
+        .mtime_ms = state->mtime_ms,
+        .upload = state->upload,
+        .chunk_count = state->chunk_count,
+        .chunk_bytes = state->chunk_bytes,
+        .part_count = state->part_count,
+        .multi = state->multi,
+        .meta = state->meta,
+        .kind = state->kind,
+        .made = state->made,
+        .protection = state->protection,
+        .retain_ms = state->retain_ms,
+    };
+    cn_version_row_put(batch, &place->key, &row, state->payload);
+}
+
+/* The row is `after` from now on, or gone. */
+static void change(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+                   const struct place *place, const struct cn_object_state *after,
+                   struct kv_batch *batch)
+{
+    struct cn_object_state before;
+    bool is_newer;
+    enum err err = state_before(core, chain, f, place, &before, &is_newer);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return;
+    }
+    bool is_kept = place->is_shown || cn_is_same_value(&before, after);
+    if (is_newer) {
+        if (!is_kept && after->exists)
+            cn_give_away_value(core, f, after, batch);
+        cn_object_state_release(&before);
+        return;
+    }
+    struct cn_row_facts facts = cn_facts_of(&before);
+    if (before.exists)
+        cn_content_row(core, chain, CN_FAMILY_OBJECTS, &place->key, &facts, false);
+    if (after->exists) {
+        put_row(place, after, batch);
+        facts = cn_facts_of(after);
+        cn_content_row(core, chain, CN_FAMILY_OBJECTS, &place->key, &facts, true);
+    } else {
+        kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&place->key));
+    }
+    if (!is_kept && before.exists && !PLANTED(D47_REMOVED_CHUNKS_KEPT))
+        cn_give_away_value(core, f, &before, batch);
+    cn_object_state_release(&before);
+}
+
+void cn_apply_version(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                      struct kv_batch *batch)
+{
+    const struct wire_forward *f = &entry->f;
+    struct cn_key upload = cn_key_upload(chain->id, f->upload);
+    if (f->kind == WIRE_ENTRY_PUT && !id128_is_none(f->upload))
+        kv_batch_delete(batch, CN_FAMILY_UPLOADS, cn_key_slice(&upload));
+    struct place version = {
+        .key = cn_key_version(chain->id, f->bucket, f->key, wire_id_of(f->current))};
+    struct cn_object_state after;
+    cn_version_state_of(entry, &after);
+    change(core, chain, f, &version, &after, batch);
+    cn_object_state_release(&after);
+    if (f->kind == WIRE_ENTRY_REMOVE || f->kind == WIRE_ENTRY_AMEND)
+        return;
+    struct place shown = {.key = cn_key_object(chain->id, f->bucket, f->key), .is_shown = true};
+    cn_object_state_of(entry, &after);
+    change(core, chain, f, &shown, &after, batch);
+    cn_object_state_release(&after);
+}

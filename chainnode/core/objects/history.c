@@ -1,0 +1,324 @@
+#include "chainnode/core/objects/history.h"
+
+#include "base/features.h"
+#include "base/hash.h"
+#include "base/meta_records.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/types/spaces.h"
+#include "wire/version_id.h"
+
+/* A ledger: first, next, bytes (u64 each). A change:
+ *
+ *   offset  bytes
+ *   0       1      enum wire_change_kind, plus HAS_DETAILS
+ *   1       16     id of the version
+ *   17      8      size
+ *   25      8      time_ms
+ *   33             the details, if it has any; then the key
+ *
+ * The details:
+ *
+ *   0       1      enum wire_change_cause
+ *   1       8      checksum
+ *   9       8      size before encryption
+ *   17      1      length of the ETag
+ *   18             the ETag */
+enum { LEDGER_BYTES = 24, CHANGE_FIXED_BYTES = 33, ROW_OVERHEAD_BYTES = 89 };
+enum { HAS_DETAILS = 0x80, DETAILS_FIXED_BYTES = 18 };
+
+/* Where a row lies: both kinds have a number for a key. */
+struct place {
+    uint64_t bucket;
+    uint8_t name[8];
+};
+
+static struct place place_of(uint64_t bucket, uint64_t number)
+{
+    struct place place = {.bucket = bucket};
+    bytes_put_u64(place.name, number);
+    return place;
+}
+
+static struct place ledger_place(uint64_t bucket)
+{
+    return place_of(cn_in_space(CN_SPACE_LEDGERS, 0), bucket);
+}
+
+static struct place change_place(uint64_t bucket, uint64_t number)
+{
+    return place_of(cn_in_space(CN_SPACE_CHANGES, bucket), number);
+}
+
+/* ---- the record of a change ---- */
+
+static size_t encoded_bytes(const struct wire_change *change)
+{
+    size_t details = change->has_details ? DETAILS_FIXED_BYTES + change->etag.length : 0;
+    return CHANGE_FIXED_BYTES + details + change->key.length;
+}
+
+uint64_t cn_change_bytes(const struct wire_change *change)
+{
+    return ROW_OVERHEAD_BYTES + encoded_bytes(change);
+}
+
+static struct buf *encode(const struct wire_change *change)
+{
+    struct buf *value = buf_new(encoded_bytes(change));
+    value->data[0] = (uint8_t)(change->kind | (change->has_details ? HAS_DETAILS : 0));
+    bytes_put_u64(value->data + 1, change->id.epoch);
+    bytes_put_u64(value->data + 9, change->id.lsn);
+    bytes_put_u64(value->data + 17, change->size);
+    bytes_put_u64(value->data + 25, change->time_ms);
+    if (change->has_details) {
+        uint8_t *details = value->data + CHANGE_FIXED_BYTES;
+        details[0] = change->cause;
+        bytes_put_u64(details + 1, change->checksum);
+        bytes_put_u64(details + 9, change->plain_size);
+        details[17] = (uint8_t)change->etag.length;
+        if (change->etag.length > 0)
+            memcpy(details + DETAILS_FIXED_BYTES, change->etag.data, change->etag.length);
+    }
+    memcpy(value->data + value->length - change->key.length, change->key.data, change->key.length);
+    return value;
+}
+
+/* The key and the ETag point into `value`. False: it is corrupt. */
+static bool decode(struct slice value, struct wire_change *ret_change)
+{
+    if (value.length < CHANGE_FIXED_BYTES)
+        return false;
+    struct wire_change change = {
+        .kind = (uint8_t)(value.data[0] & ~HAS_DETAILS),
+        .has_details = (value.data[0] & HAS_DETAILS) != 0,
+        .id = {.epoch = bytes_get_u64(value.data + 1), .lsn = bytes_get_u64(value.data + 9)},
+        .size = bytes_get_u64(value.data + 17),
+        .time_ms = bytes_get_u64(value.data + 25),
+    };
+    if (change.has_details) {
+        const uint8_t *details = value.data + CHANGE_FIXED_BYTES;
+        if (value.length < CHANGE_FIXED_BYTES + DETAILS_FIXED_BYTES)
+            return false;
+        change.cause = details[0];
+        change.checksum = bytes_get_u64(details + 1);
+        change.plain_size = bytes_get_u64(details + 9);
+        change.etag = slice_of(details + DETAILS_FIXED_BYTES, details[17]);
+    }
+    size_t key_offset = encoded_bytes(&change);
+    if (change.etag.length > WIRE_ETAG_BYTES_MAX || value.length < key_offset ||
+        value.length - key_offset > BOUND_KEY_BYTES)
+        return false;
+    change.key = slice_of(value.data + key_offset, value.length - key_offset);
+    *ret_change = change;
+    return true;
+}
+
+/* The change that an entry makes; its key and ETag point into the entry. */
+static struct wire_change describe(const struct wire_forward *f)
+{
+    struct wire_change change = {
+        .kind = f->change,
+        .key = f->key,
+        .id = wire_entry_has_version(f) ? f->current : (struct origin){0},
+        .time_ms = f->token_ms,
+        .has_details = (f->flags & WIRE_ENTRY_DETAILED) != 0,
+        .cause = (uint8_t)(f->flags >> WIRE_ENTRY_CAUSE_SHIFT),
+    };
+    if (f->change == WIRE_CHANGE_REMOVED) /* its entry describes the version that it uncovers */
+        return change;
+    change.size = f->size;
+    change.checksum = f->checksum;
+    change.plain_size = f->size;
+    (void)meta_plain_size(f->meta, &change.plain_size);
+    struct slice etag;
+    if (meta_records_find(f->meta, META_RECORD_ETAG, &etag) && etag.length <= WIRE_ETAG_BYTES_MAX)
+        change.etag = etag;
+    return change;
+}
+
+/* ---- the rows that an entry makes ---- */
+
+static struct cn_object_state row_of(const struct wire_forward *f, struct buf *value)
+{
+    return (struct cn_object_state){.exists = true,
+                                    .version = f->origin,
+                                    .size = value->length,
+                                    .checksum = checksum_bytes(buf_slice(value)),
+                                    .payload = value};
+}
+
+static struct cn_object_state ledger_of(const struct wire_forward *f)
+{
+    if ((f->flags & WIRE_ENTRY_ENDS_HISTORY) != 0)
+        return (struct cn_object_state){0};
+    struct buf *value = buf_new(LEDGER_BYTES);
+    bytes_put_u64(value->data, f->history_first);
+    bytes_put_u64(value->data + 8, f->history_next);
+    bytes_put_u64(value->data + 16, f->history_bytes);
+    return row_of(f, value);
+}
+
+static struct cn_object_state change_of(const struct wire_forward *f)
+{
+    struct wire_change change = describe(f);
+    return row_of(f, encode(&change));
+}
+
+/* ---- reading: what is in memory decides before what is in rows ---- */
+
+static enum err stored_row(struct cn_core *core, const struct cn_chain *chain, struct place place,
+                           struct cn_object_state *ret_row)
+{
+    return cn_object_state(core, chain, place.bucket, slice_of(place.name, sizeof place.name), 0,
+                           ret_row);
+}
+
+static enum err ledger_row(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                           uint64_t limit, struct cn_object_state *ret_row)
+{
+    const struct cn_entry *entry = cn_index_history(core, chain, bucket, limit);
+    if (entry == NULL)
+        return stored_row(core, chain, ledger_place(bucket), ret_row);
+    *ret_row = ledger_of(&entry->f);
+    return ERR_OK;
+}
+
+static enum err change_row(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                           uint64_t number, struct cn_object_state *ret_row)
+{
+    for (const struct cn_entry *at = cn_index_history(core, chain, bucket, UINT64_MAX);
+         at != NULL && at->f.history_next > number; at = cn_index_history_before(at)) {
+        if (at->f.change != WIRE_CHANGE_NONE && at->f.history_next == number + 1) {
+            *ret_row = change_of(&at->f);
+            return ERR_OK;
+        }
+    }
+    return stored_row(core, chain, change_place(bucket, number), ret_row);
+}
+
+enum err cn_ledger_get(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       uint64_t limit, struct cn_ledger *ret_ledger)
+{
+    struct cn_object_state row;
+    enum err err = ledger_row(core, chain, bucket, limit, &row);
+    struct slice value = buf_slice(row.payload);
+    *ret_ledger = (struct cn_ledger){.first = 1, .next = 1};
+    if (value.length == LEDGER_BYTES)
+        *ret_ledger = (struct cn_ledger){.first = bytes_get_u64(value.data),
+                                         .next = bytes_get_u64(value.data + 8),
+                                         .bytes = bytes_get_u64(value.data + 16)};
+    else if (row.exists)
+        err = ERR_CORRUPT;
+    cn_object_state_release(&row);
+    return err;
+}
+
+enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       uint64_t number, struct wire_change *ret_change)
+{
+    struct cn_object_state row;
+    enum err err = change_row(core, chain, bucket, number, &row);
+    if (err == ERR_OK && !row.exists)
+        err = ERR_NOT_FOUND;
+    if (err == ERR_OK && !decode(buf_slice(row.payload), ret_change))
+        err = ERR_CORRUPT;
+    if (err == ERR_OK) {
+        ret_change->chain = chain->id;
+        ret_change->version = row.version;
+        ret_change->key = cn_arena_keep(core, ret_change->key);
+        ret_change->etag = cn_arena_keep(core, ret_change->etag);
+    }
+    cn_object_state_release(&row);
+    return err;
+}
+
+/* ---- at the head ---- */
+
+void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_forward *f,
+                      uint8_t change, uint8_t cause)
+{
+    const struct cn_bucket *bucket = cn_bucket(core, f->bucket);
+    if (bucket == NULL || bucket->history == 0)
+        return;
+    struct cn_ledger ledger;
+    enum err err = cn_ledger_get(core, chain, f->bucket, UINT64_MAX, &ledger);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return;
+    }
+    f->change = change;
+    f->token_ms = core->wall_ms; /* mtime_ms may be that of an older value */
+    if (core->features >= FEATURES_CHANGE_DETAILS) {
+        unsigned recorded = cause <= WIRE_CAUSE_MAX ? cause : WIRE_CAUSE_NONE;
+        f->flags |= (uint8_t)(WIRE_ENTRY_DETAILED | recorded << WIRE_ENTRY_CAUSE_SHIFT);
+    }
+    struct wire_change described = describe(f);
+    f->history_first = ledger.first;
+    f->history_next = ledger.next + 1;
+    f->history_bytes = ledger.bytes + cn_change_bytes(&described);
+}
+
+/* ---- when it is applied ---- */
+
+/* Takes both rows. */
+static void replace(struct cn_core *core, struct cn_chain *chain, struct place place,
+                    struct cn_object_state before, struct cn_object_state after,
+                    struct kv_batch *batch)
+{
+    struct cn_key key =
+        cn_key_object(chain->id, place.bucket, slice_of(place.name, sizeof place.name));
+    if (before.exists)
+        cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key,
+                       &(struct cn_row_facts){before.version, before.checksum, before.size}, false);
+    if (after.exists) {
+        struct cn_row_facts facts = {after.version, after.checksum, after.size};
+        cn_inline_row_put(batch, &key, &facts, after.payload);
+        cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, true);
+    } else {
+        kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
+    }
+    cn_object_state_release(&before);
+    cn_object_state_release(&after);
+}
+
+/* R25: a copy has brought the row as this entry leaves it, or newer. It stays. */
+static bool was_copied(struct cn_core *core, const struct cn_chain *chain,
+                       const struct wire_forward *f, struct place place)
+{
+    if (f->origin.lsn > chain->content.copied_lsn)
+        return false;
+    struct cn_object_state row;
+    enum err err = stored_row(core, chain, place, &row);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    bool is_newer = row.exists && origin_compare(row.version, f->origin) >= 0;
+    cn_object_state_release(&row);
+    return is_newer;
+}
+
+void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+                      struct kv_batch *batch)
+{
+    const struct cn_object_state none = {0};
+    struct cn_object_state before;
+    enum err err = ERR_OK;
+    struct place added = change_place(f->bucket, f->history_next - 1);
+    if (f->change != WIRE_CHANGE_NONE && !was_copied(core, chain, f, added))
+        replace(core, chain, added, none, change_of(f), batch);
+    for (uint64_t number = f->history_first - f->history_dropped;
+         err == ERR_OK && number < f->history_first; number++) {
+        err = change_row(core, chain, f->bucket, number, &before);
+        replace(core, chain, change_place(f->bucket, number), before, none, batch);
+    }
+    if (err == ERR_OK && !was_copied(core, chain, f, ledger_place(f->bucket))) {
+        err = ledger_row(core, chain, f->bucket, f->origin.lsn - 1, &before);
+        replace(core, chain, ledger_place(f->bucket), before, ledger_of(f), batch);
+    }
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+}

@@ -1,0 +1,201 @@
+#include "chainnode/core/objects/load.h"
+
+#include "base/bytes.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/objects/purge.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/rows_log.h"
+#include "chainnode/core/state/state.h"
+
+/* A pending row only names its chunk (D3). The bytes come into memory with the entry, because their
+ * row may go before it: an ABORT that follows deletes it, while a joiner has still to be sent both.
+ */
+static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
+                           const struct wire_forward *f, struct buf **ret_payload)
+{
+    struct buf *row = NULL;
+    enum err err =
+        cn_chunk_read(&core->kv, (struct cn_chunk_name){f->chain, f->upload, f->chunk_count}, &row);
+    if (err == ERR_OK)
+        *ret_payload = buf_view(row, 8, row->length - 8);
+    buf_unref(row);
+    if (err != ERR_CORRUPT || chain->row.members_count != 1)
+        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+    /* R59. A replica that starts its chain alone forwards the entry to nobody. */
+    *ret_payload = buf_new(0);
+    chain->hollow_lsn = f->origin.lsn;
+    (void)cn_bad_add(core, chain, f->upload, f->chunk_count);
+    return ERR_OK;
+}
+
+/* Applying an entry reads the record that it replaces. A replica that cannot would stop, so it is
+ * the last choice to start the chain (R39). */
+static void check_replaced(const struct cn_core *core, struct cn_chain *chain,
+                           const struct wire_forward *f)
+{
+    if (f->key.length == 0)
+        return;
+    struct cn_key key = cn_key_object(chain->id, f->bucket, f->key);
+    struct buf *record;
+    if (kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record) == ERR_CORRUPT)
+        chain->proof.is_rotten = chain->proof.is_lossy = true;
+    buf_unref(record);
+}
+
+/* Walks the pending rows of a chain; they continue each other without a gap. Appends them when
+ * `is_kept`, else only finds the last one. */
+static enum err walk_pending(struct cn_core *core, struct cn_chain *chain, struct origin from,
+                             bool is_kept, struct origin *ret_last)
+{
+    struct cn_key first = cn_key_pending(chain->id, from.lsn + 1);
+    struct cn_key end = cn_key_chain(chain->id + 1);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_PENDING, cn_key_slice(&first), cn_key_slice(&end));
+    struct origin last = from;
+    while (kv_scan_next(&rows)) {
+        struct wire_forward f;
+        size_t offset;
+        if (!cn_pending_row_decode(rows.key, rows.value, &f, &offset) ||
+            origin_compare(f.previous, last) != 0) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        last = f.origin;
+        if (!is_kept) {
+            check_replaced(core, chain, &f);
+            continue;
+        }
+        struct buf *payload = NULL;
+        if (f.kind == WIRE_ENTRY_STAGE)
+            rows.err = load_chunk(core, chain, &f, &payload);
+        else if (rows.value.length > offset)
+            payload = buf_copy(slice_of(rows.value.data + offset, rows.value.length - offset));
+        if (rows.err == ERR_OK)
+            cn_entry_append(core, chain, cn_entry_new(&f, payload));
+        buf_unref(payload);
+    }
+    enum err err = kv_scan_end(&rows);
+    if (err == ERR_OK)
+        *ret_last = last;
+    return err;
+}
+
+static enum err load_state(struct cn_core *core, struct cn_chain *chain,
+                           struct cn_state_row *ret_row)
+{
+    struct cn_key key = cn_key_state(chain->id);
+    struct buf *value;
+    enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    if (err != ERR_OK)
+        return err;
+    if (value == NULL) {
+        *ret_row = (struct cn_state_row){0};
+        return ERR_NOT_FOUND;
+    }
+    bool is_good = cn_state_row_decode(buf_slice(value), ret_row);
+    buf_unref(value);
+    return is_good ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
+{
+    PRE(chain->stores_in_flight == 0);
+    struct cn_state_row row;
+    enum err err = load_state(core, chain, &row);
+    if (err == ERR_NOT_FOUND) { /* it never reached the disk, or was deleted there (R44) */
+        struct origin none = {0};
+        cn_entries_reset(core, chain, none, 0);
+        chain->is_on_disk = false;
+        chain->is_complete = false;
+        chain->is_syncing = false;
+        chain->lineage = (struct cn_lineage){0};
+        return ERR_OK;
+    }
+    if (err != ERR_OK)
+        return err;
+    cn_entries_reset(core, chain, row.committed, row.digest);
+    chain->session_floor = row.session_floor;
+    chain->is_on_disk = true;
+    chain->is_complete = row.is_complete;
+    chain->is_syncing = row.is_syncing;
+    err = cn_lineage_load(core, chain);
+    if (err == ERR_OK)
+        err = cn_content_load(core, chain, &row);
+    if (err != ERR_OK || row.is_syncing)
+        return err; /* its pending rows are dropped before they could mean anything (R24) */
+    struct origin last;
+    err = walk_pending(core, chain, row.committed, false, &last);
+    if (err == ERR_OK) { /* for the report; nothing is in memory */
+        chain->applied = chain->trimmed = last;
+        chain->durable = chain->written = last.lsn;
+    }
+    return err;
+}
+
+/* The starter of a whole chain: its undecided entries in order, all durable here. */
+enum err cn_load_log(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_state_row row;
+    enum err err = load_state(core, chain, &row);
+    if (err != ERR_OK)
+        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+    cn_entries_reset(core, chain, row.committed, row.digest);
+    chain->session_floor = row.session_floor;
+    struct origin last;
+    err = cn_content_load(core, chain, &row);
+    if (err == ERR_OK && !PLANTED(R24_DROPPED_AT_START))
+        err = walk_pending(core, chain, row.committed, true, &last);
+    if (err != ERR_OK)
+        return err;
+    chain->content.copied_lsn = chain->applied.lsn; /* perhaps: this disk does not say */
+    chain->durable = chain->applied.lsn;
+    chain->written = chain->applied.lsn;
+    return ERR_OK;
+}
+
+static enum err load_chains(struct cn_core *core)
+{
+    struct slice from = slice_of_text("c/");
+    struct slice to = slice_of_text("c0");
+    struct kv_scan rows = kv_scan_begin(&core->kv, CN_FAMILY_META, from, to);
+    while (kv_scan_next(&rows)) {
+        uint32_t id = rows.key.length == 6 ? bytes_get_u32(rows.key.data + 2) : BOUND_CHAINS;
+        if (id >= BOUND_CHAINS) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        rows.err = cn_load_summary(core, cn_chain_make(core, id));
+    }
+    return kv_scan_end(&rows);
+}
+
+/* Every purge is due a full grace from now: who reads the old version may have come after us. */
+static enum err load_purges(struct cn_core *core)
+{
+    struct slice none = slice_of(NULL, 0);
+    struct kv_scan rows = kv_scan_begin(&core->kv, CN_FAMILY_PURGE, none, none);
+    while (kv_scan_next(&rows)) {
+        uint64_t lsn;
+        if (rows.key.length != 20 || !cn_purge_row_decode(rows.value, &lsn)) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        cn_purge_add(core, bytes_get_u32(rows.key.data), id128_get(rows.key.data + 4), lsn);
+    }
+    return kv_scan_end(&rows);
+}
+
+enum err cn_load(struct cn_core *core)
+{
+    enum err err = load_chains(core);
+    if (err == ERR_OK)
+        err = cn_stored_map_load(core);
+    if (err == ERR_OK)
+        err = cn_set_aside_load(core);
+    return err == ERR_OK ? load_purges(core) : err;
+}

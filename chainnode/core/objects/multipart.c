@@ -1,0 +1,134 @@
+#include "chainnode/core/objects/multipart.h"
+
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/state/skip_corrupt.h"
+
+static struct cn_key upload_key(const struct wire_forward *f)
+{
+    return cn_key_multi(f->chain, f->bucket, f->key, f->multi);
+}
+
+static bool does_end(const struct cn_entry *entry)
+{
+    return entry->f.kind == WIRE_ENTRY_CLOSE || entry->f.kind == WIRE_ENTRY_PUT;
+}
+
+/* Every accepted part proves that the upload was open then: the newest entry tells. */
+enum err cn_multi_is_open(struct cn_core *core, const struct cn_chain *chain,
+                          const struct wire_forward *f, bool *ret_open)
+{
+    const struct cn_entry *entry = cn_index_multi(core, chain, f, UINT64_MAX);
+    if (entry != NULL) {
+        *ret_open = !does_end(entry);
+        return ERR_OK;
+    }
+    struct cn_key key = upload_key(f);
+    struct buf *value;
+    enum err err = kv_get(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&key), &value);
+    *ret_open = err == ERR_OK && value != NULL;
+    buf_unref(value);
+    return err;
+}
+
+enum err cn_multi_opened(struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_forward *f, uint64_t limit, struct origin *ret_version)
+{
+    const struct cn_entry *entry = cn_index_multi(core, chain, f, limit);
+    for (; entry != NULL && !does_end(entry); entry = cn_index_multi_before(entry)) {
+        if (entry->f.kind == WIRE_ENTRY_OPEN) {
+            *ret_version = entry->f.origin;
+            return ERR_OK;
+        }
+    }
+    if (entry != NULL)
+        return ERR_NOT_FOUND;
+    struct cn_key key = upload_key(f);
+    struct buf *value = NULL;
+    enum err err =
+        cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&key), &value));
+    if (err != ERR_OK || value == NULL)
+        return err == ERR_OK ? ERR_NOT_FOUND : err;
+    struct cn_multi_row row;
+    err = cn_multi_row_decode(buf_slice(value), &row) ? ERR_OK : ERR_CORRUPT;
+    buf_unref(value);
+    if (err == ERR_OK)
+        *ret_version = row.version;
+    return err;
+}
+
+enum err cn_part_state(struct cn_core *core, const struct cn_chain *chain,
+                       const struct wire_forward *f, uint64_t limit, struct cn_part *ret_part)
+{
+    const struct cn_entry *entry = cn_index_multi(core, chain, f, limit);
+    for (; entry != NULL; entry = cn_index_multi_before(entry)) {
+        if (does_end(entry))
+            return ERR_NOT_FOUND;
+        if (entry->f.kind == WIRE_ENTRY_PART && entry->f.part == f->part) {
+            *ret_part = cn_part_of(&entry->f);
+            return ERR_OK;
+        }
+    }
+    struct cn_key key = cn_key_part(f->chain, f->bucket, f->key, f->multi, f->part);
+    struct buf *value = NULL;
+    enum err err =
+        cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&key), &value));
+    if (err != ERR_OK || value == NULL)
+        return err == ERR_OK ? ERR_NOT_FOUND : err;
+    err = cn_part_row_decode(buf_slice(value), ret_part) ? ERR_OK : ERR_CORRUPT;
+    if (err == ERR_OK)
+        ret_part->part.meta = cn_arena_keep(core, ret_part->part.meta);
+    buf_unref(value);
+    return err;
+}
+
+static void parts_add(struct cn_parts *parts, uint32_t number, const struct cn_part *part)
+{
+    parts->items[number] = part;
+    if (number > parts->highest)
+        parts->highest = number;
+}
+
+/* The parts in rows that nothing newer in memory has replaced. */
+static enum err collect_rows(struct cn_core *core, const struct wire_forward *f,
+                             struct cn_parts *parts)
+{
+    struct cn_key from = cn_key_part(f->chain, f->bucket, f->key, f->multi, 0);
+    struct cn_key to = cn_key_part(f->chain, f->bucket, f->key, f->multi, UINT32_MAX);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&rows)) {
+        struct cn_part part;
+        if (!cn_part_row_decode(rows.value, &part)) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        if (parts->items[part.part.number] != NULL)
+            continue;
+        struct cn_part *kept = cn_arena_alloc(core, sizeof *kept);
+        *kept = part;
+        kept->part.meta = cn_arena_keep(core, part.part.meta);
+        parts_add(parts, part.part.number, kept);
+    }
+    return cn_skip_corrupt(core, kv_scan_end(&rows));
+}
+
+enum err cn_parts_collect(struct cn_core *core, const struct cn_chain *chain,
+                          const struct wire_forward *f, uint64_t limit, struct cn_parts **ret_parts)
+{
+    struct cn_parts *parts = cn_arena_alloc(core, sizeof *parts);
+    memset(parts, 0, sizeof *parts);
+    *ret_parts = parts;
+    const struct cn_entry *entry = cn_index_multi(core, chain, f, limit);
+    for (; entry != NULL; entry = cn_index_multi_before(entry)) {
+        if (does_end(entry))
+            return ERR_OK; /* what was before it is gone */
+        if (entry->f.kind != WIRE_ENTRY_PART || parts->items[entry->f.part] != NULL)
+            continue;
+        struct cn_part *part = cn_arena_alloc(core, sizeof *part);
+        *part = cn_part_of(&entry->f);
+        parts_add(parts, entry->f.part, part);
+    }
+    return collect_rows(core, f, parts);
+}

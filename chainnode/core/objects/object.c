@@ -1,0 +1,122 @@
+#include "chainnode/core/objects/object.h"
+
+#include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/state/skip_corrupt.h"
+#include "chainnode/core/types/spaces.h"
+#include "wire/version_id.h"
+
+void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state)
+{
+    const struct wire_forward *f = &entry->f;
+    *ret_state = (struct cn_object_state){
+        .exists = wire_entry_has_value(f),
+        .version = f->origin,
+        .size = f->size,
+        .checksum = f->checksum,
+        .mtime_ms = f->mtime_ms,
+        .upload = f->upload,
+        .chunk_count = f->chunk_count,
+        .chunk_bytes = f->chunk_bytes,
+        .part_count = f->part,
+        .multi = f->multi,
+        .protection = f->protection,
+        .retain_ms = f->retain_ms,
+        .meta = f->meta,
+        .payload = buf_ref(entry->payload),
+    };
+    if (!wire_entry_has_version(f))
+        return;
+    bool is_null = f->kind == WIRE_ENTRY_UNCOVER ? (f->shown & WIRE_VERSION_NULL) != 0
+                                                 : wire_id_is_null(f->current);
+    ret_state->kind =
+        (uint8_t)(CN_VERSION_HAS | CN_VERSION_SHOWN | (is_null ? CN_VERSION_NULL : 0));
+    ret_state->made = origin_is_none(f->made) ? f->origin : f->made;
+}
+
+void cn_object_state_release(struct cn_object_state *state)
+{
+    buf_unref(state->payload);
+    buf_unref(state->row);
+    *state = (struct cn_object_state){0};
+}
+
+bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state)
+{
+    struct cn_object_row row;
+    if (!cn_object_row_decode(buf_slice(value), &row)) {
+        buf_unref(value);
+        return false;
+    }
+    *ret_state = (struct cn_object_state){
+        .exists = true,
+        .version = row.version,
+        .size = row.size,
+        .checksum = row.checksum,
+        .mtime_ms = row.mtime_ms,
+        .upload = row.upload,
+        .chunk_count = row.chunk_count,
+        .chunk_bytes = row.chunk_bytes,
+        .part_count = row.part_count,
+        .multi = row.multi,
+        .kind = row.kind,
+        .made = row.made,
+        .protection = row.protection,
+        .retain_ms = row.retain_ms,
+        .meta = row.meta,
+        .payload = buf_view(value, row.value_offset, value->length - row.value_offset),
+        .row = value,
+    };
+    return true;
+}
+
+bool cn_object_state_is_corrupt(const struct cn_object_state *state)
+{
+    struct slice bytes = buf_slice(state->payload);
+    return bytes.length > 0 && checksum_bytes(bytes) != state->checksum;
+}
+
+enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                         struct slice key, uint64_t limit, struct cn_object_state *ret_state)
+{
+    *ret_state = (struct cn_object_state){0};
+    const struct cn_entry *entry = cn_index_key(core, chain, bucket, key, limit);
+    if (entry != NULL) {
+        if (wire_entry_has_value(&entry->f))
+            cn_object_state_of(entry, ret_state);
+        return ERR_OK;
+    }
+    struct cn_key row_key = cn_key_object(chain->id, bucket, key);
+    struct buf *value = NULL;
+    enum err err =
+        cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&row_key), &value));
+    if (err != ERR_OK || value == NULL)
+        return err;
+    if (!cn_object_state_of_row(value, ret_state))
+        return cn_skip_corrupt(core, ERR_CORRUPT);
+    /* A client verifies the value of an object. Those of locks and change feeds are used here. */
+    if (cn_space_of(bucket) == CN_SPACE_OBJECTS || !cn_object_state_is_corrupt(ret_state))
+        return ERR_OK;
+    cn_object_state_release(ret_state);
+    return cn_skip_corrupt(core, ERR_CORRUPT);
+}
+
+enum err cn_condition(const struct cn_admission *admission, const struct cn_object_state *newest)
+{
+    switch ((enum wire_condition)admission->condition) {
+    case WIRE_CONDITION_NONE:
+        return ERR_OK;
+    case WIRE_CONDITION_ABSENT:
+        return newest->exists ? ERR_CONDITION : ERR_OK;
+    case WIRE_CONDITION_MATCH:
+        return newest->exists && origin_compare(newest->version, admission->match) == 0
+                   ? ERR_OK
+                   : ERR_CONDITION;
+    case WIRE_CONDITION_EXISTS:
+        return newest->exists ? ERR_OK : ERR_CONDITION;
+    case WIRE_CONDITION_THAT:
+        break;
+    }
+    return ERR_INVALID;
+}

@@ -1,0 +1,19 @@
+/* The newest state of a key: what is in memory decides before what is in rows. */
+#ifndef CATENA_CHAINNODE_CORE_OBJECT_H
+#define CATENA_CHAINNODE_CORE_OBJECT_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* What the entry carries (wire_entry_has_value). */
+void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state);
+/* False: the row cannot be decoded. Takes `value`. */
+bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state);
+void cn_object_state_release(struct cn_object_state *state);
+/* State of a key after every entry with lsn <= limit. */
+enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                         struct slice key, uint64_t limit, struct cn_object_state *ret_state);
+/* Whether the bytes that lie in the record fail their checksum. */
+bool cn_object_state_is_corrupt(const struct cn_object_state *state);
+enum err cn_condition(const struct cn_admission *admission, const struct cn_object_state *newest);
+
+#endif

@@ -1,0 +1,86 @@
+#include "chainnode/core/objects/purge.h"
+
+#include "base/bytes.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/objects/upload_state.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/state.h"
+
+enum { PURGES_AT_ONCE = 64 };
+
+void cn_purge_add(struct cn_core *core, uint32_t chain, struct id128 id, uint64_t lsn)
+{
+    struct cn_purge *purge = mem_calloc(1, sizeof *purge);
+    purge->chain = chain;
+    purge->upload = id;
+    purge->lsn = lsn;
+    purge->due_us = core->now_us + core->options.purge_grace_us;
+    list_append(&core->purges, &purge->node);
+}
+
+void cn_purges_forget(struct cn_core *core, uint32_t chain)
+{
+    LIST_FOREACH_SAFE (node, &core->purges) {
+        struct cn_purge *purge = CONTAINER_OF(node, struct cn_purge, node);
+        if (purge->chain != chain)
+            continue;
+        list_remove(&purge->node);
+        mem_free(purge);
+    }
+}
+
+bool cn_purge_is_due(const struct cn_core *core)
+{
+    const struct list_node *first = list_first(&core->purges);
+    return first != NULL && CONTAINER_OF(first, struct cn_purge, node)->due_us <= core->now_us;
+}
+
+/* A late copy of its first chunk has opened the upload again, at a head that had purged it already.
+ * Whoever purges later must not take that chunk too: the head drops the upload when it is
+ * abandoned. */
+static bool is_open_again(struct cn_core *core, const struct cn_purge *purge)
+{
+    const struct cn_chain *chain = cn_chain_get(core, purge->chain);
+    if (chain == NULL)
+        return false;
+    struct cn_upload_state state;
+    enum err err = cn_upload_state(core, chain, purge->upload, &state);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return true;
+    }
+    bool is_open = state.is_open;
+    cn_upload_state_release(&state);
+    return is_open;
+}
+
+/* Pending rows only name their chunks (D3), and have to be readable until they are applied: this
+ * disk may have to start its chain again (R33). A copy brings orders to purge that are ahead of
+ * what was applied here, and without a role nobody knows what is pending.
+ * While the chain is copied, the copy decides what is here. */
+static bool may_purge(const struct cn_chain *chain, const struct cn_purge *purge)
+{
+    return chain == NULL || PLANTED(D3_PURGED_AHEAD) ||
+           (!chain->is_syncing && chain->role != CN_ROLE_NONE && purge->lsn <= chain->settled.lsn);
+}
+
+/* A few at once: the store walks over every chunk, and an assembled object has many uploads. */
+void cn_purge_write(struct cn_core *core, struct kv_batch *batch)
+{
+    for (unsigned i = 0; i < PURGES_AT_ONCE && cn_purge_is_due(core); i++) {
+        struct cn_purge *purge = CONTAINER_OF(list_first(&core->purges), struct cn_purge, node);
+        const struct cn_chain *chain = cn_chain_get(core, purge->chain);
+        list_remove(&purge->node);
+        if (!may_purge(chain, purge)) {
+            purge->due_us = core->now_us + core->options.purge_grace_us + 1;
+            list_append(&core->purges, &purge->node);
+            continue;
+        }
+        struct cn_key from = cn_key_upload(purge->chain, purge->upload);
+        struct cn_key to = cn_key_chunk(purge->chain, purge->upload, UINT32_MAX);
+        if (!is_open_again(core, purge))
+            kv_batch_delete_range(batch, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_batch_delete(batch, CN_FAMILY_PURGE, cn_key_slice(&from));
+        mem_free(purge);
+    }
+}

@@ -1,0 +1,168 @@
+#include "chainnode/core/objects/retention.h"
+
+#include "base/meta_records.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/versions.h"
+#include "chainnode/core/replica/halt.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "wire/version_id.h"
+
+enum { DAY_MS = 86400000 };
+/* The committed time advances once a second. A head waits for it if it lags by no more than this,
+ * and if the masters have answered lately. */
+enum { LAG_MS_MAX = 2000, HEARD_WITHIN_US = 1000000 };
+
+static bool is_new_value(const struct wire_put *put)
+{
+    return put->step == WIRE_PUT_VALUE || put->step == WIRE_PUT_COMPLETE;
+}
+
+/* NULL: there is nothing wrong with the protection that it asks for. */
+static const char *problem_of(const struct cn_core *core, const struct wire_put *put)
+{
+    unsigned mode = put->protection & WIRE_PROTECT_MODES;
+    if (!is_new_value(put) && put->step != WIRE_PUT_PROTECT)
+        return "only a put or a completion names the protection of its version";
+    if (mode == WIRE_PROTECT_MODES || (mode == 0) != (put->retain_ms == 0))
+        return "a retention has one mode and a date";
+    if (mode != 0 && put->retain_ms <= core->time_ms)
+        return "the date of the retention has passed, by the cluster's time (catena status)";
+    return NULL;
+}
+
+bool cn_retention_admits(struct cn_core *core, struct cn_admission *admission, bool bypass,
+                         const struct wire_put *put)
+{
+    const struct cn_bucket *bucket = cn_bucket(core, admission->f.bucket);
+    bool asks = put != NULL && (put->protection != 0 || put->step == WIRE_PUT_PROTECT);
+    if (!bucket->has_object_lock && !asks)
+        return true;
+    if (bucket->has_object_lock ? core->time_ms == 0 : admission->map_version > core->map_version) {
+        core->is_beat_wanted = true;
+        cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL, NULL);
+        return false;
+    }
+    const char *problem = asks ? problem_of(core, put) : NULL;
+    if (!bucket->has_object_lock)
+        problem = "the bucket has no object lock";
+    if (problem != NULL) {
+        cn_refuse(core, admission->conn, admission->request, ERR_INVALID, NULL, problem);
+        return false;
+    }
+    admission->f.time_ms = PLANTED(R55_OWN_CLOCK) ? core->wall_ms : core->time_ms;
+    if (bypass)
+        admission->f.flags |= WIRE_ENTRY_BYPASSES;
+    return true;
+}
+
+/* After a long stop the committed time lags and then hurries: a period that began by it would be
+ * over too early. */
+static uint64_t default_begins_ms(const struct cn_core *core)
+{
+    uint64_t heard_ms = core->clock_ms > core->time_ms ? core->clock_ms : core->time_ms;
+    return heard_ms + (core->now_us - core->clock_us) / 1000;
+}
+
+void cn_retention_assign(const struct cn_core *core, struct wire_forward *f,
+                         const struct wire_put *put)
+{
+    if (f->time_ms == 0)
+        return;
+    unsigned replaced = 0;
+    if (is_new_value(put) || (put->protection & WIRE_PROTECT_SET_RETENTION) != 0) {
+        replaced |= WIRE_PROTECT_MODES;
+        f->retain_ms = (put->protection & WIRE_PROTECT_MODES) != 0 ? put->retain_ms : 0;
+    }
+    if (is_new_value(put) || (put->protection & WIRE_PROTECT_SET_HOLD) != 0)
+        replaced |= WIRE_PROTECT_HOLD;
+    f->protection = (uint8_t)((f->protection & ~replaced) | (put->protection & replaced));
+    const struct cn_bucket *bucket = cn_bucket(core, f->bucket);
+    if (is_new_value(put) && f->retain_ms == 0 && bucket->retention != 0) {
+        f->protection |= bucket->retention;
+        f->retain_ms = default_begins_ms(core) + (uint64_t)bucket->retention_days * DAY_MS;
+    }
+}
+
+static bool keeps_content(const struct wire_forward *f, const struct cn_object_state *version)
+{
+    return (f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_AMEND) &&
+           origin_compare(f->made, version->made) == 0 && f->checksum == version->checksum &&
+           id128_equal(f->upload, version->upload) && meta_keeps_content(version->meta, f->meta);
+}
+
+/* The flags of the version that forbid the entry; 0: none does. */
+static unsigned forbidding(const struct wire_forward *f, const struct cn_object_state *version)
+{
+    unsigned mode = version->retain_ms > f->time_ms ? version->protection & WIRE_PROTECT_MODES : 0;
+    if (mode == WIRE_PROTECT_GOVERNANCE && (f->flags & WIRE_ENTRY_BYPASSES) != 0)
+        mode = 0;
+    if (!keeps_content(f, version))
+        return mode | (version->protection & WIRE_PROTECT_HOLD);
+    bool is_shorter = f->retain_ms < version->retain_ms && !PLANTED(R54_SHORTENED);
+    return is_shorter || (f->protection & WIRE_PROTECT_MODES) != mode ? mode : 0;
+}
+
+/* ERR_PROTECTED and what clients are told with it, ERR_OK, or an error of the store. */
+static enum err check(struct cn_core *core, const struct cn_chain *chain,
+                      const struct wire_forward *f, struct origin *ret_why)
+{
+    if (!wire_entry_has_version(f) || origin_compare(wire_id_of(f->current), f->origin) == 0)
+        return ERR_OK; /* it touches no version that is there */
+    struct cn_object_state version;
+    enum err err = cn_version_state(core, chain, f->bucket, f->key, wire_id_of(f->current),
+                                    UINT64_MAX, &version);
+    unsigned flags = version.protection == 0 ? 0 : forbidding(f, &version);
+    *ret_why = (struct origin){.epoch = flags, .lsn = version.retain_ms};
+    cn_object_state_release(&version);
+    return flags != 0 ? ERR_PROTECTED : err;
+}
+
+/* The date has passed by the masters' clocks, and the committed time is about to reach it. */
+static bool is_about_to_end(const struct cn_core *core, uint64_t retain_ms)
+{
+    uint64_t silent_us = core->now_us - core->clock_us;
+    bool is_advancing = silent_us <= HEARD_WITHIN_US && core->clock_ms >= core->time_ms;
+    return is_advancing && retain_ms <= core->clock_ms + silent_us / 1000 &&
+           retain_ms <= core->time_ms + LAG_MS_MAX;
+}
+
+bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
+                        struct cn_admission *admission)
+{
+    struct wire_forward *f = &admission->f;
+    struct origin why = {0};
+    enum err err = PLANTED(R54_REMOVED_THOUGH_KEPT) ? ERR_OK : check(core, chain, f, &why);
+    if (err == ERR_PROTECTED && (why.epoch & WIRE_PROTECT_HOLD) == 0 && admission->conn != 0 &&
+        is_about_to_end(core, why.lsn)) {
+        cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL,
+                  "the retention ends as soon as the masters have committed the current time");
+        return false;
+    }
+    if (err == ERR_PROTECTED) {
+        f->outcome = err;
+        f->current = why;
+    } else if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+    }
+    return true;
+}
+
+/* A joiner's rows are of other moments (R25). What a split has given to the other half is protected
+ * there, and goes here (R50). */
+bool cn_retention_confirms(struct cn_core *core, struct cn_chain *chain,
+                           const struct wire_forward *f)
+{
+    if (!wire_entry_has_version(f) || chain->role == CN_ROLE_JOINER ||
+        !cn_has_key(core, chain, f->bucket, f->key) || PLANTED(R54_MEMBER_BELIEVES))
+        return true;
+    struct origin why;
+    enum err err = check(core, chain, f, &why);
+    if (err == ERR_PROTECTED)
+        cn_chain_halt(core, chain, "the head would destroy a version that object lock protects");
+    else if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    return err == ERR_OK;
+}

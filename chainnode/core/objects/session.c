@@ -1,0 +1,148 @@
+#include "chainnode/core/objects/session.h"
+
+#include "base/features.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/index.h"
+
+static void answer_from_row(struct cn_core *core, struct cn_chain *chain,
+                            const struct cn_admission *admission, const struct cn_outcome_row *row)
+{
+    TRACE(&core->options.trace, "chain %u: duplicate (%llu, %llu) answered from its row: %s",
+          chain->id, (unsigned long long)admission->f.session, (unsigned long long)admission->f.seq,
+          err_name((enum err)row->outcome));
+    cn_updated(core, chain, admission->conn, admission->request, row->outcome, row->version,
+               row->current);
+}
+
+/* The first copy is in memory: undecided ones answer when they commit, with their own outcome. */
+void cn_answer_with(struct cn_core *core, struct cn_chain *chain,
+                    const struct cn_admission *admission, struct cn_entry *entry)
+{
+    if (entry->f.origin.lsn > chain->committed) {
+        TRACE(&core->options.trace, "chain %u: duplicate (%llu, %llu) waits for %llu.%llu",
+              chain->id, (unsigned long long)admission->f.session,
+              (unsigned long long)admission->f.seq, (unsigned long long)entry->f.origin.epoch,
+              (unsigned long long)entry->f.origin.lsn);
+        cn_entry_add_waiter(entry, admission->conn, admission->request);
+        return;
+    }
+    struct cn_outcome_row row = {.outcome = entry->f.outcome, .current = entry->f.current};
+    if (row.outcome == ERR_OK)
+        row.version = entry->f.origin;
+    answer_from_row(core, chain, admission, &row);
+}
+
+static enum err read_outcome(struct cn_core *core, const struct cn_chain *chain, uint64_t session,
+                             uint64_t seq, struct cn_outcome_row *ret_row, bool *ret_found)
+{
+    struct cn_key key = cn_key_outcome(chain->id, session, seq);
+    struct buf *value;
+    enum err err = kv_get(&core->kv, CN_FAMILY_SESSIONS, cn_key_slice(&key), &value);
+    if (err != ERR_OK)
+        return err;
+    *ret_found = value != NULL && !PLANTED(R11_IN_MEMORY_ONLY);
+    if (value != NULL && !cn_outcome_row_decode(buf_slice(value), ret_row))
+        err = ERR_CORRUPT;
+    buf_unref(value);
+    return err;
+}
+
+/* The floor covers ids that the masters have not issued, as far as this node knows. Either it lags,
+ * or a made-up id has raised the floor. The reply to a heartbeat sent from now on decides: every
+ * real session that has expired was issued before it, so the floor may drop to the last issued id.
+ * The stored floor stays, and each new head repeats this. False: the reply has not come yet. */
+static bool check_floor(struct cn_core *core, struct cn_chain *chain)
+{
+    if (chain->floor_check_beat == 0)
+        chain->floor_check_beat = core->beat + 1;
+    if (core->next_session_beat < chain->floor_check_beat)
+        return false;
+    TRACE(&core->options.trace, "chain %u: session floor %llu was never issued, using %llu",
+          chain->id, (unsigned long long)chain->session_floor_accepted,
+          (unsigned long long)core->next_session - 1);
+    chain->session_floor_accepted = core->next_session - 1;
+    chain->floor_check_beat = 0;
+    return true;
+}
+
+/* May a session that the chain does not know begin? False: the update was refused. */
+static bool may_begin(struct cn_core *core, struct cn_chain *chain,
+                      const struct cn_admission *admission)
+{
+    uint64_t id = admission->f.session;
+    uint64_t next = core->next_session;
+    /* A client that has just opened its session should not wait for the next heartbeat. */
+    bool is_unissued = next != 0 && id >= next && id - next >= BOUND_SESSIONS_AHEAD;
+    bool is_floor_suspect =
+        next != 0 && id <= chain->session_floor_accepted && chain->session_floor_accepted >= next;
+    if (is_unissued || (is_floor_suspect && !check_floor(core, chain))) {
+        core->is_beat_wanted = true;
+        cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL,
+                  "the masters have not confirmed this session id to the node yet");
+        return false;
+    }
+    if (id <= chain->session_floor_accepted && !PLANTED(R11_NO_SESSION_FLOOR)) {
+        cn_refuse(core, admission->conn, admission->request, ERR_SESSION_EXPIRED, NULL, NULL);
+        return false;
+    }
+    return true;
+}
+
+/* R63. For anybody but its owner a session has expired: that makes clients of every release open
+ * another one, and shows them none of its outcomes. False: the update was refused. */
+static bool may_use(struct cn_core *core, uint64_t owner, struct cn_admission *admission)
+{
+    if (owner == 0 && core->features >= FEATURES_SESSION_OWNERS)
+        admission->f.session_owner = admission->session_owner;
+    if (owner == 0 || owner == admission->session_owner || PLANTED(R63_OWNER_IGNORED))
+        return true;
+    cn_refuse(core, admission->conn, admission->request, ERR_SESSION_EXPIRED, NULL,
+              "the session belongs to another client; open a new one");
+    return false;
+}
+
+bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
+{
+    const struct wire_forward *f = &admission->f;
+    uint64_t conn = admission->conn;
+    const struct cn_session *session = map_get(&chain->sessions, f->session);
+    bool is_known = session != NULL && session->accepted.exists;
+    if ((!is_known && !may_begin(core, chain, admission)) ||
+        !may_use(core, is_known ? session->accepted.owner : 0, admission))
+        return false;
+    uint64_t floor = is_known ? session->accepted.floor : 0;
+    if (f->seq < floor) {
+        cn_refuse(core, conn, admission->request, ERR_OUTCOME_UNKNOWN, NULL,
+                  "the session has reported this update as answered");
+        return false;
+    }
+    if (is_known && f->seq <= session->accepted.max_seq) {
+        struct cn_entry *first = cn_index_session(core, chain, f->session, f->seq);
+        if (first != NULL) {
+            cn_answer_with(core, chain, admission, first);
+            return false;
+        }
+        struct cn_outcome_row row;
+        bool is_found = false;
+        enum err err = read_outcome(core, chain, f->session, f->seq, &row, &is_found);
+        if (err != ERR_OK) {
+            cn_disk_failed(core, err);
+            return false;
+        }
+        if (is_found) {
+            answer_from_row(core, chain, admission, &row);
+            return false;
+        }
+    }
+    if (f->seq_floor > floor)
+        floor = f->seq_floor;
+    if (f->seq - floor >= BOUND_SESSION_WINDOW) {
+        cn_refuse(core, conn, admission->request, ERR_BUSY, NULL,
+                  "the session has too many updates without an answer");
+        return false;
+    }
+    return true;
+}

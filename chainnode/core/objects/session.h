@@ -1,0 +1,15 @@
+/* At most once (R10, R11): duplicates are answered before any condition is looked at. */
+#ifndef CATENA_CHAINNODE_CORE_SESSION_H
+#define CATENA_CHAINNODE_CORE_SESSION_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* Another copy of `entry` gets its outcome, at once or when it is committed. */
+void cn_answer_with(struct cn_core *core, struct cn_chain *chain,
+                    const struct cn_admission *admission, struct cn_entry *entry);
+/* True: the update is new. False: it was answered, refused, or waits with its first copy.
+ * The first update of a session in a chain is marked to bind the session to its sender (R63). */
+bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain,
+                       struct cn_admission *admission);
+
+#endif

@@ -1,0 +1,259 @@
+#include "chainnode/core/read/poll.h"
+
+#include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/objects/history.h"
+#include "chainnode/core/replica/read_wait.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+
+enum {
+    READ_MAX = 2048, /* changes looked at for one answer: a prefix may match none of millions */
+    KEYS_BYTES_MAX = 262144, /* of one answer: with the cursors it fits a frame */
+    STEP_WORK = 2048,
+};
+
+struct poll {
+    struct list_node node;
+    uint64_t conn;
+    struct wire_message message; /* copy */
+    uint64_t until_us;
+    struct wire_cursor *cursors; /* they pass what does not match the prefix */
+    uint64_t *read_below;        /* for each: no entry before this one has anything to tell */
+};
+
+struct answer {
+    struct wire_change *items; /* NULL before the first */
+    uint32_t count;
+    uint32_t limit;
+    uint32_t read;
+    size_t keys_bytes;
+    bool is_truncated;
+};
+
+static void poll_free(struct cn_core *core, struct poll *poll)
+{
+    list_remove(&poll->node);
+    core->polls_count--;
+    wire_message_release(&poll->message);
+    mem_free(poll->cursors);
+    mem_free(poll->read_below);
+    mem_free(poll);
+}
+
+void cn_polls_free(struct cn_core *core)
+{
+    LIST_FOREACH_SAFE (node, &core->polls) {
+        poll_free(core, CONTAINER_OF(node, struct poll, node));
+    }
+}
+
+void cn_polls_forget_conn(struct cn_core *core, uint64_t conn)
+{
+    LIST_FOREACH_SAFE (node, &core->polls) {
+        struct poll *poll = CONTAINER_OF(node, struct poll, node);
+        if (poll->conn == conn)
+            poll_free(core, poll);
+    }
+}
+
+static enum err check_bucket(const struct cn_core *core, const struct wire_changes *request)
+{
+    const struct cn_bucket *bucket = cn_bucket(core, request->bucket);
+    if (request->history > core->map_version)
+        return ERR_NOT_READY;
+    if (bucket == NULL)
+        return cn_bucket_state(core, request->bucket, request->map_version);
+    return bucket->history == request->history ? ERR_OK : ERR_HISTORY_GONE;
+}
+
+/* *ret_undecided: a former tail may have committed more than this one knows to be (R15). */
+static enum err check_chains(const struct cn_core *core, const struct wire_changes *request,
+                             struct cn_chain **ret_chain, bool *ret_undecided)
+{
+    for (uint32_t i = 0; i < request->cursors_count; i++) {
+        struct cn_chain *chain = *ret_chain = cn_chain_get(core, request->cursors[i].chain);
+        enum err err = cn_read_authority(core, chain, request->cursors[i].epoch);
+        if (err != ERR_OK)
+            return err;
+        /* Who went on here without knowing of a split would start too late in the other half. */
+        if (!cn_is_split_so(core, chain, request->chain_count))
+            return ERR_WRONG_EPOCH;
+        if (chain->proof.is_lossy)
+            return ERR_CORRUPT; /* never a shorter answer (R42) */
+        *ret_undecided = *ret_undecided || chain->committed < chain->inherited;
+    }
+    return ERR_OK;
+}
+
+static enum err read_chain(struct cn_core *core, const struct cn_chain *chain,
+                           const struct wire_changes *request, struct wire_cursor *cursor,
+                           struct answer *answer)
+{
+    struct cn_ledger ledger;
+    uint64_t limit = PLANTED(R56_UNDECIDED_TOLD) ? UINT64_MAX : chain->committed;
+    enum err err = cn_ledger_get(core, chain, request->bucket, limit, &ledger);
+    if (err != ERR_OK)
+        return err;
+    if (cursor->next == 0)
+        cursor->next = ledger.next;
+    if (cursor->next < ledger.first && PLANTED(R56_GAP_PASSED))
+        cursor->next = ledger.first;
+    /* Ahead: an operator has restarted the chain from an older copy. */
+    if (cursor->next < ledger.first || cursor->next > ledger.next)
+        return ERR_HISTORY_GONE;
+    for (; cursor->next < ledger.next; cursor->next++, answer->read++) {
+        if (answer->count == answer->limit || answer->read == READ_MAX ||
+            answer->keys_bytes >= KEYS_BYTES_MAX) {
+            answer->is_truncated = true;
+            break;
+        }
+        struct wire_change change;
+        err = cn_change_get(core, chain, request->bucket, cursor->next, &change);
+        if (err != ERR_OK)
+            return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+        if (!slice_starts_with(change.key, request->prefix) ||
+            !cn_has_key(core, chain, request->bucket, change.key))
+            continue;
+        if (answer->items == NULL)
+            answer->items = cn_arena_alloc(core, answer->limit * sizeof *answer->items);
+        answer->items[answer->count++] = change;
+        answer->keys_bytes += change.key.length;
+    }
+    return ERR_OK;
+}
+
+static enum err read_chains(struct cn_core *core, struct poll *poll, struct answer *answer)
+{
+    const struct wire_changes *request = &poll->message.u.changes;
+    /* Not always the same chain first: a busy one would fill every answer. */
+    uint64_t start = prng_below(&core->prng, request->cursors_count);
+    for (uint32_t step = 0; step < request->cursors_count; step++) {
+        uint64_t i = (start + step) % request->cursors_count;
+        struct cn_chain *chain = cn_chain_get(core, poll->cursors[i].chain);
+        if (chain->changed_lsn < poll->read_below[i])
+            continue;
+        poll->read_below[i] = chain->committed + 1;
+        enum err err = read_chain(core, chain, request, &poll->cursors[i], answer);
+        if (err == ERR_HISTORY_GONE)
+            return err;
+        if (err != ERR_OK) {
+            cn_unreadable(core, chain, true, err);
+            return cn_is_replaced(chain) ? ERR_NOT_READY : err;
+        }
+    }
+    return ERR_OK;
+}
+
+static void reply(struct cn_core *core, const struct poll *poll, const struct answer *answer)
+{
+    const struct wire_changes *request = &poll->message.u.changes;
+    size_t bytes = request->cursors_count * sizeof *poll->cursors;
+    const struct wire_cursor *cursors = memcpy(cn_arena_alloc(core, bytes), poll->cursors, bytes);
+    cn_reply(core, poll->conn, WIRE_CHANGED)->u.changed = (struct wire_changed){
+        .request = request->request,
+        .cursors = cursors,
+        .cursors_count = request->cursors_count,
+        .items = answer->items,
+        .items_count = answer->count,
+        .truncated = answer->is_truncated,
+    };
+}
+
+static void look_again(struct cn_core *core, uint64_t at_us)
+{
+    if (at_us < core->polls_due_us)
+        core->polls_due_us = at_us;
+}
+
+/* Answers and frees it, or notes when it needs the next look. Returns how many chains and changes
+ * it has looked at. */
+static uint32_t try_poll(struct cn_core *core, struct poll *poll)
+{
+    const struct wire_changes *request = &poll->message.u.changes;
+    bool has_limit = request->limit != 0 && request->limit < BOUND_LIST_ITEMS;
+    struct answer answer = {.limit = has_limit ? request->limit : BOUND_LIST_ITEMS};
+    struct cn_chain *chain = NULL;
+    bool is_undecided = false;
+    enum err err = check_bucket(core, request);
+    if (err == ERR_OK)
+        err = check_chains(core, request, &chain, &is_undecided);
+    if (err == ERR_OK && !is_undecided)
+        err = read_chains(core, poll, &answer);
+    uint32_t work = request->cursors_count + answer.read;
+    if (core->is_dead)
+        return work;
+    bool is_due = answer.count > 0 || answer.is_truncated || poll->until_us <= core->now_us;
+    if (err == ERR_OK && (is_undecided || !is_due)) {
+        look_again(core, core->lease_until_us); /* R16 */
+        if (!is_undecided)
+            look_again(core, poll->until_us);
+        return work;
+    }
+    if (err == ERR_OK)
+        reply(core, poll, &answer);
+    else
+        cn_read_refuse(core, poll->conn, request->request, err, chain);
+    poll_free(core, poll);
+    return work;
+}
+
+/* In turn, and only some in one step: thousands of watchers must not hold up the node's chains. */
+void cn_polls_retry(struct cn_core *core)
+{
+    if (core->polls_due_us <= core->now_us) {
+        core->polls_due_us = UINT64_MAX;
+        core->polls_left = core->polls_count;
+    }
+    for (uint32_t work = 0; core->polls_left > 0 && work < STEP_WORK && !core->is_dead;
+         core->polls_left--) {
+        struct list_node *first = list_first(&core->polls);
+        if (first == NULL)
+            continue;
+        list_remove(first);
+        list_append(&core->polls, first);
+        work += try_poll(core, CONTAINER_OF(first, struct poll, node));
+    }
+}
+
+/* Each chain once: that bounds what a request can cost. */
+static bool is_well_formed(const struct wire_changes *request)
+{
+    for (uint32_t i = 1; i < request->cursors_count; i++)
+        if (request->cursors[i].chain <= request->cursors[i - 1].chain)
+            return false;
+    return request->cursors_count > 0 && request->history != 0;
+}
+
+void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_changes *request = &event->message->u.changes;
+    if (!is_well_formed(request)) {
+        cn_refuse(core, event->conn, request->request, ERR_INVALID, NULL, NULL);
+        return;
+    }
+    /* Counted apart from reads that wait: watchers stay for long, and must not shut those out. */
+    if (core->polls_count == BOUND_PARKED_READS) {
+        cn_refuse(core, event->conn, request->request, ERR_BUSY, NULL,
+                  "too many watch this node's chains");
+        return;
+    }
+    struct poll *poll = mem_calloc(1, sizeof *poll);
+    poll->conn = event->conn;
+    wire_message_copy(event->message, &poll->message);
+    poll->cursors = mem_calloc(request->cursors_count, sizeof *poll->cursors);
+    poll->read_below = mem_calloc(request->cursors_count, sizeof *poll->read_below);
+    uint64_t wait_ms = request->wait_ms < BOUND_POLL_MS ? request->wait_ms : BOUND_POLL_MS;
+    for (uint32_t i = 0; i < request->cursors_count; i++) {
+        poll->cursors[i] = request->cursors[i];
+        if (request->cursors[i].next == 0)
+            wait_ms = 0;
+    }
+    poll->until_us = core->now_us + wait_ms * 1000;
+    list_append(&core->polls, &poll->node);
+    core->polls_count++;
+    (void)try_poll(core, poll);
+}

@@ -1,0 +1,324 @@
+#include "chainnode/core/read/read.h"
+
+#include "base/sealed.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/versions.h"
+#include "chainnode/core/read/read_version.h"
+#include "chainnode/core/replica/lease.h"
+#include "chainnode/core/replica/read_wait.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
+#include "wire/version_id.h"
+
+/* Where the row lies that is asked for. */
+static uint64_t row_bucket(const struct wire_get *get)
+{
+    return get->want_lock ? cn_in_space(CN_SPACE_LOCKS, get->bucket) : get->bucket;
+}
+
+static struct wire_object *reply_object(struct cn_core *core, const struct cn_chain *chain,
+                                        uint64_t conn, uint64_t request, struct buf *value)
+{
+    struct wire_message *reply = cn_reply(core, conn, WIRE_OBJECT);
+    reply->payload = value;
+    reply->u.object.request = request;
+    reply->u.object.chain = chain->id;
+    reply->u.object.epoch = chain->epoch;
+    return &reply->u.object;
+}
+
+/* base/sealed.h, R58. Given to the answer's last look at the object, so that it costs no read. */
+static bool may_see(struct cn_core *core, uint64_t conn, const struct wire_get *get,
+                    struct slice meta, struct id128 multi)
+{
+    if (wire_is_appended(multi) && get->want_value && !get->knows_appended) {
+        cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL,
+                  "records were appended to the object, which this program does not know: read it "
+                  "with a newer one");
+        return false;
+    }
+    if (get->knows_sealed || !meta_is_sealed(meta))
+        return true;
+    cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL,
+              "the object is stored encrypted, which this program does not know: read it through a "
+              "gateway that has the key");
+    return false;
+}
+
+static void answer_version(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
+                           const struct wire_get *get, const struct cn_object_state *version)
+{
+    if (!may_see(core, conn, get, version->meta, version->multi))
+        return;
+    bool has_value = get->want_value && buf_slice(version->payload).length > 0;
+    struct buf *value = has_value ? buf_ref(version->payload) : NULL;
+    struct wire_object *object = reply_object(core, chain, conn, get->request, value);
+    object->version = version->version;
+    object->size = version->size;
+    object->checksum = version->checksum;
+    object->mtime_ms = version->mtime_ms;
+    object->meta = cn_arena_keep(core, version->meta);
+    object->upload = version->upload;
+    object->chunk_count = version->chunk_count;
+    object->chunk_bytes = version->chunk_bytes;
+    object->part_count = version->part_count;
+    object->multi = version->multi;
+    object->protection = version->protection;
+    object->retain_ms = version->retain_ms;
+    object->id = cn_version_id(version);
+    if ((version->kind & CN_VERSION_MARKER) != 0)
+        object->id = wire_id_with_marker(object->id);
+}
+
+/* Of an object that no update has touched since versioning was switched on. */
+static struct origin id_of_before(const struct cn_core *core, const struct wire_get *get)
+{
+    bool is_told =
+        !origin_is_none(get->id) && cn_bucket_versioning(core, get->bucket) != WIRE_VERSIONING_OFF;
+    return is_told ? WIRE_ID_NULL : (struct origin){0};
+}
+
+static void answer_from_memory(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
+                               const struct wire_get *get, const struct cn_entry *entry)
+{
+    const struct wire_forward *f = &entry->f;
+    if (!wire_entry_has_value(f)) {
+        struct cn_object_state marker;
+        if (cn_read_marker_of(get, entry, &marker))
+            answer_version(core, chain, conn, get, &marker);
+        else
+            cn_refuse(core, conn, get->request, ERR_NO_KEY, NULL, NULL);
+        return;
+    }
+    if (!may_see(core, conn, get, f->meta, f->multi))
+        return;
+    struct buf *value = get->want_value ? buf_ref(entry->payload) : NULL;
+    struct wire_object *object = reply_object(core, chain, conn, get->request, value);
+    object->version = f->origin;
+    object->size = f->size;
+    object->checksum = f->checksum;
+    object->mtime_ms = f->mtime_ms;
+    object->meta = f->meta;
+    object->upload = f->upload;
+    object->chunk_count = f->chunk_count;
+    object->chunk_bytes = f->chunk_bytes;
+    object->part_count = f->part;
+    object->multi = f->multi;
+    object->protection = f->protection;
+    object->retain_ms = f->retain_ms;
+    object->id = wire_entry_has_version(f) ? cn_read_shown_id(entry) : id_of_before(core, get);
+}
+
+/* R42: a member whose rows are rotten, and which nobody can replace, shows what it can read. That
+ * something is not there it cannot know. */
+static void answer_without(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
+                           uint64_t request)
+{
+    if (chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
+        cn_refuse(core, conn, request, ERR_CORRUPT, NULL,
+                  "rows of the only copy of this chain are lost, perhaps this one");
+    else
+        cn_refuse(core, conn, request, ERR_NO_KEY, NULL, NULL);
+}
+
+/* The row is there and cannot be read. */
+static void answer_damaged(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                           uint64_t request)
+{
+    if (!cn_sums_are_asked(core)) {
+        cn_disk_failed(core, ERR_CORRUPT);
+        return;
+    }
+    cn_rotten(core, chain, true, "a row that was asked for cannot be read");
+    cn_refuse(core, conn, request, cn_is_replaced(chain) ? ERR_NOT_READY : ERR_CORRUPT, NULL,
+              "its row cannot be read on the node that answers");
+}
+
+static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                            const struct wire_get *get)
+{
+    struct cn_key key = cn_key_object(chain->id, row_bucket(get), get->key);
+    struct buf *stored = NULL;
+    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &stored);
+    if (err == ERR_OK && stored == NULL) {
+        struct cn_object_state marker;
+        if (cn_read_marker_below(core, chain, get, chain->committed, &marker)) {
+            answer_version(core, chain, conn, get, &marker);
+            cn_object_state_release(&marker);
+            return;
+        }
+        answer_without(core, chain, conn, get->request);
+        return;
+    }
+    struct cn_object_row row;
+    if (err == ERR_OK && !cn_object_row_decode(buf_slice(stored), &row))
+        err = ERR_CORRUPT;
+    if (err != ERR_OK) {
+        buf_unref(stored);
+        if (err == ERR_CORRUPT)
+            answer_damaged(core, chain, conn, get->request);
+        else
+            cn_disk_failed(core, err);
+        return;
+    }
+    if (!may_see(core, conn, get, row.meta, row.multi)) {
+        buf_unref(stored);
+        return;
+    }
+    struct buf *value = NULL;
+    if (get->want_value && stored->length > row.value_offset)
+        value = buf_view(stored, row.value_offset, stored->length - row.value_offset);
+    struct wire_object *object = reply_object(core, chain, conn, get->request, value);
+    object->version = row.version;
+    object->size = row.size;
+    object->checksum = row.checksum;
+    object->mtime_ms = row.mtime_ms;
+    object->meta = cn_arena_keep(core, row.meta);
+    object->upload = row.upload;
+    object->chunk_count = row.chunk_count;
+    object->chunk_bytes = row.chunk_bytes;
+    object->part_count = row.part_count;
+    object->multi = row.multi;
+    object->protection = row.protection;
+    object->retain_ms = row.retain_ms;
+    if (row.kind == 0)
+        object->id = id_of_before(core, get);
+    else
+        object->id = (row.kind & CN_VERSION_NULL) != 0 ? WIRE_ID_NULL : row.made;
+    buf_unref(stored);
+}
+
+static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                        const struct wire_get *get, uint64_t limit)
+{
+    struct cn_object_state version;
+    enum err err = cn_read_version(core, chain, get, limit, &version);
+    if (err == ERR_CORRUPT)
+        answer_damaged(core, chain, conn, get->request);
+    else if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    else if (version.exists)
+        answer_version(core, chain, conn, get, &version);
+    else
+        answer_without(core, chain, conn, get->request);
+    cn_object_state_release(&version);
+}
+
+/* Has an entry up to there changed what is asked for, and is not known to be committed? */
+static bool is_open(const struct cn_core *core, const struct cn_chain *chain,
+                    const struct wire_get *get, uint64_t limit)
+{
+    const struct cn_entry *entry = cn_index_key(core, chain, row_bucket(get), get->key, limit);
+    if (cn_read_wants_version(get) && (entry == NULL || entry->f.origin.lsn <= chain->committed))
+        entry = cn_index_version(core, chain, get->bucket, get->key, get->id, limit);
+    return entry != NULL && entry->f.origin.lsn > chain->committed;
+}
+
+/* R17: the tail may have shown an update that is not known to be committed here. */
+static bool is_dirty(const struct cn_core *core, const struct cn_chain *chain,
+                     const struct wire_get *get)
+{
+    return !PLANTED(R17_ANSWERS_DIRTY) && is_open(core, chain, get, chain->applied.lsn);
+}
+
+/* R15: an inherited update of the key is undecided; the old version may be older than what a dead
+ * tail has shown. */
+static bool is_undecided(const struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_get *get)
+{
+    return !PLANTED(R15_DOES_NOT_WAIT) && is_open(core, chain, get, chain->inherited);
+}
+
+static void answer(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                   const struct wire_get *get)
+{
+    uint64_t limit = PLANTED(R13_SHOWS_UNDECIDED) ? chain->applied.lsn : chain->committed;
+    if (cn_read_wants_version(get)) {
+        answer_that(core, chain, conn, get, limit);
+        return;
+    }
+    const struct cn_entry *entry = cn_index_key(core, chain, row_bucket(get), get->key, limit);
+    if (entry != NULL)
+        answer_from_memory(core, chain, conn, get, entry);
+    else
+        answer_from_row(core, chain, conn, get);
+}
+
+static void park(struct cn_core *core, struct cn_chain *chain, const struct cn_event *event)
+{
+    const struct wire_get *get = &event->message->u.get;
+    if (core->parked_count >= BOUND_PARKED_READS) {
+        cn_refuse(core, event->conn, get->request, ERR_BUSY, NULL, NULL);
+        return;
+    }
+    TRACE(&core->options.trace, "chain %u epoch %llu: a read waits for inherited updates",
+          chain->id, (unsigned long long)chain->epoch);
+    struct cn_read *read = mem_calloc(1, sizeof *read);
+    read->conn = event->conn;
+    wire_message_copy(event->message, &read->message);
+    list_append(&chain->parked, &read->node);
+    core->parked_count++;
+}
+
+void cn_recv_get(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_get *get = &event->message->u.get;
+    if (get->key.length == 0 || get->key.length > BOUND_KEY_BYTES) {
+        cn_refuse(core, event->conn, get->request,
+                  get->key.length == 0 ? ERR_INVALID : ERR_TOO_LARGE, NULL, NULL);
+        return;
+    }
+    if (get->want_lock && !origin_is_none(get->id)) {
+        cn_refuse(core, event->conn, get->request, ERR_INVALID, NULL, "a lock has no versions");
+        return;
+    }
+    struct cn_chain *chain = cn_chain_get(core, get->chain);
+    enum err err = cn_get_authority(core, chain, get->epoch);
+    if (err == ERR_OK && !cn_has_key(core, chain, get->bucket, get->key))
+        err = ERR_WRONG_EPOCH; /* the row says so (R50) */
+    if (err == ERR_OK)
+        err = cn_bucket_state(core, get->bucket, get->map_version);
+    if (err == ERR_NOT_READY)
+        core->is_beat_wanted = true;
+    if (err != ERR_OK && err != ERR_BUCKET_DELETING)
+        cn_read_refuse(core, event->conn, get->request, err, chain);
+    else if (!cn_is_tail(chain) && !is_dirty(core, chain, get))
+        answer(core, chain, event->conn, get);
+    else if (!cn_is_tail(chain))
+        cn_refuse(core, event->conn, get->request, ERR_WRONG_ROLE, NULL,
+                  "an update of the key is under way: its tail knows what is committed");
+    else if (is_undecided(core, chain, get))
+        park(core, chain, event);
+    else
+        answer(core, chain, event->conn, get);
+}
+
+/* The role, the epoch and the lease have held since the read arrived, or it was refused meanwhile;
+ * the lease is checked again, after the look-up would be the same instant (R14). */
+void cn_reads_retry(struct cn_core *core, struct cn_chain *chain)
+{
+    LIST_FOREACH_SAFE (node, &chain->parked) {
+        struct cn_read *read = CONTAINER_OF(node, struct cn_read, node);
+        const struct wire_get *get = &read->message.u.get;
+        enum err err = cn_read_authority(core, chain, get->epoch);
+        if (PLANTED(R14_EPOCH_NOT_CHECKED) && cn_lease_is_valid(core))
+            err = ERR_OK;
+        if (PLANTED(R16_ANSWERED_LATER) && err == ERR_NO_LEASE)
+            continue;
+        if (err != ERR_OK)
+            cn_read_refuse(core, read->conn, get->request, err, chain);
+        else if (is_undecided(core, chain, get))
+            continue;
+        else
+            answer(core, chain, read->conn, get);
+        cn_read_unpark(core, read);
+    }
+}

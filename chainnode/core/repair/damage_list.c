@@ -1,0 +1,148 @@
+#include "chainnode/core/repair/damage_list.h"
+
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
+
+static struct slice bucket_name(struct cn_core *core, uint64_t id)
+{
+    const struct cn_bucket *bucket = cn_bucket(core, id);
+    return bucket == NULL ? slice_of(NULL, 0)
+                          : cn_arena_keep(core, slice_of(bucket->name, bucket->name_length));
+}
+
+/* Leaves both empty unless the record is an object or a version. */
+static void name_record(struct cn_core *core, struct slice record_key, struct slice *ret_bucket,
+                        struct slice *ret_key, struct origin *ret_id)
+{
+    struct cn_object_key key;
+    if (!cn_object_key_decode(record_key, &key) || cn_space_of(key.bucket) != CN_SPACE_OBJECTS ||
+        key.name.length > BOUND_KEY_BYTES)
+        return;
+    *ret_bucket = bucket_name(core, key.bucket);
+    *ret_key = cn_arena_keep(core, key.name);
+    *ret_id = key.id;
+}
+
+/* The key of a corrupt record is known. Those in a corrupt block are not: the item has the last key
+ * that was read before it, and the key at which reading goes on. */
+static void describe_gap(struct cn_core *core, const struct cn_gap *gap, struct wire_damaged *item)
+{
+    struct slice from = buf_slice(gap->from);
+    struct origin id = {0};
+    if (gap->family != CN_FAMILY_OBJECTS)
+        return;
+    if (gap->is_table) {
+        from.length -= from.length > 0 ? 1 : 0;
+        name_record(core, from, &item->bucket, &item->key, &id);
+        name_record(core, buf_slice(gap->to), &item->end_bucket, &item->end_key, &id);
+        return;
+    }
+    name_record(core, from, &item->bucket, &item->key, &item->id);
+    item->kind = item->key.length > 0 ? WIRE_DAMAGED_OBJECT : WIRE_DAMAGED_RECORDS;
+    item->pieces = 1;
+    struct buf *record = NULL;
+    struct cn_object_row row;
+    if (kv_get(&core->kv, gap->family, from, &record) == ERR_OK && record != NULL &&
+        cn_object_row_decode(buf_slice(record), &row))
+        item->version = row.version;
+    buf_unref(record);
+}
+
+static const struct cn_gaps *gaps_of(const struct cn_chain *chain)
+{
+    return chain->lost.found.count > 0 ? &chain->lost.found : &chain->lost.salvaged;
+}
+
+/* A replica that does not know where its records are missing has one item too. */
+static uint32_t gap_items_count(const struct cn_chain *chain)
+{
+    uint32_t count = gaps_of(chain)->count;
+    if (!chain->proof.is_rotten)
+        return 0;
+    return count == 0 ? 1 : count < BOUND_DAMAGED_RANGES ? count : BOUND_DAMAGED_RANGES;
+}
+
+static void list_gaps(struct cn_core *core, const struct cn_chain *chain,
+                      struct wire_damaged *items, struct wire_damage_listed *listed)
+{
+    const struct cn_lost_records *lost = &chain->lost;
+    const struct cn_gaps *gaps = gaps_of(chain);
+    bool is_counted = gaps->count <= 1 && lost->has_deficit && lost->deficit.rows <= INT64_MAX;
+    for (uint32_t i = 0; i < gap_items_count(chain); i++) {
+        struct wire_damaged *item = &items[listed->items_count++];
+        *item = (struct wire_damaged){.chain = chain->id,
+                                      .kind = WIRE_DAMAGED_RECORDS,
+                                      .pieces = is_counted ? lost->deficit.rows : 0,
+                                      .lost = lost->is_lost};
+        if (i < gaps->count)
+            describe_gap(core, &gaps->items[i], item);
+    }
+    listed->incomplete = listed->incomplete || gaps->count > BOUND_DAMAGED_RANGES;
+}
+
+/* The entries of one upload, from *place on. False: since a split its key is another chain's. */
+static bool upload_item(struct cn_core *core, const struct cn_chain *chain, uint32_t *place,
+                        struct wire_damaged *ret_item)
+{
+    const struct cn_bad_chunks *bad = &chain->bad;
+    struct id128 upload = bad->items[*place]->upload;
+    const struct buf *known = NULL;
+    *ret_item = (struct wire_damaged){.chain = chain->id, .kind = WIRE_DAMAGED_UNNAMED};
+    for (; *place < bad->count && id128_equal(bad->items[*place]->upload, upload); ++*place) {
+        const struct cn_bad_chunk *chunk = bad->items[*place];
+        ret_item->pieces++;
+        ret_item->lost = ret_item->lost || chunk->was_lost;
+        known = chunk->owner != NULL ? chunk->owner : known;
+    }
+    if (known == NULL)
+        return true;
+    struct cn_owner owner;
+    memcpy(&owner, known->data, sizeof owner);
+    ret_item->kind = owner.kind;
+    ret_item->bucket = bucket_name(core, owner.bucket);
+    ret_item->key =
+        cn_arena_keep(core, slice_of(known->data + sizeof owner, known->length - sizeof owner));
+    ret_item->version = owner.version;
+    ret_item->id = owner.id;
+    return cn_has_key(core, chain, owner.bucket, ret_item->key);
+}
+
+/* False: the page is full. */
+static bool list_chain(struct cn_core *core, const struct cn_chain *chain, struct id128 from,
+                       struct wire_damaged *items, struct wire_damage_listed *listed)
+{
+    listed->chain = chain->id;
+    listed->upload = from;
+    listed->incomplete = listed->incomplete || chain->bad.is_overflowed;
+    if (listed->items_count + gap_items_count(chain) >= BOUND_DAMAGED_ITEMS)
+        return false;
+    if (id128_is_none(from))
+        list_gaps(core, chain, items, listed);
+    for (uint32_t place = cn_bad_place(chain, from, 0); place < chain->bad.count;) {
+        listed->upload = chain->bad.items[place]->upload;
+        if (listed->items_count == BOUND_DAMAGED_ITEMS)
+            return false;
+        listed->items_count += upload_item(core, chain, &place, &items[listed->items_count]);
+    }
+    return true;
+}
+
+void cn_recv_damage_list(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_damage_list *list = &event->message->u.damage_list;
+    struct wire_damaged *items = cn_arena_alloc(core, BOUND_DAMAGED_ITEMS * sizeof *items);
+    struct wire_damage_listed listed = {.request = list->request, .items = items};
+    for (uint32_t id = list->chain; id < core->chain_count && !listed.truncated; id++) {
+        const struct cn_chain *chain = cn_chain_get(core, id);
+        struct id128 from = id == list->chain ? list->upload : (struct id128){0};
+        if (chain != NULL && cn_is_serving(chain))
+            listed.truncated = !list_chain(core, chain, from, items, &listed);
+    }
+    cn_reply(core, event->conn, WIRE_DAMAGE_LISTED)->u.damage_listed = listed;
+}

@@ -1,0 +1,106 @@
+#include "chainnode/core/replica/commit.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/state.h"
+#include "wire/version_id.h"
+
+/* The digest of a committed history: the same on every member that committed the same (R34). */
+static uint64_t digest_after(uint64_t before, const struct wire_forward *f)
+{
+    uint8_t image[8 * 14];
+    size_t length = 8 * 7;
+    bytes_put_u64(image, f->origin.epoch);
+    bytes_put_u64(image + 8, f->origin.lsn);
+    bytes_put_u64(image + 16, ((uint64_t)f->kind << 32) | f->outcome);
+    bytes_put_u64(image + 24, f->bucket);
+    bytes_put_u64(image + 32, hash_bytes(f->key, 0));
+    bytes_put_u64(image + 40, f->checksum);
+    bytes_put_u64(image + 48, f->size);
+    if (!id128_is_none(f->multi)) {
+        id128_put(image + 56, f->multi);
+        bytes_put_u64(image + 72, f->part);
+        length = 8 * 10;
+    }
+    if (wire_entry_has_version(f)) {
+        bytes_put_u64(image + length, f->current.epoch);
+        bytes_put_u64(image + length + 8, f->current.lsn);
+        bytes_put_u64(image + length + 16, f->made.epoch);
+        bytes_put_u64(image + length + 24, f->made.lsn);
+        length += 32;
+    }
+    return hash_bytes(slice_of(image, length), before);
+}
+
+uint64_t cn_digest_at(const struct cn_chain *chain, uint64_t lsn)
+{
+    PRE(lsn <= chain->durable);
+    if (lsn == chain->settled.lsn)
+        return chain->settled_digest;
+    if (lsn <= chain->committed) {
+        const struct cn_entry *entry = cn_entry_at(chain, lsn);
+        return entry != NULL ? entry->digest : (lsn == chain->committed ? chain->digest : 0);
+    }
+    uint64_t digest = chain->digest;
+    for (uint64_t at = chain->committed + 1; at <= lsn; at++)
+        digest = digest_after(digest, &cn_entry_at(chain, at)->f);
+    return digest;
+}
+
+static void answer_waiters(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry)
+{
+    struct origin none = {0};
+    const struct wire_forward *f = &entry->f;
+    while (entry->waiters != NULL) {
+        struct cn_waiter *waiter = entry->waiters;
+        entry->waiters = waiter->next;
+        cn_updated(core, chain, waiter->conn, waiter->request, f->outcome,
+                   f->outcome == ERR_OK ? f->origin : none, f->current);
+        mem_free(waiter);
+    }
+}
+
+void cn_commit_to(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
+{
+    PRE(lsn <= chain->applied.lsn && lsn <= chain->durable);
+    if (lsn <= chain->committed)
+        return;
+    bool was_inherited = chain->committed < chain->inherited;
+    while (chain->committed < lsn) {
+        struct cn_entry *entry = cn_entry_at(chain, chain->committed + 1);
+        INVARIANT(entry != NULL);
+        chain->digest = digest_after(chain->digest, &entry->f);
+        entry->digest = chain->digest;
+        chain->uncommitted_bytes -= entry->bytes;
+        chain->committed++;
+        if (entry->f.change != WIRE_CHANGE_NONE)
+            chain->changed_lsn = chain->committed;
+        if (entry->f.change != WIRE_CHANGE_NONE || was_inherited)
+            core->polls_due_us = 0;
+        answer_waiters(core, chain, entry);
+    }
+    if (was_inherited && chain->committed >= chain->inherited && chain->role != CN_ROLE_JOINER)
+        TRACE(&core->options.trace, "chain %u epoch %llu: all inherited decided, committed %llu",
+              chain->id, (unsigned long long)chain->epoch, (unsigned long long)chain->committed);
+    if (chain->row.frozen && cn_is_head(chain) && chain->committed == chain->applied.lsn)
+        core->is_beat_wanted = true; /* drained (R36) */
+    cn_chain_changed(chain);
+    cn_chain_touch(core, chain);
+}
+
+void cn_waiters_refuse(struct cn_core *core, struct cn_chain *chain)
+{
+    for (uint64_t lsn = chain->trimmed.lsn + 1; lsn <= chain->applied.lsn; lsn++) {
+        struct cn_entry *entry = cn_entry_at(chain, lsn);
+        while (entry != NULL && entry->waiters != NULL) {
+            struct cn_waiter *waiter = entry->waiters;
+            entry->waiters = waiter->next;
+            /* The update may commit yet: the client asks the new head with the same (session, seq)
+             * and gets its own outcome (R11). */
+            cn_refuse(core, waiter->conn, waiter->request, ERR_WRONG_EPOCH, chain, NULL);
+            mem_free(waiter);
+        }
+    }
+}

@@ -1,0 +1,254 @@
+#include "chainnode/core/replica/lineage.h"
+
+#include "base/bytes.h"
+#include "base/features.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/state.h"
+#include "placement/placement.h"
+
+enum { FORMAT = 1, RECORD_BYTES = 1 + 8 + 4 };
+
+/* ---- the record ---- */
+
+static struct cn_key key_of(uint32_t chain)
+{
+    struct cn_key key = cn_key_state(chain);
+    key.bytes[0] = 'l';
+    return key;
+}
+
+/* A record that cannot be decoded counts as missing: then more is kept, not less. */
+enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_key key = key_of(chain->id);
+    struct buf *value;
+    enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    chain->lineage = (struct cn_lineage){0};
+    if (value != NULL && value->length == RECORD_BYTES && value->data[0] == FORMAT &&
+        bytes_get_u32(value->data + 9) <= CN_SPLITS_MAX)
+        chain->lineage = (struct cn_lineage){.is_known = true,
+                                             .restart_epoch = bytes_get_u64(value->data + 1),
+                                             .splits = bytes_get_u32(value->data + 9)};
+    buf_unref(value);
+    return err;
+}
+
+void cn_lineage_put(struct cn_chain *chain, uint64_t restart_epoch, uint32_t splits,
+                    struct kv_batch *batch)
+{
+    uint8_t value[RECORD_BYTES] = {FORMAT};
+    bytes_put_u64(value + 1, restart_epoch);
+    bytes_put_u32(value + 9, splits);
+    struct cn_key key = key_of(chain->id);
+    kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), slice_of(value, sizeof value), NULL);
+    chain->lineage =
+        (struct cn_lineage){.is_known = true, .restart_epoch = restart_epoch, .splits = splits};
+}
+
+void cn_lineage_delete(struct cn_chain *chain, struct kv_batch *batch)
+{
+    struct cn_key key = key_of(chain->id);
+    if (chain->lineage.is_known)
+        kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&key));
+    chain->lineage = (struct cn_lineage){0};
+}
+
+static uint64_t newest_restart(const struct cn_row *row)
+{
+    return row->restarts_count == 0 ? 0 : row->restarts[row->restarts_count - 1].epoch;
+}
+
+static bool is_outdated(const struct cn_chain *chain)
+{
+    return chain->lineage.restart_epoch != newest_restart(&chain->row) ||
+           (chain->lineage.is_known && chain->lineage.splits != chain->row.splits);
+}
+
+/* Pending entries are written without a state record: none of the new history may come first. */
+void cn_lineage_enter(struct cn_chain *chain)
+{
+    if (is_outdated(chain))
+        chain->is_state_dirty = true;
+}
+
+void cn_lineage_write(const struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
+{
+    bool is_first = !chain->lineage.is_known && core->features >= FEATURES_RESCUE;
+    bool has_log = chain->role != CN_ROLE_NONE || (chain->is_log_kept && !chain->is_replaying);
+    if (has_log && (is_first || is_outdated(chain)))
+        cn_lineage_put(chain, newest_restart(&chain->row), chain->row.splits, batch);
+}
+
+/* ---- rows ---- */
+
+bool cn_row_counts_on_me(const struct cn_core *core, const struct cn_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++)
+        if (row->members[i].node == core->options.node)
+            return true;
+    for (uint32_t i = 0; i < row->serving_count; i++)
+        if (row->serving[i].node == core->options.node)
+            return true;
+    return false;
+}
+
+bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cn_peer *peer = map_get(&core->peers, row->members[i].node);
+        if (peer != NULL && peer->is_alive && peer->incarnation == row->members[i].incarnation)
+            return true;
+    }
+    return false;
+}
+
+bool cn_is_restarted_now(const struct cn_chain *chain)
+{
+    return newest_restart(&chain->row) == chain->row.epoch;
+}
+
+/* ---- restarts ---- */
+
+/* An incomplete copy may have records that are newer than its position. */
+static bool is_ahead(const struct cn_chain *copy, const struct cn_row *row,
+                     struct wire_restart *ret_restart)
+{
+    struct wire_restart missed = {0};
+    for (uint32_t i = 0; i < row->restarts_count; i++) {
+        const struct wire_restart *restart = &row->restarts[i];
+        if (restart->epoch <= copy->lineage.restart_epoch || restart->epoch <= copy->applied.epoch)
+            continue;
+        if (missed.epoch == 0 || origin_compare(restart->position, missed.position) < 0)
+            missed.position = restart->position;
+        missed.epoch = restart->epoch;
+    }
+    *ret_restart = missed;
+    return missed.epoch != 0 && !PLANTED(R62_NOT_SET_ASIDE) &&
+           (copy->is_syncing || origin_compare(copy->applied, missed.position) > 0);
+}
+
+bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *chain,
+                            struct wire_restart *ret_restart)
+{
+    return is_ahead(chain, &chain->row, ret_restart) && chain->is_on_disk &&
+           !cn_row_counts_on_me(core, &chain->row);
+}
+
+/* ---- splits ---- */
+
+uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy)
+{
+    uint32_t splits = copy->lineage.is_known ? copy->lineage.splits : copy->pruned;
+    uint64_t founded = cn_chains_founded(core);
+    while (founded != 0 && copy->id >= founded << splits)
+        splits++;
+    return splits;
+}
+
+static bool may_be_source(const struct cn_core *core, const struct cn_chain *copy)
+{
+    return copy->is_on_disk && !copy->is_half && !copy->is_halted && !copy->is_undeletable &&
+           cn_set_aside_moving(core, copy->id) == NULL;
+}
+
+/* The nearest stale copy that has the chain's keys and passes the test. */
+static struct cn_chain *find_ancestor(const struct cn_core *core, const struct cn_chain *chain,
+                                      bool (*passes)(const struct cn_core *core,
+                                                     const struct cn_chain *chain,
+                                                     const struct cn_chain *source))
+{
+    uint32_t founded = cn_chains_founded(core);
+    for (uint32_t splits = chain->row.splits; founded != 0 && splits-- > 0;) {
+        struct cn_chain *copy = cn_chain_get(core, pl_split_ancestor(founded, chain->id, splits));
+        if (copy != NULL && copy != chain && copy->role == CN_ROLE_NONE &&
+            may_be_source(core, copy) && cn_copy_splits(core, copy) <= splits &&
+            passes(core, chain, copy))
+            return copy;
+    }
+    return NULL;
+}
+
+bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
+                       const struct cn_chain *source)
+{
+    struct wire_restart restart;
+    return chain->row.epoch != 0 &&
+           (!cn_row_has_live_member(core, &chain->row) || is_ahead(source, &chain->row, &restart));
+}
+
+/* What the chain has on this disk is replaced only if the source has all of it: it is what an
+ * abandoned split or an interrupted job has left. */
+static bool is_better(const struct cn_chain *chain, const struct cn_chain *source)
+{
+    if (chain->role != CN_ROLE_NONE || chain->is_log_kept || chain->is_half || chain->is_halted ||
+        chain->is_undeletable || chain->lineage.is_known)
+        return false;
+    if (!chain->is_on_disk || (chain->is_syncing && origin_is_none(chain->applied)))
+        return true;
+    int order = origin_compare(chain->applied, source->applied);
+    return source->lineage.is_known && source->is_complete &&
+           (order < 0 || (order == 0 && !chain->is_complete));
+}
+
+static bool is_to_be_made(const struct cn_core *core, const struct cn_chain *chain,
+                          const struct cn_chain *source)
+{
+    return is_better(chain, source) && cn_needs_share_of(core, chain, source) &&
+           !PLANTED(R62_STALE_COPY_NOT_SPLIT);
+}
+
+struct cn_chain *cn_split_source(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return find_ancestor(core, chain, is_to_be_made);
+}
+
+bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy)
+{
+    if (copy->row.splits == 0 || !may_be_source(core, copy))
+        return false;
+    uint32_t splits = cn_copy_splits(core, copy);
+    if (splits >= copy->row.splits)
+        return false;
+    if (core->map_version < copy->row.version)
+        return true;
+    uint64_t step = (uint64_t)cn_chains_founded(core) << splits;
+    for (uint64_t id = copy->id + step; step != 0 && id < core->chain_count; id += step) {
+        const struct cn_chain *chain = cn_chain_get(core, (uint32_t)id);
+        if (chain != NULL && is_to_be_made(core, chain, copy))
+            return true;
+    }
+    return false;
+}
+
+/* ---- what waits ---- */
+
+static bool is_in_job(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_rescue_job *job = &core->rescue.job;
+    return chain->is_replaying || cn_set_aside_moving(core, chain->id) != NULL ||
+           ((job->kind == CN_JOB_SPLIT || job->kind == CN_JOB_SET_ASIDE) &&
+            (job->from == chain->id || job->to == chain->id));
+}
+
+static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
+{
+    struct wire_restart restart;
+    return is_in_job(core, chain) || cn_is_ahead_of_restart(core, chain, &restart) ||
+           cn_has_share_to_give(core, chain) || cn_split_source(core, chain) != NULL;
+}
+
+/* A copy that was made from its ancestor's outlives that one. Otherwise it would be made and set
+ * aside again and again. */
+bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return has_work(core, chain) || find_ancestor(core, chain, cn_needs_share_of) != NULL;
+}
+
+bool cn_role_must_wait(const struct cn_core *core, const struct cn_chain *chain, enum cn_role role)
+{
+    bool has_log = chain->role != CN_ROLE_NONE || (chain->is_log_kept && !chain->is_replaying);
+    bool goes_on = has_log && role != CN_ROLE_JOINER;
+    return !goes_on && has_work(core, chain);
+}

@@ -1,0 +1,50 @@
+/* What a stale copy of a chain may hold that no replica has, and must therefore not be overwritten
+ * or deleted yet (R62): updates that a restart of the chain lost, and the keys of chains that were
+ * split off since. This file only judges; rescue.c does the work.
+ *
+ * The record "l/" + chain of family META says which history the copy belongs to. It is written
+ * with the chain's state record, from feature level 6 on. */
+#ifndef CATENA_CHAINNODE_CORE_LINEAGE_H
+#define CATENA_CHAINNODE_CORE_LINEAGE_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain);
+/* The node takes a role: from the next batch on the copy belongs to the history of the row. */
+void cn_lineage_enter(struct cn_chain *chain);
+/* With each state record of the chain. */
+void cn_lineage_write(const struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch);
+void cn_lineage_put(struct cn_chain *chain, uint64_t restart_epoch, uint32_t splits,
+                    struct kv_batch *batch);
+void cn_lineage_delete(struct cn_chain *chain, struct kv_batch *batch);
+
+/* The row names this node as a member or in its last serving set, under any incarnation. */
+bool cn_row_counts_on_me(const struct cn_core *core, const struct cn_row *row);
+/* Another node that the masters call alive is a member. */
+bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row);
+/* The chain's row is the one that chain-restart-from made. */
+bool cn_is_restarted_now(const struct cn_chain *chain);
+
+/* Whether the copy may have updates that restarts of its chain lost. *ret_restart: the epoch of the
+ * newest of these restarts, and the lowest of their positions. */
+bool cn_is_ahead_of_restart(const struct cn_core *core, const struct cn_chain *chain,
+                            struct wire_restart *ret_restart);
+/* The copy may have all keys that the chain had after this many splits. Without a lineage record
+ * it is only known which keys are gone (R50). */
+uint32_t cn_copy_splits(const struct cn_core *core, const struct cn_chain *copy);
+/* The chain was split off from `source` after that copy was last written, and needs its share of
+ * it: the chain has no live member, or was restarted from an older copy. */
+bool cn_needs_share_of(const struct cn_core *core, const struct cn_chain *chain,
+                       const struct cn_chain *source);
+/* Some chain needs its share of this stale copy. True also while the map is older than the chain's
+ * row, because the rows of the other chains may be outdated too. */
+bool cn_has_share_to_give(const struct cn_core *core, const struct cn_chain *copy);
+/* The stale copy from which the chain's copy is to be made now; NULL: there is none. */
+struct cn_chain *cn_split_source(const struct cn_core *core, const struct cn_chain *chain);
+
+/* The stale copy must be neither deleted nor left behind. */
+bool cn_stale_copy_is_needed(const struct cn_core *core, const struct cn_chain *chain);
+/* The row gives this node `role`, which it must not take before rescue.c has done its work. */
+bool cn_role_must_wait(const struct cn_core *core, const struct cn_chain *chain, enum cn_role role);
+
+#endif

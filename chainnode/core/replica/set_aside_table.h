@@ -1,0 +1,28 @@
+/* The copies that this node has set aside (R62), in memory and as records "a/" + number of family
+ * META. Their objects lie in OBJECTS under cn_key_multi(number, bucket, key, update that made the
+ * value), so the versions of a key come oldest first; their chunks lie in CHUNKS under the number.
+ */
+#ifndef CATENA_CHAINNODE_CORE_SET_ASIDE_TABLE_H
+#define CATENA_CHAINNODE_CORE_SET_ASIDE_TABLE_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+struct cn_set_aside {
+    struct wire_copy copy; /* WIRE_COPY_UNREADABLE is not stored: each start tries again */
+    uint32_t splits;       /* of its chain when it was set aside */
+    bool is_dirty;         /* an operator's order has changed it */
+    bool is_undeletable;   /* discarded, but some of its records can be neither read nor deleted */
+};
+
+enum err cn_set_aside_load(struct cn_core *core);
+void cn_set_aside_release(struct cn_core *core);
+/* A new entry with an unused number. */
+struct cn_set_aside *cn_set_aside_add(struct cn_core *core);
+void cn_set_aside_put(struct cn_set_aside *aside, struct kv_batch *batch);
+/* Deletes its record and frees it. */
+void cn_set_aside_remove(struct cn_core *core, struct cn_set_aside *aside, struct kv_batch *batch);
+/* The one that the chain's stale copy is being moved to; NULL: there is none. */
+struct cn_set_aside *cn_set_aside_moving(const struct cn_core *core, uint32_t chain);
+struct wire_set_aside cn_set_aside_summary(const struct cn_core *core);
+
+#endif

@@ -1,0 +1,37 @@
+/* The masters' map on this node's disk: what new masters are founded from when the old ones are
+ * lost (R47, D37). The core itself never acts on it: a node that starts waits for masters.
+ *
+ * Rows of family META; a complete map replaces all of m/b, m/c and m/n, in one batch.
+ *     m/b + bucket u64  state, created, name
+ *     m/c + chain u32   the newest active row that this node knows
+ *     m/f               the highest founding number of masters that it was told
+ *     m/n + node u32    incarnation, disk, address, zone, weight
+ *     m/s               feature level, log index, incarnation, the masters' summary (D56)
+ *     m/t               version of the trust settings, tls-only, revoked certificates
+ *     m/v               version of the map, chains, replicas */
+#ifndef CATENA_CHAINNODE_CORE_STORED_MAP_H
+#define CATENA_CHAINNODE_CORE_STORED_MAP_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* What belongs to the next batch of the store. */
+void cn_stored_map_begin(struct cn_core *core); /* a complete map follows */
+void cn_stored_map_row(struct cn_core *core, const struct cn_chain *chain);
+void cn_stored_map_node(struct cn_core *core, const struct wire_node_info *info);
+void cn_stored_map_bucket(struct cn_core *core, const struct wire_bucket_info *info);
+void cn_stored_map_end(struct cn_core *core, const struct wire_config *config);
+/* Stores the level and the summary of the reply, if they have changed. */
+void cn_stored_map_summary(struct cn_core *core, const struct wire_beat_reply *reply);
+
+/* When it has to be written if no other batch takes it along; UINT64_MAX: it need not. */
+uint64_t cn_stored_map_due_us(const struct cn_core *core);
+
+/* R47. True: whoever says this was founded before the masters that this node obeys. */
+bool cn_is_of_former_masters(const struct cn_core *core, uint64_t founding);
+/* New masters: nothing that the old ones granted counts any more. */
+void cn_obey_new_masters(struct cn_core *core, uint64_t founding);
+
+/* At the start. */
+enum err cn_stored_map_load(struct cn_core *core);
+
+#endif

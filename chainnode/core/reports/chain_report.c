@@ -1,0 +1,64 @@
+#include "chainnode/core/reports/chain_report.h"
+
+#include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/split/twin.h"
+#include "chainnode/core/state/state.h"
+
+bool cn_chain_has_report(const struct cn_chain *chain)
+{
+    return !chain->is_half &&
+           (chain->role != CN_ROLE_NONE || chain->is_on_disk || chain->is_halted);
+}
+
+/* R39. If this copy started the chain alone, those that are whole would be out of date before the
+ * damage is found. Once it has served, it was either checked by a copy or the best there is. */
+static bool may_lack_values(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->options.has_lost_values && chain->role == CN_ROLE_NONE && !chain->has_served;
+}
+
+static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *chain)
+{
+    uint32_t flags = 0;
+    if (cn_is_tail(chain) && chain->source.is_synced)
+        flags |= WIRE_REPORT_SYNCED;
+    bool is_drained = chain->committed == chain->applied.lsn || PLANTED(R36_DRAINED_TOO_EARLY);
+    if (cn_is_head(chain) && chain->row.frozen && is_drained)
+        flags |= WIRE_REPORT_DRAINED;
+    if (chain->is_halted)
+        flags |= WIRE_REPORT_HALTED;
+    if (chain->is_syncing)
+        flags |= WIRE_REPORT_SYNCING;
+    if (chain->source.is_damaged || (chain->proof.is_rotten && chain->row.joiner.node != 0))
+        flags |= WIRE_REPORT_DAMAGED;
+    if (chain->proof.is_rotten || may_lack_values(core, chain))
+        flags |= WIRE_REPORT_ROTTEN;
+    else if (chain->proof.is_proven && cn_is_serving(chain) &&
+             (chain->proof.has_read_values || cn_repair_is_on(core)))
+        flags |= WIRE_REPORT_PROVEN;
+    if (chain->role != CN_ROLE_NONE && chain->bad.count > 0)
+        flags |= WIRE_REPORT_CORRUPT;
+    if (cn_is_serving(chain) && (chain->bad.lost > 0 || chain->lost.is_lost))
+        flags |= WIRE_REPORT_LOST;
+    if (chain->role == CN_ROLE_NONE && chain->is_complete && !chain->is_syncing &&
+        chain->is_on_disk && !chain->is_halted)
+        flags |= WIRE_REPORT_HOLDS;
+    if (cn_twin_is_whole(core, chain))
+        flags |= WIRE_REPORT_TWIN;
+    return flags;
+}
+
+void cn_chain_report(const struct cn_core *core, const struct cn_chain *chain,
+                     struct wire_chain_report *ret_report)
+{
+    *ret_report = (struct wire_chain_report){
+        .chain = chain->id,
+        .epoch = chain->epoch,
+        .applied = chain->applied,
+        .committed = chain->committed,
+        .digest = chain->digest,
+        .flags = report_flags(core, chain),
+        .alarm = slice_of_text(chain->is_halted ? chain->halt_why : ""),
+        .twin = cn_twin_hash(core, chain),
+    };
+}

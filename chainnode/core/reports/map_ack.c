@@ -1,0 +1,177 @@
+#include "chainnode/core/reports/map_ack.h"
+
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
+#include "wire/version_id.h"
+
+enum { FOREIGN_PASSED_MAX = 1024 };
+
+/* Of an entry that was admitted under an older map, and is not settled. */
+static bool holds_back(const struct cn_core *core, const struct cn_chain *chain,
+                       const struct wire_forward *f)
+{
+    bool is_lock = cn_space_of(f->bucket) == CN_SPACE_LOCKS;
+    const struct cn_bucket *bucket =
+        cn_bucket(core, is_lock ? cn_without_space(f->bucket) : f->bucket);
+    if (bucket == NULL)
+        return false;
+    bool is_deleting = bucket->state == WIRE_BUCKET_DELETING;
+    if (is_lock)
+        return is_deleting; /* R37: locks are read from stored records */
+    bool has_version = wire_entry_has_version(f);
+    /* R54: vacancies are read from rows. */
+    if (is_deleting && bucket->has_object_lock && has_version && f->session != 0)
+        return true;
+    if (f->origin.lsn <= chain->committed)
+        return false;
+    /* R37: the listing that decides a deletion has to find every put and every delete marker. */
+    bool is_adding = f->kind == WIRE_ENTRY_PUT || (f->kind == WIRE_ENTRY_DELETE && has_version);
+    if (is_deleting && is_adding && !PLANTED(R37_UNDECIDED_ACKNOWLEDGED))
+        return true;
+    /* R56: so has that of a new watcher every change that no history has. Of a head's own entries
+     * only the end of an ephemeral object is one. */
+    bool is_change = f->kind == WIRE_ENTRY_DELETE ? cn_has_key(core, chain, f->bucket, f->key)
+                                                  : f->session != 0 && (is_adding || has_version);
+    return bucket->history != 0 && is_change && f->change == WIRE_CHANGE_NONE;
+}
+
+static bool is_held_back(const struct cn_core *core)
+{
+    LIST_FOREACH (node, &core->active) {
+        const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
+        if (!cn_is_head(chain))
+            continue;
+        for (uint64_t lsn = chain->settled.lsn + 1; lsn <= chain->applied.lsn; lsn++)
+            if (holds_back(core, chain, &cn_entry_at(chain, lsn)->f))
+                return true;
+    }
+    return false;
+}
+
+/* ERR_OK: the chain has no version of the bucket. Rows that a split has given away are the other
+ * half's to tell. */
+static enum err look_for_versions(const struct cn_core *core, const struct cn_chain *chain,
+                                  uint64_t bucket)
+{
+    uint64_t shadow = bucket | CN_SHADOW_BIT;
+    struct cn_count_row counted = {0};
+    if (!cn_is_head(chain) || chain->proof.is_lossy)
+        return ERR_BUCKET_NOT_EMPTY; /* for all that is known here */
+    enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);
+    if (err != ERR_OK)
+        return err;
+    struct cn_key from = cn_key_object(chain->id, shadow, slice_of(NULL, 0));
+    struct cn_key to = cn_key_object(chain->id, shadow + 1, slice_of(NULL, 0));
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    uint64_t passed = 0;
+    while (kv_scan_next(&rows)) {
+        struct cn_object_key key;
+        if (!cn_object_key_decode(rows.key, &key) || cn_has_key(core, chain, bucket, key.name) ||
+            ++passed > FOREIGN_PASSED_MAX)
+            rows.err = ERR_BUCKET_NOT_EMPTY;
+    }
+    err = kv_scan_end(&rows);
+    return err == ERR_OK && passed < counted.rows ? ERR_BUCKET_NOT_EMPTY : err; /* R46 */
+}
+
+/* ERR_OK: the chain has no claim to a lock of the bucket, reserved ones aside. */
+static enum err look_for_locks(const struct cn_core *core, const struct cn_chain *chain,
+                               uint64_t bucket)
+{
+    uint64_t space = cn_in_space(CN_SPACE_LOCKS, bucket);
+    struct cn_count_row counted = {0};
+    enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, space, &counted);
+    if (err != ERR_OK || (chain->counts.id != 0 && counted.rows == 0))
+        return err;
+    struct cn_key from = cn_key_object(chain->id, space, slice_of(NULL, 0));
+    struct cn_key to = cn_key_object(chain->id, space + 1, slice_of(NULL, 0));
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    uint64_t passed = 0;
+    while (kv_scan_next(&rows)) {
+        struct cn_object_key key;
+        if (!cn_object_key_decode(rows.key, &key) || ++passed > FOREIGN_PASSED_MAX ||
+            (cn_has_key(core, chain, bucket, key.name) &&
+             !slice_starts_with(key.name, slice_of_text(WIRE_RESERVED_LOCKS))))
+            rows.err = ERR_BUCKET_NOT_EMPTY;
+    }
+    err = kv_scan_end(&rows);
+    return err == ERR_OK && passed < counted.rows ? ERR_BUCKET_NOT_EMPTY : err; /* R46 */
+}
+
+static bool is_locked(struct cn_core *core, uint64_t bucket)
+{
+    size_t cursor = 0;
+    struct cn_chain *chain;
+    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL) {
+        if (cn_row_my_index(core, &chain->row) != 0)
+            continue;
+        if (chain->is_load_wanted)
+            return true; /* its log is not loaded yet, and may hold a claim */
+        enum err err = look_for_locks(core, chain, bucket);
+        if (err != ERR_OK && err != ERR_BUCKET_NOT_EMPTY)
+            cn_unreadable(core, chain, true, err);
+        if (err != ERR_OK)
+            return true;
+    }
+    return false;
+}
+
+static void report_locked(struct cn_core *core, struct wire_heartbeat *beat)
+{
+    struct wire_vacancy *locked = cn_arena_alloc(core, core->buckets_deleting * sizeof *locked);
+    size_t cursor = 0;
+    const struct cn_bucket *bucket;
+    while (beat->locked_count < BOUND_VACANCIES &&
+           (bucket = map_next(&core->buckets, &cursor, NULL)) != NULL)
+        if (bucket->state == WIRE_BUCKET_DELETING && is_locked(core, bucket->bucket))
+            locked[beat->locked_count++].bucket = bucket->bucket;
+    beat->locked = locked;
+}
+
+/* In all chains that name this node first, whether it has entered them or not. */
+static bool is_vacant(struct cn_core *core, uint64_t bucket)
+{
+    size_t cursor = 0;
+    struct cn_chain *chain;
+    while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL) {
+        if (cn_row_my_index(core, &chain->row) != 0)
+            continue;
+        enum err err = look_for_versions(core, chain, bucket);
+        if (err != ERR_OK && err != ERR_BUCKET_NOT_EMPTY)
+            cn_unreadable(core, chain, true, err);
+        if (err != ERR_OK)
+            return PLANTED(R54_VACANT_UNSEEN);
+    }
+    return true;
+}
+
+void cn_map_acknowledge(struct cn_core *core, struct wire_heartbeat *beat)
+{
+    if (core->map_version_reported != core->map_version && !is_held_back(core))
+        core->map_version_reported = core->map_version;
+    beat->map_version = core->map_version_reported;
+    if (core->buckets_deleting == 0)
+        return;
+    struct wire_vacancy *vacancies =
+        cn_arena_alloc(core, core->buckets_deleting * sizeof *vacancies);
+    size_t cursor = 0;
+    const struct cn_bucket *bucket;
+    while (beat->vacancies_count < BOUND_VACANCIES &&
+           (bucket = map_next(&core->buckets, &cursor, NULL)) != NULL)
+        if (bucket->state == WIRE_BUCKET_DELETING && bucket->has_object_lock &&
+            is_vacant(core, bucket->bucket))
+            vacancies[beat->vacancies_count++].bucket = bucket->bucket;
+    beat->vacancies = vacancies;
+    report_locked(core, beat);
+}

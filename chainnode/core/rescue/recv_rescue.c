@@ -1,0 +1,304 @@
+#include "chainnode/core/rescue/recv_rescue.h"
+
+#include "base/bytes.h"
+#include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/rescue/rescue_steps.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
+#include "wire/version_id.h"
+
+enum { COUNT_KEY_BYTES = 14, CHECKSUM_BYTES = 8 };
+
+static struct wire_message *answer(struct cn_core *core, const struct cn_event *event)
+{
+    struct wire_message *message = cn_reply(core, event->conn, WIRE_RESCUED);
+    message->u.rescued.request = event->message->u.rescue.request;
+    return message;
+}
+
+static void refuse(struct cn_core *core, const struct cn_event *event, enum err err,
+                   const char *text)
+{
+    cn_refuse(core, event->conn, event->message->u.rescue.request, err, NULL, text);
+}
+
+/* ---- the list of copies ---- */
+
+/* From the stored counts (R46): current objects, and the bytes of all versions. */
+static void count_objects(const struct cn_core *core, const struct cn_chain *chain,
+                          struct wire_copy *copy)
+{
+    struct cn_key from = cn_key_count(chain->id, 0);
+    struct cn_key to = cn_key_count(chain->id + 1, 0);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_META, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&rows)) {
+        struct cn_count_row count;
+        if (rows.key.length != COUNT_KEY_BYTES || !cn_count_row_decode(rows.value, &count))
+            continue;
+        uint64_t bucket = bytes_get_u64(rows.key.data + COUNT_KEY_BYTES - 8);
+        if (count.counts != chain->counts.id || cn_space_of(bucket) != CN_SPACE_OBJECTS)
+            continue;
+        copy->objects += (bucket & CN_SHADOW_BIT) == 0 ? count.rows : 0;
+        copy->bytes += count.bytes;
+    }
+    bool is_empty = !chain->content.is_relative && chain->content.sum.rows == 0;
+    if (kv_scan_end(&rows) != ERR_OK || chain->is_syncing || (chain->counts.id == 0 && !is_empty))
+        copy->flags |= WIRE_COPY_UNCOUNTED;
+}
+
+/* A copy from before a split still has the keys that were copied out of it. */
+static void subtract_shares(const struct cn_core *core, const struct cn_chain *chain,
+                            struct wire_copy *copy)
+{
+    uint32_t splits = cn_copy_splits(core, chain);
+    uint64_t step = (uint64_t)cn_chains_founded(core) << splits;
+    for (uint64_t id = chain->id + step;
+         splits < chain->row.splits && step != 0 && id < core->chain_count; id += step) {
+        const struct cn_chain *other = cn_chain_get(core, (uint32_t)id);
+        struct wire_copy share = {.flags = WIRE_COPY_UNCOUNTED};
+        if (other != NULL && other->lineage.is_known &&
+            other->lineage.splits == other->row.splits &&
+            origin_compare(other->applied, chain->applied) == 0) {
+            share.flags = 0;
+            count_objects(core, other, &share);
+        }
+        if (share.flags != 0 || share.objects > copy->objects || share.bytes > copy->bytes) {
+            copy->flags |= WIRE_COPY_UNSPLIT;
+            continue;
+        }
+        copy->objects -= share.objects;
+        copy->bytes -= share.bytes;
+    }
+}
+
+/* False: the node serves the chain from an intact replica, or has nothing of it that is not listed
+ * as set aside. */
+static bool describe_stale(const struct cn_core *core, const struct cn_chain *chain,
+                           struct wire_copy *ret_copy)
+{
+    if (chain == NULL || (cn_is_serving(chain) && !chain->proof.is_rotten) || chain->is_half ||
+        cn_set_aside_moving(core, chain->id) != NULL)
+        return false;
+    const struct cn_rescue_job *job = &core->rescue.job;
+    struct wire_copy copy = {.number = chain->id, .chain = chain->id, .position = chain->applied};
+    if ((job->kind == CN_JOB_SPLIT && job->to == chain->id) || cn_split_source(core, chain) != NULL)
+        copy.state = WIRE_COPY_SPLITTING;
+    else if (!chain->is_on_disk)
+        return false;
+    else if (cn_is_ahead_of_restart(core, chain, &copy.restart))
+        copy.state = WIRE_COPY_WAITING;
+    if (chain->is_syncing || !chain->is_complete || chain->proof.is_rotten)
+        copy.flags |= WIRE_COPY_INCOMPLETE;
+    if (core->is_full && copy.state != WIRE_COPY_STALE)
+        copy.flags |= WIRE_COPY_NO_SPACE;
+    count_objects(core, chain, &copy);
+    subtract_shares(core, chain, &copy);
+    *ret_copy = copy;
+    return true;
+}
+
+static void list_copies(struct cn_core *core, const struct cn_event *event)
+{
+    struct wire_copy *copies = cn_arena_alloc(core, BOUND_LIST_ITEMS * sizeof *copies);
+    uint32_t count = 0;
+    uint64_t number = event->message->u.rescue.number;
+    for (; number < core->chain_count && count < BOUND_LIST_ITEMS; number++)
+        if (describe_stale(core, cn_chain_get(core, (uint32_t)number), &copies[count]))
+            count++;
+    size_t cursor = 0;
+    uint64_t last = 0;
+    const struct cn_set_aside *aside;
+    while ((aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
+        last = aside->copy.number > last ? aside->copy.number : last;
+    number = number < CN_SET_ASIDE_FIRST ? CN_SET_ASIDE_FIRST : number;
+    for (; number <= last && count < BOUND_LIST_ITEMS; number++) {
+        if ((aside = map_get(&core->rescue.set_aside, number)) == NULL)
+            continue;
+        copies[count] = aside->copy;
+        if (core->is_full && aside->copy.state == WIRE_COPY_MOVING)
+            copies[count].flags |= WIRE_COPY_NO_SPACE;
+        count++;
+    }
+    struct wire_rescued *reply = &answer(core, event)->u.rescued;
+    reply->copies = copies;
+    reply->copies_count = count;
+    reply->truncated = count == BOUND_LIST_ITEMS;
+}
+
+/* ---- reading a set-aside copy ---- */
+
+static bool describe_object(struct cn_core *core, struct slice key, struct slice value,
+                            struct wire_lost_object *ret_object, struct buf **ret_payload)
+{
+    struct cn_multi_key name;
+    struct cn_object_row row;
+    if (!cn_multi_key_decode(key, &name) || !cn_object_row_decode(value, &row))
+        return false;
+    const struct cn_bucket *bucket = cn_bucket(core, name.bucket);
+    bool is_null = row.kind == 0 || (row.kind & CN_VERSION_NULL) != 0;
+    *ret_object = (struct wire_lost_object){
+        .bucket = name.bucket,
+        .bucket_name =
+            bucket == NULL ? slice_of(NULL, 0) : slice_of(bucket->name, bucket->name_length),
+        .key = cn_arena_keep(core, name.name),
+        .made = {name.id.high, name.id.low},
+        .version_kind = (uint8_t)(WIRE_VERSION_THERE | (is_null ? WIRE_VERSION_NULL : 0) |
+                                  ((row.kind & CN_VERSION_MARKER) != 0 ? WIRE_VERSION_MARKER : 0)),
+        .size = row.size,
+        .checksum = row.checksum,
+        .meta = cn_arena_keep(core, row.meta),
+        .upload = row.upload,
+        .chunk_count = row.chunk_count,
+        .part_count = row.part_count,
+        .multi = row.multi,
+        .protection = row.protection,
+        .retain_ms = row.retain_ms,
+    };
+    *ret_payload =
+        buf_copy(slice_of(value.data + row.value_offset, value.length - row.value_offset));
+    return true;
+}
+
+struct found {
+    struct wire_lost_object object;
+    struct buf *payload;
+    bool has_skipped; /* a record that cannot be decoded */
+};
+
+static bool take_first(struct cn_core *core, struct slice key, struct slice value, void *context)
+{
+    struct found *found = context;
+    if (describe_object(core, key, value, &found->object, &found->payload))
+        return false;
+    found->has_skipped = true;
+    return true;
+}
+
+/* Such a copy cannot be marked as recovered, and does not stand for the other copies. */
+static void mark_unreadable(struct cn_core *core, struct cn_set_aside *aside)
+{
+    aside->copy.flags |= WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE;
+    aside->is_dirty = true;
+    core->rescue.has_dirty = true;
+    core->is_beat_wanted = true;
+}
+
+static void read_next(struct cn_core *core, const struct cn_event *event,
+                      struct cn_set_aside *aside)
+{
+    const struct wire_rescue *ask = &event->message->u.rescue;
+    if (ask->key.length > 0 && memchr(ask->key.data, 0xff, ask->key.length) != NULL) {
+        refuse(core, event, ERR_INVALID, "the key is not UTF-8");
+        return;
+    }
+    struct id128 made = {ask->made.epoch, ask->made.lsn};
+    struct cn_key from = cn_key_part(ask->number, ask->bucket, ask->key, made, 0);
+    struct found found = {0};
+    struct cn_walk walk = {
+        .family = CN_FAMILY_OBJECTS, .cursor = &from, .take = take_first, .context = &found};
+    if (cn_walk_readable(core, ask->number, &walk) != ERR_OK) {
+        buf_unref(found.payload);
+        refuse(core, event, ERR_CORRUPT, "a record of the set-aside copy cannot be read");
+        return;
+    }
+    if (walk.has_skipped || found.has_skipped)
+        mark_unreadable(core, aside);
+    struct wire_message *message = answer(core, event);
+    message->u.rescued.object = found.object;
+    message->payload = found.payload;
+}
+
+/* The one bulk read of the core: only operators ask, and one chunk at a time. */
+static void read_chunk(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_rescue *ask = &event->message->u.rescue;
+    struct cn_key key = cn_key_chunk(ask->number, ask->upload, ask->index);
+    struct buf *chunk;
+    enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &chunk);
+    if (err != ERR_OK || chunk == NULL || chunk->length < CHECKSUM_BYTES) {
+        refuse(core, event, ERR_CORRUPT, "a chunk of the object is missing or corrupt");
+    } else {
+        struct wire_message *message = answer(core, event);
+        message->u.rescued.checksum = bytes_get_u64(chunk->data);
+        message->payload = buf_view(chunk, CHECKSUM_BYTES, chunk->length - CHECKSUM_BYTES);
+    }
+    buf_unref(chunk);
+}
+
+/* ---- orders ---- */
+
+static bool has_object_lock(const struct cn_core *core)
+{
+    size_t cursor = 0;
+    const struct cn_bucket *bucket;
+    while ((bucket = map_next(&core->buckets, &cursor, NULL)) != NULL)
+        if (bucket->has_object_lock)
+            return true;
+    return false;
+}
+
+/* The answer does not wait for the disk: after a crash the copy is only undecided again. */
+static void set_state(struct cn_core *core, const struct cn_event *event,
+                      struct cn_set_aside *aside, enum wire_copy_state state)
+{
+    aside->copy.state = (uint8_t)state;
+    aside->is_dirty = true;
+    core->rescue.has_dirty = true;
+    core->rescue.is_look_due = true;
+    core->is_beat_wanted = true;
+    (void)answer(core, event);
+}
+
+static void take_order(struct cn_core *core, const struct cn_event *event,
+                       struct cn_set_aside *aside)
+{
+    const struct wire_rescue *ask = &event->message->u.rescue;
+    bool is_unreadable = (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0;
+    if (ask->step == WIRE_RESCUE_RECOVERED && is_unreadable)
+        refuse(core, event, ERR_CORRUPT, "some records of the copy cannot be read");
+    else if (ask->step == WIRE_RESCUE_RECOVERED)
+        set_state(core, event, aside, WIRE_COPY_RECOVERED);
+    else if (is_unreadable && has_object_lock(core))
+        refuse(core, event, ERR_PROTECTED,
+               "some records of the copy cannot be read, and they may be locked versions");
+    else if (ask->locked != aside->copy.locked)
+        refuse(core, event, ERR_PROTECTED, "the copy has locked versions that were not recovered");
+    else
+        set_state(core, event, aside, WIRE_COPY_DISCARDING);
+}
+
+void cn_recv_rescue(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_rescue *ask = &event->message->u.rescue;
+    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, ask->number);
+    if (ask->step > WIRE_RESCUE_DISCARD)
+        refuse(core, event, ERR_UNSUPPORTED, NULL);
+    else if (core->map_version == 0)
+        refuse(core, event, ERR_NOT_READY, "the node has not heard from the masters yet");
+    else if (ask->step == WIRE_RESCUE_COPIES)
+        list_copies(core, event);
+    else if (aside == NULL || aside->copy.chain != ask->chain ||
+             aside->copy.restart.epoch != ask->restart_epoch ||
+             aside->copy.state == WIRE_COPY_DISCARDING)
+        refuse(core, event, ERR_NOT_FOUND, "the node has no such set-aside copy");
+    else if (aside->copy.state == WIRE_COPY_MOVING &&
+             (aside->copy.flags & WIRE_COPY_UNREADABLE) == 0)
+        refuse(core, event, ERR_BUSY, "the copy is still being set aside; try again later");
+    else if (ask->step == WIRE_RESCUE_NEXT)
+        read_next(core, event, aside);
+    else if (ask->step == WIRE_RESCUE_CHUNK)
+        read_chunk(core, event);
+    else
+        take_order(core, event, aside);
+}

@@ -1,0 +1,187 @@
+#include "chainnode/core/rescue/set_aside.h"
+
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/rescue/rescue_steps.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/record_facts.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
+#include "placement/placement.h"
+
+struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_chain *chain,
+                                        struct wire_restart restart)
+{
+    struct cn_set_aside *aside = cn_set_aside_add(core);
+    bool is_complete = chain->is_complete && !chain->is_syncing && !chain->is_log_broken &&
+                       !chain->proof.is_rotten;
+    aside->copy.chain = chain->id;
+    aside->copy.state = WIRE_COPY_MOVING;
+    aside->copy.flags = is_complete ? 0 : WIRE_COPY_INCOMPLETE;
+    aside->copy.position = chain->settled;
+    aside->copy.restart = restart;
+    aside->splits = chain->row.splits;
+    TRACE(&core->options.trace, "chain %u: the copy here is ahead of the restart in epoch %llu",
+          chain->id, (unsigned long long)restart.epoch);
+    return aside;
+}
+
+/* Locks and change feeds are not objects, and stay. A record that only shows the newest version is
+ * deleted, because that version goes. */
+static bool move_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
+                        struct kv_batch *batch)
+{
+    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, core->rescue.job.to);
+    struct wire_copy *copy = &aside->copy;
+    struct cn_object_key name;
+    struct cn_object_row row;
+    struct cn_row_facts facts;
+    struct content_sum sum;
+    bool is_of = false;
+    if (!cn_row_sum(core->content_seed, family, key, value, &facts, &sum))
+        return false;
+    content_sum_add(&core->rescue.job.seen, &sum);
+    if (family != CN_FAMILY_OBJECTS)
+        return true;
+    if (!cn_object_key_decode(key, &name) || !cn_object_row_decode(value, &row) ||
+        !cn_record_is_of(core, copy->chain, aside->splits, family, key, value, &is_of))
+        return false;
+    if (!is_of || cn_space_of(name.bucket) != CN_SPACE_OBJECTS ||
+        origin_compare(row.version, copy->restart.position) <= 0)
+        return true;
+    kv_batch_delete(batch, family, key);
+    if ((row.kind & CN_VERSION_SHOWN) != 0)
+        return true;
+    struct origin made = row.kind != 0 ? row.made : row.version;
+    struct cn_key moved =
+        cn_key_multi(copy->number, name.bucket, name.name, (struct id128){made.epoch, made.lsn});
+    cn_job_put(batch, family, &moved, value);
+    copy->objects++;
+    copy->bytes += row.size;
+    copy->locked += row.protection != 0 ? 1 : 0;
+    return true;
+}
+
+/* A store may take corruption for the end of its records, which only the content sum shows (R38).
+ * For that sum the unfinished multipart uploads are read too. */
+static void move_records(struct cn_core *core, const struct cn_chain *chain,
+                         struct cn_set_aside *aside, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &core->rescue.job;
+    if (!cn_job_records(core, job->step == 0 ? CN_FAMILY_OBJECTS : CN_FAMILY_MULTI, move_record,
+                        batch))
+        return;
+    if (job->step++ == 0) {
+        cn_job_rewind(job, job->from);
+        return;
+    }
+    if (job->is_incomplete ||
+        (!chain->content.is_relative && !content_sum_equal(&job->seen, &chain->content.sum)))
+        aside->copy.flags |= WIRE_COPY_INCOMPLETE;
+    job->phase = CN_JOB_CHUNKS;
+    cn_job_rewind(job, job->to);
+}
+
+/* Records that could not be read stay where they are, so the chain takes no role on this node. */
+static void end(struct cn_core *core, struct cn_chain *chain, struct cn_set_aside *aside,
+                struct kv_batch *batch)
+{
+    if (core->rescue.job.is_incomplete) {
+        aside->copy.flags |= WIRE_COPY_UNREADABLE;
+        cn_alarm(core, chain, "DAMAGED",
+                 "some records of the copy that is being set aside cannot be read: see catena "
+                 "admin set-aside");
+        return;
+    }
+    cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);
+    if (aside->copy.objects == 0) {
+        cn_set_aside_remove(core, aside, batch);
+        return;
+    }
+    aside->copy.state = WIRE_COPY_SET_ASIDE;
+    cn_set_aside_put(aside, batch);
+    cn_alarm(core, chain, "SET_ASIDE",
+             "this node has objects that were lost when the chain was restarted: catena admin "
+             "recover brings them back");
+}
+
+void cn_set_aside_write(struct cn_core *core, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_chain *chain = cn_chain_get(core, job->from);
+    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, job->to);
+    switch (job->phase) {
+    case CN_JOB_BEGIN:
+        cn_job_mark_incomplete(chain, batch);
+        cn_set_aside_put(aside, batch);
+        job->phase = CN_JOB_RECORDS;
+        cn_job_rewind(job, job->from);
+        break;
+    case CN_JOB_RECORDS:
+        move_records(core, chain, aside, batch);
+        cn_set_aside_put(aside, batch);
+        break;
+    case CN_JOB_CHUNKS:
+        if (cn_job_chunks(core, CN_FAMILY_OBJECTS, batch))
+            job->phase = CN_JOB_END;
+        break;
+    case CN_JOB_END:
+        end(core, chain, aside, batch);
+        job->phase = CN_JOB_DONE;
+        break;
+    case CN_JOB_DELETE:
+    case CN_JOB_DONE:
+        IMPOSSIBLE("not a phase in which this job writes");
+    }
+}
+
+void cn_discard_write(struct cn_core *core, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_set_aside *aside = map_get(&core->rescue.set_aside, job->to);
+    if (job->phase == CN_JOB_BEGIN) {
+        /* A copy that stopped at unreadable records gives those up too. */
+        struct cn_chain *chain = cn_chain_get(core, aside->copy.chain);
+        if (chain != NULL && chain->role == CN_ROLE_NONE && chain->is_on_disk &&
+            (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0 &&
+            (!chain->lineage.is_known || chain->lineage.restart_epoch < aside->copy.restart.epoch))
+            cn_lineage_put(chain, aside->copy.restart.epoch, aside->splits, batch);
+        job->phase = CN_JOB_DELETE;
+        cn_job_rewind(job, job->to);
+    }
+    if (!cn_job_delete(core, batch))
+        return;
+    job->phase = CN_JOB_DONE;
+    /* Its number stays taken, or another copy would inherit what could not be deleted. */
+    if (job->is_incomplete) {
+        aside->is_undeletable = true;
+        return;
+    }
+    TRACE(&core->options.trace, "chain %u: the set-aside copy is deleted", aside->copy.chain);
+    cn_set_aside_remove(core, aside, batch);
+}
+
+/* Only a copy whose keys included those of the chain counts: in any other chain a client could have
+ * stored other bytes under the same name. */
+struct buf *cn_set_aside_chunk(const struct cn_core *core, struct cn_chunk_name name,
+                               bool *has_chain)
+{
+    uint32_t founded = cn_chains_founded(core);
+    uint32_t chain = name.chain;
+    struct buf *record = NULL;
+    size_t cursor = 0;
+    const struct cn_set_aside *aside;
+    while (founded != 0 && record == NULL &&
+           (aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL) {
+        if (pl_split_ancestor(founded, chain, aside->splits) != aside->copy.chain)
+            continue;
+        *has_chain = true;
+        name.chain = aside->copy.number;
+        (void)cn_chunk_read(&core->kv, name, &record);
+    }
+    return record;
+}

@@ -1,0 +1,134 @@
+#include "chainnode/core/rescue/stale_split.h"
+
+#include "base/bytes.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/rescue/rescue_steps.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/record_facts.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/state/twin_state.h"
+
+/* Until the end the new copy is incomplete and has no position, so that it is begun again after a
+ * crash. */
+static void begin(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &core->rescue.job;
+    cn_entries_reset(core, chain, (struct origin){0}, 0);
+    cn_content_begin(core, chain);
+    cn_counts_delete(chain->id, batch);
+    cn_job_mark_incomplete(chain, batch);
+    job->splits = chain->row.splits;
+    job->phase = CN_JOB_DELETE;
+    cn_job_rewind(job, job->to);
+    TRACE(&core->options.trace, "chain %u: its keys are copied from the stale copy of chain %u",
+          job->to, job->from);
+}
+
+static bool copy_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
+                        struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_chain *chain = cn_chain_get(core, job->to);
+    struct cn_key copy = job->cursor;
+    struct content_sum sum;
+    struct cn_row_facts facts;
+    bool is_of = false;
+    if (!cn_record_is_of(core, job->to, job->splits, family, key, value, &is_of))
+        return false;
+    if (cn_is_summed(family)) {
+        if (!cn_row_sum(core->content_seed, family, key, value, &facts, &sum))
+            return false;
+        content_sum_add(&job->seen, &sum);
+    }
+    if (!is_of)
+        return true;
+    bytes_put_u32(copy.bytes, job->to);
+    cn_job_put(batch, family, &copy, value);
+    if (cn_is_summed(family) &&
+        cn_row_sum(core->content_seed, family, cn_key_slice(&copy), value, &facts, &sum)) {
+        cn_counts_row(core, chain, family, cn_key_slice(&copy), facts.bytes, true);
+        content_sum_add(&chain->content.sum, &sum);
+    }
+    return true;
+}
+
+/* Without a lineage record the source may be younger than the split, and its position that of
+ * another history. A store may also end a walk early without an error (R38). */
+static bool is_exact(const struct cn_rescue_job *job, const struct cn_chain *source)
+{
+    return source->lineage.is_known && source->is_complete && !source->is_syncing &&
+           !source->is_log_broken && !job->is_incomplete &&
+           (source->content.is_relative || content_sum_equal(&job->seen, &source->content.sum));
+}
+
+static void end(struct cn_core *core, struct cn_chain *chain, const struct cn_chain *source,
+                struct kv_batch *batch)
+{
+    const struct cn_rescue_job *job = &core->rescue.job;
+    /* A member has its own copy of the chain unless its disk went back in time. It must not offer
+     * this one as what it served (R34). */
+    bool is_complete = is_exact(job, source) && !cn_row_counts_on_me(core, &chain->row);
+    struct cn_state_row state = {
+        /* An incomplete copy is of no known epoch. Its lsn says that the job has ended. */
+        .committed =
+            is_complete ? source->settled : (struct origin){.lsn = source->settled.lsn + 1},
+        .digest = source->settled_digest,
+        .session_floor = source->session_floor,
+        .epoch = chain->epoch,
+        .is_complete = is_complete,
+        .is_syncing = !is_complete,
+    };
+    chain->pruned = job->splits;
+    cn_state_row_put(batch, chain->id, &state);
+    cn_content_write(core, chain, &state, batch);
+    if (source->lineage.is_known)
+        cn_lineage_put(chain, source->lineage.restart_epoch, job->splits, batch);
+}
+
+static void next_family(struct cn_rescue_job *job)
+{
+    bool is_records = job->phase == CN_JOB_RECORDS;
+    /* Sessions and tokens come last, and name no chunks. */
+    if (cn_twin_family(++job->step) == (is_records ? CN_FAMILY_COUNT : CN_FAMILY_SESSIONS)) {
+        job->phase = is_records ? CN_JOB_CHUNKS : CN_JOB_END;
+        job->step = 0;
+    }
+    cn_job_rewind(job, job->phase == CN_JOB_RECORDS ? job->from : job->to);
+}
+
+void cn_stale_split_write(struct cn_core *core, struct kv_batch *batch)
+{
+    struct cn_rescue_job *job = &core->rescue.job;
+    struct cn_chain *chain = cn_chain_get(core, job->to);
+    switch (job->phase) {
+    case CN_JOB_BEGIN:
+        begin(core, chain, batch);
+        break;
+    case CN_JOB_DELETE:
+        if (!cn_job_delete(core, batch))
+            break;
+        job->phase = CN_JOB_RECORDS;
+        cn_job_rewind(job, job->from);
+        break;
+    case CN_JOB_RECORDS:
+        if (cn_job_records(core, cn_twin_family(job->step), copy_record, batch))
+            next_family(job);
+        if (cn_counts_write(core, chain, batch) != ERR_OK)
+            job->is_incomplete = true;
+        break;
+    case CN_JOB_CHUNKS:
+        if (cn_job_chunks(core, cn_twin_family(job->step), batch))
+            next_family(job);
+        break;
+    case CN_JOB_END:
+        end(core, chain, cn_chain_get(core, job->from), batch);
+        job->phase = CN_JOB_DONE;
+        break;
+    case CN_JOB_DONE:
+        IMPOSSIBLE("a job that is done writes nothing");
+    }
+}

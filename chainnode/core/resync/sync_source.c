@@ -1,0 +1,545 @@
+#include "chainnode/core/resync/sync_source.h"
+
+#include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/sync_rows.h"
+#include "chainnode/core/integrity/sync_state.h"
+#include "chainnode/core/replica/halt.h"
+#include "chainnode/core/replica/positions.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/resync/sync_difference.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/ranges.h"
+#include "wire/sync_form.h"
+
+enum {
+    READS_AT_ONCE = 8,       /* ranges; heartbeats and clients wait for them */
+    OFFERED_BYTES_MIN = 128, /* fewer travel at once: an offer is no shorter */
+};
+
+static void send_begin(struct cn_core *core, struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    struct wire_sync_begin *begin =
+        &cn_send_node(core, chain->row.joiner.node, WIRE_SYNC_BEGIN)->u.sync_begin;
+    begin->chain = chain->id;
+    begin->epoch = chain->epoch;
+    begin->source_incarnation = core->options.incarnation;
+    begin->target_incarnation = chain->row.joiner.incarnation;
+    begin->sync = source->sync;
+    begin->base = source->base;
+    begin->digest = source->base_digest;
+    begin->session_floor = source->session_floor;
+    begin->has_sums = source->has_sums;
+    begin->only_deletes = source->only_deletes;
+}
+
+static void set_cursor(struct cn_source *source, struct slice key)
+{
+    memcpy(source->cursor, key.data, key.length);
+    source->cursor_length = key.length;
+}
+
+/* The base is what is surely in the rows (settled); all that follows is sent live. */
+static void begin_copy(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    bool is_full = source->is_full;
+    if (source->is_damaged)
+        cn_chain_changed(chain);
+    cn_source_end(chain);
+    source->is_full = is_full; /* the joiner says otherwise if it has space now */
+    source->only_deletes = is_full;
+    source->begun_us = core->now_us;
+    source->again_us = UINT64_MAX;
+    source->has_sums = chain->proof.ranges.count > 0;
+    source->is_begun = true;
+    source->sync = ++core->sync_counter;
+    source->base = chain->settled;
+    source->base_digest = chain->settled_digest;
+    source->session_floor = chain->session_floor;
+    source->next_number = 1;
+    source->sent = source->base.lsn;
+    source->acked = source->base;
+    source->durable = source->base.lsn;
+    source->progress_us = core->now_us;
+    source->range_us = core->now_us;
+    struct cn_key first = cn_key_chain(chain->id);
+    set_cursor(source, cn_key_slice(&first));
+    TRACE(&core->options.trace, "chain %u epoch %llu: copy %llu to node %u begins at %llu.%llu",
+          chain->id, (unsigned long long)chain->epoch, (unsigned long long)source->sync,
+          chain->row.joiner.node, (unsigned long long)source->base.epoch,
+          (unsigned long long)source->base.lsn);
+    send_begin(core, chain);
+}
+
+/* R40: with the rows counted here, and not without. */
+static void want_copy(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    if (!cn_sums_are_asked(core) || chain->proof.ranges.count > 0 ||
+        PLANTED(R40_SOURCE_NOT_PROVEN)) {
+        begin_copy(core, chain);
+        return;
+    }
+    if (source->is_proving)
+        return;
+    cn_source_end(chain);
+    source->is_proving = true;
+    cn_entries_trim(core, chain);
+    cn_proof_want(core, chain);
+}
+
+bool cn_source_waits_for_proof(const struct cn_chain *chain)
+{
+    return cn_is_tail(chain) && chain->source.is_proving;
+}
+
+void cn_source_proven(struct cn_core *core, struct cn_chain *chain)
+{
+    begin_copy(core, chain);
+}
+
+static void send_items(struct cn_core *core, struct cn_chain *chain, struct cn_sync_message *range,
+                       enum wire_sync_form form, struct buf *payload)
+{
+    struct wire_message *message = cn_send_node(core, chain->row.joiner.node, WIRE_SYNC_ITEMS);
+    message->u.sync_items = range->items;
+    /* The window slot may be reused before the effect is encoded. */
+    uint8_t *bounds = cn_arena_alloc(core, range->items.from.length + range->items.to.length);
+    memcpy(bounds, range->items.from.data, range->items.from.length);
+    memcpy(bounds + range->items.from.length, range->items.to.data, range->items.to.length);
+    message->u.sync_items.from = slice_of(bounds, range->items.from.length);
+    message->u.sync_items.to = slice_of(bounds + range->items.from.length, range->items.to.length);
+    message->u.sync_items.form = (uint8_t)form;
+    message->payload = buf_ref(payload);
+    range->sent_as = ++chain->source.items_sent;
+}
+
+/* R45: a joiner of an older release takes rows only. */
+static void send_range(struct cn_core *core, struct cn_chain *chain, struct cn_sync_message *range)
+{
+    if (chain->source.is_comparing && range->payload->length >= OFFERED_BYTES_MIN)
+        send_items(core, chain, range, WIRE_SYNC_OFFER, NULL);
+    else
+        send_items(core, chain, range, WIRE_SYNC_ROWS, range->payload);
+}
+
+/* What the joiner has not listed of a range that was offered. */
+static void send_difference(struct cn_core *core, struct cn_chain *chain, uint64_t number,
+                            struct slice list)
+{
+    struct cn_source *source = &chain->source;
+    if (number <= source->acked_number || number >= source->next_number)
+        return;
+    struct cn_sync_message *range = &source->window[number % CN_SYNC_WINDOW];
+    struct buf *difference =
+        cn_difference_make(buf_slice(range->payload), list, core->content_seed);
+    if (difference != NULL)
+        send_items(core, chain, range, WIRE_SYNC_DIFFERENCE, difference);
+    else
+        send_items(core, chain, range, WIRE_SYNC_ROWS, range->payload);
+    buf_unref(difference);
+    source->range_us = core->now_us;
+}
+
+static void fill_range(struct cn_core *core, const struct cn_chain *chain,
+                       struct cn_sync_message *range, struct slice to, bool is_last)
+{
+    const struct cn_source *source = &chain->source;
+    range->bounds = mem_alloc(source->cursor_length + to.length);
+    memcpy(range->bounds, source->cursor, source->cursor_length);
+    memcpy(range->bounds + source->cursor_length, to.data, to.length);
+    range->items = (struct wire_sync_items){
+        .chain = chain->id,
+        .epoch = chain->epoch,
+        .source_incarnation = core->options.incarnation,
+        .target_incarnation = chain->row.joiner.incarnation,
+        .sync = source->sync,
+        .number = source->next_number,
+        .family = (uint8_t)cn_sync_family(source->step),
+        .from = slice_of(range->bounds, source->cursor_length),
+        .to = slice_of(range->bounds + source->cursor_length, to.length),
+        .as_of = chain->settled,
+        .last = is_last,
+    };
+}
+
+/* A copy that lacks a row must never count as complete, and the joiner may hold the very row: the
+ * copy ends before it, and nothing is kept for the joiner. The chain goes on without it; others are
+ * copied. */
+static void end_at_damage(struct cn_core *core, struct cn_chain *chain, const struct cn_key *key)
+{
+    struct cn_source *source = &chain->source;
+    unsigned step = source->step;
+    cn_source_end(chain);
+    source->is_damaged = true;
+    cn_chain_changed(chain);
+    source->step = step;
+    set_cursor(source, cn_key_slice(key));
+    cn_entries_trim(core, chain);
+    cn_sync_damage(core, chain, cn_sync_family(step), cn_key_slice(key),
+                   "the copy to the joiner waits. If the chain has other members, stop this "
+                   "node until they have copied, then start it again; else delete or replace "
+                   "the object whose reading fails");
+    if (cn_sums_are_asked(core))
+        cn_rotten(core, chain, cn_is_summed(cn_sync_family(step)), "a row cannot be read here");
+}
+
+/* Deleted, replaced, or readable after all: the copy begins again. */
+static void look_at_damage(struct cn_core *core, struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    struct buf *value = NULL;
+    enum err err = kv_get(&core->kv, cn_sync_family(source->step),
+                          slice_of(source->cursor, source->cursor_length), &value);
+    buf_unref(value);
+    if (err == ERR_OK) {
+        cn_source_end(chain);
+        cn_chain_changed(chain);
+        chain->proof.again_us = 0;
+        want_copy(core, chain);
+    } else if (err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
+}
+
+static bool is_summed_now(const struct cn_chain *chain)
+{
+    return chain->source.has_sums && cn_is_summed(cn_sync_family(chain->source.step));
+}
+
+/* A full joiner gets ranges only to delete by them, and only if it has records. */
+static bool takes_ranges(const struct cn_source *source)
+{
+    return source->only_deletes ? source->is_comparing : !source->is_full;
+}
+
+bool cn_source_is_reading(const struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    return source->is_accepted && !source->is_all_sent && takes_ranges(source) &&
+           is_summed_now(chain) && source->next_number - 1 - source->acked_number < CN_SYNC_WINDOW;
+}
+
+/* Where the range at `index` ends. */
+static struct slice end_of_range(const struct cn_ranges *ranges, uint32_t index,
+                                 const struct cn_key *end)
+{
+    bool is_last = index + 1 == ranges->count ||
+                   ranges->items[index + 1].family != ranges->items[index].family;
+    return is_last ? cn_key_slice(end) : ranges->items[index + 1].from;
+}
+
+/* A range that has outgrown a message is cut at its beginning: what was read there is the sum of
+ * the piece, what remains that of the rest. Whether both are right turns out with the last piece,
+ * and nothing of them is sent before. */
+static void cut(struct cn_ranges *ranges, uint32_t index, const struct cn_key *at,
+                const struct content_sum *read)
+{
+    struct content_sum rest = ranges->items[index].sum;
+    content_sum_subtract(&rest, read);
+    ranges->items[index].sum = *read;
+    cn_ranges_insert(ranges, index + 1, ranges->items[index].family, cn_key_slice(at))->sum = rest;
+}
+
+enum reading { READING_SEND, READING_GOES_ON, READING_ENDED };
+
+/* Compares what was read of the range at source->probe with its sum (R40). */
+static enum reading check_range(struct cn_core *core, struct cn_chain *chain, struct slice rows,
+                                const struct cn_key *next)
+{
+    struct cn_source *source = &chain->source;
+    struct cn_ranges *ranges = &chain->proof.ranges;
+    struct content_sum sum;
+    bool is_sound = cn_content_of_range(core, cn_sync_family(source->step), rows, &sum);
+    if (is_sound && next->length > 0) {
+        cut(ranges, source->probe, next, &sum);
+        source->probe++;
+        return READING_GOES_ON;
+    }
+    is_sound = is_sound && content_sum_equal(&sum, &ranges->items[source->probe].sum);
+    if (!is_sound && !PLANTED(R40_RANGE_NOT_COMPARED)) {
+        cn_rotten(core, chain, true,
+                  "rows that were there when they were counted are not read any more: "
+                  "the copy to the joiner ends");
+        return READING_ENDED;
+    }
+    if (source->probe == source->range)
+        return READING_SEND;
+    source->probe = source->range;
+    return READING_GOES_ON;
+}
+
+/* Reads and sends one more range. */
+static bool send_next(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    struct cn_ranges *ranges = &chain->proof.ranges;
+    struct cn_key end = cn_key_chain(chain->id + 1);
+    struct cn_key next;
+    struct buf *rows;
+    bool is_summed = is_summed_now(chain);
+    struct slice from = slice_of(source->cursor, source->cursor_length);
+    struct slice to = cn_key_slice(&end);
+    if (is_summed) {
+        from = ranges->items[source->probe].from;
+        to = end_of_range(ranges, source->probe, &end);
+    }
+    enum err err = cn_sync_pack(core, cn_sync_family(source->step), from, to, &rows, &next);
+    if (err == ERR_CORRUPT && next.length > 0) {
+        end_at_damage(core, chain, &next);
+        return false;
+    }
+    if (err != ERR_OK) {
+        cn_unreadable(core, chain, cn_is_summed(cn_sync_family(source->step)), err);
+        return false;
+    }
+    struct content_sum sum = {0};
+    if (is_summed) {
+        enum reading reading = check_range(core, chain, buf_slice(rows), &next);
+        if (reading != READING_SEND) {
+            buf_unref(rows);
+            return reading == READING_GOES_ON;
+        }
+        sum = ranges->items[source->range].sum;
+        source->probe = ++source->range;
+        if (slice_compare(to, cn_key_slice(&end)) < 0) {
+            memcpy(next.bytes, to.data, to.length);
+            next.length = to.length;
+        }
+    }
+    bool is_family_done = next.length == 0;
+    bool is_last = is_family_done && cn_sync_family(source->step + 1) == CN_FAMILY_COUNT;
+    struct cn_sync_message *range = &source->window[source->next_number % CN_SYNC_WINDOW];
+    cn_sync_message_release(range);
+    fill_range(core, chain, range, is_family_done ? cn_key_slice(&end) : cn_key_slice(&next),
+               is_last);
+    range->payload = rows;
+    range->items.sum_rows = sum.rows;
+    range->items.sum_high = sum.high;
+    range->items.sum_low = sum.low;
+    hash_bytes_wide(buf_slice(rows), core->content_seed, &range->items.hash_high,
+                    &range->items.hash_low);
+    send_range(core, chain, range);
+    source->next_number++;
+    if (is_family_done) {
+        struct cn_key first = cn_key_chain(chain->id);
+        set_cursor(source, cn_key_slice(&first));
+        source->step++;
+    } else {
+        set_cursor(source, cn_key_slice(&next));
+    }
+    source->is_all_sent = is_last;
+    return true;
+}
+
+static void cn_source_pump(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    for (unsigned i = 0; i < READS_AT_ONCE; i++) {
+        if (!source->is_accepted || source->is_all_sent || core->is_dead || !takes_ranges(source) ||
+            source->next_number - 1 - source->acked_number >= CN_SYNC_WINDOW)
+            return;
+        if (is_summed_now(chain) && chain->apply_emitted != chain->settled.lsn)
+            return; /* reads may or may not see what is under way: no sum fits */
+        if (!send_next(core, chain))
+            return;
+    }
+    cn_chain_touch(core, chain);
+    core->is_reading = true; /* goes on at once, after what has come meanwhile */
+}
+
+static bool is_lagging_too_far(const struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    return !source->is_handover && !source->only_deletes &&
+           (chain->settled.lsn > source->durable + CN_SYNC_RETAIN_ENTRIES ||
+            (chain->settled.lsn > source->durable &&
+             chain->bytes > chain->uncommitted_bytes + CN_SYNC_RETAIN_BYTES));
+}
+
+void cn_source_progress(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    if (!source->is_begun)
+        return;
+    if (is_lagging_too_far(chain) || (source->only_deletes && !source->is_full)) {
+        TRACE(&core->options.trace, "chain %u epoch %llu: the joiner lags, its copy starts again",
+              chain->id, (unsigned long long)chain->epoch);
+        begin_copy(core, chain);
+        cn_entries_trim(core, chain);
+        return;
+    }
+    if (source->is_bulk_durable && !source->is_handover && !source->is_full &&
+        (!source->has_sums || source->is_joiner_proven || PLANTED(R40_JOINER_NOT_PROVEN)) &&
+        chain->committed <= source->durable + CN_SYNC_HANDOVER_ENTRIES) {
+        source->is_handover = true;
+        TRACE(&core->options.trace,
+              "chain %u epoch %llu: handover, committed %llu, joiner durable %llu", chain->id,
+              (unsigned long long)chain->epoch, (unsigned long long)chain->committed,
+              (unsigned long long)source->durable);
+    }
+    /* R22: and from then on only a newer epoch ends phase 2 (R23). */
+    if (source->is_handover && !source->is_synced && source->durable >= chain->committed &&
+        (source->durable >= chain->inherited || PLANTED(R22_SYNCED_TOO_EARLY))) {
+        source->is_synced = true;
+        cn_chain_changed(chain);
+        core->is_beat_wanted = true;
+        TRACE(&core->options.trace, "chain %u epoch %llu: joiner synced, durable %llu", chain->id,
+              (unsigned long long)chain->epoch, (unsigned long long)source->durable);
+    }
+    cn_source_pump(core, chain);
+}
+
+/* Positions of the joiner, of this very copy. */
+void cn_source_ack(struct cn_core *core, struct cn_chain *chain, const struct wire_ack *ack)
+{
+    struct cn_source *source = &chain->source;
+    if (!source->is_accepted || ack->sync != source->sync || ack->applied.lsn < source->acked.lsn)
+        return;
+    const struct cn_entry *entry = cn_entry_at(chain, ack->applied.lsn);
+    bool is_ours = entry != NULL ? origin_compare(entry->f.origin, ack->applied) == 0
+                                 : origin_compare(ack->applied, chain->trimmed) == 0 ||
+                                       origin_compare(ack->applied, source->acked) == 0;
+    if (ack->applied.lsn > chain->applied.lsn || ack->durable > ack->applied.lsn || !is_ours) {
+        cn_chain_halt(core, chain, "the joiner's history differs");
+        return;
+    }
+    if (ack->applied.lsn > source->acked.lsn || ack->durable > source->durable)
+        source->progress_us = core->now_us;
+    source->acked = ack->applied;
+    if (ack->full != source->is_full)
+        TRACE(&core->options.trace, "chain %u epoch %llu: the joiner %s", chain->id,
+              (unsigned long long)chain->epoch, ack->full ? "has no space" : "has space again");
+    if (ack->full && !source->is_full)
+        source->again_us = core->now_us + CN_SYNC_FULL_PAUSE_US;
+    source->is_full = ack->full;
+    source->is_joiner_proven = (ack->proof & WIRE_PROOF_GIVEN) != 0;
+    if (ack->resend || ack->applied.lsn > source->sent)
+        source->sent = ack->applied.lsn;
+    if (ack->durable > source->durable)
+        source->durable = ack->durable;
+    cn_entries_trim(core, chain);
+    cn_forward_pump(core, chain);
+    cn_chain_touch(core, chain);
+}
+
+static void joiner_announced(struct cn_core *core, struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    if (source->is_handover)
+        return; /* a late copy: what was handed over cannot be taken back (R23) */
+    if (source->is_damaged)
+        return; /* cn_source_idle looks again */
+    if (chain->settled.lsn < chain->hollow_lsn)
+        return; /* the joiner announces itself again */
+    if (source->is_begun && !source->is_accepted && source->has_sums >= cn_sums_are_asked(core)) {
+        send_begin(core, chain);
+    } else {
+        if (source->is_accepted)
+            cn_ranges_release(&chain->proof.ranges); /* that copy was none: are the rows here? */
+        want_copy(core, chain);
+    }
+    cn_chain_touch(core, chain);
+}
+
+/* A mark travels behind the ranges that went before it, so one that the joiner lacks after that
+ * mark is lost. No clock can tell that from a slow link, which copies of ranges would drown. */
+static void send_lost(struct cn_core *core, struct cn_chain *chain, const struct wire_sync_ack *ack)
+{
+    struct cn_source *source = &chain->source;
+    if (ack->number != source->acked_number || !takes_ranges(source))
+        return;
+    for (unsigned i = 0; ack->number + 1 + i < source->next_number; i++) {
+        struct cn_sync_message *range = &source->window[(ack->number + 1 + i) % CN_SYNC_WINDOW];
+        if (range->sent_as <= ack->items_sent && (ack->held & 1u << i) == 0)
+            send_range(core, chain, range);
+    }
+}
+
+void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_sync_ack *ack = &event->message->u.sync_ack;
+    struct cn_chain *chain = cn_match_epoch(core, event, ack->chain, ack->epoch);
+    if (chain == NULL || !cn_is_tail(chain) || chain->row.joiner.node == 0 ||
+        !cn_event_is_from(event, &chain->row.joiner) ||
+        ack->source_incarnation != core->options.incarnation ||
+        ack->target_incarnation != chain->row.joiner.incarnation)
+        return;
+    struct cn_source *source = &chain->source;
+    /* Also one that is in a copy which has ended here (R42): it does not know, and asks for none.
+     */
+    if (ack->sync == 0 || !source->is_begun) {
+        joiner_announced(core, chain);
+        return;
+    }
+    if (ack->sync != source->sync || ack->number >= source->next_number)
+        return;
+    if (!source->is_accepted) {
+        source->is_accepted = true;
+        chain->mark_due = true;
+    }
+    source->is_comparing = ack->compares;
+    source->is_echoed = ack->echoes;
+    if (ack->differs != 0)
+        send_difference(core, chain, ack->differs, buf_slice(event->message->payload));
+    if (ack->number > source->acked_number) {
+        source->acked_number = ack->number;
+        source->range_us = core->now_us;
+    }
+    send_lost(core, chain, ack);
+    bool has_all = source->is_all_sent && source->acked_number + 1 == source->next_number;
+    if (has_all && source->only_deletes && source->again_us == UINT64_MAX)
+        source->again_us = core->now_us + CN_SYNC_FULL_PAUSE_US +
+                           CN_SYNC_FULL_PAUSE_TIMES * (core->now_us - source->begun_us);
+    if (has_all && !source->only_deletes && !source->is_bulk_durable) {
+        source->is_bulk_durable = true;
+        chain->mark_due = true; /* with the sum that the joiner is to have */
+        TRACE(&core->options.trace, "chain %u epoch %llu: every row is durable at the joiner",
+              chain->id, (unsigned long long)chain->epoch);
+    }
+    cn_forward_pump(core, chain);
+    cn_source_pump(core, chain);
+    cn_chain_touch(core, chain);
+}
+
+/* What got no answer is sent again; ranges only to a joiner of a release that tells no losses. */
+void cn_source_idle(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    uint64_t idle_us = core->options.idle_us;
+    if (source->is_damaged)
+        look_at_damage(core, chain);
+    if (!source->is_begun)
+        return;
+    if (!source->is_accepted && !source->has_sums && cn_sums_are_asked(core) &&
+        !PLANTED(R40_SOURCE_NOT_PROVEN)) {
+        want_copy(core, chain); /* it began before the level did: the joiner takes it no more */
+        return;
+    }
+    bool is_waiting = cn_source_is_waiting(chain);
+    /* A full joiner gets no updates, so deletions would never free its disk (D21). */
+    if (is_waiting && core->now_us >= source->again_us) {
+        begin_copy(core, chain);
+        cn_entries_trim(core, chain);
+        return;
+    }
+    if (core->now_us - source->range_us >= idle_us && !source->is_echoed &&
+        (!is_waiting || !source->is_accepted)) {
+        source->range_us = core->now_us;
+        if (!source->is_accepted)
+            send_begin(core, chain);
+        for (uint64_t number = source->acked_number + 1; number < source->next_number; number++)
+            send_range(core, chain, &source->window[number % CN_SYNC_WINDOW]);
+    }
+    if (source->durable >= chain->applied.lsn || is_waiting)
+        source->progress_us = core->now_us;
+    if (PLANTED(R23_HANDOVER_ABANDONED) && core->now_us - source->progress_us >= 2 * idle_us)
+        source->is_handover = false;
+}

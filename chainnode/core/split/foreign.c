@@ -1,0 +1,258 @@
+#include "chainnode/core/split/foreign.h"
+
+#include "base/bytes.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/write/admission.h"
+#include "placement/placement.h"
+
+/* At most 25,600 rows a second are looked at, and 6,400 deleted. */
+enum { ROWS_AT_ONCE = 256, DELETED_AT_ONCE = 64, PAUSE_US = 10000, REST_US = 1000000, TRIES = 5 };
+
+static const unsigned families[] = {CN_FAMILY_OBJECTS, CN_FAMILY_MULTI, CN_FAMILY_UPLOADS};
+
+/* A commit in an epoch proves that every member has entered it (R7). A chain that is not on this
+ * node is taken to work: it has other members than it began with. */
+static bool has_committed(const struct cn_core *core, const struct cn_chain *chain)
+{
+    if (chain == NULL || chain->row.epoch == 0 || chain->is_halted)
+        return false;
+    return cn_row_my_index(core, &chain->row) < 0 ||
+           (cn_is_serving(chain) && chain->committed > chain->inherited);
+}
+
+/* Until the chains work that have these keys now, somebody may need the rows here again. */
+static bool do_halves_serve(const struct cn_core *core, const struct cn_chain *chain)
+{
+    uint32_t founded = cn_chains_founded(core);
+    for (uint32_t splits = chain->pruned; splits < chain->row.splits; splits++) {
+        bool was_there = pl_split_ancestor(founded, chain->id, splits) == chain->id;
+        if (was_there && !has_committed(core, cn_chain_get(core, chain->id + (founded << splits))))
+            return false;
+    }
+    return true;
+}
+
+static bool may_have_foreign(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return cn_is_head(chain) && !chain->is_halted && chain->row.splits > chain->pruned &&
+           do_halves_serve(core, chain);
+}
+
+/* Who has applied this has applied the deletions before it. Once in each epoch: somebody may have
+ * joined, and another chain may wait for a commit. True: there was something to tell. */
+static bool tell_others(struct cn_core *core)
+{
+    bool has_told = false;
+    LIST_FOREACH (node, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
+        if (!cn_is_head(chain) || chain->is_halted || chain->row.splits == 0 ||
+            chain->row.splits != chain->pruned || chain->pruned_epoch == chain->epoch ||
+            !cn_may_admit_own(chain))
+            continue;
+        struct cn_admission note = {
+            .f = {.kind = WIRE_ENTRY_NOTE, .chunk_count = chain->pruned},
+        };
+        chain->pruned_epoch = chain->epoch;
+        cn_admit(core, chain, &note);
+        has_told = true;
+    }
+    return has_told;
+}
+
+void cn_foreign_told(struct cn_chain *chain, const struct wire_forward *f)
+{
+    if (f->session == 0 && f->outcome == ERR_OK && f->chunk_count > chain->pruned &&
+        f->chunk_count <= chain->row.splits)
+        chain->pruned = f->chunk_count;
+}
+
+/* The next chain by number, round and round. */
+static struct cn_chain *next_chain(const struct cn_core *core)
+{
+    struct cn_chain *first = NULL;
+    struct cn_chain *next = NULL;
+    LIST_FOREACH (node, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
+        if (!may_have_foreign(core, chain))
+            continue;
+        if (first == NULL || chain->id < first->id)
+            first = chain;
+        if (chain->id > core->prune.chain && (next == NULL || chain->id < next->id))
+            next = chain;
+    }
+    return next != NULL ? next : first;
+}
+
+/* Where the names lie that an order points at. */
+struct names {
+    struct cn_object_key object;
+    struct cn_multi_key multi;
+};
+
+static void begin(struct cn_core *core, const struct cn_chain *chain)
+{
+    core->prune = (struct cn_prune){
+        .chain = chain->id,
+        .epoch = chain->epoch,
+        .cursor = cn_key_chain(chain->id),
+        .begun_lsn = chain->settled.lsn,
+    };
+}
+
+/* Versions go one by one, and the row that shows the newest by itself. */
+static bool order_for_object(struct slice key, struct cn_object_key *object,
+                             struct wire_forward *ret_f)
+{
+    if (!cn_object_key_decode(key, object))
+        return false;
+    ret_f->kind = object->is_version ? WIRE_ENTRY_REMOVE : WIRE_ENTRY_DELETE;
+    ret_f->bucket = object->bucket;
+    ret_f->key = object->name;
+    ret_f->current = object->id;
+    return true;
+}
+
+/* What deletes the row; false: it cannot be decoded. Parts go with their upload. */
+static bool order_for(const struct cn_chain *chain, unsigned family, struct slice key,
+                      struct slice value, struct names *names, struct wire_forward *ret_f)
+{
+    *ret_f = (struct wire_forward){.chain = chain->id, .kind = WIRE_ENTRY_NOTE};
+    struct cn_multi_key *multi = &names->multi;
+    if (family == CN_FAMILY_OBJECTS)
+        return order_for_object(key, &names->object, ret_f);
+    if (family == CN_FAMILY_MULTI) {
+        if (!cn_multi_key_decode(key, multi))
+            return false;
+        ret_f->kind = multi->number == 0 ? WIRE_ENTRY_CLOSE : WIRE_ENTRY_NOTE;
+        ret_f->bucket = multi->bucket;
+        ret_f->key = multi->name;
+        ret_f->multi = multi->id;
+        return true;
+    }
+    struct cn_upload_row row;
+    if (key.length != 20 || !cn_upload_row_decode(value, &row))
+        return false;
+    ret_f->kind = WIRE_ENTRY_ABORT;
+    ret_f->bucket = row.bucket;
+    ret_f->key = row.key;
+    ret_f->upload = id128_get(key.data + 4);
+    return true;
+}
+
+static bool is_under_way(const struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_forward *f)
+{
+    if (f->kind == WIRE_ENTRY_ABORT)
+        return cn_index_upload(core, chain, f->upload, UINT64_MAX) != NULL;
+    if (f->kind == WIRE_ENTRY_CLOSE)
+        return cn_index_multi(core, chain, f, UINT64_MAX) != NULL;
+    if (f->kind == WIRE_ENTRY_REMOVE)
+        return cn_index_version(core, chain, f->bucket, f->key, f->current, UINT64_MAX) != NULL;
+    return cn_index_key(core, chain, f->bucket, f->key, UINT64_MAX) != NULL;
+}
+
+/* False at the end of the family. */
+static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
+{
+    struct cn_prune *prune = &core->prune;
+    unsigned family = families[prune->step];
+    struct cn_key end = cn_key_chain(chain->id + 1);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, family, cn_key_slice(&prune->cursor), cn_key_slice(&end));
+    unsigned deleted = 0;
+    unsigned seen = 0;
+    while (seen < ROWS_AT_ONCE && deleted < DELETED_AT_ONCE && cn_may_admit_own(chain) &&
+           kv_scan_next(&rows)) {
+        struct names names;
+        struct cn_admission admission = {0};
+        if (rows.key.length > sizeof prune->cursor.bytes ||
+            !order_for(chain, family, rows.key, rows.value, &names, &admission.f)) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        memcpy(prune->cursor.bytes, rows.key.data, rows.key.length);
+        prune->cursor.length = rows.key.length;
+        seen++;
+        prune->seen += cn_is_summed(family) ? 1 : 0;
+        if (admission.f.kind == WIRE_ENTRY_NOTE ||
+            cn_has_key(core, chain, admission.f.bucket, admission.f.key))
+            continue;
+        prune->has_found = true;
+        if (is_under_way(core, chain, &admission.f))
+            continue;
+        cn_admit(core, chain, &admission);
+        deleted++;
+    }
+    bool is_end = seen < ROWS_AT_ONCE && deleted < DELETED_AT_ONCE && cn_may_admit_own(chain);
+    *err = kv_scan_end(&rows);
+    return !is_end;
+}
+
+/* A store may take damage for the end of its rows, and the walk has found nothing in what it saw.
+ * How many rows there are is known for sure only while no entry is applied; a chain that never
+ * rests has to do with about that many. */
+static bool has_seen_all(const struct cn_prune *prune, struct cn_chain *chain)
+{
+    uint64_t changes = chain->applied.lsn - prune->begun_lsn;
+    if (chain->content.is_relative)
+        return true;
+    return prune->seen + changes >= chain->content.sum.rows &&
+           (changes == 0 || ++chain->prune_tries >= TRIES);
+}
+
+void cn_foreign_tick(struct cn_core *core)
+{
+    struct cn_prune *prune = &core->prune;
+    if (cn_foreign_due_us(core) > core->now_us)
+        return;
+    prune->due_us = core->now_us + PAUSE_US;
+    struct cn_chain *chain = prune->epoch == 0 ? NULL : cn_chain_get(core, prune->chain);
+    if (chain == NULL || !may_have_foreign(core, chain) || chain->epoch != prune->epoch) {
+        chain = next_chain(core);
+        prune->epoch = 0;
+        if (!tell_others(core))
+            prune->due_us = core->now_us + REST_US;
+        if (chain == NULL)
+            return;
+        begin(core, chain);
+    }
+    enum err err;
+    if (look(core, chain, &err))
+        return;
+    if (err != ERR_OK) {
+        cn_unreadable(core, chain, true, err);
+        prune->epoch = 0;
+        prune->due_us = core->now_us + REST_US;
+        return;
+    }
+    prune->cursor = cn_key_chain(chain->id);
+    if (++prune->step < ARRAY_COUNT(families))
+        return;
+    /* Deletions may fail with this head: only a walk that finds nothing is the last. */
+    bool is_last = !prune->has_found && has_seen_all(prune, chain);
+    if (is_last) {
+        chain->pruned = chain->row.splits;
+        chain->prune_tries = 0;
+        TRACE(&core->options.trace,
+              "chain %u epoch %llu: no row is left of the keys that it gave "
+              "away",
+              chain->id, (unsigned long long)chain->epoch);
+    }
+    prune->epoch = 0;
+    prune->due_us = core->now_us + (is_last ? PAUSE_US : REST_US);
+}
+
+/* A cluster that was never split has none. */
+uint64_t cn_foreign_due_us(const struct cn_core *core)
+{
+    return core->chains_founded == 0 ? UINT64_MAX : core->prune.due_us;
+}

@@ -1,0 +1,538 @@
+#include "chainnode/core/split/twin.h"
+
+#include "base/bytes.h"
+#include "base/features.h"
+#include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
+#include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/objects/load.h"
+#include "chainnode/core/objects/purge.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/resync/old_copy.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/record_facts.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/state/twin_state.h"
+#include "chainnode/core/types/spaces.h"
+#include "placement/placement.h"
+
+/* At most 25,600 rows and 50 MiB a second: clients hardly notice it. */
+enum {
+    ROWS_AT_ONCE = 256,
+    BYTES_AT_ONCE = 524288,
+    PAUSE_US = 10000,
+    FAILURES_MAX = 3,
+    AGAIN_US = 1000000
+};
+
+/* ---- beginning and end ---- */
+
+/* The next chain to be split, if this node serves it. Its row says whether that has happened
+ * already: the map may be older than the row (R5). */
+static struct cn_chain *wanted(const struct cn_core *core)
+{
+    if (core->chains_wanted <= core->chain_count || core->chain_count == 0 ||
+        core->features < FEATURES_SPLITS)
+        return NULL;
+    uint32_t founded = cn_chains_founded(core);
+    struct cn_chain *chain = cn_chain_get(core, pl_split_parent(founded, core->chain_count));
+    const struct cn_chain *half = cn_chain_get(core, core->chain_count);
+    if (chain == NULL || !cn_is_serving(chain) || chain->is_halted || chain->proof.is_rotten ||
+        chain->content.is_relative ||
+        (half != NULL && (half->row.epoch != 0 || half->is_undeletable)) ||
+        chain->row.splits != pl_splits(founded, core->chain_count, chain->id))
+        return NULL;
+    return chain;
+}
+
+/* What is on the disk under that number is of an earlier attempt: no chain has it yet. */
+static void begin(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_chain *half = cn_chain_make(core, core->chain_count);
+    if (half->stores_in_flight > 0)
+        return;
+    struct cn_twin *twin = mem_calloc(1, sizeof *twin);
+    *twin = (struct cn_twin){
+        .half = half,
+        .begun_lsn = chain->applied.lsn,
+        .is_swept = !half->is_on_disk,
+        .cursor = cn_key_chain(half->is_on_disk ? half->id : chain->id),
+        .due_us = core->now_us,
+    };
+    chain->twin = twin;
+    core->splitting = chain;
+    cn_content_begin(core, half);
+    cn_purges_forget(core, half->id);
+    half->is_half = true;
+    half->is_on_disk = true;
+    half->is_complete = false;
+    half->is_syncing = true;
+    chain->is_state_dirty = true; /* no row of the half is on the disk without its state */
+    cn_chain_touch(core, chain);
+    TRACE(&core->options.trace,
+          "chain %u epoch %llu: the upper half of its range is prepared as "
+          "chain %u",
+          chain->id, (unsigned long long)chain->epoch, half->id);
+}
+
+void cn_twin_end(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_twin *twin = chain->twin;
+    if (twin == NULL)
+        return;
+    struct cn_chain *half = twin->half;
+    chain->twin = NULL;
+    core->splitting = NULL;
+    mem_free(twin);
+    half->is_half = false;
+    half->is_state_dirty = false;
+    cn_chain_changed(chain);
+    if (half->stores_in_flight > 0)
+        return; /* then it is read again */
+    enum err err = cn_load_summary(core, half);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+}
+
+/* A chain that was ready here is not split, time and again: perhaps this twin is the one that
+ * differs from the others. */
+static bool is_worn_out(const struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_twin *twin = chain->twin;
+    if (twin->again_us != 0)
+        return twin->again_us <= core->now_us;
+    if (twin->told_epoch == 0 || chain->epoch <= twin->told_epoch || chain->row.frozen)
+        return false;
+    twin->told_epoch = 0;
+    return ++twin->failures == FAILURES_MAX;
+}
+
+void cn_twin_tick(struct cn_core *core)
+{
+    if (core->splitting == NULL && core->chains_wanted == 0)
+        return;
+    struct cn_chain *chain = wanted(core);
+    if (core->splitting == chain && (chain == NULL || !is_worn_out(core, chain)))
+        return;
+    if (core->splitting != NULL)
+        cn_twin_end(core, core->splitting);
+    /* What was said of a frozen chain may have been counted on: it stays as it is on the disk. */
+    if (chain != NULL && !chain->row.frozen)
+        begin(core, chain);
+}
+
+/* ---- what one entry writes ---- */
+
+static bool is_upper(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                     struct slice key)
+{
+    return cn_is_chain_wide(bucket) ||
+           pl_chain_after(cn_without_space(bucket), key, cn_chains_founded(core),
+                          chain->row.splits + 1) == chain->twin->half->id;
+}
+
+void cn_twin_look(const struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f)
+{
+    if (chain->twin != NULL && chain->twin->is_swept)
+        chain->twin->is_following = f->key.length > 0 && is_upper(core, chain, f->bucket, f->key);
+}
+
+/* Sessions and tokens are for all keys. Who drops an upload may name another key than its own. */
+static bool is_followed(const struct cn_twin *twin, const struct wire_forward *f,
+                        const struct kv_op *op)
+{
+    if (op->family == CN_FAMILY_META || op->family == CN_FAMILY_PENDING)
+        return false;
+    if (op->family != CN_FAMILY_SESSIONS && op->family != CN_FAMILY_TOKENS &&
+        f->kind != WIRE_ENTRY_ABORT && !cn_twin_gets(twin, op->family, op->key))
+        return false;
+    /* Chunks have no turn of their own; and what a purge finds is not missed by anybody. */
+    return op->kind != KV_OP_PUT || op->family == CN_FAMILY_CHUNKS ||
+           op->family == CN_FAMILY_PURGE || cn_twin_has(twin, op->family, op->key);
+}
+
+static void follow(struct cn_core *core, const struct cn_twin *twin, const struct wire_forward *f,
+                   struct kv_batch *batch, const struct kv_op *op)
+{
+    struct cn_key key = cn_twin_key(twin, op->key);
+    if (op->kind == KV_OP_DELETE_RANGE) {
+        struct cn_key end = cn_twin_key(twin, op->value);
+        kv_batch_delete_range(batch, op->family, cn_key_slice(&key), cn_key_slice(&end));
+        return;
+    }
+    if (op->kind != KV_OP_PUT) {
+        kv_batch_delete(batch, op->family, cn_key_slice(&key));
+        return;
+    }
+    kv_batch_put(batch, op->family, cn_key_slice(&key), op->value, op->payload);
+    if (op->family == CN_FAMILY_PURGE)
+        cn_purge_add(core, twin->half->id, id128_get(op->key.data + 4), f->origin.lsn);
+}
+
+void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+                    struct kv_batch *batch, size_t from)
+{
+    struct cn_twin *twin = chain->twin;
+    if (twin == NULL || !twin->is_swept)
+        return;
+    size_t end = batch->count;
+    bool is_left = PLANTED(R50_PROMISE_NOT_KEPT) && twin->is_whole;
+    for (size_t i = from; i < end && !is_left; i++) {
+        struct kv_op op = batch->ops[i]; /* the array may move */
+        if (is_followed(twin, f, &op))
+            follow(core, twin, f, batch, &op);
+    }
+    twin->is_following = false;
+}
+
+/* ---- copying ---- */
+
+struct budget {
+    size_t rows;
+    size_t bytes;
+};
+
+static void spend(struct budget *budget, size_t bytes)
+{
+    budget->rows--;
+    budget->bytes -= bytes < budget->bytes ? bytes : budget->bytes;
+}
+
+static bool is_spent(const struct budget *budget)
+{
+    return budget->rows == 0 || budget->bytes == 0;
+}
+
+/* Every row that is passed is counted, so that the end shows whether the store has hidden some. */
+static bool see_row(const struct cn_core *core, struct cn_twin *twin, unsigned family,
+                    struct slice key, struct slice value)
+{
+    struct content_sum sum;
+    struct cn_row_facts row;
+    if (!cn_is_summed(family))
+        return true;
+    /* A corrupt record is repaired first, while stale replicas still have both halves. */
+    if (!cn_row_sum(core->content_seed, family, key, value, &row, &sum) ||
+        !cn_record_is_intact(family, key, value))
+        return false;
+    content_sum_add(&twin->seen, &sum);
+    return true;
+}
+
+/* As a payload: so a store that keeps large values apart does that here too. */
+static void put_copy(const struct cn_twin *twin, unsigned family, struct slice key,
+                     struct slice value, struct kv_batch *batch)
+{
+    struct cn_key copy = cn_twin_key(twin, key);
+    struct buf *payload = buf_copy(value);
+    kv_batch_put(batch, family, cn_key_slice(&copy), slice_of(NULL, 0), payload);
+    buf_unref(payload);
+}
+
+static bool copy_row(struct cn_core *core, struct cn_twin *twin, unsigned family, struct slice key,
+                     struct slice value, struct kv_batch *batch)
+{
+    put_copy(twin, family, key, value, batch);
+    if (!cn_is_summed(family))
+        return true;
+    struct cn_key copy = cn_twin_key(twin, key);
+    struct content_sum sum;
+    struct cn_row_facts row;
+    if (!cn_row_sum(core->content_seed, family, cn_key_slice(&copy), value, &row, &sum))
+        return false;
+    cn_counts_row(core, twin->half, family, cn_key_slice(&copy), row.bytes, true);
+    content_sum_add(&twin->half->content.sum, &sum);
+    return true;
+}
+
+/* Rows behind the cursor, up to one that names chunks. */
+static enum err copy_rows(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch,
+                          struct budget *budget)
+{
+    struct cn_twin *twin = chain->twin;
+    unsigned family = cn_twin_family(twin->step);
+    struct cn_key end = cn_key_chain(chain->id + 1);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, family, cn_key_slice(&twin->cursor), cn_key_slice(&end));
+    while (!is_spent(budget) && !twin->has_value && kv_scan_next(&rows)) {
+        if (slice_equal(rows.key, cn_key_slice(&twin->cursor)))
+            continue;
+        bool is_taken;
+        if (rows.key.length > sizeof twin->cursor.bytes ||
+            !cn_record_is_of(core, twin->half->id, chain->row.splits + 1, family, rows.key,
+                             rows.value, &is_taken) ||
+            !see_row(core, twin, family, rows.key, rows.value) ||
+            (is_taken && !copy_row(core, twin, family, rows.key, rows.value, batch))) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        memcpy(twin->cursor.bytes, rows.key.data, rows.key.length);
+        twin->cursor.length = rows.key.length;
+        spend(budget, is_taken ? rows.key.length + rows.value.length : 1);
+        twin->has_value = is_taken && family != CN_FAMILY_SESSIONS && family != CN_FAMILY_TOKENS;
+        twin->value = 0;
+        twin->chunk.length = 0;
+    }
+    bool is_end = !is_spent(budget) && !twin->has_value;
+    enum err err = kv_scan_end(&rows);
+    if (err == ERR_OK && is_end) {
+        twin->step++;
+        twin->cursor = cn_key_chain(chain->id);
+    }
+    return err;
+}
+
+/* Chunks of one upload, as far as the budget goes: as many as are named at least, without a gap. */
+static enum err copy_upload(struct cn_core *core, const struct cn_chain *chain, struct id128 id,
+                            uint32_t count, struct kv_batch *batch, struct budget *budget)
+{
+    struct cn_twin *twin = chain->twin;
+    struct cn_key from = cn_key_upload(chain->id, id);
+    struct cn_key to = cn_key_chunk(chain->id, id, UINT32_MAX);
+    /* Another value may have taken the place of the one that was begun. */
+    if (twin->chunk.length == 0 ||
+        !slice_starts_with(cn_key_slice(&twin->chunk), cn_key_slice(&from)))
+        twin->chunk = cn_key_chunk(chain->id, id, 0);
+    uint32_t next = bytes_get_u32(twin->chunk.bytes + 20);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&twin->chunk), cn_key_slice(&to));
+    while (!is_spent(budget) && cn_bad_scan_next(core, &rows)) {
+        bool is_chunk = rows.key.length == CN_CHUNK_KEY_BYTES;
+        if (!is_chunk || bytes_get_u32(rows.key.data + 20) != next) {
+            rows.err = is_chunk ? ERR_NOT_FOUND : ERR_CORRUPT;
+            break;
+        }
+        put_copy(twin, CN_FAMILY_CHUNKS, rows.key, rows.value, batch);
+        twin->chunk = cn_key_chunk(chain->id, id, ++next);
+        spend(budget, rows.value.length);
+    }
+    bool is_end = !is_spent(budget);
+    enum err err = kv_scan_end(&rows);
+    if (err == ERR_OK && is_end && next < count)
+        err = ERR_NOT_FOUND;
+    if (err == ERR_OK && is_end) {
+        twin->value++;
+        twin->chunk.length = 0;
+    }
+    return err;
+}
+
+/* The row at the cursor is read again: if it is gone, or names others, then somebody else names
+ * these chunks, whose turn comes, or nobody does. */
+static enum err copy_chunks(struct cn_core *core, const struct cn_chain *chain,
+                            struct kv_batch *batch, struct budget *budget)
+{
+    struct cn_twin *twin = chain->twin;
+    unsigned family = cn_twin_family(twin->step);
+    struct buf *value = NULL;
+    struct cn_names names;
+    enum err err = kv_get(&core->kv, family, cn_key_slice(&twin->cursor), &value);
+    if (err == ERR_OK && value != NULL &&
+        !cn_names_of(family, cn_key_slice(&twin->cursor), buf_slice(value), &names))
+        err = ERR_CORRUPT;
+    struct id128 id;
+    uint32_t count;
+    bool has_more = err == ERR_OK && value != NULL;
+    for (uint32_t i = 0; has_more && i < twin->value; i++)
+        has_more = cn_names_next(&names, &id, &count, &err);
+    while (has_more && err == ERR_OK && !is_spent(budget)) {
+        has_more = cn_names_next(&names, &id, &count, &err);
+        if (has_more)
+            err = copy_upload(core, chain, id, count, batch, budget);
+    }
+    twin->has_value = has_more;
+    buf_unref(value);
+    return err;
+}
+
+static enum err copy(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
+{
+    struct cn_twin *twin = chain->twin;
+    struct budget budget = {.rows = ROWS_AT_ONCE, .bytes = BYTES_AT_ONCE};
+    enum err err = ERR_OK;
+    while (err == ERR_OK && !is_spent(&budget) && cn_twin_family(twin->step) != CN_FAMILY_COUNT)
+        err = twin->has_value ? copy_chunks(core, chain, batch, &budget)
+                              : copy_rows(core, chain, batch, &budget);
+    if (err != ERR_OK || cn_twin_family(twin->step) != CN_FAMILY_COUNT)
+        return err;
+    if (!content_sum_equal(&twin->seen, &chain->content.sum))
+        return ERR_NOT_FOUND;
+    twin->is_whole = true;
+    twin->half->is_complete = true;
+    twin->half->is_syncing = false;
+    chain->is_state_dirty = true; /* both states, synced */
+    cn_chain_touch(core, chain);
+    TRACE(&core->options.trace, "chain %u epoch %llu: chain %u is whole here and follows it",
+          chain->id, (unsigned long long)chain->epoch, twin->half->id);
+    return ERR_OK;
+}
+
+/* Before the first row of this attempt: rows that are there and that the chain has no more would
+ * come back with it. */
+static enum err sweep(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
+{
+    struct cn_twin *twin = chain->twin;
+    struct cn_chain *half = twin->half;
+    unsigned family = CN_FAMILY_META + 1 + twin->step;
+    if (twin->step == 0) {
+        struct cn_key from = cn_key_chain(half->id);
+        struct cn_key to = cn_key_chain(half->id + 1);
+        struct cn_key sum = cn_key_sum(half->id);
+        kv_batch_delete_range(batch, CN_FAMILY_PENDING, cn_key_slice(&from), cn_key_slice(&to));
+        cn_counts_delete(half->id, batch);
+        kv_batch_delete(batch, CN_FAMILY_META, cn_key_slice(&sum));
+    }
+    bool has_more = false;
+    enum err err = ERR_OK;
+    if (family != CN_FAMILY_PENDING && !PLANTED(R50_OLD_TWIN_KEPT))
+        err = cn_rows_delete_some(core, half->id, family, &twin->cursor, batch, &has_more);
+    if (err != ERR_OK || has_more)
+        return err;
+    twin->cursor = cn_key_chain(half->id);
+    if (CN_FAMILY_META + 1 + ++twin->step < CN_FAMILY_COUNT)
+        return ERR_OK;
+    twin->step = 0;
+    twin->cursor = cn_key_chain(chain->id);
+    twin->is_swept = true;
+    twin->begun_lsn = chain->applied.lsn;
+    return ERR_OK;
+}
+
+/* What the store shows is all that was applied: so a row that is copied is never older than what
+ * was written for the twin before it. */
+static bool is_at_rest(const struct cn_chain *chain)
+{
+    return chain->settled.lsn >= chain->twin->begun_lsn &&
+           (chain->apply_emitted == chain->settled.lsn || PLANTED(R50_OLDER_ROW_COPIED));
+}
+
+uint64_t cn_twin_due_us(const struct cn_core *core)
+{
+    const struct cn_chain *chain = core->splitting;
+    if (chain == NULL || chain->twin->is_whole || core->is_full || chain->is_halted ||
+        (chain->twin->is_swept && !is_at_rest(chain)))
+        return UINT64_MAX;
+    return chain->twin->due_us;
+}
+
+bool cn_twin_waits(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_twin *twin = chain->twin;
+    return twin != NULL && twin->is_swept && !twin->is_whole && !core->is_full &&
+           chain->apply_emitted >= twin->begun_lsn && twin->due_us <= core->now_us &&
+           !PLANTED(R50_OLDER_ROW_COPIED);
+}
+
+void cn_twin_copy(struct cn_core *core, struct kv_batch *batch, uint64_t token,
+                  struct cn_chain **ret_half)
+{
+    *ret_half = NULL;
+    if (cn_twin_due_us(core) > core->now_us)
+        return;
+    struct cn_chain *chain = core->splitting;
+    struct cn_twin *twin = chain->twin;
+    twin->due_us = core->now_us + PAUSE_US;
+    twin->batches++;
+    *ret_half = twin->half;
+    enum err err = twin->is_swept ? copy(core, chain, batch) : sweep(core, chain, batch);
+    /* The store has not shown all rows: whether they are there, a proof finds out. */
+    if (err == ERR_NOT_FOUND) {
+        cn_proof_want(core, chain);
+        twin->due_us = UINT64_MAX;
+        twin->again_us = core->now_us + AGAIN_US;
+        TRACE(&core->options.trace, "chain %u: rows were missing when they were copied to chain %u",
+              chain->id, twin->half->id);
+        return;
+    }
+    if (err == ERR_CORRUPT && !twin->is_swept) {
+        cn_leave_behind(core, twin->half); /* what an earlier attempt has left is rotten */
+        twin->due_us = UINT64_MAX;
+        return;
+    }
+    if (err != ERR_OK) {
+        /* Found by its rows alone: the chain has no twin here until it is whole again. */
+        cn_unreadable(core, chain, !twin->has_value, err);
+        twin->due_us = UINT64_MAX;
+        return;
+    }
+    struct cn_state_row row = {
+        .committed = chain->settled,
+        .digest = chain->settled_digest,
+        .session_floor = chain->session_floor,
+        .epoch = chain->epoch,
+    };
+    cn_twin_state_write(core, chain, &row, batch, token);
+}
+
+/* ---- the state of both ---- */
+
+void cn_twin_state_write(struct cn_core *core, struct cn_chain *chain,
+                         const struct cn_state_row *row, struct kv_batch *batch, uint64_t token)
+{
+    struct cn_twin *twin = chain->twin;
+    if (twin == NULL)
+        return;
+    struct cn_chain *half = twin->half;
+    cn_entries_reset(core, half, row->committed, row->digest);
+    half->session_floor = row->session_floor;
+    enum err err = cn_counts_write(core, half, batch);
+    if (err != ERR_OK)
+        cn_unreadable(core, chain, true, err);
+    struct cn_state_row state = *row;
+    state.is_complete = twin->is_whole;
+    state.is_syncing = !twin->is_whole;
+    cn_state_row_put(batch, half->id, &state);
+    cn_content_write(core, half, &state, batch);
+    twin->token = token;
+    if (twin->is_whole && twin->whole_token == 0)
+        twin->whole_token = token;
+}
+
+bool cn_twin_is_whole(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_twin *twin = chain->twin;
+    return twin != NULL && !chain->is_halted && !chain->proof.is_rotten && twin->whole_token != 0 &&
+           twin->whole_token <= core->synced_token;
+}
+
+/* All of it is synced: who says so may lose its power at any time. */
+uint64_t cn_twin_hash(const struct cn_core *core, const struct cn_chain *chain)
+{
+    if (!cn_twin_is_whole(core, chain) || !chain->row.frozen || chain->epoch != chain->row.epoch ||
+        chain->settled.lsn != chain->applied.lsn || !cn_content_is_comparable(chain) ||
+        (chain->twin->token > core->synced_token && !PLANTED(R50_NOT_DURABLE)))
+        return 0;
+    const struct content_sum *sums[] = {&chain->content.sum, &chain->twin->half->content.sum};
+    uint8_t bytes[5 * 8 + 2 * 24];
+    bytes_put_u64(bytes, chain->epoch);
+    bytes_put_u64(bytes + 8, chain->settled.epoch);
+    bytes_put_u64(bytes + 16, chain->settled.lsn);
+    bytes_put_u64(bytes + 24, chain->settled_digest);
+    bytes_put_u64(bytes + 32, chain->session_floor);
+    for (unsigned i = 0; i < 2; i++) {
+        bytes_put_u64(bytes + 40 + 24 * i, sums[i]->rows);
+        bytes_put_u64(bytes + 48 + 24 * i, sums[i]->high);
+        bytes_put_u64(bytes + 56 + 24 * i, sums[i]->low);
+    }
+    return checksum_bytes(slice_of(bytes, sizeof bytes)) | 1;
+}
+
+void cn_twin_stored(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_twin *twin = chain->twin;
+    uint64_t news = !cn_twin_is_whole(core, chain) ? 0 : cn_twin_hash(core, chain) | 2;
+    if (news != 0 && news != twin->told) {
+        twin->told = news;
+        if (chain->row.frozen && news != 2)
+            twin->told_epoch = chain->epoch;
+        cn_chain_changed(chain);
+        core->is_beat_wanted = true;
+    }
+}

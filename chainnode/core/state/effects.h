@@ -1,0 +1,22 @@
+/* The effects of a step, and the memory that emitted messages point at until the next step. */
+#ifndef CATENA_CHAINNODE_CORE_EFFECTS_H
+#define CATENA_CHAINNODE_CORE_EFFECTS_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+void *cn_arena_alloc(struct cn_core *core, size_t bytes);
+struct slice cn_arena_keep(struct cn_core *core, struct slice bytes); /* a copy */
+void cn_arena_reset(struct cn_core *core);
+void cn_arena_release(struct cn_core *core);
+struct cn_effect *cn_effect_add(struct cn_core *core, enum cn_effect_kind kind);
+struct wire_message *cn_send_node(struct cn_core *core, uint32_t node, enum wire_type type);
+struct wire_message *cn_send_master(struct cn_core *core, enum wire_type type);
+struct wire_message *cn_reply(struct cn_core *core, uint64_t conn, enum wire_type type);
+void cn_halt(struct cn_core *core, enum err err, const char *text);
+/* A person must hear of it, whether anybody listens to the trace or not. */
+void cn_alarm(const struct cn_core *core, const struct cn_chain *chain, const char *kind,
+              const char *what);
+/* The store failed to read: the disk is lost (case 40). */
+void cn_disk_failed(struct cn_core *core, enum err err);
+
+#endif

@@ -1,0 +1,74 @@
+#include "chainnode/core/state/membership.h"
+
+#include "chainnode/core/state/effects.h"
+
+void cn_row_to_wire(struct cn_core *core, const struct cn_chain *chain, struct wire_row *ret_row)
+{
+    const struct cn_row *row = &chain->row;
+    size_t members_bytes = row->members_count * sizeof row->members[0];
+    size_t serving_bytes = row->serving_count * sizeof row->serving[0];
+    struct wire_member *members = cn_arena_alloc(core, members_bytes);
+    struct wire_member *serving = cn_arena_alloc(core, serving_bytes);
+    memcpy(members, row->members, members_bytes);
+    memcpy(serving, row->serving, serving_bytes);
+    size_t restarts_bytes = row->restarts_count * sizeof row->restarts[0];
+    struct wire_restart *restarts = cn_arena_alloc(core, restarts_bytes);
+    memcpy(restarts, row->restarts, restarts_bytes);
+    *ret_row = (struct wire_row){
+        .chain = chain->id,
+        .epoch = row->epoch,
+        .version = row->version,
+        .members = members,
+        .members_count = row->members_count,
+        .joiner = row->joiner,
+        .frozen = row->frozen,
+        .any_replica = row->any_replica,
+        .write_floor = row->write_floor,
+        .replicas = row->replicas,
+        .serving = serving,
+        .serving_count = row->serving_count,
+        .splits = row->splits,
+        .restarts = restarts,
+        .restarts_count = row->restarts_count,
+    };
+}
+
+bool cn_member_is_me(const struct cn_core *core, const struct wire_member *member)
+{
+    if (PLANTED(R4_RESTART_IN_PLACE))
+        return member->node == core->options.node;
+    return member->node == core->options.node && member->incarnation == core->options.incarnation;
+}
+
+int cn_row_my_index(const struct cn_core *core, const struct cn_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++)
+        if (cn_member_is_me(core, &row->members[i]))
+            return (int)i;
+    return -1;
+}
+
+/* A joiner's predecessor is the tail (R21). */
+const struct wire_member *cn_predecessor_of(const struct cn_core *core,
+                                            const struct cn_chain *chain)
+{
+    const struct cn_row *row = &chain->row;
+    if (chain->role == CN_ROLE_JOINER)
+        return row->members_count == 0 ? NULL : &row->members[row->members_count - 1];
+    if (chain->role != CN_ROLE_MIDDLE && chain->role != CN_ROLE_TAIL)
+        return NULL;
+    return &row->members[cn_row_my_index(core, row) - 1];
+}
+
+const struct wire_member *cn_successor_of(const struct cn_core *core, const struct cn_chain *chain)
+{
+    if (chain->role != CN_ROLE_HEAD && chain->role != CN_ROLE_MIDDLE)
+        return NULL;
+    return &chain->row.members[cn_row_my_index(core, &chain->row) + 1];
+}
+
+bool cn_event_is_from(const struct cn_event *event, const struct wire_member *member)
+{
+    return member != NULL && event->node == member->node &&
+           (event->incarnation == member->incarnation || PLANTED(R4_RESTART_IN_PLACE));
+}

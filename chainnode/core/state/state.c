@@ -1,0 +1,113 @@
+#include "chainnode/core/state/state.h"
+
+struct cn_chain *cn_chain_get(const struct cn_core *core, uint32_t id)
+{
+    return map_get(&core->chains, id);
+}
+
+struct cn_chain *cn_chain_make(struct cn_core *core, uint32_t id)
+{
+    struct cn_chain *chain = cn_chain_get(core, id);
+    if (chain != NULL)
+        return chain;
+    chain = mem_calloc(1, sizeof *chain);
+    chain->id = id;
+    map_init(&chain->sessions);
+    list_init(&chain->parked);
+    list_init(&chain->active);
+    list_init(&chain->dirty);
+    (void)map_put(&core->chains, id, chain);
+    return chain;
+}
+
+void cn_chain_touch(struct cn_core *core, struct cn_chain *chain)
+{
+    if (list_is_empty(&chain->dirty))
+        list_append(&core->dirty, &chain->dirty);
+}
+
+void cn_chain_changed(struct cn_chain *chain)
+{
+    chain->report_version++;
+}
+
+bool cn_is_serving(const struct cn_chain *chain)
+{
+    return chain->role != CN_ROLE_NONE && chain->role != CN_ROLE_JOINER;
+}
+
+bool cn_is_head(const struct cn_chain *chain)
+{
+    return chain->role == CN_ROLE_HEAD || chain->role == CN_ROLE_SINGLE;
+}
+
+bool cn_is_tail(const struct cn_chain *chain)
+{
+    return chain->role == CN_ROLE_TAIL || chain->role == CN_ROLE_SINGLE;
+}
+
+const char *cn_role_name(enum cn_role role)
+{
+    switch (role) {
+    case CN_ROLE_NONE:
+        return "nothing";
+    case CN_ROLE_HEAD:
+        return "head";
+    case CN_ROLE_MIDDLE:
+        return "middle";
+    case CN_ROLE_TAIL:
+        return "tail";
+    case CN_ROLE_SINGLE:
+        return "single";
+    case CN_ROLE_JOINER:
+        return "joiner";
+    }
+    IMPOSSIBLE("every role is listed above");
+}
+
+/* R7. What is known committed is stable whatever the marks of this epoch have said so far. */
+uint64_t cn_stable(const struct cn_chain *chain)
+{
+    uint64_t stable = chain->durable;
+    if (!cn_is_head(chain) && chain->predecessor_stable < stable && !PLANTED(R7_OWN_DISK_ENOUGH))
+        stable = chain->predecessor_stable;
+    return stable > chain->committed ? stable : chain->committed;
+}
+
+bool cn_is_quiet(const struct cn_chain *chain)
+{
+    if (chain->role == CN_ROLE_JOINER || chain->row.joiner.node != 0 ||
+        chain->committed != chain->applied.lsn)
+        return false;
+    bool has_successor = chain->role == CN_ROLE_HEAD || chain->role == CN_ROLE_MIDDLE;
+    return !has_successor ||
+           (chain->successor.is_known && chain->successor.acked.lsn == chain->applied.lsn);
+}
+
+void cn_sessions_clear(struct cn_chain *chain)
+{
+    size_t cursor = 0;
+    struct cn_session *session;
+    while ((session = map_next(&chain->sessions, &cursor, NULL)) != NULL)
+        mem_free(session);
+    map_release(&chain->sessions);
+    chain->sessions_accepted = 0;
+    chain->are_sessions_accepted = false;
+}
+
+/* A session that expired is dropped from memory when nothing can ask for it any more. */
+void cn_session_settled(struct cn_chain *chain, const struct cn_entry *entry)
+{
+    if (entry->f.kind != WIRE_ENTRY_EXPIRE_SESSION)
+        return;
+    struct cn_session *session = map_get(&chain->sessions, entry->f.session);
+    if (session == NULL || session->applied.exists ||
+        (chain->are_sessions_accepted && session->accepted.exists))
+        return;
+    mem_free(map_remove(&chain->sessions, entry->f.session));
+}
+
+bool cn_source_is_waiting(const struct cn_chain *chain)
+{
+    return (chain->source.is_full || chain->source.only_deletes) && !chain->source.is_handover;
+}

@@ -1,0 +1,23 @@
+/* What a chain is at this node: plain questions to its state, and small changes of it. */
+#ifndef CATENA_CHAINNODE_CORE_STATE_H
+#define CATENA_CHAINNODE_CORE_STATE_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+struct cn_chain *cn_chain_get(const struct cn_core *core, uint32_t id);
+struct cn_chain *cn_chain_make(struct cn_core *core, uint32_t id);
+void cn_chain_touch(struct cn_core *core, struct cn_chain *chain);
+void cn_chain_changed(struct cn_chain *chain); /* its report */
+bool cn_is_serving(const struct cn_chain *chain);
+bool cn_is_head(const struct cn_chain *chain);
+bool cn_is_tail(const struct cn_chain *chain);
+const char *cn_role_name(enum cn_role role);
+uint64_t cn_stable(const struct cn_chain *chain);
+/* Nothing is under way and the neighbours know it. */
+bool cn_is_quiet(const struct cn_chain *chain);
+void cn_sessions_clear(struct cn_chain *chain);
+void cn_session_settled(struct cn_chain *chain, const struct cn_entry *entry);
+/* The joiner has no space and may be left waiting: nothing depends on it yet. */
+bool cn_source_is_waiting(const struct cn_chain *chain);
+
+#endif

@@ -1,0 +1,283 @@
+#include "chainnode/core/write/admission.h"
+
+#include "base/features.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/lost_records.h"
+#include "chainnode/core/objects/history.h"
+#include "chainnode/core/objects/session_table.h"
+#include "chainnode/core/objects/token.h"
+#include "chainnode/core/replica/lease.h"
+#include "chainnode/core/replica/positions.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "wire/version_id.h"
+
+static void refuse(struct cn_core *core, const struct cn_admission *admission, enum err err,
+                   const struct cn_chain *chain, const char *text)
+{
+    cn_refuse(core, admission->conn, admission->request, err, chain, text);
+}
+
+static void refuse_as_corrupt(struct cn_core *core, const struct cn_chain *chain,
+                              const struct cn_admission *admission)
+{
+    refuse(core, admission, chain->lost.is_lost ? ERR_CORRUPT : ERR_NOT_READY, NULL,
+           "the records of this key are corrupt on the head; see `catena admin damaged`");
+}
+
+bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission)
+{
+    struct slice key = admission->f.key;
+    enum err err = ERR_OK;
+    if (key.length == 0)
+        err = ERR_INVALID;
+    else if (key.length > BOUND_KEY_BYTES || admission->lock.length > BOUND_KEY_BYTES ||
+             admission->f.meta.length > BOUND_META_BYTES)
+        err = ERR_TOO_LARGE;
+    else if (!utf8_is_valid(key))
+        err = ERR_BAD_UTF8;
+    if (err != ERR_OK)
+        refuse(core, admission, err, NULL, NULL);
+    /* Older members do not know the outcome FENCED. */
+    return err == ERR_OK &&
+           (admission->lock.length == 0 || cn_admit_level(core, admission, FEATURES_LOCKS));
+}
+
+bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, uint32_t level)
+{
+    if (core->features >= level)
+        return true;
+    /* The level comes with each lease: without one it may just not be known yet. */
+    if (!cn_lease_is_valid(core))
+        refuse(core, admission, ERR_NOT_READY, NULL, NULL);
+    else
+        refuse(core, admission, ERR_UNSUPPORTED, NULL,
+               "the cluster has not switched on the feature level that this takes; catena status "
+               "says what it waits for");
+    return false;
+}
+
+/* An unconditional put reads the old record only when it is applied, which is too late to refuse
+ * it. Only the last replica and a corrupt one look first: any other head can be replaced. */
+static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
+                                 const struct wire_forward *f)
+{
+    if ((chain->role != CN_ROLE_SINGLE && !chain->proof.is_rotten) || !cn_repair_is_on(core) ||
+        f->key.length == 0 || f->key.length > BOUND_KEY_BYTES)
+        return false;
+    struct cn_key key = cn_key_object(chain->id, f->bucket, f->key);
+    struct buf *record = NULL;
+    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record);
+    buf_unref(record);
+    if (err != ERR_OK && (err != ERR_CORRUPT || !chain->proof.is_lossy))
+        cn_unreadable(core, chain, true, err);
+    return err != ERR_OK;
+}
+
+struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission)
+{
+    struct cn_chain *chain = cn_chain_get(core, admission->f.chain);
+    if (chain == NULL || chain->row.epoch == 0) {
+        core->is_beat_wanted = true;
+        refuse(core, admission, ERR_NOT_READY, NULL, "this node does not know the chain yet");
+        return NULL;
+    }
+    if (admission->epoch > chain->row.epoch) {
+        core->is_beat_wanted = true; /* it tells the master which map is installed here */
+        refuse(core, admission, ERR_NOT_READY, NULL, "this node has an older map");
+        return NULL;
+    }
+    if (chain->epoch != chain->row.epoch || admission->epoch < chain->epoch) {
+        refuse(core, admission, ERR_WRONG_EPOCH, chain, NULL);
+        return NULL;
+    }
+    if (!cn_is_head(chain)) {
+        refuse(core, admission, ERR_WRONG_ROLE, chain, NULL);
+        return NULL;
+    }
+    if (chain->is_halted) {
+        refuse(core, admission, ERR_NOT_READY, NULL, "the chain is halted: histories differ");
+        return NULL;
+    }
+    if (!cn_has_key(core, chain, admission->f.bucket, admission->f.key)) {
+        refuse(core, admission, ERR_WRONG_EPOCH, chain, NULL); /* the row says so (R50) */
+        return NULL;
+    }
+    core->updated_chain = chain->id;
+    if (cn_lost_records_hide(chain, admission->f.bucket, admission->f.key) ||
+        meets_corrupt_record(core, chain, &admission->f)) {
+        refuse_as_corrupt(core, chain, admission);
+        return NULL;
+    }
+    return chain;
+}
+
+static enum err room(const struct cn_core *core, const struct cn_chain *chain,
+                     const struct cn_admission *admission, bool is_growing)
+{
+    size_t payload = admission->payload == NULL ? 0 : admission->payload->length;
+    /* Peers relay rows but not buckets: with a row that is newer than its map a head does not know
+     * which are being deleted, or gone (R37): the master asked the heads of before. */
+    if (core->map_version < chain->row.version && !PLANTED(R37_OLDER_MAP_ADMITS))
+        return ERR_NOT_READY;
+    enum err bucket = cn_bucket_state(core, admission->f.bucket, admission->map_version);
+    if (bucket == ERR_NO_BUCKET || bucket == ERR_NOT_READY)
+        return bucket;
+    bool is_barred = bucket == ERR_BUCKET_DELETING && !PLANTED(R37_PUT_INTO_DELETING);
+    bool is_adding = is_growing || admission->new_version != 0; /* a delete marker is a row too */
+    if (is_barred && is_adding)                                 /* emptying it must go on (R37) */
+        return bucket;
+    /* R36, and R23: drained is not taken back. */
+    bool is_drained = chain->committed == chain->applied.lsn;
+    if (chain->row.frozen && !PLANTED(R36_ADMITS_FROZEN) &&
+        !(PLANTED(R23_DRAINED_TAKEN_BACK) && is_drained))
+        return ERR_NOT_READY;
+    if (chain->row.members_count < chain->row.write_floor && !PLANTED(R6_NO_WRITE_FLOOR))
+        return ERR_WRITE_FLOOR;
+    if (is_growing && (core->is_full || chain->successor.is_full))
+        return ERR_NO_SPACE;
+    /* R20: what is inherited goes to the successor before anything new. */
+    if (chain->role == CN_ROLE_HEAD && !chain->successor.is_known)
+        return ERR_NOT_READY;
+    if (chain->applied.lsn - chain->committed >= BOUND_CHAIN_PENDING_ENTRIES ||
+        chain->uncommitted_bytes + payload > BOUND_CHAIN_PENDING_BYTES ||
+        core->bytes + payload > core->options.pending_bytes_max)
+        return ERR_BUSY;
+    return ERR_OK;
+}
+
+uint32_t cn_full_node(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return core->is_full ? core->options.node : chain->successor.full_node;
+}
+
+static void refuse_for_space(struct cn_core *core, const struct cn_chain *chain,
+                             const struct cn_admission *admission)
+{
+    char text[96];
+    uint32_t node = cn_full_node(core, chain);
+    if (node != 0)
+        text_format(text, sizeof text, "the disk of node %u is full", node);
+    else
+        text_format(text, sizeof text, "a replica of chain %u has a full disk (see catena status)",
+                    chain->id);
+    struct slice kept = cn_arena_keep(core, slice_of(text, strlen(text) + 1));
+    refuse(core, admission, ERR_NO_SPACE, NULL, (const char *)kept.data);
+}
+
+bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
+                   const struct cn_admission *admission, bool is_growing)
+{
+    enum err err = room(core, chain, admission, is_growing);
+    if (err == ERR_OK)
+        return true;
+    if (err == ERR_NO_SPACE) {
+        refuse_for_space(core, chain, admission);
+        return false;
+    }
+    if (err == ERR_NOT_READY)
+        core->is_beat_wanted = true;
+    refuse(core, admission, err, NULL,
+           err == ERR_NOT_READY && chain->row.frozen
+               ? "the chain is frozen; if that lasts, the cluster was stopped, and catena admin "
+                 "start lets it go on"
+               : NULL);
+    return false;
+}
+
+bool cn_may_admit_own(const struct cn_chain *chain)
+{
+    return !chain->row.frozen && (chain->role != CN_ROLE_HEAD || chain->successor.is_known) &&
+           chain->applied.lsn - chain->committed < BOUND_CHAIN_PENDING_ENTRIES;
+}
+
+void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
+{
+    PRE(cn_is_head(chain) && chain->are_sessions_accepted);
+    if (admission->has_corrupt_value) { /* the entry would replace the intact copies by it */
+        if (!chain->proof.is_rotten)
+            cn_unreadable(core, chain, false, ERR_CORRUPT);
+        refuse_as_corrupt(core, chain, admission);
+        return;
+    }
+    struct wire_forward *f = &admission->f;
+    f->chain = chain->id;
+    f->epoch = chain->epoch;
+    f->origin = (struct origin){.epoch = chain->epoch, .lsn = chain->applied.lsn + 1};
+    f->previous = chain->applied;
+    f->mtime_ms = admission->mtime_ms != 0 ? admission->mtime_ms : core->wall_ms;
+    if (admission->new_version != 0 && f->outcome == ERR_OK)
+        f->current = wire_id_of_new(f->origin, admission->new_version);
+    if (PLANTED(R10_REFUSED_AT_ONCE) && f->outcome != ERR_OK && admission->conn != 0) {
+        struct origin none = {0};
+        cn_updated(core, chain, admission->conn, admission->request, f->outcome, none, f->current);
+        return;
+    }
+    if (f->outcome != ERR_OK) { /* R10: the refusal itself is ordered */
+        f->kind = WIRE_ENTRY_NOTE;
+        f->meta = slice_of(NULL, 0);
+        admission->payload = NULL;
+    }
+    cn_token_stamp(core, chain, f);
+    if (admission->change != WIRE_CHANGE_NONE && f->outcome == ERR_OK)
+        cn_history_stamp(core, chain, f, admission->change, admission->cause);
+    if (core->is_dead) /* a read failed: the others must not get a change that no history has */
+        return;
+    struct cn_entry *entry = cn_entry_new(f, admission->payload);
+    entry->adds = f->outcome == ERR_OK ? admission->adds : (struct cn_amount){0};
+    if (admission->conn != 0)
+        cn_entry_add_waiter(entry, admission->conn, admission->request);
+    cn_entry_append(core, chain, entry);
+    cn_session_accepted(core, chain, f);
+    cn_forward_pump(core, chain);
+}
+
+void cn_admit_row(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
+                  enum cn_space space, struct slice value)
+{
+    struct cn_admission row = *admission;
+    row.f.bucket = cn_in_space(space, row.f.bucket);
+    row.f.kind = WIRE_ENTRY_DELETE;
+    if (value.length > 0) {
+        row.f.kind = WIRE_ENTRY_PUT;
+        row.f.size = value.length;
+        row.f.checksum = checksum_bytes(value);
+        row.payload = buf_copy(value);
+    }
+    cn_admit(core, chain, &row);
+    buf_unref(row.payload);
+}
+
+/* R11: forgetting a session is an update like any other, ordered among the rest. The least recently
+ * used one goes (D4). */
+void cn_session_evict(struct cn_core *core, struct cn_chain *chain, uint64_t keep)
+{
+    uint32_t most = core->options.sessions_max;
+    if (chain->sessions_accepted <= (most == 0 ? BOUND_SESSIONS_PER_CHAIN : most))
+        return;
+    const struct cn_session *oldest = NULL;
+    size_t cursor = 0;
+    const struct cn_session *at;
+    while ((at = map_next(&chain->sessions, &cursor, NULL)) != NULL) {
+        if (!at->accepted.exists || at->id == keep)
+            continue;
+        if (oldest == NULL || at->accepted.last_lsn < oldest->accepted.last_lsn)
+            oldest = at;
+    }
+    if (oldest == NULL)
+        return;
+    TRACE(&core->options.trace, "chain %u: session %llu expires", chain->id,
+          (unsigned long long)oldest->id);
+    struct cn_admission expiry = {
+        .f = {.kind = WIRE_ENTRY_EXPIRE_SESSION, .session = oldest->id},
+    };
+    cn_admit(core, chain, &expiry);
+}

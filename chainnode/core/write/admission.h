@@ -1,0 +1,29 @@
+/* Whether a head takes an update, and how it enters the chain (R6, R10, R20, R36, R37). */
+#ifndef CATENA_CHAINNODE_CORE_ADMISSION_H
+#define CATENA_CHAINNODE_CORE_ADMISSION_H
+
+#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/spaces.h"
+
+bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission);
+/* Has the cluster that feature level (base/features.h)? Else it was refused. */
+bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, uint32_t level);
+/* The chain, if this node may consider the update as its head; else it was refused. */
+struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission);
+/* Freeze, floor, space, windows, bucket. `is_growing`: needs space. */
+bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
+                   const struct cn_admission *admission, bool is_growing);
+/* The first node with a full disk from this replica to the tail; 0 if there is none, or if an older
+ * release in between does not report which it is. */
+uint32_t cn_full_node(const struct cn_core *core, const struct cn_chain *chain);
+/* May a head order something of its own now, that no client asked for? */
+bool cn_may_admit_own(const struct cn_chain *chain);
+/* Gives the entry its origin, keeps it, forwards it; the client waits. conn 0: nobody waits. */
+void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission);
+/* The same for an entry that makes `value` the row of its key in that space (spaces.h); an empty
+ * one deletes the row. */
+void cn_admit_row(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
+                  enum cn_space space, struct slice value);
+void cn_session_evict(struct cn_core *core, struct cn_chain *chain, uint64_t keep);
+
+#endif

@@ -1,0 +1,301 @@
+#include "chainnode/core/write/quota.h"
+
+#include "base/text.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/tally.h"
+#include "chainnode/core/integrity/usage.h"
+#include "chainnode/core/objects/multipart.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "wire/admin.h"
+
+enum { TEXT_BYTES = 256, WAITS_MAX = 256, USAGE_WAIT_US = 2000000, PARTS_SAMPLED = 256 };
+
+bool cn_quota_concerns(const struct cn_core *core, uint64_t bucket)
+{
+    return core->quotas.buckets.count > 0 && map_get(&core->quotas.buckets, bucket) != NULL;
+}
+
+/* 0 if the chain knows exactly what it has of its own keys. */
+static uint8_t usage_flags(const struct cn_chain *chain)
+{
+    bool is_empty = chain->content.sum.rows == 0 && !chain->content.is_relative;
+    if (is_empty || cn_tally_of_own(chain) != NULL)
+        return 0;
+    if (chain->counts.id == 0)
+        return WIRE_USAGE_UNCOUNTED;
+    return chain->row.splits > chain->pruned ? WIRE_USAGE_FOREIGN : 0;
+}
+
+static bool has_parts(const struct cn_chain *chain)
+{
+    bool is_empty = chain->content.sum.rows == 0 && !chain->content.is_relative;
+    return is_empty || cn_tally_of_own(chain) != NULL || cn_tally_of_parts(chain) != NULL;
+}
+
+/* The bytes of all versions and of open uploads' parts count, and each key once. False: a stored
+ * count cannot be read. */
+static bool read_usage(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       struct cn_amount *ret_amount)
+{
+    const struct cn_tally *tally = cn_tally_of_own(chain);
+    if (tally != NULL) {
+        *ret_amount = cn_tally_get(tally, bucket);
+        ret_amount->bytes += cn_tally_get(tally, bucket | CN_SHADOW_BIT).bytes;
+        return true;
+    }
+    struct cn_count_row row = {0};
+    struct cn_count_row versions = {0};
+    if (chain->counts.id != 0 &&
+        (cn_counts_newest(core, chain, bucket, &row) != ERR_OK ||
+         cn_counts_newest(core, chain, bucket | CN_SHADOW_BIT, &versions) != ERR_OK))
+        return false;
+    *ret_amount = (struct cn_amount){.objects = (int64_t)row.rows,
+                                     .bytes = (int64_t)(row.bytes + versions.bytes)};
+    /* Negative if damage has hidden parts from the scan, and they were deleted since. */
+    const struct cn_tally *parts = cn_tally_of_parts(chain);
+    if (parts != NULL && cn_tally_get(parts, bucket).bytes > 0)
+        ret_amount->bytes += cn_tally_get(parts, bucket).bytes;
+    return true;
+}
+
+/* A new epoch or other flags start afresh: a difference between two ways of counting is no growth,
+ * and what the chain had under its former head is in the room already. */
+struct cn_usage *cn_usage_of(struct cn_core *core, struct cn_quota *quota,
+                             const struct cn_chain *chain)
+{
+    struct cn_usage *usage = map_get(&quota->usages, chain->id);
+    if (usage == NULL) {
+        usage = mem_calloc(1, sizeof *usage);
+        (void)map_put(&quota->usages, chain->id, usage);
+    }
+    uint8_t flags = usage_flags(chain);
+    bool is_comparable = usage->epoch == chain->epoch && usage->has_parts == has_parts(chain);
+    if (is_comparable && usage->flags == flags && usage->is_current)
+        return usage;
+    struct cn_amount now = {0};
+    if (!read_usage(core, chain, quota->bucket, &now))
+        flags = WIRE_USAGE_UNCOUNTED; /* the next update or listing deals with the damage */
+    if (!is_comparable || usage->flags != flags) {
+        *usage = (struct cn_usage){
+            .epoch = chain->epoch, .flags = flags, .has_parts = has_parts(chain), .counted = now};
+        cn_usage_touch(core, quota);
+    }
+    usage->now = now;
+    usage->is_current = true;
+    return usage;
+}
+
+/* What this chain has more than the masters' figure of the room includes: applied, or on its way.
+ */
+static struct cn_amount growth(struct cn_core *core, struct cn_quota *quota,
+                               const struct cn_chain *chain)
+{
+    const struct cn_usage *usage = cn_usage_of(core, quota, chain);
+    bool is_answered = usage->told_beat != 0 && usage->told_beat <= core->quotas.replied;
+    const struct cn_amount *counted = is_answered ? &usage->told : &usage->counted;
+    struct cn_amount more = {.objects = usage->now.objects - counted->objects,
+                             .bytes = usage->now.bytes - counted->bytes};
+    /* Records that a split gave away are being deleted, and that frees nothing. */
+    if (usage->flags != 0) {
+        more.objects = more.objects < 0 ? 0 : more.objects;
+        more.bytes = more.bytes < 0 ? 0 : more.bytes;
+    }
+    for (uint64_t lsn = chain->apply_emitted + 1; lsn <= chain->applied.lsn; lsn++) {
+        const struct cn_entry *entry = cn_entry_at(chain, lsn);
+        if (entry == NULL || entry->f.bucket != quota->bucket)
+            continue;
+        more.objects += entry->adds.objects;
+        more.bytes += entry->adds.bytes;
+    }
+    return PLANTED(R51_GROWTH_IGNORED) ? (struct cn_amount){0} : more;
+}
+
+/* ---- who waits ---- */
+
+static bool wait_for_news(struct cn_core *core, const struct cn_admission *admission)
+{
+    struct cn_quotas *quotas = &core->quotas;
+    if (quotas->is_answer_due || admission->message == NULL || quotas->waits_count == WAITS_MAX)
+        return false;
+    struct cn_quota_wait *wait = mem_calloc(1, sizeof *wait);
+    wait->conn = admission->conn;
+    wait->since_us = core->now_us;
+    wire_message_copy(admission->message, &wait->message);
+    list_append(&quotas->waits, &wait->node);
+    quotas->waits_count++;
+    return true;
+}
+
+/* A node that has just started, or just heard of the quota, does not know yet whether the bucket is
+ * full. The wait is bounded: a chain that stays down must not stop the others. */
+static bool is_too_early(const struct cn_core *core, struct cn_quota *quota,
+                         const struct cn_amount *needs)
+{
+    if (quota->was_complete || (needs->objects <= 0 && needs->bytes <= 0))
+        return false;
+    if (quota->hold_until_us == 0)
+        quota->hold_until_us = core->now_us + USAGE_WAIT_US;
+    return core->now_us < quota->hold_until_us;
+}
+
+/* ---- parts ---- */
+
+/* The bytes of parts that the update releases: the part that it replaces, or all parts of the
+ * upload that it completes. */
+static enum err released_parts(struct cn_core *core, const struct cn_chain *chain,
+                               const struct cn_admission *admission, uint64_t *ret_bytes)
+{
+    const struct wire_forward *f = &admission->f;
+    enum err err = ERR_OK;
+    *ret_bytes = 0;
+    if (f->kind == WIRE_ENTRY_PART) {
+        struct cn_part old;
+        err = cn_part_state(core, chain, f, UINT64_MAX, &old);
+        if (err == ERR_OK)
+            *ret_bytes = old.part.size;
+    } else if (admission->change == WIRE_CHANGE_COMPLETED) {
+        struct cn_parts *parts;
+        err = cn_parts_collect(core, chain, f, UINT64_MAX, &parts);
+        for (uint32_t i = 0; err == ERR_OK && i <= parts->highest; i++)
+            *ret_bytes += parts->items[i] == NULL ? 0 : parts->items[i]->part.size;
+    }
+    return err == ERR_NOT_FOUND ? ERR_OK : err;
+}
+
+/* A chunk does not say whether it belongs to a part that is sent again. This estimates what such a
+ * part would release, from the first parts of the key; the part itself is checked exactly. */
+static uint64_t largest_part(struct cn_core *core, const struct wire_forward *f)
+{
+    const struct id128 last = {UINT64_MAX, UINT64_MAX};
+    struct cn_key from = cn_key_multi_name(f->chain, f->bucket, f->key);
+    struct cn_key to = cn_key_part(f->chain, f->bucket, f->key, last, UINT32_MAX);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
+    uint64_t largest = 0;
+    for (unsigned i = 0; i < PARTS_SAMPLED && kv_scan_next(&rows); i++) {
+        struct cn_multi_key name;
+        struct cn_part part;
+        if (cn_multi_key_decode(rows.key, &name) && name.number != 0 &&
+            cn_part_row_decode(rows.value, &part) && part.part.size > largest)
+            largest = part.part.size;
+    }
+    (void)kv_scan_end(&rows); /* the upload's next update deals with damage */
+    return largest;
+}
+
+/* ---- the decision ---- */
+
+/* Room is INT64_MAX where nothing is limited, and deletions make `more` negative. */
+static int64_t room_left(int64_t room, int64_t more)
+{
+    return more < 0 && room > INT64_MAX + more ? INT64_MAX : room - more;
+}
+
+/* NULL: there is room. */
+static const char *what_is_reached(struct cn_core *core, const struct cn_quota *quota,
+                                   const struct cn_amount *more, const struct cn_amount *adds)
+{
+    int64_t objects = room_left(quota->room.objects, more->objects);
+    int64_t bytes = room_left(quota->room.bytes, more->bytes);
+    bool is_objects =
+        (quota->flags & WIRE_ROOM_OBJECTS) != 0 && adds->objects > 0 && adds->objects > objects;
+    bool is_bytes = (quota->flags & WIRE_ROOM_BYTES) != 0 && adds->bytes > 0 && adds->bytes > bytes;
+    if (!is_objects && !is_bytes)
+        return NULL;
+    unsigned of_key = is_objects ? WIRE_ROOM_OBJECTS_OF_KEY : WIRE_ROOM_BYTES_OF_KEY;
+    const char *whose =
+        (quota->flags & of_key) != 0 ? "the access key that owns the bucket" : "the bucket";
+    char *text = cn_arena_alloc(core, TEXT_BYTES);
+    if (is_objects)
+        return text_format(text, TEXT_BYTES, "the quota of %s allows no more objects", whose);
+    return text_format(text, TEXT_BYTES,
+                       "the quota of %s leaves room for %lld more bytes, and this needs %lld",
+                       whose, (long long)(bytes < 0 ? 0 : bytes), (long long)adds->bytes);
+}
+
+/* What the update must have room for. `newest`: the object that it replaces, or will replace. */
+static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
+                      const struct cn_admission *admission, const struct cn_object_state *newest,
+                      struct cn_amount *ret_needs)
+{
+    const struct wire_forward *f = &admission->f;
+    uint64_t size = f->kind == WIRE_ENTRY_DELETE || f->kind == WIRE_ENTRY_OPEN ? 0 : f->size;
+    uint64_t released;
+    enum err err = released_parts(core, chain, admission, &released);
+    bool is_marker = f->kind == WIRE_ENTRY_DELETE && admission->new_version != 0;
+    if (!is_marker && f->kind != WIRE_ENTRY_PART)
+        released += newest->size;
+    int64_t there = f->kind == WIRE_ENTRY_DELETE ? 0 : 1;
+    *ret_needs = (struct cn_amount){.objects = there - (newest->exists ? 1 : 0),
+                                    .bytes = (int64_t)size - (int64_t)released};
+    return err;
+}
+
+/* NULL: there is room. Otherwise the text for the client. */
+static const char *check_room(struct cn_core *core, struct cn_quota *quota,
+                              const struct cn_chain *chain, const struct wire_forward *f,
+                              uint64_t replaced_bytes, struct cn_amount needs)
+{
+    struct cn_amount more = growth(core, quota, chain);
+    /* Parts may use the space of the object that they will replace, so that a full bucket can still
+     * be overwritten. All uploads of a key share that space, because all their parts are counted.
+     */
+    if (f->kind == WIRE_ENTRY_PART)
+        more.bytes -= (int64_t)replaced_bytes;
+    const char *text = what_is_reached(core, quota, &more, &needs);
+    if (text == NULL || f->kind != WIRE_ENTRY_STAGE)
+        return text;
+    needs.bytes -= (int64_t)largest_part(core, f);
+    return what_is_reached(core, quota, &more, &needs) == NULL ? NULL : text;
+}
+
+bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
+                     struct cn_admission *admission, const struct cn_object_state *newest)
+{
+    struct wire_forward *f = &admission->f;
+    struct cn_quota *quota =
+        core->quotas.buckets.count == 0 ? NULL : map_get(&core->quotas.buckets, f->bucket);
+    if (quota == NULL || f->kind == WIRE_ENTRY_NOTE)
+        return true;
+    struct cn_object_state found = {0};
+    if (newest == NULL) {
+        enum err err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &found);
+        if (err != ERR_OK) {
+            cn_disk_failed(core, err);
+            return false;
+        }
+        newest = &found;
+    }
+    struct cn_amount needs;
+    enum err err = weigh(core, chain, admission, newest, &needs);
+    uint64_t replaced_bytes = newest->size;
+    cn_object_state_release(&found);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return false;
+    }
+    const char *text = PLANTED(R51_QUOTA_IGNORED)
+                           ? NULL
+                           : check_room(core, quota, chain, f, replaced_bytes, needs);
+    if (text != NULL && wait_for_news(core, admission))
+        return false;
+    if (text != NULL) {
+        cn_refuse(core, admission->conn, admission->request, ERR_QUOTA, NULL, text);
+        return false;
+    }
+    if (is_too_early(core, quota, &needs)) {
+        cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL,
+                  "the masters are still adding up the bucket's usage for its quota");
+        return false;
+    }
+    if (f->kind == WIRE_ENTRY_PART)
+        admission->adds.bytes = needs.bytes;
+    if (f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_DELETE)
+        admission->adds = needs;
+    return true;
+}

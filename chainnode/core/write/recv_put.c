@@ -1,0 +1,264 @@
+#include "chainnode/core/write/recv_put.h"
+
+#include "base/features.h"
+#include "base/hash.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/retention.h"
+#include "chainnode/core/objects/session.h"
+#include "chainnode/core/objects/token.h"
+#include "chainnode/core/objects/upload_state.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/write/admission.h"
+#include "chainnode/core/write/fence.h"
+#include "chainnode/core/write/quota.h"
+#include "chainnode/core/write/recv_append.h"
+#include "chainnode/core/write/recv_multipart.h"
+#include "chainnode/core/write/recv_version.h"
+#include "wire/version_id.h"
+
+/* Chunks that the update consumes; no payload then. */
+static enum err check_chunks(const struct wire_forward *f)
+{
+    return f->chunk_count == 0 || f->chunk_count > BOUND_CHUNKS || f->chunk_bytes == 0 ||
+                   f->chunk_bytes > BOUND_CHUNK_BYTES
+               ? ERR_INVALID
+               : ERR_OK;
+}
+
+static enum err check_value(const struct wire_forward *f, size_t payload)
+{
+    if (!id128_is_none(f->upload))
+        return payload != 0 ? ERR_INVALID : check_chunks(f);
+    if (payload > BOUND_INLINE_BYTES)
+        return ERR_TOO_LARGE;
+    return payload != f->size || f->chunk_count != 0 || f->chunk_bytes != 0 ? ERR_INVALID : ERR_OK;
+}
+
+static enum err check_part(const struct wire_forward *f, size_t payload)
+{
+    if (f->part == 0 || f->part > BOUND_PARTS || payload != 0)
+        return ERR_INVALID;
+    if (f->meta.length > BOUND_PART_META_BYTES)
+        return ERR_TOO_LARGE;
+    if (!id128_is_none(f->upload))
+        return check_chunks(f);
+    return f->size != 0 || f->chunk_count != 0 || f->chunk_bytes != 0 ? ERR_INVALID : ERR_OK;
+}
+
+/* The shape of the request, before anything is looked up. */
+static enum err check_shape(const struct cn_admission *admission, unsigned step)
+{
+    const struct wire_forward *f = &admission->f;
+    struct slice payload = buf_slice(admission->payload);
+    if (f->session == 0 || f->seq == 0 || f->seq_floor > f->seq ||
+        admission->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_APPEND ||
+        wire_is_appended(f->multi))
+        return ERR_INVALID;
+    bool has_multi = !id128_is_none(f->multi);
+    bool has_chunks = (f->upload.high | f->upload.low | f->chunk_count | f->chunk_bytes) != 0;
+    if (has_multi != (step == WIRE_PUT_OPEN || step == WIRE_PUT_PART || step == WIRE_PUT_COMPLETE))
+        return ERR_INVALID;
+    switch ((enum wire_put_step)step) {
+    case WIRE_PUT_VALUE:
+        return f->part != 0 ? ERR_INVALID : check_value(f, payload.length);
+    case WIRE_PUT_PART:
+        return check_part(f, payload.length);
+    case WIRE_PUT_COMPLETE:
+        return has_chunks ? ERR_INVALID : wire_choices_check(payload, f->part);
+    case WIRE_PUT_OPEN:
+    case WIRE_PUT_RESTAMP:
+    case WIRE_PUT_AMEND:
+    case WIRE_PUT_PROTECT:
+        return has_chunks || f->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
+    case WIRE_PUT_APPEND:
+        return f->part != 0 || f->size == 0 ? ERR_INVALID : check_value(f, payload.length);
+    }
+    return ERR_INVALID;
+}
+
+static enum err decide_value(struct cn_core *core, const struct cn_chain *chain,
+                             struct cn_admission *admission, const struct cn_object_state *newest)
+{
+    enum err err = cn_condition(admission, newest);
+    bool has_upload = !id128_is_none(admission->f.upload);
+    return err == ERR_OK && has_upload ? cn_check_upload(core, chain, &admission->f) : err;
+}
+
+static enum err decide(struct cn_core *core, const struct cn_chain *chain,
+                       struct cn_admission *admission, const struct wire_put *put,
+                       const struct cn_object_state *newest, struct cn_object_state *ret_older,
+                       struct buf **ret_manifest)
+{
+    struct origin id = wire_id_of((struct origin){put->multi.high, put->multi.low});
+    enum err err = cn_fence_check(core, chain, admission);
+    if (err != ERR_OK)
+        return err;
+    switch ((enum wire_put_step)put->step) {
+    case WIRE_PUT_VALUE:
+        return decide_value(core, chain, admission, newest);
+    case WIRE_PUT_OPEN:
+        return cn_decide_open(core, chain, admission, newest);
+    case WIRE_PUT_PART:
+        return cn_decide_part(core, chain, admission, newest);
+    case WIRE_PUT_COMPLETE:
+        return cn_decide_complete(core, chain, admission, newest, ret_manifest);
+    case WIRE_PUT_RESTAMP:
+        return cn_decide_restamp(admission, newest, put->keep_mtime);
+    case WIRE_PUT_AMEND:
+        return cn_decide_amend(core, chain, admission, id, put->keep_mtime, newest, ret_older);
+    case WIRE_PUT_PROTECT:
+        err = origin_is_none(id)
+                  ? cn_decide_restamp(admission, newest, true)
+                  : cn_decide_amend(core, chain, admission, id, true, newest, ret_older);
+        admission->f.meta = ret_older->exists ? ret_older->meta : newest->meta;
+        return err;
+    case WIRE_PUT_APPEND:
+        err = decide_value(core, chain, admission, newest);
+        return err == ERR_OK ? cn_decide_append(core, chain, admission, newest, ret_manifest) : err;
+    }
+    IMPOSSIBLE("the shape was checked");
+}
+
+static bool needs_newest(const struct cn_core *core, const struct wire_put *put)
+{
+    return put->condition != WIRE_CONDITION_NONE || put->step == WIRE_PUT_OPEN ||
+           put->step == WIRE_PUT_APPEND || cn_step_keeps_value(put->step) ||
+           cn_bucket_versioning(core, put->bucket) != WIRE_VERSIONING_OFF ||
+           cn_quota_concerns(core, put->bucket);
+}
+
+static bool has_room(struct cn_core *core, const struct cn_chain *chain,
+                     struct cn_admission *admission, const struct wire_put *put,
+                     const struct cn_object_state *newest)
+{
+    if (!cn_quota_concerns(core, put->bucket) || put->step == WIRE_PUT_AMEND ||
+        put->step == WIRE_PUT_PROTECT)
+        return true;
+    return put->step == WIRE_PUT_RESTAMP ? cn_quota_admits(core, chain, admission, newest)
+                                         : cn_version_has_room(core, chain, admission, newest);
+}
+
+/* Everything is looked up, and what is looked up is the newest accepted state. */
+static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
+                  const struct wire_put *put)
+{
+    struct cn_object_state newest = {0};
+    uint64_t limit = PLANTED(C28_PENDING_IGNORED) ? chain->committed : UINT64_MAX;
+    enum err err = ERR_OK;
+    if (needs_newest(core, put))
+        err = cn_object_state(core, chain, put->bucket, put->key, limit, &newest);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return;
+    }
+    struct buf *manifest = NULL;
+    struct cn_object_state older = {0};
+    err = decide(core, chain, admission, put, &newest, &older, &manifest);
+    if (err == ERR_CONDITION)
+        admission->f.current = newest.version;
+    if (manifest != NULL)
+        admission->payload = manifest;
+    admission->f.outcome = err;
+    if (!core->is_dead && (err != ERR_OK || has_room(core, chain, admission, put, &newest))) {
+        if (err == ERR_OK) {
+            cn_version_of_put(core, chain, admission, put->step, &newest);
+            cn_retention_assign(core, &admission->f, put);
+        }
+        if (err != ERR_OK || cn_retention_judge(core, chain, admission)) {
+            cn_admit(core, chain, admission);
+            cn_session_evict(core, chain, put->session);
+        }
+    }
+    buf_unref(manifest);
+    cn_object_state_release(&newest);
+    cn_object_state_release(&older);
+}
+
+static uint8_t kind_of(const struct wire_put *put)
+{
+    if (put->step == WIRE_PUT_OPEN)
+        return WIRE_ENTRY_OPEN;
+    return put->step == WIRE_PUT_PART ? WIRE_ENTRY_PART : WIRE_ENTRY_PUT;
+}
+
+/* By enum wire_put_step; uploads that are not complete change no object. */
+static const uint8_t change_of[WIRE_PUT_APPEND + 1] = {
+    [WIRE_PUT_VALUE] = WIRE_CHANGE_PUT,         [WIRE_PUT_COMPLETE] = WIRE_CHANGE_COMPLETED,
+    [WIRE_PUT_RESTAMP] = WIRE_CHANGE_RESTAMPED, [WIRE_PUT_AMEND] = WIRE_CHANGE_RESTAMPED,
+    [WIRE_PUT_PROTECT] = WIRE_CHANGE_PROTECTED, [WIRE_PUT_APPEND] = WIRE_CHANGE_APPENDED,
+};
+
+/* A version never changes its bytes, and owns its chunks alone (R53). */
+static bool may_append(struct cn_core *core, const struct cn_admission *admission)
+{
+    if (cn_bucket_versioning(core, admission->f.bucket) == WIRE_VERSIONING_OFF)
+        return cn_admit_level(core, admission, FEATURES_APPEND);
+    cn_refuse(core, admission->conn, admission->request, ERR_UNSUPPORTED, NULL,
+              "the bucket keeps versions, and these never change: append in a bucket without");
+    return false;
+}
+
+void cn_recv_put(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_put *put = &event->message->u.put;
+    bool is_amend = put->step == WIRE_PUT_AMEND || put->step == WIRE_PUT_PROTECT;
+    struct cn_admission admission = {
+        .conn = event->conn,
+        .request = put->request,
+        .epoch = put->epoch,
+        .map_version = put->map_version,
+        .condition = put->condition,
+        .match = put->match,
+        .lock = put->lock,
+        .fence = put->fence,
+        .session_owner = put->session_owner,
+        .cause = put->cause,
+        .payload = event->message->payload,
+        .message = event->message,
+        .f = {.chain = put->chain,
+              .kind = kind_of(put),
+              .session = put->session,
+              .seq = put->seq,
+              .seq_floor = put->seq_floor,
+              .bucket = put->bucket,
+              .key = put->key,
+              .size = put->size,
+              .checksum = put->checksum,
+              .meta = put->meta,
+              .upload = put->upload,
+              .chunk_count = put->chunk_count,
+              .chunk_bytes = put->chunk_bytes,
+              .multi = is_amend ? (struct id128){0} : put->multi, /* there it is a version's id */
+              .part = put->part,
+              .token = put->token},
+    };
+    if (!cn_admit_key(core, &admission))
+        return;
+    enum err err = check_shape(&admission, put->step);
+    if (err != ERR_OK) {
+        cn_refuse(core, event->conn, put->request, err, NULL, NULL);
+        return;
+    }
+    admission.change = change_of[put->step];
+    struct cn_chain *chain = cn_admit_chain(core, &admission);
+    if (chain == NULL)
+        return;
+    bool is_looked_up = put->condition == WIRE_CONDITION_NONE || !PLANTED(R11_CONDITION_FIRST);
+    if ((is_looked_up && !cn_session_is_new(core, chain, &admission)) ||
+        !cn_token_is_new(core, chain, &admission) || !cn_admit_room(core, chain, &admission, true))
+        return;
+    bool is_append = put->step == WIRE_PUT_APPEND;
+    if ((is_append && !may_append(core, &admission)) ||
+        !cn_retention_admits(core, &admission, put->bypass, put))
+        return;
+    bool is_inline = (put->step == WIRE_PUT_VALUE || is_append) && id128_is_none(put->upload);
+    if ((is_inline || put->step == WIRE_PUT_COMPLETE) &&
+        checksum_bytes(buf_slice(admission.payload)) != put->checksum) {
+        cn_refuse(core, event->conn, put->request, ERR_CORRUPT, NULL,
+                  "the value was damaged on its way");
+        return;
+    }
+    order(core, chain, &admission, put);
+}

@@ -1,0 +1,173 @@
+#include "chainnode/core/write/recv_stage.h"
+
+#include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/upload_state.h"
+#include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/write/admission.h"
+#include "chainnode/core/write/quota.h"
+#include "chainnode/core/write/recv_version.h"
+
+/* The chunk is accepted already: wait with it, or it is committed. */
+static void answer_staged(struct cn_core *core, struct cn_chain *chain,
+                          const struct cn_admission *admission)
+{
+    const struct wire_forward *f = &admission->f;
+    struct origin none = {0};
+    struct cn_entry *entry = cn_index_stage(core, chain, f->upload, f->chunk_count);
+    if (entry != NULL && entry->f.origin.lsn > chain->committed)
+        cn_entry_add_waiter(entry, admission->conn, admission->request);
+    else
+        cn_updated(core, chain, admission->conn, admission->request, ERR_OK, none, none);
+}
+
+/* A late copy of a chunk whose upload was published, as an object or as a part, must not open the
+ * upload again: collecting that one would take the chunks with it. An upload that is not open and
+ * still has the chunk was published (or is being purged: nobody needs the copy then). */
+static bool is_published(struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_forward *f)
+{
+    struct cn_key key = cn_key_chunk(chain->id, f->upload, f->chunk_count);
+    struct buf *chunk = NULL;
+    enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &chunk);
+    /* A chunk that is here and cannot be read is here. */
+    if (err != ERR_OK && err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
+    bool is_here = (chunk != NULL || err == ERR_CORRUPT) && !PLANTED(D18_LATE_CHUNK_OPENS);
+    buf_unref(chunk);
+    return is_here;
+}
+
+/* Fixes the outcome. True: an entry is to be ordered; false: answered already. */
+static bool decide_stage(struct cn_core *core, struct cn_chain *chain,
+                         struct cn_admission *admission)
+{
+    struct wire_forward *f = &admission->f;
+    struct cn_upload_state upload;
+    enum err err = cn_upload_state(core, chain, f->upload, &upload);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return false;
+    }
+    uint64_t length = admission->payload->length;
+    f->outcome = ERR_OK;
+    bool is_new = true;
+    if (upload.is_open && f->chunk_count < upload.count) {
+        is_new = false;
+    } else if (upload.is_open) {
+        bool is_same = upload.bucket == f->bucket && slice_equal(upload.key, f->key);
+        f->chunk_bytes = upload.chunk_bytes;
+        f->size = upload.bytes + length;
+        /* All chunks but the last have the first one's size. */
+        bool is_regular = upload.bytes == (uint64_t)upload.count * upload.chunk_bytes &&
+                          length <= upload.chunk_bytes;
+        if (!is_same)
+            f->outcome = ERR_UPLOAD_GONE;
+        else if (f->chunk_count > upload.count || !is_regular)
+            f->outcome = ERR_UPLOAD_ORDER;
+    } else if (upload.is_published || is_published(core, chain, f)) {
+        is_new = false;
+    } else if (f->chunk_count != 0) {
+        f->outcome = ERR_UPLOAD_GONE;
+    } else {
+        f->chunk_bytes = (uint32_t)length;
+        f->size = length;
+    }
+    cn_upload_state_release(&upload);
+    if (!is_new && !core->is_dead)
+        answer_staged(core, chain, admission);
+    return is_new && !core->is_dead;
+}
+
+static bool has_room(struct cn_core *core, const struct cn_chain *chain,
+                     struct cn_admission *admission)
+{
+    const struct wire_forward *f = &admission->f;
+    struct cn_object_state newest;
+    if (f->outcome != ERR_OK || !cn_quota_concerns(core, f->bucket))
+        return true;
+    enum err err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &newest);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    bool is_admitted = err == ERR_OK && cn_version_has_room(core, chain, admission, &newest);
+    cn_object_state_release(&newest);
+    return is_admitted;
+}
+
+void cn_recv_stage(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_stage *stage = &event->message->u.stage;
+    struct cn_admission admission = {
+        .conn = event->conn,
+        .request = stage->request,
+        .epoch = stage->epoch,
+        .map_version = stage->map_version,
+        .payload = event->message->payload,
+        .message = event->message,
+        .f = {.chain = stage->chain,
+              .kind = WIRE_ENTRY_STAGE,
+              .bucket = stage->bucket,
+              .key = stage->key,
+              .checksum = stage->checksum,
+              .upload = stage->upload,
+              .chunk_count = stage->index},
+    };
+    if (!cn_admit_key(core, &admission))
+        return;
+    size_t length = admission.payload == NULL ? 0 : admission.payload->length;
+    if (length == 0 || id128_is_none(stage->upload) || stage->index >= BOUND_CHUNKS ||
+        length > BOUND_CHUNK_BYTES) {
+        cn_refuse(core, event->conn, stage->request,
+                  length > BOUND_CHUNK_BYTES ? ERR_TOO_LARGE : ERR_INVALID, NULL, NULL);
+        return;
+    }
+    struct cn_chain *chain = cn_admit_chain(core, &admission);
+    if (chain == NULL || !cn_admit_room(core, chain, &admission, true))
+        return;
+    if (checksum_bytes(buf_slice(admission.payload)) != stage->checksum) {
+        cn_refuse(core, event->conn, stage->request, ERR_CORRUPT, NULL,
+                  "the chunk was damaged on its way");
+        return;
+    }
+    if (decide_stage(core, chain, &admission) && has_room(core, chain, &admission))
+        cn_admit(core, chain, &admission);
+}
+
+void cn_recv_abort(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_abort *request = &event->message->u.abort;
+    struct cn_admission admission = {
+        .conn = event->conn,
+        .request = request->request,
+        .epoch = request->epoch,
+        .map_version = request->map_version,
+        .f = {.chain = request->chain,
+              .kind = WIRE_ENTRY_ABORT,
+              .bucket = request->bucket,
+              .key = request->key,
+              .upload = request->upload},
+    };
+    if (!cn_admit_key(core, &admission))
+        return;
+    if (id128_is_none(request->upload)) {
+        cn_refuse(core, event->conn, request->request, ERR_INVALID, NULL, NULL);
+        return;
+    }
+    struct cn_chain *chain = cn_admit_chain(core, &admission);
+    if (chain == NULL || !cn_admit_room(core, chain, &admission, false))
+        return;
+    struct cn_upload_state upload;
+    enum err err = cn_upload_state(core, chain, request->upload, &upload);
+    if (err != ERR_OK) {
+        cn_disk_failed(core, err);
+        return;
+    }
+    if (!upload.is_open)
+        admission.f.outcome = ERR_UPLOAD_GONE; /* published, aborted or never begun */
+    cn_upload_state_release(&upload);
+    cn_admit(core, chain, &admission);
+}

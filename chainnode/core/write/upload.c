@@ -1,0 +1,196 @@
+#include "chainnode/core/write/upload.h"
+
+#include "base/bytes.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/index.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/write/admission.h"
+
+/* ---- abandoned uploads ---- */
+
+static uint64_t watch_hash(uint32_t chain, struct id128 id)
+{
+    return (id.high ^ (id.low * 0x9e3779b97f4a7c15u)) + chain;
+}
+
+static struct cn_upload_watch *find_watch(struct cn_core *core, uint32_t chain, struct id128 id)
+{
+    struct cn_upload_watch *at = map_get(&core->upload_watches, watch_hash(chain, id));
+    while (at != NULL && (at->chain != chain || !id128_equal(at->upload, id)))
+        at = at->next;
+    return at;
+}
+
+static struct cn_upload_watch *add_watch(struct cn_core *core, uint32_t chain, struct id128 id)
+{
+    if (core->upload_watches_count == CN_UPLOADS_WATCHED)
+        return NULL;
+    struct cn_upload_watch *watch = mem_calloc(1, sizeof *watch);
+    watch->chain = chain;
+    watch->upload = id;
+    watch->since_us = core->now_us;
+    watch->next = map_put(&core->upload_watches, watch_hash(chain, id), watch);
+    core->upload_watches_count++;
+    return watch;
+}
+
+static void abort_upload(struct cn_core *core, struct cn_chain *chain,
+                         const struct cn_upload_row *row, struct id128 id)
+{
+    if (cn_index_upload(core, chain, id, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
+        return; /* something happens to it right now, or nothing is admitted */
+    TRACE(&core->options.trace, "chain %u: abandoned upload %016llx%016llx is dropped", chain->id,
+          (unsigned long long)id.high, (unsigned long long)id.low);
+    struct cn_admission admission = {
+        .f = {.kind = WIRE_ENTRY_ABORT, .bucket = row->bucket, .key = row->key, .upload = id},
+    };
+    cn_admit(core, chain, &admission);
+}
+
+static void watch_row(struct cn_core *core, struct cn_chain *chain, struct slice key,
+                      const struct cn_upload_row *row)
+{
+    struct id128 id = id128_get(key.data + 4);
+    struct cn_upload_watch *watch = find_watch(core, chain->id, id);
+    if (watch == NULL)
+        watch = add_watch(core, chain->id, id);
+    if (watch == NULL)
+        return;
+    if (watch->lsn != row->lsn) {
+        watch->lsn = row->lsn;
+        watch->since_us = core->now_us;
+    }
+    watch->round = core->upload_round;
+    if (core->now_us - watch->since_us >= core->options.upload_idle_us)
+        abort_upload(core, chain, row, id);
+}
+
+static enum err watch_chain(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_key from = cn_key_chain(chain->id);
+    struct cn_key to = cn_key_chain(chain->id + 1);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_UPLOADS, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&rows)) {
+        struct cn_upload_row row;
+        if (rows.key.length != 20 || !cn_upload_row_decode(rows.value, &row)) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        watch_row(core, chain, rows.key, &row);
+    }
+    return kv_scan_end(&rows);
+}
+
+/* Drops the watches that this round did not see. */
+static void sweep_watches(struct cn_core *core)
+{
+    struct map kept;
+    map_init(&kept);
+    size_t cursor = 0;
+    struct cn_upload_watch *at;
+    uint64_t hash;
+    while ((at = map_next(&core->upload_watches, &cursor, &hash)) != NULL) {
+        while (at != NULL) {
+            struct cn_upload_watch *next = at->next;
+            if (at->round == core->upload_round) {
+                at->next = map_get(&kept, hash);
+                (void)map_put(&kept, hash, at);
+            } else {
+                mem_free(at);
+                core->upload_watches_count--;
+            }
+            at = next;
+        }
+    }
+    map_release(&core->upload_watches);
+    core->upload_watches = kept;
+}
+
+/* No wall clock is asked: an upload is abandoned when this head has seen no new chunk of it for
+ * `upload_idle_us`. */
+void cn_uploads_tick(struct cn_core *core)
+{
+    if (core->now_us < core->next_uploads_us)
+        return;
+    core->next_uploads_us = core->now_us + core->options.upload_idle_us / 4 + 1;
+    core->upload_round++;
+    LIST_FOREACH (node, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
+        if (!cn_is_head(chain) || chain->is_halted)
+            continue;
+        enum err err = watch_chain(core, chain);
+        if (err == ERR_OK)
+            err = cn_multi_watch(core, chain);
+        if (err != ERR_OK) {
+            cn_disk_failed(core, err);
+            return;
+        }
+    }
+    sweep_watches(core);
+}
+
+void cn_uploads_free(struct cn_core *core)
+{
+    core->upload_round++;
+    sweep_watches(core);
+    map_release(&core->upload_watches);
+    LIST_FOREACH_SAFE (node, &core->purges) {
+        list_remove(node);
+        mem_free(CONTAINER_OF(node, struct cn_purge, node));
+    }
+}
+
+/* ---- uploads of buckets that are gone ---- */
+
+/* A map as new as the one under which it was opened lacks the bucket (ids are never used twice,
+ * R37). */
+static bool is_bucket_gone(const struct cn_core *core, uint64_t bucket,
+                           const struct cn_multi_row *row)
+{
+    return core->map_version >= row->map_version &&
+           cn_bucket_state(core, bucket, core->map_version) == ERR_NO_BUCKET;
+}
+
+static void drop_upload(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_multi_key *name)
+{
+    struct cn_admission admission = {
+        .f = {.chain = chain->id,
+              .kind = WIRE_ENTRY_CLOSE,
+              .bucket = name->bucket,
+              .key = name->name,
+              .multi = name->id},
+    };
+    if (cn_index_multi(core, chain, &admission.f, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
+        return;
+    TRACE(&core->options.trace, "chain %u: multipart upload %016llx%016llx goes with its bucket",
+          chain->id, (unsigned long long)name->id.high, (unsigned long long)name->id.low);
+    cn_admit(core, chain, &admission);
+}
+
+enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_key from = cn_key_chain(chain->id);
+    struct cn_key to = cn_key_chain(chain->id + 1);
+    struct kv_scan rows =
+        kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&rows)) {
+        struct cn_multi_key name;
+        struct cn_multi_row row;
+        if (!cn_multi_key_decode(rows.key, &name) ||
+            (name.number == 0 && !cn_multi_row_decode(rows.value, &row))) {
+            rows.err = ERR_CORRUPT;
+            break;
+        }
+        if (name.number == 0 && is_bucket_gone(core, name.bucket, &row))
+            drop_upload(core, chain, &name);
+        struct cn_key next = cn_key_part(chain->id, name.bucket, name.name, name.id,
+                                         UINT32_MAX); /* over its parts */
+        kv_scan_seek(&rows, cn_key_slice(&next));
+    }
+    return kv_scan_end(&rows);
+}

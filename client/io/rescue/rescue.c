@@ -1,0 +1,355 @@
+/* Recovers or discards a set-aside copy (R62). Both walk over its objects, the versions of a key
+ * oldest first, and look for each in its own bucket and in the one that it is recovered to. */
+#include "client/io/rescue/rescue_bucket.h"
+#include "wire/version_id.h"
+
+struct walk {
+    struct catena_client *client;
+    const struct catena_copy *copy;
+    struct catena_recover_options options;
+    struct rescue_link link;
+    uint64_t time_ms;   /* of the cluster (R55); 0: no bucket has object lock */
+    uint64_t bucket_id; /* of the objects that are being walked */
+    char original[BOUND_BUCKET_NAME_MAX + 1]; /* its name; "": it was deleted */
+    struct rescue_bucket bucket;
+    struct catena_recovery result;
+    uint64_t locked_safe;    /* versions with a protection that has ended, or holds elsewhere */
+    uint64_t locked_missing; /* the others */
+};
+
+/* ---- protection ---- */
+
+static struct catena_protection in_force(const struct walk *walk,
+                                         const struct wire_lost_object *object)
+{
+    struct catena_protection protection = protection_of(object->protection, object->retain_ms);
+    if (protection.until_ms <= walk->time_ms)
+        protection = (struct catena_protection){.legal_hold = protection.legal_hold};
+    return protection;
+}
+
+static bool is_locked(struct catena_protection protection)
+{
+    return protection.mode != CATENA_RETENTION_NONE || protection.legal_hold;
+}
+
+static bool retains(struct catena_protection has, struct catena_protection wanted)
+{
+    return has.mode >= wanted.mode && has.until_ms >= wanted.until_ms;
+}
+
+static bool covers(struct catena_protection has, struct catena_protection wanted)
+{
+    return retains(has, wanted) && (has.legal_hold || !wanted.legal_hold);
+}
+
+static enum catena_status read_time(struct walk *walk)
+{
+    struct catena_cluster *cluster;
+    enum catena_status status = catena_cluster_get(walk->client, &cluster);
+    if (status != CATENA_OK)
+        return status;
+    if (cluster->time_ms > walk->time_ms)
+        walk->time_ms = cluster->time_ms;
+    catena_cluster_free(cluster);
+    return CATENA_OK;
+}
+
+/* ---- is it lost? ---- */
+
+enum presence { ABSENT, OTHER_META, PRESENT };
+
+static enum catena_status look_in(const struct walk *walk, const char *bucket,
+                                  const struct wire_lost_object *object, struct catena_version id,
+                                  struct catena_info *ret_info)
+{
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    options.id = id;
+    *ret_info = (struct catena_info){0};
+    return catena_stat(walk->client, bucket, object->key.data, object->key.length, &options,
+                       ret_info);
+}
+
+static enum catena_status look_at_original(const struct walk *walk,
+                                           const struct wire_lost_object *object,
+                                           enum presence *ret_presence)
+{
+    struct catena_info info;
+    bool is_marker = false;
+    *ret_presence = ABSENT;
+    if (walk->original[0] == '\0')
+        return CATENA_OK;
+    bool is_null = (object->version_kind & WIRE_VERSION_NULL) != 0;
+    enum catena_status status = look_in(walk, walk->original, object,
+                                        is_null ? CATENA_ID_NULL : version_of(object->made), &info);
+    (void)catena_info_id(&info, &is_marker);
+    if ((object->version_kind & WIRE_VERSION_MARKER) != 0)
+        *ret_presence = is_marker ? PRESENT : ABSENT;
+    else if (status == CATENA_OK && info.size == object->size && info.checksum == object->checksum)
+        *ret_presence = slice_equal(slice_of(info.meta, info.meta_length), object->meta) &&
+                                covers(catena_info_protection(&info), in_force(walk, object))
+                            ? PRESENT
+                            : OTHER_META;
+    catena_info_release(&info);
+    return status == CATENA_NO_KEY || status == CATENA_NO_BUCKET ? CATENA_OK : status;
+}
+
+/* If the restarted chain had the value and has it no more, it was deleted or replaced on purpose.
+ * Only a lock that the restart lost outweighs that. */
+static enum catena_status is_wanted(const struct walk *walk, const struct wire_lost_object *object,
+                                    bool *ret_wanted)
+{
+    enum presence presence;
+    bool has_lock = is_locked(in_force(walk, object));
+    *ret_wanted = false;
+    if (walk->options.is_superseded && !has_lock)
+        return CATENA_OK;
+    enum catena_status status = look_at_original(walk, object, &presence);
+    bool was_kept = origin_compare(object->made, origin_of(walk->copy->restart_position)) <= 0;
+    *ret_wanted = presence == OTHER_META || (presence == ABSENT && (has_lock || !was_kept));
+    return status;
+}
+
+/* ---- recovering one object ---- */
+
+static enum catena_status protect(struct walk *walk, const struct wire_lost_object *object,
+                                  struct catena_version id, struct catena_protection has)
+{
+    struct catena_protection wanted = in_force(walk, object);
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    struct slice key = object->key;
+    enum catena_status status = CATENA_OK;
+    options.id = id;
+    options.bypass_governance = has.mode < wanted.mode; /* to make it compliance */
+    if (!retains(has, wanted))
+        status = catena_retention_set(
+            walk->client, walk->bucket.name, key.data, key.length,
+            has.mode > wanted.mode ? has.mode : wanted.mode,
+            has.until_ms > wanted.until_ms ? has.until_ms : wanted.until_ms, &options, NULL);
+    options.bypass_governance = false;
+    if (status == CATENA_OK && wanted.legal_hold && !has.legal_hold)
+        status = catena_legal_hold_set(walk->client, walk->bucket.name, key.data, key.length, true,
+                                       &options, NULL);
+    return status;
+}
+
+/* `id`: of the version that has its value already, and the protection `has`; {0, 0}: none. */
+static enum catena_status write_object(struct walk *walk, const struct rescue_value *value,
+                                       struct catena_version id, struct catena_protection has)
+{
+    const struct wire_lost_object *object = value->object;
+    bool has_lock = is_locked(in_force(walk, object));
+    enum catena_status status = rescue_bucket_prepare(walk->client, &walk->bucket, has_lock);
+    if (status == CATENA_OK && has_lock)
+        status = read_time(walk); /* the head refuses a date that has passed */
+    if (status != CATENA_OK)
+        return status;
+    if (!origin_is_none(origin_of(id)))
+        return protect(walk, object, id, has);
+    if ((object->version_kind & WIRE_VERSION_MARKER) != 0) {
+        status = catena_delete(walk->client, walk->bucket.name, object->key.data,
+                               object->key.length, NULL, NULL);
+        return status == CATENA_NO_KEY ? CATENA_OK : status;
+    }
+    struct catena_protection protection = in_force(walk, object);
+    return rescue_value_write(value, is_locked(protection) ? &protection : NULL);
+}
+
+static enum catena_status recover(struct walk *walk, const struct rescue_value *value,
+                                  bool *ret_lost)
+{
+    const struct wire_lost_object *object = value->object;
+    struct catena_protection has = {0};
+    struct catena_version id;
+    enum catena_status status = is_wanted(walk, object, ret_lost);
+    if (status != CATENA_OK || !*ret_lost)
+        return status;
+    status = rescue_bucket_find(&walk->bucket, value, &id);
+    bool is_there = !origin_is_none(origin_of(id));
+    if (status == CATENA_OK && is_there && is_locked(in_force(walk, object))) {
+        struct catena_info info;
+        status = look_in(walk, walk->bucket.name, object, id, &info);
+        has = catena_info_protection(&info);
+        catena_info_release(&info);
+    }
+    *ret_lost = !is_there || !covers(has, in_force(walk, object));
+    if (status != CATENA_OK || !*ret_lost || walk->options.is_dry_run)
+        return status;
+    return write_object(walk, value, id, has);
+}
+
+/* A corrupt object is counted and passed: another copy may have it. Other errors end the walk. */
+static enum catena_status take_object(struct walk *walk, const struct wire_message *reply)
+{
+    const struct wire_lost_object *object = &reply->u.rescued.object;
+    if (object->bucket != walk->bucket_id) {
+        walk->bucket_id = object->bucket;
+        memset(walk->original, 0, sizeof walk->original);
+        if (object->bucket_name.length > 0)
+            memcpy(walk->original, object->bucket_name.data, object->bucket_name.length);
+        rescue_bucket_choose(&walk->bucket, object, walk->options.suffix);
+    }
+    struct rescue_value value = {.link = &walk->link,
+                                 .object = object,
+                                 .payload = buf_slice(reply->payload),
+                                 .bucket = walk->bucket.name};
+    bool is_lost = false;
+    enum catena_status status = recover(walk, &value, &is_lost);
+    if (status != CATENA_OK && status != CATENA_CORRUPT)
+        return status;
+    bool has_failed = status != CATENA_OK;
+    bool has_lock = is_locked(in_force(walk, object));
+    if (has_lock && (has_failed || (is_lost && walk->options.is_dry_run)))
+        walk->locked_missing++;
+    else if (object->protection != 0)
+        walk->locked_safe++;
+    if (!has_failed && !is_lost) {
+        walk->result.skipped++;
+        return CATENA_OK;
+    }
+    walk->result.failed += has_failed ? 1 : 0;
+    walk->result.recovered += has_failed ? 0 : 1;
+    walk->result.bytes += has_failed ? 0 : object->size;
+    const struct catena_lost_object told = {
+        .bucket = walk->bucket.name,
+        .key = object->key.data,
+        .key_length = object->key.length,
+        .size = object->size,
+        .is_marker = (object->version_kind & WIRE_VERSION_MARKER) != 0,
+        .is_locked = has_lock,
+        .error = has_failed ? catena_error_text() : NULL,
+    };
+    if (walk->options.on_object != NULL && !walk->options.on_object(walk->options.context, &told))
+        return fail_text(CATENA_CANCELLED, "the recovery was stopped; run it again to go on");
+    return CATENA_OK;
+}
+
+/* ---- the walk ---- */
+
+static enum catena_status walk_objects(struct walk *walk)
+{
+    struct wire_rescue ask = {.step = WIRE_RESCUE_NEXT};
+    uint8_t key[BOUND_KEY_BYTES];
+    for (;;) {
+        struct wire_message reply;
+        enum catena_status status = rescue_link_ask(&walk->link, ask, &reply);
+        if (status != CATENA_OK)
+            return status;
+        const struct wire_lost_object *object = &reply.u.rescued.object;
+        bool is_end = object->bucket == 0 || object->key.length == 0;
+        if (!is_end) {
+            status = take_object(walk, &reply);
+            memcpy(key, object->key.data, object->key.length);
+            ask.bucket = object->bucket;
+            ask.key = slice_of(key, object->key.length);
+            ask.made = object->made;
+        }
+        wire_message_release(&reply);
+        if (is_end || status != CATENA_OK)
+            return status;
+    }
+}
+
+static enum catena_status dial(struct walk *walk)
+{
+    struct catena_cluster *cluster;
+    enum catena_status status = catena_cluster_get(walk->client, &cluster);
+    if (status != CATENA_OK)
+        return status;
+    walk->time_ms = cluster->time_ms;
+    size_t i = 0;
+    while (i < cluster->node_count && cluster->nodes[i].node != walk->copy->node)
+        i++;
+    status = i < cluster->node_count
+                 ? rescue_link_dial(&walk->link, &cluster->nodes[i])
+                 : fail_text(CATENA_INVALID, "the cluster knows no node %u", walk->copy->node);
+    catena_cluster_free(cluster);
+    return status;
+}
+
+/* End the walk whatever the outcome. */
+static enum catena_status walk_begin(struct walk *walk)
+{
+    const struct catena_copy *copy = walk->copy;
+    if (walk->client == NULL || copy == NULL)
+        return fail_text(CATENA_INVALID, "client and copy must not be NULL");
+    if (walk->options.suffix == NULL)
+        walk->options.suffix = "-recovered";
+    size_t length = strlen(walk->options.suffix);
+    if (length == 0 || length > RESCUE_SUFFIX_MAX || walk->options.suffix[length - 1] == '-' ||
+        strspn(walk->options.suffix, "abcdefghijklmnopqrstuvwxyz0123456789-") != length)
+        return fail_text(
+            CATENA_INVALID,
+            "a suffix has 1 to %d of the characters a-z, 0-9 and -, and does not end with -",
+            RESCUE_SUFFIX_MAX);
+    enum catena_status status = rescue_link_open(walk->client, &walk->link);
+    walk->link.copy = (struct wire_rescue){
+        .number = copy->number, .chain = copy->chain, .restart_epoch = copy->restart_epoch};
+    return status == CATENA_OK ? dial(walk) : status;
+}
+
+/* After a walk that went well, the node gets the order of that step. */
+static enum catena_status walk_end(struct walk *walk, enum catena_status status,
+                                   enum wire_rescue_step step, bool gives_order)
+{
+    struct wire_rescue ask = {.step = (uint8_t)step, .locked = walk->locked_safe};
+    struct wire_message reply;
+    if (status == CATENA_OK && gives_order &&
+        (status = rescue_link_ask(&walk->link, ask, &reply)) == CATENA_OK)
+        wire_message_release(&reply);
+    rescue_link_close(&walk->link);
+    rescue_bucket_release(&walk->bucket);
+    return status == CATENA_OK ? succeed() : status;
+}
+
+enum catena_status catena_admin_recover(struct catena_client *client,
+                                        const struct catena_copy *copy,
+                                        const struct catena_recover_options *options,
+                                        struct catena_recovery *ret_recovery)
+{
+    struct walk walk = {.client = client, .copy = copy};
+    if (ret_recovery == NULL)
+        return fail_text(CATENA_INVALID, "ret_recovery must not be NULL");
+    *ret_recovery = walk.result;
+    if (options != NULL && options->struct_size < sizeof *options)
+        return fail_text(CATENA_INVALID, "begin the options with CATENA_RECOVER_OPTIONS_INIT");
+    if (options != NULL)
+        walk.options = *options;
+    enum catena_status status = walk_begin(&walk);
+    if (status == CATENA_OK)
+        status = walk_objects(&walk);
+    uint64_t walked = walk.result.recovered + walk.result.skipped + walk.result.failed;
+    if (status == CATENA_OK && walked < copy->objects)
+        walk.result.failed += copy->objects - walked; /* the node's store has hidden them */
+    if (status == CATENA_OK && walk.result.failed > 0)
+        status = fail_text(CATENA_CORRUPT,
+                           "%llu objects are corrupt in this copy; once another copy has supplied "
+                           "them, run this again",
+                           (unsigned long long)walk.result.failed);
+    *ret_recovery = walk.result;
+    return walk_end(&walk, status, WIRE_RESCUE_RECOVERED, !walk.options.is_dry_run);
+}
+
+/* Locked versions are looked for each time: what was recovered may have been lost again. */
+enum catena_status catena_admin_discard(struct catena_client *client,
+                                        const struct catena_copy *copy, const char *suffix,
+                                        bool is_forced)
+{
+    struct walk walk = {
+        .client = client, .copy = copy, .options = {.suffix = suffix, .is_dry_run = true}};
+    enum catena_status status = walk_begin(&walk);
+    if (status == CATENA_OK && copy->locked > 0)
+        status = walk_objects(&walk);
+    if (status == CATENA_OK && walk.locked_missing > 0)
+        status = fail_text(CATENA_PROTECTED,
+                           "%llu of its versions are under retention or legal hold and were not "
+                           "recovered; run catena admin recover first",
+                           (unsigned long long)walk.locked_missing);
+    if (status == CATENA_OK && !is_forced && copy->state != CATENA_COPY_RECOVERED)
+        status = fail_text(CATENA_PROTECTED,
+                           "%s; run catena admin recover first. To give up what that cannot "
+                           "recover, discard the copy with --force",
+                           copy->is_unreadable ? "some records of the copy cannot be read"
+                                               : "the copy was not recovered completely");
+    return walk_end(&walk, status, WIRE_RESCUE_DISCARD, true);
+}

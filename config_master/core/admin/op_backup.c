@@ -1,0 +1,75 @@
+/* BACKUP: the whole state at one moment, in pieces. The leader keeps the bytes until the last piece
+ * is fetched, or nobody has asked for a while; what changes meanwhile is not in them. */
+#include "base/backup.h"
+#include "base/contract.h"
+#include "base/text.h"
+#include "config_master/core/leader/leader.h"
+
+enum { PIECE_BYTES = 524288, PATIENCE_US = 5000000 };
+
+void cm_backup_forget(struct cm_core *core)
+{
+    buf_unref(core->backup.file);
+    core->backup = (struct cm_backup){0};
+}
+
+void cm_backup_tick(struct cm_core *core)
+{
+    if (core->backup.file != NULL && core->now_us >= core->backup.until_us)
+        cm_backup_forget(core);
+}
+
+static void answer_piece(struct cm_core *core, struct cm_request *request)
+{
+    struct cm_backup *backup = &core->backup;
+    uint64_t offset = request->a;
+    if (backup->file == NULL || backup->id != request->b || offset >= backup->file->length) {
+        cm_request_reply(core, request, ERR_CONDITION, 0, 0,
+                         "another master leads now, or the backup was not fetched for a while");
+        return;
+    }
+    size_t rest = backup->file->length - offset;
+    size_t length = rest < PIECE_BYTES ? rest : PIECE_BYTES;
+    struct wire_message *message = cm_request_answer(core, request);
+    message->u.admin_reply.value = backup->file->length;
+    message->u.admin_reply.truncated = length < rest;
+    message->payload = buf_view(backup->file, offset, length);
+    backup->until_us = core->now_us + PATIENCE_US;
+    if (length == rest)
+        cm_backup_forget(core);
+}
+
+void cm_op_backup(struct cm_core *core, struct cm_request *request)
+{
+    bool is_known = core->backup.file != NULL && core->backup.id == request->b;
+    if (request->a > 0 || is_known)
+        answer_piece(core, request);
+    else if (core->backup.file != NULL)
+        cm_request_reply(core, request, ERR_BUSY, 0, 0, "another backup is being fetched");
+    else
+        cm_request_read(core, request);
+}
+
+void cm_op_backup_ready(struct cm_core *core, struct cm_request *request)
+{
+    struct text description;
+    if (core->backup.file != NULL) { /* of one who asked at the same time */
+        cm_op_backup(core, request);
+        return;
+    }
+    text_init(&description);
+    cm_state_describe(core->state, request->wall_ms, &description);
+    struct buf *state = cm_state_snapshot(core->state);
+    buf_keep_secret(state);
+    const struct backup backup = {
+        .cluster = core->state->cluster,
+        .made_ms = request->wall_ms,
+        .index = core->state->applied,
+        .description = slice_of(description.data, description.length),
+        .state = buf_slice(state),
+    };
+    core->backup = (struct cm_backup){.file = backup_pack(&backup), .id = request->b};
+    buf_unref(state);
+    text_release(&description);
+    answer_piece(core, request);
+}

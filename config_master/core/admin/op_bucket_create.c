@@ -1,0 +1,47 @@
+/* BUCKET_CREATE: a name, an id that is never used twice (R37). */
+#include "base/bucket_name.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+void cm_op_bucket_create(struct cm_core *core, struct cm_request *request)
+{
+    struct slice name = cm_request_name(request);
+    /* One that is there says so, whatever its name: programs create their bucket at each start. */
+    if (!bucket_name_is_good(name) && cm_state_bucket(core->state, name) == NULL) {
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "a bucket's name is " BUCKET_NAME_RULE);
+        return;
+    }
+    struct cm_item item = {.kind = CM_ITEM_BUCKET_CREATE};
+    item.u.bucket_create.name = name;
+    item.u.bucket_create.created_ms = request->wall_ms;
+    cm_request_propose(core, request, &item);
+}
+
+/* The rule for new names is kept where the item is proposed. Here it would part the masters: one of
+ * the first release creates what an item says if the name is possible, and so does each replay. */
+void cm_apply_bucket_create(struct cm_apply *apply, const struct cm_item *item,
+                            struct cm_answer *answer)
+{
+    struct slice name = item->u.bucket_create.name;
+    const struct cm_bucket *old = cm_state_bucket(apply->state, name);
+    if (!bucket_name_is_possible(name)) {
+        cm_answer_refuse(answer, ERR_INVALID, "not a bucket name");
+    } else if (old != NULL) {
+        bool is_deleting = old->state == WIRE_BUCKET_DELETING;
+        cm_answer_refuse(answer, is_deleting ? ERR_BUCKET_DELETING : ERR_BUCKET_EXISTS,
+                         is_deleting ? "bucket '%s' is being deleted; try again when it is gone"
+                                     : "bucket '%s' exists already",
+                         old->name);
+        answer->value = old->id;
+    } else if (apply->state->bucket_count == BOUND_BUCKETS) {
+        cm_answer_refuse(answer, ERR_TOO_LARGE, "the cluster has %u buckets, which is the limit",
+                         BOUND_BUCKETS);
+    } else {
+        struct cm_bucket *bucket = cm_state_add_bucket(apply->state, name);
+        bucket->id = ++apply->state->last_bucket;
+        bucket->state = WIRE_BUCKET_ACTIVE;
+        bucket->created_ms = item->u.bucket_create.created_ms;
+        cm_state_touch_bucket(apply->state, bucket, apply->index);
+        answer->value = bucket->id;
+    }
+}

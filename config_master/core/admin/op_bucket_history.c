@@ -1,0 +1,40 @@
+/* BUCKET_HISTORY: the chains keep the changes of a bucket from now on, or drop them (R56). A
+ * history is named by the map in which it began, so a position in one that was dropped fits no
+ * later one. Answered when the heads of all chains know it, also to a second watcher: the first may
+ * still wait. */
+#include "base/bucket_name.h"
+#include "base/features.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+void cm_op_bucket_history(struct cm_core *core, struct cm_request *request)
+{
+    struct cm_item item = {.kind = CM_ITEM_BUCKET_HISTORY};
+    item.u.bucket_history.name = cm_request_name(request);
+    item.u.bucket_history.is_kept = request->a == 1;
+    if (!bucket_name_is_possible(item.u.bucket_history.name))
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "not a bucket name");
+    else if (request->a > 1)
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "a history is switched on or off");
+    else if (core->state->features < FEATURES_HISTORY)
+        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
+                         "buckets can be watched from feature level %u on; `catena status` says "
+                         "what that waits for",
+                         FEATURES_HISTORY);
+    else
+        cm_request_propose(core, request, &item);
+}
+
+void cm_apply_bucket_history(struct cm_apply *apply, const struct cm_item *item,
+                             struct cm_answer *answer)
+{
+    struct cm_bucket *bucket = cm_apply_active_bucket(apply, item->u.bucket_history.name, answer);
+    if (bucket == NULL)
+        return;
+    if (item->u.bucket_history.is_kept != (bucket->history != 0)) {
+        bucket->history = item->u.bucket_history.is_kept ? apply->index : 0;
+        cm_state_touch_bucket(apply->state, bucket, apply->index);
+    }
+    answer->value = bucket->id;
+    answer->version = bucket->version;
+}

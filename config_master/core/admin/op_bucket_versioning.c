@@ -1,0 +1,49 @@
+/* BUCKET_VERSIONING: a bucket keeps the versions of its objects from now on, or adds none with an
+ * id any more (D47). Heads decide by their map what an update does, so the answer waits until those
+ * of all chains have it: whoever writes after it, finds it done. */
+#include "base/bucket_name.h"
+#include "base/contract.h"
+#include "base/features.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request)
+{
+    struct cm_item item = {.kind = CM_ITEM_BUCKET_VERSIONING};
+    item.u.bucket_versioning.name = cm_request_name(request);
+    item.u.bucket_versioning.versioning = (enum wire_versioning)request->a;
+    if (!bucket_name_is_possible(item.u.bucket_versioning.name))
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "not a bucket name");
+    else if (request->a != WIRE_VERSIONING_ON && request->a != WIRE_VERSIONING_SUSPENDED)
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "versioning is switched on or suspended; it is never off again");
+    else if (core->state->features < FEATURES_VERSIONS)
+        cm_request_reply(
+            core, request, ERR_UNSUPPORTED, 0, 0,
+            "buckets keep versions from feature level %u on; `catena status` says what "
+            "that waits for",
+            FEATURES_VERSIONS);
+    else
+        cm_request_propose(core, request, &item);
+}
+
+void cm_apply_bucket_versioning(struct cm_apply *apply, const struct cm_item *item,
+                                struct cm_answer *answer)
+{
+    struct cm_bucket *bucket =
+        cm_apply_active_bucket(apply, item->u.bucket_versioning.name, answer);
+    if (bucket == NULL)
+        return;
+    if (bucket->has_object_lock && item->u.bucket_versioning.versioning != WIRE_VERSIONING_ON) {
+        cm_answer_refuse(answer, ERR_CONDITION,
+                         "bucket '%s' has object lock, so its versioning cannot be suspended",
+                         bucket->name);
+        return;
+    }
+    if (bucket->versioning != item->u.bucket_versioning.versioning) {
+        bucket->versioning = item->u.bucket_versioning.versioning;
+        cm_state_touch_bucket(apply->state, bucket, apply->index);
+    }
+    answer->value = bucket->id;
+    answer->version = bucket->version;
+}

@@ -1,0 +1,104 @@
+/* CHAINS_SPLIT: twice as many chains (R50). The request says how many there are to be; the chains
+ * are then split one after the other, each by a change of rows (split.c). */
+#include "base/contract.h"
+#include "base/features.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+/* ERR_BUSY would have clients ask again for a while. False: not now, or never, and the answer says
+ * why. The same on every master. */
+static bool may_begin(const struct cm_state *state, struct cm_answer *answer)
+{
+    if (state->chain_count == 0)
+        cm_answer_refuse(answer, ERR_INVALID,
+                         "there are no chains yet: catena admin init makes as many as are wanted");
+    else if (state->chains_wanted != 0)
+        cm_answer_refuse(answer, ERR_EXISTS,
+                         "chains are being split already: %u of %u are there. Wait until `catena "
+                         "status` shows no split",
+                         state->chain_count, state->chains_wanted);
+    else if (cm_stop_state(state) != WIRE_STOP_NONE)
+        cm_answer_refuse(answer, ERR_CONDITION,
+                         "the cluster is stopped: catena admin start, and split when it runs");
+    else if (state->chain_count > BOUND_CHAINS / 2)
+        cm_answer_refuse(answer, ERR_INVALID,
+                         "there are %u chains; twice as many would be more than the limit of %u",
+                         state->chain_count, BOUND_CHAINS);
+    return answer->err == ERR_OK;
+}
+
+void cm_op_chains_split(struct cm_core *core, struct cm_request *request)
+{
+    struct cm_answer answer = {.err = ERR_OK};
+    if (core->state->features < FEATURES_SPLITS) {
+        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
+                         "chains are split from feature level %u on; `catena status` says what "
+                         "that waits for",
+                         FEATURES_SPLITS);
+        return;
+    }
+    if (!may_begin(core->state, &answer)) {
+        cm_request_reply(core, request, answer.err, 0, 0, "%s", answer.text);
+        return;
+    }
+    struct cm_item item = {.kind = CM_ITEM_CHAINS_SPLIT};
+    item.u.chains_split.chains = core->state->chain_count;
+    item.u.chains_split.wanted = 2 * core->state->chain_count;
+    cm_request_propose(core, request, &item);
+}
+
+static void tell(struct cm_apply *apply)
+{
+    if (apply->observer != NULL && apply->observer->on_chains != NULL)
+        apply->observer->on_chains(apply->observer->context);
+}
+
+void cm_apply_chains_split(struct cm_apply *apply, const struct cm_item *item,
+                           struct cm_answer *answer)
+{
+    struct cm_state *state = apply->state;
+    if (!may_begin(state, answer))
+        return;
+    if (item->u.chains_split.chains != state->chain_count ||
+        item->u.chains_split.wanted <= state->chain_count ||
+        item->u.chains_split.wanted > BOUND_CHAINS) {
+        cm_answer_refuse(answer, ERR_INVALID, "there are %u chains", state->chain_count);
+        return;
+    }
+    if (state->chains_founded == 0)
+        state->chains_founded = state->chain_count;
+    state->chains_wanted = item->u.chains_split.wanted;
+    cm_state_reserve_chains(state, state->chains_wanted);
+    state->version = apply->index; /* nodes and clients have to hear of it */
+    answer->value = state->chains_wanted;
+    tell(apply);
+}
+
+bool cm_apply_split_fits(const struct cm_state *state, const struct cm_change *change)
+{
+    const struct plan_row *row = &state->chains[change->chain].active;
+    return state->chains_wanted > state->chain_count && change->twin == state->chain_count &&
+           change->chain == pl_split_parent(state->chains_founded, state->chain_count) &&
+           row->frozen && row->joiner.node == 0;
+}
+
+/* The same members in an epoch of the same number, so that versions grow (S4), with the same
+ * history behind them (R34). */
+void cm_apply_split_off(struct cm_apply *apply, const struct cm_change *change)
+{
+    struct cm_state *state = apply->state;
+    const struct cm_chain *parent = &state->chains[change->chain];
+    struct cm_chain *twin = &state->chains[state->chain_count++];
+    INVARIANT(state->chain_count <= state->chain_capacity);
+    twin->mark = parent->mark;
+    twin->mark_digest = parent->mark_digest;
+    twin->mark_since = parent->mark_since;
+    twin->shrunk_index = parent->shrunk_index;
+    struct plan_row row = parent->active;
+    row.chain = change->twin;
+    cm_apply_install_row(apply, twin, &row);
+    if (state->chain_count == state->chains_wanted)
+        state->chains_wanted = 0;
+    tell(apply);
+    cm_apply_on_row(apply, change->twin, change->kind);
+}

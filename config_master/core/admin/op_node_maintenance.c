@@ -1,0 +1,48 @@
+/* NODE_MAINTENANCE: a node will be away for a while, and its chains wait for it (D35). */
+#include "base/features.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+enum { MAINTENANCE_MAX_S = 7 * 86400 };
+
+void cm_op_node_maintenance(struct cm_core *core, struct cm_request *request)
+{
+    const struct cm_node *node =
+        request->a > UINT32_MAX ? NULL : cm_state_node(core->state, (uint32_t)request->a);
+    if (core->state->features < FEATURES_PATIENCE) {
+        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
+                         "nodes are waited for from feature level %u on; `catena status` says what "
+                         "that waits for",
+                         FEATURES_PATIENCE);
+        return;
+    }
+    if (node == NULL) {
+        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster knows no node %llu",
+                         (unsigned long long)request->a);
+        return;
+    }
+    if (request->b > MAINTENANCE_MAX_S) {
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "a maintenance lasts at most 7 days; whoever is away for longer should be "
+                         "drained");
+        return;
+    }
+    struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
+    item.u.node_maintenance.node = node->id;
+    item.u.node_maintenance.seconds = (uint32_t)request->b;
+    cm_request_propose(core, request, &item);
+}
+
+void cm_apply_node_maintenance(struct cm_apply *apply, const struct cm_item *item,
+                               struct cm_answer *answer)
+{
+    struct cm_node *node = cm_state_node(apply->state, item->u.node_maintenance.node);
+    if (node == NULL) {
+        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster knows no node %u",
+                         item->u.node_maintenance.node);
+        return;
+    }
+    node->maintenance_s = item->u.node_maintenance.seconds;
+    if (apply->observer != NULL && apply->observer->on_maintenance != NULL)
+        apply->observer->on_maintenance(apply->observer->context, node->id);
+}

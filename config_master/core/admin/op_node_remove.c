@@ -1,0 +1,75 @@
+/* NODE_REMOVE: forgets a node that is down or drained and that no chain needs. One that was drained
+ * does not come back with the same disk, whoever starts it. */
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+/* False: chains need it, and the answer says so. */
+static bool is_free(const struct cm_state *state, const struct cm_node *node,
+                    struct cm_answer *answer)
+{
+    uint32_t chain = 0;
+    uint32_t count = cm_state_memberships(state, node->id, &chain);
+    if (count > 0 && node->is_draining)
+        cm_answer_refuse(answer, ERR_BUSY,
+                         "node %u is not empty yet: %u chains are to move; see `catena status`",
+                         node->id, count);
+    else if (count > 0)
+        cm_answer_refuse(answer, ERR_BUSY,
+                         "node %u holds a copy that chain %u (of %u) cannot do without yet",
+                         node->id, chain, count);
+    return count == 0;
+}
+
+void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
+{
+    const struct cm_node *node =
+        request->a > UINT32_MAX ? NULL : cm_state_node(core->state, (uint32_t)request->a);
+    if (node == NULL) {
+        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster knows no node %llu",
+                         (unsigned long long)request->a);
+        return;
+    }
+    if (cm_is_alive(core, node->id) && !node->is_draining) {
+        cm_request_reply(core, request, ERR_BUSY, 0, 0,
+                         "node %u is alive; stop its process first, or let its data move away: "
+                         "catena admin node-drain %u",
+                         node->id, node->id);
+        return;
+    }
+    const struct cm_live *live = cm_live(core, node->id);
+    if (cm_is_alive(core, node->id) && live != NULL &&
+        live->set_aside.waiting + live->set_aside.undecided > 0) {
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "node %u has objects that a chain restart lost; run catena admin recover "
+                         "first, or discard them: catena admin set-aside",
+                         node->id);
+        return;
+    }
+    /* An answer from the log would be given to each repetition; this one is asked for again. */
+    struct cm_answer answer = {.err = ERR_OK};
+    if (!is_free(core->state, node, &answer)) {
+        cm_request_reply(core, request, answer.err, 0, 0, "%s", answer.text);
+        return;
+    }
+    struct cm_item item = {.kind = CM_ITEM_NODE_REMOVE};
+    item.u.node_remove.node = node->id;
+    item.u.node_remove.incarnation = node->incarnation;
+    cm_request_propose(core, request, &item);
+}
+
+void cm_apply_node_remove(struct cm_apply *apply, const struct cm_item *item,
+                          struct cm_answer *answer)
+{
+    struct cm_node *node = cm_state_node(apply->state, item->u.node_remove.node);
+    if (node == NULL) {
+        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster knows no node %u",
+                         item->u.node_remove.node);
+    } else if (node->incarnation != item->u.node_remove.incarnation) {
+        cm_answer_refuse(answer, ERR_BUSY, "node %u has been started again", node->id);
+    } else if (is_free(apply->state, node, answer)) {
+        if (node->is_draining)
+            cm_state_retire(apply->state, &node->disk);
+        cm_state_remove_node(apply->state, node, apply->index);
+        cm_apply_on_node(apply, item->u.node_remove.node, false);
+    }
+}

@@ -1,0 +1,126 @@
+/* SETTING_SET: one of the cluster's replicated settings. */
+#include "base/contract.h"
+#include "base/features.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+enum { DELETE_AFTER_MAX_S = 30 * 86400, REPLACE_AFTER_MAX_S = 7 * 86400 };
+
+static const struct {
+    const char *name;
+    uint64_t least;
+    uint64_t most;
+    const char *what;
+} settings[] = {
+    {"replicas", 1, BOUND_CHAIN_MEMBERS - 1, "members that each chain should have"},
+    {"write-floor", 1, BOUND_CHAIN_MEMBERS - 1, "fewest members with which a chain takes writes"},
+    {"rebalance-roles", 0, 1, "whether heads and tails are evened out when the cluster is quiet"},
+    {"rebalance", 0, 1, "whether data moves to nodes with less than their share"},
+    {"delete-after", 0, DELETE_AFTER_MAX_S,
+     "seconds until nodes delete what they have of chains that they left, at most 30 days"},
+    {"replace-after", 0, REPLACE_AFTER_MAX_S,
+     "seconds for which a chain waits for a member that is away, at most 7 days"},
+    {"any-replica", 0, 1, "whether every replica answers reads"},
+    {CM_TLS_ONLY_SETTING, 0, 1, "whether every process refuses plain connections"},
+};
+
+/* Masters below that level refuse it when they apply it, and would differ. */
+static uint32_t level_of(struct slice name)
+{
+    if (slice_equal(name, slice_of_text("replace-after")))
+        return FEATURES_PATIENCE;
+    if (slice_equal(name, slice_of_text("any-replica")))
+        return FEATURES_ANY_REPLICA;
+    if (slice_equal(name, slice_of_text(CM_TLS_ONLY_SETTING)))
+        return FEATURES_TRUST;
+    return slice_equal(name, slice_of_text("rebalance")) ||
+                   slice_equal(name, slice_of_text("delete-after"))
+               ? FEATURES_MOVES
+               : FEATURES_NONE;
+}
+
+static bool setting_is_valid(struct slice name, uint64_t value, const char **ret_what)
+{
+    *ret_what = "known settings: replicas, write-floor, rebalance, rebalance-roles, delete-after, "
+                "replace-after, any-replica, tls-only, features";
+    for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
+        if (!slice_equal(name, slice_of_text(settings[i].name)))
+            continue;
+        *ret_what = settings[i].what;
+        return value >= settings[i].least && value <= settings[i].most;
+    }
+    return false;
+}
+
+/* With more members asked for than a chain will ever have, it takes no write any more. */
+static bool has_reachable_floor(const struct cm_core *core, struct slice name, uint64_t value)
+{
+    uint64_t replicas = core->state->replicas; /* 0: no chains yet */
+    uint64_t floor = cm_state_setting(core->state, "write-floor", 1);
+    if (slice_equal(name, slice_of_text("write-floor")))
+        floor = value;
+    if (slice_equal(name, slice_of_text("replicas")))
+        replicas = value;
+    return replicas == 0 || floor <= replicas;
+}
+
+void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
+{
+    const char *what;
+    if (slice_equal(cm_request_name(request), slice_of_text("features"))) {
+        cm_features_set(core, request);
+        return;
+    }
+    if (slice_equal(cm_request_name(request), slice_of_text(CM_STOP_SETTING))) {
+        cm_stop_set(core, request);
+        return;
+    }
+    if (!setting_is_valid(cm_request_name(request), request->a, &what)) {
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "no such setting, or a value out of its range of 0 or 1 to %u (%s)",
+                         BOUND_CHAIN_MEMBERS - 1, what);
+        return;
+    }
+    if (core->state->features < level_of(cm_request_name(request))) {
+        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
+                         "that setting counts from feature level %u on; `catena status` says what "
+                         "that waits for",
+                         level_of(cm_request_name(request)));
+        return;
+    }
+    if (!has_reachable_floor(core, cm_request_name(request), request->a)) {
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "write-floor would be above replicas: no chain would take a write");
+        return;
+    }
+    if (slice_equal(cm_request_name(request), slice_of_text(CM_TLS_ONLY_SETTING)) &&
+        !cm_tls_only_may(core, request))
+        return;
+    struct cm_item item = {.kind = CM_ITEM_SETTING_SET};
+    item.u.setting_set.name = cm_request_name(request);
+    item.u.setting_set.value = request->a;
+    cm_request_propose(core, request, &item);
+}
+
+void cm_apply_setting_set(struct cm_apply *apply, const struct cm_item *item,
+                          struct cm_answer *answer)
+{
+    const char *what;
+    struct slice name = item->u.setting_set.name;
+    bool is_stop = slice_equal(name, slice_of_text(CM_STOP_SETTING));
+    if (is_stop) {
+        cm_apply_stop(apply->state, item->u.setting_set.value, answer);
+    } else if (!setting_is_valid(name, item->u.setting_set.value, &what) ||
+               !cm_state_set_setting(apply->state, name, item->u.setting_set.value)) {
+        cm_answer_refuse(answer, ERR_INVALID, "no such setting or value");
+        return;
+    }
+    if (slice_equal(name, slice_of_text("replicas")))
+        apply->state->replicas = (uint32_t)item->u.setting_set.value;
+    if (slice_equal(name, slice_of_text(CM_TLS_ONLY_SETTING)))
+        cm_apply_trust(apply);
+    if (!is_stop)
+        answer->value = item->u.setting_set.value;
+    if (apply->observer != NULL && apply->observer->on_setting != NULL)
+        apply->observer->on_setting(apply->observer->context);
+}

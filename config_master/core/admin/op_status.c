@@ -1,0 +1,48 @@
+/* STATUS: what this master knows about the masters. Any master answers, also without a leader: it
+ * is how people find out that there is none. Nodes, chains and buckets come by WATCH. */
+#include "base/text.h"
+#include "config_master/core/admin/rescue.h"
+#include "config_master/core/admin/restore_pause.h"
+#include "config_master/core/leader/leader.h"
+#include "config_master/core/status/cut_links.h"
+
+void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)
+{
+    struct wire_message *message = cm_emit_message(core, conn, WIRE_ADMIN_REPLY);
+    struct wire_admin_reply *reply = &message->u.admin_reply;
+    reply->request = admin->request;
+    reply->err = ERR_OK;
+    reply->value = core->options.id;
+    reply->version = core->state->version;
+    reply->term = core->term;
+    reply->leader = core->is_leader ? core->options.id : core->leader;
+    reply->masters = core->masters;
+    reply->masters_count = core->masters_count;
+    if (reply->leader == 0)
+        reply->text = slice_of_text("the masters have no leader at the moment");
+    cm_scrub_status(core, message);
+    cm_stop_status(core, message);
+    cm_split_status(core, message);
+    cm_tls_only_status(core, message);
+    if (core->is_leader) {
+        cm_outlook_status(core, message);
+        cm_publish_spaces(core, message);
+        cm_cut_links_status(core, message);
+        cm_quotas_status(core, message);
+        cm_start_status(core, message);
+        reply->time_ms = core->state->time_ms;
+    }
+    struct text alarms;
+    text_init(&alarms);
+    if (core->is_leader)
+        cm_pause_print(core->state, &alarms);
+    cm_rescue_print(core, &alarms);
+    cm_alarms_print(core, &alarms);
+    if (alarms.length > 0)
+        reply->text = cm_message_format(message, "%s", text_cstr(&alarms));
+    reply->features = core->state->features;
+    text_clear(&alarms);
+    cm_features_print(core, &alarms);
+    reply->features_text = cm_message_format(message, "%s", text_cstr(&alarms));
+    text_release(&alarms);
+}

@@ -1,0 +1,98 @@
+#include "config_master/core/admin/rescue.h"
+
+#include "base/buf.h"
+#include "base/text.h"
+
+enum { NAMED_MAX = 4 };
+
+struct stale_copy {
+    uint64_t incarnation; /* that reported it */
+    struct origin position;
+};
+
+static uint64_t key_of(uint32_t node, uint32_t chain)
+{
+    return (uint64_t)node << 32 | chain;
+}
+
+static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
+                        const struct wire_chain_report *report)
+{
+    uint64_t key = key_of(beat->node, report->chain);
+    mem_free(map_remove(&core->stale_copies, key));
+    if ((report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_ROTTEN)) != WIRE_REPORT_HOLDS ||
+        report->chain >= core->state->chain_count)
+        return;
+    struct stale_copy *copy = mem_alloc(sizeof *copy);
+    *copy = (struct stale_copy){beat->incarnation, report->applied};
+    (void)map_put(&core->stale_copies, key, copy);
+}
+
+void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat)
+{
+    if (beat->beat == 0)
+        return; /* a pulse has no news */
+    live->set_aside = beat->set_aside;
+    for (uint32_t i = 0; i < beat->chains_count; i++)
+        note_report(core, beat, &beat->chains[i]);
+}
+
+struct origin cm_rescue_position(const struct cm_core *core, const struct cm_node *node,
+                                 uint32_t chain)
+{
+    const struct stale_copy *copy = map_get(&core->stale_copies, key_of(node->id, chain));
+    return copy != NULL && copy->incarnation == node->incarnation ? copy->position
+                                                                  : (struct origin){0};
+}
+
+static bool is_undecided(const struct wire_set_aside *aside)
+{
+    return aside->undecided > 0;
+}
+
+static bool is_waiting(const struct wire_set_aside *aside)
+{
+    return aside->waiting > 0 && aside->flags == 0;
+}
+
+static bool lacks_space(const struct wire_set_aside *aside)
+{
+    return (aside->flags & WIRE_COPY_NO_SPACE) != 0;
+}
+
+static bool is_unreadable(const struct wire_set_aside *aside)
+{
+    return (aside->flags & WIRE_COPY_UNREADABLE) != 0;
+}
+
+static void print_nodes(const struct cm_core *core, struct text *text,
+                        bool (*applies)(const struct wire_set_aside *aside), const char *what)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_live *live = map_get(&core->lives, core->state->nodes[i]->id);
+        if (live != NULL && applies(&live->set_aside) && ++count <= NAMED_MAX)
+            text_append(text, "%s%u", count == 1 ? "node " : ", ", live->node);
+    }
+    if (count > NAMED_MAX)
+        text_append(text, " and %u more", count - NAMED_MAX);
+    if (count > 0)
+        text_append(text, ": %s. ", what);
+}
+
+void cm_rescue_print(const struct cm_core *core, struct text *text)
+{
+    if (!core->is_leader)
+        return;
+    print_nodes(core, text, is_undecided,
+                "objects that chain-restart-from lost are set aside; run catena admin recover");
+    print_nodes(core, text, is_waiting,
+                "copies that are newer than a chain restart are being set aside; see catena admin "
+                "set-aside");
+    print_nodes(core, text, lacks_space,
+                "a stale copy cannot be split or set aside, and its chain waits; free disk space");
+    print_nodes(
+        core, text, is_unreadable,
+        "a copy that is being set aside is corrupt, and keeps the node out of its chain; run "
+        "catena admin recover, then catena admin discard --force");
+}

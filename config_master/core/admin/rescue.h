@@ -1,0 +1,16 @@
+/* What the leader knows of the nodes' stale and set-aside copies (R62). All of it comes from
+ * heartbeats, so a new leader learns it again. */
+#ifndef CATENA_CONFIG_MASTER_CORE_RESCUE_H
+#define CATENA_CONFIG_MASTER_CORE_RESCUE_H
+
+#include "config_master/core/leader/leader.h"
+
+void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
+/* The node's copy of the chain has every update up to this one. None: the copy is missing,
+ * incomplete or corrupt, or the node has not said. */
+struct origin cm_rescue_position(const struct cm_core *core, const struct cm_node *node,
+                                 uint32_t chain);
+/* Alarms: a few sentences, however many nodes and chains are concerned. */
+void cm_rescue_print(const struct cm_core *core, struct text *text);
+
+#endif

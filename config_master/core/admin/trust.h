@@ -1,0 +1,47 @@
+/* Whom the cluster trusts: certificates that were revoked, and whether plain connections are taken
+ * at all. Part of the replicated state; nodes and clients get it with the map, whose version rises
+ * with each change (D42). */
+#ifndef CATENA_CONFIG_MASTER_CORE_TRUST_H
+#define CATENA_CONFIG_MASTER_CORE_TRUST_H
+
+#include <stdint.h>
+
+#include "base/bounds.h"
+#include "base/id128.h"
+#include "config_master/core/state/codec.h"
+#include "wire/messages.h"
+
+#define CM_TLS_ONLY_SETTING "tls-only"
+
+struct cm_state;
+
+struct cm_revocation {
+    struct id128 serial;
+    uint64_t revoked_ms;
+    uint64_t ends_s;                     /* since 1970: what the certificate says; 0: not known */
+    char holder[BOUND_HOLDER_BYTES + 1]; /* "client 7"; empty: not known */
+};
+
+struct cm_trust {
+    uint64_t version;          /* index of the last change, 0: never any */
+    uint32_t revocation_count; /* oldest first */
+    struct cm_revocation revocations[BOUND_REVOCATIONS];
+};
+
+/* A server that this master refused because its certificate is revoked or outside its dates. */
+struct cm_rejection {
+    enum wire_server server;
+    uint32_t number;
+    char why[160];    /* the sentence that the server was told */
+    uint64_t last_us; /* when it last tried to connect; 0: this slot is free */
+};
+
+enum { CM_REJECTIONS = 32 };
+
+/* What is new since that version of the map. The rest of the message is the caller's. */
+void cm_trust_tell(const struct cm_state *state, struct wire_message *message, uint64_t from);
+/* A section of the snapshot (snapshot.c). */
+void cm_trust_write(struct cm_writer *writer, const struct cm_trust *trust);
+void cm_trust_read(struct cm_reader *reader, struct cm_trust *trust);
+
+#endif

@@ -1,0 +1,26 @@
+/* Who may be given a copy of a chain, best first. Internal to the planner. */
+#ifndef CATENA_CONFIG_MASTER_CORE_CANDIDATES_H
+#define CATENA_CONFIG_MASTER_CORE_CANDIDATES_H
+
+#include "config_master/core/leader/leader.h"
+
+/* Counts memberships and copies under way; once before a planning run. */
+void cm_candidates_begin(struct cm_core *core);
+/* A copy is about to begin between the row's tail and its joiner. */
+void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row);
+/* Fills at most `most` nodes; returns how many. None but those that the chain waits for (D35). */
+uint32_t cm_candidates(struct cm_core *core, const struct plan_row *row, uint32_t *ret_nodes,
+                       uint32_t most);
+/* The same of those in `only`; NULL: of all. */
+uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
+                             const struct cm_wait *only, uint32_t *ret_nodes, uint32_t most);
+
+/* False: a copy of the chain can surely not begin now, for its tail or everybody else has enough of
+ * them. */
+bool cm_candidates_have_room(struct cm_core *core, const struct plan_row *row);
+
+/* Whether a move of the chain to that node may begin now; if so, it is counted. */
+bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, uint32_t to,
+                            uint32_t moves_max);
+
+#endif

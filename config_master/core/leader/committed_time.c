@@ -1,0 +1,130 @@
+#include "config_master/core/leader/committed_time.h"
+
+#include "base/planted.h"
+#include "base/text.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/leader.h"
+
+enum { PERIOD_US = 1000000, FAR_MS = 900000 };
+
+static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
+{
+    if (value < low)
+        return low;
+    return value > high ? high : value;
+}
+
+/* Of all that the median may be, what is nearest. Without clocks nothing pulls. */
+static uint64_t median_near(const struct cm_core *core, uint64_t time_ms)
+{
+    const struct cm_clocks *clocks = &core->time.clocks;
+    return clocks->low_ms == 0 ? time_ms : clamp(time_ms, clocks->low_ms, clocks->high_ms);
+}
+
+static bool clocks_disagree(const struct cm_core *core)
+{
+    return core->time.clocks.high_ms - core->time.clocks.low_ms > FAR_MS;
+}
+
+/* What passed before this leader is not counted: a former one may have counted it. */
+void cm_time_reset(struct cm_core *core)
+{
+    core->time.counted_us = core->now_us;
+    core->time.proposal = 0;
+}
+
+void cm_time_tick(struct cm_core *core)
+{
+    struct cm_time_book *book = &core->time;
+    uint64_t from_ms = core->state->time_ms;
+    if (from_ms == 0)
+        book->counted_us = core->now_us;
+    if (book->proposal != 0 || core->now_us < book->counted_us + PERIOD_US)
+        return;
+    uint64_t passed_ms = (core->now_us - book->counted_us) / 1000;
+    book->counted_us += passed_ms * 1000;
+    uint64_t most_ms = PLANTED(R55_TIME_JUMPS) ? UINT64_MAX : from_ms + 2 * passed_ms;
+    struct cm_item item = {.kind = CM_ITEM_TIME};
+    item.u.time.from_ms = from_ms;
+    item.u.time.to_ms = clamp(median_near(core, from_ms + passed_ms), from_ms, most_ms);
+    if (item.u.time.to_ms > from_ms)
+        book->proposal = cm_propose_item(core, &item);
+}
+
+void cm_time_proposed(struct cm_core *core, uint64_t id)
+{
+    if (core->time.proposal == id)
+        core->time.proposal = 0;
+}
+
+uint64_t cm_time_begin(struct cm_core *core)
+{
+    core->time.counted_us = core->now_us;
+    return clocks_disagree(core) ? 0 : core->time.clocks.low_ms;
+}
+
+void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply)
+{
+    reply->time_ms = core->state->time_ms;
+    reply->clock_ms = reply->time_ms == 0 ? 0 : median_near(core, reply->time_ms);
+}
+
+static void print_span(uint64_t span_ms, struct text *text)
+{
+    unsigned long long minutes = (span_ms + 30000) / 60000;
+    if (minutes < 2 * 60)
+        text_append(text, "%llu minutes", minutes);
+    else if (minutes < 48 * 60)
+        text_append(text, "%llu hours", minutes / 60);
+    else
+        text_append(text, "%llu days", minutes / (24 * 60));
+}
+
+void cm_time_print(const struct cm_core *core, struct text *text)
+{
+    uint64_t time_ms = core->state->time_ms;
+    uint64_t clock_ms = median_near(core, time_ms);
+    if (time_ms == 0)
+        return;
+    if (clock_ms > time_ms + FAR_MS) {
+        text_append(text, "The time by which retention is judged is ");
+        print_span(clock_ms - time_ms, text);
+        text_append(text, " behind the masters' clocks, and runs at twice their pace until it has "
+                          "caught up: if they are wrong, set them now. ");
+    } else if (time_ms > clock_ms + FAR_MS) {
+        text_append(text, "The time by which retention is judged is ");
+        print_span(time_ms - clock_ms, text);
+        text_append(text, " ahead of the masters' clocks, and stands still until they reach it: if "
+                          "they are wrong, set them. ");
+    } else if (clocks_disagree(core)) {
+        text_append(text, "The masters' clocks differ by ");
+        print_span(core->time.clocks.high_ms - core->time.clocks.low_ms, text);
+        text_append(text, ", and retention is judged without them: set them. ");
+    }
+}
+
+struct cm_clock_error cm_clock_error_of(const struct cm_core *core, uint64_t wall_ms)
+{
+    uint64_t median_ms = median_near(core, wall_ms);
+    bool is_ahead = wall_ms > median_ms;
+    return (struct cm_clock_error){is_ahead ? wall_ms - median_ms : median_ms - wall_ms, is_ahead};
+}
+
+void cm_clock_error_print(struct cm_clock_error error, const char *role, uint32_t id,
+                          struct text *text)
+{
+    if (error.off_ms <= FAR_MS)
+        return;
+    text_append(text, "The clock of %s %u is ", role, id);
+    print_span(error.off_ms, text);
+    text_append(text, " %s those of most masters: set what is wrong. ",
+                error.is_ahead ? "ahead of" : "behind");
+}
+
+/* The time may have ended with its last bucket, and begun anew, since the item was proposed. */
+void cm_apply_time(struct cm_apply *apply, const struct cm_item *item)
+{
+    uint64_t time_ms = apply->state->time_ms;
+    if (time_ms != 0 && time_ms == item->u.time.from_ms && item->u.time.to_ms > time_ms)
+        apply->state->time_ms = item->u.time.to_ms;
+}

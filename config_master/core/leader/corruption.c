@@ -1,0 +1,83 @@
+#include "config_master/core/leader/corruption.h"
+
+#include "base/text.h"
+
+/* Replicas ask a node that has returned for their lost chunks within this time. */
+enum { ASKED_US = 5000000 };
+
+/* The first replica or joiner of the chain that reports the flag; 0: none does. */
+static uint32_t reporter(const struct cm_core *core, uint32_t chain, uint32_t flag)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    for (uint32_t i = 0; i < CM_SEEN; i++) {
+        const struct cm_seen *seen = &core->books[chain].seen[i];
+        if ((seen->flags & flag) != 0 &&
+            (cm_member_equal(seen->member, row->joiner) ||
+             cm_member_find(row->members, row->members_count, seen->member) < row->members_count))
+            return seen->member.node;
+    }
+    return 0;
+}
+
+bool cm_corruption_needs_stale(const struct cm_core *core, uint32_t chain)
+{
+    uint32_t founded = core->state->chains_founded;
+    uint32_t step = founded == 0 ? core->book_count : founded;
+    /* The numbers of all chains that come from one chain differ by multiples of `founded`. */
+    for (uint32_t other = chain; other < core->book_count; other += step)
+        if (reporter(core, other, WIRE_REPORT_CORRUPT) != 0)
+            return true;
+    return false;
+}
+
+bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain)
+{
+    if (reporter(core, chain, WIRE_REPORT_CORRUPT) == 0)
+        return false;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        uint32_t node = core->state->nodes[i]->id;
+        const struct cm_live *live = map_get(&core->lives, node);
+        if (live == NULL || !cm_is_alive(core, node) ||
+            core->now_us < live->alive_since_us + ASKED_US)
+            return true;
+    }
+    return reporter(core, chain, WIRE_REPORT_LOST) == 0;
+}
+
+bool cm_corruption_lacks_records(const struct cm_core *core, uint32_t chain,
+                                 struct wire_member member)
+{
+    for (uint32_t i = 0; i < CM_SEEN; i++)
+        if (cm_member_equal(core->books[chain].seen[i].member, member))
+            return (core->books[chain].seen[i].flags & WIRE_REPORT_ROTTEN) != 0;
+    return false;
+}
+
+void cm_corruption_print(const struct cm_core *core, uint32_t chain, struct text *text)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    uint32_t lost = reporter(core, chain, WIRE_REPORT_LOST);
+    uint32_t rotten = reporter(core, chain, WIRE_REPORT_ROTTEN);
+    uint32_t corrupt = reporter(core, chain, WIRE_REPORT_CORRUPT);
+    if (lost != 0)
+        text_append(text,
+                    "Chain %u has corrupt data of which no running node has an intact copy: start "
+                    "any node that is down; `catena admin damaged` lists it. ",
+                    chain);
+    else if (rotten != 0 && rotten == row->joiner.node)
+        text_append(text, "node %u has a corrupt copy of chain %u and does not serve it. ", rotten,
+                    chain);
+    else if (rotten != 0 && row->members_count > 1)
+        text_append(text,
+                    "node %u found damage in its replica of chain %u, which is repaired from the "
+                    "other replicas: do not restart them until then. ",
+                    rotten, chain);
+    else if (rotten != 0)
+        text_append(text,
+                    "node %u found damage in chain %u and has the only copy: start any node that "
+                    "is down. See \"Corruption\" in the operations manual. ",
+                    rotten, chain);
+    else if (corrupt != 0)
+        text_append(text, "node %u is repairing corrupt chunks of chain %u from other nodes. ",
+                    corrupt, chain);
+}

@@ -1,0 +1,20 @@
+/* What the leader makes of corruption that replicas report (R59, R60). They repair it themselves.
+ */
+#ifndef CATENA_CONFIG_MASTER_CORE_CORRUPTION_H
+#define CATENA_CONFIG_MASTER_CORE_CORRUPTION_H
+
+#include "config_master/core/leader/leader.h"
+
+/* Whether a stale replica of this chain may have the only intact copy of a chunk: the chain, or one
+ * that was split off it, has corrupt chunks that are not repaired. */
+bool cm_corruption_needs_stale(const struct cm_core *core, uint32_t chain);
+/* Whether the chain has corrupt chunks that may still be repaired. A split has to wait for that: a
+ * node that missed it is resynced to one half, which deletes its chunks of the other. */
+bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain);
+/* Whether this replica says that it lacks records, or cannot read some. */
+bool cm_corruption_lacks_records(const struct cm_core *core, uint32_t chain,
+                                 struct wire_member member);
+/* The alarms of one chain. */
+void cm_corruption_print(const struct cm_core *core, uint32_t chain, struct text *text);
+
+#endif

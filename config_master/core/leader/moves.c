@@ -1,0 +1,335 @@
+/* Moves (D31), driven by the leader: data goes where there is room, and away from drained nodes.
+ *
+ * When every chain is whole and every node speaks, placement says which chains should exchange
+ * which member. A few at a time are given to chain_plan as "replace this member by that node": the
+ * new one joins at full length, and only when it holds everything the old one leaves. That a chain
+ * is being moved, and who is to leave it, is in the log with the joiner, so another leader finishes
+ * what was begun; what is still to come follows from the map, and is planned anew.
+ *
+ * Nothing is begun while a chain is short, a node is silent, or chains are frozen for a swap (R36):
+ * copies for safety go first. What is under way goes on. */
+#include "base/buf.h"
+#include "base/contract.h"
+#include "base/features.h"
+#include "base/text.h"
+#include "config_master/core/leader/candidates.h"
+#include "config_master/core/leader/leader.h"
+
+void cm_moves_reset(struct cm_core *core)
+{
+    core->moves = (struct cm_moves){.is_due = true, .calm_since_us = core->now_us};
+}
+
+void cm_moves_changed(struct cm_core *core)
+{
+    core->moves.is_due = true;
+    core->moves.look_us = 0;
+    core->moves.plan_count = 0;
+}
+
+void cm_moves_disturbed(struct cm_core *core)
+{
+    core->moves.is_due = true;
+    core->moves.look_us = 0;
+    core->moves.calm_since_us = core->now_us;
+    core->moves.plan_count = 0;
+}
+
+bool cm_moves_are_on(const struct cm_core *core)
+{
+    return core->state->features >= FEATURES_MOVES &&
+           cm_state_setting(core->state, "rebalance", 1) != 0;
+}
+
+bool cm_moves_are_pending(const struct cm_core *core)
+{
+    return core->moves.plan_count > 0 || core->moves.under_way > 0 || core->moves.ordered_count > 0;
+}
+
+/* ---- what the planner asks ---- */
+
+uint32_t cm_moves_leaver(const struct cm_core *core, uint32_t chain, uint32_t *ret_to)
+{
+    *ret_to = 0;
+    if (core->state->chains[chain].leaver != 0)
+        return core->state->chains[chain].leaver;
+    for (uint32_t i = 0; i < core->moves.ordered_count; i++) {
+        if (core->moves.ordered[i].chain != chain)
+            continue;
+        *ret_to = core->moves.ordered[i].to;
+        return core->moves.ordered[i].from;
+    }
+    return 0;
+}
+
+/* An order counts once: a joiner that was cancelled would be taken in again at once, and again. */
+static void forget_order(struct cm_moves *moves, uint32_t chain)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < moves->ordered_count; i++)
+        if (moves->ordered[i].chain != chain)
+            moves->ordered[kept++] = moves->ordered[i];
+    moves->ordered_count = kept;
+}
+
+void cm_moves_row_changed(struct cm_core *core, uint32_t number)
+{
+    struct cm_moves *moves = &core->moves;
+    struct cm_chain_book *book = &core->books[number];
+    const struct cm_chain *chain = &core->state->chains[number];
+    moves->is_due = true;
+    if (book->leaver == 0 && chain->leaver != 0) {
+        forget_order(moves, number);
+        moves->under_way++;
+        moves->left -= moves->left > 0 ? 1 : 0;
+    } else if (book->leaver != 0 && chain->leaver == 0) {
+        moves->under_way -= moves->under_way > 0 ? 1 : 0;
+        moves->done += !cm_row_has_node(&chain->active, book->leaver) &&
+                               chain->active.members_count >= chain->active.replicas
+                           ? 1
+                           : 0;
+    }
+    book->leaver = chain->leaver;
+}
+
+/* ---- whether it is time ---- */
+
+/* What keeps moves from being begun, for people; NULL: nothing. */
+static const char *speaks_against(struct cm_core *core)
+{
+    if (cm_stop_state(core->state) != WIRE_STOP_NONE)
+        return "the cluster is stopped";
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        const struct cm_live *live = cm_live(core, node->id);
+        bool is_heard = live != NULL && live->was_alive && live->is_reported &&
+                        live->incarnation == node->incarnation;
+        /* One that is known to be down and holds nothing is nobody's concern. */
+        if (!is_heard && (node->state == WIRE_NODE_ALIVE ||
+                          cm_state_memberships(core->state, node->id, NULL) > 0))
+            return "a node is silent";
+    }
+    for (uint32_t i = 0; i < core->state->chain_count; i++) {
+        const struct cm_chain *chain = &core->state->chains[i];
+        const struct plan_row *row = chain->has_decided ? &chain->decided : &chain->active;
+        if (row->members_count < core->state->replicas || row->replicas != core->state->replicas)
+            return "chains are being repaired";
+        if (row->frozen && !cm_split_is_of(core, i))
+            return "chains are frozen for a swap";
+        if (chain->leaver == 0 && (chain->has_decided || row->joiner.node != 0 ||
+                                   row->members_count > core->state->replicas))
+            return "chains are being changed";
+    }
+    return NULL;
+}
+
+/* ---- the plan ---- */
+
+/* The members as they will be when what is under way has come to its end. */
+static void row_to_be(const struct cm_core *core, uint32_t number, uint32_t *row)
+{
+    uint32_t replicas = core->state->replicas;
+    const struct cm_chain *chain = &core->state->chains[number];
+    uint32_t count = 0;
+    if (cm_chain_is_halted(core, number))
+        return; /* nobody can be taken in or out */
+    for (uint32_t i = 0; i < chain->active.members_count && count < replicas; i++) {
+        if (chain->active.members[i].node != chain->leaver)
+            row[count++] = chain->active.members[i].node;
+    }
+    if (chain->active.joiner.node != 0 && count < replicas)
+        row[count] = chain->active.joiner.node;
+}
+
+static uint32_t nodes_that_hold(const struct cm_core *core, struct pl_node *ret_nodes,
+                                bool *ret_is_drain)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        if (!cm_is_alive(core, node->id))
+            continue;
+        ret_nodes[count++] = (struct pl_node){.id = node->id,
+                                              .zone = slice_of_text(node->zone),
+                                              .weight = node->is_draining ? 0 : node->weight};
+        *ret_is_drain = *ret_is_drain || (node->is_draining &&
+                                          cm_state_memberships(core->state, node->id, NULL) > 0);
+    }
+    return count;
+}
+
+static bool leaves_a_drained_node(const struct cm_core *core, const struct pl_step *step)
+{
+    const struct cm_node *node = cm_state_node(core->state, step->from);
+    return node != NULL && node->is_draining;
+}
+
+/* A node that is away and expected back. */
+static bool is_anybody_away(const struct cm_core *core, uint64_t calm_us)
+{
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        if (node->weight > 0 && !node->is_draining && !cm_is_alive(core, node->id) &&
+            (calm_us < CM_MOVES_AWAY_US || cm_maintenance_end_us(core, node) > core->now_us))
+            return true;
+    }
+    return false;
+}
+
+static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_t nodes_count,
+                      bool is_calm)
+{
+    struct cm_moves *moves = &core->moves;
+    uint32_t replicas = core->state->replicas;
+    uint32_t chains = core->state->chain_count;
+    uint32_t *members = mem_calloc((size_t)chains * replicas, sizeof *members);
+    for (uint32_t i = 0; i < chains; i++)
+        row_to_be(core, i, members + (size_t)i * replicas);
+    uint32_t count = pl_moves(nodes, nodes_count, replicas, chains, members, moves->plan,
+                              CM_MOVES_PLANNED, &moves->left);
+    mem_free(members);
+    for (uint32_t i = 0; i < count; i++) {
+        if (is_calm || leaves_a_drained_node(core, &moves->plan[i]))
+            moves->plan[moves->plan_count++] = moves->plan[i];
+    }
+    if (moves->plan_count > 0)
+        TRACE(&core->options.trace, "moves-planned chains=%u", moves->left);
+}
+
+/* For a balance alone the cluster has to be calm for a while, and for longer when a node is away:
+ * it would get its share back as soon as it returns, and all would have been copied for nothing. An
+ * operator who drains a node has decided. */
+static void make_plan(struct cm_core *core)
+{
+    struct cm_moves *moves = &core->moves;
+    bool is_drain = false;
+    struct pl_node nodes[BOUND_NODES];
+    uint32_t nodes_count = nodes_that_hold(core, nodes, &is_drain);
+    uint64_t settle_us = core->options.settle_us;
+    uint64_t calm_us = core->now_us - moves->calm_since_us;
+    bool is_away = is_anybody_away(core, calm_us);
+    bool is_wanted = settle_us != 0 && cm_moves_are_on(core);
+    /* While chains are split, who has more of the first ones has more of all: that passes. */
+    bool has_settled = is_wanted && calm_us >= settle_us && !cm_split_is_running(core);
+    moves->plan_count = 0;
+    if (!is_drain && !has_settled) {
+        moves->is_due = is_wanted;
+        return;
+    }
+    plan_anew(core, nodes, nodes_count, has_settled && !is_away);
+    if (moves->plan_count > 0 || !is_away)
+        return;
+    moves->waits_for = "a node is away; start it, or remove it if it is gone for good";
+    uint64_t look_us = moves->calm_since_us + (has_settled ? CM_MOVES_AWAY_US : settle_us);
+    moves->look_us = look_us > core->now_us ? look_us : core->now_us + core->options.lease_us;
+}
+
+uint32_t cm_moves_expected(const struct cm_core *core)
+{
+    uint64_t places = (uint64_t)core->state->chain_count * core->state->replicas;
+    uint64_t weights = 0;
+    uint64_t missing = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        weights += cm_is_alive(core, node->id) && !node->is_draining ? node->weight : 0;
+    }
+    if (cm_split_is_running(core) || !core->moves.is_due || core->options.settle_us == 0 ||
+        !cm_moves_are_on(core) || weights == 0)
+        return 0;
+    for (uint32_t i = 0; i < core->state->chain_count; i++) {
+        if (core->state->chains[i].active.members_count < core->state->replicas)
+            return 0; /* what is missing is no move */
+    }
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        const struct cm_live *live = map_get(&core->lives, node->id);
+        if (live == NULL || !live->was_alive || node->is_draining)
+            continue;
+        uint64_t share = places * node->weight / weights;
+        share = share < core->state->chain_count ? share : core->state->chain_count;
+        missing += share > live->load ? share - live->load : 0;
+    }
+    return (uint32_t)missing;
+}
+
+static uint32_t under_way(const struct cm_core *core)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->state->chain_count; i++)
+        count += core->state->chains[i].leaver != 0 ? 1 : 0;
+    return count;
+}
+
+static uint32_t moves_per_node(const struct cm_core *core)
+{
+    return core->options.joins_per_node_max > 1 ? core->options.joins_per_node_max / 2 : 1;
+}
+
+/* Steps that cannot be begun now stay in the plan, in order. */
+static void order_some(struct cm_core *core)
+{
+    struct cm_moves *moves = &core->moves;
+    uint32_t room = CM_MOVES - (moves->under_way < CM_MOVES ? moves->under_way : CM_MOVES);
+    uint32_t kept = 0;
+    cm_candidates_begin(core);
+    for (uint32_t i = 0; i < moves->plan_count; i++) {
+        const struct pl_step step = moves->plan[i];
+        const struct cm_chain *chain = &core->state->chains[step.chain];
+        bool is_free = chain->leaver == 0 && core->books[step.chain].proposal == 0 &&
+                       !cm_split_is_of(core, step.chain);
+        if (is_free && (!cm_row_has_node(&chain->active, step.from) ||
+                        cm_row_has_node(&chain->active, step.to)))
+            continue; /* done, or overtaken */
+        if (is_free && moves->ordered_count < room &&
+            cm_candidates_may_move(core, &chain->active, step.to, moves_per_node(core))) {
+            moves->ordered[moves->ordered_count++] =
+                (struct cm_move){.chain = step.chain, .from = step.from, .to = step.to};
+            cm_planner_mark(core, step.chain);
+        }
+        moves->plan[kept++] = step;
+    }
+    moves->plan_count = kept;
+}
+
+static void note_end(struct cm_core *core)
+{
+    struct cm_moves *moves = &core->moves;
+    bool is_calm = core->now_us >= moves->calm_since_us + core->options.settle_us;
+    if (cm_moves_are_pending(core) || moves->waits_for != NULL || (moves->is_due && !is_calm))
+        return;
+    moves->is_due = false;
+    moves->left = 0;
+    if (moves->begun_us != 0)
+        TRACE(&core->options.trace, "moves-done chains=%u", moves->done);
+    moves->begun_us = 0;
+}
+
+void cm_moves_tick(struct cm_core *core)
+{
+    struct cm_moves *moves = &core->moves;
+    if (!moves->is_due || core->now_us < moves->look_us || core->state->chain_count == 0)
+        return;
+    moves->look_us = core->now_us + core->options.heartbeat_us;
+    moves->ordered_count = 0; /* what the planner has not taken by now, it cannot take */
+    moves->under_way = under_way(core);
+    moves->waits_for = NULL;
+    if (core->state->features < FEATURES_MOVES) {
+        moves->is_due = false;
+        moves->plan_count = 0;
+        return;
+    }
+    moves->waits_for = speaks_against(core);
+    if (moves->waits_for != NULL) {
+        moves->plan_count = 0;
+        moves->look_us = core->now_us + core->options.silence_us;
+        return;
+    }
+    if (moves->plan_count == 0)
+        make_plan(core);
+    order_some(core);
+    if (moves->begun_us == 0 && moves->ordered_count > 0) {
+        moves->begun_us = core->now_us;
+        moves->done = 0;
+    }
+    note_end(core);
+}

@@ -1,0 +1,242 @@
+/* Patience before data moves (D35): a chain that has lost a member waits for it before another node
+ * gets a copy.
+ *
+ * Each master notes for itself when it saw a member leave its chain, whoever leads at the time: so
+ * a new leader goes on with the times that it has seen. One that started since counts from its
+ * start. Nobody is waited for when one copy is left, or when the chain takes no updates meanwhile.
+ */
+#include "base/buf.h"
+#include "base/contract.h"
+#include "base/features.h"
+#include "base/text.h"
+#include "config_master/core/leader/leader.h"
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t earlier(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t replace_after_us(const struct cm_core *core)
+{
+    uint64_t usual_s = core->options.replace_after_us / 1000000;
+    return cm_state_setting(core->state, "replace-after", usual_s) * 1000000;
+}
+
+/* ---- who left, and when ---- */
+
+static void add_place(struct cm_absences *absences, struct cm_absence place)
+{
+    if (absences->count < ARRAY_COUNT(absences->places))
+        absences->places[absences->count++] = place;
+}
+
+/* The places of members that are there, and of those that are missed. */
+static void note_row(struct cm_core *core, const struct plan_row *row)
+{
+    struct cm_absences *absences = &core->absences[row->chain];
+    const struct cm_absences before = *absences;
+    bool is_whole = row->members_count >= row->replicas;
+    absences->count = 0;
+    for (uint32_t i = 0; i < row->members_count; i++)
+        add_place(absences, (struct cm_absence){.member = row->members[i]});
+    for (uint32_t i = 0; i < before.count; i++) {
+        struct cm_absence place = before.places[i];
+        struct cm_live *live = cm_live(core, place.member.node);
+        bool is_back = cm_row_has_node(row, place.member.node);
+        if (is_back && place.left_us != 0 && live != NULL)
+            live->rejoined_us = core->now_us;
+        if (place.left_us == 0)
+            place.left_us = core->now_us;
+        if (!is_back && !is_whole)
+            add_place(absences, place);
+    }
+}
+
+void cm_patience_reset(struct cm_core *core, bool is_founding)
+{
+    mem_free(core->absences);
+    core->absence_count = core->state->chain_count;
+    core->absences = mem_calloc(core->state->chain_capacity + 1u, sizeof *core->absences);
+    for (uint32_t i = 0; i < core->absence_count; i++) {
+        const struct plan_row *row = &core->state->chains[i].active;
+        note_row(core, row);
+        /* Who left before is not written down. */
+        for (uint32_t k = row->members_count; k < row->replicas && !is_founding; k++)
+            add_place(&core->absences[i], (struct cm_absence){.left_us = core->now_us});
+    }
+}
+
+void cm_patience_grow(struct cm_core *core)
+{
+    const struct cm_state *state = core->state;
+    core->absences =
+        mem_realloc(core->absences, (state->chain_capacity + 1u) * sizeof *core->absences);
+    /* A new chain misses whom its parent misses. */
+    for (uint32_t i = core->absence_count; i < state->chain_count; i++)
+        core->absences[i] = core->absences[pl_split_parent(state->chains_founded, i)];
+    core->absence_count = state->chain_count;
+}
+
+void cm_patience_row_changed(struct cm_core *core, uint32_t chain)
+{
+    PRE(core->absence_count == core->state->chain_count);
+    note_row(core, &core->state->chains[chain].active);
+}
+
+void cm_patience_removed(struct cm_core *core, uint32_t node)
+{
+    for (uint32_t chain = 0; chain < core->absence_count; chain++) {
+        struct cm_absences *absences = &core->absences[chain];
+        uint32_t kept = 0;
+        for (uint32_t i = 0; i < absences->count; i++)
+            if (absences->places[i].member.node != node)
+                absences->places[kept++] = absences->places[i];
+        absences->count = kept;
+    }
+}
+
+/* ---- maintenance ---- */
+
+void cm_patience_maintained(struct cm_core *core, uint32_t id)
+{
+    const struct cm_node *node = cm_state_node(core->state, id);
+    struct cm_live *live = cm_live_add(core, id);
+    if (live != NULL && node != NULL)
+        live->maintenance_end_us =
+            node->maintenance_s == 0 ? 0 : core->now_us + node->maintenance_s * 1000000ull;
+}
+
+uint64_t cm_maintenance_end_us(const struct cm_core *core, const struct cm_node *node)
+{
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    if (node->maintenance_s == 0)
+        return 0;
+    return live != NULL && live->maintenance_end_us != 0
+               ? live->maintenance_end_us
+               : core->now_us + node->maintenance_s * 1000000ull;
+}
+
+/* What is left is written down now and then: a master that starts later counts from there. */
+void cm_patience_tick(struct cm_core *core)
+{
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        struct cm_live *live = node->maintenance_s == 0 ? NULL : cm_live_add(core, node->id);
+        if (live == NULL)
+            continue;
+        if (live->maintenance_end_us == 0)
+            cm_patience_maintained(core, node->id);
+        uint64_t end_us = live->maintenance_end_us;
+        uint64_t left_s = core->now_us >= end_us ? 0 : (end_us - core->now_us) / 1000000;
+        if ((left_s > 0 && (left_s < 60 || left_s > node->maintenance_s / 4 * 3)) ||
+            core->now_us < live->maintenance_due_us)
+            continue;
+        live->maintenance_due_us = core->now_us + core->options.lease_us; /* or it got lost */
+        struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
+        item.u.node_maintenance.node = node->id;
+        item.u.node_maintenance.seconds = (uint32_t)left_s;
+        cm_propose_item(core, &item);
+    }
+}
+
+/* ---- whom a chain waits for ---- */
+
+/* Since it became known. One that was removed and heard again has a fresh record, and has not. */
+static bool has_left_a_chain(const struct cm_node *node)
+{
+    return node->fence_version != 0;
+}
+
+/* Who left before this master started: some node that is away and could have been the one.
+ * A node that registered later, perhaps after it was removed, cannot. */
+static const struct cm_node *guess_absent(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        if (!cm_is_alive(core, node->id) && !cm_row_has_node(row, node->id) && node->weight > 0 &&
+            has_left_a_chain(node) &&
+            node->history.registered_index <= core->state->chains[row->chain].shrunk_index)
+            return node;
+    }
+    return NULL;
+}
+
+static const struct cm_node *absent_node(const struct cm_core *core, const struct plan_row *row,
+                                         const struct cm_absence *place)
+{
+    if (place->left_us == 0)
+        return NULL;
+    if (place->member.node == 0)
+        return guess_absent(core, row);
+    const struct cm_node *node = cm_state_node(core->state, place->member.node);
+    bool has_its_disk = node != NULL && cm_history_is_same_disk(node, place->member.incarnation);
+    return has_its_disk ? node : NULL;
+}
+
+/* Who has returned gets as much time again to begin, and goes on as long as it takes back one chain
+ * after the other: it is copied to in a few of them at a time. */
+static uint64_t waited_until_us(const struct cm_core *core, const struct cm_node *node,
+                                uint64_t left_us)
+{
+    uint64_t patience_us = replace_after_us(core);
+    uint64_t since_us = left_us;
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    if (live != NULL && live->was_alive && patience_us > 0) {
+        uint64_t returned_us = later(live->alive_since_us, core->since_us);
+        since_us = later(since_us, earlier(returned_us, left_us + patience_us));
+        since_us = later(since_us, live->rejoined_us);
+    }
+    return later(since_us + patience_us, cm_maintenance_end_us(core, node));
+}
+
+/* It lives, and could not be copied to: the tail does not reach it. */
+static bool is_cut_off(const struct cm_core *core, const struct plan_row *row, uint32_t node)
+{
+    uint32_t tail = row->members[row->members_count - 1].node;
+    return cm_is_alive(core, node) &&
+           (cm_link_is_cut(core, tail, node) || cm_link_is_remembered(core, tail, node));
+}
+
+struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    const struct cm_absences *absences = &core->absences[chain];
+    struct cm_wait wait = {.until_us = UINT64_MAX};
+    uint32_t missing = row->members_count < row->replicas ? row->replicas - row->members_count : 0;
+    if (core->state->features < FEATURES_PATIENCE || row->members_count <= 1 || missing == 0 ||
+        row->members_count < row->write_floor)
+        return (struct cm_wait){0};
+    for (uint32_t i = 0; i < absences->count; i++) {
+        const struct cm_node *node = absent_node(core, row, &absences->places[i]);
+        uint64_t until_us = node == NULL || node->is_draining || is_cut_off(core, row, node->id)
+                                ? 0
+                                : waited_until_us(core, node, absences->places[i].left_us);
+        if (until_us <= core->now_us)
+            continue;
+        wait.nodes[wait.count++] = node->id;
+        wait.until_us = earlier(wait.until_us, until_us);
+        wait.is_anybody_back = wait.is_anybody_back || cm_is_alive(core, node->id);
+    }
+    return wait.count >= missing ? wait : (struct cm_wait){0};
+}
+
+uint64_t cm_patience_again_us(const struct cm_core *core, uint32_t chain)
+{
+    struct cm_wait wait = cm_patience(core, chain);
+    return wait.count > 0 && !wait.is_anybody_back ? wait.until_us
+                                                   : core->now_us + core->options.silence_us;
+}
+
+bool cm_patience_is_for(const struct cm_wait *wait, uint32_t node)
+{
+    for (uint32_t i = 0; i < wait->count; i++) {
+        if (wait->nodes[i] == node)
+            return true;
+    }
+    return false;
+}

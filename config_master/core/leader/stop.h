@@ -1,0 +1,44 @@
+/* A planned stop of the whole cluster (R49): its states and what the other parts ask. Internal to
+ * config_master/core. */
+#ifndef CATENA_CONFIG_MASTER_CORE_STOP_H
+#define CATENA_CONFIG_MASTER_CORE_STOP_H
+
+#include "config_master/core/state/cm_state.h"
+#include "config_master/plan/chain_plan.h"
+#include "wire/admin.h"
+
+struct cm_core;
+struct cm_request;
+
+/* The replicated setting that holds it. */
+#define CM_STOP_SETTING "stop"
+
+/* Leader-local. */
+struct cm_stop_book {
+    bool is_ordered; /* this leader was asked for it; else it is a former one's */
+    uint64_t
+        since_us; /* chains are being drained since then; 0: they are not, or for a former one */
+    uint64_t look_us;
+    uint64_t proposal; /* id of a change of the state, 0: none. Nothing is planned meanwhile */
+};
+
+enum wire_stop cm_stop_state(const struct cm_state *state);
+void cm_stop_reset(struct cm_core *core);
+/* The setting has changed. */
+void cm_stop_changed(struct cm_core *core);
+void cm_stop_tick(struct cm_core *core);
+uint64_t cm_stop_deadline_us(const struct cm_core *core);
+void cm_stop_proposed(struct cm_core *core, uint64_t id);
+bool cm_stop_is_draining(const struct cm_core *core);
+/* What chain_plan has to know of a stop, and which of the nodes have the same history. */
+void cm_stop_facts(const struct cm_core *core, uint32_t chain, struct plan_input *input,
+                   struct plan_node *nodes);
+/* How long returners are gathered before a chain starts without the others (R33). */
+uint64_t cm_stop_grace_us(const struct cm_core *core, uint32_t chain);
+/* SETTING_SET "stop". */
+void cm_stop_set(struct cm_core *core, struct cm_request *request);
+void cm_apply_stop(struct cm_state *state, uint64_t value, struct cm_answer *answer);
+/* Into an ADMIN_REPLY. */
+void cm_stop_status(struct cm_core *core, struct wire_message *message);
+
+#endif

@@ -1,0 +1,87 @@
+#include "config_master/core/state/restarts.h"
+
+enum { CHAIN_BYTES_MIN = 8, RESTART_BYTES = 24 };
+
+void cm_restarts_inherit(struct plan_row *row, const struct plan_row *before)
+{
+    memcpy(row->restarts, before->restarts, sizeof row->restarts);
+    row->restarts_count = before->restarts_count;
+}
+
+/* When the list is full, the two oldest become one with the later epoch and the lower position. A
+ * replica that missed either of them then sets aside more than it has to, and never less. */
+void cm_restarts_add(struct plan_row *row, struct origin position)
+{
+    struct wire_restart *restarts = row->restarts;
+    if (row->restarts_count == BOUND_RESTARTS) {
+        if (origin_compare(restarts[0].position, restarts[1].position) < 0)
+            restarts[1].position = restarts[0].position;
+        memmove(restarts, restarts + 1, --row->restarts_count * sizeof *restarts);
+    }
+    restarts[row->restarts_count++] = (struct wire_restart){row->epoch, position};
+}
+
+static bool has_restarts(const struct cm_chain *chain)
+{
+    return (chain->has_decided ? chain->decided : chain->active).restarts_count > 0;
+}
+
+uint32_t cm_restarts_chain_count(const struct cm_state *state)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < state->chain_count; i++)
+        count += has_restarts(&state->chains[i]) ? 1 : 0;
+    return count;
+}
+
+static void write_row(struct cm_writer *writer, const struct plan_row *row)
+{
+    cm_write_u32(writer, row->restarts_count);
+    for (uint32_t i = 0; i < row->restarts_count; i++) {
+        cm_write_u64(writer, row->restarts[i].epoch);
+        cm_write_u64(writer, row->restarts[i].position.epoch);
+        cm_write_u64(writer, row->restarts[i].position.lsn);
+    }
+}
+
+void cm_restarts_write(struct cm_writer *writer, const struct cm_state *state)
+{
+    cm_write_u32(writer, cm_restarts_chain_count(state));
+    for (uint32_t i = 0; i < state->chain_count; i++) {
+        const struct cm_chain *chain = &state->chains[i];
+        if (!has_restarts(chain))
+            continue;
+        cm_write_u32(writer, i);
+        write_row(writer, &chain->active);
+        if (chain->has_decided)
+            write_row(writer, &chain->decided);
+    }
+}
+
+static void read_row(struct cm_reader *reader, struct plan_row *row)
+{
+    row->restarts_count = cm_read_count(reader, BOUND_RESTARTS, RESTART_BYTES);
+    for (uint32_t i = 0; i < row->restarts_count; i++) {
+        row->restarts[i].epoch = cm_read_u64(reader);
+        row->restarts[i].position.epoch = cm_read_u64(reader);
+        row->restarts[i].position.lsn = cm_read_u64(reader);
+    }
+}
+
+void cm_restarts_read(struct cm_reader *reader, struct cm_state *state)
+{
+    uint32_t count = cm_read_count(reader, state->chain_count, CHAIN_BYTES_MIN);
+    for (uint32_t i = 0, least = 0; i < count && !reader->failed; i++) {
+        uint32_t number = cm_read_u32(reader);
+        if (number < least || number >= state->chain_count) {
+            reader->failed = true;
+            return;
+        }
+        struct cm_chain *chain = &state->chains[number];
+        read_row(reader, &chain->active);
+        if (chain->has_decided)
+            read_row(reader, &chain->decided);
+        reader->failed = reader->failed || !has_restarts(chain);
+        least = number + 1;
+    }
+}

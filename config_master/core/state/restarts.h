@@ -1,0 +1,18 @@
+/* The restarts that a chain's rows remember (R62). They are in no row of the log: each new row
+ * inherits them, and so does a chain that is split off. */
+#ifndef CATENA_CONFIG_MASTER_CORE_RESTARTS_H
+#define CATENA_CONFIG_MASTER_CORE_RESTARTS_H
+
+#include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/codec.h"
+
+void cm_restarts_inherit(struct plan_row *row, const struct plan_row *before);
+/* The row restarts its chain from a copy at that position. */
+void cm_restarts_add(struct plan_row *row, struct origin position);
+
+/* The section of a snapshot. */
+uint32_t cm_restarts_chain_count(const struct cm_state *state);
+void cm_restarts_write(struct cm_writer *writer, const struct cm_state *state);
+void cm_restarts_read(struct cm_reader *reader, struct cm_state *state);
+
+#endif

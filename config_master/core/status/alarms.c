@@ -1,0 +1,209 @@
+/* What an operator has to know: chains that are halted (R27), disks that went back in time (R34),
+ * that are full, or on which something cannot be read (D21, R39). Leader-local: made from what
+ * members report now. */
+#include "base/contract.h"
+#include "base/text.h"
+#include "config_master/core/leader/certificates.h"
+#include "config_master/core/leader/corruption.h"
+#include "config_master/core/leader/leader.h"
+
+enum {
+    ALARM_BYTES_MAX = 900, /* of a status reply's text */
+    JOINING_US = 2000000,  /* a master that is there has caught up by then, or nearly */
+};
+
+static bool is_member(const struct cm_core *core, uint32_t chain, const struct cm_seen *seen)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    return cm_member_find(row->members, row->members_count, seen->member) < row->members_count;
+}
+
+/* The reason is text from outside: it goes into logs and status as it is. */
+void cm_alarms_note_halted(struct cm_core *core, struct wire_member sender,
+                           const struct wire_chain_report *report)
+{
+    struct text why;
+    text_init(&why);
+    text_append_escaped(&why, report->alarm);
+    text_format(core->books[report->chain].alarm, sizeof core->books[report->chain].alarm, "%s",
+                why.length == 0 ? "see its log" : text_cstr(&why));
+    text_release(&why);
+    core->books[report->chain].is_alarm_of_halt = true;
+    TRACE(&core->options.trace, "chain-halted chain=%u node=%u epoch=%llu why=%s", report->chain,
+          sender.node, (unsigned long long)report->epoch, core->books[report->chain].alarm);
+}
+
+bool cm_chain_is_halted(const struct cm_core *core, uint32_t chain)
+{
+    if (chain >= core->book_count)
+        return false;
+    for (uint32_t i = 0; i < CM_SEEN; i++) {
+        const struct cm_seen *seen = &core->books[chain].seen[i];
+        if ((seen->flags & WIRE_REPORT_HALTED) != 0 && is_member(core, chain, seen))
+            return true;
+    }
+    return false;
+}
+
+static bool has_living_member(const struct cm_core *core, const struct plan_row *row)
+{
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_node *node = cm_state_node(core->state, row->members[i].node);
+        if (node != NULL && node->incarnation == row->members[i].incarnation &&
+            cm_is_alive(core, node->id))
+            return true;
+    }
+    return false;
+}
+
+static void print_chain(const struct cm_core *core, uint32_t chain, struct text *text)
+{
+    const struct cm_chain_book *book = &core->books[chain];
+    uint32_t rolled_back = 0;
+    for (uint32_t i = 0; i < CM_SEEN; i++) {
+        const struct cm_seen *seen = &book->seen[i];
+        if ((seen->flags & WIRE_REPORT_HALTED) != 0 && is_member(core, chain, seen))
+            text_append(text, "chain %u is halted by node %u: %s. ", chain, seen->member.node,
+                        book->alarm);
+        if ((seen->flags & WIRE_REPORT_DAMAGED) != 0 && is_member(core, chain, seen))
+            text_append(text,
+                        "node %u cannot read something of chain %u, so the copy to its new member "
+                        "waits: see the log of node %u. ",
+                        seen->member.node, chain, seen->member.node);
+        if (seen->member.node == 0 || !cm_marks_is_rolled_back(core, chain, seen))
+            continue;
+        text_append(text, "The disk of node %u went back in time in chain %u and is not believed. ",
+                    seen->member.node, chain);
+        rolled_back++;
+    }
+    if (book->alarm[0] != 0 && !cm_chain_is_halted(core, chain))
+        text_append(text, "Members of chain %u differ: %s. ", chain, book->alarm);
+    if (rolled_back > 0 && !has_living_member(core, &core->state->chains[chain].active))
+        text_append(text,
+                    "Chain %u waits for a member of its last serving set that still has "
+                    "everything; if there is none, chain-restart-from gives it up. ",
+                    chain);
+}
+
+/* It holds nothing and gets nothing, so the state of its disk affects no chain. */
+static bool is_drained(const struct cm_core *core, uint32_t node)
+{
+    return cm_state_node(core->state, node)->is_draining &&
+           cm_state_memberships(core->state, node, NULL) == 0;
+}
+
+static void print_node(const struct cm_core *core, const struct cm_live *live, struct text *text)
+{
+    if (live->obeys_others)
+        text_append(text,
+                    "node %u obeys masters that were restored from a backup, and not these: stop "
+                    "these. If no others work, restore once more. ",
+                    live->node);
+    if (!cm_is_alive(core, live->node) || is_drained(core, live->node))
+        return;
+    if (live->is_full)
+        text_append(text,
+                    "node %u has reached the reserve of its disk and refuses puts: free space "
+                    "there, or delete objects. ",
+                    live->node);
+    cm_disk_print(core, live, text);
+}
+
+static void print_node_clock(const struct cm_core *core, const struct cm_live *live,
+                             struct text *text)
+{
+    if (cm_is_alive(core, live->node))
+        cm_clock_error_print(live->clock, "node", live->node, text);
+}
+
+static void print_master_clock(const struct cm_core *core, struct text *text)
+{
+    const struct cm_clocks *clocks = &core->time.clocks;
+    if (clocks->farthest != 0)
+        cm_clock_error_print(cm_clock_error_of(core, clocks->farthest_ms), "master",
+                             clocks->farthest, text);
+}
+
+/* Whoever asked may be gone: the address may be wrong, or nobody has started it. */
+static void print_joining(const struct cm_core *core, struct text *text)
+{
+    const struct cm_joining *joining = &core->joining;
+    if (joining->id != 0 && core->now_us >= joining->since_us + JOINING_US)
+        text_append(
+            text,
+            "master %u is to be added and has not caught up: is it started with --join, and "
+            "reached at %s? ",
+            joining->master, joining->address);
+}
+
+/* A source of alarms sets one of the three functions. Each appends whole sentences that end in
+ * ". ", or nothing if all is well. Any text makes `catena status --check` fail. */
+struct source {
+    void (*of_cluster)(const struct cm_core *core, struct text *text);
+    /* Called for each registered node that this leader has a record of, alive or not. */
+    void (*of_node)(const struct cm_core *core, const struct cm_live *live, struct text *text);
+    void (*of_chain)(const struct cm_core *core, uint32_t chain, struct text *text);
+};
+
+/* Most urgent first: alarms that do not fit into the reply are only counted. */
+static const struct source sources[] = {
+    {.of_cluster = print_joining},
+    {.of_cluster = cm_time_print},
+    {.of_cluster = cm_certificates_print},
+    /* Nodes. */
+    {.of_node = print_node},
+    {.of_node = cm_start_print_refusal},
+    {.of_cluster = cm_start_print_unheard},
+    /* Chains. */
+    {.of_chain = print_chain},
+    /* Background jobs. */
+    {.of_cluster = cm_jobs_print_stuck},
+    {.of_node = cm_jobs_print_overdue},
+    {.of_chain = cm_corruption_print},
+    /* Clocks put no data at risk. */
+    {.of_cluster = print_master_clock},
+    {.of_node = print_node_clock},
+};
+
+static uint32_t subject_count(const struct cm_core *core, const struct source *source)
+{
+    if (source->of_node != NULL)
+        return core->state->node_count;
+    return source->of_chain != NULL ? core->book_count : 1;
+}
+
+static void print_subject(const struct cm_core *core, const struct source *source, uint32_t index,
+                          struct text *text)
+{
+    if (source->of_cluster != NULL) {
+        source->of_cluster(core, text);
+    } else if (source->of_chain != NULL) {
+        source->of_chain(core, index, text);
+    } else {
+        const struct cm_live *live = map_get(&core->lives, core->state->nodes[index]->id);
+        if (live != NULL)
+            source->of_node(core, live, text);
+    }
+}
+
+void cm_alarms_print(const struct cm_core *core, struct text *text)
+{
+    if (!core->is_leader)
+        return;
+    struct text one;
+    text_init(&one);
+    uint32_t more = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(sources); i++) {
+        for (uint32_t k = 0; k < subject_count(core, &sources[i]); k++) {
+            text_clear(&one);
+            print_subject(core, &sources[i], k, &one);
+            if (text->length + one.length > ALARM_BYTES_MAX)
+                more++;
+            else
+                text_append(text, "%s", text_cstr(&one));
+        }
+    }
+    if (more > 0)
+        text_append(text, "And %u more. ", more);
+    text_release(&one);
+}

@@ -1,0 +1,372 @@
+/* What status tells of the near future: what moves and for how long, who is being drained, and for
+ * each chain that is not whole why, since when, what happens by itself and what a person should do.
+ * Leader-local: made from the state and from what nodes say now. */
+#include "base/contract.h"
+#include "base/text.h"
+#include "config_master/core/leader/candidates.h"
+#include "config_master/core/leader/certificates.h"
+#include "config_master/core/leader/leader.h"
+
+void cm_outlook_row_changed(struct cm_core *core, uint32_t chain)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    struct cm_chain_book *book = &core->books[chain];
+    if (row->members_count >= row->replicas)
+        book->short_since_us = 0;
+    else if (book->short_since_us == 0)
+        book->short_since_us = core->now_us;
+    if (book->is_alarm_of_halt && !cm_chain_is_halted(core, chain)) {
+        book->is_alarm_of_halt = false;
+        book->alarm[0] = '\0';
+    }
+}
+
+/* ---- moves ---- */
+
+/* Of a chain on that node, or on all nodes that tell (NULL). */
+static uint64_t chain_bytes(struct cm_core *core, const struct cm_node *only)
+{
+    cm_candidates_begin(core); /* counts what each has in one pass over the chains */
+    uint64_t bytes = 0;
+    uint64_t chains = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        const struct cm_live *live = map_get(&core->lives, node->id);
+        if ((only != NULL && node != only) || live == NULL || live->data_bytes == 0)
+            continue;
+        bytes += live->load == 0 ? 0 : live->data_bytes;
+        chains += live->load;
+    }
+    return chains == 0 ? 0 : bytes / chains;
+}
+
+static void fill_moves(struct cm_core *core, struct wire_moves *moves)
+{
+    const struct cm_moves *book = &core->moves;
+    moves->is_on = cm_moves_are_on(core);
+    moves->under_way = book->under_way;
+    moves->done = book->done;
+    moves->elapsed_ms = book->begun_us == 0 ? 0 : (core->now_us - book->begun_us) / 1000;
+    moves->chain_bytes = chain_bytes(core, NULL);
+    uint32_t expected = book->plan_count > 0 || book->under_way > 0 ? 0 : cm_moves_expected(core);
+    moves->left = book->left > expected ? book->left : expected;
+    moves->bytes_left = moves->chain_bytes * (book->under_way + moves->left);
+    moves->waits_for = slice_of_text(book->waits_for != NULL ? book->waits_for
+                                     : expected > 0          ? "nodes have just come or gone"
+                                                             : "");
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_live *live = map_get(&core->lives, core->state->nodes[i]->id);
+        moves->old_copies += live == NULL ? 0 : live->old_copies;
+    }
+}
+
+void cm_outlook_drain(struct cm_core *core, const struct cm_node *node,
+                      struct wire_message *message)
+{
+    struct wire_admin_reply *reply = &message->u.admin_reply;
+    uint32_t chains = cm_state_memberships(core->state, node->id, NULL);
+    fill_moves(core, &reply->moves);
+    reply->err = ERR_OK;
+    reply->value = chains;
+    reply->moves.chain_bytes = chain_bytes(core, node);
+    reply->moves.bytes_left = reply->moves.chain_bytes * chains;
+}
+
+static void fill_drains(const struct cm_core *core, struct wire_message *message)
+{
+    struct wire_drain *drains =
+        cm_message_alloc(message, (core->state->node_count + 1) * sizeof *drains);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        if (node->is_draining)
+            drains[count++] = (struct wire_drain){
+                .node = node->id, .chains = cm_state_memberships(core->state, node->id, NULL)};
+    }
+    message->u.admin_reply.drains = drains;
+    message->u.admin_reply.drains_count = count;
+}
+
+/* ---- chains that are not whole ---- */
+
+static bool member_lives(const struct cm_core *core, struct wire_member member)
+{
+    const struct cm_node *node = cm_state_node(core->state, member.node);
+    return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
+}
+
+/* Nodes that could take a copy, or could if they were told to (draining) or started (down); with
+ * the first one of each. */
+struct reserves {
+    uint32_t ready;
+    uint32_t draining;
+    uint32_t down;
+};
+
+static struct reserves find_reserves(const struct cm_core *core, const struct plan_row *row)
+{
+    struct reserves found = {0, 0, 0};
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        uint32_t *kind = node->is_draining             ? &found.draining
+                         : cm_is_alive(core, node->id) ? &found.ready
+                                                       : &found.down;
+        if (*kind == 0 && !cm_row_has_node(row, node->id))
+            *kind = node->id;
+    }
+    return found;
+}
+
+/* Who would get a copy if none of those that are waited for came; 0: nobody could take one. */
+static uint32_t find_substitute(struct cm_core *core, const struct plan_row *row,
+                                const struct cm_wait *wait)
+{
+    uint32_t ids[BOUND_CHAIN_MEMBERS + 1];
+    uint32_t count = cm_candidates_among(core, row, NULL, ids, ARRAY_COUNT(ids));
+    for (uint32_t i = 0; i < count; i++) {
+        if (!cm_patience_is_for(wait, ids[i]))
+            return ids[i];
+    }
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        if (cm_is_alive(core, node->id) && !node->is_draining && !cm_row_has_node(row, node->id) &&
+            !cm_patience_is_for(wait, node->id))
+            return node->id; /* it is busy at the moment */
+    }
+    return 0;
+}
+
+/* Telling an operator to start a node that was started and refused would not help. */
+static bool is_refused(const struct cm_core *core, uint32_t node)
+{
+    return cm_start_is_refused(core, node) || cm_certificates_lock_out(core, node);
+}
+
+static struct slice advise_refused(const struct cm_core *core, struct wire_message *message,
+                                   uint32_t node)
+{
+    if (cm_certificates_lock_out(core, node))
+        return cm_message_format(message, "node %u is running but locked out: the alarm says why",
+                                 node);
+    return cm_message_format(message, "node %u is refused when it starts: the alarm says why",
+                             node);
+}
+
+/* The members of a chain's last serving set, by what an operator can do about them. */
+struct starters {
+    struct text down; /* "3", "1 or 3" */
+    uint32_t down_count;
+    uint32_t refused;    /* one that was refused, or 0 */
+    uint32_t other_disk; /* one that runs on another disk than the one that served, or 0 */
+};
+
+/* By ascending id, so that chains with the same members get the same advice. */
+static void find_starters(const struct cm_core *core, const struct plan_row *row,
+                          struct starters *found)
+{
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        for (uint32_t k = 0; k < row->serving_count; k++) {
+            if (row->serving[k].node != node->id)
+                continue;
+            if (is_refused(core, node->id))
+                found->refused = node->id;
+            else if (!cm_is_alive(core, node->id))
+                text_append(&found->down, "%s%u", found->down_count++ == 0 ? "" : " or ", node->id);
+            else if (!cm_history_is_same_disk(node, row->serving[k].incarnation))
+                found->other_disk = node->id;
+        }
+    }
+}
+
+static void explain_dead(const struct cm_core *core, const struct plan_row *row,
+                         struct wire_message *message, struct wire_trouble *trouble)
+{
+    struct starters found = {0};
+    char rescue[64] = "catena admin chain-restart-from CHAIN NODE";
+    if (core->state->chain_count == 1)
+        text_format(rescue, sizeof rescue, "catena admin chain-restart-from 0 NODE");
+    text_init(&found.down);
+    find_starters(core, row, &found);
+    trouble->why = slice_of_text("none of its members is alive");
+    trouble->next = slice_of_text("it serves again when a member of its last serving set is back");
+    if (found.down_count > 0)
+        trouble->advice = cm_message_format(
+            message, "start node %.64s%s; if %s lost for good: %s", text_cstr(&found.down),
+            row->serving_count == 1 ? ", which alone has everything" : "",
+            found.down_count == 1 ? "its disk is" : "their disks are", rescue);
+    else if (found.refused != 0)
+        trouble->advice = advise_refused(core, message, found.refused);
+    else if (found.other_disk != 0)
+        trouble->advice = cm_message_format(message,
+                                            "node %u runs on another disk: stop it, mount its own "
+                                            "and start it; if that is lost for good: %s",
+                                            found.other_disk, rescue);
+    else
+        trouble->advice = cm_message_format(
+            message,
+            "its nodes are running: if it does not serve soon, see their logs; as a last "
+            "resort: %s",
+            rescue);
+    text_release(&found.down);
+}
+
+/* "node 3", "nodes 3 and 5". */
+static void print_nodes(const struct cm_wait *wait, struct text *text)
+{
+    text_append(text, wait->count == 1 ? "node" : "nodes");
+    for (uint32_t i = 0; i < wait->count; i++)
+        text_append(text, "%s%u",
+                    i == 0                 ? " "
+                    : i + 1 == wait->count ? " and "
+                                           : ", ",
+                    wait->nodes[i]);
+}
+
+/* D35: who is away, until when the chain waits for it, and who gets the copy then. */
+static void explain_wait(struct cm_core *core, const struct plan_row *row,
+                         const struct cm_wait *wait, struct wire_message *message,
+                         struct wire_trouble *trouble)
+{
+    struct text nodes;
+    text_init(&nodes);
+    print_nodes(wait, &nodes);
+    const char *who = text_cstr(&nodes);
+    const char *are = wait->count == 1 ? "is" : "are";
+    uint32_t next = find_substitute(core, row, wait);
+    trouble->why =
+        cm_message_format(message, "it has %u of %u copies: %s %s %s", row->members_count,
+                          row->replicas, who, are, wait->is_anybody_back ? "back" : "away");
+    if (wait->is_anybody_back) {
+        trouble->next = cm_message_format(message, "%s gets its copy again in turn", who);
+    } else if (next == 0) {
+        trouble->next = cm_message_format(message, "it is whole again when %s %s back", who, are);
+        trouble->advice = cm_message_format(message, "start %s, or add a node", who);
+    } else {
+        trouble->until_ms = (wait->until_us - core->now_us) / 1000 + 1;
+        trouble->next = cm_message_format(message, "%s %s waited for; then node %u gets a copy",
+                                          who, are, next);
+        trouble->advice = cm_message_format(
+            message, "start %s; if it is gone for good: catena admin node-remove %u", who,
+            wait->nodes[0]);
+    }
+    for (uint32_t i = 0; i < wait->count; i++)
+        if (is_refused(core, wait->nodes[i]))
+            trouble->advice = advise_refused(core, message, wait->nodes[i]);
+    text_release(&nodes);
+}
+
+static void explain_short(struct cm_core *core, const struct plan_row *row,
+                          struct wire_message *message, struct wire_trouble *trouble)
+{
+    struct reserves reserves = find_reserves(core, row);
+    const struct cm_live *joiner = map_get(&core->lives, row->joiner.node);
+    trouble->why =
+        row->members_count > 1
+            ? cm_message_format(message, "it has %u of %u copies", row->members_count,
+                                row->replicas)
+            : cm_message_format(message, "it has 1 of %u copies: only node %u can start it",
+                                row->replicas, row->members[0].node);
+    if (joiner != NULL) {
+        trouble->next = cm_message_format(message, "it is being copied to node %u", joiner->node);
+        if (joiner->is_full)
+            trouble->advice =
+                cm_message_format(message, "free space on the disk of node %u", joiner->node);
+    } else if (reserves.ready != 0) {
+        trouble->next = slice_of_text("a copy begins as soon as a node has a place for it");
+    } else {
+        trouble->next = slice_of_text("it stays so: no other node can take a copy");
+        trouble->advice =
+            is_refused(core, reserves.down) ? advise_refused(core, message, reserves.down)
+            : reserves.down != 0
+                ? cm_message_format(message, "start node %u, or add a node", reserves.down)
+            : reserves.draining != 0
+                ? cm_message_format(message, "add a node, or catena admin node-undrain %u",
+                                    reserves.draining)
+                : slice_of_text("add a node");
+    }
+}
+
+/* False: there is nothing to say. */
+static bool explain(struct cm_core *core, uint32_t number, struct wire_message *message,
+                    struct wire_trouble *trouble)
+{
+    const struct plan_row *row = &core->state->chains[number].active;
+    uint64_t since_us = core->books[number].short_since_us;
+    uint32_t alive = 0;
+    uint32_t silent = 0;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        bool lives = member_lives(core, row->members[i]);
+        alive += lives ? 1 : 0;
+        silent = lives ? silent : row->members[i].node;
+    }
+    *trouble =
+        (struct wire_trouble){.chain = number, .why = slice_of_text(""), .next = slice_of_text("")};
+    trouble->advice = slice_of_text("");
+    if (alive == 0) {
+        explain_dead(core, row, message, trouble);
+    } else if (silent != 0) {
+        trouble->why = cm_message_format(message, "node %u is gone", silent);
+        trouble->next = slice_of_text("the chain goes on without it when its lease is over");
+    } else if (row->members_count < row->replicas) {
+        struct cm_wait wait = cm_patience(core, number);
+        if (wait.count > 0 && row->joiner.node == 0)
+            explain_wait(core, row, &wait, message, trouble);
+        else
+            explain_short(core, row, message, trouble);
+    } else {
+        return false;
+    }
+    trouble->since_ms = since_us == 0 ? 0 : (core->now_us - since_us) / 1000;
+    return true;
+}
+
+static void fill_maintenances(const struct cm_core *core, struct wire_message *message)
+{
+    struct wire_maintenance *items =
+        cm_message_alloc(message, (core->state->node_count + 1) * sizeof *items);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        uint64_t end_us = cm_maintenance_end_us(core, core->state->nodes[i]);
+        if (end_us > core->now_us)
+            items[count++] = (struct wire_maintenance){.node = core->state->nodes[i]->id,
+                                                       .left_ms = (end_us - core->now_us) / 1000};
+    }
+    message->u.admin_reply.maintenances = items;
+    message->u.admin_reply.maintenances_count = count;
+}
+
+/* Nodes first: what is left of the bound is for gateways. */
+static void fill_certificates(const struct cm_core *core, struct wire_message *message)
+{
+    struct wire_certificate *items = cm_message_alloc(message, BOUND_NODES * sizeof *items);
+    uint32_t count = 0;
+    size_t cursor = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_live *live = map_get(&core->lives, core->state->nodes[i]->id);
+        if (live != NULL && live->certificate_end_s != 0)
+            items[count++] = (struct wire_certificate){.node = core->state->nodes[i]->id,
+                                                       .end_s = live->certificate_end_s};
+    }
+    for (const struct cm_conn *conn;
+         count < BOUND_NODES && (conn = map_next(&core->conns, &cursor, NULL)) != NULL;)
+        if (conn->gateway_end_s != 0)
+            items[count++] =
+                (struct wire_certificate){.gateway = conn->gateway, .end_s = conn->gateway_end_s};
+    message->u.admin_reply.certificates = items;
+    message->u.admin_reply.certificates_count = count;
+}
+
+void cm_outlook_status(struct cm_core *core, struct wire_message *message)
+{
+    struct wire_trouble *troubles = cm_message_alloc(message, BOUND_TROUBLES * sizeof *troubles);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->book_count && count < BOUND_TROUBLES; i++)
+        count += explain(core, i, message, &troubles[count]) ? 1 : 0;
+    message->u.admin_reply.troubles = troubles;
+    message->u.admin_reply.troubles_count = count;
+    fill_moves(core, &message->u.admin_reply.moves);
+    fill_drains(core, message);
+    fill_maintenances(core, message);
+    fill_certificates(core, message);
+}

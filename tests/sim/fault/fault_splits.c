@@ -1,0 +1,43 @@
+/* Chains are split while the cluster works (R50). That it is done is a condition of healing. */
+#include "base/contract.h"
+#include "config_master/core/state/cm_state.h"
+#include "tests/sim/fault/faults.h"
+#include "wire/admin.h"
+
+enum { ANSWER_US = 1500000 };
+
+static void answered(void *context, const struct cl_effect *done)
+{
+    struct world *world = context;
+    world_trace(world, "operator: split: %s %s", err_name(done->result.err), done->result.text);
+}
+
+bool fault_split_has_room(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    return state != NULL && state->chain_count <= SIM_CHAINS_MAX / 2 && state->chains_wanted == 0;
+}
+
+static void order(struct world *world, void *subject, uint64_t number)
+{
+    (void)subject;
+    (void)number;
+    if (faults.world != world || faults.is_over)
+        return;
+    if (fault_split_has_room(world)) {
+        struct cl_submit submit = {
+            .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_CHAINS_SPLIT, .deadline_us = ANSWER_US};
+        sim_client_submit(fault_pick(world, SIM_CLIENT), &submit, answered, world);
+    }
+    world_plan(world, world_draw(world, 100000, 4000000), order, NULL, 0);
+}
+
+/* In some worlds, and in none of those that main.c names as regressions. */
+void fault_splits_begin(struct world *world)
+{
+    static const bool splits[17] = {[0] = true, [7] = true, [11] = true, [12] = true, [13] = true};
+    if (!world->options.splits && !splits[world->options.seed % ARRAY_COUNT(splits)])
+        return;
+    world->may_split = true;
+    world_plan(world, world_draw(world, 100000, 2000000), order, NULL, 0);
+}

@@ -1,0 +1,29 @@
+catena_unit_test(test_families LIBS catena_node_parts SOURCES temp_dir.c)
+catena_unit_test(test_reclaimer LIBS catena_node_parts)
+catena_unit_test(test_scrub LIBS catena_node_parts)
+catena_unit_test(test_settings LIBS catena_node_parts)
+target_compile_definitions(test_settings PRIVATE
+                           EXAMPLE_FILE="${CMAKE_SOURCE_DIR}/tools/packaging/etc/catena-node.conf.example")
+catena_unit_test(test_space LIBS catena_node_parts)
+catena_unit_test(test_turn LIBS catena_node_parts)
+catena_unit_test(test_inbound LIBS catena_store catena_tls catena_wire catena_test_page
+                 SOURCES ${CMAKE_SOURCE_DIR}/chainnode/io/inbound.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/effects.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/corrupt_restart.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/families.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/own_disk.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/rights.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/keeper.c
+                         ${CMAKE_SOURCE_DIR}/wire/transport/trust.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/space.c)
+target_compile_definitions(test_inbound PRIVATE PAGE="${CMAKE_SOURCE_DIR}/docs/rights.md")
+catena_unit_test(test_masters LIBS catena_daemon catena_wire
+                 SOURCES ${CMAKE_SOURCE_DIR}/chainnode/io/masters.c)
+catena_unit_test(test_chunk_reader LIBS catena_node_parts catena_cn_core)
+catena_unit_test(test_rebuild LIBS catena_node_io catena_test_files)
+catena_unit_test(test_verifier LIBS catena_node_io catena_chain_world catena_test_files)
+catena_unit_test(test_supervisor LIBS catena_node_parts catena_transport
+                 SOURCES ${CMAKE_SOURCE_DIR}/chainnode/io/supervisor.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/keeper.c
+                         ${CMAKE_SOURCE_DIR}/chainnode/io/obituary.c)
+target_link_options(test_supervisor PRIVATE -Wl,--wrap=waitpid)

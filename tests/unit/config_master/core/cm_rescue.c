@@ -1,0 +1,116 @@
+/* What the masters remember of chain-restart-from (R62). */
+#include "base/features.h"
+#include "config_master/core/state/restarts.h"
+#include "tests/unit/base/suite.h"
+#include "tests/unit/config_master/core/world.h"
+
+static struct world world;
+
+/* All three disks have gone back, so the chain waits for an operator. Node 3's is at 203. */
+static void lose_the_chain(void)
+{
+    const struct wire_master_info master = {
+        .master = 1, .reachable = true, .features = FEATURES_KNOWN};
+    world_init(&world);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
+    world_start(&world, 3, 1);
+    for (uint32_t i = 0; i < world.node_count; i++) {
+        world.nodes[i].syncs = true;
+        world.nodes[i].applied[0] = world.nodes[i].committed[0] = 500;
+    }
+    world_run(&world, 2500000);
+    ck_assert_uint_ge(cm_core_state(world.core)->features, FEATURES_RESCUE);
+    for (uint32_t id = 1; id <= 3; id++) {
+        world_kill(&world, id);
+        world_obituary(&world, id);
+        world_node(&world, id)->applied[0] = world_node(&world, id)->committed[0] = 200 + id;
+    }
+    for (uint32_t id = 1; id <= 3; id++)
+        world_restart(&world, id);
+    world_run(&world, 3000000);
+}
+
+static void restart_from_3(void)
+{
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, 0, 3, "", 9);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    for (int i = 0; i < 1000 && (world_row(&world, 0)->restarts_count == 0 ||
+                                 world_row(&world, 0)->members_count < 3);
+         i++)
+        world_run(&world, 10000);
+    ck_assert_uint_eq(world_row(&world, 0)->members_count, 3);
+    ck_assert_uint_eq(world_row(&world, 0)->restarts_count, 1);
+}
+
+START_TEST(later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart)
+{
+    lose_the_chain();
+    restart_from_3();
+    struct wire_restart restart = world_row(&world, 0)->restarts[0];
+    ck_assert_uint_eq(restart.position.lsn, 203);
+    ck_assert_uint_lt(restart.epoch, world_row(&world, 0)->epoch);
+    const struct cm_state *state = cm_core_state(world.core);
+    struct buf *snapshot = cm_state_snapshot(state);
+    struct cm_state *read = NULL;
+    ck_assert_int_eq(cm_state_restore(buf_slice(snapshot), &state->cluster, UINT64_MAX, &read),
+                     ERR_OK);
+    ck_assert_mem_eq(&read->chains[0].active.restarts[0], &restart, sizeof restart);
+    cm_state_free(read);
+    buf_unref(snapshot);
+    world_take_over(&world);
+    ck_assert_mem_eq(&world_row(&world, 0)->restarts[0], &restart, sizeof restart);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_corrupt_copy_vouches_for_no_position)
+{
+    lose_the_chain();
+    world_node(&world, 3)->is_rotten[0] = true;
+    world_run(&world, 300000);
+    world_node(&world, 3)->is_rotten[0] = false;
+    restart_from_3();
+    ck_assert(origin_is_none(world_row(&world, 0)->restarts[0].position));
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records)
+{
+    lose_the_chain();
+    restart_from_3();
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, 0, 2, "", 10);
+    ck_assert_int_eq(world_reply_err(&world), ERR_BUSY);
+    for (uint32_t id = 1; id <= 3; id++)
+        world_node(&world, id)->is_rotten[0] = true;
+    world_run(&world, 300000);
+    ck_assert_uint_eq(world_row(&world, 0)->members_count, 3);
+    world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, 0, 2, "", 20);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    world_run(&world, 3000000);
+    const struct plan_row *row = world_row(&world, 0);
+    ck_assert(row->members_count == 1 && row->members[0].node == 2);
+    ck_assert(row->restarts_count == 2 && origin_is_none(row->restarts[1].position));
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(the_oldest_restarts_are_merged_so_that_more_is_set_aside)
+{
+    struct plan_row row = {0};
+    for (row.epoch = 1; row.epoch <= BOUND_RESTARTS + 1; row.epoch++)
+        cm_restarts_add(&row, (struct origin){1, 10 * row.epoch});
+    ck_assert_uint_eq(row.restarts_count, BOUND_RESTARTS);
+    ck_assert_uint_eq(row.restarts[0].epoch, 2);
+    ck_assert_uint_eq(row.restarts[0].position.lsn, 10);
+    ck_assert_uint_eq(row.restarts[BOUND_RESTARTS - 1].epoch, BOUND_RESTARTS + 1);
+}
+END_TEST
+
+SUITE_MAIN("cm_rescue", later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
+           a_corrupt_copy_vouches_for_no_position,
+           a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records,
+           the_oldest_restarts_are_merged_so_that_more_is_set_aside)

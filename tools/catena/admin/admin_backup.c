@@ -1,0 +1,247 @@
+#include "tools/catena/admin/admin_backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/backup.h"
+#include "tools/catena/common/json_read.h"
+#include "tools/catena/common/local.h"
+#include "tools/catena/common/name.h"
+#include "tools/shared/json.h"
+
+static enum cli_exit take_path(const struct cli *cli, const char **ret_path)
+{
+    if (cli->operand_count < 2)
+        return cli_error(cli, CLI_USAGE, "admin %s: the file is missing", cli->operands[0]);
+    *ret_path = cli->operands[1];
+    return CLI_OK;
+}
+
+/* ---- backup ---- */
+
+/* The file has its name when all of it is on disk. */
+static enum cli_exit save(struct cli *cli, const char *path, const void *bytes, size_t length)
+{
+    struct local_file file;
+    char *error = NULL;
+    local_file_prepare();
+    interrupt_catch();
+    bool is_good = local_file_open_private(&file, path, &error);
+    if (is_good) {
+        interrupt_partial_file(file.temp);
+        if (!local_file_write(&file, bytes, length, &error)) {
+            local_file_discard(&file);
+            is_good = false;
+        }
+    }
+    is_good = is_good && local_file_commit(&file, true, &error);
+    interrupt_partial_file(NULL);
+    if (is_good)
+        return CLI_OK;
+    enum cli_exit exit = cli_error(cli, CLI_FAILED, "%s; nothing was saved", error);
+    free(error);
+    return exit;
+}
+
+static void print_saved(struct cli *cli, const char *path, const struct backup *backup,
+                        size_t length)
+{
+    char cluster[UUID_TEXT_SIZE];
+    char amount[SHOW_SIZE];
+    (void)uuid_format(&backup->cluster, cluster);
+    cli_done(cli, "%s was written", path);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "file", path);
+        json_number(&json, "size", length);
+        json_text(&json, "cluster", cluster);
+        json_number(&json, "made_ms", backup->made_ms);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("%s  %s  cluster %s\n", path, show_bytes(length, amount), cluster);
+    }
+}
+
+enum cli_exit admin_backup_run(struct cli *cli)
+{
+    const char *path = NULL;
+    void *bytes = NULL;
+    size_t length = 0;
+    struct backup backup;
+    enum cli_exit exit = take_path(cli, &path);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_admin_backup(cli->client, &bytes, &length);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin backup");
+    if (backup_open(slice_of(bytes, length), &backup) != ERR_OK) {
+        exit = cli_error(cli, CLI_FAILED,
+                         "admin backup: the masters run newer software; use the "
+                         "catena command of their release");
+    } else if (strcmp(path, "-") == 0) {
+        (void)fwrite(bytes, 1, length, stdout); /* cli_flush() tells of errors */
+    } else {
+        exit = save(cli, path, bytes, length);
+        if (exit == CLI_OK)
+            print_saved(cli, path, &backup, length);
+    }
+    explicit_bzero(bytes, length);
+    free(bytes);
+    return exit;
+}
+
+/* ---- backup-show ---- */
+
+static bool read_all(int fd, char **ret_bytes, size_t *ret_length)
+{
+    size_t capacity = 65536;
+    size_t length = 0;
+    char *bytes = cli_alloc(capacity);
+    for (;;) {
+        if (length == capacity) {
+            capacity *= 2;
+            bytes = cli_realloc(bytes, capacity);
+        }
+        ssize_t got = read(fd, bytes + length, capacity - length);
+        if (got < 0 && errno == EINTR)
+            continue;
+        if (got <= 0) {
+            *ret_bytes = bytes;
+            *ret_length = length;
+            return got == 0;
+        }
+        length += (size_t)got;
+    }
+}
+
+static const char *problem_of(enum err err)
+{
+    if (err == ERR_INVALID)
+        return "this is no backup of masters";
+    if (err == ERR_UNSUPPORTED)
+        return "a newer release wrote it; use the catena command of that one";
+    return "the backup is damaged or cut off, and of no use";
+}
+
+static const char *text_of(const struct json_value *object, const char *key)
+{
+    const struct json_value *value = json_member(object, key, JSON_TEXT);
+    return value == NULL ? "" : value->text;
+}
+
+static uint64_t number_of(const struct json_value *object, const char *key)
+{
+    const struct json_value *value = json_member(object, key, JSON_NUMBER);
+    return value == NULL ? 0 : value->number;
+}
+
+/* "buckets: 2", then a line for each. */
+static void print_list(const struct json_value *all, const char *key, const char *title,
+                       void (*print)(const struct json_value *item))
+{
+    const struct json_value *list = json_member(all, key, JSON_ARRAY);
+    unsigned count = 0;
+    for (const struct json_value *item = list == NULL ? NULL : list->first; item != NULL;
+         item = item->next)
+        count++;
+    (void)printf("%s: %u\n", title, count);
+    for (const struct json_value *item = list == NULL ? NULL : list->first;
+         item != NULL && print != NULL; item = item->next)
+        print(item);
+}
+
+static void print_bucket(const struct json_value *bucket)
+{
+    char time[SHOW_SIZE];
+    const struct json_value *configured = json_member(bucket, "is_configured", JSON_BOOL);
+    (void)printf("  %s  made %s%s\n", text_of(bucket, "name"),
+                 show_time(number_of(bucket, "created_ms"), time),
+                 configured != NULL && configured->number != 0 ? ", configured" : "");
+}
+
+static void print_key(const struct json_value *key)
+{
+    const struct json_value *grants = json_member(key, "grants", JSON_ARRAY);
+    (void)printf("  %s ", text_of(key, "access_key"));
+    for (const struct json_value *grant = grants == NULL ? NULL : grants->first; grant != NULL;
+         grant = grant->next)
+        (void)printf(" %s:%s", text_of(grant, "bucket"), text_of(grant, "right"));
+    (void)printf("\n");
+}
+
+static void print_node(const struct json_value *node)
+{
+    const char *zone = text_of(node, "zone");
+    (void)printf("  %" PRIu64 "  %s%s%s\n", number_of(node, "node"), text_of(node, "address"),
+                 zone[0] == '\0' ? "" : "  zone ", zone);
+}
+
+static void print_all(const struct json_value *all)
+{
+    char time[SHOW_SIZE];
+    const struct json_value *settings = json_member(all, "settings", JSON_OBJECT);
+    (void)printf("cluster %s, %s\nsettings:", text_of(all, "cluster"),
+                 show_time(number_of(all, "made_ms"), time));
+    for (const struct json_value *setting = settings == NULL ? NULL : settings->first;
+         setting != NULL; setting = setting->next)
+        (void)printf("%s %s %" PRIu64, setting == settings->first ? "" : ",", setting->key,
+                     setting->number);
+    (void)printf("\n");
+    print_list(all, "buckets", "buckets", print_bucket);
+    print_list(all, "access_keys", "access keys", print_key);
+    print_list(all, "nodes", "nodes", print_node);
+    print_list(all, "chains", "chains", NULL);
+}
+
+static enum cli_exit show(struct cli *cli, const char *path, struct slice file)
+{
+    struct backup backup;
+    enum err err = backup_open(file, &backup);
+    if (err != ERR_OK)
+        return cli_error(cli, err == ERR_CORRUPT ? CLI_CORRUPT : CLI_FAILED, "%s: %s", path,
+                         problem_of(err));
+    char *text =
+        cli_format("%.*s", (int)backup.description.length, (const char *)backup.description.data);
+    enum cli_exit exit = CLI_OK;
+    if (cli->is_json) {
+        (void)fputs(text, stdout);
+    } else {
+        struct json_value *all = json_read(text);
+        if (all == NULL)
+            exit = cli_error(cli, CLI_FAILED, "%s: the description makes no sense; --json shows it",
+                             path);
+        else
+            print_all(all);
+        json_value_free(all);
+    }
+    free(text);
+    return exit;
+}
+
+enum cli_exit admin_backup_show_run(struct cli *cli)
+{
+    const char *path = NULL;
+    char *bytes = NULL;
+    size_t length = 0;
+    enum cli_exit exit = take_path(cli, &path);
+    if (exit != CLI_OK)
+        return exit;
+    int fd = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || !read_all(fd, &bytes, &length)) {
+        int why = errno;
+        exit = cli_error(cli, why == ENOENT ? CLI_NOT_FOUND : CLI_FAILED, "cannot read %s: %s",
+                         path, strerror(why));
+    } else {
+        exit = show(cli, path, slice_of(bytes, length));
+    }
+    free(bytes);
+    return exit;
+}

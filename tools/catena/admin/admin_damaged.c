@@ -1,0 +1,209 @@
+#include "tools/catena/admin/admin_damaged.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/progress.h"
+#include "tools/shared/cluster_view.h"
+#include "tools/shared/json.h"
+
+/* A node looks up the names of lost chunks in the background. */
+enum { NAMES_WAIT_MS = 5000, POLL_MS = 100 };
+
+static bool has_unnamed(const struct catena_damaged_list *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (list->items[i].kind == CATENA_DAMAGED_UNNAMED)
+            return true;
+    return false;
+}
+
+static bool has_id(const struct catena_damaged *item)
+{
+    return item->id.epoch != 0 || item->id.lsn != 0;
+}
+
+static void write_item(struct json *json, const struct catena_damaged *item)
+{
+    static const char *const kinds[] = {"unnamed", "object", "upload", "records"};
+    char version[CATENA_VERSION_TEXT_SIZE];
+    char id[CATENA_ID_TEXT_SIZE];
+    json_object(json, NULL);
+    json_text(json, "kind", kinds[item->kind]);
+    json_text(json, "bucket", item->bucket);
+    json_bytes(json, "key", item->key, item->key_length);
+    json_text(json, "version", catena_version_format(item->version, version));
+    if (has_id(item))
+        json_text(json, "version_id", catena_id_format(item->id, id));
+    if (item->kind == CATENA_DAMAGED_RECORDS) {
+        json_text(json, "end_bucket", item->end_bucket);
+        json_bytes(json, "end_key", item->end_key, item->end_key_length);
+    }
+    json_number(json, "chain", item->chain);
+    json_array(json, "nodes");
+    for (size_t i = 0; i < item->node_count; i++)
+        json_number(json, NULL, item->nodes[i]);
+    json_end(json);
+    json_number(json, "pieces", item->pieces);
+    json_bool(json, "lost", item->is_lost);
+    json_end(json);
+}
+
+/* Nodes list the corruption of serving replicas only. Returns how many other copies are corrupt. */
+static size_t count_out_of_service(const struct catena_cluster *cluster)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < cluster->scrub_count; i++) {
+        const struct catena_scrub *scrub = &cluster->scrubs[i];
+        for (size_t j = 0; j < scrub->damage_count; j++) {
+            enum view_repair repair = view_repair(cluster, scrub->node, &scrub->damages[j]);
+            count += repair == VIEW_COPYING || repair == VIEW_SET_ASIDE;
+        }
+    }
+    return count;
+}
+
+static void write_list(const struct catena_damaged_list *list, size_t out_of_service)
+{
+    struct json json;
+    json_begin(&json, stdout);
+    json_array(&json, "damaged");
+    for (size_t i = 0; i < list->count; i++)
+        write_item(&json, &list->items[i]);
+    json_end(&json);
+    json_bool(&json, "complete", list->is_complete);
+    json_number(&json, "copies_out_of_service", out_of_service);
+    json_finish(&json);
+}
+
+static void print_name(const struct catena_damaged *item)
+{
+    (void)printf("%s/", item->bucket);
+    name_print(stdout, item->key, item->key_length);
+}
+
+static void print_range(const struct catena_damaged *item)
+{
+    (void)printf("%s of this chain", item->pieces == 1 ? "record" : "records");
+    if (item->key_length > 0) {
+        (void)printf(" after ");
+        print_name(item);
+    }
+    if (item->end_key_length > 0) {
+        /* The first key after KEY is KEY with a NUL appended. */
+        bool is_inclusive = item->end_key[item->end_key_length - 1] == '\0';
+        (void)printf(" %s %s/", is_inclusive ? "up to" : "before", item->end_bucket);
+        name_print(stdout, item->end_key, item->end_key_length - (is_inclusive ? 1 : 0));
+    }
+}
+
+static void print_subject(const struct catena_damaged *item)
+{
+    char version[CATENA_VERSION_TEXT_SIZE];
+    char id[CATENA_ID_TEXT_SIZE];
+    switch (item->kind) {
+    case CATENA_DAMAGED_UNNAMED:
+        (void)printf("chunks whose object is still being looked up");
+        return;
+    case CATENA_DAMAGED_OBJECT:
+        print_name(item);
+        (void)printf("  version %s", catena_version_format(item->version, version));
+        if (has_id(item))
+            (void)printf("  id %s", catena_id_format(item->id, id));
+        return;
+    case CATENA_DAMAGED_UPLOAD:
+        print_name(item);
+        (void)printf("  (an incomplete upload)");
+        return;
+    case CATENA_DAMAGED_RECORDS:
+        if (item->pieces > 0)
+            (void)printf("%" PRIu64 " ", item->pieces);
+        print_range(item);
+        return;
+    }
+}
+
+static void print_item(const struct catena_damaged *item)
+{
+    (void)printf("%-9s  chain %-5" PRIu32 "  nodes ", item->is_lost ? "LOST" : "repairing",
+                 item->chain);
+    for (size_t i = 0; i < item->node_count; i++)
+        (void)printf("%s%" PRIu32, i == 0 ? "" : ",", item->nodes[i]);
+    (void)printf("  ");
+    print_subject(item);
+    (void)printf("\n");
+}
+
+/* What to do about the first item with lost records, or about lost objects. */
+static const char *advice_for(const struct catena_damaged *records, char *text, size_t size)
+{
+    if (records == NULL)
+        return "store these objects again or delete them";
+    (void)snprintf(text, size,
+                   "give the records up: catena admin chain-restart-from %" PRIu32 " %" PRIu32
+                   " (see \"Lost records\" in the operations manual)",
+                   records->chain, records->nodes[0]);
+    return text;
+}
+
+static enum cli_exit report(const struct cli *cli, const struct catena_damaged_list *list,
+                            size_t out_of_service)
+{
+    size_t lost = 0;
+    const struct catena_damaged *records = NULL;
+    char advice[160];
+    if (cli->is_json)
+        write_list(list, out_of_service);
+    for (size_t i = 0; i < list->count; i++) {
+        lost += list->items[i].is_lost;
+        if (records == NULL && list->items[i].is_lost &&
+            list->items[i].kind == CATENA_DAMAGED_RECORDS)
+            records = &list->items[i];
+        if (!cli->is_json)
+            print_item(&list->items[i]);
+    }
+    (void)fflush(stdout);
+    if (out_of_service > 0 && !cli->is_json)
+        cli_note(cli,
+                 "corrupt copies that are out of service and not listed here: %zu; catena status "
+                 "shows them under scrub",
+                 out_of_service);
+    if (!list->is_complete)
+        cli_note(cli, "the list may be incomplete: %s", list->incomplete_text);
+    if (lost > 0)
+        return cli_error(cli, CLI_CORRUPT,
+                         "%zu lost: no running node has an intact copy. Start any node that is "
+                         "down; if that does not help, %s",
+                         lost, advice_for(records, advice, sizeof advice));
+    if (list->count > 0 || !list->is_complete || out_of_service > 0)
+        return CLI_DEGRADED;
+    if (!cli->is_json && !cli->is_quiet)
+        (void)printf("no corruption is known; catena admin scrub --wait reads everything\n");
+    return CLI_OK;
+}
+
+enum cli_exit admin_damaged_run(struct cli *cli)
+{
+    struct catena_damaged_list *list = NULL;
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    uint64_t until_ms = clock_ms() + NAMES_WAIT_MS;
+    enum catena_status status;
+    while ((status = catena_damaged_get(cli->client, &list)) == CATENA_OK && has_unnamed(list) &&
+           clock_ms() < until_ms) {
+        catena_damaged_free(list);
+        (void)poll(NULL, 0, POLL_MS);
+    }
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin damaged");
+    struct catena_cluster *cluster = NULL;
+    status = catena_cluster_get(cli->client, &cluster);
+    exit = status == CATENA_OK ? report(cli, list, count_out_of_service(cluster))
+                               : cli_status_error(cli, status, NULL, "admin damaged");
+    catena_cluster_free(cluster);
+    catena_damaged_free(list);
+    return exit;
+}

@@ -1,0 +1,91 @@
+#include "tools/catena/admin/admin_drain.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+
+#include "tools/catena/admin/moves_view.h"
+#include "tools/catena/common/name.h"
+#include "tools/shared/cluster_view.h"
+#include "tools/shared/json.h"
+
+/* What a copy takes where nothing else is known: a disk and a network of today do more. */
+enum { POLL_MS = 200, ASSUMED_MIB_PER_SECOND = 50 };
+
+static uint64_t seconds_for(uint64_t bytes)
+{
+    return 1 + (bytes >> 20) / ASSUMED_MIB_PER_SECOND;
+}
+
+static void print_plan(const struct cli *cli, uint32_t node, uint32_t chains, uint64_t bytes,
+                       bool is_done)
+{
+    char amount[SHOW_SIZE];
+    char time[SHOW_DURATION_SIZE];
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "operation", "node-drain");
+        json_text(&json, "result", is_done ? "done" : "planned");
+        json_number(&json, "node", node);
+        json_number(&json, "chains", chains);
+        json_number(&json, "bytes", bytes);
+        json_number(&json, "seconds", chains == 0 ? 0 : seconds_for(bytes));
+        json_finish(&json);
+        return;
+    }
+    if (cli->is_quiet)
+        return;
+    if (chains == 0) {
+        (void)printf("node %" PRIu32 " is in no chain: catena admin node-remove %" PRIu32 "\n",
+                     node, node);
+        return;
+    }
+    (void)printf("%" PRIu32 " chains %s away from node %" PRIu32, chains,
+                 is_done ? "move" : "would move", node);
+    if (bytes > 0)
+        (void)printf(": about %s, %s or so", show_bytes(bytes, amount),
+                     show_duration(seconds_for(bytes), time));
+    (void)printf("%s\n", is_done ? "; catena status shows how far it is" : "");
+}
+
+static enum catena_status wait_until_empty(struct cli *cli, uint32_t node)
+{
+    bool is_noted = false;
+    for (;;) {
+        struct catena_cluster *cluster = NULL;
+        enum catena_status status = catena_cluster_get(cli->client, &cluster);
+        if (status != CATENA_OK)
+            return status;
+        const struct catena_drain *drain = view_drain(cluster, node);
+        bool is_over = drain == NULL || drain->chains == 0;
+        if (!is_over)
+            view_note_alarms(cli, cluster, &is_noted);
+        catena_cluster_free(cluster);
+        if (is_over)
+            return CATENA_OK;
+        (void)poll(NULL, 0, POLL_MS);
+    }
+}
+
+enum catena_status admin_drain_run(struct cli *cli, uint32_t node,
+                                   const struct admin_drain_options *options)
+{
+    uint32_t chains = 0;
+    uint64_t bytes = 0;
+    enum catena_status status = catena_admin_node_drain_ask(cli->client, node, &chains, &bytes);
+    if (status == CATENA_OK && !options->asks)
+        status = catena_admin_node_drain(cli->client, node);
+    if (status != CATENA_OK)
+        return status;
+    if (!options->asks)
+        cli_done(cli, "node %" PRIu32 " is being drained", node);
+    if (options->waits && !options->asks) {
+        status = wait_until_empty(cli, node);
+        chains = 0;
+        bytes = 0;
+    }
+    if (status == CATENA_OK)
+        print_plan(cli, node, chains, bytes, !options->asks);
+    return status;
+}

@@ -1,0 +1,225 @@
+#include "tools/catena/admin/admin_quota.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/daemon/args.h"
+#include "tools/catena/common/name.h"
+#include "tools/shared/bucket_document.h"
+#include "tools/shared/status_document.h"
+
+/* ---- as people and programs read it ---- */
+
+void quota_print(const struct catena_quota *quota)
+{
+    char used[SHOW_SIZE];
+    char limit[SHOW_SIZE];
+    (void)printf("%s", show_bytes(quota->used_bytes, used));
+    if (quota->bytes != 0)
+        (void)printf(" of %s", show_bytes(quota->bytes, limit));
+    (void)printf(", %" PRIu64, quota->used_objects);
+    if (quota->objects != 0)
+        (void)printf(" of %" PRIu64, quota->objects);
+    (void)printf(" objects");
+}
+
+void view_print_quotas(const struct catena_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->quota_count; i++) {
+        const struct catena_quota *quota = &cluster->quotas[i];
+        bool is_reached = (quota->bytes != 0 && quota->used_bytes >= quota->bytes) ||
+                          (quota->objects != 0 && quota->used_objects >= quota->objects);
+        (void)printf("quota    %s of %s %s: ", is_reached ? "REACHED" : "nearly reached",
+                     quota->is_key ? "access key" : "bucket", quota->name);
+        quota_print(quota);
+        (void)printf("\n");
+    }
+}
+
+/* ---- list ---- */
+
+static void print_line(const struct catena_quota *quota)
+{
+    (void)printf("%-32s  ", quota->name);
+    quota_print(quota);
+    if (quota->is_key)
+        (void)printf(" in %" PRIu32 " buckets", quota->buckets);
+    if (!quota->is_known)
+        (void)printf("; being counted");
+    if (quota->uncounted_chains > 0)
+        (void)printf("; %" PRIu32 " chains are still counting their objects",
+                     quota->uncounted_chains);
+    (void)printf("\n");
+}
+
+/* All, or the one of that name. */
+static enum cli_exit show(struct cli *cli, bool is_key, const char *name)
+{
+    struct catena_quota *quotas = NULL;
+    size_t count = 0;
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_quotas_get(cli->client, is_key, &quotas, &count);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin %s", cli->operands[0]);
+    struct json json;
+    size_t shown = 0;
+    if (cli->is_json) {
+        json_begin(&json, stdout);
+        json_array(&json, "quotas");
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (name != NULL && strcmp(name, quotas[i].name) != 0)
+            continue;
+        shown++;
+        if (!cli->is_json) {
+            print_line(&quotas[i]);
+            continue;
+        }
+        json_object(&json, NULL);
+        status_document_quota(&json, &quotas[i]);
+        json_end(&json);
+    }
+    if (cli->is_json) {
+        json_end(&json);
+        json_finish(&json);
+    } else if (shown == 0) {
+        cli_note(cli, name == NULL ? "no %s has a quota" : "this %s has no quota, or is not there",
+                 is_key ? "access key" : "bucket");
+    }
+    free(quotas);
+    return CLI_OK;
+}
+
+/* ---- set ---- */
+
+static bool is_none(const char *text)
+{
+    return strcmp(text, "none") == 0;
+}
+
+static enum cli_exit parse(const struct cli *cli, const char *size, const char *objects,
+                           uint64_t *ret_bytes, uint64_t *ret_objects)
+{
+    /* "none" alone is for both. */
+    *ret_bytes = size == NULL ? CATENA_QUOTA_KEEP : 0;
+    *ret_objects = objects == NULL && (size == NULL || !is_none(size)) ? CATENA_QUOTA_KEEP : 0;
+    if (size != NULL && !is_none(size) &&
+        (!args_parse_size(size, ret_bytes) || *ret_bytes > INT64_MAX))
+        return cli_error(cli, CLI_USAGE,
+                         "\"%s\" is no number of bytes: 500M, 10GB and 2TiB are, 0 or none for no "
+                         "limit",
+                         size);
+    if (objects != NULL && !is_none(objects) && !cli_parse_u64(objects, INT64_MAX, ret_objects))
+        return cli_error(cli, CLI_USAGE, "--objects %s: a number is wanted, 0 or none for no limit",
+                         objects);
+    return CLI_OK;
+}
+
+static void print_done(struct cli *cli, bool is_key, const char *name)
+{
+    cli_done(cli, "%s was changed", name);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, is_key ? "access_key" : "bucket", name);
+        json_text(&json, "result", "done");
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("done\n");
+    }
+}
+
+/* What does not count, or is over it already, would surprise. */
+static void warn(struct cli *cli, bool is_key, const char *name)
+{
+    struct catena_quota *quotas = NULL;
+    size_t count = 0;
+    if (catena_quotas_get(cli->client, is_key, &quotas, &count) != CATENA_OK)
+        return;
+    for (size_t i = 0; i < count; i++) {
+        const struct catena_quota *quota = &quotas[i];
+        if (strcmp(quota->name, name) != 0)
+            continue;
+        if (quota->uncounted_chains > 0)
+            cli_note(cli,
+                     "%" PRIu32 " chains are still counting their objects in the background; until "
+                     "they finish, the quota can be exceeded",
+                     quota->uncounted_chains);
+        if ((quota->bytes != 0 && quota->used_bytes > quota->bytes) ||
+            (quota->objects != 0 && quota->used_objects > quota->objects))
+            cli_note(cli, "there is more than that already: nothing can be added until enough is "
+                          "deleted");
+        if (quota->is_key && quota->buckets == 0)
+            cli_note(cli, "%s owns no bucket yet: catena admin bucket-owner BUCKET %s", name, name);
+    }
+    free(quotas);
+}
+
+enum cli_exit admin_quota_run(struct cli *cli, bool is_key, const char *objects)
+{
+    int first = is_key ? 2 : 1;
+    const char *name = cli->operand_count > first ? cli->operands[first] : NULL;
+    const char *size = cli->operand_count > first + 1 ? cli->operands[first + 1] : NULL;
+    uint64_t bytes_max;
+    uint64_t objects_max;
+    enum cli_exit exit = parse(cli, size, objects, &bytes_max, &objects_max);
+    if (exit != CLI_OK)
+        return exit;
+    if (name == NULL && objects != NULL)
+        return cli_error(cli, CLI_USAGE, "--objects: the %s is missing",
+                         is_key ? "access key" : "bucket");
+    if (size == NULL && objects == NULL)
+        return show(cli, is_key, name);
+    exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_quota_set(cli->client, is_key, name, bytes_max, objects_max);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin %s", cli->operands[0]);
+    print_done(cli, is_key, name);
+    warn(cli, is_key, name);
+    return CLI_OK;
+}
+
+/* ---- owners ---- */
+
+static enum cli_exit check_key(struct cli *cli, const char *id)
+{
+    struct catena_access_keys keys;
+    enum catena_status status = catena_access_keys_get(cli->client, false, 0, &keys);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin bucket-owner");
+    bool is_there = false;
+    for (size_t i = 0; i < keys.count; i++)
+        is_there = is_there || strcmp(keys.items[i].id, id) == 0;
+    catena_access_keys_release(&keys);
+    return is_there ? CLI_OK
+                    : cli_error(cli, CLI_NOT_FOUND,
+                                "admin bucket-owner: there is no access key %s (catena admin key "
+                                "list)",
+                                id);
+}
+
+enum cli_exit admin_bucket_owner_run(struct cli *cli)
+{
+    if (cli->operand_count < 3)
+        return cli_error(cli, CLI_USAGE,
+                         "admin bucket-owner: BUCKET and an access key, or none, are wanted");
+    const char *bucket = cli->operands[1];
+    const char *owner = is_none(cli->operands[2]) ? NULL : cli->operands[2];
+    enum cli_exit exit = cli_open(cli);
+    if (exit == CLI_OK && owner != NULL)
+        exit = check_key(cli, owner);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = gw_bucket_config_change(cli->client, bucket, GW_SECTION_OWNER,
+                                                        owner, owner == NULL ? 0 : strlen(owner));
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin bucket-owner %s", bucket);
+    print_done(cli, false, bucket);
+    return CLI_OK;
+}

@@ -1,0 +1,18 @@
+/* admin bucket-quota, key quota, bucket-owner: how much a bucket may have, and the buckets of an
+ * access key together. */
+#ifndef CATENA_TOOLS_CATENA_ADMIN_QUOTA_H
+#define CATENA_TOOLS_CATENA_ADMIN_QUOTA_H
+
+#include "tools/catena/common/cli.h"
+
+/* NAME [SIZE]; `objects`: the option's value, or NULL. Without a size or number it shows what is
+ * set. */
+enum cli_exit admin_quota_run(struct cli *cli, bool is_key, const char *objects);
+enum cli_exit admin_bucket_owner_run(struct cli *cli);
+
+/* "1.5 MiB of 10 MiB, 3 of 1000 objects" */
+void quota_print(const struct catena_quota *quota);
+/* The line of status; nothing if no quota is nearly reached. */
+void view_print_quotas(const struct catena_cluster *cluster);
+
+#endif

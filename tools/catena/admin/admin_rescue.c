@@ -1,0 +1,320 @@
+/* admin set-aside, recover and discard: the copies that nodes keep after chain-restart-from. */
+#include "tools/catena/admin/admin_rescue.h"
+
+#include <inttypes.h>
+#include <poll.h>
+
+#include "tools/catena/admin/copies_view.h"
+#include "tools/catena/common/name.h"
+
+enum { LOOK_MS = 200 };
+
+static const char no_match[] =
+    "no set-aside copy matches; `catena admin set-aside` lists all of them";
+
+/* Those that are ahead of a restart, and that the operands name. *ret_has_others: the operands
+ * leave some out. */
+static enum cli_exit get_chosen(struct cli *cli, struct catena_copies *ret_copies,
+                                bool *ret_has_others)
+{
+    const char *list = NULL;
+    uint32_t node = 0;
+    enum cli_exit exit = copies_operands(cli, &list, &node);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit == CLI_OK)
+        exit = copies_get(cli, ret_copies);
+    if (exit != CLI_OK)
+        return exit;
+    size_t count = 0;
+    *ret_has_others = false;
+    for (size_t i = 0; i < ret_copies->count; i++) {
+        struct catena_copy copy = ret_copies->items[i];
+        if (copy.state < CATENA_COPY_WAITING)
+            continue;
+        if (chain_list_has(list, copy.chain) && (node == 0 || copy.node == node))
+            ret_copies->items[count++] = copy;
+        else
+            *ret_has_others = true;
+    }
+    ret_copies->count = count;
+    return CLI_OK;
+}
+
+static void print_copies(const struct cli *cli, const struct catena_copies *copies, bool has_others)
+{
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_array(&json, "copies");
+        for (size_t i = 0; i < copies->count; i++)
+            copies_json_copy(&json, &copies->items[i]);
+        json_end(&json);
+        copies_json_silent(&json, copies);
+        json_finish(&json);
+        return;
+    }
+    if (copies->count > 0)
+        copies_print_head();
+    else
+        cli_note(cli, "%s", has_others ? no_match : "nothing is set aside");
+    for (size_t i = 0; i < copies->count; i++)
+        copies_print_line(&copies->items[i], false);
+    (void)fflush(stdout);
+    copies_note_silent(cli, copies);
+}
+
+enum cli_exit admin_set_aside_run(struct cli *cli)
+{
+    struct catena_copies copies;
+    bool has_others = false;
+    enum cli_exit exit = get_chosen(cli, &copies, &has_others);
+    if (exit != CLI_OK)
+        return exit;
+    print_copies(cli, &copies, has_others);
+    catena_copies_release(&copies);
+    return CLI_OK;
+}
+
+static bool is_ready(const struct catena_copy *copy)
+{
+    return copy->state >= CATENA_COPY_SET_ASIDE || copy->is_unreadable;
+}
+
+static bool is_any_under_way(const struct catena_copies *copies)
+{
+    for (size_t i = 0; i < copies->count; i++)
+        if (!is_ready(&copies->items[i]) && !copies->items[i].lacks_space)
+            return true;
+    return false;
+}
+
+/* Waits until the copies are set aside, for at most the time-out. */
+static enum cli_exit get_ready(struct cli *cli, struct catena_copies *ret_copies,
+                               bool *ret_has_others)
+{
+    uint32_t timeout_ms = cli->timeout_ms != 0 ? cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
+    enum cli_exit exit = get_chosen(cli, ret_copies, ret_has_others);
+    for (uint64_t ms = 0; exit == CLI_OK && ms < timeout_ms && is_any_under_way(ret_copies);
+         ms += LOOK_MS) {
+        (void)poll(NULL, 0, LOOK_MS);
+        catena_copies_release(ret_copies);
+        exit = get_chosen(cli, ret_copies, ret_has_others);
+    }
+    return exit;
+}
+
+static enum cli_exit not_ready(const struct cli *cli, const struct catena_copy *copy)
+{
+    return cli_error(cli, copy->lacks_space ? CLI_NO_SPACE : CLI_UNREACHABLE,
+                     "admin %s: node %" PRIu32 " has not set its copy of chain %" PRIu32
+                     " aside yet; %s",
+                     cli->operands[0], copy->node, copy->chain,
+                     copy->lacks_space ? "free space on its disk"
+                                       : "try again later, when the chain has a live replica");
+}
+
+static enum cli_exit copy_error(const struct cli *cli, const struct catena_copy *copy,
+                                enum catena_status status)
+{
+    return cli_status_error(cli, status, NULL, "admin %s: chain %" PRIu32 " on node %" PRIu32,
+                            cli->operands[0], copy->chain, copy->node);
+}
+
+/* ---- recover ---- */
+
+struct recovery {
+    struct cli *cli;
+    bool is_dry_run;
+    bool has_unreadable; /* a copy with records that cannot be read was walked */
+    struct catena_recovery total;
+    struct json json;
+};
+
+static bool tell_object(void *context, const struct catena_lost_object *object)
+{
+    struct recovery *recovery = context;
+    if (recovery->cli->is_json) {
+        struct json *json = &recovery->json;
+        json_object(json, NULL);
+        json_text(json, "bucket", object->bucket);
+        json_bytes(json, "key", object->key, object->key_length);
+        json_number(json, "size", object->size);
+        json_bool(json, "delete_marker", object->is_marker);
+        json_bool(json, "locked", object->is_locked);
+        json_text(json, "error", object->error);
+        json_end(json);
+    } else if (object->error != NULL || !recovery->cli->is_quiet) {
+        FILE *out = object->error != NULL ? stderr : stdout;
+        (void)fprintf(out, "%s%s/", object->error != NULL ? "catena: " : "", object->bucket);
+        name_print(out, object->key, object->key_length);
+        (void)fprintf(out, "%s%s%s%s\n", object->is_marker ? " (delete marker)" : "",
+                      object->is_locked ? " (locked)" : "", object->error != NULL ? ": " : "",
+                      object->error != NULL ? object->error : "");
+    }
+    return !interrupt_seen();
+}
+
+static bool is_before(struct catena_version a, struct catena_version b)
+{
+    return a.epoch != b.epoch ? a.epoch < b.epoch : a.lsn < b.lsn;
+}
+
+/* Some copy of the same history that goes at least as far has been recovered completely. */
+static bool is_superseded(const struct catena_copies *copies, const struct catena_copy *copy)
+{
+    for (size_t i = 0; i < copies->count && !copy->is_incomplete; i++) {
+        const struct catena_copy *other = &copies->items[i];
+        if (other->chain == copy->chain && other->state == CATENA_COPY_RECOVERED &&
+            !other->is_incomplete && other->restart_epoch == copy->restart_epoch &&
+            !is_before(copy->restart_position, other->restart_position) &&
+            !is_before(other->position, copy->position))
+            return true;
+    }
+    return false;
+}
+
+static enum cli_exit recover_copy(struct recovery *recovery, const struct catena_copies *copies,
+                                  struct catena_copy *copy)
+{
+    struct cli *cli = recovery->cli;
+    struct catena_recover_options options = CATENA_RECOVER_OPTIONS_INIT;
+    struct catena_recovery result;
+    if (!is_ready(copy))
+        return not_ready(cli, copy);
+    options.suffix = cli_value(cli, "suffix");
+    options.is_dry_run = recovery->is_dry_run;
+    options.is_superseded = copy->state != CATENA_COPY_RECOVERED && is_superseded(copies, copy);
+    options.on_object = tell_object;
+    options.context = recovery;
+    if (options.is_superseded && options.is_dry_run)
+        return CLI_OK; /* its locked versions were listed with the newer copy */
+    enum catena_status status = catena_admin_recover(cli->client, copy, &options, &result);
+    recovery->total.recovered += result.recovered;
+    recovery->total.bytes += result.bytes;
+    recovery->total.skipped += result.skipped;
+    recovery->total.failed += result.failed;
+    recovery->has_unreadable = recovery->has_unreadable || copy->is_unreadable;
+    if (status != CATENA_OK)
+        return copy_error(cli, copy, status);
+    if (copy->is_unreadable) /* a dry run: the node refuses only the final order of a real one */
+        return cli_error(cli, CLI_CORRUPT,
+                         "admin recover: chain %" PRIu32 " on node %" PRIu32
+                         ": some records of the copy cannot be read",
+                         copy->chain, copy->node);
+    copy->state = CATENA_COPY_RECOVERED;
+    return CLI_OK;
+}
+
+static void print_total(struct recovery *recovery, const struct catena_copies *copies,
+                        enum cli_exit exit)
+{
+    const struct catena_recovery *total = &recovery->total;
+    char size[SHOW_SIZE];
+    if (recovery->cli->is_json) {
+        struct json *json = &recovery->json;
+        json_end(json);
+        json_text(json, "result",
+                  exit != CLI_OK         ? "incomplete"
+                  : recovery->is_dry_run ? "planned"
+                                         : "done");
+        json_number(json, "recovered", total->recovered);
+        json_number(json, "bytes", total->bytes);
+        json_number(json, "skipped", total->skipped);
+        json_number(json, "failed", total->failed);
+        copies_json_silent(json, copies);
+        json_finish(json);
+    } else if (copies->count == 0) {
+        cli_note(recovery->cli, "nothing is set aside");
+    } else if (!recovery->cli->is_quiet) {
+        (void)printf("%s %" PRIu64 " objects, %s; %" PRIu64 " needed no recovery\n",
+                     recovery->is_dry_run ? "would recover" : "recovered", total->recovered,
+                     show_bytes(total->bytes, size), total->skipped);
+    }
+    (void)fflush(stdout);
+    copies_note_silent(recovery->cli, copies);
+}
+
+/* The newest copy of a chain comes first. One that was recovered is walked again only if the
+ * operands name it: otherwise what was deleted from the new bucket would come back. */
+enum cli_exit admin_recover_run(struct cli *cli)
+{
+    struct recovery recovery = {.cli = cli, .is_dry_run = cli_value(cli, "dry-run") != NULL};
+    struct catena_copies copies;
+    bool has_others = false;
+    enum cli_exit exit = get_ready(cli, &copies, &has_others);
+    if (exit != CLI_OK)
+        return exit;
+    if (copies.count == 0 && has_others) {
+        copies_note_silent(cli, &copies);
+        catena_copies_release(&copies);
+        return cli_error(cli, CLI_NOT_FOUND, "admin recover: %s", no_match);
+    }
+    interrupt_catch();
+    if (cli->is_json) {
+        json_begin(&recovery.json, stdout);
+        json_text(&recovery.json, "operation", "recover");
+        json_array(&recovery.json, "objects");
+    }
+    for (size_t i = 0; i < copies.count && !interrupt_seen() && exit != CLI_USAGE; i++) {
+        struct catena_copy *copy = &copies.items[i];
+        if (copy->state == CATENA_COPY_DISCARDING ||
+            (copy->state == CATENA_COPY_RECOVERED && cli->operand_count < 3))
+            continue;
+        enum cli_exit one = recover_copy(&recovery, &copies, copy);
+        exit = exit == CLI_OK ? one : exit;
+    }
+    exit = interrupt_seen() ? CLI_INTERRUPTED : exit;
+    print_total(&recovery, &copies, exit);
+    if (exit == CLI_CORRUPT && recovery.has_unreadable && !recovery.is_dry_run && !cli->is_json)
+        cli_note(cli, "a copy with unreadable records keeps its node out of the chain. When all "
+                      "that can be read is recovered, give up the rest: catena admin discard "
+                      "CHAIN --yes --force");
+    catena_copies_release(&copies);
+    return exit;
+}
+
+/* ---- discard ---- */
+
+static enum cli_exit discard_copies(struct cli *cli, struct catena_copies *copies)
+{
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < copies->count; i++) {
+        struct catena_copy *copy = &copies->items[i];
+        enum cli_exit one = is_ready(copy) ? CLI_OK : not_ready(cli, copy);
+        if (one == CLI_OK && copy->state != CATENA_COPY_DISCARDING) {
+            enum catena_status status = catena_admin_discard(
+                cli->client, copy, cli_value(cli, "suffix"), cli_value(cli, "force") != NULL);
+            one = status == CATENA_OK ? CLI_OK : copy_error(cli, copy, status);
+        }
+        if (one == CLI_OK) {
+            copy->state = CATENA_COPY_DISCARDING;
+            cli_done(cli, "set-aside copies were discarded");
+        }
+        exit = exit == CLI_OK ? one : exit;
+    }
+    return exit;
+}
+
+enum cli_exit admin_discard_run(struct cli *cli)
+{
+    struct catena_copies copies;
+    bool has_others = false;
+    if (cli->operand_count < 2)
+        return cli_error(cli, CLI_USAGE, "admin discard: name a chain, several (0,4,17), or all");
+    bool is_dry_run = cli_value(cli, "dry-run") != NULL;
+    bool is_meant = cli_value(cli, "yes") != NULL && !is_dry_run;
+    enum cli_exit exit =
+        is_meant ? get_ready(cli, &copies, &has_others) : get_chosen(cli, &copies, &has_others);
+    if (exit != CLI_OK)
+        return exit;
+    if (is_meant)
+        exit = discard_copies(cli, &copies);
+    if (!cli->is_quiet)
+        print_copies(cli, &copies, has_others);
+    if (!is_meant && !is_dry_run)
+        exit =
+            cli_error(cli, CLI_USAGE, "admin discard deletes these copies permanently; say --yes");
+    catena_copies_release(&copies);
+    return exit;
+}

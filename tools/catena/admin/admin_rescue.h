@@ -1,0 +1,15 @@
+/* admin chain-restart-from, and what follows it: set-aside, recover and discard (R62). */
+#ifndef CATENA_TOOLS_CATENA_ADMIN_RESCUE_H
+#define CATENA_TOOLS_CATENA_ADMIN_RESCUE_H
+
+#include "tools/catena/common/cli.h"
+
+/* admin_restart.c */
+enum cli_exit admin_restart_run(struct cli *cli);
+
+/* admin_rescue.c */
+enum cli_exit admin_set_aside_run(struct cli *cli);
+enum cli_exit admin_recover_run(struct cli *cli);
+enum cli_exit admin_discard_run(struct cli *cli);
+
+#endif

@@ -1,0 +1,305 @@
+/* admin chain-restart-from: shows what the live nodes have of the chains, and restarts them. */
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/catena/admin/admin_rescue.h"
+#include "tools/catena/admin/copies_view.h"
+#include "tools/shared/cluster_view.h"
+
+enum { LOOK_MS = 200, LEVEL_SET_ASIDE = 6 };
+
+struct restart {
+    struct cli *cli;
+    const char *list; /* the operand */
+    uint32_t node;    /* 0: not given */
+    struct catena_cluster *cluster;
+    bool *is_chosen; /* by chain */
+    size_t chosen_count;
+    struct catena_copies copies;
+};
+
+static enum cli_exit choose_chains(struct restart *restart)
+{
+    const struct catena_cluster *cluster = restart->cluster;
+    bool is_all = strcmp(restart->list, "all") == 0;
+    uint32_t chain = 0;
+    for (const char *list = is_all ? NULL : restart->list; list != NULL;)
+        if (chain_list_next(&list, &chain) && chain >= cluster->chain_count)
+            return cli_error(restart->cli, CLI_NOT_FOUND,
+                             "admin chain-restart-from: there is no chain %" PRIu32, chain);
+    restart->is_chosen = cli_alloc(cluster->chain_count + 1);
+    for (chain = 0; chain < cluster->chain_count; chain++) {
+        restart->is_chosen[chain] = is_all ? !view_chain_lives(cluster, &cluster->chains[chain])
+                                           : chain_list_has(restart->list, chain);
+        restart->chosen_count += restart->is_chosen[chain] ? 1 : 0;
+    }
+    return CLI_OK;
+}
+
+/* What is set aside already cannot restart a chain. */
+static bool is_candidate(const struct restart *restart, const struct catena_copy *copy)
+{
+    return copy->chain < restart->cluster->chain_count && restart->is_chosen[copy->chain] &&
+           copy->state < CATENA_COPY_MOVING;
+}
+
+static bool is_splitting(const struct restart *restart)
+{
+    for (size_t i = 0; i < restart->copies.count; i++) {
+        const struct catena_copy *copy = &restart->copies.items[i];
+        if (is_candidate(restart, copy) && copy->state == CATENA_COPY_SPLITTING &&
+            !copy->lacks_space && (restart->node == 0 || copy->node == restart->node))
+            return true;
+    }
+    return false;
+}
+
+/* What a copy from before a split has of a chain is known only when its node has split it. */
+static enum cli_exit get_candidates(struct restart *restart)
+{
+    enum cli_exit exit = copies_get(restart->cli, &restart->copies);
+    uint32_t timeout_ms =
+        restart->cli->timeout_ms != 0 ? restart->cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
+    for (uint64_t ms = 0; exit == CLI_OK && ms < timeout_ms && is_splitting(restart);
+         ms += LOOK_MS) {
+        if (ms == 5 * LOOK_MS && !restart->cli->is_json)
+            cli_note(restart->cli, "waiting for nodes to split their copies from before a split");
+        (void)poll(NULL, 0, LOOK_MS);
+        catena_copies_release(&restart->copies);
+        exit = copies_get(restart->cli, &restart->copies);
+    }
+    return exit;
+}
+
+static bool was_asked(const struct restart *restart, uint32_t node)
+{
+    for (size_t i = 0; i < restart->copies.silent_count; i++)
+        if (restart->copies.silent_nodes[i] == node)
+            return false;
+    return view_node(restart->cluster, node) != NULL;
+}
+
+static bool is_newer(const struct catena_copy *a, const struct catena_copy *b)
+{
+    if (a->is_incomplete != b->is_incomplete)
+        return b->is_incomplete;
+    return a->position.epoch != b->position.epoch ? a->position.epoch > b->position.epoch
+                                                  : a->position.lsn > b->position.lsn;
+}
+
+static bool is_serving(const struct restart *restart, uint32_t number, uint32_t node)
+{
+    const struct catena_chain *chain = &restart->cluster->chains[number];
+    for (size_t i = 0; i < chain->member_count; i++) {
+        const struct catena_chain alone = {.members = &chain->members[i], .member_count = 1};
+        if (chain->members[i].node == node && view_chain_lives(restart->cluster, &alone))
+            return true;
+    }
+    return false;
+}
+
+/* A node that has answered and serves an intact replica of the chain; 0: there is none. Nodes list
+ * a replica that serves only if it lacks records. */
+static uint32_t intact_replica(const struct restart *restart, uint32_t number)
+{
+    const struct catena_chain *chain = &restart->cluster->chains[number];
+    for (size_t i = 0; i < chain->member_count; i++) {
+        uint32_t node = chain->members[i].node;
+        bool is_intact = is_serving(restart, number, node) && was_asked(restart, node);
+        for (size_t j = 0; j < restart->copies.count; j++) {
+            const struct catena_copy *copy = &restart->copies.items[j];
+            if (copy->chain == number && copy->node == node && is_candidate(restart, copy))
+                is_intact = false;
+        }
+        if (is_intact)
+            return node;
+    }
+    return 0;
+}
+
+/* Whether a chosen chain has a serving replica that lacks records. */
+static bool gives_up_records(const struct restart *restart)
+{
+    for (size_t i = 0; i < restart->copies.count; i++) {
+        const struct catena_copy *copy = &restart->copies.items[i];
+        if (is_candidate(restart, copy) && is_serving(restart, copy->chain, copy->node))
+            return true;
+    }
+    return false;
+}
+
+/* Prints the copies of one chain, which begin at *index, and what speaks against the node. */
+static void print_chain(const struct restart *restart, uint32_t chain, size_t *index)
+{
+    const struct catena_copies *copies = &restart->copies;
+    const struct catena_copy *best = NULL;
+    const struct catena_copy *own = NULL;
+    for (; *index < copies->count && copies->items[*index].chain <= chain; (*index)++) {
+        const struct catena_copy *copy = &copies->items[*index];
+        if (copy->chain != chain)
+            continue;
+        copies_print_line(copy,
+                          is_candidate(restart, copy) && is_serving(restart, chain, copy->node));
+        if (!is_candidate(restart, copy))
+            continue;
+        best = best == NULL || is_newer(copy, best) ? copy : best;
+        own = copy->node == restart->node ? copy : own;
+    }
+    if (intact_replica(restart, chain) != 0)
+        (void)printf("%5" PRIu32 "  has a live replica and needs no restart\n", chain);
+    else if (own == NULL && was_asked(restart, restart->node))
+        (void)printf("%5" PRIu32 "  node %" PRIu32 " has no copy: the chain would restart empty\n",
+                     chain, restart->node);
+    else if (best == NULL)
+        (void)printf("%5" PRIu32 "  no node that answered has a copy\n", chain);
+    else if (own != NULL && is_newer(best, own))
+        (void)printf("%5" PRIu32 "  node %" PRIu32 " has a better copy than node %" PRIu32 "\n",
+                     chain, best->node, restart->node);
+}
+
+static void print_candidates(const struct restart *restart)
+{
+    size_t index = 0;
+    if (restart->cli->is_json || restart->cli->is_quiet || restart->chosen_count == 0)
+        return;
+    copies_print_head();
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++)
+        if (restart->is_chosen[chain])
+            print_chain(restart, chain, &index);
+    (void)fflush(stdout);
+    copies_note_silent(restart->cli, &restart->copies);
+}
+
+static void print_json(const struct restart *restart, const char *result)
+{
+    struct json json;
+    json_begin(&json, stdout);
+    json_text(&json, "operation", "chain-restart-from");
+    json_text(&json, "result", result);
+    json_bool(&json, "sets_aside", restart->cluster->features >= LEVEL_SET_ASIDE);
+    json_array(&json, "chains");
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++)
+        if (restart->is_chosen[chain])
+            json_number(&json, NULL, chain);
+    json_end(&json);
+    json_array(&json, "copies");
+    for (size_t i = 0; i < restart->copies.count; i++)
+        if (is_candidate(restart, &restart->copies.items[i]))
+            copies_json_copy(&json, &restart->copies.items[i]);
+    json_end(&json);
+    copies_json_silent(&json, &restart->copies);
+    json_finish(&json);
+}
+
+static const char *consequence(const struct restart *restart)
+{
+    return restart->cluster->features >= LEVEL_SET_ASIDE
+               ? "If one of them returns, its newer objects are set aside for catena admin recover"
+               : "Below feature level 6 nothing is set aside: a replica that returns is "
+                 "overwritten, locked versions included. Keep such a node stopped";
+}
+
+/* The masters refuse such a chain as busy, and the library repeats the request until its deadline:
+ * it would succeed if the replicas went away meanwhile. So it is not sent. */
+static enum cli_exit refuse_intact_chains(const struct restart *restart)
+{
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++) {
+        uint32_t node = restart->is_chosen[chain] ? intact_replica(restart, chain) : 0;
+        if (node != 0)
+            return cli_error(restart->cli, CLI_UNREACHABLE,
+                             "admin chain-restart-from: chain %" PRIu32 " has a live replica on "
+                             "node %" PRIu32 " and needs no restart; no chain was restarted",
+                             chain, node);
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit restart_chains(struct restart *restart)
+{
+    struct cli *cli = restart->cli;
+    const struct catena_node *node = view_node(restart->cluster, restart->node);
+    enum cli_exit exit =
+        node != NULL && view_node_is_alive(node) ? refuse_intact_chains(restart) : CLI_OK;
+    if (exit != CLI_OK)
+        return exit;
+    if (restart->chosen_count > 0 && restart->cluster->features < LEVEL_SET_ASIDE && !cli->is_json)
+        cli_note(cli, "%s", consequence(restart));
+    for (uint32_t chain = 0; chain < restart->cluster->chain_count; chain++) {
+        if (!restart->is_chosen[chain])
+            continue;
+        enum catena_status status =
+            catena_admin_chain_restart_from(cli->client, chain, restart->node);
+        if (status == CATENA_INVALID && node == NULL)
+            return cli_error(cli, CLI_NOT_FOUND, "admin chain-restart-from: %s",
+                             catena_error_text());
+        if (status != CATENA_OK)
+            return cli_status_error(cli, status, NULL, "admin chain-restart-from");
+        cli_done(cli, "chain %" PRIu32 " goes on from node %" PRIu32, chain, restart->node);
+    }
+    if (gives_up_records(restart) && !cli->is_json)
+        cli_note(cli, "the unreadable records are given up. Next run catena admin recover and "
+                      "discard, and check buckets with versions: see \"Lost records\" in the "
+                      "operations manual");
+    if (cli->is_json)
+        print_json(restart, "done");
+    else if (!cli->is_quiet)
+        (void)printf("done\n");
+    return CLI_OK;
+}
+
+static enum cli_exit run(struct restart *restart)
+{
+    struct cli *cli = restart->cli;
+    enum cli_exit exit = choose_chains(restart);
+    if (exit == CLI_OK && restart->chosen_count == 0)
+        cli_note(cli, "every chain has a living member: nothing to restart. To give up lost "
+                      "records, name their chain");
+    else if (exit == CLI_OK)
+        exit = get_candidates(restart);
+    if (exit != CLI_OK)
+        return exit;
+    print_candidates(restart);
+    if (cli_value(cli, "dry-run") != NULL) {
+        if (cli->is_json)
+            print_json(restart, "planned");
+        return CLI_OK;
+    }
+    if (restart->node == 0)
+        return cli_error(cli, CLI_USAGE, "admin chain-restart-from: the node's id is missing");
+    if (cli_value(cli, "yes") == NULL && gives_up_records(restart))
+        return cli_error(cli, CLI_USAGE,
+                         "admin chain-restart-from gives up the records that node %" PRIu32
+                         " cannot read; OBJECTS still counts them, and catena admin damaged lists "
+                         "them. The other nodes set their copies aside. Start every node that is "
+                         "down first; if that does not help, say --yes",
+                         restart->node);
+    if (cli_value(cli, "yes") == NULL)
+        return cli_error(cli, CLI_USAGE,
+                         "admin chain-restart-from gives up the lost replicas, and the writes that "
+                         "only they had. %s. Wait for one of them if there is any hope; otherwise "
+                         "say --yes",
+                         consequence(restart));
+    return restart_chains(restart);
+}
+
+enum cli_exit admin_restart_run(struct cli *cli)
+{
+    struct restart restart = {.cli = cli};
+    enum cli_exit exit = copies_operands(cli, &restart.list, &restart.node);
+    if (exit == CLI_OK && restart.list == NULL)
+        return cli_error(cli, CLI_USAGE, "admin chain-restart-from: the chain's number is missing");
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_cluster_get(cli->client, &restart.cluster);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin chain-restart-from");
+    exit = run(&restart);
+    catena_copies_release(&restart.copies);
+    catena_cluster_free(restart.cluster);
+    free(restart.is_chosen);
+    return exit;
+}

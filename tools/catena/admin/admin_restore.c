@@ -1,0 +1,264 @@
+#include "tools/catena/admin/admin_restore.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/paused.h"
+#include "tools/shared/json.h"
+
+enum { TRIES = 32 };
+
+static const char *const effects[PAUSED_KINDS] = {
+    [PAUSED_LIFECYCLE] = "these rules delete objects, also those written after the backup",
+    [PAUSED_POLICY] = "this policy applies; until then S3 requests to the bucket are denied",
+    [PAUSED_PUBLIC] = "everybody may read or list the bucket",
+    [PAUSED_ACLS] = "this decides whether ACLs may make objects public",
+};
+
+struct review {
+    struct cli *cli;
+    bool is_confirmed; /* false: discarded */
+    bool is_acting;    /* --yes */
+    bool with_keys;
+    unsigned kinds;
+    const char *bucket; /* NULL: all */
+    unsigned count;     /* of the items shown */
+    struct json json;
+};
+
+static enum cli_exit take_operands(struct review *review)
+{
+    struct cli *cli = review->cli;
+    const char *kind = cli->operand_count > 1 ? cli->operands[1] : NULL;
+    bool is_keys = kind != NULL && strcmp(kind, "keys") == 0;
+    bool is_all = kind == NULL || strcmp(kind, "all") == 0;
+    review->bucket = cli->operand_count > 2 ? cli->operands[2] : NULL;
+    review->kinds = is_all ? PAUSED_ALL : 0;
+    for (unsigned i = 0; i < PAUSED_KINDS && !is_all; i++)
+        if (strcmp(kind, paused_name((enum paused_kind)i)) == 0)
+            review->kinds = 1u << i;
+    review->with_keys = review->is_confirmed && review->bucket == NULL && (is_all || is_keys);
+    if (is_keys && !review->is_confirmed)
+        return cli_error(cli, CLI_USAGE,
+                         "admin restore-discard: remove access keys one by one with `catena admin "
+                         "key revoke ID`, then confirm the others");
+    if (is_keys && review->bucket != NULL)
+        return cli_error(cli, CLI_USAGE, "admin restore-confirm keys: too many arguments");
+    if (!is_keys && review->kinds == 0)
+        return cli_error(cli, CLI_USAGE,
+                         "admin %s: \"%s\" is not one of all, lifecycle, policy, public, acls%s",
+                         cli->operands[0], kind, review->is_confirmed ? ", keys" : "");
+    return CLI_OK;
+}
+
+/* ---- buckets ---- */
+
+/* Bucket owners wrote it: no control character reaches the terminal. */
+static void print_indented(struct slice bytes)
+{
+    struct text text;
+    text_init(&text);
+    while (bytes.length > 0) {
+        const uint8_t *end = memchr(bytes.data, '\n', bytes.length);
+        size_t length = end == NULL ? bytes.length : (size_t)(end - bytes.data);
+        text_append(&text, "    ");
+        for (size_t i = 0; i < length; i++) {
+            if (bytes.data[i] == '"')
+                text_append(&text, "\"");
+            else
+                text_append_escaped(&text, slice_of(bytes.data + i, 1));
+        }
+        text_append(&text, "\n");
+        length += end == NULL ? 0 : 1;
+        bytes = slice_of(bytes.data + length, bytes.length - length);
+    }
+    (void)fputs(text_cstr(&text), stdout);
+    text_release(&text);
+}
+
+static void show_section(struct review *review, const char *bucket, struct slice document,
+                         enum paused_kind kind)
+{
+    struct slice bytes = kind == PAUSED_PUBLIC ? slice_of("", 0) : paused_section(document, kind);
+    bool is_replaced = paused_is_replaced(document, bucket, kind);
+    review->count++;
+    if (review->cli->is_json) {
+        json_object(&review->json, NULL);
+        json_text(&review->json, "kind", paused_name(kind));
+        json_text(&review->json, "bucket", bucket);
+        json_bytes(&review->json, "document", bytes.data, bytes.length);
+        json_bool(&review->json, "is_replaced", is_replaced);
+        json_end(&review->json);
+    } else if (!review->cli->is_quiet && is_replaced) {
+        (void)printf("%s %s: changed since the restore, and stays as it is now\n",
+                     paused_name(kind), bucket);
+    } else if (!review->cli->is_quiet) {
+        (void)printf("%s %s: if confirmed, %s\n", paused_name(kind), bucket, effects[kind]);
+        print_indented(bytes);
+    }
+}
+
+/* CATENA_CONDITION_FAILED: the configuration changed meanwhile. */
+static enum catena_status review_once(struct review *review, const char *bucket, bool is_first)
+{
+    void *bytes = NULL;
+    size_t length = 0;
+    uint64_t version = 0;
+    struct catena_client *client = review->cli->client;
+    enum catena_status status = catena_bucket_config_get(client, bucket, &bytes, &length, &version);
+    if (status != CATENA_OK)
+        return status;
+    struct slice document = slice_of(bytes, length);
+    unsigned kinds = paused_kinds(document) & review->kinds;
+    for (unsigned kind = 0; kind < PAUSED_KINDS && is_first; kind++)
+        if ((kinds & 1u << kind) != 0)
+            show_section(review, bucket, document, (enum paused_kind)kind);
+    struct text changed;
+    text_init(&changed);
+    if (review->is_acting && paused_end(document, bucket, kinds, review->is_confirmed, &changed))
+        status =
+            catena_bucket_config_put(client, bucket, changed.data, changed.length, version, NULL);
+    text_release(&changed);
+    free(bytes);
+    return status;
+}
+
+static enum cli_exit review_bucket(struct review *review, const char *bucket)
+{
+    enum catena_status status = CATENA_CONDITION_FAILED;
+    for (unsigned i = 0; i < TRIES && status == CATENA_CONDITION_FAILED; i++)
+        status = review_once(review, bucket, i == 0);
+    if (status == CATENA_OK || (status == CATENA_NO_BUCKET && review->bucket == NULL))
+        return CLI_OK;
+    return cli_status_error(review->cli, status, NULL, "admin %s: bucket %s",
+                            review->cli->operands[0], bucket);
+}
+
+static enum cli_exit review_buckets(struct review *review)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    if (review->bucket != NULL)
+        return review_bucket(review, review->bucket);
+    enum catena_status status = catena_bucket_list(review->cli->client, &buckets, &count);
+    if (status != CATENA_OK)
+        return cli_status_error(review->cli, status, NULL, "admin %s", review->cli->operands[0]);
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < count && exit == CLI_OK; i++)
+        exit = review_bucket(review, buckets[i].name);
+    free(buckets);
+    return exit;
+}
+
+/* ---- access keys ---- */
+
+static void show_keys(struct review *review, const struct catena_access_keys *keys)
+{
+    bool is_json = review->cli->is_json;
+    bool is_text = !is_json && !review->cli->is_quiet;
+    review->count++;
+    if (is_json) {
+        json_object(&review->json, NULL);
+        json_text(&review->json, "kind", "keys");
+        json_array(&review->json, "access_keys");
+    } else if (is_text) {
+        (void)printf("keys: if confirmed, these are valid with the secrets and grants of the "
+                     "backup.\n  First revoke, rotate or restrict those that changed after it "
+                     "(catena admin key).\n");
+    }
+    for (size_t i = 0; i < keys->count; i++) {
+        const char *id = keys->items[i].id;
+        if (strcmp(id, PAUSED_KEYS_ID) == 0)
+            continue;
+        if (is_json)
+            json_text(&review->json, NULL, id);
+        else if (is_text)
+            (void)printf("    %s\n", id);
+    }
+    if (is_json) {
+        json_end(&review->json);
+        json_end(&review->json);
+    }
+}
+
+static enum cli_exit review_keys(struct review *review)
+{
+    struct catena_access_keys keys = {0};
+    struct catena_client *client = review->cli->client;
+    enum catena_status status = catena_access_keys_get(client, false, 0, &keys);
+    bool are_paused = false;
+    for (size_t i = 0; i < keys.count; i++)
+        are_paused = are_paused || strcmp(keys.items[i].id, PAUSED_KEYS_ID) == 0;
+    if (are_paused)
+        show_keys(review, &keys);
+    catena_access_keys_release(&keys);
+    if (are_paused && review->is_acting)
+        status = catena_access_key_revoke(client, PAUSED_KEYS_ID);
+    if (status != CATENA_OK)
+        return cli_status_error(review->cli, status, NULL, "admin restore-confirm: access keys");
+    return CLI_OK;
+}
+
+/* ---- the commands ---- */
+
+static void print_result(struct review *review)
+{
+    const char *result = review->is_confirmed ? "confirmed" : "discarded";
+    if (review->is_acting && review->count > 0)
+        cli_done(review->cli, "what was paused is %s", result);
+    if (review->cli->is_json) {
+        json_end(&review->json);
+        json_text(&review->json, "result", review->is_acting ? result : "shown");
+    } else if (review->cli->is_quiet) {
+        return;
+    } else if (review->count == 0 && !review->is_confirmed && review->kinds == PAUSED_ALL &&
+               review->bucket == NULL) {
+        (void)printf("no bucket configuration is paused; `catena admin restore-confirm` shows "
+                     "whether access keys are\n");
+    } else if (review->count == 0) {
+        (void)printf("nothing%s is paused\n",
+                     review->cli->operand_count > 1 ? " of that kind" : "");
+    } else if (review->is_acting) {
+        (void)printf("%s\n", result);
+    } else if (review->is_confirmed) {
+        (void)printf("Nothing was changed. Remove what is outdated with `catena admin "
+                     "restore-discard KIND BUCKET --yes`,\nthen repeat this command with --yes.\n");
+    } else {
+        (void)printf("Nothing was changed. To discard these, repeat this command with --yes.\n");
+    }
+}
+
+static enum cli_exit run(struct cli *cli, bool is_confirmed)
+{
+    struct review review = {
+        .cli = cli, .is_confirmed = is_confirmed, .is_acting = cli_value(cli, "yes") != NULL};
+    enum cli_exit exit = take_operands(&review);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    if (cli->is_json) {
+        json_begin(&review.json, stdout);
+        json_array(&review.json, "paused");
+    }
+    if (review.kinds != 0)
+        exit = review_buckets(&review);
+    if (exit == CLI_OK && review.with_keys)
+        exit = review_keys(&review);
+    if (exit == CLI_OK)
+        print_result(&review);
+    if (cli->is_json)
+        json_finish(&review.json);
+    return exit;
+}
+
+enum cli_exit admin_restore_confirm_run(struct cli *cli)
+{
+    return run(cli, true);
+}
+
+enum cli_exit admin_restore_discard_run(struct cli *cli)
+{
+    return run(cli, false);
+}

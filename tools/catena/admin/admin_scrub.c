@@ -1,0 +1,261 @@
+/* admin scrub: nodes read and verify all that they have, now. Begins, or stops, or begins and waits
+ * until all is read and what was found is repaired. */
+#include "tools/catena/admin/admin_scrub.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/daemon/args.h"
+#include "tools/catena/admin/scrub_view.h"
+#include "tools/catena/common/progress.h"
+#include "tools/shared/cluster_view.h"
+#include "tools/shared/status_document.h"
+
+/* Another member has to read its rows before the damaged copy goes. If nothing comes of it for so
+ * long, the damage is told as not repaired. */
+enum { POLL_MS = 200, REPAIR_BEGINS_MS = 600000 };
+
+/* A compaction can take a disk below its reserve for a moment. After this long it counts as full.
+ */
+enum { SCRUB_FULL_MS = 10000 };
+
+/* A node's pass that is waited for: over when another one than before is the last complete one. */
+struct pass {
+    uint32_t node;
+    uint64_t before_ms; /* last_begun_ms before it was asked for */
+    bool is_over;
+    uint64_t full_since_ms; /* since when it has waited for disk space; 0: it does not */
+};
+
+struct waiting {
+    struct cli *cli;
+    struct pass *passes;
+    size_t pass_count;
+    struct catena_cluster *cluster; /* the newest state */
+    size_t found;                   /* damages of these passes, repaired or not */
+    size_t open;
+    uint32_t full_node;      /* one whose full disk holds up its pass; 0: none */
+    bool is_hopeful;         /* others have those chains */
+    uint64_t stuck_since_ms; /* nothing but damage whose repair has not begun is left; 0: more is */
+};
+
+static enum cli_exit get_cluster(struct cli *cli, struct catena_cluster **cluster)
+{
+    struct catena_cluster *newer = NULL;
+    enum catena_status status = catena_cluster_get(cli->client, &newer);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin scrub: cannot get the cluster's state");
+    catena_cluster_free(*cluster);
+    *cluster = newer;
+    return CLI_OK;
+}
+
+static enum cli_exit check_node(const struct waiting *waiting, uint32_t node)
+{
+    const struct catena_node *found = view_node(waiting->cluster, node);
+    if (node == 0)
+        return CLI_OK;
+    if (found == NULL)
+        return cli_error(waiting->cli, CLI_NOT_FOUND, "admin scrub: there is no node %" PRIu32,
+                         node);
+    if (!view_node_is_alive(found))
+        return cli_error(waiting->cli, CLI_UNREACHABLE,
+                         "admin scrub: node %" PRIu32 " is %s; nothing was begun", node,
+                         found->state);
+    return CLI_OK;
+}
+
+/* Before the order: a small node is done before we look. */
+static void note_passes(struct waiting *waiting, uint32_t node)
+{
+    const struct catena_cluster *cluster = waiting->cluster;
+    waiting->passes = cli_alloc((cluster->scrub_count + 1) * sizeof *waiting->passes);
+    for (size_t i = 0; i < cluster->scrub_count; i++) {
+        const struct catena_scrub *scrub = &cluster->scrubs[i];
+        const struct catena_node *found = view_node(cluster, scrub->node);
+        if ((node == 0 || node == scrub->node) && found != NULL && view_node_is_alive(found))
+            waiting->passes[waiting->pass_count++] =
+                (struct pass){.node = scrub->node, .before_ms = scrub->last_begun_ms};
+    }
+}
+
+static void count_damages(struct waiting *waiting, const struct catena_scrub *scrub,
+                          bool *is_moving)
+{
+    size_t open = 0;
+    for (size_t i = 0; i < scrub->damage_count; i++) {
+        enum view_repair repair = view_repair(waiting->cluster, scrub->node, &scrub->damages[i]);
+        waiting->found += scrub->damages[i].found_ms >= scrub->last_begun_ms || repair > 0;
+        open += repair != VIEW_REPAIRED;
+        *is_moving = *is_moving || repair == VIEW_COPYING;
+        waiting->is_hopeful =
+            waiting->is_hopeful || repair == VIEW_WAITING || repair == VIEW_FETCHING;
+    }
+    waiting->open += scrub->damaged > open ? scrub->damaged : open;
+}
+
+static bool is_held_by_full_disk(struct pass *pass, const struct catena_scrub *scrub)
+{
+    if (pass->is_over || !scrub->is_waiting)
+        pass->full_since_ms = 0;
+    else if (pass->full_since_ms == 0)
+        pass->full_since_ms = clock_ms();
+    return pass->full_since_ms != 0 && clock_ms() >= pass->full_since_ms + SCRUB_FULL_MS;
+}
+
+/* *ret_done: nothing is left to wait for. */
+static enum cli_exit look(struct waiting *waiting, struct progress *progress, bool *ret_done)
+{
+    uint64_t done = 0;
+    uint64_t total = 0;
+    bool is_moving = false;
+    waiting->found = 0;
+    waiting->open = 0;
+    waiting->is_hopeful = false;
+    waiting->full_node = 0;
+    for (size_t i = 0; i < waiting->pass_count; i++) {
+        struct pass *pass = &waiting->passes[i];
+        const struct catena_scrub *scrub = view_scrub(waiting->cluster, pass->node);
+        if (scrub == NULL) { /* the node is away, or the masters elect: it goes on later */
+            is_moving = true;
+            continue;
+        }
+        pass->is_over = pass->is_over || scrub->last_begun_ms != pass->before_ms;
+        if (!pass->is_over && !scrub->is_running)
+            return cli_error(waiting->cli, CLI_FAILED,
+                             "admin scrub: the scrub of node %" PRIu32 " was stopped", pass->node);
+        done += pass->is_over ? scrub->last_bytes : scrub->bytes_done;
+        total += pass->is_over ? scrub->last_bytes : scrub->bytes;
+        bool is_node_moving = !pass->is_over;
+        count_damages(waiting, scrub, &is_node_moving);
+        if (is_held_by_full_disk(pass, scrub))
+            waiting->full_node = pass->node; /* a resync to it waits too */
+        else
+            is_moving = is_moving || is_node_moving;
+    }
+    progress_update(progress, done, total == 0 ? PROGRESS_UNKNOWN : total, 0);
+    if (is_moving || waiting->open == 0)
+        waiting->stuck_since_ms = 0;
+    else if (waiting->stuck_since_ms == 0)
+        waiting->stuck_since_ms = clock_ms();
+    *ret_done = !is_moving &&
+                (!waiting->is_hopeful || clock_ms() >= waiting->stuck_since_ms + REPAIR_BEGINS_MS);
+    return CLI_OK;
+}
+
+static enum cli_exit wait_for_end(struct waiting *waiting)
+{
+    struct progress progress;
+    progress_init(&progress, waiting->cli, "scrub");
+    interrupt_catch();
+    bool is_done = false;
+    enum cli_exit exit = CLI_OK;
+    while (exit == CLI_OK && !is_done) {
+        exit = get_cluster(waiting->cli, &waiting->cluster);
+        if (exit == CLI_OK)
+            exit = look(waiting, &progress, &is_done);
+        if (exit == CLI_OK && !is_done)
+            (void)poll(NULL, 0, POLL_MS);
+        if (interrupt_seen())
+            exit = cli_error(waiting->cli, CLI_INTERRUPTED,
+                             "interrupted: the scrub goes on; catena admin scrub --stop ends it");
+    }
+    progress_clear(&progress);
+    return exit;
+}
+
+static enum cli_exit report(const struct waiting *waiting)
+{
+    enum cli_exit exit =
+        waiting->open > 0 ? CLI_CORRUPT : (waiting->found > 0 ? CLI_DEGRADED : CLI_OK);
+    const char *result = exit == CLI_OK ? "whole" : (exit == CLI_DEGRADED ? "repaired" : "damaged");
+    if (waiting->full_node != 0 && exit != CLI_CORRUPT) {
+        exit = CLI_NO_SPACE;
+        result = "incomplete";
+    }
+    if (waiting->cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "operation", "scrub");
+        json_text(&json, "result", result);
+        status_document_scrubs(&json, waiting->cluster);
+        json_finish(&json);
+        return exit;
+    }
+    if (exit != CLI_OK || !waiting->cli->is_quiet)
+        view_print_scrubs(waiting->cluster);
+    (void)fflush(stdout);
+    if (exit == CLI_NO_SPACE)
+        return cli_error(waiting->cli, exit,
+                         "admin scrub: the disk of node %" PRIu32 " is full, so its scrub waits. "
+                         "Delete objects or free space there, and it goes on by itself",
+                         waiting->full_node);
+    if (exit == CLI_CORRUPT)
+        return cli_error(waiting->cli, exit,
+                         "%zu damaged copies of chains are not repaired: see above what to do",
+                         waiting->open);
+    if (exit == CLI_DEGRADED)
+        cli_note(waiting->cli, "damage was found and repaired: look at the disks of these nodes");
+    return exit;
+}
+
+static enum cli_exit finish(struct cli *cli, bool stops)
+{
+    cli_done(cli, "the scrub was %s", stops ? "stopped" : "begun");
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "operation", "scrub");
+        json_text(&json, "result", stops ? "stopped" : "begun");
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf(stops ? "stopped\n" : "begun; catena status shows how far it is\n");
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit order(struct waiting *waiting, const struct admin_scrub_options *options,
+                           uint32_t node, uint64_t rate)
+{
+    struct cli *cli = waiting->cli;
+    enum cli_exit exit = get_cluster(cli, &waiting->cluster);
+    if (exit == CLI_OK)
+        exit = check_node(waiting, node);
+    if (exit != CLI_OK)
+        return exit;
+    note_passes(waiting, node);
+    enum catena_status status = options->stops ? catena_admin_scrub_stop(cli->client, node)
+                                               : catena_admin_scrub_start(cli->client, node, rate);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin scrub");
+    if (!options->waits)
+        return finish(cli, options->stops);
+    exit = wait_for_end(waiting);
+    return exit == CLI_OK ? report(waiting) : exit;
+}
+
+enum cli_exit admin_scrub_run(struct cli *cli, const struct admin_scrub_options *options)
+{
+    uint64_t node = 0;
+    uint64_t rate = 0;
+    if (cli->operand_count > 1 &&
+        (!cli_parse_u64(cli->operands[1], UINT32_MAX, &node) || node == 0))
+        return cli_error(cli, CLI_USAGE, "admin scrub: %s is no node's id", cli->operands[1]);
+    if (options->rate != NULL && (!args_parse_size(options->rate, &rate) || rate == 0))
+        return cli_error(cli, CLI_USAGE,
+                         "admin scrub: --rate %s: bytes per second are wanted, such as 50MiB",
+                         options->rate);
+    if (options->stops && (options->waits || options->rate != NULL))
+        return cli_error(cli, CLI_USAGE, "admin scrub: --stop goes with neither --wait nor --rate");
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    struct waiting waiting = {.cli = cli};
+    exit = order(&waiting, options, (uint32_t)node, rate);
+    catena_cluster_free(waiting.cluster);
+    free(waiting.passes);
+    return exit;
+}

@@ -1,0 +1,505 @@
+/* admin: what an operator does to a cluster. */
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/catena/admin/admin_backup.h"
+#include "tools/catena/admin/admin_damaged.h"
+#include "tools/catena/admin/admin_drain.h"
+#include "tools/catena/admin/admin_key.h"
+#include "tools/catena/admin/admin_quota.h"
+#include "tools/catena/admin/admin_rescue.h"
+#include "tools/catena/admin/admin_restore.h"
+#include "tools/catena/admin/admin_scrub.h"
+#include "tools/catena/admin/admin_split.h"
+#include "tools/catena/admin/moves_view.h"
+#include "tools/catena/admin/stop.h"
+#include "tools/catena/common/commands.h"
+#include "tools/shared/cluster_view.h"
+#include "tools/shared/json.h"
+
+enum { NOTICED_MS = 2500, LOOK_MS = 250 };
+
+enum {
+    ADMIN_CHAINS,
+    ADMIN_REPLICAS,
+    ADMIN_YES,
+    ADMIN_GRANT,
+    ADMIN_SECRET_STDIN,
+    ADMIN_KEEP_OLD,
+    ADMIN_WAIT,
+    ADMIN_STOP,
+    ADMIN_RATE,
+    ADMIN_DRY_RUN,
+    ADMIN_OBJECTS,
+    ADMIN_SUFFIX,
+};
+
+static const struct cli_option options[] = {
+    {"chains", 0, "NUMBER", "init: how many chains (default 64)"},
+    {"replicas", 0, "NUMBER", "init: members of each chain (default 3)"},
+    {"yes", 'y', NULL,
+     "chain-restart-from, discard: yes, writes may be lost; set tls-only on: yes, who connects "
+     "plain is cut "
+     "off; restore-confirm, restore-discard: do it"},
+    {"grant", 0, "BUCKET:RIGHT", "key: read, write, owner or none; any number of times"},
+    {"secret-stdin", 0, NULL, "key create: the secret is the first line of standard input"},
+    {"keep-old", 0, NULL, "key rotate: the old secret stays valid until the next rotation"},
+    {"wait", 'w', NULL,
+     "node-drain: until the node is empty; split-chains: until all are there; scrub: until all is "
+     "read and repaired (exit status 9, "
+     "or 8: not repaired)"},
+    {"stop", 0, NULL, "scrub: end it"},
+    {"rate", 0, "BYTES", "scrub: at most so much each second and node, such as 50MiB"},
+    {"dry-run", 'n', NULL,
+     "node-drain, chain-restart-from, recover, discard: only show what would be done"},
+    {"objects", 0, "NUMBER", "bucket-quota, key quota: so many objects at most; 0 or none: any"},
+    {"suffix", 0, "TEXT",
+     "recover, discard: lost objects of BUCKET go to BUCKET + TEXT (default -recovered)"},
+    {"force", 0, NULL, "discard: also delete copies that are corrupt or were not recovered"},
+};
+
+static enum cli_exit number_option(const struct cli *cli, int index, uint64_t initial,
+                                   uint64_t maximum, uint32_t *ret_value)
+{
+    uint64_t value = initial;
+    if (cli->values[index] != NULL &&
+        (!cli_parse_u64(cli->values[index], maximum, &value) || value == 0))
+        return cli_error(cli, CLI_USAGE, "--%s %s: a number from 1 to %" PRIu64 " is wanted",
+                         options[index].name, cli->values[index], maximum);
+    *ret_value = (uint32_t)value;
+    return CLI_OK;
+}
+
+static enum cli_exit number_operand(const struct cli *cli, int index, const char *what,
+                                    uint64_t minimum, uint32_t *ret_value)
+{
+    uint64_t value = 0;
+    if (index >= cli->operand_count)
+        return cli_error(cli, CLI_USAGE, "admin %s: the %s is missing", cli->operands[0], what);
+    if (!cli_parse_u64(cli->operands[index], UINT32_MAX, &value) || value < minimum)
+        return cli_error(cli, CLI_USAGE, "admin %s: %s is no %s", cli->operands[0],
+                         cli->operands[index], what);
+    *ret_value = (uint32_t)value;
+    return CLI_OK;
+}
+
+/* What an operation names, to tell why it was refused: ids and numbers that must be there (0 and
+ * false: none), or must not. */
+struct named {
+    uint32_t master;
+    uint32_t node;
+    bool is_new_master; /* `master` must not be there */
+    bool is_new_chains; /* there must be no chains */
+    bool is_split;      /* no chain must be split */
+};
+
+/* To the library all that the masters refuse is CATENA_INVALID; the cluster's state tells what it
+ * was, so that the exit status is the one that the same thing has elsewhere. */
+static enum cli_exit exit_of_refusal(struct cli *cli, const struct named *named)
+{
+    struct catena_cluster *cluster = NULL;
+    enum cli_exit exit = CLI_USAGE;
+    if (catena_cluster_get(cli->client, &cluster) != CATENA_OK)
+        return exit;
+    bool has_master = named->master != 0 && view_master(cluster, named->master) != NULL;
+    if ((named->is_new_master && has_master) ||
+        (named->is_new_chains && cluster->chain_count > 0) ||
+        (named->is_split && cluster->split.wanted != 0))
+        exit = CLI_CONDITION;
+    else if ((named->master != 0 && !named->is_new_master && !has_master) ||
+             (named->node != 0 && view_node(cluster, named->node) == NULL))
+        exit = CLI_NOT_FOUND;
+    catena_cluster_free(cluster);
+    return exit;
+}
+
+static enum cli_exit fail(struct cli *cli, enum catena_status status, const struct named *named)
+{
+    char *text = cli_format("%s", catena_error_text()); /* the next call has another */
+    enum cli_exit exit = CLI_OK;
+    if (status == CATENA_INVALID)
+        exit = exit_of_refusal(cli, named);
+    exit = exit == CLI_NOT_FOUND || exit == CLI_CONDITION
+               ? cli_error(cli, exit, "admin %s: %s", cli->operands[0], text)
+               : cli_status_error(cli, status, text, "admin %s", cli->operands[0]);
+    free(text);
+    return exit;
+}
+
+static enum cli_exit finish(struct cli *cli, enum catena_status status, struct named named)
+{
+    if (status != CATENA_OK)
+        return fail(cli, status, &named);
+    cli_done(cli, "admin %s", cli->operands[0]);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "operation", cli->operands[0]);
+        json_text(&json, "result", "done");
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("done\n");
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit run_init(struct cli *cli)
+{
+    uint32_t chains = 0;
+    uint32_t replicas = 0;
+    enum cli_exit exit =
+        number_option(cli, ADMIN_CHAINS, CLI_CHAINS_DEFAULT, CLI_CHAINS_MAX, &chains);
+    if (exit == CLI_OK)
+        exit = number_option(cli, ADMIN_REPLICAS, 3, CLI_REPLICAS_MAX, &replicas);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    return finish(cli, catena_admin_init_chains(cli->client, chains, replicas),
+                  (struct named){.is_new_chains = true});
+}
+
+static enum cli_exit run_master_add(struct cli *cli)
+{
+    uint32_t id = 0;
+    enum cli_exit exit = number_operand(cli, 1, "master's id", 1, &id);
+    if (exit == CLI_OK && cli->operand_count < 3)
+        exit = cli_error(cli, CLI_USAGE, "admin master-add: the address (HOST:PORT) is missing");
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    return finish(cli, catena_admin_master_add(cli->client, id, cli->operands[2]),
+                  (struct named){.master = id, .is_new_master = true});
+}
+
+static enum cli_exit run_on_master(struct cli *cli, const char *what, uint32_t minimum,
+                                   enum catena_status (*call)(struct catena_client *, uint32_t))
+{
+    uint32_t id = 0;
+    enum cli_exit exit = number_operand(cli, 1, what, minimum, &id);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    return exit == CLI_OK ? finish(cli, call(cli->client, id), (struct named){.master = id}) : exit;
+}
+
+static enum cli_exit run_master_remove(struct cli *cli)
+{
+    return run_on_master(cli, "master's id", 1, catena_admin_master_remove);
+}
+
+static enum cli_exit run_transfer_leader(struct cli *cli)
+{
+    return run_on_master(cli, "master's id (0 = any)", 0, catena_admin_transfer_leader);
+}
+
+/* It lives and is no drained one. One that was just stopped is alive for its masters for up to two
+ * seconds more. */
+static bool is_in_use(struct cli *cli, uint32_t id)
+{
+    bool is_in_use = true;
+    for (int i = 0; i < NOTICED_MS / LOOK_MS && is_in_use; i++) {
+        struct catena_cluster *cluster = NULL;
+        if (i > 0)
+            (void)poll(NULL, 0, LOOK_MS);
+        if (catena_cluster_get(cli->client, &cluster) != CATENA_OK)
+            return false; /* the removal will say what is wrong */
+        const struct catena_node *node = view_node(cluster, id);
+        is_in_use = node != NULL && view_node_is_alive(node) && view_drain(cluster, id) == NULL;
+        catena_cluster_free(cluster);
+    }
+    return is_in_use;
+}
+
+static enum cli_exit run_node_remove(struct cli *cli)
+{
+    uint32_t node = 0;
+    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit == CLI_OK && is_in_use(cli, node))
+        exit = cli_error(cli, CLI_UNREACHABLE,
+                         "admin node-remove: node %" PRIu32 " is alive; stop its process first, or "
+                         "let its data move away: catena admin node-drain %" PRIu32,
+                         node, node);
+    if (exit != CLI_OK)
+        return exit;
+    return finish(cli, catena_admin_node_remove(cli->client, node), (struct named){.node = node});
+}
+
+static enum cli_exit run_node_drain(struct cli *cli)
+{
+    uint32_t node = 0;
+    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    const struct admin_drain_options drain = {
+        .asks = cli->values[ADMIN_DRY_RUN] != NULL,
+        .waits = cli->values[ADMIN_WAIT] != NULL,
+    };
+    enum catena_status status = admin_drain_run(cli, node, &drain);
+    return status == CATENA_OK ? CLI_OK : fail(cli, status, &(struct named){.node = node});
+}
+
+static enum cli_exit run_node_undrain(struct cli *cli)
+{
+    uint32_t node = 0;
+    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    return finish(cli, catena_admin_node_undrain(cli->client, node), (struct named){.node = node});
+}
+
+enum { CLI_DELETE_AFTER_MAX = 30 * 86400, CLI_AWAY_MAX = 7 * 86400 };
+
+static enum cli_exit run_maintenance(struct cli *cli)
+{
+    uint32_t node = 0;
+    uint32_t time_ms = 0;
+    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    const char *time = cli->operand_count < 3 ? NULL : cli->operands[2];
+    if (exit == CLI_OK && time == NULL)
+        exit = cli_error(cli, CLI_USAGE,
+                         "admin maintenance: for how long? 2h, 30m, or 0 when it is over");
+    else if (exit == CLI_OK && strcmp(time, "0") != 0 &&
+             (!cli_parse_duration_ms(time, &time_ms) || time_ms < 1000 ||
+              time_ms > CLI_AWAY_MAX * UINT64_C(1000)))
+        exit = cli_error(cli, CLI_USAGE,
+                         "admin maintenance: %s: a time of 1s to 168h is wanted, such as 2h or "
+                         "30m; 0: it is over",
+                         time);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    return finish(cli, catena_admin_node_maintenance(cli->client, node, time_ms / 1000),
+                  (struct named){.node = node});
+}
+
+/* What the masters take; NULL if `name` is none of these or `value` is in its range. */
+static const char *setting_range(const char *name, uint64_t value)
+{
+    static const struct {
+        const char *name;
+        uint64_t least;
+        uint64_t most;
+        const char *range;
+    } settings[] = {
+        {"replicas", 1, CLI_REPLICAS_MAX, "not in its range, 1 to 7"},
+        {"write-floor", 1, CLI_REPLICAS_MAX, "not in its range, 1 to 7"},
+        {"rebalance-roles", 0, 1, "not in its range, 0 or 1"},
+        {"rebalance", 0, 1, "not in its range, on or off"},
+        {"any-replica", 0, 1, "not in its range, on or off"},
+        {"tls-only", 0, 1, "not in its range, on or off"},
+        {"delete-after", 0, CLI_DELETE_AFTER_MAX, "not in its range, 0 to 2592000 seconds"},
+        {"replace-after", 0, CLI_AWAY_MAX, "not in its range, 0 to 604800 seconds"},
+    };
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
+        if (strcmp(name, settings[i].name) == 0 &&
+            (value < settings[i].least || value > settings[i].most))
+            return settings[i].range;
+    return NULL;
+}
+
+/* A number, or on and off. */
+static bool parse_setting(const char *text, uint64_t *ret_value)
+{
+    if (strcmp(text, "on") != 0 && strcmp(text, "off") != 0)
+        return cli_parse_u64(text, UINT32_MAX, ret_value);
+    *ret_value = strcmp(text, "on") == 0;
+    return true;
+}
+
+/* They could not be told of it afterwards. */
+static enum cli_exit check_plain_clients(struct cli *cli)
+{
+    char *names = NULL;
+    enum catena_status status = catena_plain_clients_get(cli->client, &names);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot ask who connects without TLS");
+    enum cli_exit exit = CLI_OK;
+    if (names[0] != '\0')
+        exit =
+            cli_error(cli, CLI_USAGE,
+                      "admin set tls-only: this would cut off who connects without TLS: %s. Give "
+                      "each a certificate first (catena cert issue), or say --yes",
+                      names);
+    free(names);
+    return exit;
+}
+
+static enum cli_exit run_set(struct cli *cli)
+{
+    uint64_t value = 0;
+    if (cli->operand_count < 3 || !parse_setting(cli->operands[2], &value))
+        return cli_error(cli, CLI_USAGE, "admin set: a setting and a number are wanted");
+    enum cli_exit exit = cli_open(cli);
+    if (exit == CLI_OK && value == 1 && strcmp(cli->operands[1], "tls-only") == 0 &&
+        cli->values[ADMIN_YES] == NULL)
+        exit = check_plain_clients(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_admin_set(cli->client, cli->operands[1], value);
+    const char *range = setting_range(cli->operands[1], value);
+    if (status == CATENA_INVALID && range != NULL)
+        return cli_status_error(cli, status, range, "admin set %s %s", cli->operands[1],
+                                cli->operands[2]);
+    return finish(cli, status, (struct named){0});
+}
+
+static enum cli_exit run_bucket_quota(struct cli *cli)
+{
+    return admin_quota_run(cli, false, cli->values[ADMIN_OBJECTS]);
+}
+
+static enum cli_exit run_key(struct cli *cli)
+{
+    if (cli->operand_count > 1 && strcmp(cli->operands[1], "quota") == 0)
+        return cli->operand_count > 4
+                   ? cli_error(cli, CLI_USAGE, "admin key quota: too many arguments")
+                   : admin_quota_run(cli, true, cli->values[ADMIN_OBJECTS]);
+    const struct admin_key_options key = {
+        .grants = cli->values[ADMIN_GRANT],
+        .takes_secret = cli->values[ADMIN_SECRET_STDIN] != NULL,
+        .keeps_old = cli->values[ADMIN_KEEP_OLD] != NULL,
+    };
+    return admin_key_run(cli, &key);
+}
+
+static enum cli_exit run_scrub(struct cli *cli)
+{
+    const struct admin_scrub_options scrub = {
+        .waits = cli->values[ADMIN_WAIT] != NULL,
+        .stops = cli->values[ADMIN_STOP] != NULL,
+        .rate = cli->values[ADMIN_RATE],
+    };
+    return admin_scrub_run(cli, &scrub);
+}
+
+static enum cli_exit run_split_chains(struct cli *cli)
+{
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = admin_split_run(cli, cli->values[ADMIN_WAIT] != NULL);
+    return status == CATENA_OK ? CLI_OK : fail(cli, status, &(struct named){.is_split = true});
+}
+
+static const struct {
+    const char *name;
+    int operands_max;
+    enum cli_exit (*run)(struct cli *cli);
+} operations[] = {
+    {"init", 1, run_init},
+    {"master-add", 3, run_master_add},
+    {"master-remove", 2, run_master_remove},
+    {"transfer-leader", 2, run_transfer_leader},
+    {"node-drain", 2, run_node_drain},
+    {"node-undrain", 2, run_node_undrain},
+    {"node-remove", 2, run_node_remove},
+    {"maintenance", 3, run_maintenance},
+    {"stop", 1, stop_run},
+    {"start", 1, stop_run_start},
+    {"chain-restart-from", 3, admin_restart_run},
+    {"set-aside", 3, admin_set_aside_run},
+    {"recover", 3, admin_recover_run},
+    {"discard", 3, admin_discard_run},
+    {"split-chains", 1, run_split_chains},
+    {"set", 3, run_set},
+    {"scrub", 2, run_scrub},
+    {"damaged", 1, admin_damaged_run},
+    {"key", ADMIN_KEY_OPERANDS_MAX, run_key},
+    {"bucket-public", 3, admin_bucket_public_run},
+    {"bucket-quota", 3, run_bucket_quota},
+    {"bucket-owner", 3, admin_bucket_owner_run},
+    {"backup", 2, admin_backup_run},
+    {"backup-show", 2, admin_backup_show_run},
+    {"restore-confirm", 3, admin_restore_confirm_run},
+    {"restore-discard", 3, admin_restore_discard_run},
+};
+
+static enum cli_exit run(struct cli *cli)
+{
+    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
+        if (strcmp(operations[i].name, cli->operands[0]) != 0)
+            continue;
+        if (cli->operand_count > operations[i].operands_max)
+            return cli_error(cli, CLI_USAGE, "admin %s: too many arguments", cli->operands[0]);
+        return operations[i].run(cli);
+    }
+    return cli_error(cli, CLI_USAGE, "admin: unknown operation \"%s\" (see catena admin --help)",
+                     cli->operands[0]);
+}
+
+const struct cli_command command_admin = {
+    .name = "admin",
+    .operands = "OPERATION [ARGUMENT...]",
+    .summary = "Administer the cluster",
+    .details =
+        "Operations:\n"
+        "  init [--chains N] [--replicas N]   create the chains of a new cluster, once\n"
+        "  master-add ID HOST:PORT            add a master (started with --join on an empty "
+        "directory)\n"
+        "  master-remove ID                   remove a master\n"
+        "  transfer-leader ID                 let another master lead (0 = any)\n"
+        "  node-drain ID [--wait]             move its chains to other nodes; --dry-run: what that "
+        "takes\n"
+        "  node-undrain ID                    it holds data again\n"
+        "  node-remove ID                     forget a node that is down or drained\n"
+        "  maintenance NODE TIME              it will be away: its chains wait so long for it (2h, "
+        "30m),\n                                     before others get copies; 0: it is over\n"
+        "  stop                               drain every chain, before all processes are switched "
+        "off\n"
+        "  start                              go on, with the nodes that are there\n"
+        "  chain-restart-from CHAIN NODE      all replicas are lost: show each live node's copy,\n"
+        "                                     and with --yes restart the chain from NODE's.\n"
+        "                                     CHAIN: a number, several (0,4,17), or all: every\n"
+        "                                     chain with no live replica. Also gives up records\n"
+        "                                     that admin damaged lists as lost\n"
+        "  set-aside [CHAIN [NODE]]           list what returning replicas have set aside\n"
+        "  recover [CHAIN [NODE]]             write those objects to BUCKET-recovered\n"
+        "  discard CHAIN [NODE] --yes         delete set-aside copies that were recovered\n"
+        "  split-chains [--wait]              twice as many chains, so that more nodes can share "
+        "the data\n"
+        "  scrub [NODE] [--wait]              read and verify all that nodes have, and repair it\n"
+        "  damaged                            list corrupt objects by bucket, key and version\n"
+        "  set NAME NUMBER                    a setting: replicas (1 to 7), write-floor (1 to 7), "
+        "rebalance,\n                                     rebalance-roles, any-replica, tls-only "
+        "(on or off), "
+        "delete-after "
+        "and\n                                     replace-after (seconds), features (a level that "
+        "everybody knows, "
+        "for "
+        "good)\n"
+        "  key create ID [--grant BUCKET:RIGHT]...  an access key for the S3 gateway; prints its "
+        "secret\n"
+        "  key list | rotate ID | grant ID BUCKET:RIGHT... | revoke ID\n"
+        "  bucket-public BUCKET on|off        whether everybody may read the bucket over S3\n"
+        "  bucket-quota [BUCKET [SIZE]] [--objects N]  what the bucket may have at most (10GiB; "
+        "none);\n                                     without a number: what it has\n"
+        "  key quota [ID [SIZE]] [--objects N]  the same of all buckets that the access key owns\n"
+        "  bucket-owner BUCKET ID|none        the access key that the bucket counts for\n"
+        "  backup FILE                        save what only the masters know, with secrets (- = "
+        "standard output)\n"
+        "  backup-show FILE                   say what is in such a file, without secrets\n"
+        "  restore-confirm [KIND [BUCKET]]    show what a restore of the masters has paused;\n"
+        "                                     --yes: put it in force\n"
+        "  restore-discard [KIND [BUCKET]]    the same, but --yes removes it.\n"
+        "                                     KIND: all, lifecycle, policy, public or acls;\n"
+        "                                     for restore-confirm also keys\n"
+        "RIGHT is read, write, owner or none; BUCKET may be * or end with *.\n"
+        "Exit status 3: no such master, node, chain or access key; 4: it exists already.\n",
+    .operands_min = 1,
+    .operands_max = -1,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .list_options = 1u << ADMIN_GRANT,
+    .run = run,
+};

@@ -1,0 +1,420 @@
+/* cert: the authority of a cluster and the certificates of its processes. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/grants.h"
+#include "base/system/file.h"
+#include "base/system/home.h"
+#include "base/system/host.h"
+#include "base/tls/issue.h"
+#include "tools/catena/admin/cert_revoke.h"
+#include "tools/catena/common/commands.h"
+#include "tools/shared/json.h"
+
+enum { CERT_AUTHORITY, CERT_CLUSTER, CERT_DAYS, CERT_DIR, CERT_GRANT, CERT_YES };
+enum { DAY_S = 86400, DAYS_DEFAULT = 1825, DAYS_MAX = 36500, PATH_BYTES = 4096 };
+
+static const struct cli_option options[] = {
+    {"authority", 0, "FILE",
+     "issue, renew: the authority's file (default: authority.pem, or that of catena up)"},
+    {"cluster", 0, "UUID",
+     "authority: of that cluster; default: the one that CATENA_MASTERS leads "
+     "to, else a new one"},
+    {"days", 0, "NUMBER", "issue, renew: valid for so many days (default 1825)"},
+    {"dir", 0, "DIR", "issue: where the files go (default: here)"},
+    {"grant", 0, "BUCKET:RIGHT[,...]",
+     "issue, renew a client's: it may read, write or own these buckets, as an access key would; "
+     "default: all may be read and written"},
+    {"yes", 0, NULL, "revoke: do not ask before revoking a certificate that a server uses"},
+};
+
+static enum cli_exit refuse(const struct cli *cli, struct text *error)
+{
+    enum cli_exit exit = cli_error(cli, CLI_FAILED, "%s", text_cstr(error));
+    text_release(error);
+    return exit;
+}
+
+static int64_t now_s(void)
+{
+    return (int64_t)time(NULL);
+}
+
+/* With a private key: only its user reads it. Whoever owned a file that is replaced owns the new
+ * one. */
+static enum cli_exit write_file(const struct cli *cli, const char *path, struct text *pem)
+{
+    struct stat former;
+    bool was_there = stat(path, &former) == 0;
+    enum err err = file_write(path, slice_of(pem->data, pem->length));
+    explicit_bzero(pem->data, pem->length);
+    text_release(pem);
+    if (err != ERR_OK)
+        return cli_error(cli, err == ERR_NO_SPACE ? CLI_NO_SPACE : CLI_FAILED,
+                         "cannot write %s: %s", path, err_text(err));
+    if (was_there && former.st_uid != geteuid() && lchown(path, former.st_uid, former.st_gid) != 0)
+        return cli_error(cli, CLI_FAILED, "%s is new, but its owner is not the former one: %s",
+                         path, strerror(errno));
+    return CLI_OK;
+}
+
+static enum cli_exit must_be_new(const struct cli *cli, const char *path, const char *advice)
+{
+    struct stat there;
+    if (lstat(path, &there) != 0)
+        return CLI_OK;
+    return cli_error(cli, CLI_CONDITION, "%s exists already: it stays as it is (%s)", path, advice);
+}
+
+/* Of the cluster that this user's `catena up` made, if the masters are its; else NULL. */
+static const char *known_authority(const struct cli *cli, char path[HOME_PATH_SIZE])
+{
+    return cli->masters == NULL ? NULL : home_authority(cli->masters, path);
+}
+
+/* ---- one line, or one object, for each file ---- */
+
+static void print_certificate(struct json *json, const char *path,
+                              const struct certificate *certificate)
+{
+    char who[CERTIFICATE_NAME_SIZE];
+    char when[32];
+    char serial[CERTIFICATE_SERIAL_SIZE];
+    struct slice grants = buf_slice(certificate->grants);
+    bool is_authority = certificate->name.role == CERTIFICATE_AUTHORITY;
+    certificate_time_format(certificate->ends_s, when);
+    if (json == NULL) {
+        (void)printf("%s: %s, ", path, certificate_name_format(&certificate->name, who));
+        if (is_authority) {
+            (void)printf("without end\n");
+            return;
+        }
+        (void)printf("%s %s, serial %s",
+                     certificate->ends_s <= now_s() ? "EXPIRED on" : "valid until", when,
+                     certificate_serial_format(certificate->name.serial, serial));
+        if (certificate->grants != NULL)
+            (void)printf(", grants %.*s", (int)grants.length, (const char *)grants.data);
+        (void)printf("\n");
+        return;
+    }
+    json_object(json, NULL);
+    json_text(json, "file", path);
+    json_text(json, "cluster", uuid_format(&certificate->name.cluster, who));
+    json_text(json, "role", certificate_role_name(certificate->name.role));
+    json_number(json, "number", certificate->name.number);
+    json_number(json, "from_s", (uint64_t)certificate->begins_s);
+    json_number(json, "until_s", (uint64_t)certificate->ends_s);
+    json_text(json, "serial", certificate_serial_format(certificate->name.serial, serial));
+    if (certificate->grants != NULL)
+        json_bytes(json, "grants", grants.data, grants.length);
+    json_end(json);
+}
+
+static enum cli_exit show(const struct cli *cli, char **paths, int count)
+{
+    struct json json;
+    enum cli_exit exit = CLI_OK;
+    if (cli->is_json) {
+        json_begin(&json, stdout);
+        json_array(&json, "certificates");
+    }
+    for (int i = 0; i < count; i++) {
+        struct text error;
+        text_init(&error);
+        struct certificate *certificate = certificate_read(paths[i], &error);
+        if (certificate == NULL) {
+            exit = refuse(cli, &error);
+            continue;
+        }
+        print_certificate(cli->is_json ? &json : NULL, paths[i], certificate);
+        if (certificate->ends_s <= now_s())
+            exit = CLI_FAILED;
+        certificate_free(certificate);
+    }
+    if (cli->is_json)
+        json_finish(&json);
+    return exit;
+}
+
+static enum cli_exit tell(const struct cli *cli, char *path)
+{
+    return cli->is_quiet ? CLI_OK : show(cli, &path, 1);
+}
+
+/* ---- authority ---- */
+
+static enum cli_exit choose_cluster(struct cli *cli, struct uuid *ret_cluster, bool *ret_is_new)
+{
+    const char *wanted = cli->values[CERT_CLUSTER];
+    *ret_is_new = false;
+    if (wanted != NULL)
+        return uuid_parse(wanted, ret_cluster) && !uuid_is_zero(ret_cluster)
+                   ? CLI_OK
+                   : cli_error(cli, CLI_USAGE, "--cluster %s: a UUID is wanted", wanted);
+    if (cli->masters == NULL || cli->masters[0] == '\0') {
+        *ret_cluster = uuid_random();
+        *ret_is_new = true;
+        return CLI_OK;
+    }
+    struct catena_cluster *cluster = NULL;
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_cluster_get(cli->client, &cluster);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot ask the cluster for its UUID");
+    bool is_known = uuid_parse(cluster->cluster, ret_cluster);
+    catena_cluster_free(cluster);
+    return is_known ? CLI_OK : cli_error(cli, CLI_FAILED, "the cluster has no UUID yet");
+}
+
+static enum cli_exit run_authority(struct cli *cli)
+{
+    char *path = cli->operand_count > 1 ? cli->operands[1] : "authority.pem";
+    struct uuid cluster;
+    struct text pem;
+    struct text error;
+    bool is_new;
+    char known[HOME_PATH_SIZE];
+    if (cli->operand_count > 2)
+        return cli_error(cli, CLI_USAGE, "cert authority: one file is wanted");
+    if (cli->values[CERT_CLUSTER] == NULL && known_authority(cli, known) != NULL)
+        return cli_error(cli, CLI_CONDITION,
+                         "the cluster of these masters has an authority, which catena cert issue "
+                         "finds: %s (for another one: --cluster UUID)",
+                         known);
+    enum cli_exit exit =
+        must_be_new(cli, path, "another authority would need other certificates everywhere");
+    if (exit == CLI_OK)
+        exit = choose_cluster(cli, &cluster, &is_new);
+    if (exit != CLI_OK)
+        return exit;
+    text_init(&pem);
+    text_init(&error);
+    if (!issue_authority(&cluster, now_s(), &pem, &error))
+        return refuse(cli, &error);
+    exit = write_file(cli, path, &pem);
+    if (exit == CLI_OK)
+        exit = tell(cli, path);
+    if (exit == CLI_OK && is_new)
+        cli_note(cli, "next: catena cert issue master 1 2 3, and so for nodes; they name the "
+                      "cluster, so servers need no --cluster");
+    if (exit == CLI_OK)
+        cli_note(cli, "who has %s can be anybody in the cluster: keep it on no server", path);
+    return exit;
+}
+
+/* ---- issue and renew ---- */
+
+static enum cli_exit open_authority(const struct cli *cli, int64_t *ret_valid_s,
+                                    struct certificate **ret_authority)
+{
+    const char *path = cli->values[CERT_AUTHORITY];
+    uint64_t days = DAYS_DEFAULT;
+    struct text error;
+    if (cli->values[CERT_DAYS] != NULL &&
+        (!cli_parse_u64(cli->values[CERT_DAYS], DAYS_MAX, &days) || days == 0))
+        return cli_error(cli, CLI_USAGE, "--days %s: a number from 1 to %d is wanted",
+                         cli->values[CERT_DAYS], DAYS_MAX);
+    *ret_valid_s = (int64_t)days * DAY_S;
+    char known[HOME_PATH_SIZE];
+    text_init(&error);
+    if (path == NULL && access("authority.pem", F_OK) != 0)
+        path = known_authority(cli, known);
+    *ret_authority = certificate_read(path == NULL ? "authority.pem" : path, &error);
+    if (*ret_authority != NULL)
+        return CLI_OK;
+    text_append(&error, " (--authority FILE; catena cert authority makes one)");
+    return refuse(cli, &error);
+}
+
+static enum cli_exit issue(const struct cli *cli, const struct certificate *authority,
+                           const struct certificate_name *name, struct slice grants,
+                           int64_t valid_s, char *path)
+{
+    struct text pem;
+    struct text error;
+    text_init(&pem);
+    text_init(&error);
+    if (cli->values[CERT_GRANT] != NULL) {
+        const char *problem = grants_problem(slice_of_text(cli->values[CERT_GRANT]));
+        if (problem != NULL)
+            return cli_error(cli, CLI_USAGE, "--grant %s: %s", cli->values[CERT_GRANT], problem);
+        if (name->role != CERTIFICATE_CLIENT)
+            return cli_error(cli, CLI_USAGE, "--grant is for clients: a %s may what its role may",
+                             certificate_role_name(name->role));
+        grants = slice_of_text(cli->values[CERT_GRANT]);
+    }
+    if (!issue_certificate(authority, name, grants, now_s(), valid_s, &pem, &error))
+        return refuse(cli, &error);
+    enum cli_exit exit = write_file(cli, path, &pem);
+    return exit == CLI_OK ? tell(cli, path) : exit;
+}
+
+static enum cli_exit issue_number(const struct cli *cli, const struct certificate *authority,
+                                  enum certificate_role role, const char *number, int64_t valid_s)
+{
+    char path[PATH_BYTES];
+    const char *directory = cli->values[CERT_DIR] == NULL ? "." : cli->values[CERT_DIR];
+    struct certificate_name name = {.cluster = authority->name.cluster, .role = role};
+    uint64_t value = 0;
+    if (number != NULL && (!cli_parse_u64(number, UINT32_MAX, &value) || value == 0))
+        return cli_error(cli, CLI_USAGE, "\"%s\" is not the number of a %s: write 1 2 3", number,
+                         certificate_role_name(role));
+    name.number = (uint32_t)value;
+    bool is_here = strcmp(directory, ".") == 0;
+    enum err err = is_here ? ERR_OK : directory_make(directory);
+    if (err != ERR_OK)
+        return cli_error(cli, CLI_FAILED, "cannot make the directory %s: %s", directory,
+                         err_text(err));
+    text_format(path, sizeof path, number == NULL ? "%s%s%s%.0s.pem" : "%s%s%s-%s.pem",
+                is_here ? "" : directory, is_here ? "" : "/", certificate_role_name(role),
+                number == NULL ? "" : number);
+    enum cli_exit exit = must_be_new(cli, path, "catena cert renew makes it anew");
+    return exit == CLI_OK ? issue(cli, authority, &name, slice_of(NULL, 0), valid_s, path) : exit;
+}
+
+static enum cli_exit run_issue(struct cli *cli)
+{
+    enum certificate_role role = CERTIFICATE_AUTHORITY;
+    struct certificate *authority = NULL;
+    int64_t valid_s;
+    if (cli->operand_count < 2 || !certificate_role_parse(cli->operands[1], &role) ||
+        role == CERTIFICATE_AUTHORITY)
+        return cli_error(cli, CLI_USAGE,
+                         "cert issue: master, node, gateway, operator or client is wanted");
+    if (cli->operand_count == 2 && (role == CERTIFICATE_MASTER || role == CERTIFICATE_NODE))
+        return cli_error(cli, CLI_USAGE, "cert issue %s: its number (--id) is wanted",
+                         cli->operands[1]);
+    enum cli_exit exit = open_authority(cli, &valid_s, &authority);
+    if (exit == CLI_OK && cli->operand_count == 2)
+        exit = issue_number(cli, authority, role, NULL, valid_s);
+    /* Those that are there already stay, and the others are made. */
+    bool has_former = false;
+    for (int i = 2; exit == CLI_OK && i < cli->operand_count; i++) {
+        exit = issue_number(cli, authority, role, cli->operands[i], valid_s);
+        has_former = has_former || exit == CLI_CONDITION;
+        exit = exit == CLI_CONDITION ? CLI_OK : exit;
+    }
+    if (exit == CLI_OK && has_former)
+        exit = CLI_CONDITION;
+    certificate_free(authority);
+    return exit;
+}
+
+static enum cli_exit renew(const struct cli *cli, const struct certificate *authority,
+                           int64_t valid_s, char *path)
+{
+    struct text error;
+    char cluster[UUID_TEXT_SIZE];
+    char serial[CERTIFICATE_SERIAL_SIZE];
+    text_init(&error);
+    struct certificate *former = certificate_read(path, &error);
+    if (former == NULL)
+        return refuse(cli, &error);
+    const struct certificate_name *name = &former->name;
+    enum cli_exit exit;
+    if (name->role == CERTIFICATE_AUTHORITY)
+        exit = cli_error(cli, CLI_USAGE, "%s is an authority's: it has no end", path);
+    else if (!uuid_equal(&name->cluster, &authority->name.cluster))
+        exit = cli_error(cli, CLI_FAILED, "%s is for cluster %s, and the authority is not its own",
+                         path, uuid_format(&name->cluster, cluster));
+    else
+        exit = issue(cli, authority, name, buf_slice(former->grants), valid_s, path);
+    if (exit == CLI_OK && former->ends_s > now_s()) /* no file tells its number any more */
+        cli_note(cli,
+                 "the former one still counts unless it was revoked; if others may have it: catena "
+                 "cert revoke %s",
+                 certificate_serial_format(name->serial, serial));
+    certificate_free(former);
+    return exit;
+}
+
+static enum cli_exit run_renew(struct cli *cli)
+{
+    struct certificate *authority = NULL;
+    int64_t valid_s;
+    if (cli->operand_count < 2)
+        return cli_error(cli, CLI_USAGE, "cert renew: the files are wanted");
+    enum cli_exit exit = open_authority(cli, &valid_s, &authority);
+    for (int i = 1; exit == CLI_OK && i < cli->operand_count; i++)
+        exit = renew(cli, authority, valid_s, cli->operands[i]);
+    certificate_free(authority);
+    return exit;
+}
+
+/* Who says how long an authority is valid must not believe that it ends then. */
+static enum cli_exit check_options(const struct cli *cli)
+{
+    static const struct {
+        const char *name;
+        unsigned taken; /* bits */
+    } actions[] = {
+        {"authority", 1u << CERT_CLUSTER},
+        {"issue", 1u << CERT_AUTHORITY | 1u << CERT_DAYS | 1u << CERT_DIR | 1u << CERT_GRANT},
+        {"renew", 1u << CERT_AUTHORITY | 1u << CERT_DAYS | 1u << CERT_GRANT},
+        {"show", 0},
+        {"revoke", 1u << CERT_YES},
+        {"revoked", 0},
+    };
+    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
+        for (size_t at = 0; at < sizeof options / sizeof options[0]; at++)
+            if (strcmp(cli->operands[0], actions[i].name) == 0 && cli->values[at] != NULL &&
+                (actions[i].taken >> at & 1u) == 0)
+                return cli_error(cli, CLI_USAGE, "cert %s takes no --%s", actions[i].name,
+                                 options[at].name);
+    return CLI_OK;
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    const char *action = cli->operands[0];
+    enum cli_exit exit = check_options(cli);
+    if (exit != CLI_OK)
+        return exit;
+    if (strcmp(action, "authority") == 0)
+        return run_authority(cli);
+    if (strcmp(action, "issue") == 0)
+        return run_issue(cli);
+    if (strcmp(action, "renew") == 0)
+        return run_renew(cli);
+    if (strcmp(action, "revoke") == 0)
+        return cert_revoke(cli);
+    if (strcmp(action, "revoked") == 0)
+        return cert_revoked(cli);
+    if (strcmp(action, "show") != 0)
+        return cli_error(cli, CLI_USAGE,
+                         "unknown action \"%s\": authority, issue, renew, show, revoke or revoked "
+                         "is wanted",
+                         action);
+    if (cli->operand_count < 2)
+        return cli_error(cli, CLI_USAGE, "cert show: the files are wanted");
+    return show(cli, cli->operands + 1, cli->operand_count - 1);
+}
+
+const struct cli_command command_cert = {
+    .name = "cert",
+    .operands = "ACTION [ARGUMENT...]",
+    .summary = "Make the certificates of a cluster",
+    .details =
+        "  authority [FILE]          make the cluster's authority (authority.pem)\n"
+        "  issue ROLE [NUMBER...]    make ROLE-NUMBER.pem: certificate, key and authority's\n"
+        "                            certificate in one file; ROLE is master, node, gateway,\n"
+        "                            operator or client, NUMBER the --id of a master or node\n"
+        "  renew FILE...             the same names, new keys; processes notice by themselves\n"
+        "  show FILE...              who each is for, and until when; exit status 1: expired\n"
+        "  revoke FILE|SERIAL...     nobody is let in with it any more, within two seconds;\n"
+        "                            warns if a server uses it, and asks first on a terminal\n"
+        "  revoked                   which certificates are revoked\n\n"
+        "Files that exist are only replaced by renew. Others than the owner may not read them.\n",
+    .operands_min = 1,
+    .operands_max = -1,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .run = run,
+};

@@ -1,0 +1,214 @@
+/* status: masters, nodes, chains, and what is not as it should be. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/tls/certificate.h"
+#include "tools/catena/admin/admin_quota.h"
+#include "tools/catena/admin/admin_split.h"
+#include "tools/catena/admin/moves_view.h"
+#include "tools/catena/admin/scrub_view.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/protection.h"
+#include "tools/shared/cluster_view.h"
+#include "tools/shared/status_document.h"
+
+enum { STATUS_CHAINS, STATUS_CHECK };
+
+static const struct cli_option options[] = {
+    {"chains", 'c', NULL, "list every chain, not only those that are degraded"},
+    {"check", 0, NULL,
+     "exit status 9 when anything is degraded, a job is stuck, a scrub is overdue, there are no "
+     "chains yet, or a certificate ends within a week"},
+};
+
+static void print_chain(const struct catena_cluster *cluster, const struct catena_chain *chain)
+{
+    (void)printf("  %5" PRIu32 "  epoch %-6" PRIu64, chain->chain, chain->epoch);
+    for (size_t i = 0; i < chain->member_count; i++) {
+        const struct catena_member *member = &chain->members[i];
+        (void)printf("  %s %" PRIu32, member->role, member->node);
+    }
+    if (!view_chain_serves(cluster, chain))
+        (void)printf("  -- waits: a member is not alive");
+    else if (view_serving_count(chain) < chain->replicas)
+        (void)printf("  -- %zu of %" PRIu32 " replicas", view_serving_count(chain),
+                     chain->replicas);
+    if (chain->is_frozen)
+        (void)printf(cluster->stop == CATENA_STOP_NONE ? "  -- frozen for a swap" : "  -- stopped");
+    (void)printf("\n");
+}
+
+static void print_degraded(const struct catena_cluster *cluster, const struct view_health *health)
+{
+    static const char *const stops[] = {"", "BEING STOPPED", "STOPPED", "BEING STARTED"};
+    if (cluster->stop != CATENA_STOP_NONE)
+        (void)printf("cluster  %s: %s\n", stops[cluster->stop], cluster->stop_text);
+    uint32_t to_move = cluster->moves.under_way + cluster->moves.left;
+    if (view_is_healthy(health) && to_move > 0) {
+        (void)printf("health   uneven: every chain at full length, %" PRIu32 " are still to move\n",
+                     to_move);
+        return;
+    }
+    if (view_is_healthy(health)) {
+        (void)printf("health   good: every chain at full length\n");
+        return;
+    }
+    /* Without a leader the master that answered may not know of them. */
+    bool is_new = health->has_leader && !health->has_chains;
+    (void)printf("health   %s\n", is_new ? "NOT SERVING" : "DEGRADED");
+    if (is_new)
+        (void)printf("         there are no chains yet, so nothing can be stored: start the nodes, "
+                     "then create them\n"
+                     "         with catena admin init [--chains N] [--replicas N]\n");
+    if (!health->has_leader)
+        (void)printf("         no master leads: the map cannot change\n");
+    if (health->masters_unreachable > 0)
+        (void)printf("         %zu master(s) unreachable\n", health->masters_unreachable);
+    if (health->nodes_not_alive > 0)
+        (void)printf("         %zu node(s) not alive\n", health->nodes_not_alive);
+    if (health->chains_down > 0)
+        (void)printf("         %zu chain(s) wait for a member or its replacement\n",
+                     health->chains_down);
+    if (health->chains_short > 0)
+        (void)printf("         %zu chain(s) have fewer replicas than wanted, %zu are copying\n",
+                     health->chains_short, health->chains_joining);
+    if (health->chains_frozen > 0 && cluster->stop == CATENA_STOP_NONE)
+        (void)printf("         %zu chain(s) frozen for a swap\n", health->chains_frozen);
+    if (health->copies_damaged > 0)
+        (void)printf("         %zu copies of chains are damaged: see under scrub\n",
+                     health->copies_damaged);
+}
+
+/* With the command that helps: a process that finds a new file uses it. */
+static void print_certificates(const struct catena_cluster *cluster)
+{
+    uint64_t now_s = (uint64_t)time(NULL);
+    if (view_certificates_ending(cluster, now_s, VIEW_CERTIFICATE_DAYS) == 0)
+        return;
+    (void)printf("certificates that end\n");
+    for (size_t i = 0; i < cluster->certificate_count; i++) {
+        const struct catena_certificate *certificate = &cluster->certificates[i];
+        char when[32];
+        char name[48];
+        if (certificate->until_s > now_s + VIEW_CERTIFICATE_DAYS * 86400ull)
+            continue;
+        if (certificate->number == 0)
+            (void)snprintf(name, sizeof name, "%s", certificate->role);
+        else
+            (void)snprintf(name, sizeof name, "%s-%" PRIu32, certificate->role,
+                           certificate->number);
+        (void)printf("  %-11s  %s %s%s: catena cert renew %s.pem, then SIGHUP\n", name,
+                     certificate->until_s <= now_s ? "ENDED on" : "ends on",
+                     certificate_time_format((int64_t)certificate->until_s, when),
+                     certificate->is_own ? " (this program's own)" : "", name);
+    }
+}
+
+static void print_text(const struct catena_cluster *cluster, const struct view_health *health,
+                       const char *plain_clients, bool all_chains)
+{
+    (void)printf("cluster  %s, map version %" PRIu64 ", term %" PRIu64 "\n", cluster->cluster,
+                 cluster->version, cluster->term);
+    print_degraded(cluster, health);
+    view_print_troubles(cluster);
+    print_certificates(cluster);
+    view_print_quotas(cluster);
+    if (health->has_alarms)
+        (void)printf("ALARM    %s\n", cluster->alarms);
+    if (cluster->notices[0] != '\0')
+        (void)printf("NOTICE   %s\n", cluster->notices);
+    bool has_text = cluster->features_text != NULL && cluster->features_text[0] != '\0';
+    (void)printf("features level %" PRIu32 "%s%s\n", cluster->features, has_text ? "; " : "",
+                 has_text ? cluster->features_text : "");
+    protection_print_time(cluster->time_ms);
+    if (cluster->tls_only)
+        (void)printf("tls      only: plain connections are refused\n");
+    else if (cluster->plain_text != NULL && cluster->plain_text[0] != '\0')
+        (void)printf("tls      plain connections from other hosts are taken by %s\n",
+                     cluster->plain_text);
+    if (plain_clients[0] != '\0')
+        (void)printf("tls      connected without it, and cut off by tls-only: %s\n", plain_clients);
+    view_print_moves(cluster);
+    view_print_split(cluster);
+    (void)printf("masters\n");
+    for (size_t i = 0; i < cluster->master_count; i++) {
+        const struct catena_master *master = &cluster->masters[i];
+        (void)printf("  %5" PRIu32 "  %-21s  pid %-7" PRIu32 "  %s\n", master->master,
+                     master->address, master->pid,
+                     master->is_leader ? "leads"
+                                       : (master->is_reachable ? "follows" : "UNREACHABLE"));
+    }
+    (void)printf("nodes\n");
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        const struct catena_node *node = &cluster->nodes[i];
+        char total[SHOW_SIZE];
+        char available[SHOW_SIZE];
+        const struct catena_drain *drain = view_drain(cluster, node->node);
+        (void)printf("  %5" PRIu32 "  %-21s  pid %-7" PRIu32 "  %-7s  %s of %s free%s%s",
+                     node->node, node->address, node->pid, node->state,
+                     show_bytes(node->space_free, available), show_bytes(node->space_total, total),
+                     node->zone[0] != '\0' ? "  zone " : "", node->zone);
+        if (drain != NULL && drain->chains > 0)
+            (void)printf("  draining: %" PRIu32 " chains to go", drain->chains);
+        else if (drain != NULL)
+            (void)printf("  drained: catena admin node-remove %" PRIu32, node->node);
+        char end[SHOW_CLOCK_SIZE];
+        uint64_t maintenance_ms = view_maintenance_ms(cluster, node->node);
+        if (maintenance_ms > 0)
+            (void)printf("  maintenance until %s", show_clock_in(maintenance_ms, end));
+        (void)printf("\n");
+    }
+    view_print_scrubs(cluster);
+    (void)printf("chains   %zu\n", cluster->chain_count);
+    for (size_t i = 0; i < cluster->chain_count; i++) {
+        const struct catena_chain *chain = &cluster->chains[i];
+        bool is_odd = !view_chain_serves(cluster, chain) || chain->is_frozen ||
+                      view_serving_count(chain) < chain->replicas;
+        if (all_chains || is_odd)
+            print_chain(cluster, chain);
+    }
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct catena_cluster *cluster = NULL;
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_cluster_get(cli->client, &cluster);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot get the cluster's state");
+    char *plain_clients = NULL;
+    status = catena_plain_clients_get(cli->client, &plain_clients);
+    if (status != CATENA_OK) {
+        catena_cluster_free(cluster);
+        return cli_status_error(cli, status, NULL, "cannot ask who connects without TLS");
+    }
+    struct view_health health = view_health(cluster);
+    if (cli->is_json)
+        status_document_write(stdout, cluster, plain_clients);
+    else
+        print_text(cluster, &health, plain_clients, cli->values[STATUS_CHAINS] != NULL);
+    free(plain_clients);
+    bool is_urgent =
+        view_certificates_ending(cluster, (uint64_t)time(NULL), VIEW_CERTIFICATE_URGENT_DAYS) > 0;
+    catena_cluster_free(cluster);
+    return cli->values[STATUS_CHECK] != NULL && (!view_is_healthy(&health) || is_urgent)
+               ? CLI_DEGRADED
+               : CLI_OK;
+}
+
+const struct cli_command command_status = {
+    .name = "status",
+    .operands = "",
+    .summary = "Show masters, nodes, chains, and what is degraded",
+    .details = "Chains that are not at full length are listed; --chains lists all.\n",
+    .operands_min = 0,
+    .operands_max = 0,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .run = run,
+};

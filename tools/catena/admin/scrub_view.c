@@ -1,0 +1,83 @@
+#include "tools/catena/admin/scrub_view.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tools/catena/admin/moves_view.h"
+#include "tools/catena/common/name.h"
+#include "tools/shared/cluster_view.h"
+
+/* Part of a sentence about it, with what a person has to do. */
+static const char *view_repair_text(enum view_repair repair)
+{
+    switch (repair) {
+    case VIEW_REPAIRED:
+        return "repaired";
+    case VIEW_COPYING:
+        return "being repaired from another member";
+    case VIEW_WAITING:
+        return "not repaired yet: another member has to be verified first";
+    case VIEW_FETCHING:
+        return "being repaired in place from other nodes";
+    case VIEW_LOST:
+        return "NOT REPAIRED: no running node has an intact copy; see catena admin damaged";
+    case VIEW_SET_ASIDE:
+        return "NOT REPAIRED: run catena admin recover, which also uses the other nodes' copies, "
+               "then catena admin discard";
+    case VIEW_ALONE:
+        return "NOT REPAIRED: no other member has this chain; bring one back, or save what can be "
+               "read (catena cp -r) and put or delete the rest";
+    }
+    return "";
+}
+
+static void print_running(const struct catena_scrub *scrub)
+{
+    char done[SHOW_SIZE];
+    char total[SHOW_SIZE];
+    char rate[SHOW_SIZE];
+    char left[SHOW_DURATION_SIZE];
+    (void)printf("reading: %" PRIu32 " of %" PRIu32 " chains, %s", scrub->chains_done,
+                 scrub->chains, show_bytes(scrub->bytes_done, done));
+    if (scrub->is_waiting)
+        (void)printf(", waits for space on the disk");
+    else if (scrub->bytes > 0)
+        (void)printf(" of about %s, %s/s, %s left", show_bytes(scrub->bytes, total),
+                     show_bytes(scrub->bytes_per_second, rate),
+                     show_duration(view_scrub_seconds_left(scrub), left));
+    (void)printf("; ");
+}
+
+static void print_one(const struct catena_cluster *cluster, const struct catena_scrub *scrub)
+{
+    char time[SHOW_SIZE];
+    char bytes[SHOW_SIZE];
+    (void)printf("  %5" PRIu32 "  ", scrub->node);
+    if (scrub->is_running)
+        print_running(scrub);
+    if (scrub->last_ended_ms == 0)
+        (void)printf("no pass has ended yet\n");
+    else
+        (void)printf("last pass ended %s, %s read\n", show_time(scrub->last_ended_ms, time),
+                     show_bytes(scrub->last_bytes, bytes));
+    for (size_t i = 0; i < scrub->damage_count; i++) {
+        const struct catena_damage *damage = &scrub->damages[i];
+        (void)printf("         %s chain %" PRIu32 ", found %s: %s -- %s\n",
+                     damage->repaired_ms == 0 ? "DAMAGE in" : "damage in", damage->chain,
+                     show_time(damage->found_ms, time), damage->text,
+                     view_repair_text(view_repair(cluster, scrub->node, damage)));
+    }
+    if (scrub->damaged > scrub->damage_count)
+        (void)printf("         %" PRIu32 " chains with damage in all: see the log of node %" PRIu32
+                     "\n",
+                     scrub->damaged, scrub->node);
+}
+
+void view_print_scrubs(const struct catena_cluster *cluster)
+{
+    if (cluster->scrub_count > 0)
+        (void)printf("scrub\n");
+    for (size_t i = 0; i < cluster->scrub_count; i++)
+        print_one(cluster, &cluster->scrubs[i]);
+}

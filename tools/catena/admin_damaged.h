@@ -1,9 +1,0 @@
-/* admin damaged: lists what is corrupt by bucket, key and version. */
-#ifndef CATENA_TOOLS_CATENA_ADMIN_DAMAGED_H
-#define CATENA_TOOLS_CATENA_ADMIN_DAMAGED_H
-
-#include "tools/catena/cli.h"
-
-enum cli_exit admin_damaged_run(struct cli *cli);
-
-#endif

@@ -1,0 +1,185 @@
+/* mb and rb: buckets. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/bucket_name.h"
+#include "tools/catena/commands/remove.h"
+#include "tools/catena/commands/staying.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/preview.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/common/versions.h"
+#include "tools/shared/json.h"
+
+static enum cli_exit parse_bucket(const struct cli *cli, const char *text, struct name *name)
+{
+    enum cli_exit exit = name_parse(cli, text, false, name);
+    if (exit == CLI_OK && name->key_length > 0)
+        return cli_error(cli, CLI_USAGE, "\"%s\" names a key: a bucket is wanted", text);
+    return exit;
+}
+
+static void print_done(struct cli *cli, const char *bucket, const char *what)
+{
+    bool is_preview = preview_is_on(cli);
+    if (!is_preview)
+        cli_done(cli, "bucket %s was %s", bucket, what);
+    if (cli->is_json) {
+        struct json json;
+        (is_preview ? json_begin_line : json_begin)(&json, stdout);
+        if (is_preview)
+            json_bool(&json, "dry_run", true);
+        json_text(&json, "bucket", bucket);
+        json_text(&json, "result", what);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("%s: %s%s\n", bucket, is_preview ? "would be " : "", what);
+    }
+}
+
+static enum cli_exit lock_new_bucket(struct cli *cli, const char *bucket)
+{
+    const struct catena_object_lock lock = {.is_on = true};
+    enum catena_status status =
+        catena_bucket_versioning_set(cli->client, bucket, CATENA_VERSIONING_ON);
+    if (status == CATENA_OK)
+        status = catena_bucket_object_lock_set(cli->client, bucket, &lock);
+    if (status == CATENA_OK)
+        return CLI_OK;
+    /* Left behind, it would pass for a locked one when the command is repeated: "it exists". */
+    char *why = cli_format("%s", catena_error_text());
+    enum cli_exit exit =
+        catena_bucket_delete(cli->client, bucket) == CATENA_OK
+            ? cli_status_error(cli, status, why, "cannot create bucket %s with object lock", bucket)
+            : cli_status_error(
+                  cli, CATENA_OUTCOME_UNKNOWN, why,
+                  "bucket %s was created, but may lack object lock (see catena retention)", bucket);
+    free(why);
+    return exit;
+}
+
+static enum cli_exit run_mb(struct cli *cli)
+{
+    struct name name;
+    enum cli_exit exit = parse_bucket(cli, cli->operands[0], &name);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_bucket_create(cli->client, name.bucket);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot create bucket %s", name.bucket);
+    if (cli->values[0] != NULL)
+        exit = lock_new_bucket(cli, name.bucket);
+    if (exit == CLI_OK)
+        print_done(cli, name.bucket, "created");
+    return exit;
+}
+
+/* Asked first: else all objects would be hidden behind delete markers, in a bucket that stays. */
+static enum cli_exit check_nothing_stays(struct cli *cli, const struct name *name)
+{
+    struct staying staying = {0};
+    enum catena_status status = staying_count(cli, name, true, &staying);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, catena_status_text(status), "cannot remove bucket %s",
+                                name->bucket);
+    if (staying.versions == 0)
+        return CLI_OK;
+    char *text = staying_text(&staying);
+    enum cli_exit exit = cli_status_error(cli, CATENA_PROTECTED, text,
+                                          "nothing of bucket %s was removed", name->bucket);
+    free(text);
+    return exit;
+}
+
+static bool note_version(void *context, const struct catena_version_item *item)
+{
+    (void)item;
+    *(bool *)context = true;
+    return false;
+}
+
+/* What catena_bucket_delete() would answer. Removing objects empties only a bucket that has never
+ * kept versions. */
+static enum catena_status preview_delete_bucket(struct cli *cli, const struct name *name,
+                                                bool is_forced)
+{
+    enum catena_versioning versioning = CATENA_VERSIONING_OFF;
+    bool has_some = false;
+    enum catena_status status =
+        catena_bucket_versioning_get(cli->client, name->bucket, &versioning);
+    if (status == CATENA_OK && (!is_forced || versioning != CATENA_VERSIONING_OFF))
+        status = versions_walk(cli, name, NULL, 1, note_version, &has_some);
+    return has_some ? CATENA_BUCKET_NOT_EMPTY : status;
+}
+
+static enum cli_exit run_rb(struct cli *cli)
+{
+    struct name name;
+    bool is_forced = cli->values[0] != NULL;
+    enum cli_exit exit = parse_bucket(cli, cli->operands[0], &name);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit == CLI_OK && is_forced)
+        exit = check_nothing_stays(cli, &name);
+    if (exit == CLI_OK && is_forced) {
+        uint64_t removed = 0;
+        exit = remove_tree(cli, &name, &removed);
+    }
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = preview_is_on(cli) ? preview_delete_bucket(cli, &name, is_forced)
+                                                   : catena_bucket_delete(cli->client, name.bucket);
+    if (status == CATENA_BUCKET_NOT_EMPTY &&
+        strstr(catena_error_text(), "a lock in the bucket") != NULL)
+        return cli_status_error(cli, status, NULL, "cannot remove bucket %s", name.bucket);
+    if (status == CATENA_BUCKET_NOT_EMPTY && !is_forced)
+        return cli_status_error(cli, status, "it is not empty (rb -f removes its objects first)",
+                                "cannot remove bucket %s", name.bucket);
+    if (status == CATENA_BUCKET_NOT_EMPTY)
+        return cli_status_error(cli, status,
+                                "it is not empty; if it keeps versions, `catena rm -r --versions "
+                                "BUCKET` removes them for good",
+                                "cannot remove bucket %s", name.bucket);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot remove bucket %s", name.bucket);
+    print_done(cli, name.bucket, "removed");
+    return CLI_OK;
+}
+
+static const struct cli_option mb_options[] = {
+    {"object-lock", 0, NULL, "with versions that can be locked (see retention); for good"},
+};
+
+const struct cli_command command_mb = {
+    .name = "mb",
+    .operands = "BUCKET",
+    .summary = "Make a bucket",
+    .details = "A bucket's name is " BUCKET_NAME_RULE ".\nExit status 4: it exists already.\n",
+    .operands_min = 1,
+    .operands_max = 1,
+    .options = mb_options,
+    .option_count = sizeof mb_options / sizeof mb_options[0],
+    .run = run_mb,
+};
+
+static const struct cli_option rb_options[] = {
+    {"force", 'f', NULL, "remove its objects first"},
+    UPDATE_FENCE,
+    PREVIEW_OPTION,
+};
+
+const struct cli_command command_rb = {
+    .name = "rb",
+    .operands = "BUCKET",
+    .summary = "Remove a bucket",
+    .details = "Exit status 4: it still holds objects (see --force); 3: there is none; 10: object "
+               "lock keeps versions.\n",
+    .operands_min = 1,
+    .operands_max = 1,
+    .options = rb_options,
+    .option_count = sizeof rb_options / sizeof rb_options[0],
+    .run = run_rb,
+};

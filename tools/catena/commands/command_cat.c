@@ -1,0 +1,28 @@
+/* cat: objects to standard output, one after the other. */
+#include "tools/catena/common/commands.h"
+#include "tools/catena/copy/single.h"
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct name name;
+    enum cli_exit exit = CLI_OK;
+    /* All names are checked before the first byte is written. */
+    for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++)
+        exit = name_parse(cli, cli->operands[i], true, &name);
+    for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++) {
+        (void)name_parse(cli, cli->operands[i], true, &name);
+        exit = single_down(cli, &name, "-", 0, UINT64_MAX, NULL, NULL, (struct catena_version){0});
+    }
+    return exit;
+}
+
+const struct cli_command command_cat = {
+    .name = "cat",
+    .operands = "BUCKET/KEY...",
+    .summary = "Write objects to standard output",
+    .details = "One after the other; it stops at the first that cannot be read.\n"
+               "Exit status 3: no such object.\n",
+    .operands_min = 1,
+    .operands_max = -1,
+    .run = run,
+};

@@ -1,0 +1,149 @@
+/* du: how many objects there are, and how large they are. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/walk.h"
+#include "tools/shared/json.h"
+#include "tools/shared/status_document.h"
+
+struct sum {
+    uint64_t objects;
+    uint64_t bytes;
+};
+
+struct quotas {
+    struct catena_quota *items;
+    size_t count;
+};
+
+static bool add(void *context, const struct catena_list_item *item)
+{
+    struct sum *sum = context;
+    sum->objects++;
+    sum->bytes += item->size;
+    return true;
+}
+
+/* Of the whole bucket; NULL: it has none, or only operators may know. */
+static const struct catena_quota *find_quota(const struct quotas *quotas, const struct name *name)
+{
+    for (size_t i = 0; i < quotas->count && name->key_length == 0; i++)
+        if (strcmp(quotas->items[i].name, name->bucket) == 0)
+            return &quotas->items[i];
+    return NULL;
+}
+
+static void print_quota(const struct catena_quota *quota)
+{
+    char amount[SHOW_SIZE];
+    (void)printf("  (quota:");
+    if (quota->bytes != 0)
+        (void)printf(" %s", show_bytes(quota->bytes, amount));
+    if (quota->objects != 0)
+        (void)printf("%s %" PRIu64 " objects", quota->bytes != 0 ? "," : "", quota->objects);
+    (void)printf(")");
+}
+
+static enum cli_exit count(struct cli *cli, const struct name *name, const struct quotas *quotas,
+                           struct json *json)
+{
+    struct sum sum = {0};
+    char amount[SHOW_SIZE];
+    enum catena_status status = CATENA_UNSUPPORTED;
+    if (name->key_length == 0) /* of whole buckets the nodes know it */
+        status = catena_bucket_usage(cli->client, name->bucket, &sum.objects, &sum.bytes);
+    if (status == CATENA_UNSUPPORTED)
+        status = walk_keys(cli, name, add, &sum);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot list %s/%s", name->bucket, name->key);
+    if (interrupt_seen())
+        return cli_error(cli, CLI_INTERRUPTED, "interrupted");
+    const struct catena_quota *quota = find_quota(quotas, name);
+    if (cli->is_json) {
+        json_object(json, NULL);
+        json_text(json, "bucket", name->bucket);
+        json_bytes(json, "prefix", name->key, name->key_length);
+        json_number(json, "objects", sum.objects);
+        json_number(json, "bytes", sum.bytes);
+        if (quota != NULL) {
+            json_object(json, "quota");
+            status_document_quota(json, quota);
+            json_end(json);
+        }
+        json_end(json);
+        return CLI_OK;
+    }
+    (void)printf("%10s  %9" PRIu64 " objects  %s%s", show_bytes(sum.bytes, amount), sum.objects,
+                 name->bucket, name->key_length > 0 ? "/" : "");
+    name_print(stdout, name->key, name->key_length);
+    if (quota != NULL)
+        print_quota(quota);
+    (void)printf("\n");
+    return CLI_OK;
+}
+
+static enum cli_exit count_buckets(struct cli *cli, const struct quotas *quotas, struct json *json)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t bucket_count = 0;
+    enum catena_status status = catena_bucket_list(cli->client, &buckets, &bucket_count);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot list the buckets");
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < bucket_count && exit == CLI_OK; i++) {
+        struct name name;
+        exit = name_parse(cli, buckets[i].name, false, &name);
+        if (exit == CLI_OK)
+            exit = count(cli, &name, quotas, json);
+    }
+    free(buckets);
+    return exit;
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct name name;
+    struct json json;
+    enum cli_exit exit = CLI_OK;
+    for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++)
+        exit = name_parse(cli, cli->operands[i], false, &name);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    interrupt_catch();
+    struct quotas quotas = {0};
+    (void)catena_quotas_get(cli->client, false, &quotas.items, &quotas.count);
+    if (cli->is_json) {
+        json_begin(&json, stdout);
+        json_array(&json, "items");
+    }
+    if (cli->operand_count == 0)
+        exit = count_buckets(cli, &quotas, &json);
+    for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++) {
+        (void)name_parse(cli, cli->operands[i], false, &name);
+        exit = count(cli, &name, &quotas, &json);
+    }
+    if (cli->is_json) {
+        json_end(&json);
+        json_bool(&json, "is_complete", exit == CLI_OK);
+        json_finish(&json);
+    }
+    free(quotas.items);
+    return exit;
+}
+
+const struct cli_command command_du = {
+    .name = "du",
+    .operands = "[BUCKET[/PREFIX]...]",
+    .summary = "Count objects and their bytes",
+    .details = "Of each bucket, or of the keys that begin with PREFIX (BUCKET/photos/ for what is "
+               "inside photos). Bytes\nare those of the objects; disks hold them once per "
+               "replica.\n",
+    .operands_min = 0,
+    .operands_max = -1,
+    .run = run,
+};

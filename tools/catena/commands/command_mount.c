@@ -1,0 +1,87 @@
+/* mount: becomes catena-mount, which is a program of its own so that this one needs no libfuse. */
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "tools/catena/common/commands.h"
+
+#define PROGRAM "catena-mount"
+
+/* But for the first, they are passed on under their names. */
+enum { OPTION_LIST };
+static const struct cli_option options[] = {
+    {"options", 'o', "NAME[=VALUE],...", "any option of " PROGRAM ", as in fstab"},
+    {"foreground", 'f', NULL, "stay until it is unmounted, and log to standard error"},
+    {"read-only", 0, NULL, "refuse all changes"},
+    {"allow-other", 0, NULL, "let other users in, as far as modes and owners allow"},
+    {"cache-dir", 0, "DIR", "where files are cached (default ~/.cache/catena)"},
+    {"cache-size", 0, "SIZE", "beyond it, files that are not open leave the cache (default 1GiB)"},
+    {"uid", 0, "N", "owner of objects that name none (default: the user who mounts)"},
+    {"gid", 0, "N", "group of objects that name none (default: that user's group)"},
+    {"umask", 0, "OCTAL", "bits to clear in the mode of objects that name none (default 022)"},
+    {"noexec", 0, NULL, "refuse to run programs"},
+    {"write-behind", 0, NULL, "for bulk loads from one host: close does not wait, `sync DIR` does"},
+    {"local-mmap", 0, NULL, "allow shared writable mappings, which other hosts do not see"},
+    {"no-watch", 0, NULL, "do not follow the bucket's changes, so it needs no history"},
+    {"no-guess-content-type", 0, NULL, "do not set a file's content type from its extension"},
+    {"lock-ttl", 0, "TIME", "how long the locks of a dead mount last (default 10s)"},
+    {"log", 0, "FILE", "where to log (default BUCKET.log in the cache directory)"},
+};
+enum { OPTION_COUNT = sizeof options / sizeof options[0] };
+_Static_assert((int)OPTION_COUNT <= (int)CLI_OPTIONS_MAX,
+               "struct cli has no room for their values");
+
+/* The one beside this program is of the same release. Returns only if there is none at all. */
+static void execute(char **words)
+{
+    char path[PATH_MAX] = "";
+    if (readlink("/proc/self/exe", path, sizeof path - 1) > 0) {
+        *strrchr(path, '/') = '\0';
+        (void)execv(cli_format("%s/" PROGRAM, path), words);
+    }
+    (void)execvp(PROGRAM, words);
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    char *words[OPTION_COUNT + 8] = {PROGRAM};
+    size_t count = 1;
+    if (cli->is_json)
+        return cli_error(cli, CLI_USAGE, "mount prints no JSON: leave out --json");
+    if (cli->masters != NULL)
+        words[count++] = cli_format("--masters=%s", cli->masters);
+    if (cli->timeout_ms != 0)
+        words[count++] = cli_format("--timeout=%" PRIu32 "ms", cli->timeout_ms);
+    if (cli->values[OPTION_LIST] != NULL) {
+        words[count++] = "-o";
+        words[count++] = cli_format("%s", cli->values[OPTION_LIST]);
+    }
+    for (size_t i = OPTION_LIST + 1; i < OPTION_COUNT; i++)
+        if (cli->values[i] != NULL)
+            words[count++] = cli_format("--%s=%s", options[i].name,
+                                        options[i].value != NULL ? cli->values[i] : "true");
+    words[count++] = "--";
+    words[count++] = cli->operands[0];
+    words[count] = cli->operands[1];
+    execute(words);
+    return cli_error(cli, CLI_FAILED, "cannot run " PROGRAM ": %s; install the package " PROGRAM,
+                     strerror(errno));
+}
+
+const struct cli_command command_mount = {
+    .name = "mount",
+    .operands = "BUCKET[/PREFIX] DIR",
+    .summary = "Make a bucket a directory of this machine",
+    .details =
+        "Returns when it is mounted; `fusermount3 -u DIR` unmounts. What one host has closed,\n"
+        "another sees at its next open. `" PROGRAM " --help` lists all options.\n"
+        "Exit status 3: no such bucket or directory.\n",
+    .operands_min = 2,
+    .operands_max = 2,
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .list_options = 1U << OPTION_LIST,
+    .run = run,
+};

@@ -1,0 +1,144 @@
+/* mv: a copy after which the source goes. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/preview.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/copy/across.h"
+#include "tools/catena/copy/single.h"
+
+enum { MV_RECURSIVE };
+
+static const struct cli_option options[] = {
+    {"recursive", 'r', NULL, "a directory of the cluster and everything below it"},
+    UPDATE_FENCE,
+    PREVIEW_OPTION,
+    COPY_NO_GUESS,
+};
+
+static bool is_same_file(const struct stat *a, const struct stat *b)
+{
+    return a->st_ino == b->st_ino && a->st_dev == b->st_dev && a->st_size == b->st_size &&
+           a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
+}
+
+static enum cli_exit move_up(struct cli *cli, const char *path, const char *remote)
+{
+    struct name name;
+    struct keep keep;
+    struct stat before;
+    struct stat after;
+    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
+    if (strcmp(path, "-") == 0) /* what comes from there, and a file of that name would go */
+        return cli_error(cli, CLI_USAGE,
+                         "standard input cannot be moved (see put); a file of that name is ./-");
+    if (stat(path, &before) != 0)
+        return cli_error(cli, errno == ENOENT ? CLI_NOT_FOUND : CLI_FAILED, "cannot read %s: %s",
+                         path, strerror(errno));
+    if (!S_ISREG(before.st_mode))
+        return cli_error(cli, CLI_USAGE, "%s is no file (catena cp -r copies directories)", path);
+    char *full = name_of_target(remote, path);
+    enum cli_exit exit = name_parse(cli, full, true, &name);
+    keep_init(&keep, false);
+    if (exit == CLI_OK)
+        exit = preview_is_on(cli) ? preview_move_up(cli, path, &name)
+                                  : single_up(cli, path, &name, &op, &keep);
+    free(full);
+    if (exit != CLI_OK || preview_is_on(cli))
+        return exit;
+    if (stat(path, &after) != 0 || !is_same_file(&before, &after))
+        return cli_error(cli, CLI_FAILED, "%s was changed meanwhile and stays; the copy is there",
+                         path);
+    if (unlink(path) != 0)
+        return cli_error(cli, CLI_FAILED, "cannot remove %s: %s; the copy is there", path,
+                         strerror(errno));
+    return CLI_OK;
+}
+
+/* A pipe or a device may drop them, and then nobody has the object. */
+static bool keeps_bytes(const char *path)
+{
+    struct stat status;
+    return strcmp(path, "-") != 0 &&
+           (stat(path, &status) != 0 || S_ISREG(status.st_mode) || S_ISDIR(status.st_mode));
+}
+
+static enum cli_exit move_down(struct cli *cli, const char *remote, const char *path)
+{
+    struct name name;
+    struct keep keep;
+    struct catena_info info = {0};
+    struct catena_op_options unchanged = CATENA_OP_OPTIONS_INIT;
+    if (!keeps_bytes(path))
+        return cli_error(cli, CLI_USAGE, "an object moves to a file, and %s is none (see cat)",
+                         strcmp(path, "-") == 0 ? "standard output" : path);
+    enum cli_exit exit = name_parse(cli, remote, true, &name);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    if (preview_is_on(cli))
+        return preview_move_down(cli, &name, path);
+    /* The version before the copy: whoever changes the object after it loses nothing. */
+    enum catena_status status =
+        catena_stat(cli->client, name.bucket, name.key, name.key_length, NULL, &info);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot fetch %s/%s", name.bucket, name.key);
+    unchanged.condition = CATENA_IF_VERSION;
+    unchanged.version = info.version;
+    catena_info_release(&info);
+    keep_init(&keep, false);
+    exit = single_down(cli, &name, path, 0, UINT64_MAX, &keep, NULL, (struct catena_version){0});
+    if (exit != CLI_OK)
+        return exit;
+    if (keep.lost > 0)
+        return cli_error(cli, CLI_FAILED,
+                         "%s/%s stays: the file has its bytes alone (cp --sidecar keeps the rest)",
+                         name.bucket, name.key);
+    unchanged = update_options(cli, name.bucket, slice_of(name.key, name.key_length), &unchanged);
+    status = catena_delete(cli->client, name.bucket, name.key, name.key_length, &unchanged, NULL);
+    if (status == CATENA_CONDITION_FAILED)
+        return cli_status_error(cli, status, "it was changed meanwhile and stays",
+                                "cannot remove %s/%s", name.bucket, name.key);
+    return status == CATENA_OK
+               ? CLI_OK
+               : cli_status_error(cli, status, NULL, "cannot remove %s/%s", name.bucket, name.key);
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    const char *from = cli->operands[0];
+    const char *to = cli->operands[1];
+    bool is_tree = cli->values[MV_RECURSIVE] != NULL;
+    static const struct catena_op_options always = CATENA_OP_OPTIONS_INIT;
+    if (!name_is_marked(from) && !name_is_marked(to))
+        return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
+    if (name_is_marked(from) && name_is_marked(to) && preview_is_on(cli))
+        return preview_move_across(cli, from, to, is_tree);
+    if (name_is_marked(from) && name_is_marked(to))
+        return across_run(cli, from, to, is_tree, &always, true);
+    if (is_tree)
+        return cli_error(cli, CLI_USAGE,
+                         "--recursive moves inside the cluster; otherwise copy with cp -r, look, "
+                         "and remove the source");
+    return name_is_marked(to) ? move_up(cli, from, to) : move_down(cli, from, to);
+}
+
+const struct cli_command command_mv = {
+    .name = "mv",
+    .operands = "FROM TO",
+    .summary = "Move an object or, with -r, a tree inside the cluster; a file in or out",
+    .details =
+        "Sides are written as for cp. The copy is on disk before its source goes, object by "
+        "object; a source that\nis changed meanwhile stays, with a message. Whoever looks in "
+        "between sees both.\n",
+    .operands_min = 2,
+    .operands_max = 2,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .run = run,
+};

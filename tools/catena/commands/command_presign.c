@@ -1,0 +1,120 @@
+/* presign: an address that lets whoever has it fetch or store one object, for a time. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/bucket_name.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/s3_options.h"
+#include "tools/shared/json.h"
+#include "tools/shared/signature.h"
+
+enum { PRESIGN_PUT, PRESIGN_EXPIRES };
+enum { EXPIRES_DEFAULT_S = 3600 };
+
+static const struct cli_option options[] = {
+    {"put", 0, NULL, "to store the object, not to fetch it"},
+    {"expires", 0, "TIME", "how long it is valid: 30m, 12h, 7d at most (default 1h)"},
+    {"endpoint", 0, "URL", "the gateway; otherwise AWS_ENDPOINT_URL"},
+    S3_OPTION_REGION,
+    S3_OPTION_ACCESS_KEY,
+    S3_OPTION_CREDENTIALS,
+};
+
+static enum cli_exit find_expires(const struct cli *cli, uint32_t *ret_seconds)
+{
+    const char *text = cli->values[PRESIGN_EXPIRES];
+    uint32_t ms = EXPIRES_DEFAULT_S * 1000;
+    if (text != NULL && !cli_parse_duration_ms(text, &ms))
+        return cli_error(cli, CLI_USAGE, "--expires %s: not a time (90, 30m, 12h, 7d; not zero)",
+                         text);
+    *ret_seconds = ms / 1000 + (ms % 1000 != 0);
+    if (*ret_seconds > SIGV4_EXPIRES_MAX)
+        return cli_error(cli, CLI_USAGE,
+                         "--expires %s: such an address is valid for 7 days at most, as S3 has it",
+                         text);
+    return CLI_OK;
+}
+
+static void print(const struct cli *cli, const char *url, const char *method, uint64_t until_s)
+{
+    struct json json;
+    if (!cli->is_json) {
+        (void)printf("%s\n", url);
+        return;
+    }
+    json_begin(&json, stdout);
+    json_text(&json, "method", method);
+    json_text(&json, "url", url);
+    json_number(&json, "expires_ms", until_s * 1000);
+    json_finish(&json);
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct name name;
+    struct endpoint endpoint;
+    struct credentials credentials = {0};
+    struct sigv4_address address = {.method = cli->values[PRESIGN_PUT] != NULL ? "PUT" : "GET"};
+    time_t now = time(NULL);
+    struct tm parts;
+    char timestamp[17];
+    enum cli_exit exit = name_parse(cli, cli->operands[0], true, &name);
+    if (exit == CLI_OK && !bucket_name_is_possible(slice_of_text(name.bucket)))
+        exit =
+            cli_error(cli, CLI_USAGE, "\"%s\": a bucket's name is " BUCKET_NAME_RULE, name.bucket);
+    if (exit == CLI_OK)
+        exit = find_expires(cli, &address.expires_s);
+    if (exit == CLI_OK)
+        exit = s3_options_endpoint(cli, &endpoint);
+    if (exit == CLI_OK)
+        exit = s3_options_region(cli, &address.region);
+    if (exit == CLI_OK)
+        exit = s3_options_credentials(cli, &credentials);
+    if (exit == CLI_OK && (gmtime_r(&now, &parts) == NULL ||
+                           strftime(timestamp, sizeof timestamp, "%Y%m%dT%H%M%SZ", &parts) != 16))
+        exit = cli_error(cli, CLI_FAILED, "this machine's clock has no date that can be signed");
+    if (exit == CLI_OK) {
+        struct text url;
+        char *path = cli_format("/%s/%s", name.bucket, name.key);
+        address.scheme = endpoint.scheme;
+        address.host = endpoint.host;
+        address.path = slice_of_text(path);
+        address.access_key = credentials.access_key;
+        address.secret = credentials.secret;
+        address.timestamp = timestamp;
+        text_init(&url);
+        sigv4_presign(&address, &url);
+        print(cli, text_cstr(&url), address.method, (uint64_t)now + address.expires_s);
+        text_release(&url);
+        free(path);
+        if (name_has_dots(name.key))
+            cli_note(cli,
+                     "the key has a part \".\" or \"..\", which browsers take out of an address "
+                     "(curl leaves it with --path-as-is)");
+    }
+    credentials_release(&credentials);
+    return exit;
+}
+
+const struct cli_command command_presign = {
+    .name = "presign",
+    .operands = "BUCKET/KEY",
+    .summary = "Make an address that lets others fetch or store an object",
+    .details =
+        "Whoever has the address can use it until it expires, without a key; the rights are those "
+        "of the access key\nthat signed it, and end with it. Nothing is asked of the cluster: the "
+        "object need not exist.\n"
+        "  catena presign photos/cat.jpg                      curl -o cat.jpg 'URL'\n"
+        "  catena presign --put --expires 10m photos/new.jpg  curl -T new.jpg 'URL'\n"
+        "FILE is one of the AWS programs (~/.aws/credentials; AWS_PROFILE counts), or has what "
+        "catena admin key create\nprinted. Secrets are no options: others on this machine can read "
+        "those.\n",
+    .operands_min = 1,
+    .operands_max = 1,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .run = run,
+};

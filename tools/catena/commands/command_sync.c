@@ -1,0 +1,126 @@
+/* sync: cp -r of what differs. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/copy/across.h"
+
+enum { SYNC_KEY_FILE };
+
+static const struct cli_option options[] = {
+    UNSEAL_KEY_FILE,
+    {"delete", 0, NULL, "remove from TO what FROM does not have"},
+    {"max-delete", 0, "N", "change nothing if --delete would remove more than N entries"},
+    PREVIEW_OPTION,
+    COPY_PRESERVE,
+    COPY_INCLUDE,
+    COPY_EXCLUDE,
+    COPY_NO_GUESS,
+    UPDATE_RETAIN,
+    UPDATE_LEGAL_HOLD,
+    UPDATE_FENCE,
+};
+
+/* One side: a local directory, or a directory of keys. */
+struct side {
+    const char *text;
+    bool is_remote;
+    struct name name;
+    char *key; /* the memory of the name */
+};
+
+static enum cli_exit parse_side(const struct cli *cli, const char *text, struct side *ret_side)
+{
+    *ret_side = (struct side){.text = text, .is_remote = name_is_marked(text)};
+    if (!ret_side->is_remote)
+        return CLI_OK;
+    enum cli_exit exit = name_parse(cli, text, false, &ret_side->name);
+    if (exit == CLI_OK)
+        name_make_directory(&ret_side->name, &ret_side->key);
+    return exit;
+}
+
+static enum cli_exit check_sides(const struct cli *cli, const struct side *from,
+                                 const struct side *to)
+{
+    struct stat status;
+    if (!from->is_remote && !to->is_remote)
+        return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
+    if (to->is_remote && cli->values[SYNC_KEY_FILE] != NULL)
+        return cli_error(
+            cli, CLI_USAGE,
+            "--key-file opens what comes out of the cluster; what goes in is encrypted "
+            "by gateways only");
+    if (from->is_remote)
+        return CLI_OK;
+    bool exists = stat(from->text, &status) == 0;
+    if (!exists || !S_ISDIR(status.st_mode))
+        return cli_error(cli, !exists && errno == ENOENT ? CLI_NOT_FOUND : CLI_USAGE,
+                         "%s is no directory", from->text);
+    return CLI_OK;
+}
+
+static enum cli_exit sync_sides(struct cli *cli, const struct copy_options *wanted,
+                                const struct side *from, const struct side *to)
+{
+    struct unseal unseal;
+    struct copy copy;
+    enum cli_exit exit = check_sides(cli, from, to);
+    if (exit == CLI_OK)
+        exit = unseal_init(cli, cli->values[SYNC_KEY_FILE], NULL, &unseal);
+    if (exit == CLI_OK)
+        exit = copy_begin(&copy, cli, wanted, name_without_mark(from->text));
+    if (exit != CLI_OK)
+        return exit;
+    if (!from->is_remote)
+        exit = copy_up(&copy, from->text, &to->name);
+    else if (!to->is_remote)
+        exit = copy_down(&copy, &from->name, to->text, &unseal);
+    else
+        exit = across_tree_within(&copy, &from->name, &to->name, false);
+    return copy_finish(&copy, exit);
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct copy_options wanted;
+    struct side from = {0};
+    struct side to = {0};
+    enum cli_exit exit = copy_options_parse(cli, &wanted);
+    wanted.is_sync = true;
+    if (exit == CLI_OK)
+        exit = update_check_target(cli, cli->operands[1]);
+    if (exit == CLI_OK)
+        exit = parse_side(cli, cli->operands[0], &from);
+    if (exit == CLI_OK)
+        exit = parse_side(cli, cli->operands[1], &to);
+    if (exit == CLI_OK)
+        exit = sync_sides(cli, &wanted, &from, &to);
+    free(to.key);
+    free(from.key);
+    copy_options_release(&wanted);
+    return exit;
+}
+
+const struct cli_command command_sync = {
+    .name = "sync",
+    .operands = "FROM TO",
+    .summary = "Copy what differs of a tree: into the cluster, out of it or between buckets",
+    .details =
+        "  catena sync photos " NAME_MARK
+        "backup/photos               like cp -r, but only what has changed\n"
+        "  catena sync -p --delete " NAME_MARK
+        "backup/photos photos   an exact copy, with modes and times\n"
+        "Files are compared with objects by size and checksum, so they are read; their times never "
+        "decide.\nAn encrypted object is never replaced by a plain one. Content type, metadata and "
+        "tags go with what is\ncopied; a change of them alone is not seen.\n"
+        "--delete changes nothing if FROM has none of the files of TO, and removes nothing after a "
+        "failure. What\nis excluded is never removed. Patterns are as in cp.\n",
+    .operands_min = 2,
+    .operands_max = 2,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .run = run,
+};

@@ -1,0 +1,101 @@
+/* versioning and restore: buckets that keep what is overwritten and deleted. */
+#include <stdio.h>
+#include <string.h>
+
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/preview.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/common/versions.h"
+#include "tools/catena/copy/across.h"
+#include "tools/shared/json.h"
+
+static const char *const states[] = {
+    [CATENA_VERSIONING_OFF] = "off",
+    [CATENA_VERSIONING_ON] = "on",
+    [CATENA_VERSIONING_SUSPENDED] = "suspended",
+};
+
+static enum cli_exit run_versioning(struct cli *cli)
+{
+    struct name name;
+    enum catena_versioning versioning = CATENA_VERSIONING_OFF;
+    const char *wanted = cli->operand_count > 1 ? cli->operands[1] : NULL;
+    enum cli_exit exit = name_parse(cli, cli->operands[0], false, &name);
+    if (exit == CLI_OK && name.key_length > 0)
+        exit =
+            cli_error(cli, CLI_USAGE, "\"%s\" names a key: a bucket is wanted", cli->operands[0]);
+    if (exit == CLI_OK && wanted != NULL) {
+        if (strcmp(wanted, "on") == 0)
+            versioning = CATENA_VERSIONING_ON;
+        else if (strcmp(wanted, "suspended") == 0)
+            versioning = CATENA_VERSIONING_SUSPENDED;
+        else
+            exit = cli_error(cli, CLI_USAGE,
+                             "%s: versioning is switched on or suspended; it is never off again",
+                             wanted);
+    }
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status =
+        wanted != NULL ? catena_bucket_versioning_set(cli->client, name.bucket, versioning)
+                       : catena_bucket_versioning_get(cli->client, name.bucket, &versioning);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot %s the versioning of bucket %s",
+                                wanted != NULL ? "change" : "tell", name.bucket);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "bucket", name.bucket);
+        json_text(&json, "versioning", states[versioning]);
+        json_finish(&json);
+    } else if (wanted == NULL || !cli->is_quiet) {
+        (void)printf("%s: versioning is %s\n", name.bucket, states[versioning]);
+    }
+    return CLI_OK;
+}
+
+const struct cli_command command_versioning = {
+    .name = "versioning",
+    .operands = "BUCKET [on|suspended]",
+    .summary = "Keep what is overwritten and deleted",
+    .details = "Without a state: shows it. on: every put and deletion makes a version, which stays "
+               "until it is removed by\nits id. suspended: versions stay, and puts replace the one "
+               "without an id.\n",
+    .operands_min = 1,
+    .operands_max = 2,
+    .run = run_versioning,
+};
+
+static enum cli_exit run_restore(struct cli *cli)
+{
+    struct name name;
+    struct catena_version id;
+    enum cli_exit exit = name_parse(cli, cli->operands[0], true, &name);
+    if (exit == CLI_OK)
+        exit = versions_parse(cli, cli->operands[1], &id);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit == CLI_OK && preview_is_on(cli))
+        return preview_restore(cli, &name, id);
+    return exit == CLI_OK ? across_restore(cli, &name, id) : exit;
+}
+
+static const struct cli_option restore_options[] = {
+    UPDATE_FENCE,
+    PREVIEW_OPTION,
+};
+
+const struct cli_command command_restore = {
+    .name = "restore",
+    .operands = "BUCKET/KEY ID",
+    .summary = "Make an older version the newest again",
+    .details = "Its value and metadata are stored once more (see ls --versions for the ids); all "
+               "versions stay.\nExit status 3: there is no such version.\n",
+    .operands_min = 2,
+    .operands_max = 2,
+    .options = restore_options,
+    .option_count = sizeof restore_options / sizeof restore_options[0],
+    .run = run_restore,
+};

@@ -1,0 +1,30 @@
+/* Object lock as people write and read it. */
+#ifndef CATENA_TOOLS_CATENA_PROTECTION_H
+#define CATENA_TOOLS_CATENA_PROTECTION_H
+
+#include "tools/catena/common/cli.h"
+#include "tools/shared/json.h"
+
+/* The parsers are pure, and return what is wrong (a constant), or NULL. */
+
+/* "none", or MODE:UNTIL, with a period from now_ms on ("90m", "30d", "7y") or a time in UTC
+ * ("2040-01-31", "2040-01-31T12:00:00Z"). Leaves the legal hold as it is. */
+const char *protection_parse(const char *text, uint64_t now_ms,
+                             struct catena_protection *protection);
+/* A bucket's default: "none", or MODE:PERIOD in days or years. */
+const char *protection_parse_default(const char *text, struct catena_object_lock *ret_lock);
+
+/* Of a bucket; in a cluster that is too old for it, it is off. Connected. */
+enum catena_status protection_of_bucket(struct cli *cli, const char *bucket,
+                                        struct catena_object_lock *ret_lock);
+
+/* Words on standard output, without the end of the line. */
+void protection_print_retention(const struct catena_protection *protection);
+void protection_print_default(const struct catena_object_lock *lock);
+/* Members of the object that is open. */
+void protection_json(struct json *json, const struct catena_protection *protection);
+void protection_json_default(struct json *json, const struct catena_object_lock *lock);
+/* The line of `status` about the committed time (R55), if there is one. */
+void protection_print_time(uint64_t time_ms);
+
+#endif

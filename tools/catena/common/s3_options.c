@@ -1,0 +1,60 @@
+#include "tools/catena/common/s3_options.h"
+
+#include <stdlib.h>
+
+/* The first variable that is there and not empty. */
+static const char *first_of(const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        const char *value = getenv(*names);
+        if (value != NULL && value[0] != '\0')
+            return value;
+    }
+    return NULL;
+}
+
+enum cli_exit s3_options_endpoint(const struct cli *cli, struct endpoint *ret_endpoint)
+{
+    static const char *const names[] = {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", NULL};
+    const char *url = cli_value(cli, "endpoint");
+    if (url == NULL)
+        url = first_of(names);
+    if (url == NULL)
+        return cli_error(
+            cli, CLI_USAGE,
+            "no gateway given: use --endpoint http://HOST:PORT or set AWS_ENDPOINT_URL "
+            "(catena up prints the line for it)");
+    const char *wrong = endpoint_parse(url, ret_endpoint);
+    return wrong == NULL ? CLI_OK : cli_error(cli, CLI_USAGE, "the gateway \"%s\": %s", url, wrong);
+}
+
+enum cli_exit s3_options_region(const struct cli *cli, const char **ret_region)
+{
+    static const char *const names[] = {"AWS_REGION", "AWS_DEFAULT_REGION", NULL};
+    const char *region = cli_value(cli, "region");
+    if (region == NULL)
+        region = first_of(names);
+    if (region == NULL)
+        region = "us-east-1";
+    *ret_region = region;
+    size_t good =
+        strspn(region, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
+    if (good == 0 || good > 64 || region[good] != '\0')
+        return cli_error(cli, CLI_USAGE,
+                         "the region \"%s\": 1 to 64 letters, digits, - and _ are wanted", region);
+    return CLI_OK;
+}
+
+enum cli_exit s3_options_credentials(const struct cli *cli, struct credentials *ret_credentials)
+{
+    struct text error;
+    text_init(&error);
+    enum credentials_result result = credentials_find(
+        cli_value(cli, "access-key"), cli_value(cli, "credentials"), ret_credentials, &error);
+    enum cli_exit exit = CLI_OK;
+    if (result != CREDENTIALS_FOUND)
+        exit = cli_error(cli, result == CREDENTIALS_UNREADABLE ? CLI_FAILED : CLI_USAGE, "%s",
+                         text_cstr(&error));
+    text_release(&error);
+    return exit;
+}

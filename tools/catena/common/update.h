@@ -1,0 +1,35 @@
+/* What all updates of one command carry: the token of a lock, the protection of new versions, the
+ * wish to bypass governance. A command that changes objects has UPDATE_FENCE among its options, and
+ * those of the others that make sense for it. */
+#ifndef CATENA_TOOLS_CATENA_UPDATE_H
+#define CATENA_TOOLS_CATENA_UPDATE_H
+
+#include "base/slice.h"
+#include "tools/catena/common/cli.h"
+
+#define UPDATE_FENCE                                                                               \
+    {                                                                                              \
+        "fence", 0, "TOKEN", "only while that lock is held; otherwise CATENA_FENCE (see lock)"     \
+    }
+#define UPDATE_RETAIN                                                                              \
+    {                                                                                              \
+        "retain", 0, "MODE:UNTIL", "object lock: governance:30d, compliance:2040-01-31"            \
+    }
+#define UPDATE_LEGAL_HOLD                                                                          \
+    {                                                                                              \
+        "legal-hold", 0, NULL, "object lock: it stays until the hold is taken away"                \
+    }
+#define UPDATE_BYPASS                                                                              \
+    {                                                                                              \
+        "bypass-governance", 0, NULL, "retention in governance mode is no obstacle"                \
+    }
+
+/* Reads these options and the environment, before the command runs. Prints the error. */
+enum cli_exit update_prepare(struct cli *cli);
+/* For copies: refuses a protection that was asked for if `to` is no name in the cluster. */
+enum cli_exit update_check_target(const struct cli *cli, const char *to);
+/* `op` (NULL: the defaults) with what an update of that key carries. Any thread. */
+struct catena_op_options update_options(const struct cli *cli, const char *bucket, struct slice key,
+                                        const struct catena_op_options *op);
+
+#endif

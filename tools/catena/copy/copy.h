@@ -1,0 +1,103 @@
+/* The engine of cp -r and sync: many objects in flight, bounded memory, failures collected.
+ *
+ * The main thread walks the source and starts operations. Callbacks run on the library's threads,
+ * and whatever blocks runs on the workers. Only the main thread prints. */
+#ifndef CATENA_TOOLS_CATENA_COPY_H
+#define CATENA_TOOLS_CATENA_COPY_H
+
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/pool.h"
+#include "tools/catena/common/progress.h"
+#include "tools/catena/common/unseal.h"
+#include "tools/catena/copy/copy_options.h"
+#include "tools/catena/copy/keep.h"
+#include "tools/catena/copy/workers.h"
+
+/* Larger objects go one at a time, as streams; smaller ones many at a time, as wholes. */
+enum { COPY_WHOLE_BYTES = 4194304, COPY_IN_FLIGHT = 256, COPY_IN_FLIGHT_BYTES = 33554432 };
+
+struct copy {
+    struct cli *cli;
+    const struct copy_options *options;
+    /* Of the tree that is being copied: */
+    const struct name *name; /* bucket and prefix; the target if both sides are in the cluster */
+    const char *directory;   /* the local side */
+    struct keep keep;
+    struct pool pool;
+    struct workers workers;
+    struct progress progress;
+    uint64_t bytes_total;  /* PROGRESS_UNKNOWN: not counted */
+    pthread_mutex_t mutex; /* guards what follows */
+    uint64_t files;
+    uint64_t bytes;
+    uint64_t failed;
+    uint64_t skipped;
+    uint64_t unchanged;
+    uint64_t removed;
+    uint64_t to_copy; /* these two: what a dry run has reported */
+    uint64_t to_remove;
+    enum cli_exit exit; /* of the first failure */
+    bool is_stopped;    /* a failure that the next file would share: start no more */
+    struct copy_message *messages;
+    struct copy_message **messages_end;
+};
+
+/* Connects. what: the title of the progress bar. Prints the error; after one there is no copy. */
+enum cli_exit copy_begin(struct copy *copy, struct cli *cli, const struct copy_options *options,
+                         const char *what);
+/* Waits for everything in flight and prints the summary. refusal other than CLI_OK: the copy did
+ * not start, and that was printed; it is returned without a summary. */
+enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal);
+
+/* Any thread may call these. They take `text`. */
+void copy_done(struct copy *copy, uint64_t bytes);
+/* The outcome of a transfer that has counted its bytes and printed its error. */
+void copy_transferred(struct copy *copy, enum cli_exit exit);
+void copy_count(struct copy *copy, uint64_t *counter);
+void copy_failed(struct copy *copy, enum cli_exit exit, char *text);
+void copy_status_failed(struct copy *copy, enum catena_status status, const char *error,
+                        const char *verb, const char *key);
+/* path: below the directory. why: an errno. */
+void copy_local_failed(struct copy *copy, const char *verb, const char *path, int why);
+void copy_skipped(struct copy *copy, char *text);
+void copy_remark(struct copy *copy, char *text);
+/* With --dry-run, reports what would be done and returns true. bucket NULL: the name is a local
+ * path. */
+bool copy_only_tells(struct copy *copy, const char *verb, const char *bucket, const char *name);
+/* The same for storing one object, which fails if the condition of `op` does not hold now. */
+bool copy_only_tells_store(struct copy *copy, const struct name *name,
+                           const struct catena_op_options *op);
+/* For a dry run: whether the object exists. If not, that is a failure. */
+bool copy_has_source(struct copy *copy, const struct name *name,
+                     const struct catena_op_options *op);
+/* With --if-none-match, asks whether the object exists and counts it as skipped if so. */
+bool copy_keeps_existing(struct copy *copy, const char *bucket, const char *key);
+/* Whether the path would be a mount's rename journal in the target. If so, it counts as skipped. */
+bool copy_skips_journal(struct copy *copy, const char *path);
+/* After a failure that every further file would share. */
+void copy_stop(struct copy *copy);
+bool copy_goes_on(struct copy *copy);
+/* A path below the directory, from the working directory. Free it. */
+char *copy_path(const struct copy *copy, const char *path);
+
+/* The rest is for the main thread. */
+void copy_moved(void *copy, uint64_t bytes);
+void copy_clear(void *copy);
+/* Waits for room. False: stopped or interrupted. */
+bool copy_enter(struct copy *copy, uint64_t bytes);
+/* Prints what threads had to say and the bar. */
+void copy_pump(struct copy *copy);
+/* Visits the objects of a source that the filter selects, as walk_tree() does. A listing that fails
+ * or is empty is a failure of the copy. */
+void copy_walk(struct copy *copy, const struct name *source,
+               bool (*visit)(void *context, const struct catena_list_item *item), void *context);
+/* Waits for everything in flight. Returns whether all has succeeded so far. */
+bool copy_drain(struct copy *copy);
+
+/* Copy or sync one tree, and wait for it. They return a refusal for copy_finish(); other failures
+ * are collected. unseal NULL: encrypted objects are refused. */
+enum cli_exit copy_up(struct copy *copy, const char *directory, const struct name *name);
+enum cli_exit copy_down(struct copy *copy, const struct name *name, const char *directory,
+                        const struct unseal *unseal);
+
+#endif

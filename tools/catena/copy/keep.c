@@ -1,0 +1,311 @@
+#include "tools/catena/copy/keep.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "base/sealed.h"
+#include "base/text.h"
+#include "tools/shared/content_meta.h"
+#include "tools/shared/content_type.h"
+#include "tools/shared/file_meta.h"
+
+#define CHECKSUM_ATTRIBUTE "user.catena-checksum"
+#define CHECKSUM_COMMENT "# checksum of the file: "
+#define USER_PREFIX "meta."
+enum { CHECKSUM_DIGITS = 16 };
+/* Of names and values that the cluster takes, every byte may be %XX. */
+enum { SIDECAR_BYTES_MAX = 65536 };
+
+void keep_init(struct keep *keep, bool is_sidecar)
+{
+    *keep = (struct keep){.is_sidecar = is_sidecar, .makes_links = true};
+    (void)pthread_mutex_init(&keep->mutex, NULL);
+}
+
+bool keep_is_sidecar(const char *path)
+{
+    size_t length = strlen(path);
+    size_t suffix = strlen(KEEP_SUFFIX);
+    return length > suffix && strcmp(path + length - suffix, KEEP_SUFFIX) == 0;
+}
+
+char *keep_sidecar_of(const char *path)
+{
+    return cli_format("%s" KEEP_SUFFIX, path);
+}
+
+/* The name as user metadata; empty if the attribute is something else. */
+static struct slice user_name(const struct attribute *attribute)
+{
+    bool is_user = strncmp(attribute->name, USER_PREFIX, strlen(USER_PREFIX)) == 0;
+    return slice_of_text(is_user ? attribute->name + strlen(USER_PREFIX) : "");
+}
+
+/* A mode that says "link" or "pipe" would hide new bytes on a mount. */
+static bool is_special_mode(const struct attribute *attribute)
+{
+    const struct attributes alone = {.items = (struct attribute[]){*attribute}, .count = 1};
+    uint8_t meta[GW_META_BYTES_MAX];
+    size_t length = 0;
+    if (!slice_equal(user_name(attribute), slice_of_text("mode")))
+        return false;
+    free(attributes_to_meta(&alone, meta, &length));
+    /* A link has bytes, a pipe or socket has none. */
+    return !S_ISREG(preserve_of_object(slice_of(meta, length), 0, 0, false).mode) ||
+           !S_ISREG(preserve_of_object(slice_of(meta, length), 1, 0, false).mode);
+}
+
+static bool describes_bytes(const struct attribute *attribute)
+{
+    return content_meta_describes_bytes(user_name(attribute)) || is_special_mode(attribute);
+}
+
+static bool is_file_field(const struct attribute *attribute)
+{
+    return file_meta_owns(user_name(attribute));
+}
+
+static void drop(struct attributes *attributes, bool (*is_dropped)(const struct attribute *))
+{
+    size_t count = 0;
+    for (size_t i = 0; i < attributes->count; i++) {
+        struct attribute attribute = attributes->items[i];
+        if (is_dropped(&attribute)) {
+            free(attribute.name);
+            free(attribute.value);
+        } else {
+            attributes->items[count++] = attribute;
+        }
+    }
+    attributes->count = count;
+}
+
+void keep_forget_bytes(struct attributes *attributes)
+{
+    drop(attributes, describes_bytes);
+}
+
+/* ---- down ---- */
+
+static void note_lost(struct keep *keep, const char *path, int why)
+{
+    (void)pthread_mutex_lock(&keep->mutex);
+    if (keep->lost++ == 0)
+        (void)snprintf(keep->first, sizeof keep->first, "%s: %s", path, strerror(why));
+    (void)pthread_mutex_unlock(&keep->mutex);
+}
+
+/* An upload would derive it from the name again. */
+static bool is_guessed_type(const struct attribute *attribute, const char *path)
+{
+    const char *type = strcmp(attribute->name, "content-type") == 0 ? content_type_of(path) : NULL;
+    return type != NULL && strcmp(type, attribute->value) == 0;
+}
+
+/* As many as fit. Returns why others did not, or 0. checksum NULL: none is needed. */
+static int write_extended(struct keep *keep, int fd, const char *path,
+                          struct attributes *attributes, const char *checksum)
+{
+    int why = 0;
+    if (checksum != NULL && fsetxattr(fd, CHECKSUM_ATTRIBUTE, checksum, strlen(checksum), 0) != 0) {
+        why = errno;
+        keep_forget_bytes(attributes);
+    }
+    for (size_t i = 0; i < attributes->count; i++) {
+        const struct attribute *attribute = &attributes->items[i];
+        char *name = cli_format(KEEP_PREFIX "%s", attribute->name);
+        int failure = fsetxattr(fd, name, attribute->value, attribute->length, 0) != 0 ? errno : 0;
+        if (failure != 0 && why == 0 && !is_guessed_type(attribute, path))
+            why = failure;
+        free(name);
+    }
+    if (why != 0)
+        note_lost(keep, path, why);
+    return why;
+}
+
+/* The comment names the attributes that hold only while the file has that checksum. */
+static char *sidecar_text(const struct attributes *attributes, const char *checksum)
+{
+    char *lines = attributes_to_text(attributes);
+    struct text text;
+    if (checksum == NULL)
+        return lines;
+    text_init(&text);
+    text_append(&text, CHECKSUM_COMMENT "%s, for", checksum);
+    for (size_t i = 0; i < attributes->count; i++)
+        if (describes_bytes(&attributes->items[i]))
+            text_append(&text, " %s", attributes->items[i].name);
+    char *whole = cli_format("%s\n%s", text_cstr(&text), lines);
+    text_release(&text);
+    free(lines);
+    return whole;
+}
+
+static bool write_sidecar(const struct local_place *beside, const struct attributes *attributes,
+                          const char *checksum, char **ret_error)
+{
+    struct local_file file;
+    char *name = keep_sidecar_of(beside->name);
+    char *path = keep_sidecar_of(beside->path);
+    struct local_place place = {.directory = beside->directory, .name = name, .path = path};
+    bool is_good = true;
+    if (attributes->count == 0) {
+        /* One of an earlier copy would tell of another object. */
+        is_good = unlinkat(place.directory, name, 0) == 0 || errno == ENOENT;
+        if (!is_good)
+            *ret_error = cli_format("cannot remove %s: %s", path, strerror(errno));
+    } else {
+        char *text = sidecar_text(attributes, checksum);
+        is_good = local_file_open_at(&file, &place, ret_error);
+        if (is_good && !local_file_write(&file, text, strlen(text), ret_error)) {
+            local_file_discard(&file);
+            is_good = false;
+        }
+        is_good = is_good && local_file_commit(&file, false, ret_error);
+        free(text);
+    }
+    free(path);
+    free(name);
+    return is_good;
+}
+
+bool keep_write(struct keep *keep, int fd, const struct local_place *place, struct slice meta,
+                uint64_t checksum, char **ret_error)
+{
+    struct attributes attributes;
+    char *digits = NULL;
+    bool is_good = true;
+    attributes_from_meta(meta, &attributes);
+    if (keep->preserves)
+        drop(&attributes, is_file_field);
+    for (size_t i = 0; i < attributes.count && digits == NULL; i++)
+        if (describes_bytes(&attributes.items[i]))
+            digits = cli_format("%0*" PRIx64, CHECKSUM_DIGITS, checksum);
+    if (keep->is_sidecar)
+        is_good = write_sidecar(place, &attributes, digits, ret_error);
+    else if (write_extended(keep, fd, place->path, &attributes, digits) != 0 &&
+             meta_is_sealed(meta)) {
+        *ret_error = cli_format("cannot write %s: the file system does not take the object's data "
+                                "key as an extended attribute; use cp --sidecar",
+                                place->path);
+        is_good = false;
+    }
+    free(digits);
+    attributes_release(&attributes);
+    return is_good;
+}
+
+void keep_report(const struct keep *keep, const struct cli *cli)
+{
+    if (keep->lost > 0)
+        cli_note(cli,
+                 "%" PRIu64 " files are whole but lost content type, metadata or tags, because the "
+                 "file system does not take them as extended attributes (%s); cp --sidecar writes "
+                 "them to files",
+                 keep->lost, keep->first);
+}
+
+/* ---- up ---- */
+
+static bool failed(const char *path, int why, char **ret_error)
+{
+    *ret_error = cli_format("cannot read the attributes of %s: %s", path, strerror(why));
+    return false;
+}
+
+/* Damaged digits match no file, which is the safe side. */
+static void read_checksum(const char *digits, size_t length, struct kept *kept)
+{
+    char text[CHECKSUM_DIGITS + 1] = "";
+    memcpy(text, digits, length < CHECKSUM_DIGITS ? length : CHECKSUM_DIGITS);
+    kept->has_checksum = true;
+    kept->checksum = strtoull(text, NULL, 16);
+}
+
+/* Calls that ask for the size first may find more a moment later, so there is one buffer for all.
+ */
+static bool read_extended(int fd, const char *path, struct kept *kept, char **ret_error)
+{
+    ssize_t length = flistxattr(fd, NULL, 0);
+    if (length == 0 || (length < 0 && (errno == ENOTSUP || errno == ENOSYS)))
+        return true;
+    char *names = cli_alloc(XATTR_LIST_MAX);
+    char *value = cli_alloc(XATTR_SIZE_MAX);
+    bool is_good = true;
+    length = flistxattr(fd, names, XATTR_LIST_MAX);
+    if (length < 0)
+        is_good = failed(path, errno, ret_error);
+    for (const char *name = names; is_good && name < names + length; name += strlen(name) + 1) {
+        bool is_checksum = strcmp(name, CHECKSUM_ATTRIBUTE) == 0;
+        if (!is_checksum && strncmp(name, KEEP_PREFIX, strlen(KEEP_PREFIX)) != 0)
+            continue;
+        ssize_t got = fgetxattr(fd, name, value, XATTR_SIZE_MAX);
+        if (got >= 0 && is_checksum)
+            read_checksum(value, (size_t)got, kept);
+        else if (got >= 0)
+            attributes_add(&kept->attributes, slice_of_text(name + strlen(KEEP_PREFIX)),
+                           slice_of(value, (size_t)got));
+        else if (errno != ENODATA)
+            is_good = failed(path, errno, ret_error);
+    }
+    free(value);
+    free(names);
+    return is_good;
+}
+
+static bool read_sidecar(const char *path, struct kept *kept, char **ret_error)
+{
+    struct stat status;
+    char *sidecar = keep_sidecar_of(path);
+    char *text = NULL;
+    char *problem = NULL;
+    bool is_good = true;
+    int fd = open(sidecar, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        goto out;
+    if (fd < 0 || fstat(fd, &status) != 0) {
+        is_good = failed(path, errno, ret_error);
+        goto out;
+    }
+    text = cli_alloc(SIDECAR_BYTES_MAX);
+    ssize_t got = read(fd, text, SIDECAR_BYTES_MAX);
+    if (got < 0)
+        is_good = failed(path, errno, ret_error);
+    else if (got == SIDECAR_BYTES_MAX)
+        problem = cli_format("it is too long");
+    else
+        problem = attributes_from_text(slice_of(text, (size_t)got), &kept->attributes);
+    const char *comment =
+        got > 0 ? memmem(text, (size_t)got, CHECKSUM_COMMENT, strlen(CHECKSUM_COMMENT)) : NULL;
+    if (comment != NULL) {
+        comment += strlen(CHECKSUM_COMMENT);
+        read_checksum(comment, (size_t)(text + got - comment), kept);
+    }
+    if (problem != NULL) {
+        *ret_error = cli_format("cannot store %s: %s: %s", path, sidecar, problem);
+        is_good = false;
+    }
+out:
+    if (fd >= 0)
+        (void)close(fd);
+    free(problem);
+    free(text);
+    free(sidecar);
+    return is_good;
+}
+
+bool keep_read(const struct keep *keep, int fd, const char *path, struct kept *ret_kept,
+               char **ret_error)
+{
+    return keep->is_sidecar ? read_sidecar(path, ret_kept, ret_error)
+                            : read_extended(fd, path, ret_kept, ret_error);
+}

@@ -1,0 +1,300 @@
+#include "tools/catena/copy/single.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/sealed.h"
+#include "tools/catena/common/local.h"
+#include "tools/catena/common/progress.h"
+#include "tools/catena/copy/transfer.h"
+#include "tools/shared/json.h"
+
+struct bar {
+    struct progress progress;
+    uint64_t done;
+    uint64_t total;
+};
+
+static void on_moved(void *context, uint64_t bytes)
+{
+    struct bar *bar = context;
+    bar->done += bytes;
+    progress_update(&bar->progress, bar->done, bar->total, 0);
+}
+
+static void on_error(void *context)
+{
+    struct bar *bar = context;
+    progress_clear(&bar->progress);
+}
+
+static void print_stored(const struct cli *cli, const struct name *name, uint64_t size,
+                         const struct catena_info *info)
+{
+    char version[CATENA_VERSION_TEXT_SIZE];
+    char id_text[CATENA_ID_TEXT_SIZE];
+    struct catena_version id = catena_info_id(info, NULL);
+    (void)catena_version_format(info->version, version);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "bucket", name->bucket);
+        json_bytes(&json, "key", name->key, name->key_length);
+        json_number(&json, "size", size);
+        json_text(&json, "version", version);
+        if (id.lsn != 0)
+            json_text(&json, "id", catena_id_format(id, id_text));
+        json_number(&json, "replicas_durable", info->replicas_durable);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        char amount[SHOW_SIZE];
+        (void)printf("%s/", name->bucket);
+        name_print(stdout, name->key, name->key_length);
+        (void)printf("  %s  version %s  on disk at %" PRIu32 " replicas\n",
+                     show_bytes(size, amount), version, info->replicas_durable);
+    }
+}
+
+/* What is stored in its place is plain: nothing here can encrypt. */
+static bool is_encrypted_there(const struct cli *cli, const struct name *name)
+{
+    struct catena_info info = {0};
+    if (catena_stat(cli->client, name->bucket, name->key, name->key_length, NULL, &info) !=
+        CATENA_OK)
+        return false;
+    bool is_sealed = meta_is_sealed(slice_of(info.meta, info.meta_length));
+    catena_info_release(&info);
+    return is_sealed;
+}
+
+/* Prints the error. Close the upload in every case. */
+static enum cli_exit open_upload(const struct cli *cli, const char *path, const struct name *name,
+                                 const struct keep *keep, struct upload *ret_upload)
+{
+    struct stat status;
+    char *error = NULL;
+    bool is_standard_input = strcmp(path, "-") == 0;
+    bool is_entry =
+        keep != NULL && keep->preserves && !is_standard_input && lstat(path, &status) == 0 &&
+        (S_ISLNK(status.st_mode) || S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode));
+    int why = is_entry ? upload_open_entry(ret_upload, AT_FDCWD, path, &status, path, name->key)
+                       : upload_open(ret_upload, path, name->key);
+    if (why != 0)
+        return cli_error(cli, why == ENOENT ? CLI_NOT_FOUND : CLI_FAILED, "cannot read %s: %s",
+                         path, strerror(why));
+    if (S_ISDIR(ret_upload->status.st_mode))
+        return cli_error(cli, CLI_USAGE, "%s is a directory (see catena cp -r)", path);
+    if (!upload_describe(ret_upload, cli, is_standard_input ? NULL : keep, &error)) {
+        (void)cli_error(cli, CLI_FAILED, "%s", error);
+        free(error);
+        return CLI_FAILED;
+    }
+    if (ret_upload->is_unpreserved) {
+        char *remark = upload_unpreserved_remark(path);
+        cli_note(cli, "%s", remark);
+        free(remark);
+    }
+    return CLI_OK;
+}
+
+static const char *shown_path(const char *path)
+{
+    return strcmp(path, "-") == 0 ? "standard input" : path;
+}
+
+static enum cli_exit store(struct cli *cli, struct upload *upload, const struct name *name,
+                           const struct catena_op_options *op)
+{
+    struct catena_info info = {0};
+    struct bar bar = {.total = S_ISREG(upload->status.st_mode) && strcmp(upload->path, "-") != 0
+                                   ? (uint64_t)upload->status.st_size
+                                   : PROGRESS_UNKNOWN};
+    bool was_encrypted = !cli->is_quiet &&
+                         !meta_is_sealed(slice_of(upload->meta, upload->meta_length)) &&
+                         is_encrypted_there(cli, name);
+    interrupt_catch();
+    progress_init(&bar.progress, cli, name_last_part(name->key));
+    struct transfer transfer = {
+        .cli = cli,
+        .name = name,
+        .path = shown_path(upload->path),
+        .moved = on_moved,
+        .before_error = on_error,
+        .context = &bar,
+    };
+    enum cli_exit exit = transfer_up_file(&transfer, upload, op, &info);
+    progress_clear(&bar.progress);
+    if (exit == CLI_OK) {
+        cli_done(cli, "%s/%s was stored", name->bucket, name->key);
+        print_stored(cli, name, bar.done, &info);
+        if (was_encrypted)
+            cli_note(cli, "it was encrypted, and is plain now: what goes through a gateway is "
+                          "encrypted");
+    }
+    catena_info_release(&info);
+    return exit;
+}
+
+enum cli_exit single_up(struct cli *cli, const char *path, const struct name *name,
+                        const struct catena_op_options *op, const struct keep *keep)
+{
+    struct upload upload;
+    enum cli_exit exit = open_upload(cli, path, name, keep, &upload);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit == CLI_OK)
+        exit = store(cli, &upload, name, op);
+    upload_close(&upload);
+    return exit;
+}
+
+void single_up_within(struct copy *copy, const char *path, const struct name *name,
+                      const struct catena_op_options *op, const struct keep *keep)
+{
+    struct upload upload;
+    struct catena_info info = {0};
+    struct transfer transfer = {
+        .cli = copy->cli,
+        .name = name,
+        .path = shown_path(path),
+        .moved = copy_moved,
+        .before_error = copy_clear,
+        .context = copy,
+        .expects_condition = copy->options->keeps_existing,
+    };
+    copy_clear(copy);
+    enum cli_exit exit = open_upload(copy->cli, path, name, keep, &upload);
+    if (exit != CLI_OK)
+        copy_failed(copy, exit, NULL);
+    else if (!copy_keeps_existing(copy, name->bucket, name->key) &&
+             !copy_only_tells_store(copy, name, op))
+        copy_transferred(copy, transfer_up_file(&transfer, &upload, op, &info));
+    catena_info_release(&info);
+    upload_close(&upload);
+}
+
+static void print_fetched(const struct cli *cli, const struct name *name, const char *path,
+                          uint64_t size, const struct catena_info *info)
+{
+    char version[CATENA_VERSION_TEXT_SIZE];
+    (void)catena_version_format(info->version, version);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "bucket", name->bucket);
+        json_bytes(&json, "key", name->key, name->key_length);
+        json_text(&json, "file", path);
+        json_number(&json, "size", size);
+        json_text(&json, "version", version);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        char amount[SHOW_SIZE];
+        (void)printf("%s  %s  version %s\n", path, show_bytes(size, amount), version);
+    }
+}
+
+/* Where the object goes. *ret_path: the memory of the place; free it. Prints the error. */
+static enum cli_exit place_of(const struct cli *cli, const struct name *name, const char *path,
+                              struct local_place *ret_place, char **ret_path)
+{
+    const char *last = name_last_part(name->key);
+    bool is_given = path != NULL && (strcmp(path, "-") == 0 || !local_is_directory(path));
+    if (path == NULL)
+        *ret_path = cli_format("%s", last);
+    else
+        *ret_path = is_given ? cli_format("%s", path) : cli_format("%s/%s", path, last);
+    *ret_place = local_place_given(*ret_path);
+    ret_place->is_given = is_given;
+    if (!is_given && (!name_is_path(last, strlen(last)) || strchr(last, '/') != NULL))
+        return cli_error(cli, CLI_USAGE, "the key gives no file name: say where to write it");
+    return CLI_OK;
+}
+
+enum cli_exit single_down(struct cli *cli, const struct name *name, const char *path,
+                          uint64_t offset, uint64_t length, struct keep *keep,
+                          const struct unseal *unseal, struct catena_version id)
+{
+    struct local_place place;
+    struct catena_info info = {0};
+    struct bar bar = {.total = PROGRESS_UNKNOWN};
+    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
+    op.id = id;
+    char *whole = NULL;
+    bool is_standard_output = path != NULL && strcmp(path, "-") == 0;
+    enum cli_exit exit = place_of(cli, name, path, &place, &whole);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        goto out;
+    local_file_prepare();
+    interrupt_catch();
+    progress_init(&bar.progress, cli, name_last_part(name->key));
+    struct transfer transfer = {
+        .cli = cli,
+        .name = name,
+        .path = whole,
+        .moved = on_moved,
+        .before_error = on_error,
+        .context = &bar,
+    };
+    if (bar.progress.is_shown && catena_stat(cli->client, name->bucket, name->key, name->key_length,
+                                             &op, &info) == CATENA_OK) {
+        uint64_t rest = info.size > offset ? info.size - offset : 0;
+        bar.total = rest < length ? rest : length;
+        catena_info_release(&info);
+        info = (struct catena_info){0};
+    }
+    transfer.source = &op;
+    transfer.keep = keep;
+    transfer.unseal = unseal;
+    exit = is_standard_output ? transfer_down_fd(&transfer, STDOUT_FILENO, offset, length, &info)
+                              : transfer_down_file(&transfer, &place, offset, length, &info);
+    progress_clear(&bar.progress);
+    if (keep != NULL)
+        keep_report(keep, cli);
+    if (exit == CLI_OK && !is_standard_output) {
+        cli_done(cli, "%s was written", whole);
+        print_fetched(cli, name, whole, bar.done, &info);
+    }
+    catena_info_release(&info);
+out:
+    free(whole);
+    return exit;
+}
+
+void single_down_within(struct copy *copy, const struct name *name, const char *path,
+                        const struct unseal *unseal, struct catena_version id)
+{
+    struct local_place place;
+    struct catena_info info = {0};
+    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
+    char *whole = NULL;
+    op.id = id;
+    copy_clear(copy);
+    enum cli_exit exit = place_of(copy->cli, name, path, &place, &whole);
+    struct transfer transfer = {
+        .cli = copy->cli,
+        .name = name,
+        .path = whole,
+        .moved = copy_moved,
+        .before_error = copy_clear,
+        .context = copy,
+        .source = &op,
+        .unseal = unseal,
+        .keep = &copy->keep,
+    };
+    if (exit != CLI_OK)
+        copy_failed(copy, exit, NULL);
+    else if (!copy->options->is_dry_run)
+        copy_transferred(copy, transfer_down_file(&transfer, &place, 0, UINT64_MAX, &info));
+    else if (copy_has_source(copy, name, &op))
+        (void)copy_only_tells(copy, "fetch", name->bucket, name->key);
+    catena_info_release(&info);
+    free(whole);
+}

@@ -1,0 +1,44 @@
+/* One object up or down. */
+#ifndef CATENA_TOOLS_CATENA_TRANSFER_H
+#define CATENA_TOOLS_CATENA_TRANSFER_H
+
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/unseal.h"
+#include "tools/catena/copy/keep.h"
+#include "tools/catena/copy/upload.h"
+
+enum { TRANSFER_PIECE_BYTES = 1048576 };
+
+struct transfer {
+    struct cli *cli;
+    const struct name *name;
+    const char *path; /* the local side, for messages */
+    /* Told of each piece; may be NULL. Bytes that are sent again are taken back first, as a number
+     * that wraps around. */
+    void (*moved)(void *context, uint64_t bytes);
+    void (*before_error)(void *context); /* told before a line is printed; may be NULL */
+    void *context;
+    bool expects_condition;                 /* up: CLI_CONDITION is returned without a message */
+    bool is_append;                         /* up: as one record; of no bytes nothing is made */
+    const struct catena_op_options *source; /* down: which version; NULL: the newest */
+    const struct unseal *unseal;            /* for encrypted objects; NULL: they are refused */
+    struct keep *keep; /* of a whole file that comes down; NULL: only its bytes count */
+};
+
+/* Stores what fd gives until its end; nothing is visible before all of it is there. Prints the
+ * error. info is released by the caller in every case. */
+enum cli_exit transfer_up(const struct transfer *transfer, int fd,
+                          const struct catena_op_options *op, struct catena_info *ret_info);
+/* The same with the metadata of an upload that was described. A file that changes while it is read
+ * is read again; if it goes on changing, nothing is stored. */
+enum cli_exit transfer_up_file(const struct transfer *transfer, struct upload *upload,
+                               const struct catena_op_options *op, struct catena_info *ret_info);
+/* Writes [offset, offset + length) of the object to fd, cut at its end. An offset that is not 0 and
+ * not inside the object is an error. */
+enum cli_exit transfer_down_fd(const struct transfer *transfer, int fd, uint64_t offset,
+                               uint64_t length, struct catena_info *ret_info);
+/* The same to a file that appears when it is complete. */
+enum cli_exit transfer_down_file(const struct transfer *transfer, const struct local_place *place,
+                                 uint64_t offset, uint64_t length, struct catena_info *ret_info);
+
+#endif

@@ -1,0 +1,307 @@
+#include "tools/catena/local_cluster/local_certificates.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/system/file.h"
+#include "base/system/home.h"
+#include "base/tls/issue.h"
+
+enum { DAY_S = 86400, VALID_DAYS = 1825, RENEWED_DAYS = 30, HOST_BYTES = 64, HOSTS = 5 };
+
+static char *path_of(const struct local_cluster *cluster, const char *name)
+{
+    return cli_format("%s/tls/%s.pem", cluster->dir, name);
+}
+
+char *local_certificate(const struct local_cluster *cluster, const struct local_process *process)
+{
+    return cli_format("%s/tls/%s-%" PRIu32 ".pem", cluster->dir, local_role_name(process->role),
+                      process->id);
+}
+
+char *local_operator(const struct local_cluster *cluster)
+{
+    if (cluster->tls == LOCAL_PLAIN)
+        return cli_format("%s", "");
+    return cluster->tls == LOCAL_TLS_ONLY ? path_of(cluster, "operator") : NULL;
+}
+
+/* ---- making ---- */
+
+static enum cli_exit refuse(const struct cli *cli, struct text *error)
+{
+    enum cli_exit exit = cli_error(cli, CLI_FAILED, "%s", text_cstr(error));
+    text_release(error);
+    return exit;
+}
+
+static enum cli_exit write_pem(const struct cli *cli, const char *path, struct text *pem)
+{
+    enum err err = file_write(path, slice_of(pem->data, pem->length));
+    explicit_bzero(pem->data, pem->length);
+    text_release(pem);
+    if (err == ERR_OK)
+        return CLI_OK;
+    return cli_error(cli, err == ERR_NO_SPACE ? CLI_NO_SPACE : CLI_FAILED, "cannot write %s: %s",
+                     path, err_text(err));
+}
+
+static enum cli_exit open_authority(const struct cli *cli, const struct local_cluster *cluster,
+                                    struct certificate **ret_authority)
+{
+    struct uuid uuid;
+    struct text pem;
+    struct text error;
+    char *path = path_of(cluster, "authority");
+    enum cli_exit exit = CLI_OK;
+    text_init(&pem);
+    text_init(&error);
+    /* Another authority could not renew what this one has issued. */
+    char *operator_path = path_of(cluster, "operator");
+    bool is_new = access(path, F_OK) != 0 && access(operator_path, F_OK) != 0;
+    free(operator_path);
+    if (is_new && (!uuid_parse(cluster->uuid, &uuid) ||
+                   !issue_authority(&uuid, (int64_t)time(NULL), &pem, &error)))
+        exit = refuse(cli, &error);
+    else if (is_new)
+        exit = write_pem(cli, path, &pem);
+    if (exit == CLI_OK) {
+        /* Who has put it away may have it in the home. */
+        char known[HOME_PATH_SIZE];
+        bool is_away = access(path, F_OK) != 0 && home_authority(cluster->master_list, known);
+        *ret_authority = certificate_read(is_away ? known : path, &error);
+        if (*ret_authority == NULL)
+            exit = refuse(cli, &error);
+        else if (!uuid_parse(cluster->uuid, &uuid) ||
+                 !uuid_equal(&uuid, &(*ret_authority)->name.cluster))
+            exit = cli_error(cli, CLI_FAILED,
+                             "%s is needed for new certificates: the authority of cluster %s", path,
+                             cluster->uuid);
+    }
+    free(path);
+    return exit;
+}
+
+static bool is_lasting(const char *path)
+{
+    struct text unused;
+    text_init(&unused);
+    struct certificate *certificate = certificate_read(path, &unused);
+    bool is_lasting = certificate != NULL &&
+                      certificate->ends_s > (int64_t)time(NULL) + (int64_t)RENEWED_DAYS * DAY_S;
+    certificate_free(certificate);
+    text_release(&unused);
+    return is_lasting;
+}
+
+/* *authority: NULL until the first is needed; it may be kept elsewhere. */
+static enum cli_exit issue(const struct cli *cli, const struct local_cluster *cluster,
+                           struct certificate **authority, enum certificate_role role,
+                           uint32_t number, const char *path, bool *ret_is_new)
+{
+    struct text pem;
+    struct text error;
+    *ret_is_new = !is_lasting(path);
+    if (!*ret_is_new)
+        return CLI_OK;
+    enum cli_exit exit = *authority != NULL ? CLI_OK : open_authority(cli, cluster, authority);
+    if (exit != CLI_OK)
+        return exit;
+    text_init(&pem);
+    text_init(&error);
+    const struct certificate_name name = {
+        .cluster = (*authority)->name.cluster, .role = role, .number = number};
+    if (!issue_certificate(*authority, &name, slice_of(NULL, 0), (int64_t)time(NULL),
+                           (int64_t)VALID_DAYS * DAY_S, &pem, &error))
+        return refuse(cli, &error);
+    return write_pem(cli, path, &pem);
+}
+
+/* Connections of a process that runs read a new file by themselves, but it tells of the former one
+ * until then. */
+static void notify(const struct local_process *process)
+{
+    pid_t pid = process->role == LOCAL_NODE ? process->supervisor : process->pid;
+    if (local_pid_is_ours(pid, process->dir))
+        (void)kill(pid, SIGHUP);
+}
+
+/* ---- HTTPS ---- */
+
+/* Where the gateway serves, and by which names this machine's programs may call it. */
+struct hosts {
+    char own[HOST_BYTES];
+    char listening[HOST_BYTES];
+    const char *items[HOSTS];
+    size_t count;
+};
+
+static void add_host(struct hosts *hosts, const char *host)
+{
+    static const char letters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-";
+    if (host[0] != '\0' && host[strspn(host, letters)] == '\0')
+        hosts->items[hosts->count++] = host;
+}
+
+static void find_hosts(const struct local_process *gateway, struct hosts *hosts)
+{
+    const char *at = gateway->address + (gateway->address[0] == '[');
+    const char *end = strrchr(gateway->address, ':');
+    size_t length = end == NULL ? 0 : (size_t)(end - at) - (gateway->address[0] == '[');
+    *hosts = (struct hosts){0};
+    if (length < sizeof hosts->listening)
+        memcpy(hosts->listening, at, length);
+    if (gethostname(hosts->own, sizeof hosts->own - 1) != 0)
+        hosts->own[0] = '\0';
+    add_host(hosts, "127.0.0.1");
+    add_host(hosts, "::1");
+    add_host(hosts, "localhost");
+    add_host(hosts, hosts->own);
+    add_host(hosts, hosts->listening);
+}
+
+char *local_authority_public(const struct local_cluster *cluster)
+{
+    return path_of(cluster, "ca");
+}
+
+char *local_https(const struct local_cluster *cluster)
+{
+    return cluster->tls == LOCAL_TLS_ONLY ? path_of(cluster, "https") : NULL;
+}
+
+static enum cli_exit issue_https(const struct cli *cli, const struct local_cluster *cluster,
+                                 struct certificate **authority, const struct certificate *ours,
+                                 const struct hosts *hosts, bool *ret_is_new)
+{
+    struct text pem;
+    struct text error;
+    char *path = local_https(cluster);
+    int64_t now_s = (int64_t)time(NULL);
+    enum cli_exit exit = CLI_OK;
+    *ret_is_new = !issue_host_is_good(ours, path, hosts->items, hosts->count,
+                                      now_s + (int64_t)RENEWED_DAYS * DAY_S);
+    text_init(&pem);
+    text_init(&error);
+    if (*ret_is_new && *authority == NULL)
+        exit = open_authority(cli, cluster, authority);
+    if (*ret_is_new && exit == CLI_OK)
+        exit = issue_host_certificate(*authority, hosts->items, hosts->count, now_s,
+                                      (int64_t)VALID_DAYS * DAY_S, &pem, &error)
+                   ? write_pem(cli, path, &pem)
+                   : refuse(cli, &error);
+    free(path);
+    return exit;
+}
+
+/* The gateway of a cluster that takes TLS only serves HTTPS: nothing of it is plain. */
+static enum cli_exit certify_https(const struct cli *cli, const struct local_cluster *cluster,
+                                   const struct local_process *gateway,
+                                   struct certificate **authority)
+{
+    struct text pem;
+    struct text error;
+    struct hosts hosts;
+    bool is_new = false;
+    text_init(&pem);
+    text_init(&error);
+    char *path = path_of(cluster, "operator");
+    struct certificate *ours = certificate_read(path, &error);
+    free(path);
+    if (ours == NULL)
+        return refuse(cli, &error);
+    find_hosts(gateway, &hosts);
+    enum cli_exit exit = issue_https(cli, cluster, authority, ours, &hosts, &is_new);
+    path = local_authority_public(cluster);
+    if (exit == CLI_OK && (is_new || access(path, F_OK) != 0) && issue_authority_public(ours, &pem))
+        exit = write_pem(cli, path, &pem);
+    if (exit == CLI_OK && is_new)
+        notify(gateway);
+    free(path);
+    certificate_free(ours);
+    return exit;
+}
+
+/* ---- all of them ---- */
+
+enum cli_exit local_certify(const struct cli *cli, const struct local_cluster *cluster)
+{
+    static const enum certificate_role roles[] = {CERTIFICATE_MASTER, CERTIFICATE_NODE,
+                                                  CERTIFICATE_GATEWAY};
+    struct certificate *authority = NULL;
+    bool is_new = false;
+    if (cluster->tls == LOCAL_PLAIN)
+        return CLI_OK;
+    char *path = cli_format("%s/tls", cluster->dir);
+    enum err err = directory_make(path);
+    enum cli_exit exit =
+        err == ERR_OK ? CLI_OK
+                      : cli_error(cli, CLI_FAILED, "cannot make %s: %s", path, err_text(err));
+    free(path);
+    for (size_t i = 0; exit == CLI_OK && i < cluster->count; i++) {
+        const struct local_process *process = &cluster->processes[i];
+        path = local_certificate(cluster, process);
+        exit = issue(cli, cluster, &authority, roles[process->role], process->id, path, &is_new);
+        if (exit == CLI_OK && is_new)
+            notify(process);
+        free(path);
+    }
+    path = path_of(cluster, "operator");
+    if (exit == CLI_OK)
+        exit = issue(cli, cluster, &authority, CERTIFICATE_OPERATOR, 0, path, &is_new);
+    free(path);
+    for (size_t i = 0; exit == CLI_OK && i < cluster->count; i++)
+        if (cluster->tls == LOCAL_TLS_ONLY && cluster->processes[i].role == LOCAL_GATEWAY)
+            exit = certify_https(cli, cluster, &cluster->processes[i], &authority);
+    certificate_free(authority);
+    return exit;
+}
+
+bool local_is_certified(const struct local_cluster *cluster, const char *path)
+{
+    struct text unused;
+    char uuid[UUID_TEXT_SIZE];
+    text_init(&unused);
+    struct certificate *certificate = certificate_read(path, &unused);
+    bool is_ours = certificate != NULL && cluster->tls != LOCAL_PLAIN &&
+                   strcmp(uuid_format(&certificate->name.cluster, uuid), cluster->uuid) == 0;
+    certificate_free(certificate);
+    text_release(&unused);
+    return is_ours;
+}
+
+/* ---- the home ---- */
+
+void local_keep_operator(const struct cli *cli, const struct local_cluster *cluster)
+{
+    char *operator_file = path_of(cluster, "operator");
+    char *authority_file = path_of(cluster, "authority");
+    struct home_entry entry = {
+        .is_tls_only = cluster->tls == LOCAL_TLS_ONLY,
+        .directory = cluster->dir,
+        .masters = cluster->master_list,
+        .operator_file = operator_file,
+        .authority_file = authority_file,
+    };
+    home_tidy();
+    if (cluster->tls == LOCAL_PLAIN)
+        home_release(cluster->master_list);
+    if (cluster->tls != LOCAL_PLAIN && uuid_parse(cluster->uuid, &entry.cluster)) {
+        char home[HOME_PATH_SIZE];
+        enum err err = home_keep(&entry);
+        if (err != ERR_OK && entry.is_tls_only)
+            cli_note(cli,
+                     "programs will not find their certificate by themselves, for %s cannot be "
+                     "written (%s): export CATENA_CERTIFICATE=%s",
+                     home_directory(home) == NULL ? "the home directory" : home, err_text(err),
+                     operator_file);
+    }
+    free(authority_file);
+    free(operator_file);
+}

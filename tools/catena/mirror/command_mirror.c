@@ -1,0 +1,179 @@
+/* mirror: keeps a copy of a bucket in another cluster or at a server of S3. */
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+
+#include "base/bucket_name.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/preview.h"
+#include "tools/catena/common/s3_options.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/mirror/mirror.h"
+
+/* Those from TO_MASTERS on are for a cluster, those from ENDPOINT on for S3. */
+enum {
+    OPTION_STATE,
+    OPTION_ONCE,
+    OPTION_DELETE,
+    OPTION_JOBS,
+    OPTION_DRY_RUN,
+    OPTION_TO_MASTERS,
+    OPTION_TO_CERTIFICATE,
+    OPTION_FENCE,
+    OPTION_ENDPOINT
+};
+enum { MIRROR_JOBS_DEFAULT = 16, MIRROR_JOBS_MAX = 256 };
+
+static const struct cli_option options[] = {
+    {"state", 0, "FILE", "keeps the position: the next start need not compare"},
+    {"once", 0, NULL, "end when the target has all that was there at the start"},
+    {"delete", 0, NULL, "remove from the target what the source does not have"},
+    {"jobs", 'j', "N", "objects at a time (default 16)"},
+    PREVIEW_OPTION,
+    {"to-masters", 0, "LIST", "the target is the cluster of these masters"},
+    {"to-certificate", 0, "FILE", "for TLS with that cluster"},
+    UPDATE_FENCE,
+    {"endpoint", 0, "URL", "the target is this server of S3"},
+    S3_OPTION_REGION,
+    S3_OPTION_ACCESS_KEY,
+    S3_OPTION_CREDENTIALS,
+    {"ca-bundle", 0, "FILE", "authorities for HTTPS; otherwise AWS_CA_BUNDLE, or the machine's"},
+    UNSEAL_KEY_FILE,
+};
+
+static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
+{
+    uint64_t jobs = MIRROR_JOBS_DEFAULT;
+    bool is_s3 = cli->values[OPTION_ENDPOINT] != NULL;
+    if (!is_s3 &&
+        (cli->values[OPTION_TO_MASTERS] == NULL || cli->values[OPTION_TO_MASTERS][0] == '\0'))
+        return cli_error(cli, CLI_USAGE,
+                         "say where the target is: --to-masters HOST:PORT,... or --endpoint URL");
+    for (size_t i = OPTION_TO_MASTERS; i < cli->command->option_count; i++)
+        if (cli->values[i] != NULL && (i >= OPTION_ENDPOINT) != is_s3)
+            return cli_error(cli, CLI_USAGE, "--%s and --%s exclude each other", options[i].name,
+                             is_s3 ? "endpoint" : "to-masters");
+    if (cli->values[OPTION_JOBS] != NULL &&
+        (!cli_parse_u64(cli->values[OPTION_JOBS], MIRROR_JOBS_MAX, &jobs) || jobs == 0))
+        return cli_error(cli, CLI_USAGE, "--jobs %s: 1 to %d is wanted", cli->values[OPTION_JOBS],
+                         MIRROR_JOBS_MAX);
+    plan->jobs = (unsigned)jobs;
+    plan->is_once = cli->values[OPTION_ONCE] != NULL || cli->values[OPTION_DRY_RUN] != NULL;
+    plan->deletes = cli->values[OPTION_DELETE] != NULL;
+    return CLI_OK;
+}
+
+static enum cli_exit parse_directory(const struct cli *cli, const char *text, struct name *ret_name,
+                                     char **ret_key)
+{
+    enum cli_exit exit = name_parse(cli, text, false, ret_name);
+    if (exit != CLI_OK)
+        return exit;
+    if (!bucket_name_is_possible(slice_of_text(ret_name->bucket)))
+        return cli_error(cli, CLI_USAGE, "\"%s\": a bucket's name is " BUCKET_NAME_RULE,
+                         ret_name->bucket);
+    name_make_directory(ret_name, ret_key);
+    return CLI_OK;
+}
+
+/* A wrong address, secret or bucket is an error now, not an outage that is waited out for ever. */
+static enum cli_exit check_target(const struct mirror_plan *plan)
+{
+    struct mirror_target *target = plan->target;
+    const struct name *to = target->name;
+    struct mirror_page page = {0};
+    bool feeds_itself = false;
+    enum cli_exit exit = CLI_OK;
+    void *link = target->link_open(target);
+    struct mirror_result result = target->list(link, &page);
+    if (result.outcome == MIRROR_DONE && name_overlaps(plan->from, to))
+        result = target->is_source(link, &feeds_itself);
+    if (result.why != NULL)
+        exit = cli_error(plan->cli, result.exit, "cannot mirror to %s/%s: %s", to->bucket, to->key,
+                         result.why);
+    else if (feeds_itself)
+        exit = cli_error(plan->cli, CLI_USAGE,
+                         "%s/%s and %s/%s are in the same cluster, and one is inside the other",
+                         plan->from->bucket, plan->from->key, to->bucket, to->key);
+    free(result.why);
+    mirror_page_release(&page);
+    target->link_close(link);
+    return exit;
+}
+
+static enum cli_exit run_plan(const struct mirror_plan *plan)
+{
+    struct position_file file;
+    const struct name *to = plan->target->name;
+    /* OpenSSL writes to sockets without MSG_NOSIGNAL. */
+    const struct sigaction ignore = {.sa_handler = SIG_IGN};
+    (void)sigaction(SIGPIPE, &ignore, NULL);
+    char deletes[80] = "";
+    if (plan->deletes)
+        (void)text_format(deletes, sizeof deletes,
+                          ", with --delete, of the bucket with created_ms %" PRIu64,
+                          plan->created_ms);
+    char *subject = cli_format("mirror %s/%s to %s/%s at %s%s", plan->from->bucket, plan->from->key,
+                               to->bucket, to->key, plan->target->place, deletes);
+    /* A dry run compares everything: a position would start a watch, and would be saved. */
+    const char *state = plan->target->is_dry_run ? NULL : plan->cli->values[OPTION_STATE];
+    enum cli_exit exit = position_file_open(&file, plan->cli, state, subject);
+    if (exit == CLI_OK)
+        exit = check_target(plan);
+    if (exit == CLI_OK)
+        exit = mirror_run(plan, &file);
+    position_file_close(&file);
+    free(subject);
+    return exit;
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct name from;
+    struct name to;
+    char *from_key = NULL;
+    char *to_key = NULL;
+    struct mirror_plan plan = {.cli = cli, .from = &from};
+    enum cli_exit exit = parse_options(cli, &plan);
+    if (exit == CLI_OK)
+        exit = parse_directory(cli, cli->operands[0], &from, &from_key);
+    if (exit == CLI_OK)
+        exit = parse_directory(cli, cli->operands[1], &to, &to_key);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit == CLI_OK && plan.deletes) {
+        struct mirror_result found = mirror_find_bucket(&plan, &plan.created_ms);
+        if (found.why != NULL)
+            exit = cli_error(cli, found.exit, "cannot mirror %s: %s", from.bucket, found.why);
+        free(found.why);
+    }
+    if (exit == CLI_OK)
+        exit = cli->values[OPTION_ENDPOINT] != NULL ? mirror_s3_new(cli, &to, &plan.target)
+                                                    : mirror_cluster_new(cli, &to, &plan.target);
+    if (exit == CLI_OK) {
+        plan.target->is_dry_run = preview_is_on(cli);
+        exit = run_plan(&plan);
+        plan.target->free(plan.target);
+    }
+    free(to_key);
+    free(from_key);
+    return exit;
+}
+
+const struct cli_command command_mirror = {
+    .name = "mirror",
+    .operands = "BUCKET[/DIR] TARGET-BUCKET[/DIR]",
+    .summary = "Keep a copy in another cluster or at a server of S3",
+    .details =
+        "Copies what differs, with metadata and tags, then follows the changes until it is "
+        "stopped. It\n"
+        "outlasts outages of either side. The target's bucket has to exist.\n"
+        "  catena mirror --state photos.state --to-masters far:7000 photos photos\n"
+        "  catena mirror --once --endpoint https://s3.example.com photos/2023 backup/photos/2023\n"
+        "Only the newest version of each object is copied, without its retention.\n",
+    .operands_min = 2,
+    .operands_max = 2,
+    .options = options,
+    .option_count = sizeof options / sizeof options[0],
+    .run = run,
+};

@@ -1,0 +1,359 @@
+#include "tools/catena/mirror/mirror.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#include "base/system/clock.h"
+#include "tools/shared/json.h"
+
+enum {
+    PENDING_MAX = 10000, /* keys in memory; further changes wait in the cluster's history */
+    WATCH_WAIT_MS = 100,
+    WORK_WAIT_MS = 10,
+    RETRY_MS = 500,
+    SAVE_EVERY_US = 1000000,
+    ONCE_ROUNDS_MAX = 1000,
+};
+
+struct mirror {
+    const struct mirror_plan *plan;
+    struct cli *cli;
+    struct position_file *file;
+    struct mirror_workers *workers;
+    struct mirror_tally tally;
+    void *link;
+    struct catena_watch *watch; /* NULL: a comparison is due */
+    char *marked;               /* the position to save when the workers reach their mark */
+    uint64_t marked_us;
+    bool owes_summary;         /* of a comparison, at that mark */
+    uint64_t failing_since_us; /* this thread's calls; 0: the last one succeeded */
+    enum cli_exit exit;        /* not CLI_OK: it ends, and has said why */
+};
+
+static void print_summary(const struct mirror *mirror, const char *event)
+{
+    const struct mirror_tally *tally = &mirror->tally;
+    bool is_dry_run = mirror->plan->target->is_dry_run;
+    char amount[SHOW_SIZE];
+    if (mirror->cli->is_json) {
+        struct json json;
+        json_begin_line(&json, stdout);
+        json_text(&json, "event", event);
+        if (is_dry_run)
+            json_bool(&json, "dry_run", true);
+        json_number(&json, "copied", tally->copied);
+        json_number(&json, "bytes", tally->bytes);
+        json_number(&json, "removed", tally->removed);
+        json_number(&json, "unchanged", tally->same);
+        json_number(&json, "failed", tally->failed);
+        json_number(&json, "pending", tally->pending);
+        json_finish(&json);
+    } else if (!mirror->cli->is_quiet) {
+        (void)printf("%s: %" PRIu64 " copied (%s), %" PRIu64 " removed, %" PRIu64
+                     " unchanged, %" PRIu64 " failed, %zu pending\n",
+                     is_dry_run ? "dry run" : event, tally->copied,
+                     show_bytes(tally->bytes, amount), tally->removed, tally->same, tally->failed,
+                     tally->pending);
+    }
+}
+
+/* ---- positions ---- */
+
+static void mark(struct mirror *mirror)
+{
+    free(mirror->marked);
+    mirror->marked = catena_watch_position(mirror->watch);
+    mirror->marked_us = clock_monotonic_us();
+    mirror_workers_mark(mirror->workers);
+}
+
+static void save_if_reached(struct mirror *mirror)
+{
+    if (mirror->marked == NULL || !mirror->tally.is_at_mark || mirror->exit != CLI_OK)
+        return;
+    /* What was left out is not forgotten: without a position the next start compares. */
+    bool is_whole = mirror->tally.failed == 0;
+    mirror->exit = position_file_save(mirror->file, mirror->cli, is_whole ? mirror->marked : NULL);
+    free(mirror->marked);
+    mirror->marked = NULL;
+    if (mirror->owes_summary)
+        print_summary(mirror, "compared");
+    mirror->owes_summary = false;
+}
+
+/* Prints and saves what is due. False: it ends. */
+static bool goes_on(struct mirror *mirror)
+{
+    mirror->tally = mirror_workers_report(mirror->workers);
+    save_if_reached(mirror);
+    return mirror->exit == CLI_OK && !mirror->tally.is_over && !interrupt_seen();
+}
+
+static bool wait_for_workers(struct mirror *mirror, size_t pending_max)
+{
+    while (goes_on(mirror)) {
+        if (mirror->tally.pending <= pending_max)
+            return true;
+        (void)poll(NULL, 0, WORK_WAIT_MS);
+    }
+    return false;
+}
+
+/* Takes the result of a call of this thread. False: repeat it, if the mirror goes on. */
+static bool succeeded(struct mirror *mirror, struct mirror_result result)
+{
+    const struct name *from = mirror->plan->from;
+    bool is_first = mirror->failing_since_us == 0;
+    if (result.outcome == MIRROR_DONE) {
+        if (!is_first)
+            cli_note(mirror->cli, "the mirror goes on");
+        mirror->failing_since_us = 0;
+        return true;
+    }
+    if (is_first)
+        mirror->failing_since_us = clock_monotonic_us();
+    if (result.outcome == MIRROR_REFUSED ||
+        (result.outcome == MIRROR_LATER &&
+         !mirror_has_patience(mirror->plan, mirror->failing_since_us))) {
+        mirror->exit = cli_error(mirror->cli, result.exit, "cannot mirror %s/%s: %s", from->bucket,
+                                 from->key, result.why);
+    } else {
+        if (is_first && result.outcome == MIRROR_LATER)
+            (void)cli_error(mirror->cli, result.exit, "waiting for %s", result.why);
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+    free(result.why);
+    return false;
+}
+
+static enum catena_status open_watch(struct mirror *mirror, const char *position)
+{
+    const struct name *from = mirror->plan->from;
+    return catena_watch_open(mirror->cli->client, from->bucket, from->key, from->key_length,
+                             position, &mirror->watch);
+}
+
+static void drop_watch(struct mirror *mirror, const char *why)
+{
+    cli_note(mirror->cli, "%s: comparing everything", why);
+    catena_watch_close(mirror->watch);
+    mirror->watch = NULL;
+}
+
+/* ---- the comparison ---- */
+
+struct cursor {
+    bool is_target;
+    struct mirror_page page;
+    size_t at;
+};
+
+static bool is_journal(const struct mirror_plan *plan, struct slice key)
+{
+    return name_is_journal(plan->from, key) || name_is_journal(plan->target->name, key);
+}
+
+/* False: it is at its end, or the mirror is. */
+static bool peek_any(struct mirror *mirror, struct cursor *cursor, struct slice *ret_key)
+{
+    const struct mirror_plan *plan = mirror->plan;
+    struct mirror_page *page = &cursor->page;
+    while (cursor->at == page->count) {
+        if (page->is_last || !goes_on(mirror))
+            return false;
+        mirror_page_clear(page);
+        cursor->at = 0;
+        (void)succeeded(
+            mirror, cursor->is_target
+                        ? plan->target->list(mirror->link, page)
+                        : mirror_result_of(mirror_page_list(page, plan->cli->client, plan->from),
+                                           "source"));
+    }
+    *ret_key = slice_of(page->keys[cursor->at].data, page->keys[cursor->at].length);
+    return true;
+}
+
+/* The same, but skips the rename journals of mounts. */
+static bool peek(struct mirror *mirror, struct cursor *cursor, struct slice *ret_key)
+{
+    for (; peek_any(mirror, cursor, ret_key); cursor->at++)
+        if (!is_journal(mirror->plan, *ret_key))
+            return true;
+    return false;
+}
+
+/* A directory exists only through its objects, so an empty one may be a typing error. A mirror that
+ * follows may also have been started before the first object. */
+static void note_empty_source(struct mirror *mirror)
+{
+    const struct name *from = mirror->plan->from;
+    if (from->key_length == 0)
+        return;
+    if (mirror->plan->is_once)
+        mirror->exit =
+            cli_error(mirror->cli, CLI_NOT_FOUND, "there is nothing under %s/%s: check the name",
+                      from->bucket, from->key);
+    else
+        cli_warn(mirror->cli, "there is nothing under %s/%s; waiting for objects", from->bucket,
+                 from->key);
+}
+
+/* Each key of either side goes to the workers. Nothing is removed on the word of a listing: they
+ * ask the source first. */
+static void add_all(struct mirror *mirror, struct cursor *source, struct cursor *target)
+{
+    for (bool is_first = true;; is_first = false) {
+        struct slice here = {0};
+        struct slice there = {0};
+        bool has_here = peek(mirror, source, &here);
+        bool has_there = peek(mirror, target, &there);
+        if (!wait_for_workers(mirror, PENDING_MAX))
+            return;
+        if (!has_here && !has_there) {
+            if (is_first)
+                note_empty_source(mirror);
+            return;
+        }
+        /* A name with a typing error, or a cluster that was set up anew, must not empty its backup.
+         */
+        if (is_first && !has_here) {
+            mirror->exit = cli_error(mirror->cli, CLI_FAILED,
+                                     "%s/%s is empty and the target is not: nothing is removed. If "
+                                     "that is meant, empty the target by hand",
+                                     mirror->plan->from->bucket, mirror->plan->from->key);
+            return;
+        }
+        int order = !has_there ? -1 : !has_here ? 1 : slice_compare(here, there);
+        mirror_workers_add(mirror->workers, order <= 0 ? here : there);
+        source->at += order <= 0;
+        target->at += order >= 0;
+    }
+}
+
+struct mirror_result mirror_find_bucket(const struct mirror_plan *plan, uint64_t *ret_created_ms)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    size_t at = 0;
+    enum catena_status status = catena_bucket_list(plan->cli->client, &buckets, &count);
+    while (at < count && strcmp(buckets[at].name, plan->from->bucket) != 0)
+        at++;
+    if (at < count)
+        *ret_created_ms = buckets[at].created_ms;
+    free(buckets);
+    if (status == CATENA_OK && at == count)
+        return (struct mirror_result){MIRROR_REFUSED, CLI_NOT_FOUND, cli_format("no such bucket")};
+    return mirror_result_of(status, "source");
+}
+
+/* After a bucket was removed by mistake, the target is all that is left of it. */
+static struct mirror_result check_bucket(const struct mirror_plan *plan)
+{
+    uint64_t created_ms = 0;
+    struct mirror_result result = mirror_find_bucket(plan, &created_ms);
+    if (result.outcome != MIRROR_DONE || created_ms == plan->created_ms)
+        return result;
+    return mirror_refusal(
+        "the bucket was removed and made anew. The target stays as it is; a start without the old "
+        "state file would remove what the new bucket lacks");
+}
+
+/* True: the workers have all keys. */
+static bool compare(struct mirror *mirror)
+{
+    struct cursor source = {0};
+    struct cursor target = {.is_target = true, .page.is_last = !mirror->plan->deletes};
+    /* A single run without a state has no use for a history, which would be kept for ever. */
+    bool watches = !mirror->plan->is_once || mirror->file->path != NULL;
+    if (mirror->plan->deletes && !succeeded(mirror, check_bucket(mirror->plan)))
+        return false;
+    if (watches && !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))
+        return false;
+    add_all(mirror, &source, &target);
+    mirror_page_release(&source.page);
+    mirror_page_release(&target.page);
+    if (!goes_on(mirror))
+        return false;
+    if (watches)
+        mark(mirror);
+    mirror->owes_summary = !mirror->plan->is_once;
+    return true;
+}
+
+/* ---- following ---- */
+
+static const char history_is_gone[] = "the changes since the last position are not kept";
+
+/* True: there were none. */
+static bool take_changes(struct mirror *mirror)
+{
+    const struct catena_change *changes = NULL;
+    size_t count = 0;
+    size_t prefix_length = mirror->plan->from->key_length;
+    enum catena_status status = catena_watch_next(
+        mirror->watch, mirror->plan->is_once ? 0 : WATCH_WAIT_MS, &changes, &count);
+    if (status == CATENA_HISTORY_GONE) {
+        drop_watch(mirror, history_is_gone);
+        return false;
+    }
+    if (!succeeded(mirror, mirror_result_of(status, "source")))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        struct slice key =
+            slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
+        if (!is_journal(mirror->plan, key))
+            mirror_workers_add(mirror->workers, key);
+    }
+    bool is_due =
+        mirror->marked == NULL && clock_monotonic_us() - mirror->marked_us >= SAVE_EVERY_US;
+    if (is_due || (mirror->plan->is_once && count == 0))
+        mark(mirror);
+    return count == 0;
+}
+
+static void resume(struct mirror *mirror)
+{
+    enum catena_status status = open_watch(mirror, mirror->file->position);
+    if (status == CATENA_HISTORY_GONE)
+        drop_watch(mirror, history_is_gone);
+    else if (status != CATENA_OK)
+        mirror->exit =
+            cli_status_error(mirror->cli, status, NULL, "cannot go on from %s", mirror->file->path);
+}
+
+static void feed_workers(struct mirror *mirror)
+{
+    bool is_once = mirror->plan->is_once;
+    for (uint64_t round = 0; wait_for_workers(mirror, PENDING_MAX); round++) {
+        /* Writers that never pause would keep a single run from ending; a listing ends. */
+        if (is_once && round == ONCE_ROUNDS_MAX)
+            drop_watch(mirror, "the changes do not end");
+        bool has_all = mirror->watch == NULL ? compare(mirror) : take_changes(mirror);
+        if (has_all && is_once)
+            return;
+    }
+}
+
+enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file)
+{
+    struct mirror mirror = {.plan = plan, .cli = plan->cli, .file = file};
+    mirror.workers = mirror_workers_start(plan);
+    if (mirror.workers == NULL)
+        return cli_error(plan->cli, CLI_FAILED, "cannot start a thread");
+    mirror.link = plan->target->link_open(plan->target);
+    interrupt_catch();
+    if (file->position != NULL)
+        resume(&mirror);
+    feed_workers(&mirror);
+    (void)wait_for_workers(&mirror, 0);
+    mirror.tally = mirror_workers_stop(mirror.workers);
+    save_if_reached(&mirror);
+    print_summary(&mirror, "ended");
+    plan->target->link_close(mirror.link);
+    catena_watch_close(mirror.watch);
+    free(mirror.marked);
+    if (mirror.exit != CLI_OK)
+        return mirror.exit;
+    return interrupt_seen() ? CLI_INTERRUPTED : mirror.tally.exit;
+}

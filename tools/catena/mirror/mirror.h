@@ -1,0 +1,18 @@
+/* A mirror: makes a target like a directory of a bucket, and keeps it so.
+ *
+ * A change only says which key to look at; what is copied is what the source has by then. So a
+ * change that is told twice or late does no harm, and a comparison is no more than looking at every
+ * key. The watch is opened before the listing: what the one misses the other has (R56). A position
+ * is saved when all keys that were told before it are done. */
+#ifndef CATENA_TOOLS_CATENA_MIRROR_H
+#define CATENA_TOOLS_CATENA_MIRROR_H
+
+#include "tools/catena/common/position_file.h"
+#include "tools/catena/mirror/mirror_workers.h"
+
+/* When the source's bucket was made. Connected. */
+struct mirror_result mirror_find_bucket(const struct mirror_plan *plan, uint64_t *ret_created_ms);
+/* Connected. Prints what it does, and the error. */
+enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file);
+
+#endif

@@ -1,0 +1,94 @@
+#include "tools/catena/mirror/mirror_queue.h"
+
+#include <search.h>
+
+#include "base/buf.h"
+#include "base/contract.h"
+
+static int by_key(const void *a, const void *b)
+{
+    return slice_compare(((const struct mirror_job *)a)->key, ((const struct mirror_job *)b)->key);
+}
+
+void mirror_queue_init(struct mirror_queue *queue)
+{
+    *queue = (struct mirror_queue){0};
+    list_init(&queue->waiting);
+}
+
+void mirror_queue_release(struct mirror_queue *queue)
+{
+    tdestroy(queue->jobs, mem_free);
+}
+
+void mirror_queue_add(struct mirror_queue *queue, struct slice key)
+{
+    struct mirror_job *job = mem_alloc(sizeof *job + key.length + 1);
+    char *copy = (char *)(job + 1);
+    if (key.length > 0)
+        memcpy(copy, key.data, key.length);
+    copy[key.length] = '\0';
+    *job = (struct mirror_job){.key = slice_of(copy, key.length)};
+    struct mirror_job **found = tsearch(job, &queue->jobs, by_key);
+    INVARIANT(found != NULL);
+    if (*found != job) {
+        (*found)->is_stale = (*found)->is_taken;
+        mem_free(job);
+        return;
+    }
+    list_append(&queue->waiting, &job->waiting);
+    queue->count++;
+}
+
+struct mirror_job *mirror_queue_take(struct mirror_queue *queue)
+{
+    struct list_node *first = list_first(&queue->waiting);
+    if (first == NULL)
+        return NULL;
+    struct mirror_job *job = CONTAINER_OF(first, struct mirror_job, waiting);
+    list_remove(first);
+    job->is_taken = true;
+    return job;
+}
+
+void mirror_queue_retry(struct mirror_queue *queue, struct mirror_job *job)
+{
+    PRE(job->is_taken);
+    job->is_taken = job->is_stale = false;
+    if (job->owed > 1) /* the next take sees all that has happened */
+        job->owed = 1;
+    list_append(&queue->waiting, &job->waiting);
+}
+
+void mirror_queue_finish(struct mirror_queue *queue, struct mirror_job *job)
+{
+    PRE(job->is_taken);
+    if (job->owed > 0 && --job->owed == 0)
+        queue->owing--;
+    if (job->is_stale) {
+        mirror_queue_retry(queue, job);
+        return;
+    }
+    (void)tdelete(job, &queue->jobs, by_key);
+    queue->count--;
+    mem_free(job);
+}
+
+static void mark_job(const void *node, VISIT visit, int depth)
+{
+    struct mirror_job *job = *(struct mirror_job *const *)node;
+    (void)visit;
+    (void)depth;
+    job->owed = job->is_stale ? 2 : 1;
+}
+
+void mirror_queue_mark(struct mirror_queue *queue)
+{
+    twalk(queue->jobs, mark_job);
+    queue->owing = queue->count;
+}
+
+bool mirror_queue_is_at_mark(const struct mirror_queue *queue)
+{
+    return queue->owing == 0;
+}

@@ -1,0 +1,416 @@
+/* A server of S3 as the target of a mirror. */
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+
+#include "base/contract.h"
+#include "base/sealed.h"
+#include "base/system/clock.h"
+#include "tools/catena/common/s3_options.h"
+#include "tools/catena/mirror/mirror_headers.h"
+#include "tools/catena/mirror/mirror_target.h"
+#include "tools/shared/escape.h"
+
+/* A part is in memory: it is signed with its hash. Objects of more than 10,000 get larger ones. */
+enum { MIRROR_PART_BYTES = 8388608, MD5_TEXT_SIZE = 25 };
+
+struct server {
+    struct mirror_target target;
+    struct cli *cli;
+    struct s3_target s3;
+    struct unseal unseal;
+};
+
+struct link {
+    const struct server *server;
+    struct s3 s3;
+    struct text upload_key; /* of the multipart upload that is open, */
+    struct text upload;     /* and "uploadId=..."; empty: none is */
+};
+
+/* ---- requests ---- */
+
+static bool answer_has(const struct link *link, const char *text)
+{
+    return strstr(text_cstr(&link->s3.answer.body), text) != NULL;
+}
+
+static struct mirror_result failure(const struct link *link, enum http_outcome outcome)
+{
+    struct mirror_result result = {MIRROR_LATER, CLI_UNREACHABLE, NULL};
+    unsigned status = outcome == HTTP_ANSWERED ? link->s3.answer.status : 0;
+    const char *body = text_cstr(&link->s3.answer.body);
+    struct text why = {0};
+    struct text message = {0};
+    s3_describe(&link->s3, outcome, &why);
+    if (status != 0 && s3_xml_next(&body, "Message", &message)) {
+        text_append(&why, ": ");
+        text_append_escaped(&why, slice_of(message.data, message.length));
+    }
+    result.why = cli_format("the target: %.400s", text_cstr(&why));
+    text_release(&message);
+    text_release(&why);
+    bool is_the_objects =
+        (status == 400 && !answer_has(link, "RequestTimeout") && !answer_has(link, "Quota")) ||
+        answer_has(link, "<Code>AccessDenied<") || status == 413 || status == 414 ||
+        status == 431 || status == 501;
+    if (is_the_objects || (status >= 300 && status < 500))
+        result.exit = answer_has(link, "NoSuchBucket") ? CLI_NOT_FOUND : CLI_FAILED;
+    if (is_the_objects || result.exit == CLI_NOT_FOUND)
+        result.outcome = MIRROR_REFUSED;
+    return result;
+}
+
+static struct mirror_result ask(struct link *link, struct s3_request request)
+{
+    enum http_outcome outcome = s3_do(&link->s3, &request);
+    /* A completion can fail after its status was sent. */
+    if (outcome == HTTP_ANSWERED && link->s3.answer.status / 100 == 2 &&
+        !answer_has(link, "<Error>"))
+        return mirror_plainly(MIRROR_DONE);
+    return failure(link, outcome);
+}
+
+static struct mirror_result not_s3(void)
+{
+    return (struct mirror_result){MIRROR_LATER, CLI_FAILED,
+                                  cli_format("the target: its answer is not one of S3")};
+}
+
+/* Appends the text of an element of the answer, encoded for a query. */
+static bool take_element(const struct link *link, const char *tag, struct text *out)
+{
+    struct text found = {0};
+    const char *body = text_cstr(&link->s3.answer.body);
+    bool is_there = s3_xml_next(&body, tag, &found) && found.length > 0;
+    if (is_there)
+        gw_uri_encode(out, slice_of(found.data, found.length), false);
+    text_release(&found);
+    return is_there;
+}
+
+static struct mirror_result look(struct link *link, struct slice key, bool *ret_exists)
+{
+    const struct s3_request request = {.method = "HEAD", .key = (const char *)key.data};
+    if (strlen(request.key) != key.length)
+        return mirror_refusal("the key holds a zero byte");
+    if (name_has_dots(request.key))
+        return mirror_refusal(
+            "servers that resolve the . or .. in its key would write outside its place");
+    enum http_outcome outcome = s3_do(&link->s3, &request);
+    /* A refused HEAD has no body; the update's answer says whether it is about this key. */
+    *ret_exists = link->s3.answer.status == 200 || link->s3.answer.status == 403;
+    return outcome == HTTP_ANSWERED && (*ret_exists || link->s3.answer.status == 404)
+               ? mirror_plainly(MIRROR_DONE)
+               : failure(link, outcome);
+}
+
+/* The next bytes of the source as the request's body. whole: the object's headers; NULL: a part. */
+static struct mirror_result put(struct link *link, struct s3_request request,
+                                struct mirror_headers *whole, struct mirror_source *source,
+                                size_t length)
+{
+    struct s3_header room;
+    struct s3_header *headers = whole != NULL ? whole->items : &room;
+    request.header_count = whole != NULL ? whole->count : 0;
+    uint8_t md5[EVP_MAX_MD_SIZE];
+    unsigned md5_length = 0;
+    unsigned char text[MD5_TEXT_SIZE];
+    uint8_t *bytes = cli_alloc(length);
+    struct mirror_result result = mirror_source_read(source, bytes, length);
+    if (result.outcome == MIRROR_DONE) {
+        /* Buckets with object lock take nothing without it. */
+        if (EVP_Digest(bytes, length, md5, &md5_length, EVP_md5(), NULL) == 1) {
+            (void)EVP_EncodeBlock(text, md5, (int)md5_length);
+            headers[request.header_count++] = (struct s3_header){"content-md5", (const char *)text};
+            if (whole != NULL)
+                mirror_headers_add_md5(whole, md5);
+        }
+        request.method = "PUT";
+        request.headers = headers;
+        request.body = slice_of(bytes, length);
+        result = ask(link, request);
+    }
+    free(bytes);
+    return result;
+}
+
+/* ---- multipart ---- */
+
+/* If the server is away, the upload stays open here and is aborted later: its parts cost money. */
+static void abort_upload(struct link *link)
+{
+    if (link->upload.length == 0)
+        return;
+    struct mirror_result result = ask(link, (struct s3_request){.method = "DELETE",
+                                                                .key = link->upload_key.data,
+                                                                .query = link->upload.data});
+    if (result.exit != CLI_UNREACHABLE)
+        text_clear(&link->upload);
+    free(result.why);
+}
+
+static struct mirror_result begin_upload(struct link *link, const char *key,
+                                         const struct mirror_headers *headers)
+{
+    struct mirror_result result = ask(link, (struct s3_request){.method = "POST",
+                                                                .key = key,
+                                                                .query = "uploads=",
+                                                                .headers = headers->items,
+                                                                .header_count = headers->count});
+    if (result.outcome != MIRROR_DONE)
+        return result;
+    text_clear(&link->upload_key);
+    text_append(&link->upload_key, "%s", key);
+    text_clear(&link->upload);
+    text_append(&link->upload, "uploadId=");
+    if (take_element(link, "UploadId", &link->upload))
+        return result;
+    text_clear(&link->upload);
+    return not_s3();
+}
+
+static struct mirror_result put_in_parts(struct link *link, const char *key,
+                                         const struct mirror_headers *headers,
+                                         struct mirror_source *source)
+{
+    struct text parts = {0};
+    uint64_t left = source->size;
+    uint64_t length = left / CATENA_PARTS_MAX < MIRROR_PART_BYTES ? MIRROR_PART_BYTES
+                                                                  : left / CATENA_PARTS_MAX + 1;
+    struct mirror_result result = begin_upload(link, key, headers);
+    text_append(&parts, "<CompleteMultipartUpload>");
+    for (unsigned number = 1; left > 0 && result.outcome == MIRROR_DONE; number++, left -= length) {
+        char *query = cli_format("partNumber=%u&%s", number, link->upload.data);
+        length = left < length ? left : length;
+        result = put(link, (struct s3_request){.key = key, .query = query}, NULL, source, length);
+        text_append(&parts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>", number,
+                    link->s3.answer.etag);
+        free(query);
+    }
+    text_append(&parts, "</CompleteMultipartUpload>");
+    if (result.outcome == MIRROR_DONE)
+        result = ask(link, (struct s3_request){.method = "POST",
+                                               .key = key,
+                                               .query = link->upload.data,
+                                               .body = slice_of(parts.data, parts.length)});
+    if (result.outcome == MIRROR_DONE && !answer_has(link, "</ETag>"))
+        result = not_s3();
+    if (result.outcome == MIRROR_DONE)
+        text_clear(&link->upload);
+    abort_upload(link);
+    text_release(&parts);
+    return result;
+}
+
+/* ---- the target ---- */
+
+static char *headers_of(const struct catena_info *info, struct mirror_headers *ret_headers)
+{
+    return mirror_headers_make(slice_of(info->meta, info->meta_length), mirror_value_print(info),
+                               ret_headers);
+}
+
+/* Of the copy: an encrypted value is opened on its way. */
+static uint64_t plain_size(const struct catena_info *info)
+{
+    uint64_t size = info->size;
+    (void)meta_plain_size(slice_of(info->meta, info->meta_length), &size);
+    return size;
+}
+
+static bool is_copy(const struct http_answer *answer, const struct catena_info *info)
+{
+    struct mirror_headers headers;
+    free(headers_of(info, &headers));
+    bool is_same = mirror_headers_match(&headers, plain_size(info), answer);
+    mirror_headers_release(&headers);
+    return is_same;
+}
+
+static struct mirror_result store(void *context, struct slice key, struct mirror_source *source)
+{
+    struct link *link = context;
+    struct mirror_headers headers;
+    const char *name = (const char *)key.data;
+    bool exists = false;
+    struct mirror_result result = look(link, key, &exists);
+    if (result.outcome != MIRROR_DONE)
+        return result;
+    if (exists && is_copy(&link->s3.answer, &source->info))
+        return mirror_plainly(MIRROR_SAME);
+    abort_upload(link);
+    bool is_dry_run = link->server->target.is_dry_run;
+    source->size = plain_size(&source->info);
+    /* A dry run opens only what might not open. */
+    if (!is_dry_run || meta_is_sealed(slice_of(source->info.meta, source->info.meta_length)))
+        result = mirror_source_open(source, &link->server->unseal);
+    if (result.outcome != MIRROR_DONE)
+        return result;
+    char *problem = headers_of(&source->info, &headers);
+    if (problem != NULL)
+        result = (struct mirror_result){MIRROR_REFUSED, CLI_FAILED, problem};
+    else if (is_dry_run)
+        result = mirror_plainly(MIRROR_DONE);
+    else if (source->size > MIRROR_PART_BYTES)
+        result = put_in_parts(link, name, &headers, source);
+    else
+        result = put(link, (struct s3_request){.key = name}, &headers, source, source->size);
+    mirror_headers_release(&headers);
+    return result;
+}
+
+/* It looks first: with versions, each deletion of what is not there would add a marker. */
+static struct mirror_result remove_key(void *context, struct slice key)
+{
+    struct link *link = context;
+    bool exists = false;
+    struct mirror_result result = look(link, key, &exists);
+    if (result.outcome != MIRROR_DONE)
+        return result;
+    if (exists && link->server->target.is_dry_run)
+        return mirror_plainly(MIRROR_DONE);
+    return exists
+               ? ask(link, (struct s3_request){.method = "DELETE", .key = (const char *)key.data})
+               : mirror_plainly(MIRROR_SAME);
+}
+
+static void take_keys(const struct link *link, struct slice prefix, struct mirror_page *page)
+{
+    struct text listed = {0};
+    struct text decoded = {0};
+    const char *body = text_cstr(&link->s3.answer.body);
+    bool is_encoded =
+        answer_has(link, "<EncodingType>url<"); /* not every server does as it is asked */
+    while (s3_xml_next(&body, "Key", &listed)) {
+        struct slice key = slice_of(listed.data, listed.length);
+        text_clear(&decoded);
+        if (is_encoded && gw_uri_decode(&decoded, key, true))
+            key = slice_of(decoded.data, decoded.length);
+        if (key.length > 0 && slice_starts_with(key, prefix))
+            mirror_page_add(page, slice_of(key.data + prefix.length, key.length - prefix.length));
+    }
+    text_release(&decoded);
+    text_release(&listed);
+}
+
+static struct mirror_result list(void *context, struct mirror_page *page)
+{
+    struct link *link = context;
+    struct slice prefix = slice_of_text(link->server->target.name->key);
+    struct text query = {0};
+    struct text next = {0};
+    if (page->next.length > 0)
+        text_append(&query, "continuation-token=%s&", page->next.data);
+    text_append(&query, "encoding-type=url&list-type=2&prefix=");
+    gw_uri_encode(&query, prefix, false);
+    struct mirror_result result =
+        ask(link, (struct s3_request){.method = "GET", .query = query.data});
+    text_release(&query);
+    if (result.outcome != MIRROR_DONE)
+        return result;
+    bool is_last = !answer_has(link, "<IsTruncated>true<");
+    if (!answer_has(link, "</ListBucketResult>") ||
+        (!is_last && !take_element(link, "NextContinuationToken", &next)))
+        return not_s3();
+    take_keys(link, prefix, page);
+    text_release(&page->next);
+    page->next = next;
+    page->is_last = is_last;
+    return result;
+}
+
+/* No address tells whose gateway it is. An upload that is begun there and shows here does, and
+ * changes no object. A dry run does without the answer. */
+static struct mirror_result is_source(void *context, bool *ret_is)
+{
+    struct link *link = context;
+    const struct name *name = link->server->target.name;
+    if (link->server->target.is_dry_run)
+        return mirror_plainly(MIRROR_DONE);
+    struct catena_upload_list uploads = {0};
+    char *key = cli_format("%s.catena-mirror-%" PRIx64, name->key, clock_boot_us());
+    struct mirror_result result = begin_upload(link, key, &(struct mirror_headers){0});
+    if (result.outcome == MIRROR_DONE)
+        result = mirror_result_of(
+            catena_multipart_list(link->server->cli->client, name->bucket, key, strlen(key), NULL,
+                                  0, (struct catena_upload_id){0}, NULL, 1, &uploads),
+            "source");
+    *ret_is = uploads.count > 0;
+    catena_upload_list_release(&uploads);
+    abort_upload(link);
+    free(key);
+    return result;
+}
+
+static void *link_open(struct mirror_target *target)
+{
+    struct link *link = cli_alloc(sizeof *link);
+    *link = (struct link){.server = CONTAINER_OF(target, struct server, target)};
+    s3_init(&link->s3, &link->server->s3, NULL);
+    return link;
+}
+
+static void link_close(void *context)
+{
+    struct link *link = context;
+    abort_upload(link);
+    s3_release(&link->s3);
+    text_release(&link->upload);
+    text_release(&link->upload_key);
+    free(link);
+}
+
+static void server_free(struct mirror_target *target)
+{
+    struct server *server = CONTAINER_OF(target, struct server, target);
+    s3_target_release(&server->s3);
+    key_ring_free(server->unseal.ring);
+    free(target->place);
+    free(server);
+}
+
+static enum cli_exit configure(struct server *server, struct cli *cli)
+{
+    struct text why = {0};
+    const char *ca = cli_value(cli, "ca-bundle");
+    if (ca == NULL)
+        ca = getenv("AWS_CA_BUNDLE");
+    enum cli_exit exit = s3_options_region(cli, &server->s3.region);
+    if (exit == CLI_OK &&
+        !s3_target_init(&server->s3, cli_value(cli, "endpoint"), server->target.name->bucket, false,
+                        ca != NULL ? ca : "", &why))
+        exit = cli_error(cli, CLI_USAGE, "%s", text_cstr(&why));
+    text_release(&why);
+    if (exit == CLI_OK)
+        exit = s3_options_credentials(cli, &server->s3.credentials);
+    if (exit == CLI_OK)
+        exit = unseal_init(cli, cli_value(cli, "key-file"), NULL, &server->unseal);
+    server->s3.server.timeout_ms = cli->timeout_ms != 0 ? cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
+    server->s3.server.is_patient = true;
+    server->target.place = cli_format("%s", server->s3.host);
+    return exit;
+}
+
+enum cli_exit mirror_s3_new(struct cli *cli, const struct name *name,
+                            struct mirror_target **ret_target)
+{
+    struct server *server = cli_alloc(sizeof *server);
+    *server = (struct server){.cli = cli};
+    server->target = (struct mirror_target){
+        .name = name,
+        .link_open = link_open,
+        .link_close = link_close,
+        .list = list,
+        .store = store,
+        .remove = remove_key,
+        .is_source = is_source,
+        .free = server_free,
+    };
+    enum cli_exit exit = configure(server, cli);
+    if (exit == CLI_OK)
+        *ret_target = &server->target;
+    else
+        server_free(&server->target);
+    return exit;
+}

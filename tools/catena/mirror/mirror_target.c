@@ -1,0 +1,47 @@
+#include "tools/catena/mirror/mirror_target.h"
+
+#include <stdlib.h>
+
+enum { PAGE_ITEMS = 1000 };
+
+void mirror_page_add(struct mirror_page *page, struct slice key)
+{
+    if (page->count % PAGE_ITEMS == 0)
+        page->keys = cli_realloc(page->keys, (page->count + PAGE_ITEMS) * sizeof *page->keys);
+    text_init(&page->keys[page->count]);
+    text_append_bytes(&page->keys[page->count++], key);
+}
+
+void mirror_page_clear(struct mirror_page *page)
+{
+    while (page->count > 0)
+        text_release(&page->keys[--page->count]);
+}
+
+void mirror_page_release(struct mirror_page *page)
+{
+    mirror_page_clear(page);
+    free(page->keys);
+    text_release(&page->next);
+}
+
+enum catena_status mirror_page_list(struct mirror_page *page, struct catena_client *client,
+                                    const struct name *name)
+{
+    struct catena_list list = {0};
+    enum catena_status status =
+        catena_list(client, name->bucket, name->key, name->key_length, page->next.data,
+                    page->next.length, NULL, PAGE_ITEMS, &list);
+    if (status != CATENA_OK)
+        return status;
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catena_list_item *item = &list.items[i];
+        mirror_page_add(
+            page, slice_of(item->key + name->key_length, item->key_length - name->key_length));
+        text_clear(&page->next);
+        text_append_bytes(&page->next, slice_of(item->key, item->key_length));
+    }
+    page->is_last = !list.truncated;
+    catena_list_release(&list);
+    return CATENA_OK;
+}

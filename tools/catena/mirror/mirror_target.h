@@ -1,0 +1,46 @@
+/* Where a mirror writes: a cluster (mirror_cluster.c) or a server of S3 (mirror_s3.c). */
+#ifndef CATENA_TOOLS_CATENA_MIRROR_TARGET_H
+#define CATENA_TOOLS_CATENA_MIRROR_TARGET_H
+
+#include "base/text.h"
+#include "tools/catena/mirror/mirror_source.h"
+
+/* A listing, page by page. Begin with zeros. */
+struct mirror_page {
+    struct text *keys; /* without the prefix */
+    size_t count;
+    struct text next; /* where the next page begins */
+    bool is_last;
+};
+void mirror_page_add(struct mirror_page *page, struct slice key);
+/* Drops the keys. */
+void mirror_page_clear(struct mirror_page *page);
+void mirror_page_release(struct mirror_page *page);
+/* Adds the next keys below a name in a cluster. After a failure the page is as before. */
+enum catena_status mirror_page_list(struct mirror_page *page, struct catena_client *client,
+                                    const struct name *name);
+
+/* Each thread has a link of its own. Keys are whole, and followed by a NUL. */
+struct mirror_target {
+    const struct name *name;
+    char *place;     /* tells it from other targets, for the state file */
+    bool is_dry_run; /* store and remove answer MIRROR_DONE where they would write; nothing does */
+    void *(*link_open)(struct mirror_target *target);
+    void (*link_close)(void *link);
+    /* As mirror_page_list. */
+    struct mirror_result (*list)(void *link, struct mirror_page *page);
+    /* Unless it has the same already. source: with its info, not open. */
+    struct mirror_result (*store)(void *link, struct slice key, struct mirror_source *source);
+    struct mirror_result (*remove)(void *link, struct slice key);
+    /* Is its bucket the one of that name in the source's cluster? */
+    struct mirror_result (*is_source)(void *link, bool *ret_is);
+    void (*free)(struct mirror_target *target);
+};
+
+/* From the command's options; they print the error. */
+enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *name,
+                                 struct mirror_target **ret_target);
+enum cli_exit mirror_s3_new(struct cli *cli, const struct name *name,
+                            struct mirror_target **ret_target);
+
+#endif

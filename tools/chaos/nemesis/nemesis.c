@@ -1,0 +1,184 @@
+#include "tools/chaos/nemesis/nemesis.h"
+
+#include <string.h>
+
+#include "tools/chaos/nemesis/events.h"
+
+/* In the order of `catena-chaos list`. */
+#define NEMESES(X)                                                                                 \
+    X(kill_worker)                                                                                 \
+    X(kill_supervisor)                                                                             \
+    X(kill_host)                                                                                   \
+    X(kill_leader)                                                                                 \
+    X(kill_leader_and_node)                                                                        \
+    X(kill_all)                                                                                    \
+    X(kill_gateway)                                                                                \
+    X(kill_client)                                                                                 \
+    X(kill_cascade)                                                                                \
+    X(restart_rolling)                                                                             \
+    X(pause_short)                                                                                 \
+    X(pause_long)                                                                                  \
+    X(pause_leader)                                                                                \
+    X(pause_gateway)                                                                               \
+    X(pause_client)                                                                                \
+    X(node_starved)                                                                                \
+    X(cut_host)                                                                                    \
+    X(split_client)                                                                                \
+    X(cut_one_way)                                                                                 \
+    X(cut_link)                                                                                    \
+    X(cut_link_one_way)                                                                            \
+    X(split_masters)                                                                               \
+    X(cut_halves)                                                                                  \
+    X(cut_bridge)                                                                                  \
+    X(cut_ring)                                                                                    \
+    X(cut_clients)                                                                                 \
+    X(cut_nodes_5s)                                                                                \
+    X(cut_all_5s)                                                                                  \
+    X(cut_all_14s)                                                                                 \
+    X(cut_all_60s)                                                                                 \
+    X(lose_packets)                                                                                \
+    X(drop_large)                                                                                  \
+    X(delay_packets)                                                                               \
+    X(delay_one_way)                                                                               \
+    X(jumble_packets)                                                                              \
+    X(corrupt_packets)                                                                             \
+    X(narrow_links)                                                                                \
+    X(disk_hang)                                                                                   \
+    X(disk_slow)                                                                                   \
+    X(disk_sync_error)                                                                             \
+    X(disk_read_error)                                                                             \
+    X(disk_full)                                                                                   \
+    X(disk_fills)                                                                                  \
+    X(disks_fill)                                                                                  \
+    X(power_cut_host)                                                                              \
+    X(power_cut_all)                                                                               \
+    X(power_cut_torn)                                                                              \
+    X(disk_older)                                                                                  \
+    X(older_disk_first)                                                                            \
+    X(disk_wiped)                                                                                  \
+    X(disks_swapped)                                                                               \
+    X(disk_cloned)                                                                                 \
+    X(clocks_jump)                                                                                 \
+    X(clocks_drift)                                                                                \
+    X(clocks_crawl)                                                                                \
+    X(disk_rots)                                                                                   \
+    X(chunks_corrupt)                                                                              \
+    X(records_corrupt)                                                                             \
+    X(chunk_lost)                                                                                  \
+    X(files_truncated)                                                                             \
+    X(file_lost)                                                                                   \
+    X(descriptors_gone)                                                                            \
+    X(threads_gone)                                                                                \
+    X(memory_gone)                                                                                 \
+    X(change_release)                                                                              \
+    X(host_flaps)                                                                                  \
+    X(leader_flaps)                                                                                \
+    X(lose_few_packets)                                                                            \
+    X(node_drained)                                                                                \
+    X(node_replaced)                                                                               \
+    X(cluster_grows)                                                                               \
+    X(chains_split)                                                                                \
+    X(master_replaced)                                                                             \
+    X(master_rots)                                                                                 \
+    X(masters_restored)                                                                            \
+    X(restored_twice)                                                                              \
+    X(chain_restarted)                                                                             \
+    X(bucket_recreated)                                                                            \
+    X(new_certificates)                                                                            \
+    X(disk_lies)                                                                                   \
+    X(nothing)
+
+#define DECLARE(name) extern const struct nemesis nemesis_##name;
+NEMESES(DECLARE)
+#undef DECLARE
+
+#define ADDRESS(name) &nemesis_##name,
+const struct nemesis *const nemeses[] = {NEMESES(ADDRESS)};
+#undef ADDRESS
+const size_t nemeses_count = sizeof nemeses / sizeof *nemeses;
+
+_Static_assert(sizeof nemeses / sizeof *nemeses <= NEMESES_MAX, "raise NEMESES_MAX");
+
+size_t nemesis_index(const struct nemesis *nemesis)
+{
+    size_t index = 0;
+    while (nemeses[index] != nemesis)
+        index++;
+    return index;
+}
+
+const struct nemesis *nemesis_find(const char *name)
+{
+    for (size_t i = 0; i < nemeses_count; i++) {
+        if (strcmp(nemeses[i]->name, name) == 0)
+            return nemeses[i];
+    }
+    return NULL;
+}
+
+void strike_name(const struct strike *strike, char *name)
+{
+    (void)text_format(name, STRIKE_NAME_BYTES, "%s%s%s", strike->nemesis->name,
+                      strike->beside == NULL ? "" : "+",
+                      strike->beside == NULL ? "" : strike->beside->name);
+}
+
+bool strike_is_of_events(const struct strike *strike)
+{
+    enum coverage_event first;
+    enum coverage_event second;
+    return strike->beside != NULL && event_of(strike->nemesis, &first) &&
+           event_of(strike->beside, &second) && first != second;
+}
+
+bool strike_is_possible(const struct strike *strike)
+{
+    if (strike->beside == NULL)
+        return true;
+    unsigned needs = strike->nemesis->needs | strike->beside->needs;
+    if (strike->beside == strike->nemesis || (strike->beside->needs & NEEDS_LEAD) != 0 ||
+        ((needs & NEEDS_OLDER) != 0 && (needs & NEEDS_CURRENT) != 0))
+        return false;
+    return strike_is_of_events(strike) ||
+           ((needs & NEEDS_EVENT) == 0 && (strike->beside->needs & NEEDS_PEACE) == 0);
+}
+
+bool strike_find(const char *name, struct strike *ret_strike)
+{
+    char first[STRIKE_NAME_BYTES];
+    size_t length = strcspn(name, "+");
+    (void)text_format(first, sizeof first, "%.*s", (int)length, name);
+    struct strike strike = {.nemesis = nemesis_find(first)};
+    if (name[length] == '+')
+        strike.beside = nemesis_find(name + length + 1);
+    if (strike.nemesis == NULL || (name[length] == '+' && strike.beside == NULL) ||
+        !strike_is_possible(&strike))
+        return false;
+    *ret_strike = strike;
+    return true;
+}
+
+void strike_run(const struct strike *strike, struct rig *rig)
+{
+    const struct nemesis *both[2] = {strike->nemesis, strike->beside};
+    rig->detail[0] = rig->beside_detail[0] = '\0';
+    rig->is_pair = strike->beside != NULL;
+    rig->is_pair_of_events = strike_is_of_events(strike);
+    for (size_t i = 0; i < 2; i++) {
+        rig->is_beside = i == 1;
+        rig->has_declined[i] = false;
+        if (both[i] != NULL && both[i]->prepare != NULL && !both[i]->prepare(rig))
+            both[i] = NULL;
+    }
+    rig->is_beside = false;
+    rig->beside = both[1] == NULL ? NULL : both[1]->run;
+    if (both[0] != NULL)
+        both[0]->run(rig);
+    rig_strike_beside(rig);
+    for (size_t i = 0; i < 2; i++) {
+        rig->is_beside = i == 1;
+        if (both[i] != NULL && both[i]->check != NULL && !rig->has_declined[i])
+            both[i]->check(rig);
+    }
+    rig->is_beside = false;
+}

@@ -1,0 +1,31 @@
+#include "base/text.h"
+#include "tools/chaos/nemesis/nemesis.h"
+
+enum { WHOLE_LIMIT_US = 60000000 };
+
+static void run(struct rig *rig)
+{
+    struct text why;
+    text_init(&why);
+    rig_say(rig, "masters, then nodes");
+    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
+        rig_stop(rig, &rig->hosts[i]);
+        rig_start(rig, &rig->hosts[i]);
+        if (rig_wait_whole(rig, 0, WHOLE_LIMIT_US, &why) == 0)
+            break;
+    }
+    text_release(&why);
+}
+
+const struct nemesis nemesis_restart_rolling = {
+    .name = "restart-rolling",
+    .harm = "all servers are stopped in order and started again, one after the other, each when "
+            "the one before serves again",
+    .survival = "an upgrade is no outage",
+    .read_ms = 1000,
+    .write_ms = 1000,
+    .whole_ms = 20000,
+    .lasts_ms = 15000,
+    .needs = NEEDS_PEACE,
+    .run = run,
+};

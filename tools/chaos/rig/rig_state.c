@@ -1,0 +1,189 @@
+/* What the cluster says about itself. */
+#include <string.h>
+
+#include "base/system/clock.h"
+#include "base/text.h"
+#include "tools/chaos/rig/rig.h"
+#include "tools/chaos/workload/progress.h"
+
+enum { PEACE_LIMIT_US = 60000000 };
+enum { SCRUB_LIMIT_US = 60000000, SCRUB_RATE = 200 << 20 };
+
+struct catena_cluster *rig_ask(struct rig *rig)
+{
+    struct catena_cluster *cluster = NULL;
+    return catena_cluster_get(rig->client, &cluster) == CATENA_OK ? cluster : NULL;
+}
+
+static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
+{
+    size_t serving = 0;
+    for (size_t i = 0; i < chain->member_count; i++)
+        serving += strcmp(chain->members[i].role, "joiner") != 0;
+    if (serving == chain->replicas && serving == chain->member_count && !chain->is_frozen)
+        return true;
+    text_append(why, "chain %u has %zu of %u replicas", chain->chain, serving, chain->replicas);
+    return false;
+}
+
+static bool cluster_is_whole(const struct catena_cluster *cluster, struct text *why)
+{
+    if (cluster->master_count != RIG_MASTERS || cluster->node_count != RIG_NODES) {
+        text_append(why, "there are %zu masters and %zu nodes", cluster->master_count,
+                    cluster->node_count);
+        return false;
+    }
+    for (size_t i = 0; i < cluster->master_count; i++) {
+        if (!cluster->masters[i].is_reachable) {
+            text_append(why, "master-%u does not answer", cluster->masters[i].master);
+            return false;
+        }
+    }
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        if (strcmp(cluster->nodes[i].state, "alive") != 0) {
+            text_append(why, "node-%u is %s", cluster->nodes[i].node, cluster->nodes[i].state);
+            return false;
+        }
+    }
+    for (size_t i = 0; i < cluster->chain_count; i++) {
+        if (!chain_is_whole(&cluster->chains[i], why))
+            return false;
+    }
+    if (cluster->alarms != NULL && cluster->alarms[0] != '\0') {
+        text_append(why, "an alarm: %s", cluster->alarms);
+        return false;
+    }
+    return cluster->chain_count > 0;
+}
+
+/* Every chain has all its replicas and nothing is being copied, all nodes are alive, all masters
+ * answer, there is no alarm. Otherwise *why is appended what is missing. */
+static bool rig_is_whole(struct rig *rig, struct text *why)
+{
+    struct catena_cluster *cluster = rig_ask(rig);
+    if (cluster == NULL) {
+        text_append(why, "the masters do not answer: %s", catena_error_text());
+        return false;
+    }
+    bool is_whole = cluster_is_whole(cluster, why);
+    catena_cluster_free(cluster);
+    return is_whole;
+}
+
+static bool clients_are_served(const struct rig *rig, uint64_t since_us, struct text *why)
+{
+    for (uint32_t i = 0; i < RIG_CLIENTS; i++) {
+        if (rig->progress[i] == NULL)
+            continue;
+        atomic_store(&rig->progress[i]->asked_us, since_us);
+        if (why->length == 0 && !progress_since(rig->progress[i], since_us))
+            text_append(why, "client-%u still waits for answers", i + 1);
+    }
+    return why->length == 0;
+}
+
+static uint64_t note_whole(struct rig *rig)
+{
+    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+        rig->hosts[i].is_expected_to_end = false;
+        rig->hosts[i].has_bad_disk = false;
+        rig->hosts[i].is_new = false;
+    }
+    return clock_monotonic_us();
+}
+
+/* What still ends of the harm is started again, as a service manager does. */
+uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, struct text *why)
+{
+    uint64_t until_us = clock_monotonic_us() + limit_us;
+    for (;;) {
+        text_clear(why);
+        rig_start_missing(rig);
+        if (clients_are_served(rig, since_us, why) && rig_is_whole(rig, why))
+            return note_whole(rig);
+        if (clock_monotonic_us() > until_us)
+            break;
+        if (!rig_wait(rig, 100000))
+            return 0;
+    }
+    /* What the cluster lacks says more than that a client waits. */
+    text_clear(why);
+    return rig_is_whole(rig, why) && clients_are_served(rig, since_us, why) ? note_whole(rig) : 0;
+}
+
+bool rig_strike_beside_first(struct rig *rig)
+{
+    struct text why;
+    text_init(&why);
+    rig_strike_beside(rig);
+    bool is_whole = !rig->is_pair || rig_wait_whole(rig, 0, PEACE_LIMIT_US, &why) != 0;
+    text_release(&why);
+    return is_whole;
+}
+
+struct host *rig_leader(struct rig *rig)
+{
+    struct catena_cluster *cluster = rig_ask(rig);
+    uint32_t leader = 1 + (uint32_t)prng_below(&rig->prng, RIG_MASTERS);
+    for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++) {
+        if (cluster->masters[i].is_leader)
+            leader = cluster->masters[i].master;
+    }
+    catena_cluster_free(cluster);
+    return rig_master(rig, leader);
+}
+
+/* With four nodes for three replicas, one that was away may serve nothing for a while. */
+struct host *rig_any_node(struct rig *rig)
+{
+    struct catena_cluster *cluster = rig_ask(rig);
+    uint32_t node = 1 + (uint32_t)prng_below(&rig->prng, RIG_NODES);
+    if (cluster != NULL && cluster->chain_count > 0) {
+        const struct catena_chain *chain =
+            &cluster->chains[prng_below(&rig->prng, cluster->chain_count)];
+        if (chain->member_count > 0)
+            node = chain->members[prng_below(&rig->prng, chain->member_count)].node;
+    }
+    catena_cluster_free(cluster);
+    return rig_node(rig, node);
+}
+
+void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_next)
+{
+    struct catena_cluster *cluster = rig_ask(rig);
+    *ret_head = rig_node(rig, 1);
+    *ret_next = rig_node(rig, 2);
+    if (cluster != NULL && cluster->chain_count > 0) {
+        const struct catena_chain *chain =
+            &cluster->chains[prng_below(&rig->prng, cluster->chain_count)];
+        if (chain->member_count > 1) {
+            size_t at = prng_below(&rig->prng, chain->member_count - 1);
+            *ret_head = rig_node(rig, chain->members[at].node);
+            *ret_next = rig_node(rig, chain->members[at + 1].node);
+        }
+    }
+    catena_cluster_free(cluster);
+}
+
+/* A node that starts again has forgotten that it was asked. */
+void rig_scrub(struct rig *rig, const struct host *node)
+{
+    uint64_t until_us = clock_monotonic_us() + SCRUB_LIMIT_US;
+    uint64_t since_ms = clock_wall_ms();
+    bool is_done = false;
+    while (!is_done && clock_monotonic_us() < until_us && rig_wait(rig, 200000)) {
+        struct catena_cluster *cluster = rig_ask(rig);
+        bool is_idle = false;
+        rig_start_missing(rig);
+        for (size_t i = 0; cluster != NULL && i < cluster->scrub_count; i++) {
+            const struct catena_scrub *scrub = &cluster->scrubs[i];
+            if (scrub->node != node->id || scrub->is_running)
+                continue;
+            is_idle = scrub->last_begun_ms < since_ms;
+            is_done = !is_idle && scrub->damaged == 0;
+        }
+        if (is_idle)
+            (void)catena_admin_scrub_start(rig->client, node->id, SCRUB_RATE);
+        catena_cluster_free(cluster);
+    }
+}

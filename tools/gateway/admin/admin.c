@@ -1,0 +1,173 @@
+/* The administrator's port: health, metrics and a page to look at. No keys: bind it
+ * where only operators and load balancers reach it. */
+#include "tools/gateway/admin/admin.h"
+
+#include <stdlib.h>
+
+#include "base/daemon/metrics.h"
+#include "base/daemon/service.h"
+#include "tools/gateway/admin/overview.h"
+#include "tools/gateway/admin/page.h"
+#include "tools/gateway/lifecycle/lifecycle_worker.h"
+#include "tools/gateway/notify/notifier.h"
+#include "tools/gateway/state/audit.h"
+#include "tools/gateway/state/keys_refresh.h"
+
+/* That we live is said here: workers may all be waiting for masters that do not answer, and whoever
+ * watches would end this process for it. */
+static void on_begin(struct http_exchange *exchange)
+{
+    if (strcmp(http_request(exchange)->method, "GET") != 0 &&
+        strcmp(http_request(exchange)->method, "HEAD") != 0)
+        http_respond(exchange, 405, "method not allowed\n", 19);
+    else if (strcmp(http_request(exchange)->path, "/health/live") == 0)
+        http_respond(exchange, 200, "live\n", 5);
+}
+
+/* Ready means: a request for data would be served now. The masters answer, and we are not on our
+ * way out. */
+static void respond_ready(struct http_exchange *exchange, struct gateway *gateway)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    if (atomic_load(&gateway->is_draining)) {
+        http_respond(exchange, 503, "draining\n", 9);
+    } else if (gateway->config.is_audit_required && gw_audit_trouble(gateway->audit) != 0) {
+        const char *text = "the audit log cannot be written\n";
+        http_respond(exchange, 503, text, strlen(text));
+    } else if (!gw_keys_are_current(gateway)) {
+        const char *text = "the access keys are not known\n";
+        http_respond(exchange, 503, text, strlen(text));
+    } else if (catena_bucket_list(gateway->client, &buckets, &count) != CATENA_OK) {
+        const char *text = "the cluster does not answer\n";
+        http_respond(exchange, 503, text, strlen(text));
+    } else {
+        http_respond(exchange, 200, "ready\n", 6);
+    }
+    free(buckets);
+}
+
+/* Users' text stays text: no script runs but ours, whatever a name holds. It talks to this port and
+ * to that of the service. */
+static void respond_page(struct http_exchange *exchange, const struct gateway *gateway,
+                         const struct gw_page_file *file)
+{
+    char policy[256];
+    text_format(policy, sizeof policy,
+                "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; "
+                "connect-src 'self' %s://*:%u; "
+                "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+                gateway->config.is_tls ? "https" : "http", gateway->port);
+    http_add_header(exchange, "Content-Type", file->type);
+    http_add_header(exchange, "Content-Security-Policy", policy);
+    http_add_header(exchange, "X-Content-Type-Options", "nosniff");
+    http_add_header(exchange, "Cache-Control", "no-cache");
+    http_respond(exchange, 200, file->bytes->data, file->bytes->length);
+}
+
+static void respond_document(struct http_exchange *exchange, bool is_known, const struct text *text)
+{
+    http_add_header(exchange, "Content-Type", is_known ? "application/json" : "text/plain");
+    http_add_header(exchange, "Cache-Control", "no-store");
+    http_respond(exchange, is_known ? 200 : 503, text->data, text->length);
+}
+
+/* Health and figures are for programs, under whatever name: they say nothing of buckets. */
+static bool is_for_everybody(const char *path)
+{
+    return strcmp(path, "/health/ready") == 0 || strcmp(path, "/metrics") == 0;
+}
+
+static void respond_misdirected(struct http_exchange *exchange, const char *host)
+{
+    struct text text;
+    text_init(&text);
+    text_append(&text, "This page is shown under an address, localhost, this machine's name, and "
+                       "names that --admin-host gives: start the gateway with --admin-host ");
+    text_append_escaped(&text, slice_of(host, strcspn(host, ":")));
+    text_append(&text, " if that is one of yours.\n");
+    http_add_header(exchange, "Content-Type", "text/plain");
+    http_respond(exchange, 421, text.data, text.length);
+    text_release(&text);
+}
+
+static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_end)
+{
+    struct gateway *gateway = http_server_context(exchange);
+    const char *path = http_request(exchange)->path;
+    const struct gw_page_file *file = gw_page_find(path);
+    struct text text;
+    (void)bytes;
+    if (!is_end)
+        return;
+    const char *host = gw_header(http_request(exchange), "host");
+    if (!is_for_everybody(path) &&
+        !gw_host_is_ours(host, &gateway->config.hosts, gateway->config.admin_hosts)) {
+        respond_misdirected(exchange, host);
+        return;
+    }
+    text_init(&text);
+    if (strcmp(path, "/health/ready") == 0) {
+        respond_ready(exchange, gateway);
+    } else if (strcmp(path, "/metrics") == 0) {
+        gw_metrics_print(gateway->metrics,
+                         atomic_load(&gateway->requests.used) + atomic_load(&gateway->strangers),
+                         &text);
+        gw_lifecycle_worker_print(gateway->lifecycle, &text);
+        gw_notifier_print(gateway->notifier, &text);
+        gw_audit_print(gateway->audit, &text);
+        service_print(&(struct service){.tls = gateway->identity}, &text);
+        metrics_process(&text);
+        http_add_header(exchange, "Content-Type", "text/plain; version=0.0.4");
+        http_respond(exchange, 200, text.data, text.length);
+    } else if (strcmp(path, "/status") == 0) {
+        respond_document(exchange, gw_overview_status(gateway->overview, &text), &text);
+    } else if (strcmp(path, "/buckets") == 0) {
+        respond_document(exchange, gw_overview_buckets(gateway->overview, &text), &text);
+    } else if (strcmp(path, "/service") == 0) {
+        const struct gw_config *config = &gateway->config;
+        respond_document(exchange,
+                         gw_overview_service(config->is_tls, gateway->port, config->region, &text),
+                         &text);
+    } else if (file != NULL) {
+        respond_page(exchange, gateway, file);
+    } else {
+        http_respond(exchange, 404, "not found\n", 10);
+    }
+    text_release(&text);
+}
+
+static void on_check(struct http_exchange *exchange)
+{
+    (void)exchange;
+}
+
+static bool on_produce(struct http_exchange *exchange, const uint8_t **ret_bytes,
+                       size_t *ret_length)
+{
+    (void)exchange;
+    (void)ret_bytes;
+    (void)ret_length;
+    return false;
+}
+
+static void on_finish(struct http_exchange *exchange, bool is_complete)
+{
+    (void)exchange;
+    (void)is_complete;
+}
+
+static void on_refuse(struct http_exchange *exchange, enum http_refusal refusal)
+{
+    (void)refusal;
+    http_respond(exchange, 400, "bad request\n", 12);
+}
+
+const struct http_callbacks gw_admin = {
+    .begin = on_begin,
+    .check = on_check,
+    .body = on_body,
+    .produce = on_produce,
+    .finish = on_finish,
+    .refuse = on_refuse,
+};

@@ -1,0 +1,166 @@
+#include "tools/gateway/admin/overview.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/system/clock.h"
+#include "tools/gateway/text/encode.h"
+#include "tools/shared/json.h"
+#include "tools/shared/status_document.h"
+
+enum { AGE_US = 1000000, OLD_US = 5000000, COUNTED_MAX = 200 /* buckets, as the page shows */ };
+
+struct document {
+    char *text; /* NULL: the last question had no answer */
+    size_t length;
+    char why[400];  /* the library's error, if the last question had no answer */
+    uint64_t at_us; /* 0: it was never asked for */
+    bool is_asked;  /* some thread is at it */
+};
+
+struct gw_overview {
+    struct catena_client *client;
+    pthread_mutex_t mutex;
+    struct document status;
+    struct document buckets;
+};
+
+typedef bool write_document(struct catena_client *client, FILE *out);
+
+struct gw_overview *gw_overview_new(struct catena_client *client)
+{
+    struct gw_overview *overview = gw_zalloc(sizeof *overview);
+    overview->client = client;
+    pthread_mutex_init(&overview->mutex, NULL);
+    return overview;
+}
+
+void gw_overview_free(struct gw_overview *overview)
+{
+    if (overview == NULL)
+        return;
+    free(overview->status.text);
+    free(overview->buckets.text);
+    pthread_mutex_destroy(&overview->mutex);
+    free(overview);
+}
+
+static bool write_status(struct catena_client *client, FILE *out)
+{
+    struct catena_cluster *cluster = NULL;
+    if (catena_cluster_get(client, &cluster) != CATENA_OK)
+        return false;
+    status_document_write(out, cluster, NULL);
+    catena_cluster_free(cluster);
+    return true;
+}
+
+static bool write_buckets(struct catena_client *client, FILE *out)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    if (catena_bucket_list(client, &buckets, &count) != CATENA_OK)
+        return false;
+    struct json json;
+    bool is_counted = true;
+    json_begin(&json, out);
+    json_array(&json, "buckets");
+    for (size_t i = 0; i < count; i++) {
+        json_object(&json, NULL);
+        json_text(&json, "name", buckets[i].name);
+        json_number(&json, "created_ms", buckets[i].created_ms);
+        uint64_t objects;
+        uint64_t bytes;
+        enum catena_status status = CATENA_UNSUPPORTED;
+        if (is_counted && i < COUNTED_MAX)
+            status = catena_bucket_usage(client, buckets[i].name, &objects, &bytes);
+        if (status == CATENA_OK) {
+            json_number(&json, "objects", objects);
+            json_number(&json, "bytes", bytes);
+        }
+        /* What one bucket lacks the others do, too: a chain that is down would be waited for as
+         * long for each of them, and so would the end of this process. */
+        is_counted = status == CATENA_OK || status == CATENA_NO_BUCKET;
+        json_end(&json);
+    }
+    json_finish(&json);
+    free(buckets);
+    return true;
+}
+
+/* Outside the mutex: it waits for the masters. */
+static void ask(struct gw_overview *overview, struct document *document, write_document *write)
+{
+    char *text = NULL;
+    size_t length = 0;
+    FILE *out = open_memstream(&text, &length);
+    bool is_good = out != NULL && write(overview->client, out);
+    if (out != NULL && fclose(out) != 0)
+        is_good = false;
+    if (!is_good) {
+        free(text);
+        text = NULL;
+    }
+    pthread_mutex_lock(&overview->mutex);
+    free(document->text);
+    document->text = text;
+    document->length = length;
+    text_format(document->why, sizeof document->why, "%s", is_good ? "" : catena_error_text());
+    document->at_us = clock_monotonic_us();
+    document->is_asked = false;
+    pthread_mutex_unlock(&overview->mutex);
+}
+
+static bool get(struct gw_overview *overview, struct document *document, write_document *write,
+                struct text *out)
+{
+    pthread_mutex_lock(&overview->mutex);
+    bool is_old = document->at_us == 0 || clock_monotonic_us() - document->at_us > AGE_US;
+    bool is_mine = is_old && !document->is_asked;
+    if (is_mine)
+        document->is_asked = true;
+    pthread_mutex_unlock(&overview->mutex);
+    if (is_mine)
+        ask(overview, document, write);
+    pthread_mutex_lock(&overview->mutex);
+    /* Others do not wait for the one who asks: they get what was known a moment ago. */
+    bool has_text = document->text != NULL && clock_monotonic_us() - document->at_us <= OLD_US;
+    if (has_text)
+        text_append_bytes(out, slice_of(document->text, document->length));
+    else
+        text_append(out, "the cluster does not answer%s%s\n", document->why[0] == '\0' ? "" : ": ",
+                    document->why);
+    pthread_mutex_unlock(&overview->mutex);
+    return has_text;
+}
+
+bool gw_overview_service(bool is_tls, uint32_t port, const char *region, struct text *out)
+{
+    char *text = NULL;
+    size_t length = 0;
+    FILE *file = open_memstream(&text, &length);
+    struct json json;
+    if (file == NULL)
+        return false;
+    json_begin(&json, file);
+    json_text(&json, "scheme", is_tls ? "https" : "http");
+    json_number(&json, "port", port);
+    json_text(&json, "region", region);
+    json_finish(&json);
+    bool is_good = fclose(file) == 0;
+    if (is_good)
+        text_append_bytes(out, slice_of(text, length));
+    free(text);
+    return is_good;
+}
+
+bool gw_overview_status(struct gw_overview *overview, struct text *out)
+{
+    return get(overview, &overview->status, write_status, out);
+}
+
+bool gw_overview_buckets(struct gw_overview *overview, struct text *out)
+{
+    return get(overview, &overview->buckets, write_buckets, out);
+}

@@ -1,0 +1,289 @@
+/* DeleteObject and DeleteObjects. */
+#include <stdlib.h>
+
+#include "tools/gateway/auth/auth.h"
+#include "tools/gateway/object/batch.h"
+#include "tools/gateway/object/conditional.h"
+#include "tools/gateway/object/protection.h"
+#include "tools/gateway/ops/access_log.h"
+#include "tools/gateway/response/fields.h"
+#include "tools/gateway/response/respond.h"
+#include "tools/gateway/response/stored_meta.h"
+#include "tools/gateway/response/version.h"
+#include "tools/gateway/s3/policy/actions.h"
+#include "tools/gateway/s3/xml.h"
+#include "tools/gateway/s3/xml_read.h"
+#include "tools/gateway/state/op.h"
+
+struct deletion {
+    struct s3 *s3;
+    const char *key;
+    size_t key_length;
+};
+
+static enum catena_status attempt_delete(void *context, const struct catena_op_options *options,
+                                         struct catena_info *ret_info)
+{
+    const struct deletion *deletion = context;
+    return catena_delete(deletion->s3->gateway->client, deletion->s3->route.bucket, deletion->key,
+                         deletion->key_length, options, ret_info);
+}
+
+/* Under If-Match, exact as a conditional put is. Without, a missing object is a success. */
+static enum s3_error delete_one(struct s3 *s3, const char *key, size_t key_length,
+                                const struct write_conditions *conditions,
+                                struct catena_info *ret_info, enum catena_status *ret_status)
+{
+    struct deletion deletion = {.s3 = s3, .key = key, .key_length = key_length};
+    struct write_attempt attempt = {.run = attempt_delete, .context = &deletion};
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    enum s3_error error =
+        write_conditionally(s3->gateway->client, s3->route.bucket, key, key_length, conditions,
+                            &attempt, &options, ret_info, ret_status);
+    bool is_gone = *ret_status == CATENA_NO_KEY && conditions->if_match == NULL;
+    if (is_gone)
+        *ret_status = CATENA_OK;
+    return is_gone ? S3_OK : error;
+}
+
+/* If-Match and the guard, of one version: the deletion carries what was read. */
+static enum s3_error check_version(struct s3 *s3, const char *key, size_t key_length,
+                                   const struct write_conditions *conditions,
+                                   struct catena_op_options *options,
+                                   enum catena_status *ret_status)
+{
+    struct catena_info seen = {0};
+    struct gw_meta meta;
+    struct catena_op_options wanted = CATENA_OP_OPTIONS_INIT;
+    wanted.id = options->id;
+    wanted.tell_marker = conditions->if_match == NULL;
+    *ret_status =
+        catena_stat(s3->gateway->client, s3->route.bucket, key, key_length, &wanted, &seen);
+    bool is_marker = false;
+    (void)catena_info_id(&seen, &is_marker);
+    if (*ret_status == CATENA_NO_KEY && is_marker)
+        *ret_status = CATENA_OK; /* a version without tags */
+    options->condition = CATENA_IF_VERSION;
+    options->version = seen.version;
+    s3_decode_meta(&seen, &meta);
+    enum s3_error error = s3_error_of_status(*ret_status);
+    if (error == S3_OK && conditions->guard != NULL)
+        error = conditions->guard(conditions->guard_context, &meta);
+    if (error == S3_OK && !write_conditions_are_met(conditions, meta.etag))
+        error = S3_PreconditionFailed;
+    gw_meta_release(&meta);
+    catena_info_release(&seen);
+    return error;
+}
+
+/* One version, for good. A missing one is a success. */
+static enum s3_error delete_version(struct s3 *s3, const char *key, size_t key_length,
+                                    struct catena_version id, bool is_bypassing,
+                                    const struct write_conditions *conditions,
+                                    struct catena_info *ret_info, enum catena_status *ret_status)
+{
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    options.id = id;
+    options.bypass_governance = is_bypassing;
+    for (int i = 0; i < GW_CONDITION_TRIES; i++) {
+        enum s3_error error = S3_OK;
+        if (conditions->if_match != NULL || conditions->guard != NULL)
+            error = check_version(s3, key, key_length, conditions, &options, ret_status);
+        if (error == S3_NoSuchKey && conditions->if_match == NULL) {
+            *ret_status = CATENA_OK;
+            return S3_OK;
+        }
+        if (error != S3_OK)
+            return error;
+        *ret_status = catena_delete(s3->gateway->client, s3->route.bucket, key, key_length,
+                                    &options, ret_info);
+        if (*ret_status == CATENA_NO_KEY)
+            *ret_status = CATENA_OK;
+        if (*ret_status != CATENA_CONDITION_FAILED)
+            return s3_error_of_status(*ret_status);
+        catena_info_release(ret_info);
+        *ret_info = (struct catena_info){0};
+    }
+    *ret_status = CATENA_OK;
+    return S3_ConditionalRequestConflict;
+}
+
+void op_delete_object(struct s3 *s3)
+{
+    struct catena_info info = {0};
+    enum catena_status status = CATENA_OK;
+    const struct gw_route *route = &s3->route;
+    s3->is_bypassing =
+        s3_has_version(s3->version) &&
+        protection_is_bypassed(s3, slice_of(route->key, route->key_length), s3->version);
+    struct write_conditions conditions = s3_write_conditions(s3);
+    enum s3_error error =
+        s3_has_version(s3->version)
+            ? delete_version(s3, route->key, route->key_length, s3->version, s3->is_bypassing,
+                             &conditions, &info, &status)
+            : delete_one(s3, route->key, route->key_length, &conditions, &info, &status);
+    if (error == S3_OK && info.version.epoch != 0)
+        s3_add_version(s3, &info);
+    if (error == S3_OK)
+        s3_respond_empty(s3, 204);
+    else
+        s3_fail_write(s3, error, status);
+    catena_info_release(&info);
+}
+
+static void append_result(struct text *out, const struct gw_delete_object *object,
+                          const struct batch_item *item, enum s3_error error, bool is_quiet)
+{
+    char id[CATENA_ID_TEXT_SIZE];
+    if (error == S3_OK && is_quiet)
+        return;
+    gw_xml_open(out, error == S3_OK ? "Deleted" : "Error");
+    gw_xml_element_bytes(out, "Key", slice_of(object->key, object->key_length));
+    if (object->version_id != NULL)
+        gw_xml_element(out, "VersionId", object->version_id);
+    if (error == S3_OK && s3_has_version(item->marker)) {
+        gw_xml_element(out, "DeleteMarker", "true");
+        gw_xml_element(out, "DeleteMarkerVersionId", catena_id_format(item->marker, id));
+    }
+    if (error != S3_OK) {
+        gw_xml_element(out, "Code", s3_error_code(error));
+        gw_xml_element(out, "Message", s3_error_message(error));
+    }
+    gw_xml_close(out, error == S3_OK ? "Deleted" : "Error");
+}
+
+static bool names_version(const struct gw_delete_object *object)
+{
+    return object->version_id != NULL && *object->version_id != '\0';
+}
+
+/* What cannot or must not go with the others: refused objects, and those with a condition. */
+static bool is_special(const struct gw_delete_object *object, struct catena_version *ret_id)
+{
+    *ret_id = (struct catena_version){0};
+    return object->key_length > GW_KEY_BYTES_MAX ||
+           (names_version(object) && !catena_id_parse(object->version_id, ret_id)) ||
+           object->etag != NULL || object->has_other_condition;
+}
+
+/* One object of the document. */
+struct named {
+    struct s3 *s3;
+    const struct gw_delete_object *object;
+    const struct batch_item *item;
+};
+
+/* tags: as in struct s3_access. */
+static enum s3_error judge(const struct named *named, const struct gw_tags *tags)
+{
+    struct s3 *s3 = named->s3;
+    struct s3_access access = {.bucket = s3->route.bucket,
+                               .key = slice_of(named->object->key, named->object->key_length),
+                               .id = named->item->id,
+                               .action = "DeleteObject",
+                               .right = GW_RIGHT_WRITE,
+                               .tags = tags};
+    enum s3_error error = s3_judge_access(s3, &access);
+    if (error == S3_OK && gw_condition_reads_etag(named->object->etag)) {
+        access.action = "GetObject";
+        error = s3_judge_access(s3, &access);
+    }
+    if (error == S3_OK && named->item->is_bypassing) {
+        access.action = "BypassGovernanceRetention";
+        access.right = GW_RIGHT_OWNER;
+        error = s3_judge_access(s3, &access);
+    }
+    return error;
+}
+
+static enum s3_error judge_found(void *context, const struct gw_meta *found)
+{
+    return judge(context, &found->tags);
+}
+
+static enum s3_error delete_special(struct s3 *s3, const struct gw_delete_object *object,
+                                    struct batch_item *item)
+{
+    struct catena_info info = {0};
+    enum catena_status status = CATENA_OK;
+    struct named named = {.s3 = s3, .object = object, .item = item};
+    if (object->key_length > GW_KEY_BYTES_MAX)
+        return S3_KeyTooLongError;
+    enum s3_error error = judge(&named, NULL);
+    const struct write_conditions conditions = {.if_match = object->etag,
+                                                .guard = s3->has_judged_tags ? judge_found : NULL,
+                                                .guard_context = &named};
+    if (error != S3_OK)
+        return error;
+    if (names_version(object) && !catena_id_parse(object->version_id, &item->id))
+        return S3_NoSuchVersion;
+    if (object->has_other_condition)
+        return S3_NotImplemented;
+    error = s3_has_version(item->id)
+                ? delete_version(s3, object->key, object->key_length, item->id, item->is_bypassing,
+                                 &conditions, &info, &status)
+                : delete_one(s3, object->key, object->key_length, &conditions, &info, &status);
+    bool is_marker = false;
+    struct catena_version id = catena_info_id(&info, &is_marker);
+    if (is_marker)
+        item->marker = id;
+    catena_info_release(&info);
+    if (error == S3_NoSuchKey &&
+        !s3_may_know_absence(s3, s3->route.bucket, slice_of(object->key, object->key_length)))
+        return S3_AccessDenied;
+    return error;
+}
+
+static void delete_all(struct s3 *s3, const struct gw_delete *request)
+{
+    struct batch_item *items = calloc(request->count, sizeof *items);
+    if (items == NULL)
+        abort();
+    for (size_t i = 0; i < request->count; i++) {
+        items[i].key = request->objects[i].key;
+        items[i].key_length = request->objects[i].key_length;
+        items[i].is_skipped = is_special(&request->objects[i], &items[i].id);
+        items[i].is_bypassing =
+            s3_has_version(items[i].id) &&
+            protection_is_bypassed(s3, slice_of(items[i].key, items[i].key_length), items[i].id);
+        /* A decision by tags holds for one version, and a batch has no conditions. */
+        const struct named named = {.s3 = s3, .object = &request->objects[i], .item = &items[i]};
+        items[i].is_skipped =
+            items[i].is_skipped || judge(&named, NULL) != S3_OK || s3->has_judged_tags;
+    }
+    batch_delete(s3->gateway->client, s3->route.bucket, items, request->count);
+    struct text out;
+    bool has_bucket = true;
+    text_init(&out);
+    gw_xml_open_root(&out, "DeleteResult");
+    for (size_t i = 0; i < request->count && has_bucket; i++) {
+        enum s3_error error =
+            items[i].is_skipped                ? delete_special(s3, &request->objects[i], &items[i])
+            : items[i].status == CATENA_NO_KEY ? S3_OK
+                                               : s3_error_of_status(items[i].status);
+        has_bucket = error != S3_NoSuchBucket;
+        append_result(&out, &request->objects[i], &items[i], error, request->is_quiet);
+        s3_audit_object(s3, &items[i], error);
+    }
+    gw_xml_close(&out, "DeleteResult");
+    free(items);
+    if (has_bucket) {
+        s3_respond_xml(s3, &out);
+    } else {
+        text_release(&out);
+        s3_fail(s3, S3_NoSuchBucket, NULL);
+    }
+}
+
+void op_delete_objects(struct s3 *s3)
+{
+    struct gw_delete request;
+    if (s3->document.length == 0)
+        s3_fail(s3, S3_MissingRequestBodyError, NULL);
+    else if (!gw_xml_read_delete(slice_of(s3->document.data, s3->document.length), &request))
+        s3_fail(s3, S3_MalformedXML, NULL);
+    else
+        delete_all(s3, &request);
+    if (s3->document.length > 0)
+        gw_delete_release(&request);
+}

@@ -1,0 +1,17 @@
+/* Gets beside op_get_object: streams, and those that do without a worker. */
+#ifndef CATENA_TOOLS_GATEWAY_OP_GET_H
+#define CATENA_TOOLS_GATEWAY_OP_GET_H
+
+#include "tools/gateway/state/gateway.h"
+
+/* As catena_get_stream_pause. */
+bool op_get_pause(struct s3 *s3, size_t unsent);
+bool op_get_produce(struct s3 *s3, const uint8_t **ret_bytes, size_t *ret_length);
+/* Without a worker, on the engine's thread. False: not this request, or not now. Then ..._resume
+ * follows when the library has answered; false: op_get_object goes on. */
+bool op_get_start(struct s3 *s3);
+bool op_get_resume(struct s3 *s3);
+bool op_head_start(struct s3 *s3);
+bool op_head_resume(struct s3 *s3);
+
+#endif

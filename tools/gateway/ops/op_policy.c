@@ -1,0 +1,215 @@
+/* The policy of a bucket: put, shown as it was put, and removed. What it does is in auth.c. */
+#include "base/features.h"
+#include "base/system/clock.h"
+#include "tools/gateway/response/fields.h"
+#include "tools/gateway/response/respond.h"
+#include "tools/gateway/s3/policy/policy.h"
+#include "tools/gateway/s3/xml.h"
+#include "tools/gateway/state/key_tables.h"
+#include "tools/gateway/state/log.h"
+#include "tools/gateway/state/op.h"
+#include "tools/gateway/text/dates.h"
+#include "tools/shared/policy_names.h"
+
+/* True: *ret_config, which is the caller's to drop, has a policy. Otherwise the request is
+ * answered. */
+static bool load(struct s3 *s3, struct gw_bucket_config **ret_config, struct slice *ret_policy)
+{
+    enum catena_status status = gw_bucket_config_load(s3->gateway, s3->route.bucket, 0, ret_config);
+    if (status != CATENA_OK) {
+        s3_fail_status(s3, status);
+        return false;
+    }
+    *ret_policy = gw_bucket_config_section(*ret_config, GW_SECTION_POLICY);
+    if (ret_policy->data != NULL)
+        return true;
+    gw_bucket_config_drop(*ret_config);
+    s3_fail(s3, S3_NoSuchBucketPolicy, NULL);
+    return false;
+}
+
+void op_get_policy(struct s3 *s3)
+{
+    struct gw_bucket_config *config = NULL;
+    struct slice policy;
+    if (!load(s3, &config, &policy))
+        return;
+    s3_add_common_headers(s3);
+    http_add_header(s3->exchange, "Content-Type", "application/json");
+    http_respond(s3->exchange, 200, policy.data, policy.length);
+    gw_bucket_config_drop(config);
+}
+
+void op_get_policy_status(struct s3 *s3)
+{
+    struct gw_bucket_config *config = NULL;
+    struct gw_policy *policy = NULL;
+    struct gw_policy_problem problem;
+    struct slice document;
+    if (!load(s3, &config, &document))
+        return;
+    bool is_public =
+        gw_policy_read(document, s3->route.bucket, GW_ACCOUNT, &policy, &problem) == S3_OK &&
+        gw_policy_is_public(policy);
+    gw_policy_free(policy);
+    gw_bucket_config_drop(config);
+    struct text out;
+    text_init(&out);
+    gw_xml_open_root(&out, "PolicyStatus");
+    gw_xml_element(&out, "IsPublic", is_public ? "true" : "false");
+    gw_xml_close(&out, "PolicyStatus");
+    s3_respond_xml(s3, &out);
+}
+
+/* ---- access keys that a policy names, but that do not exist ---- */
+
+enum { UNKNOWN_NAMES_MAX = 8, NAME_BYTES_MAX = 128 };
+
+struct unknown_keys {
+    struct gateway *gateway;
+    /* The gateway's table may lack a key that was created a moment ago, so the masters are asked
+     * before a name is reported. */
+    struct catena_access_keys latest;
+    bool has_asked;
+    struct text names; /* the first UNKNOWN_NAMES_MAX, each between blanks */
+    unsigned count;
+};
+
+static bool does_key_exist(struct unknown_keys *unknown, const char *name)
+{
+    bool exists = false;
+    for (unsigned source = 0; !exists && source < GW_KEY_SOURCES; source++) {
+        struct gw_key_table *table =
+            gateway_keys_take(unknown->gateway, (enum gw_key_source)source);
+        exists = gw_keys_find(table->keys, name) != NULL;
+        gateway_keys_drop(table);
+    }
+    if (!exists && !unknown->has_asked) {
+        unknown->has_asked = true;
+        if (catena_access_keys_get(unknown->gateway->client, false, 0, &unknown->latest) !=
+            CATENA_OK)
+            unknown->latest = (struct catena_access_keys){0};
+    }
+    for (size_t i = 0; !exists && i < unknown->latest.count; i++)
+        exists = strcmp(unknown->latest.items[i].id, name) == 0;
+    return exists;
+}
+
+static void note_name(void *context, const char *name)
+{
+    struct unknown_keys *unknown = context;
+    struct text quoted;
+    if (unknown->count == UNKNOWN_NAMES_MAX || does_key_exist(unknown, name))
+        return;
+    text_init(&quoted);
+    text_append(&quoted, " ");
+    gw_log_quote(&quoted, name, NAME_BYTES_MAX);
+    text_append(&quoted, " ");
+    if (strstr(text_cstr(&unknown->names), text_cstr(&quoted)) == NULL)
+        text_append(&unknown->names, "%s", text_cstr(&quoted) + (unknown->count++ > 0));
+    text_release(&quoted);
+}
+
+/* Not an error, because another gateway's file may have the key. S3 has no warnings, so this one
+ * goes into a header of our own and into the log. */
+static void warn_of_unknown_keys(struct s3 *s3, struct slice document)
+{
+    struct unknown_keys unknown = {.gateway = s3->gateway};
+    struct text warning;
+    struct text line;
+    char time[GW_TIME_SIZE];
+    text_init(&unknown.names);
+    text_init(&warning);
+    text_init(&line);
+    policy_names_visit(document, note_name, &unknown);
+    if (unknown.count > 0) {
+        text_append(&warning,
+                    "The policy names access keys that do not exist:%s(check the spelling; it will "
+                    "apply to any key that gets such a name)",
+                    text_cstr(&unknown.names));
+        http_add_header(s3->exchange, "x-catena-warning", text_cstr(&warning));
+        text_append(&line,
+                    "time=%s level=warning event=policy_key_unknown id=%s bucket=%s text=\"%s\"\n",
+                    gw_iso_time_format(clock_wall_ms(), time), s3->request_id, s3->route.bucket,
+                    text_cstr(&warning));
+        gw_log_write(slice_of(line.data, line.length));
+    }
+    catena_access_keys_release(&unknown.latest);
+    text_release(&unknown.names);
+    text_release(&warning);
+    text_release(&line);
+}
+
+/* ---- changes ---- */
+
+static void update(struct s3 *s3, struct slice document)
+{
+    enum catena_status status = gw_bucket_config_update(
+        s3->gateway, s3->route.bucket, GW_SECTION_POLICY, document.data, document.length);
+    if (status != CATENA_OK) {
+        s3_fail_configuration(s3, status);
+        return;
+    }
+    warn_of_unknown_keys(s3, document);
+    s3_respond_empty(s3, 204);
+}
+
+/* A gateway of the release before would deny every request to the bucket. */
+static enum s3_error check_level(struct s3 *s3, const char **ret_detail)
+{
+    struct catena_cluster *cluster = NULL;
+    enum catena_status status = catena_cluster_get(s3->gateway->client, &cluster);
+    *ret_detail = NULL;
+    if (status != CATENA_OK)
+        return s3_error_of_status(status);
+    bool is_ready = cluster->features >= FEATURES_POLICY_LANGUAGE;
+    catena_cluster_free(cluster);
+    if (is_ready)
+        return S3_OK;
+    *ret_detail = "The policy uses elements, variables or conditions that need feature level 6: "
+                  "catena status says what the cluster waits for.";
+    return S3_NotImplemented;
+}
+
+/* A publicAccessBlock may keep public policies out. */
+static enum s3_error check_block(struct s3 *s3, const struct gw_policy *policy,
+                                 const char **ret_detail)
+{
+    struct gw_bucket_config *config = NULL;
+    if (!gw_policy_is_public(policy))
+        return S3_OK;
+    enum catena_status status = gw_bucket_config_load(s3->gateway, s3->route.bucket, 0, &config);
+    if (status != CATENA_OK)
+        return s3_error_of_status(status);
+    bool is_blocked = gw_bucket_config_blocks(config, "BlockPublicPolicy");
+    gw_bucket_config_drop(config);
+    *ret_detail = "The policy is public, which BlockPublicPolicy of the bucket's public access "
+                  "block prevents.";
+    return is_blocked ? S3_AccessDenied : S3_OK;
+}
+
+void op_put_policy(struct s3 *s3)
+{
+    struct slice document = slice_of(s3->document.data, s3->document.length);
+    struct gw_policy *policy = NULL;
+    struct gw_policy_problem problem;
+    const char *detail = problem.text;
+    enum s3_error error =
+        gw_policy_read_new(document, s3->route.bucket, GW_ACCOUNT, &policy, &problem);
+    if (error != S3_OK)
+        s3_name(s3, "Element", problem.element);
+    else
+        error = check_block(s3, policy, &detail);
+    if (error == S3_OK && policy->needs_level_6)
+        error = check_level(s3, &detail);
+    gw_policy_free(policy);
+    if (error != S3_OK)
+        s3_fail(s3, error, detail);
+    else
+        update(s3, document);
+}
+
+void op_delete_policy(struct s3 *s3)
+{
+    update(s3, slice_of(NULL, 0));
+}

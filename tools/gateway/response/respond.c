@@ -1,0 +1,312 @@
+/* Answers: headers that every answer has, XML, errors. */
+#include "tools/gateway/response/respond.h"
+
+#include <stdlib.h>
+
+#include "base/bucket_name.h"
+#include "base/system/clock.h"
+#include "tools/gateway/lifecycle/lifecycle_worker.h"
+#include "tools/gateway/response/fields.h"
+#include "tools/gateway/response/slow.h"
+#include "tools/gateway/response/version.h"
+#include "tools/gateway/response/website_read.h"
+#include "tools/gateway/s3/xml.h"
+#include "tools/gateway/text/dates.h"
+
+void s3_respond_empty(struct s3 *s3, unsigned status)
+{
+    s3_add_common_headers(s3);
+    http_respond(s3->exchange, status, NULL, 0);
+}
+
+void s3_respond_xml(struct s3 *s3, struct text *document)
+{
+    if (s3_work_end(s3, document)) {
+        text_release(document);
+        return;
+    }
+    s3_add_common_headers(s3);
+    http_add_header(s3->exchange, "Content-Type", "application/xml");
+    http_respond(s3->exchange, 200, document->data, document->length);
+    text_release(document);
+}
+
+void s3_name(struct s3 *s3, const char *element, const char *value)
+{
+    s3->named = element;
+    (void)text_format(s3->named_value, sizeof s3->named_value, "%s", value);
+}
+
+/* A write that did not say which of its conditions failed. */
+static void name_condition(struct s3 *s3, enum s3_error error)
+{
+    if (error == S3_PreconditionFailed && s3->named == NULL)
+        s3_name(s3, "Condition",
+                gw_header(s3->request, "if-match") != NULL ? "If-Match" : "If-None-Match");
+}
+
+/* What was signed here: whoever compares it with what his program signed sees the difference. */
+static void append_signed(const struct s3 *s3, struct text *out)
+{
+    struct text canonical;
+    text_init(&canonical);
+    sigv4_canonical_request(s3->request, &s3->sigv4, false, &canonical);
+    gw_xml_element(out, "AWSAccessKeyId", s3->sigv4.access_key);
+    gw_xml_element(out, "SignatureProvided", s3->sigv4.signature);
+    gw_xml_element_bytes(out, "CanonicalRequest", slice_of(canonical.data, canonical.length));
+    text_release(&canonical);
+}
+
+static void append_times(const struct s3 *s3, struct text *out)
+{
+    char time[GW_TIME_SIZE];
+    gw_xml_element(out, "RequestTime", s3->sigv4.timestamp);
+    gw_xml_element(out, "ServerTime", gw_iso_time_format(clock_wall_ms(), time));
+    gw_xml_element_u64(out, "MaxAllowedSkewMilliseconds", SIGV4_SKEW_SECONDS * 1000);
+}
+
+static void append_message(const struct s3 *s3, enum s3_error error, const char *detail,
+                           struct text *out)
+{
+    const char *host = gw_header(s3->request, "host");
+    struct text message;
+    text_init(&message);
+    text_append(&message, "%s", detail == NULL ? s3_error_message(error) : detail);
+    if (error == S3_NotImplemented && s3->named != NULL) /* most tools show the message alone */
+        text_append(&message, " %s: %s.", s3->named, s3->named_value);
+    if (error == S3_SignatureDoesNotMatch && s3->is_sigv4 && host != NULL)
+        text_append(&message, " The request came with Host: %s; a proxy must not change it.", host);
+    if (error == S3_RequestTimeTooSkewed) {
+        char time[GW_TIME_SIZE];
+        text_append(&message, " The request says %s, here it is %s.", s3->sigv4.timestamp,
+                    gw_iso_time_format(clock_wall_ms(), time));
+    }
+    gw_xml_element_bytes(out, "Message", slice_of(message.data, message.length));
+    text_release(&message);
+}
+
+static void append_error(const struct s3 *s3, enum s3_error error, const char *detail,
+                         struct text *out)
+{
+    const struct gw_route *subject = s3->subject != NULL ? s3->subject : &s3->route;
+    gw_xml_begin(out);
+    bool is_wrapped = gw_operation_has(s3->route.operation, GW_IS_CONTROL);
+    if (is_wrapped)
+        gw_xml_open(out, "ErrorResponse");
+    gw_xml_open(out, "Error");
+    gw_xml_element(out, "Code", s3_error_code(error));
+    append_message(s3, error, detail, out);
+    if (error == S3_SignatureDoesNotMatch && s3->is_sigv4)
+        append_signed(s3, out);
+    if (error == S3_RequestTimeTooSkewed)
+        append_times(s3, out);
+    if (error == S3_AuthorizationHeaderMalformed)
+        gw_xml_element(out, "Region", s3->gateway->config.region);
+    if (subject->bucket[0] != '\0' && s3_error_status(error) == 404)
+        gw_xml_element(out, "BucketName", subject->bucket);
+    if (error == S3_NoSuchKey)
+        gw_xml_element_bytes(out, "Key", slice_of(subject->key, subject->key_length));
+    if (error == S3_InvalidAccessKeyId)
+        gw_xml_element(out, "AWSAccessKeyId", s3->sigv4.access_key);
+    if (s3->named != NULL)
+        gw_xml_element(out, s3->named, s3->named_value);
+    gw_xml_element(out, "Resource", s3->request->path);
+    gw_xml_element(out, "RequestId", s3->request_id);
+    gw_xml_element(out, "HostId", GW_HOST_ID);
+    gw_xml_close(out, "Error");
+    if (is_wrapped)
+        gw_xml_close(out, "ErrorResponse");
+}
+
+/* Clients that do not know the region ask with HEAD, where an error has no document, and read it
+ * from the refusal. It is the same for all buckets, those too that are not there. */
+static void add_region(struct s3 *s3, enum s3_error error)
+{
+    bool is_probe = s3->route.operation == GW_OPERATION_HEAD_BUCKET && s3_error_status(error) < 404;
+    if (is_probe || error == S3_AuthorizationHeaderMalformed)
+        http_add_header(s3->exchange, "x-amz-bucket-region", s3->gateway->config.region);
+}
+
+/* Of an object, or of one of its versions: it may be a deletion. */
+static bool is_absence(enum s3_error error)
+{
+    return error == S3_NoSuchKey || error == S3_NoSuchVersion || error == S3_MethodNotAllowed;
+}
+
+/* The last match counts, for the text begins with the object's key. */
+uint32_t s3_full_node(const char *error_text)
+{
+    static const char words[] = "NO_SPACE: the disk of node ";
+    uint32_t node = 0;
+    for (const char *at = error_text; at != NULL && (at = strstr(at, words)) != NULL; at++)
+        node = (uint32_t)strtoul(at + strlen(words), NULL, 10);
+    return node;
+}
+
+/* Not the library's whole text, which has the addresses of servers. */
+static const char *name_full_node(const struct s3 *s3, char *text, size_t size)
+{
+    uint32_t node = s3->early.status == CATENA_NO_SPACE ? s3->early.full_node
+                                                        : s3_full_node(catena_error_text());
+    if (node == 0)
+        return NULL;
+    return text_format(text, size,
+                       "The disk of storage node %u is full. Delete objects, or ask the operator "
+                       "to add space.",
+                       node);
+}
+
+void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
+{
+    char full_node[128];
+    if (error == S3_InsufficientStorage && detail == NULL)
+        detail = name_full_node(s3, full_node, sizeof full_node);
+    const struct gw_route *subject = s3->subject != NULL ? s3->subject : &s3->route;
+    if (s3->must_have_acl && s3_error_status(error) < 500) { /* strangers learn nothing of it */
+        error = S3_AccessDenied;
+        detail = NULL;
+        s3->named = NULL;
+    }
+    if (s3->hides_absence && is_absence(error)) {
+        error = S3_AccessDenied;
+        detail = NULL;
+    }
+    /* Only an older release could make it (base/bucket_name.h), and none did. */
+    if (error == S3_NoSuchBucket && !bucket_name_is_good(slice_of_text(subject->bucket)))
+        error = S3_InvalidBucketName;
+    unsigned status = s3_error_status(error);
+    s3->error = error;
+    if (website_read_keeps(s3->website_read, error))
+        return;
+    if (s3_is_working(s3)) { /* it has begun with 200 */
+        struct text document;
+        text_init(&document);
+        name_condition(s3, error);
+        append_error(s3, error, detail, &document);
+        (void)s3_work_end(s3, &document);
+        text_release(&document);
+        return;
+    }
+    s3_add_common_headers(s3);
+    add_region(s3, error);
+    if (status == 503)
+        http_add_header(s3->exchange, "Retry-After", "1");
+    if (error == S3_MissingContentLength || error == S3_EntityTooLarge)
+        http_close_after(s3->exchange);
+    if (strcmp(s3->request->method, "HEAD") == 0 || status == 304) {
+        http_respond(s3->exchange, status, NULL, 0);
+        return;
+    }
+    struct text text;
+    text_init(&text);
+    name_condition(s3, error);
+    append_error(s3, error, detail, &text);
+    http_add_header(s3->exchange, "Content-Type", "application/xml");
+    http_respond(s3->exchange, status, text.data, text.length);
+    text_release(&text);
+}
+
+enum s3_error s3_error_of_status(enum catena_status status)
+{
+    switch (status) {
+    case CATENA_OK:
+        return S3_OK;
+    case CATENA_INVALID:
+        return S3_InvalidArgument;
+    case CATENA_NO_KEY:
+        return S3_NoSuchKey;
+    case CATENA_NO_BUCKET:
+        return S3_NoSuchBucket;
+    case CATENA_NO_UPLOAD:
+        return S3_NoSuchUpload;
+    case CATENA_NO_PART:
+        return S3_InvalidPart;
+    case CATENA_NO_ACCESS_KEY:
+        return S3_InvalidAccessKeyId;
+    case CATENA_BUCKET_EXISTS:
+        return S3_BucketAlreadyOwnedByYou;
+    case CATENA_BUCKET_NOT_EMPTY:
+        return S3_BucketNotEmpty;
+    case CATENA_CONDITION_FAILED:
+        return S3_PreconditionFailed;
+    case CATENA_TOO_LARGE:
+        return S3_EntityTooLarge;
+    case CATENA_NO_SPACE:
+        return S3_InsufficientStorage;
+    case CATENA_PROTECTED:
+        return S3_ObjectProtected;
+    case CATENA_HELD:
+    case CATENA_FENCED:
+        return S3_OperationAborted;
+    case CATENA_QUOTA:
+        return S3_QuotaExceeded;
+    case CATENA_TIMEOUT:
+    case CATENA_UNREACHABLE:
+    case CATENA_BUSY:
+        return S3_SlowDown;
+    case CATENA_CANCELLED:
+    case CATENA_WRONG_CLUSTER:
+        return S3_ServiceUnavailable;
+    case CATENA_OUTCOME_UNKNOWN:
+    case CATENA_CORRUPT:
+    case CATENA_IO:
+    case CATENA_HISTORY_GONE:
+    case CATENA_INTERNAL:
+    case CATENA_EXISTS:
+        return S3_InternalError;
+    case CATENA_UNSUPPORTED:
+        return S3_NotImplemented;
+    }
+    return S3_InternalError;
+}
+
+void s3_fail_status(struct s3 *s3, enum catena_status status)
+{
+    enum s3_error error = s3_error_of_status(status);
+    bool is_ours = error == S3_InternalError || error == S3_InvalidArgument;
+    s3_fail(s3, error,
+            status == CATENA_OUTCOME_UNKNOWN
+                ? "The outcome is unknown: the request may or may not have taken effect."
+            : is_ours ? catena_status_text(status)
+                      : NULL);
+}
+
+void s3_fail_read(struct s3 *s3, enum catena_status status, const struct catena_info *info)
+{
+    bool is_marker = false;
+    (void)catena_info_id(info, &is_marker);
+    if (status != CATENA_NO_KEY) {
+        s3_fail_status(s3, status);
+        return;
+    }
+    if (is_marker && !s3->must_have_acl && !s3->hides_absence) { /* strangers learn nothing of it */
+        char time[GW_TIME_SIZE];
+        s3_add_version_id(s3, info);
+        if (s3_has_version(s3->version))
+            http_add_header(s3->exchange, "Last-Modified",
+                            gw_http_time_format(info->mtime_ms, time));
+    }
+    s3_fail(s3, s3_missing(s3, info), NULL);
+}
+
+void s3_fail_configuration(struct s3 *s3, enum catena_status status)
+{
+    if (status == CATENA_TOO_LARGE)
+        s3_fail(s3, S3_MaxMessageLengthExceeded,
+                "All that is configured for the bucket together has at most 448 KiB, or 64 KiB "
+                "below feature level 3 of the cluster.");
+    else if (status == CATENA_UNSUPPORTED)
+        s3_fail(s3, S3_NotImplemented,
+                "The cluster cannot do this yet: some of its servers run an older release (catena "
+                "status).");
+    else
+        s3_fail_status(s3, status);
+}
+
+void s3_fail_write(struct s3 *s3, enum s3_error error, enum catena_status status)
+{
+    if (status != CATENA_OK)
+        s3_fail_status(s3, status);
+    else
+        s3_fail(s3, error, NULL);
+}

@@ -1,0 +1,36 @@
+#include "tools/gateway/response/stored_meta.h"
+
+#include "tools/gateway/text/encode.h"
+
+void s3_decode_meta(const struct catena_info *info, struct gw_meta *ret_meta)
+{
+    gw_meta_decode(slice_of(info->meta, info->meta_length), info->checksum, info->version.epoch,
+                   info->version.lsn, ret_meta);
+}
+
+uint64_t s3_size(const struct catena_info *info)
+{
+    uint64_t size = info->size;
+    (void)sealed_size(slice_of(info->meta, info->meta_length), &size);
+    return size;
+}
+
+bool s3_has_parts(const struct catena_info *info)
+{
+    return info->part_count > 0 && !catena_info_is_appended(info);
+}
+
+bool s3_has_foreign_meta(const struct catena_info *info)
+{
+    return info->meta_length > 0 && !gw_meta_is_ours(slice_of(info->meta, info->meta_length));
+}
+
+enum s3_error s3_read_meta(const struct s3 *s3, struct gw_meta *ret_meta)
+{
+    const char *acl = gw_header(s3->request, "x-amz-acl");
+    enum s3_error error = gw_meta_from_headers(s3->request, ret_meta);
+    ret_meta->is_private =
+        acl != NULL && s3->gateway->config.is_public_allowed && !gw_starts_with(acl, "public-read");
+    ret_meta->is_public = s3->has_public_acl;
+    return error;
+}

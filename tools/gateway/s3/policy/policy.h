@@ -1,0 +1,17 @@
+/* Policies of buckets: who may do what, beside the rights of access keys. Pure. */
+#ifndef CATENA_TOOLS_GATEWAY_S3_POLICY_H
+#define CATENA_TOOLS_GATEWAY_S3_POLICY_H
+
+#include "tools/gateway/s3/policy/policy_document.h"
+#include "tools/gateway/s3/policy/policy_question.h"
+
+enum gw_verdict { GW_VERDICT_NONE, GW_VERDICT_ALLOW, GW_VERDICT_DENY };
+
+/* A denial goes before whatever allows. */
+enum gw_verdict gw_policy_judge(const struct gw_policy *policy,
+                                const struct gw_policy_question *question);
+/* True if it grants something to everybody, without a condition that limits the grant to fixed
+ * identities or to ranges of at most /8 (IPv4) or /32 (IPv6). */
+bool gw_policy_is_public(const struct gw_policy *policy);
+
+#endif

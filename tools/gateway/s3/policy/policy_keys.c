@@ -1,0 +1,368 @@
+#include "tools/gateway/s3/policy/policy_keys.h"
+
+#include "tools/gateway/s3/condition.h"
+#include "tools/gateway/s3/policy/policy_pattern.h"
+#include "tools/gateway/s3/route.h"
+#include "tools/gateway/text/dates.h"
+#include "tools/gateway/text/encode.h"
+
+struct lookup {
+    const struct gw_policy_question *question;
+    const char *argument; /* the name of a header, a parameter or a tag */
+    struct text *scratch;
+};
+
+static const char *number(const struct lookup *lookup, uint64_t value)
+{
+    text_append(lookup->scratch, "%llu", (unsigned long long)value);
+    return text_cstr(lookup->scratch);
+}
+
+/* ---- who asks ---- */
+
+static const char *user_name(const struct lookup *lookup)
+{
+    return lookup->question->who;
+}
+
+static const char *user_id(const struct lookup *lookup)
+{
+    return lookup->question->who == NULL ? GW_POLICY_ANONYMOUS : lookup->question->who;
+}
+
+static const char *principal_type(const struct lookup *lookup)
+{
+    return lookup->question->who == NULL ? "Anonymous" : "User";
+}
+
+static const char *principal_account(const struct lookup *lookup)
+{
+    return lookup->question->who == NULL ? GW_POLICY_ANONYMOUS : lookup->question->account;
+}
+
+static const char *principal_arn(const struct lookup *lookup)
+{
+    const struct gw_policy_question *question = lookup->question;
+    if (question->who == NULL)
+        return NULL;
+    text_append(lookup->scratch, "arn:aws:iam::%s:user/%s", question->account, question->who);
+    return text_cstr(lookup->scratch);
+}
+
+static const char *is_service(const struct lookup *lookup)
+{
+    return lookup->question->who == NULL ? NULL : "false";
+}
+
+static const char *resource_account(const struct lookup *lookup)
+{
+    return lookup->question->account;
+}
+
+/* ---- how and when ---- */
+
+static const char *source_ip(const struct lookup *lookup)
+{
+    return lookup->question->address;
+}
+
+static const char *secure_transport(const struct lookup *lookup)
+{
+    return lookup->question->is_secure ? "true" : "false";
+}
+
+static const char *tls_version(const struct lookup *lookup)
+{
+    return lookup->question->tls_version;
+}
+
+static const char *current_time(const struct lookup *lookup)
+{
+    char time[GW_TIME_SIZE];
+    text_append(lookup->scratch, "%.19sZ", gw_iso_time_format(lookup->question->now_ms, time));
+    return text_cstr(lookup->scratch);
+}
+
+static const char *epoch_time(const struct lookup *lookup)
+{
+    return number(lookup, lookup->question->now_ms / 1000);
+}
+
+static const char *signature_version(const struct lookup *lookup)
+{
+    const struct gw_policy_signature *signature = &lookup->question->signature;
+    if (signature->place == GW_SIGNED_NOWHERE)
+        return NULL;
+    return signature->is_v4 ? "AWS4-HMAC-SHA256" : "AWS";
+}
+
+static const char *auth_type(const struct lookup *lookup)
+{
+    static const char *const names[] = {[GW_SIGNED_NOWHERE] = NULL,
+                                        [GW_SIGNED_IN_HEADER] = "REST-HEADER",
+                                        [GW_SIGNED_IN_QUERY] = "REST-QUERY-STRING",
+                                        [GW_SIGNED_IN_FORM] = "POST"};
+    return names[lookup->question->signature.place];
+}
+
+/* A signature without a time counts as made in 1970, so that it does not escape a limit. */
+static const char *signature_age(const struct lookup *lookup)
+{
+    const struct gw_policy_signature *signature = &lookup->question->signature;
+    uint64_t now_ms = lookup->question->now_ms;
+    if (signature->place != GW_SIGNED_IN_QUERY && signature->place != GW_SIGNED_IN_FORM)
+        return NULL;
+    return number(lookup, now_ms > signature->time_ms ? now_ms - signature->time_ms : 0);
+}
+
+/* ---- what is asked for ---- */
+
+static const char *http_header(const struct lookup *lookup)
+{
+    return gw_header(lookup->question->sent, lookup->argument);
+}
+
+static const char *amz_header(const struct lookup *lookup)
+{
+    return gw_header(lookup->question->request, lookup->argument);
+}
+
+static const char *parameter(const struct lookup *lookup)
+{
+    return gw_query_get(lookup->question->query, lookup->argument);
+}
+
+/* BUCKET/KEY, however the client encoded it; an invalid source as it is. */
+static const char *copy_source(const struct lookup *lookup)
+{
+    const char *value = amz_header(lookup);
+    struct gw_route route;
+    const char *version;
+    if (value == NULL || gw_route_of_source(value, &route, &version) != S3_OK)
+        return value;
+    text_append(lookup->scratch, "%s/", route.bucket);
+    text_append_bytes(lookup->scratch, slice_of(route.key, route.key_length));
+    return text_cstr(lookup->scratch);
+}
+
+/* Policies require these headers to prevent blind overwrites. So a header counts only where the
+ * operation obeys it, and only in the form that protects: If-None-Match with an ETag, and If-Match
+ * with *, would each replace whatever is there. AWS refuses both for a put. */
+static const char *write_condition(const struct lookup *lookup)
+{
+    enum gw_operation operation = lookup->question->operation;
+    bool obeys =
+        gw_operation_has(operation, GW_CHANGES_OBJECT) || operation == GW_OPERATION_POST_OBJECT;
+    return obeys ? amz_header(lookup) : NULL;
+}
+
+static const char *if_none_match(const struct lookup *lookup)
+{
+    const char *value = write_condition(lookup);
+    return value != NULL && strcmp(value, "*") == 0 ? value : NULL;
+}
+
+static const char *if_match(const struct lookup *lookup)
+{
+    const char *value = write_condition(lookup);
+    bool is_put = !gw_operation_has(lookup->question->operation, GW_DELETES);
+    return value != NULL && is_put && gw_etag_matches(value, "") ? NULL : value;
+}
+
+static const char *creates_object(const struct lookup *lookup)
+{
+    enum gw_operation operation = lookup->question->operation;
+    if (operation == GW_OPERATION_CREATE_UPLOAD || operation == GW_OPERATION_UPLOAD_PART ||
+        operation == GW_OPERATION_UPLOAD_PART_COPY)
+        return "false";
+    return gw_operation_has(operation, GW_MAKES_OBJECT) || operation == GW_OPERATION_COMPLETE_UPLOAD
+               ? "true"
+               : NULL;
+}
+
+static const char *lock_mode(const struct lookup *lookup)
+{
+    return lookup->question->lock_mode;
+}
+
+static const char *lock_days(const struct lookup *lookup)
+{
+    return lookup->question->lock_days;
+}
+
+static const char *legal_hold(const struct lookup *lookup)
+{
+    return lookup->question->legal_hold;
+}
+
+static const char *find_tag(const struct gw_tags *tags, const char *key)
+{
+    for (size_t i = 0; tags != NULL && i < tags->count; i++) {
+        if (strcmp(tags->items[i].key, key) == 0)
+            return tags->items[i].value;
+    }
+    return NULL;
+}
+
+static const char *object_tag(const struct lookup *lookup)
+{
+    return find_tag(lookup->question->object_tags, lookup->argument);
+}
+
+static const char *request_tag(const struct lookup *lookup)
+{
+    return find_tag(lookup->question->request_tags, lookup->argument);
+}
+
+/* ---- the table ---- */
+
+enum {
+    CREATION = GW_KEY_OF_CREATION,
+    VARIABLE = GW_KEY_VARIABLE,
+    LEVEL_6 = GW_KEY_LEVEL_6,
+    ACCOUNT = GW_KEY_LEVEL_6 | GW_KEY_VARIABLE | GW_KEY_ACCOUNT,
+    LOCK = GW_KEY_OF_CREATION | GW_KEY_OBJECT_LOCK,
+};
+
+#define AMZ(name) "s3:x-amz-" name, amz_header, "x-amz-" name
+
+static const struct key {
+    const char *name;
+    const char *(*value)(const struct lookup *lookup);
+    const char *argument;
+    unsigned traits;
+} keys[] = {
+    {"aws:SecureTransport", secure_transport, NULL, VARIABLE},
+    {"aws:SourceIp", source_ip, NULL, VARIABLE | GW_KEY_ADDRESS},
+    {"aws:username", user_name, NULL, VARIABLE},
+    {"aws:userid", user_id, NULL, LEVEL_6 | VARIABLE | GW_KEY_IDENTITY},
+    {"aws:PrincipalAccount", principal_account, NULL, ACCOUNT | GW_KEY_IDENTITY},
+    {"aws:PrincipalArn", principal_arn, NULL, LEVEL_6 | VARIABLE | GW_KEY_IDENTITY | GW_KEY_ARN},
+    {"aws:PrincipalType", principal_type, NULL, LEVEL_6 | VARIABLE},
+    {"aws:PrincipalIsAWSService", is_service, NULL, LEVEL_6},
+    {"aws:ResourceAccount", resource_account, NULL, ACCOUNT},
+    {"aws:CurrentTime", current_time, NULL, LEVEL_6 | VARIABLE | GW_KEY_DATE},
+    {"aws:EpochTime", epoch_time, NULL, LEVEL_6 | VARIABLE | GW_KEY_DATE},
+    {"aws:Referer", http_header, "referer", 0},
+    {"aws:UserAgent", http_header, "user-agent", 0},
+    {"s3:ResourceAccount", resource_account, NULL, ACCOUNT},
+    {"s3:TlsVersion", tls_version, NULL, LEVEL_6 | GW_KEY_DECIMAL},
+    {"s3:authType", auth_type, NULL, LEVEL_6},
+    {"s3:signatureversion", signature_version, NULL, LEVEL_6},
+    {"s3:signatureAge", signature_age, NULL, LEVEL_6},
+    {"s3:if-match", if_match, "if-match", LEVEL_6},
+    {"s3:if-none-match", if_none_match, "if-none-match", LEVEL_6},
+    {"s3:ObjectCreationOperation", creates_object, NULL, LEVEL_6},
+    {"s3:prefix", parameter, "prefix", 0},
+    {"s3:delimiter", parameter, "delimiter", 0},
+    {"s3:max-keys", parameter, "max-keys", 0},
+    {"s3:object-lock-mode", lock_mode, NULL, LOCK},
+    {"s3:object-lock-remaining-retention-days", lock_days, NULL, LOCK},
+    {"s3:object-lock-legal-hold", legal_hold, NULL, LOCK},
+    {"s3:x-amz-copy-source", copy_source, "x-amz-copy-source", GW_KEY_COPY_SOURCE},
+    {AMZ("acl"), CREATION},
+    {AMZ("content-sha256"), 0},
+    {AMZ("metadata-directive"), 0},
+    {AMZ("server-side-encryption"), CREATION},
+    {AMZ("server-side-encryption-aws-kms-key-id"), CREATION},
+    {AMZ("server-side-encryption-customer-algorithm"), CREATION},
+    {AMZ("storage-class"), CREATION},
+    {"s3:ExistingObjectTag/", object_tag, NULL, GW_KEY_OBJECT_TAG},
+    {"s3:RequestObjectTag/", request_tag, NULL, CREATION | GW_KEY_REQUEST_TAG},
+};
+
+/* The name of such a key is followed by the key of a tag. */
+static bool is_of_tag(const struct key *key)
+{
+    return (key->traits & (GW_KEY_OBJECT_TAG | GW_KEY_REQUEST_TAG)) != 0;
+}
+
+static const struct key *find(const char *name)
+{
+    for (const struct key *key = keys; key < keys + sizeof keys / sizeof keys[0]; key++) {
+        if (is_of_tag(key)
+                ? gw_starts_with_ignoring_case(name, key->name) && name[strlen(key->name)] != '\0'
+                : gw_is_equal_ignoring_case(name, key->name))
+            return key;
+    }
+    return NULL;
+}
+
+bool gw_policy_key_traits(const char *name, unsigned *ret_traits)
+{
+    const struct key *key = find(name);
+    if (key != NULL)
+        *ret_traits = key->traits;
+    return key != NULL;
+}
+
+bool gw_policy_key_may_be_of_aws(const char *name)
+{
+    /* AWS's keys that the table above lacks; a star stands for a family. */
+    static const char *const unsupported[] = {
+        "aws:AssumedRoot",
+        "aws:CalledVia*",
+        "aws:ChatbotSourceArn",
+        "aws:Ec2InstanceSource*",
+        "aws:FederatedProvider",
+        "aws:IsMcpServiceAction",
+        "aws:MultiFactorAuth*",
+        "aws:PrincipalOrg*",
+        "aws:PrincipalServiceName*",
+        "aws:PrincipalTag/*",
+        "aws:RequestedRegion",
+        "aws:RequestTag/*",
+        "aws:ResourceOrg*",
+        "aws:ResourceTag/*",
+        "aws:SourceAccount",
+        "aws:SourceArn",
+        "aws:SourceIdentity",
+        "aws:SourceOrg*",
+        "aws:SourceOwner",
+        "aws:SourceVpc*",
+        "aws:TagKeys",
+        "aws:TokenIssueTime",
+        "aws:ViaAWS*",
+        "aws:Vpc*",
+        "s3:AccessGrant*",
+        "s3:AccessPoint*",
+        "s3:*annotation*",
+        "s3:BucketTag/*",
+        "s3:DataAccessPoint*",
+        "s3:deliverySourceArn",
+        "s3:destinationRegion",
+        "s3:InventoryAccessibleOptionalFields",
+        "s3:isReplicationPauseRequest",
+        "s3:*Job*",
+        "s3:locationconstraint",
+        "s3:logType",
+        "s3:object-lock-event-hold*",
+        "s3:object-lock-retain-until-date",
+        "s3:RequestObjectTagKeys",
+        "s3:resourceArnBeingAuthorized",
+        "s3:versionid",
+        "s3:x-amz-bucket-namespace",
+        "s3:x-amz-grant-*",
+        "s3:x-amz-object-*",
+        "s3:x-amz-website-redirect-location",
+    };
+    if (!gw_starts_with_ignoring_case(name, "aws:") && !gw_starts_with_ignoring_case(name, "s3:"))
+        return strchr(name, ':') != NULL;
+    for (size_t i = 0; i < sizeof unsupported / sizeof unsupported[0]; i++) {
+        if (gw_policy_matches(unsupported[i], slice_of_text(name), true))
+            return true;
+    }
+    return find(name) != NULL;
+}
+
+const char *gw_policy_key_value(const char *name, const struct gw_policy_question *question,
+                                struct text *scratch)
+{
+    const struct key *key = find(name);
+    const struct lookup lookup = {
+        .question = question,
+        .argument = is_of_tag(key) ? name + strlen(key->name) : key->argument,
+        .scratch = scratch,
+    };
+    return key->value(&lookup);
+}

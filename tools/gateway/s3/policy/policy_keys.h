@@ -1,0 +1,35 @@
+/* Condition keys of bucket policies: which exist, and their values for a request. Pure. */
+#ifndef CATENA_TOOLS_GATEWAY_S3_POLICY_KEYS_H
+#define CATENA_TOOLS_GATEWAY_S3_POLICY_KEYS_H
+
+#include "tools/gateway/s3/policy/policy_question.h"
+
+enum gw_policy_key_trait {
+    GW_KEY_OF_CREATION = 1 << 0, /* only the creation of an upload has it, not the parts */
+    GW_KEY_VARIABLE = 1 << 1,    /* usable as ${KEY}: its value is short, and always at hand */
+    GW_KEY_LEVEL_6 = 1 << 2,     /* unknown to gateways from before feature level 6 */
+    GW_KEY_ADDRESS = 1 << 3,
+    GW_KEY_DATE = 1 << 4,
+    GW_KEY_DECIMAL = 1 << 5, /* its value may have a fraction */
+    GW_KEY_ARN = 1 << 6,
+    GW_KEY_IDENTITY = 1 << 7, /* a fixed value limits a statement to access keys */
+    GW_KEY_COPY_SOURCE = 1 << 8,
+    GW_KEY_OBJECT_TAG = 1 << 9,
+    GW_KEY_REQUEST_TAG = 1 << 10,
+    GW_KEY_OBJECT_LOCK = 1 << 11,
+    GW_KEY_ACCOUNT = 1 << 12,
+};
+
+/* The value of the identity keys that anonymous requests have. */
+#define GW_POLICY_ANONYMOUS "anonymous"
+
+/* Names are compared without case, except for a tag's key. False: there is no such key. */
+bool gw_policy_key_traits(const char *name, unsigned *ret_traits);
+/* False: the name is in the namespace aws: or s3: but AWS has no such key, or it is in none. */
+bool gw_policy_key_may_be_of_aws(const char *name);
+/* name: a key that exists. NULL: the request has no value for it. The value points into the
+ * question, or into scratch, which must be empty. */
+const char *gw_policy_key_value(const char *name, const struct gw_policy_question *question,
+                                struct text *scratch);
+
+#endif

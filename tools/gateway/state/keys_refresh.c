@@ -1,0 +1,107 @@
+#include "tools/gateway/state/keys_refresh.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/system/clock.h"
+#include "tools/gateway/state/key_tables.h"
+#include "tools/gateway/state/ticker.h"
+#include "tools/gateway/text/dates.h"
+#include "tools/gateway/text/encode.h"
+
+enum { REFRESH_EVERY_US = 1000000, SILENCE_US = 2000000 };
+
+struct gw_keys_refresh {
+    struct gateway *gateway;
+    uint64_t version; /* of the table that is in force */
+    bool has_failed;  /* since it was last current: said once */
+    struct gw_ticker *ticker;
+};
+
+/* One line, written at once. Never a secret. */
+static void say(const char *level, const char *event, const struct text *detail)
+{
+    struct text line;
+    char time[GW_TIME_SIZE];
+    text_init(&line);
+    text_append(&line, "time=%s level=%s event=%s %s\n", gw_iso_time_format(clock_wall_ms(), time),
+                level, event, text_cstr(detail));
+    ssize_t written = write(STDERR_FILENO, line.data, line.length);
+    (void)written; /* a log that cannot be written stops nothing */
+    text_release(&line);
+}
+
+static void install(struct gw_keys_refresh *refresh, const struct catena_access_keys *table)
+{
+    struct text detail;
+    text_init(&detail);
+    gateway_keys_replace(refresh->gateway, GW_KEYS_OF_MASTERS, gw_keys_of_masters(table));
+    refresh->version = table->version;
+    text_append(&detail, "version=%llu keys=%zu", (unsigned long long)table->version, table->count);
+    say("info", "keys_changed", &detail);
+    text_release(&detail);
+}
+
+static void note_failure(struct gw_keys_refresh *refresh)
+{
+    if (refresh->has_failed)
+        return;
+    refresh->has_failed = true;
+    struct text detail;
+    text_init(&detail);
+    text_append(&detail, "error=\"");
+    text_append_escaped(&detail, slice_of_text(catena_error_text()));
+    text_append(&detail, "\"");
+    say("warning", "keys_not_refreshed", &detail);
+    text_release(&detail);
+}
+
+static void ask(void *context)
+{
+    struct gw_keys_refresh *refresh = context;
+    struct gateway *gateway = refresh->gateway;
+    struct catena_access_keys table = {0};
+    uint64_t asked_us = clock_monotonic_us(); /* the answer is at least as new as the question */
+    if (catena_access_keys_get(gateway->client, true, refresh->version, &table) != CATENA_OK) {
+        note_failure(refresh);
+        return;
+    }
+    if (table.version != refresh->version)
+        install(refresh, &table);
+    catena_access_keys_release(&table);
+    refresh->has_failed = false;
+    atomic_store(&gateway->keys_asked_us, asked_us);
+}
+
+struct gw_keys_refresh *gw_keys_refresh_start(struct gateway *gateway)
+{
+    struct gw_keys_refresh *refresh = gw_zalloc(sizeof *refresh);
+    refresh->gateway = gateway;
+    ask(refresh);
+    refresh->ticker = gw_ticker_start(REFRESH_EVERY_US, ask, refresh);
+    if (refresh->ticker == NULL) {
+        free(refresh);
+        return NULL;
+    }
+    return refresh;
+}
+
+void gw_keys_refresh_stop(struct gw_keys_refresh *refresh)
+{
+    if (refresh == NULL)
+        return;
+    gw_ticker_stop(refresh->ticker);
+    free(refresh);
+}
+
+bool gw_keys_are_current(struct gateway *gateway)
+{
+    uint64_t asked_us = atomic_load(&gateway->keys_asked_us);
+    return asked_us != 0 && clock_monotonic_us() - asked_us <= gateway->config.keys_max_age_us;
+}
+
+bool gw_masters_answer(struct gateway *gateway)
+{
+    uint64_t asked_us = atomic_load(&gateway->keys_asked_us);
+    return asked_us != 0 && clock_monotonic_us() - asked_us <= SILENCE_US;
+}
