@@ -1,25 +1,34 @@
 #!/usr/bin/env bash
 # circles.sh [DIRECTORY...]: files build on each other in one direction. A file and its header are one; it stands above
 # those that it includes or calls. Where that goes round in a circle, nothing can be read, tested or changed by itself.
-# If the directory's README.md has a table "| floor | files |", top floor first, nobody uses a floor above his own.
+# If the directory's README.md has a table "| floor | files |", top floor first, no file uses a floor above its own.
+# A floor whose name ends in / is that subfolder: its files are named without it, and * stands for all of them.
 set -u
 . tests/style/sources.sh
-[ $# -gt 0 ] || set -- chainnode/core tools/gateway tools/mount
+[ $# -gt 0 ] || set -- chainnode/core tools/catena tools/chaos tools/gateway tools/mount
+floors_only=tools/chaos # its tables of workloads and faults are in a circle with their entries
 bad=0
 for directory in "$@"; do
     floors=$(sed -n '/^| floor | files |/,/^$/p' "$directory/README.md" 2>/dev/null | tail -n +3)
     # shellcheck disable=SC2086 # names without spaces
     files=$(sources '*.c' '*.h' | grep "^$directory/") || continue
     # Twice: who offers what, then who uses it.
-    awk -v directory="$directory" -v floors="$floors" '
+    awk -v directory="$directory" -v floors="$floors" -v floors_only="$floors_only" '
 BEGIN {
     rows = split(floors, row, "\n")
     for (i = 1; i <= rows; i++) {
         split(row[i], cell, "|")
-        floor += cell[2] !~ /^ *$/
+        gsub(/^ +| +$/, "", cell[2])
+        if (cell[2] != "") {
+            floor++
+            folder = directory "/" (cell[2] ~ /\/$/ ? cell[2] : "")
+        }
         count = split(cell[3], list, /[, ]+/)
         for (j = 1; j <= count; j++)
-            floor_of[directory "/" list[j]] = floor
+            if (list[j] == "*")
+                floor_of_folder[folder] = floor
+            else if (list[j] != "")
+                floor_of[folder list[j]] = floor
     }
 }
 function unit(path) { sub(/\.[ch]$/, "", path); return path }
@@ -45,7 +54,7 @@ function edge(from, to, why) {
     if (from == to || (from, to) in reason)
         return
     reason[from, to] = why
-    if (rows && floor_of[from] > floor_of[to]) {
+    if (from in floor_of && to in floor_of && floor_of[from] > floor_of[to]) {
         print why ", which is on a higher floor (" directory "/README.md)"
         bad = 1
     }
@@ -58,6 +67,9 @@ FNR == 1 {
     in_comment = in_body = 0
     pass = seen[FILENAME]++ ? 2 : 1
     known[mine]
+    for (folder in floor_of_folder)
+        if (index(mine, folder) == 1)
+            floor_of[mine] = floor_of_folder[folder]
 }
 pass == 2 && /^[ \t]*#[ \t]*include[ \t]*"/ {
     split($0, part, "\"")
@@ -73,12 +85,15 @@ FILENAME !~ /\.c$/ { next }
     in_body = 1
     if (pass == 1 && !is_own)
         home[name] = mine
+    if (pass == 1 && is_own)
+        is_static[mine, name]
 }
 /^\}/ { in_body = 0 }
 in_body && pass == 2 {
     while (match(line, /[A-Za-z_][A-Za-z0-9_]*\(/)) {
         called = substr(line, RSTART, RLENGTH - 1)
-        if (called in home)
+        is_member = RSTART > 1 && substr(line, RSTART - 1, 1) ~ /[.>]/
+        if (called in home && !is_member && !((mine, called) in is_static))
             edge(mine, home[called], FILENAME ":" FNR " calls " called "()")
         line = substr(line, RSTART + RLENGTH)
     }
@@ -89,6 +104,13 @@ END {
             print name ": on no floor of " directory "/README.md"
             bad = 1
         }
+    for (name in floor_of)
+        if (!(name in known)) {
+            print directory "/README.md names " name ", which does not exist"
+            bad = 1
+        }
+    if (directory == floors_only)
+        exit bad
     # Whoever uses nobody that is left goes; circles stay, and what stands on them.
     do {
         removed = 0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# No source file is longer than 800 lines, none sounds unfinished, each header has the guard of its path, and no
-# script that may keep a process in the background substitutes another.
+# No source file is longer than 800 lines, no folder has more than 32 C files, none sounds unfinished, each header has
+# the guard of its path, and no script that may keep a process in the background substitutes another.
 set -u
 . tests/style/sources.sh
 bad=0
@@ -13,6 +13,10 @@ while read -r file; do
     lines=$(wc -l <"$file")
     [ "$lines" -le 800 ] || complain "$file: $lines lines; the limit is 800: is there a second thing in it?"
 done < <(sources '*.c' '*.h' '*.sh' '*.py')
+
+while read -r count folder; do
+    [ "$count" -le 32 ] || complain "$folder: $count C files; the limit is 32: make subfolders by subject"
+done < <(sources '*.c' | sed 's|/[^/]*$||' | sort | uniq -c)
 
 while read -r line; do
     complain "$line: finish it, or say in docs/ why it is not there"

@@ -44,11 +44,11 @@ plant layers placement/a.h '#include <stdio.h>'
 plant layers base/a.h '#include <pthread.h>'
 plant layers chainnode/io/a.c '#include <nng/nng.h>'
 plant layers client/io/a.c '#include <rocksdb/c.h>'
-plant layers tools/catena/a.c '#include "base/store/value_log.h"'
+plant layers tools/catena/a.c '#include "base/store/value_log/value_log.h"'
 plant layers tools/catena/a.c '#include "tools/bench/b.h"'
 plant layers tools/gateway/http/a.c '#include "tools/gateway/s3/route.h"'
 plant layers tools/gateway/s3/a.c '#include "tools/gateway/http/http.h"'
-plant layers tools/gateway/s3/a.c '#include "tools/gateway/gateway.h"'
+plant layers tools/gateway/s3/a.c '#include "tools/gateway/state/gateway.h"'
 plant layers tools/gateway/s3/a.c 'catena_close(client);'
 plant layers tools/gateway/a.c '#include <sys/socket.h>'
 plant layers base/a.c '#include "a.h"'
@@ -71,6 +71,23 @@ circle 'return a; /* high(a) */' high low || { echo "circles.sh refuses files in
 ! circle 'return a > 9 ? a : high(a + 1);' '' '' tools/gateway || { echo "circles.sh does not notice a circle in tools/gateway" && bad=1; }
 ! circle 'return a;' low high || { echo "circles.sh does not notice a call upwards" && bad=1; }
 ! circle 'return a;' high '' || { echo "circles.sh does not notice a file without a floor" && bad=1; }
+! circle 'return a;' high 'low, gone' || { echo "circles.sh does not notice a file that is gone" && bad=1; }
+
+# folders TOP BOTTOM: upper/high.c calls lower/low.c; the two folders are listed as floors in this order.
+folders() {
+    fresh
+    mkdir -p "$tree"/tools/mount/{upper,lower}
+    printf '%s\n' 'int high(int a)' '{' '    return low(a);' '}' >"$tree/tools/mount/upper/high.c"
+    printf '%s\n' 'int low(int a)' '{' '    return a;' '}' >"$tree/tools/mount/lower/low.c"
+    printf '%s\n' "| floor | files |" '|---|---|' "| $1/ | * |" "| $2/ | * |" '' >"$tree/tools/mount/README.md"
+    (cd "$tree" && tests/style/circles.sh >/dev/null 2>&1)
+}
+folders upper lower || { echo "circles.sh refuses folders in order" && bad=1; }
+! folders lower upper || { echo "circles.sh does not notice a call into a higher folder" && bad=1; }
+
+fresh
+mkdir -p "$tree/base" && touch "$tree"/base/file_{1..33}.c
+! (cd "$tree" && tests/style/files.sh >/dev/null 2>&1) || { echo "files.sh does not notice a crowded folder" && bad=1; }
 
 # options NAMES TEXT: a manual of two programs; catena-node's page has the names, cli.md the text.
 options() {
