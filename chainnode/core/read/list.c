@@ -12,6 +12,17 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 
+/* A listing waits until what was committed at its arrival is settled in every chain (D2). */
+struct cn_list {
+    struct list_node node;
+    uint64_t conn;
+    struct wire_message message; /* LIST or PARTS_LIST */
+    const struct wire_chain_at *chains;
+    uint32_t chains_count;
+    struct wire_chain_at one; /* the chain of a PARTS_LIST */
+    uint64_t *targets;        /* lsn for each chain */
+};
+
 static void list_free(struct cn_core *core, struct cn_list *list)
 {
     list_remove(&list->node);

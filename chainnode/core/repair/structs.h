@@ -1,6 +1,6 @@
-/* What a node's core keeps about corruption and its repair (R59, R60). Part of cn_internal.h. */
-#ifndef CATENA_CHAINNODE_CORE_REPAIR_STATE_H
-#define CATENA_CHAINNODE_CORE_REPAIR_STATE_H
+/* The state of repair/: known corruption, and the repairs in progress (R59, R60). */
+#ifndef CATENA_CHAINNODE_CORE_REPAIR_STRUCTS_H
+#define CATENA_CHAINNODE_CORE_REPAIR_STRUCTS_H
 
 #include "base/list.h"
 #include "base/map.h"

@@ -1,0 +1,25 @@
+/* The state of replica/: a replica's lineage, and reads that wait. */
+#ifndef CATENA_CHAINNODE_CORE_REPLICA_STRUCTS_H
+#define CATENA_CHAINNODE_CORE_REPLICA_STRUCTS_H
+
+#include "base/list.h"
+#include "chainnode/core/cn_core.h"
+
+enum {
+    CN_SPLITS_MAX = 16, /* of one chain that became BOUND_CHAINS */
+};
+
+/* Which history the copy of a chain on this disk belongs to (R62). */
+struct cn_lineage {
+    bool is_known;          /* false: the copy was last written before feature level 6 */
+    uint64_t restart_epoch; /* the copy has nothing that this restart or an earlier one lost */
+    uint32_t splits;        /* the copy has the keys that the chain had after this many splits */
+};
+
+struct cn_read {
+    struct list_node node;
+    uint64_t conn;
+    struct wire_message message; /* copy */
+};
+
+#endif

@@ -1,0 +1,91 @@
+/* The state of state/: the log in memory, and the node's view of chains, peers and buckets. */
+#ifndef CATENA_CHAINNODE_CORE_STATE_STRUCTS_H
+#define CATENA_CHAINNODE_CORE_STATE_STRUCTS_H
+
+#include "chainnode/core/cn_core.h"
+
+enum {
+    CN_DROPPED_MAX = 256, /* changes that one entry drops from a history (R56) */
+};
+
+/* A copy of a wire row that owns its arrays. */
+struct cn_row {
+    uint64_t epoch; /* 0: not known */
+    uint64_t version;
+    struct wire_member members[BOUND_CHAIN_MEMBERS];
+    uint32_t members_count;
+    struct wire_member serving[BOUND_CHAIN_MEMBERS];
+    uint32_t serving_count;
+    struct wire_member joiner;
+    bool frozen;
+    bool any_replica;
+    uint32_t write_floor;
+    uint32_t replicas;
+    uint32_t splits;                              /* R50 */
+    struct wire_restart restarts[BOUND_RESTARTS]; /* R62 */
+    uint32_t restarts_count;
+};
+
+/* Who waits for an entry to commit. */
+struct cn_waiter {
+    struct cn_waiter *next;
+    uint64_t conn;
+    uint64_t request;
+};
+
+enum cn_index_kind {
+    CN_INDEX_KEY,
+    CN_INDEX_UPLOAD,
+    CN_INDEX_SESSION,
+    CN_INDEX_MULTI,
+    CN_INDEX_TOKEN,
+    CN_INDEX_VERSION,
+    CN_INDEX_HISTORY,
+    CN_INDEX_COUNT
+};
+
+/* Objects and their bytes: more, or fewer. */
+struct cn_amount {
+    int64_t objects;
+    int64_t bytes;
+};
+
+/* One update: as it travels (`f`, its slices point behind the struct) and what is known of it. */
+struct cn_entry {
+    struct wire_forward f;
+    struct buf *payload;                    /* inline value or chunk */
+    uint32_t bytes;                         /* counted against the bounds */
+    uint64_t digest;                        /* of the history up to here; set when committed */
+    struct cn_waiter *waiters;              /* owned */
+    struct cn_entry *older[CN_INDEX_COUNT]; /* next in the index with the same hash */
+    uint64_t hash[CN_INDEX_COUNT];
+    bool is_indexed[CN_INDEX_COUNT];
+    struct cn_entry *next_dead;
+    struct cn_amount adds; /* at the head that took it, if a quota concerns the bucket (R51) */
+};
+
+struct cn_peer {
+    uint32_t node;
+    uint64_t incarnation;
+    uint8_t *address;
+    size_t address_length;
+    bool is_alive; /* as the masters say */
+    bool is_wanted;
+    bool is_announced;
+    bool is_up;
+    bool is_refused;
+};
+
+struct cn_bucket {
+    uint64_t bucket;
+    uint8_t state;
+    uint8_t versioning; /* enum wire_versioning */
+    bool has_object_lock;
+    uint8_t retention; /* mode of the default (R54) */
+    uint32_t retention_days;
+    uint64_t history; /* not 0: it is kept (R56) */
+    uint8_t name_length;
+    uint8_t name[BOUND_BUCKET_NAME_MAX]; /* an id has one name for good */
+};
+
+#endif
