@@ -1,5 +1,6 @@
 /* The interface: one step for each event, and which operation each message is. */
 #include "chainnode/core/chain.h"
+#include "chainnode/core/heartbeat.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/usage.h"
@@ -20,7 +21,6 @@
 #include "chainnode/core/replication/idle.h"
 #include "chainnode/core/replication/recv_forward.h"
 #include "chainnode/core/replication/recv_mark.h"
-#include "chainnode/core/reports/heartbeat.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/rescue/recv_rescue.h"
 #include "chainnode/core/resync/old_copy.h"

@@ -1,4 +1,4 @@
-#include "chainnode/core/reports/heartbeat.h"
+#include "chainnode/core/heartbeat.h"
 
 #include "base/features.h"
 #include "base/text.h"
