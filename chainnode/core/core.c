@@ -4,8 +4,9 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/usage.h"
+#include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/load.h"
-#include "chainnode/core/objects/recount.h"
+#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"
@@ -23,13 +24,10 @@
 #include "chainnode/core/replication/recv_mark.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/rescue/recv_rescue.h"
-#include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/recv_verified.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/row.h"
-#include "chainnode/core/split/foreign.h"
-#include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/map.h"
@@ -135,6 +133,7 @@ void cn_core_free(struct cn_core *core)
     cn_config_pages_drop(core);
     kv_batch_free(core->map_batch);
     cn_uploads_free(core);
+    cn_purges_free(core);
     cn_quota_waits_free(core);
     cn_usages_release(core);
     cn_set_aside_release(core);
@@ -274,9 +273,7 @@ static void tick(struct cn_core *core)
 {
     cn_idle_tick(core);
     cn_reads_expire(core);
-    cn_uploads_tick(core);
-    cn_twin_tick(core);
-    cn_foreign_tick(core);
+    cn_jobs_tick(core);
     cn_quota_waits_tick(core);
     cn_heartbeat_tick(core);
 }
@@ -325,9 +322,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         break;
     case CN_EVENT_FLUSH:
         cn_quota_waits_tick(core);
-        cn_recount_step(core);
-        cn_chunk_repair_tick(core);
-        cn_record_repair_tick(core);
+        cn_jobs_step(core);
         cn_flush(core);
         cn_heartbeat_tick(core);
         break;
@@ -351,26 +346,9 @@ uint64_t cn_core_deadline_us(const struct cn_core *core)
     uint64_t deadline = core->next_beat_us;
     if (core->next_idle_us < deadline)
         deadline = core->next_idle_us;
-    if (core->next_uploads_us < deadline)
-        deadline = core->next_uploads_us;
-    const struct list_node *purge = list_first(&core->purges);
-    if (purge != NULL && core->stores_count < CN_STORES_MAX &&
-        CONTAINER_OF(purge, struct cn_purge, node)->due_us < deadline)
-        deadline = CONTAINER_OF(purge, struct cn_purge, node)->due_us;
-    if (core->stores_count < CN_STORES_MAX && cn_old_copy_due_us(core) < deadline)
-        deadline = cn_old_copy_due_us(core);
-    if (core->stores_count < CN_STORES_MAX && cn_twin_due_us(core) < deadline)
-        deadline = cn_twin_due_us(core);
-    if (core->stores_count < CN_STORES_MAX && cn_rescue_due_us(core) < deadline)
-        deadline = cn_rescue_due_us(core);
-    if (cn_chunk_repair_due_us(core) < deadline)
-        deadline = cn_chunk_repair_due_us(core);
-    if (cn_record_repair_due_us(core) < deadline)
-        deadline = cn_record_repair_due_us(core);
-    if (cn_foreign_due_us(core) < deadline)
-        deadline = cn_foreign_due_us(core);
-    if (cn_recount_due_us(core) < deadline)
-        deadline = cn_recount_due_us(core);
+    uint64_t jobs_us = cn_jobs_due_us(core);
+    if (jobs_us < deadline)
+        deadline = jobs_us;
     if (core->stores_count < CN_STORES_MAX && cn_stored_map_due_us(core) < deadline)
         deadline = cn_stored_map_due_us(core);
     if (core->quotas.waits_count > 0 && cn_quota_waits_due_us(core) < deadline)

@@ -2,12 +2,12 @@
 
 #include "base/features.h"
 #include "base/text.h"
+#include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/reports/chain_report.h"
 #include "chainnode/core/reports/disk_health.h"
-#include "chainnode/core/reports/job_report.h"
 #include "chainnode/core/reports/map_ack.h"
 #include "chainnode/core/reports/quota_told.h"
 #include "chainnode/core/resync/old_copy.h"
@@ -213,7 +213,7 @@ static void send_heartbeat(struct cn_core *core)
     beat.chains = collect_reports(core, is_full, &beat.chains_count);
     beat.links = collect_links(core, &beat.links_count);
     cn_disk_tell(core, &beat);
-    cn_jobs_tell(core, &beat);
+    cn_jobs_report(core, &beat);
     cn_old_copies_tell(core, &beat);
     beat.set_aside = cn_set_aside_summary(core);
     cn_quotas_tell(core, &beat);

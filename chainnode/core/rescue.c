@@ -185,27 +185,33 @@ uint64_t cn_rescue_due_us(const struct cn_core *core)
     return core->rescue.has_dirty ? core->now_us : job_due_us(core);
 }
 
-bool cn_rescue_write(struct cn_core *core, struct kv_batch *batch, uint64_t token)
+void cn_rescue_write(struct cn_core *core, struct cn_job_batch *out)
 {
     struct cn_rescue_job *job = &core->rescue.job;
     if (cn_rescue_due_us(core) > core->now_us)
-        return false;
+        return;
+    out->needs_sync = true;
     size_t cursor = 0;
     struct cn_set_aside *aside;
     while (core->rescue.has_dirty &&
            (aside = map_next(&core->rescue.set_aside, &cursor, NULL)) != NULL)
         if (aside->is_dirty)
-            cn_set_aside_put(aside, batch);
+            cn_set_aside_put(aside, out->batch);
     core->rescue.has_dirty = false;
     if (job_due_us(core) > core->now_us)
-        return true;
-    job->token = token;
+        return;
+    job->token = out->token;
     job->due_us = core->now_us + PAUSE_US;
     if (job->kind == CN_JOB_SPLIT)
-        cn_stale_split_write(core, batch);
+        cn_stale_split_write(core, out->batch);
     else if (job->kind == CN_JOB_SET_ASIDE)
-        cn_set_aside_write(core, batch);
+        cn_set_aside_write(core, out->batch);
     else
-        cn_discard_write(core, batch);
-    return true;
+        cn_discard_write(core, out->batch);
+}
+
+bool cn_rescue_progress(const struct cn_core *core, struct wire_job *ret_job)
+{
+    *ret_job = (struct wire_job){.kind = WIRE_JOB_RESCUE, .position = core->rescue.job.token};
+    return core->rescue.job.kind != CN_JOB_NONE;
 }

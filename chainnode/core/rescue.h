@@ -9,7 +9,7 @@
 void cn_rescue_look(struct cn_core *core);
 /* When there is something to write; UINT64_MAX: not before something else happens. */
 uint64_t cn_rescue_due_us(const struct cn_core *core);
-/* Adds what is due to the batch with that token. True: the batch has to be synced. */
-bool cn_rescue_write(struct cn_core *core, struct kv_batch *batch, uint64_t token);
+void cn_rescue_write(struct cn_core *core, struct cn_job_batch *out);
+bool cn_rescue_progress(const struct cn_core *core, struct wire_job *ret_job);
 
 #endif

@@ -7,14 +7,11 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/apply.h"
-#include "chainnode/core/objects/purge.h"
-#include "chainnode/core/objects/recount.h"
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"
-#include "chainnode/core/repair/chunk_repair.h"
-#include "chainnode/core/repair/record_repair.h"
 #include "chainnode/core/replica/commit.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/rotten.h"
@@ -23,7 +20,6 @@
 #include "chainnode/core/reports/disk_health.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/resync/dispute.h"
-#include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/split/foreign.h"
@@ -37,11 +33,7 @@ static uint64_t apply_limit(const struct cn_core *core, const struct cn_chain *c
 {
     if (cn_source_is_reading(chain) && chain->apply_emitted != chain->settled.lsn)
         return chain->apply_emitted;
-    if (cn_twin_waits(core, chain) && chain->apply_emitted != chain->settled.lsn)
-        return chain->apply_emitted;
-    if (cn_recount_waits(core, chain))
-        return chain->apply_emitted;
-    if (cn_record_repair_holds(core, chain))
+    if (cn_jobs_pause(core, chain))
         return chain->apply_emitted;
     if (chain->role != CN_ROLE_JOINER)
         return chain->committed;
@@ -109,23 +101,6 @@ static void write_reset(struct cn_chain *chain, struct kv_batch *batch)
     chain->is_state_dirty = true;
 }
 
-/* The batch has something of the chain. */
-static void add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number)
-{
-    if (store->count == store->capacity) {
-        store->capacity = store->capacity == 0 ? 16 : store->capacity * 2;
-        store->chains = mem_realloc(store->chains, store->capacity * sizeof *store->chains);
-    }
-    store->chains[store->count++] = (struct cn_store_chain){
-        .chain = chain,
-        .generation = chain->generation,
-        .written = chain->written,
-        .apply_emitted = chain->apply_emitted,
-        .sync_number = sync_number,
-    };
-    chain->stores_in_flight++;
-}
-
 static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry,
                   struct kv_batch *batch)
 {
@@ -180,19 +155,15 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
         cn_unreadable(core, chain, true, err);
     if (is_applying || chain->is_state_dirty)
         write_state(core, chain, batch, store->token);
-    add_chain(store, chain, number);
+    cn_store_add_chain(store, chain, number);
     if (chain->twin != NULL)
-        add_chain(store, chain->twin->half, 0);
+        cn_store_add_chain(store, chain->twin->half, 0);
     return is_sync;
 }
 
 static bool is_work_waiting(const struct cn_core *core)
 {
-    if (cn_stored_map_due_us(core) <= core->now_us || cn_purge_is_due(core) ||
-        cn_old_copy_due_us(core) <= core->now_us || cn_twin_due_us(core) <= core->now_us ||
-        cn_rescue_due_us(core) <= core->now_us)
-        return true;
-    if (cn_chunk_repair_has_writes(core) || cn_record_repair_has_writes(core))
+    if (cn_stored_map_due_us(core) <= core->now_us || cn_jobs_have_writes(core))
         return true;
     LIST_FOREACH (node, &core->dirty) {
         if (cn_has_writes(core, CONTAINER_OF(node, struct cn_chain, dirty)))
@@ -210,41 +181,29 @@ static void emit_batch(struct cn_core *core)
     store->count = 0;
     /* With the map first: what a chain stores in an epoch is never on the disk without its row. */
     store->has_map = core->map_batch != NULL;
-    bool is_sync = store->has_map;
-    struct kv_batch *batch = is_sync ? core->map_batch : kv_batch_new();
+    store->is_sync = store->has_map;
+    struct kv_batch *batch = store->has_map ? core->map_batch : kv_batch_new();
     core->map_batch = NULL;
     core->is_map_wanted = false;
     store->founding = core->founding;
-    if (cn_rescue_write(core, batch, store->token))
-        is_sync = true;
-    is_sync = cn_chunk_repair_write(core, batch) || is_sync;
-    is_sync = cn_record_repair_write(core, batch) || is_sync;
-    struct cn_chain *old = NULL;
-    cn_old_copy_write(core, batch, &old);
-    if (old != NULL)
-        add_chain(store, old, 0);
-    struct cn_chain *half = NULL;
-    cn_twin_copy(core, batch, store->token, &half);
-    if (half != NULL)
-        add_chain(store, half, 0);
+    cn_jobs_write(core, CN_BEFORE_CHAINS, store, batch);
     LIST_FOREACH (node, &core->dirty) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, dirty);
         if (cn_has_writes(core, chain) && write_chain(core, chain, batch, store))
-            is_sync = true;
+            store->is_sync = true;
     }
-    cn_purge_write(core, batch);
+    cn_jobs_write(core, CN_AFTER_CHAINS, store, batch);
     cn_bad_chunks_write(core, batch);
     if (core->is_dead) { /* a read failed half-way: nothing of this may be written */
         kv_batch_free(batch);
         return;
     }
     store->since_us = core->now_us;
-    store->is_sync = is_sync;
     core->stores_count++;
     struct cn_effect *effect = cn_effect_add(core, CN_EFFECT_STORE);
     effect->token = store->token;
     effect->batch = batch;
-    effect->sync = is_sync;
+    effect->sync = store->is_sync;
 }
 
 /* What a FLUSH finds possible after the events of a batch. */

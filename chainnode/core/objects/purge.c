@@ -29,10 +29,25 @@ void cn_purges_forget(struct cn_core *core, uint32_t chain)
     }
 }
 
-bool cn_purge_is_due(const struct cn_core *core)
+void cn_purges_free(struct cn_core *core)
+{
+    LIST_FOREACH_SAFE (node, &core->purges) {
+        list_remove(node);
+        mem_free(CONTAINER_OF(node, struct cn_purge, node));
+    }
+}
+
+uint64_t cn_purge_due_us(const struct cn_core *core)
 {
     const struct list_node *first = list_first(&core->purges);
-    return first != NULL && CONTAINER_OF(first, struct cn_purge, node)->due_us <= core->now_us;
+    return first == NULL ? UINT64_MAX : CONTAINER_OF(first, struct cn_purge, node)->due_us;
+}
+
+/* Purges are done in the order of their due times, so the first of these is a position. */
+bool cn_purge_progress(const struct cn_core *core, struct wire_job *ret_job)
+{
+    *ret_job = (struct wire_job){.kind = WIRE_JOB_PURGE, .position = cn_purge_due_us(core)};
+    return ret_job->position <= core->now_us;
 }
 
 /* A late copy of its first chunk has opened the upload again, at a head that had purged it already.
@@ -65,9 +80,10 @@ static bool may_purge(const struct cn_chain *chain, const struct cn_purge *purge
 }
 
 /* A few at once: the store walks over every chunk, and an assembled object has many uploads. */
-void cn_purge_write(struct cn_core *core, struct kv_batch *batch)
+void cn_purge_write(struct cn_core *core, struct cn_job_batch *out)
 {
-    for (unsigned i = 0; i < PURGES_AT_ONCE && cn_purge_is_due(core); i++) {
+    struct kv_batch *batch = out->batch;
+    for (unsigned i = 0; i < PURGES_AT_ONCE && cn_purge_due_us(core) <= core->now_us; i++) {
         struct cn_purge *purge = CONTAINER_OF(list_first(&core->purges), struct cn_purge, node);
         const struct cn_chain *chain = cn_chain_get(core, purge->chain);
         list_remove(&purge->node);

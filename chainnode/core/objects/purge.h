@@ -8,7 +8,9 @@
 void cn_purge_add(struct cn_core *core, uint32_t chain, struct id128 id, uint64_t lsn);
 /* Drops the orders of a chain whose records are deleted or replaced as a whole. */
 void cn_purges_forget(struct cn_core *core, uint32_t chain);
-bool cn_purge_is_due(const struct cn_core *core);
-void cn_purge_write(struct cn_core *core, struct kv_batch *batch);
+void cn_purges_free(struct cn_core *core);
+uint64_t cn_purge_due_us(const struct cn_core *core);
+void cn_purge_write(struct cn_core *core, struct cn_job_batch *out);
+bool cn_purge_progress(const struct cn_core *core, struct wire_job *ret_job);
 
 #endif

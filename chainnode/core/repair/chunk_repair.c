@@ -316,9 +316,9 @@ static void put_record(struct kv_batch *batch, const struct cn_chain *chain,
     kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), slice_of(NULL, 0), fetch->record);
 }
 
-bool cn_chunk_repair_write(struct cn_core *core, struct kv_batch *batch)
+void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out)
 {
-    bool has_written = false;
+    struct kv_batch *batch = out->batch;
     for (unsigned i = 0; i < CN_FETCHES_MAX; i++) {
         struct cn_fetch *fetch = &core->repair.fetches[i];
         if (fetch->record == NULL)
@@ -332,7 +332,6 @@ bool cn_chunk_repair_write(struct cn_core *core, struct kv_batch *batch)
         if (chain->proof.is_rotten && fetch->is_absent) /* it may lack nothing else */
             cn_proof_want_now(core, chain);
         end_fetch(fetch, CN_BAD_LOST); /* unless it is a placeholder, the list drops it next */
-        has_written = true;
+        out->needs_sync = true;
     }
-    return has_written;
 }

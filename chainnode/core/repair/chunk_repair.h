@@ -25,7 +25,6 @@ void cn_chunk_repair_tick(struct cn_core *core);
 uint64_t cn_chunk_repair_due_us(const struct cn_core *core);
 /* Whether a fetched chunk, or a change of the list, waits for a batch. */
 bool cn_chunk_repair_has_writes(const struct cn_core *core);
-/* First in a batch, so that a deletion in the same batch wins. True: the batch must be synced. */
-bool cn_chunk_repair_write(struct cn_core *core, struct kv_batch *batch);
+void cn_chunk_repair_write(struct cn_core *core, struct cn_job_batch *out);
 
 #endif

@@ -381,10 +381,12 @@ static bool give_up_records(struct cn_core *core, const struct cn_gaps *gaps,
     return batch->count > before;
 }
 
-bool cn_record_repair_write(struct cn_core *core, struct kv_batch *batch)
+void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
 {
     if (!cn_record_repair_has_writes(core))
-        return false;
+        return;
+    out->needs_sync = true;
+    struct kv_batch *batch = out->batch;
     struct cn_record_repair *repair = core->repair.records;
     struct cn_chain *chain = repair->chain;
     bool has_progress = true;
@@ -406,5 +408,4 @@ bool cn_record_repair_write(struct cn_core *core, struct kv_batch *batch)
         cn_proof_want_now(core, chain);
     cn_chain_touch(core, chain);
     cn_record_repair_free(core);
-    return true;
 }

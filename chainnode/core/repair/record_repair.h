@@ -17,8 +17,7 @@ uint64_t cn_record_repair_due_us(const struct cn_core *core);
 /* Whether records wait to be stored in this chain. It applies no entry meanwhile. */
 bool cn_record_repair_holds(const struct cn_core *core, const struct cn_chain *chain);
 bool cn_record_repair_has_writes(const struct cn_core *core);
-/* First in a batch. True: the batch must be synced. */
-bool cn_record_repair_write(struct cn_core *core, struct kv_batch *batch);
+void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out);
 void cn_record_repair_free(struct cn_core *core);
 
 #endif

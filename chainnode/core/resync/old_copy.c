@@ -154,10 +154,9 @@ static void finish(struct cn_core *core, struct cn_chain *chain, struct kv_batch
     TRACE(&core->options.trace, "chain %u: the copy here is gone", chain->id);
 }
 
-void cn_old_copy_write(struct cn_core *core, struct kv_batch *batch, struct cn_chain **ret_chain)
+void cn_old_copy_write(struct cn_core *core, struct cn_job_batch *out)
 {
     struct cn_old_copy *copy = &core->old_copy;
-    *ret_chain = NULL;
     if (cn_old_copy_due_us(core) > core->now_us)
         return;
     struct cn_chain *chain = cn_chain_get(core, copy->chain);
@@ -170,10 +169,19 @@ void cn_old_copy_write(struct cn_core *core, struct kv_batch *batch, struct cn_c
         mark(core, chain);
         return;
     }
-    *ret_chain = chain;
-    if (delete_rows(core, chain, batch))
+    out->chain = chain;
+    if (delete_rows(core, chain, out->batch))
         return;
     copy->cursor = cn_key_chain(chain->id);
     if (cn_sync_family(++copy->step) == CN_FAMILY_COUNT)
-        finish(core, chain, batch);
+        finish(core, chain, out->batch);
+}
+
+/* Each batch sets the time of the next one, so that time is a position. */
+bool cn_old_copy_progress(const struct cn_core *core, struct wire_job *ret_job)
+{
+    const struct cn_old_copy *copy = &core->old_copy;
+    *ret_job =
+        (struct wire_job){.kind = WIRE_JOB_CLEANUP, .chain = copy->chain, .position = copy->due_us};
+    return copy->is_given_up;
 }

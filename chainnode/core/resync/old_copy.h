@@ -13,9 +13,9 @@ void cn_old_copy_ordered(struct cn_core *core, const struct wire_beat_reply *rep
 void cn_old_copy_joins(struct cn_core *core, const struct cn_chain *chain);
 /* When the next part of one may be deleted; UINT64_MAX: not before something else happens. */
 uint64_t cn_old_copy_due_us(const struct cn_core *core);
-/* If it is due: marks the chain, to be written with this batch, or deletes rows. Then *ret_chain is
- * theirs, else NULL. */
-void cn_old_copy_write(struct cn_core *core, struct kv_batch *batch, struct cn_chain **ret_chain);
+/* If it is due: marks the chain, to be written with this batch, or deletes rows. */
+void cn_old_copy_write(struct cn_core *core, struct cn_job_batch *out);
+bool cn_old_copy_progress(const struct cn_core *core, struct wire_job *ret_job);
 
 /* The next rows of a family, from the cursor on, whether they can be read or not. */
 enum err cn_rows_delete_some(struct cn_core *core, uint32_t chain, unsigned family,

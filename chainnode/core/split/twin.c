@@ -427,20 +427,19 @@ bool cn_twin_waits(const struct cn_core *core, const struct cn_chain *chain)
     const struct cn_twin *twin = chain->twin;
     return twin != NULL && twin->is_swept && !twin->is_whole && !core->is_full &&
            chain->apply_emitted >= twin->begun_lsn && twin->due_us <= core->now_us &&
-           !PLANTED(R50_OLDER_ROW_COPIED);
+           chain->apply_emitted != chain->settled.lsn && !PLANTED(R50_OLDER_ROW_COPIED);
 }
 
-void cn_twin_copy(struct cn_core *core, struct kv_batch *batch, uint64_t token,
-                  struct cn_chain **ret_half)
+void cn_twin_copy(struct cn_core *core, struct cn_job_batch *out)
 {
-    *ret_half = NULL;
+    struct kv_batch *batch = out->batch;
     if (cn_twin_due_us(core) > core->now_us)
         return;
     struct cn_chain *chain = core->splitting;
     struct cn_twin *twin = chain->twin;
     twin->due_us = core->now_us + PAUSE_US;
     twin->batches++;
-    *ret_half = twin->half;
+    out->chain = twin->half;
     enum err err = twin->is_swept ? copy(core, chain, batch) : sweep(core, chain, batch);
     /* The store has not shown all rows: whether they are there, a proof finds out. */
     if (err == ERR_NOT_FOUND) {
@@ -468,7 +467,15 @@ void cn_twin_copy(struct cn_core *core, struct kv_batch *batch, uint64_t token,
         .session_floor = chain->session_floor,
         .epoch = chain->epoch,
     };
-    cn_twin_state_write(core, chain, &row, batch, token);
+    cn_twin_state_write(core, chain, &row, batch, out->token);
+}
+
+bool cn_twin_progress(const struct cn_core *core, struct wire_job *ret_job)
+{
+    const struct cn_chain *chain = core->splitting;
+    if (chain != NULL)
+        *ret_job = cn_chain_job(core, chain, WIRE_JOB_SPLIT, chain->twin->batches);
+    return chain != NULL;
 }
 
 /* ---- the state of both ---- */

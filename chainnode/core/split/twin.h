@@ -15,10 +15,9 @@ void cn_twin_end(struct cn_core *core, struct cn_chain *chain);
 uint64_t cn_twin_due_us(const struct cn_core *core);
 /* A part is to be copied as soon as all that was applied is stored: apply nothing more before. */
 bool cn_twin_waits(const struct cn_core *core, const struct cn_chain *chain);
-/* If it is due: the next part. Comes before all that the chain itself writes in this batch, whose
- * number is `token`. *ret_half is NULL if there was nothing to do. */
-void cn_twin_copy(struct cn_core *core, struct kv_batch *batch, uint64_t token,
-                  struct cn_chain **ret_half);
+/* If it is due: the next part. Comes before all that the chain itself writes in this batch. */
+void cn_twin_copy(struct cn_core *core, struct cn_job_batch *out);
+bool cn_twin_progress(const struct cn_core *core, struct wire_job *ret_job);
 /* Around what one entry writes: what concerns the upper half is written for the twin too. */
 void cn_twin_look(const struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f);
 void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,

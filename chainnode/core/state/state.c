@@ -111,3 +111,33 @@ bool cn_source_is_waiting(const struct cn_chain *chain)
 {
     return (chain->source.is_full || chain->source.only_deletes) && !chain->source.is_handover;
 }
+
+void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number)
+{
+    if (store->count == store->capacity) {
+        store->capacity = store->capacity == 0 ? 16 : store->capacity * 2;
+        store->chains = mem_realloc(store->chains, store->capacity * sizeof *store->chains);
+    }
+    store->chains[store->count++] = (struct cn_store_chain){
+        .chain = chain,
+        .generation = chain->generation,
+        .written = chain->written,
+        .apply_emitted = chain->apply_emitted,
+        .sync_number = sync_number,
+    };
+    chain->stores_in_flight++;
+}
+
+/* Verifications run one at a time, so a chain also waits for those of other chains. */
+struct wire_job cn_chain_job(const struct cn_core *core, const struct cn_chain *chain,
+                             enum wire_job_kind kind, uint64_t position)
+{
+    return (struct wire_job){
+        .kind = (uint8_t)kind,
+        .chain = chain->id,
+        .epoch = chain->epoch,
+        .position = position,
+        .is_verifying =
+            core->is_proof_running && (chain->proof.is_wanted || chain->proof.is_running),
+    };
+}

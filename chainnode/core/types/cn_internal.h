@@ -144,6 +144,14 @@ struct cn_store {
     uint32_t capacity;
 };
 
+/* The batch that a background job writes into (jobs.h), and what the job says about its writes. */
+struct cn_job_batch {
+    struct kv_batch *batch;
+    uint64_t token;         /* the number of the batch */
+    bool needs_sync;        /* set by the job if the batch must be synced */
+    struct cn_chain *chain; /* set by the job if this chain must learn when the batch is stored */
+};
+
 struct cn_arena;
 
 struct cn_core {

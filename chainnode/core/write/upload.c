@@ -110,6 +110,11 @@ static void sweep_watches(struct cn_core *core)
     core->upload_watches = kept;
 }
 
+uint64_t cn_uploads_due_us(const struct cn_core *core)
+{
+    return core->next_uploads_us;
+}
+
 /* No wall clock is asked: an upload is abandoned when this head has seen no new chunk of it for
  * `upload_idle_us`. */
 void cn_uploads_tick(struct cn_core *core)
@@ -138,10 +143,6 @@ void cn_uploads_free(struct cn_core *core)
     core->upload_round++;
     sweep_watches(core);
     map_release(&core->upload_watches);
-    LIST_FOREACH_SAFE (node, &core->purges) {
-        list_remove(node);
-        mem_free(CONTAINER_OF(node, struct cn_purge, node));
-    }
 }
 
 /* ---- uploads of buckets that are gone ---- */
