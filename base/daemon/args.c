@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/features.h"
 
 enum { LINE_BYTES_MAX = 4096 };
 
@@ -468,7 +469,7 @@ static enum args_outcome flags_walk(struct flags *flags, enum pass pass)
             args_print_usage(flags->spec, flags->text);
             return ARGS_HELP;
         } else if (strcmp(argument, "--version") == 0) {
-            text_append(flags->text, "%s %s\n", flags->spec->program, flags->spec->version);
+            args_print_version(flags->spec->program, flags->text);
             return ARGS_HELP;
         } else if (strncmp(argument, "--", 2) != 0) {
             text_append(flags->text, "%s: unknown option %s; see %s --help", flags->spec->program,
@@ -608,4 +609,9 @@ bool args_is_same(const struct args_option *one, const struct args_option *other
         return *(const bool *)one->value == *(const bool *)other->value;
     }
     IMPOSSIBLE("every kind is listed above");
+}
+
+void args_print_version(const char *program, struct text *text)
+{
+    text_append(text, "%s %s  feature level %u\n", program, CATENA_RELEASE, FEATURES_KNOWN);
 }

@@ -47,7 +47,6 @@ struct args_option {
 
 struct args_spec {
     const char *program;  /* "catena-node" */
-    const char *version;  /* "0.1.0" */
     const char *summary;  /* first line of the usage, after the program's name */
     const char *operands; /* in the usage: "BUCKET/KEY FILE"; NULL if none are allowed */
     const char *footer;   /* last lines of the usage, may be NULL */
@@ -78,6 +77,9 @@ enum args_outcome args_parse(const struct args_spec *spec, int argc, char *const
                              struct args *ret_args, struct text *text);
 void args_release(struct args *args);
 void args_print_usage(const struct args_spec *spec, struct text *text);
+/* The line that --version prints: "catena-node 0.2.0  feature level 6\n". Scripts rely on the
+ * release being its second word. */
+void args_print_version(const char *program, struct text *text);
 
 /* Do two rows of the same table, parsed twice, hold the same value? */
 bool args_is_same(const struct args_option *one, const struct args_option *other);

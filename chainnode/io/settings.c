@@ -97,7 +97,6 @@ static enum args_outcome parse_table(int argc, char *const *argv, struct node_se
     size_t count = fill(s, options);
     const struct args_spec spec = {
         .program = kind.program,
-        .version = CATENA_RELEASE,
         .summary = "storage node of a Catena cluster",
         .footer = footer,
         .has_config = true,

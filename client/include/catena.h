@@ -31,8 +31,10 @@
 extern "C" {
 #endif
 
+/* The release. The minor number rises with each feature level (0.2 knows level 6). A program that
+ * was built against an earlier release with the same major number keeps working. */
 #define CATENA_VERSION_MAJOR 0
-#define CATENA_VERSION_MINOR 1
+#define CATENA_VERSION_MINOR 2
 #define CATENA_VERSION_PATCH 0
 
 #if defined(__GNUC__)
@@ -678,7 +680,7 @@ struct catena_process {
     bool is_master;
     uint32_t id;
     char address[256];
-    char release[64];  /* "0.1.0"; "": it did not answer */
+    char release[64];  /* "0.2.0"; "": it did not answer */
     uint32_t features; /* the highest feature level that it knows */
     char error[160];   /* why there is no answer */
 };

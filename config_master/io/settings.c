@@ -159,7 +159,6 @@ static enum args_outcome parse_table(int argc, char *const *argv, struct master_
     size_t count = fill(s, options);
     const struct args_spec spec = {
         .program = kind.program,
-        .version = CATENA_RELEASE,
         .summary = "configuration master of a Catena cluster",
         .footer = footer,
         .has_config = true,

@@ -87,7 +87,6 @@ static void parse_arguments(struct slice bytes, bool is_file)
         {.name = "flag", .kind = ARGS_BOOL, .value = &flag, .initial = "false", .help = "f"},
     };
     const struct args_spec spec = {.program = "fuzz",
-                                   .version = "0",
                                    .summary = "s",
                                    .operands = "X",
                                    .operands_max = 2,

@@ -10,9 +10,11 @@ set -- "$build/bin"
 . "$(dirname "$0")/lib/daemons.sh"
 prefix="$work/prefix"
 cmake --install "$build" --prefix "$prefix" >"$work/install.log" 2>&1 || die "cmake --install: $(tail "$work/install.log")"
+version=$(CATENA_MASTERS='' "$prefix/bin/catena" version --json | jq -r '"\(.release)  feature level \(.features)"')
+[ "$("$prefix/bin/catena-gateway" --version)" = "catena-gateway $version" ] || complain "catena-gateway --version"
 for program in catena catena-master catena-node catena-bench catena-chaos catena-mount; do
     [ -x "$prefix/bin/$program" ] || complain "bin/$program is not installed"
-    "$prefix/bin/$program" --version >/dev/null || complain "$program --version"
+    [ "$("$prefix/bin/$program" --version)" = "$program $version" ] || complain "$program --version"
     "$prefix/bin/$program" --help >/dev/null || complain "$program --help"
     find "$prefix/share/man" -name "$program.1*" | grep . >/dev/null || complain "the manual page of $program is not installed"
     grep -q "^\.Nm $program\$" "$source/docs/man/$program.1" || complain "docs/man/$program.1 is of something else"
@@ -39,7 +41,7 @@ cc -std=c11 -Wall -Wextra -Werror $extra $flags "$source/docs/example.c" -o "$wo
 mkdir "$work/static-only" && cp "$library/libcatena.a" "$work/static-only/"
 cc -std=c11 $extra $flags "$source/docs/example.c" -o "$work/static" -L"$work/static-only" \
     $(pkg-config --static --libs catena | sed "s|-L$library||") 2>"$work/err" || complain "static: $(cat "$work/err")"
-readelf -d "$work/shared" | grep -E 'NEEDED.*libcatena\.so\.[0-9]+\]' >/dev/null || complain "no soversion in NEEDED"
+readelf -d "$work/shared" | grep -E 'NEEDED.*libcatena\.so\.0\]' >/dev/null || complain "the soname is not libcatena.so.0"
 readelf -d "$work/static" | grep 'NEEDED.*libcatena' >/dev/null && complain "the static program needs the shared library"
 echo '#include <catena.h>
 int main(void) { return 0; }' >"$work/alone.cc"
@@ -55,7 +57,7 @@ grep '^#include' "$work/app/app.c" >"$work/app/headers.h"
 cc -std=c11 -Wall -Wextra -Werror -fsyntax-only $flags -include "$work/app/headers.h" "$work"/app/*.c 2>"$work/err" ||
     complain "docs/client.md: $(cat "$work/err")"
 cat >>"$work/app/CMakeLists.txt" <<'CMAKE'
-find_package(Catena REQUIRED COMPONENTS static)
+find_package(Catena 0.1 REQUIRED COMPONENTS static) # as projects for the first release ask
 add_executable(app_static app.c)
 target_link_libraries(app_static PRIVATE Catena::catena_static)
 CMAKE

@@ -298,7 +298,6 @@ static enum args_outcome parse(int argc, char *const *argv, struct bench_setting
     };
     const struct args_spec spec = {
         .program = "catena-bench",
-        .version = CATENA_RELEASE,
         .summary = "measures a Catena cluster, and the machine beside it",
         .options = options,
         .option_count = sizeof options / sizeof options[0],

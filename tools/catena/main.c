@@ -311,8 +311,7 @@ int main(int argc, char **argv)
     static struct cli cli;
     cli.masters = getenv("CATENA_MASTERS");
     if (argc > 1 && strcmp(argv[1], "--version") == 0) {
-        (void)printf("catena %d.%d.%d\n", CATENA_VERSION_MAJOR, CATENA_VERSION_MINOR,
-                     CATENA_VERSION_PATCH);
+        version_print_own();
         return CLI_OK;
     }
     enum cli_exit exit = run(&cli, argc, argv);

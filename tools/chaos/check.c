@@ -8,8 +8,6 @@
 #include "tools/chaos/report/verdict.h"
 #include "tools/chaos/run.h"
 
-const char chaos_version[] = CATENA_RELEASE;
-
 bool chaos_parse(const struct args_spec *spec, int argc, char *const *argv, struct args *args,
                  int *ret_status)
 {
@@ -97,7 +95,6 @@ int chaos_check(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos check",
-        .version = chaos_version,
         .summary = "judges a history; docs/chaos.md says how to write one",
         .operands = "HISTORY",
         .footer = "Exit status: 0 all promises held, 1 one was broken, 2 there is no verdict.",

@@ -4,8 +4,6 @@
 
 #include "base/daemon/args.h"
 
-extern const char chaos_version[];
-
 /* Prints what the options ask for or complain about. True: go on. Otherwise *ret_status is the exit
  * status. Release args in both cases. */
 bool chaos_parse(const struct args_spec *spec, int argc, char *const *argv, struct args *args,

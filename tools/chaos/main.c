@@ -105,7 +105,6 @@ static int command_run_cluster(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos run",
-        .version = chaos_version,
         .summary = "breaks a cluster of its own on this machine and judges what its clients saw",
         .footer =
             "Exit status: 0 all promises held, 1 one was broken, 2 the run could not be made.",
@@ -165,7 +164,6 @@ static int command_campaign(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos campaign",
-        .version = chaos_version,
         .summary = "tries every event twice in a row and during every other, on one new cluster "
                    "after the other",
         .footer = "Exit status: 0 no promise was broken, 1 one was, 2 a round could not be made.",
@@ -257,7 +255,6 @@ static int command_load(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos load",
-        .version = chaos_version,
         .summary = "uses a cluster as the clients of a run do, in the bucket \"chaos\"",
         .options = table,
         .option_count = ARRAY_COUNT(table),
@@ -354,7 +351,11 @@ int main(int argc, char **argv)
     if (strcmp(command, "explain") == 0 && argc == 3 && !is_help)
         return command_explain(argv[2]);
     if (strcmp(command, "--version") == 0) {
-        (void)printf("catena-chaos %s\n", chaos_version);
+        struct text line;
+        text_init(&line);
+        args_print_version("catena-chaos", &line);
+        (void)fputs(text_cstr(&line), stdout);
+        text_release(&line);
         return 0;
     }
     (void)fprintf(is_help ? stdout : stderr, "%s", usage);

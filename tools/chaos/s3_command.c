@@ -153,7 +153,6 @@ int chaos_s3(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos s3",
-        .version = chaos_version,
         .summary = "uses a server of S3 as many clients at once do, and judges what they saw",
         .footer = footer,
         .options = table,

@@ -223,7 +223,6 @@ static enum args_outcome read_options(struct options *options, int argc, char **
     };
     const struct args_spec spec = {
         .program = "catena-gateway",
-        .version = CATENA_RELEASE,
         .summary = "serves a Catena cluster over S3",
         .has_config = true,
         .footer = "SIGHUP reads keys, targets and certificate again, and opens the audit log anew. "

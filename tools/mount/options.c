@@ -149,7 +149,6 @@ enum args_outcome mount_options_parse(int argc, char *const *argv,
     };
     const struct args_spec spec = {
         .program = "catena-mount",
-        .version = CATENA_RELEASE,
         .summary = "a bucket as a directory",
         .operands = "BUCKET[/PREFIX] DIR",
         .operands_max = 2,

@@ -3,10 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/features.h"
 #include "client/io/own_transport.h"
 
 /* A process on a host that is gone does not answer: so long is waited for one. */
 enum { ANSWER_MS = 3000, EVENTS_MAX = 64 };
+
+/* Operators tell from a release's number which feature levels it knows: 0.2 knows level 6. */
+_Static_assert(CATENA_VERSION_MINOR - 2 == FEATURES_KNOWN - 6,
+               "raise CATENA_VERSION_MINOR (catena.h) and FEATURES_KNOWN (features.h) together");
 
 static struct catena_process process_of(bool is_master, uint32_t id, const char *address)
 {

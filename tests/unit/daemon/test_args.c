@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/daemon/args.h"
+#include "base/features.h"
 
 struct values {
     const char *listen;
@@ -60,7 +61,6 @@ static const struct args_option required[] = {
 
 static const struct args_spec spec = {
     .program = "test-daemon",
-    .version = "1.2.3",
     .summary = "tests options",
     .operands = "FILE",
     .operands_max = 1,
@@ -253,7 +253,10 @@ START_TEST(help_and_version_print_and_do_not_run)
     assert_says("(default 100ms)");
     assert_says("--config FILE");
     ck_assert_int_eq(parse("--version", NULL, NULL, NULL, NULL), ARGS_HELP);
-    ck_assert_str_eq(text_cstr(&text), "test-daemon 1.2.3\n");
+    char line[64];
+    (void)text_format(line, sizeof line, "test-daemon %s  feature level %u\n", CATENA_RELEASE,
+                      FEATURES_KNOWN);
+    ck_assert_str_eq(text_cstr(&text), line);
 }
 END_TEST
 

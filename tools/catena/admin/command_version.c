@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/daemon/args.h"
 #include "base/features.h"
 #include "tools/catena/common/commands.h"
 #include "tools/shared/json.h"
@@ -70,9 +71,18 @@ static void print_process(const struct catena_process *process)
     (void)printf("\n");
 }
 
+void version_print_own(void)
+{
+    struct text line;
+    text_init(&line);
+    args_print_version("catena", &line);
+    (void)fputs(text_cstr(&line), stdout);
+    text_release(&line);
+}
+
 static void print_text(const struct view *view)
 {
-    (void)printf("catena %s  feature level %u\n", CATENA_RELEASE, FEATURES_KNOWN);
+    version_print_own();
     if (view->cluster == NULL)
         return;
     (void)printf("\ncluster %s uses feature level %" PRIu32 "\n", view->cluster->cluster,
