@@ -14,7 +14,6 @@
 #include "client/include/catena.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/temp_directory.h"
-#include "tools/catena/common/json_read.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/local_cluster/local_cluster.h"
 #include "tools/shared/json.h"
@@ -155,17 +154,9 @@ static void open_identity(struct slice bytes)
         identity_close(identity);
 }
 
-/* json_read() and what `up` makes of the document; its error line goes nowhere. */
+/* What `up` makes of the document; its error line goes nowhere. */
 static void read_cluster(struct slice bytes)
 {
-    char *text = malloc(bytes.length + 1);
-    PRE(text != NULL);
-    if (bytes.length > 0)
-        memcpy(text, bytes.data, bytes.length);
-    text[bytes.length] = '\0';
-    json_value_free(json_read(text));
-    free(text);
-
     need_directory();
     put_file("cluster.json", bytes);
     int shown = dup(STDERR_FILENO);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/backup.h"
-#include "tools/catena/common/json_read.h"
+#include "tools/catena/common/json_member.h"
 #include "tools/catena/common/local.h"
 #include "tools/catena/common/name.h"
 #include "tools/shared/json.h"
@@ -131,69 +131,64 @@ static const char *problem_of(enum err err)
     return "the backup is damaged or cut off, and of no use";
 }
 
-static const char *text_of(const struct json_value *object, const char *key)
+static const char *text_of(const cJSON *object, const char *key)
 {
-    const struct json_value *value = json_member(object, key, JSON_TEXT);
-    return value == NULL ? "" : value->text;
+    const char *text = json_member_text(object, key);
+    return text == NULL ? "" : text;
 }
 
-static uint64_t number_of(const struct json_value *object, const char *key)
+static uint64_t number_of(const cJSON *object, const char *key)
 {
-    const struct json_value *value = json_member(object, key, JSON_NUMBER);
-    return value == NULL ? 0 : value->number;
+    uint64_t number = 0;
+    return json_member_number(object, key, JSON_NUMBER_MAX, &number) ? number : 0;
 }
 
 /* "buckets: 2", then a line for each. */
-static void print_list(const struct json_value *all, const char *key, const char *title,
-                       void (*print)(const struct json_value *item))
+static void print_list(const cJSON *all, const char *key, const char *title,
+                       void (*print)(const cJSON *item))
 {
-    const struct json_value *list = json_member(all, key, JSON_ARRAY);
-    unsigned count = 0;
-    for (const struct json_value *item = list == NULL ? NULL : list->first; item != NULL;
+    const cJSON *list = json_member_array(all, key);
+    (void)printf("%s: %d\n", title, cJSON_GetArraySize(list));
+    for (const cJSON *item = list == NULL ? NULL : list->child; item != NULL && print != NULL;
          item = item->next)
-        count++;
-    (void)printf("%s: %u\n", title, count);
-    for (const struct json_value *item = list == NULL ? NULL : list->first;
-         item != NULL && print != NULL; item = item->next)
         print(item);
 }
 
-static void print_bucket(const struct json_value *bucket)
+static void print_bucket(const cJSON *bucket)
 {
     char time[SHOW_SIZE];
-    const struct json_value *configured = json_member(bucket, "is_configured", JSON_BOOL);
     (void)printf("  %s  made %s%s\n", text_of(bucket, "name"),
                  show_time(number_of(bucket, "created_ms"), time),
-                 configured != NULL && configured->number != 0 ? ", configured" : "");
+                 cJSON_IsTrue(json_member(bucket, "is_configured")) ? ", configured" : "");
 }
 
-static void print_key(const struct json_value *key)
+static void print_key(const cJSON *key)
 {
-    const struct json_value *grants = json_member(key, "grants", JSON_ARRAY);
+    const cJSON *grants = json_member_array(key, "grants");
     (void)printf("  %s ", text_of(key, "access_key"));
-    for (const struct json_value *grant = grants == NULL ? NULL : grants->first; grant != NULL;
+    for (const cJSON *grant = grants == NULL ? NULL : grants->child; grant != NULL;
          grant = grant->next)
         (void)printf(" %s:%s", text_of(grant, "bucket"), text_of(grant, "right"));
     (void)printf("\n");
 }
 
-static void print_node(const struct json_value *node)
+static void print_node(const cJSON *node)
 {
     const char *zone = text_of(node, "zone");
     (void)printf("  %" PRIu64 "  %s%s%s\n", number_of(node, "node"), text_of(node, "address"),
                  zone[0] == '\0' ? "" : "  zone ", zone);
 }
 
-static void print_all(const struct json_value *all)
+static void print_all(const cJSON *all)
 {
     char time[SHOW_SIZE];
-    const struct json_value *settings = json_member(all, "settings", JSON_OBJECT);
+    const cJSON *settings = json_member(all, "settings");
     (void)printf("cluster %s, %s\nsettings:", text_of(all, "cluster"),
                  show_time(number_of(all, "made_ms"), time));
-    for (const struct json_value *setting = settings == NULL ? NULL : settings->first;
-         setting != NULL; setting = setting->next)
-        (void)printf("%s %s %" PRIu64, setting == settings->first ? "" : ",", setting->key,
-                     setting->number);
+    for (const cJSON *setting = cJSON_IsObject(settings) ? settings->child : NULL; setting != NULL;
+         setting = setting->next)
+        (void)printf("%s %s %" PRIu64, setting == settings->child ? "" : ",", setting->string,
+                     number_of(settings, setting->string));
     (void)printf("\n");
     print_list(all, "buckets", "buckets", print_bucket);
     print_list(all, "access_keys", "access keys", print_key);
@@ -214,13 +209,13 @@ static enum cli_exit show(struct cli *cli, const char *path, struct slice file)
     if (cli->is_json) {
         (void)fputs(text, stdout);
     } else {
-        struct json_value *all = json_read(text);
+        cJSON *all = json_parse(text);
         if (all == NULL)
             exit = cli_error(cli, CLI_FAILED, "%s: the description makes no sense; --json shows it",
                              path);
         else
             print_all(all);
-        json_value_free(all);
+        cJSON_Delete(all);
     }
     free(text);
     return exit;

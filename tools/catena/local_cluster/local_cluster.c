@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/system/process.h"
-#include "tools/catena/common/json_read.h"
+#include "tools/catena/common/json_member.h"
 #include "tools/catena/common/local.h"
 
 const char *local_role_name(enum local_role role)
@@ -211,16 +211,6 @@ void local_cluster_release(struct local_cluster *cluster)
     *cluster = (struct local_cluster){0};
 }
 
-static bool member_number(const struct json_value *object, const char *key, uint64_t maximum,
-                          uint64_t *ret_number)
-{
-    const struct json_value *member = json_member(object, key, JSON_NUMBER);
-    if (member == NULL || member->number > maximum)
-        return false;
-    *ret_number = member->number;
-    return true;
-}
-
 static bool decode_role(const char *text, enum local_role *ret_role)
 {
     for (enum local_role role = LOCAL_MASTER; role <= LOCAL_GATEWAY; role++) {
@@ -232,22 +222,23 @@ static bool decode_role(const char *text, enum local_role *ret_role)
     return false;
 }
 
-static bool decode_process(const struct json_value *value, struct local_process *process)
+static bool decode_process(const cJSON *value, struct local_process *process)
 {
     uint64_t id = 0;
     uint64_t pid = 0;
     uint64_t supervisor = 0;
-    const struct json_value *role_text = json_member(value, "role", JSON_TEXT);
-    const struct json_value *address = json_member(value, "address", JSON_TEXT);
-    if (role_text == NULL || address == NULL || strlen(address->text) >= sizeof process->address ||
-        !member_number(value, "id", UINT32_MAX, &id) ||
-        !member_number(value, "pid", INT32_MAX, &pid))
+    const char *role_text = json_member_text(value, "role");
+    const char *address = json_member_text(value, "address");
+    if (role_text == NULL || address == NULL || strlen(address) >= sizeof process->address ||
+        !json_member_number(value, "id", UINT32_MAX, &id) ||
+        !json_member_number(value, "pid", INT32_MAX, &pid))
         return false;
     enum local_role role = LOCAL_MASTER;
-    const struct json_value *admin = json_member(value, "admin", JSON_TEXT);
-    if (!decode_role(role_text->text, &role) ||
-        (role == LOCAL_NODE && !member_number(value, "supervisor_pid", INT32_MAX, &supervisor)) ||
-        (role == LOCAL_GATEWAY && (admin == NULL || strlen(admin->text) >= sizeof process->admin)))
+    const char *admin = json_member_text(value, "admin");
+    if (!decode_role(role_text, &role) ||
+        (role == LOCAL_NODE &&
+         !json_member_number(value, "supervisor_pid", INT32_MAX, &supervisor)) ||
+        (role == LOCAL_GATEWAY && (admin == NULL || strlen(admin) >= sizeof process->admin)))
         return false;
     *process = (struct local_process){
         .role = role,
@@ -256,48 +247,48 @@ static bool decode_process(const struct json_value *value, struct local_process 
         .supervisor = (pid_t)supervisor,
         .pidfd = -1,
     };
-    memcpy(process->address, address->text, strlen(address->text) + 1);
+    memcpy(process->address, address, strlen(address) + 1);
     if (role == LOCAL_GATEWAY)
-        memcpy(process->admin, admin->text, strlen(admin->text) + 1);
+        memcpy(process->admin, admin, strlen(admin) + 1);
     return true;
 }
 
-static bool decode_tls(const struct json_value *root, enum local_tls *ret_tls)
+static bool decode_tls(const cJSON *root, enum local_tls *ret_tls)
 {
-    const struct json_value *tls = json_member(root, "tls", JSON_TEXT);
+    const char *tls = json_member_text(root, "tls");
     *ret_tls = LOCAL_PLAIN;
     while (tls != NULL && ++*ret_tls <= LOCAL_TLS_ONLY)
-        if (strcmp(tls->text, tls_names[*ret_tls]) == 0)
+        if (strcmp(tls, tls_names[*ret_tls]) == 0)
             return true;
     return tls == NULL;
 }
 
-static bool decode(const struct json_value *root, struct local_cluster *cluster)
+static bool decode(const cJSON *root, struct local_cluster *cluster)
 {
     uint64_t format = 0;
     uint64_t chains = 0;
     uint64_t replicas = 0;
-    const struct json_value *founded = json_member(root, "is_founded", JSON_BOOL);
-    const struct json_value *uuid = json_member(root, "cluster", JSON_TEXT);
-    const struct json_value *access_key = json_member(root, "access_key", JSON_TEXT);
-    const struct json_value *masters = json_member(root, "masters", JSON_TEXT);
-    const struct json_value *processes = json_member(root, "processes", JSON_ARRAY);
-    const struct json_value *origin = json_member(root, "dir", JSON_TEXT);
-    if (!member_number(root, "format", 2, &format) || !decode_tls(root, &cluster->tls) ||
-        uuid == NULL || strlen(uuid->text) != 36 || masters == NULL || processes == NULL ||
-        founded == NULL ||
-        (access_key != NULL && strlen(access_key->text) >= sizeof cluster->access_key) ||
-        !member_number(root, "chains", 65536, &chains) ||
-        !member_number(root, "replicas", 8, &replicas))
+    const cJSON *founded = json_member(root, "is_founded");
+    const char *uuid = json_member_text(root, "cluster");
+    const char *access_key = json_member_text(root, "access_key");
+    const char *masters = json_member_text(root, "masters");
+    const cJSON *processes = json_member_array(root, "processes");
+    const char *origin = json_member_text(root, "dir");
+    if (!json_member_number(root, "format", 2, &format) || !decode_tls(root, &cluster->tls) ||
+        uuid == NULL || strlen(uuid) != 36 || masters == NULL || processes == NULL ||
+        !cJSON_IsBool(founded) ||
+        (access_key != NULL && strlen(access_key) >= sizeof cluster->access_key) ||
+        !json_member_number(root, "chains", 65536, &chains) ||
+        !json_member_number(root, "replicas", 8, &replicas))
         return false;
-    memcpy(cluster->uuid, uuid->text, 37);
-    cluster->master_list = cli_format("%s", masters->text);
-    cluster->is_founded = founded->number != 0;
+    memcpy(cluster->uuid, uuid, 37);
+    cluster->master_list = cli_format("%s", masters);
+    cluster->is_founded = cJSON_IsTrue(founded);
     if (access_key != NULL)
-        memcpy(cluster->access_key, access_key->text, strlen(access_key->text) + 1);
+        memcpy(cluster->access_key, access_key, strlen(access_key) + 1);
     cluster->chains = (uint32_t)chains;
     cluster->replicas = (uint32_t)replicas;
-    for (const struct json_value *at = processes->first; at != NULL; at = at->next) {
+    for (const cJSON *at = processes->child; at != NULL; at = at->next) {
         if (cluster->count == LOCAL_PROCESSES_MAX ||
             !decode_process(at, &cluster->processes[cluster->count]))
             return false;
@@ -307,7 +298,7 @@ static bool decode(const struct json_value *root, struct local_cluster *cluster)
         cluster->gateways += role == LOCAL_GATEWAY;
     }
     if (origin != NULL)
-        cluster->origin = cli_format("%s", origin->text);
+        cluster->origin = cli_format("%s", origin);
     return cluster->masters > 0 && cluster->nodes > 0 && cluster->gateways <= LOCAL_GATEWAYS_MAX;
 }
 
@@ -375,11 +366,11 @@ enum cli_exit local_cluster_read(const struct cli *cli, const char *dir,
                    : cli_error(cli, CLI_FAILED, "cannot read %s: %s", path, strerror(errno));
         goto out;
     }
-    struct json_value *root = json_read(text);
+    cJSON *root = json_parse(text);
     if (root == NULL || !decode(root, cluster))
         exit = cli_error(cli, CLI_FAILED,
                          "%s is damaged or was not written by this version of catena", path);
-    json_value_free(root);
+    cJSON_Delete(root);
     cluster->dir = realpath(dir, NULL);
     if (exit == CLI_OK && cluster->dir == NULL)
         exit = cli_error(cli, CLI_FAILED, "cannot find %s: %s", dir, strerror(errno));
