@@ -4,9 +4,6 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <openssl/core_names.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,77 +14,45 @@
 
 #include "base/text.h"
 #include "tools/bench/s3.h"
+#include "tools/shared/digest.h"
+#include "tools/shared/escape.h"
 
 enum { RECEIVE_BYTES = 256 * 1024 };
 
 static const char region[] = "us-east-1";
 
-static void must(bool is_good)
-{
-    if (is_good)
-        return;
-    (void)fprintf(stderr, "catena-bench: OpenSSL has no SHA-256 or no memory\n");
-    exit(1);
-}
-
-static void begin_crypto(struct s3_target *target)
-{
-    EVP_MAC *hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);
-    target->sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
-    target->digest = EVP_MD_CTX_new();
-    target->mac = EVP_MAC_CTX_new(hmac);
-    must(target->sha256 != NULL && target->digest != NULL && target->mac != NULL);
-    EVP_MAC_free(hmac); /* the context holds it */
-}
-
 void s3_target_release(struct s3_target *target)
 {
-    EVP_MD_free(target->sha256);
-    EVP_MD_CTX_free(target->digest);
-    EVP_MAC_CTX_free(target->mac);
+    sigv4_signer_release(&target->signer);
 }
 
 bool s3_target_init(struct s3_target *target, const char *address, const char *bucket,
                     struct text *error)
 {
     const char *colon = strrchr(address, ':');
-    *target = (struct s3_target){
-        .address = address,
-        .bucket = bucket,
-        .access_key = getenv("AWS_ACCESS_KEY_ID"),
-        .secret = getenv("AWS_SECRET_ACCESS_KEY"),
-    };
+    const char *access_key = getenv("AWS_ACCESS_KEY_ID");
+    const char *secret = getenv("AWS_SECRET_ACCESS_KEY");
+    *target = (struct s3_target){.address = address, .bucket = bucket};
     if (colon == NULL || (size_t)(colon - address) >= sizeof target->host ||
         strlen(colon + 1) >= sizeof target->port) {
         text_append(error, "--s3 %s: HOST:PORT is wanted", address);
-    } else if (target->access_key == NULL || target->secret == NULL) {
+    } else if (access_key == NULL || secret == NULL) {
         text_append(error, "--s3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    } else if (strlen(secret) > SIGV4_SECRET_MAX) {
+        text_append(error, "AWS_SECRET_ACCESS_KEY is longer than %d bytes", SIGV4_SECRET_MAX);
     } else {
         (void)snprintf(target->host, sizeof target->host, "%.*s", (int)(colon - address), address);
         (void)snprintf(target->port, sizeof target->port, "%s", colon + 1);
-        begin_crypto(target);
+        sigv4_signer_init(&target->signer, access_key, secret, region);
     }
     return error->length == 0;
 }
 
-static void hex(const uint8_t bytes[SHA256_DIGEST_LENGTH], char text[S3_HASH_TEXT_SIZE])
+void s3_hash(const void *body, uint64_t length, char text[SIGV4_HEX_SIZE])
 {
-    static const char digits[] = "0123456789abcdef";
-    for (size_t i = 0; i < SHA256_DIGEST_LENGTH; i++) {
-        text[2 * i] = digits[bytes[i] >> 4];
-        text[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    text[S3_HASH_TEXT_SIZE - 1] = '\0';
-}
-
-void s3_hash(struct s3_target *target, const void *body, uint64_t length,
-             char text[S3_HASH_TEXT_SIZE])
-{
-    uint8_t hash[SHA256_DIGEST_LENGTH];
-    must(EVP_DigestInit_ex2(target->digest, target->sha256, NULL) == 1 &&
-         EVP_DigestUpdate(target->digest, body, length) == 1 &&
-         EVP_DigestFinal_ex(target->digest, hash, NULL) == 1);
-    hex(hash, text);
+    uint8_t digest[32];
+    gw_sha256(slice_of(body, length), digest);
+    gw_hex_encode(digest, sizeof digest, text);
 }
 
 int s3_connect(const struct s3_target *target)
@@ -128,82 +93,24 @@ void s3_exchange_release(struct s3_exchange *exchange)
 
 /* ---- the request ---- */
 
-/* key NULL: the one of before. */
-static void hmac(struct s3_target *target, const void *key, size_t key_length, const char *text,
-                 uint8_t ret_mac[SHA256_DIGEST_LENGTH])
-{
-    static char name[] = "SHA256";
-    const OSSL_PARAM digest[] = {OSSL_PARAM_utf8_string(OSSL_MAC_PARAM_DIGEST, name, 6),
-                                 OSSL_PARAM_END};
-    size_t length = 0;
-    must(EVP_MAC_init(target->mac, key, key_length, key == NULL ? NULL : digest) == 1 &&
-         EVP_MAC_update(target->mac, (const uint8_t *)text, strlen(text)) == 1 &&
-         EVP_MAC_final(target->mac, ret_mac, &length, SHA256_DIGEST_LENGTH) == 1);
-}
-
-/* Source: "Authenticating Requests (AWS Signature Version 4)" of the S3 API reference. */
-static void set_day(struct s3_target *target)
-{
-    const char *const steps[] = {target->date, region, "s3", "aws4_request"};
-    char secret[256];
-    uint8_t mac[SHA256_DIGEST_LENGTH];
-    const void *key = secret;
-    size_t key_length = (size_t)snprintf(secret, sizeof secret, "AWS4%s", target->secret);
-    memcpy(target->date, target->stamp, sizeof target->date - 1);
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        hmac(target, key, key_length, steps[i], mac);
-        key = mac;
-        key_length = sizeof mac;
-    }
-    hmac(target, mac, sizeof mac, "", mac); /* stays in the context */
-}
-
-static void set_time(struct s3_target *target)
-{
-    struct tm utc;
-    time_t now = time(NULL);
-    if (now == target->second)
-        return;
-    target->second = now;
-    (void)strftime(target->stamp, sizeof target->stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-    if (strncmp(target->date, target->stamp, sizeof target->date - 1) != 0)
-        set_day(target);
-}
-
-static void sign(struct s3_target *target, const char *canonical, char text[S3_HASH_TEXT_SIZE])
-{
-    char hash[S3_HASH_TEXT_SIZE];
-    char string[256];
-    uint8_t signature[SHA256_DIGEST_LENGTH];
-    s3_hash(target, canonical, strlen(canonical), hash);
-    (void)snprintf(string, sizeof string, "AWS4-HMAC-SHA256\n%s\n%s/%s/s3/aws4_request\n%s",
-                   target->stamp, target->date, region, hash);
-    hmac(target, NULL, 0, string, signature);
-    hex(signature, text);
-}
-
 void s3_exchange_begin(struct s3_exchange *exchange, struct s3_target *target, const char *method,
                        const char *key, const char *query, const uint8_t *body,
                        uint64_t body_length, const char *body_hash)
 {
-    char signature[S3_HASH_TEXT_SIZE];
     char path[1200];
-    char canonical[4096];
-    set_time(target);
     (void)snprintf(path, sizeof path, "/%s%s%s", target->bucket, key == NULL ? "" : "/",
                    key == NULL ? "" : key);
-    (void)snprintf(canonical, sizeof canonical,
-                   "%s\n%s\n%s\nhost:%s\nx-amz-content-sha256:%s\nx-amz-date:%s\n\n"
-                   "host;x-amz-content-sha256;x-amz-date\n%s",
-                   method, path, query, target->address, body_hash, target->stamp, body_hash);
-    sign(target, canonical, signature);
+    const struct sigv4_request to_sign = {
+        .method = method,
+        .host = target->address,
+        .path = path,
+        .query = query,
+        .body_hash = body_hash,
+    };
     exchange->request.length = 0;
-    text_append(&exchange->request,
-                "%s %s%s%s HTTP/1.1\r\nHost: %s\r\nx-amz-content-sha256: %s\r\nx-amz-date: %s\r\n"
-                "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s/%s/s3/aws4_request, "
-                "SignedHeaders=host;x-amz-content-sha256;x-amz-date, Signature=%s\r\n",
-                method, path, *query == '\0' ? "" : "?", query, target->address, body_hash,
-                target->stamp, target->access_key, target->date, region, signature);
+    text_append(&exchange->request, "%s %s%s%s HTTP/1.1\r\n", method, path,
+                *query == '\0' ? "" : "?", query);
+    sigv4_append_headers(&target->signer, &to_sign, time(NULL), &exchange->request);
     if (body != NULL)
         text_append(&exchange->request, "Content-Length: %llu\r\n",
                     (unsigned long long)body_length);

@@ -28,7 +28,7 @@ struct load {
     enum bench_operation operation;
     uint64_t size_bytes;
     uint8_t *value;
-    char hash[S3_HASH_TEXT_SIZE];
+    char hash[SIGV4_HEX_SIZE];
     struct slot *slots;
     int epoll;
     uint64_t end_ns;
@@ -248,7 +248,7 @@ void s3_load(const struct bench_settings *settings, struct s3_target *target,
     for (uint32_t i = 0; i < inflight; i++)
         load->slots[i].exchange.fd = -1;
     bench_fill(load->value, size_bytes, 1);
-    s3_hash(target, load->value, size_bytes, load->hash);
+    s3_hash(load->value, size_bytes, load->hash);
     result->size_bytes = size_bytes;
     result->inflight = inflight;
     result->rate = settings->rate;

@@ -1,10 +1,8 @@
 #include "tools/shared/s3_client.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "base/buf.h"
 #include "tools/shared/digest.h"
 #include "tools/shared/endpoint.h"
 #include "tools/shared/escape.h"
@@ -72,21 +70,6 @@ void s3_release(struct s3 *s3)
 
 /* ---- the request ---- */
 
-struct stamp {
-    char time[17]; /* YYYYMMDDTHHMMSSZ */
-    char day[9];
-};
-
-static void stamp_now(struct stamp *stamp)
-{
-    time_t now = time(NULL);
-    struct tm parts;
-    if (gmtime_r(&now, &parts) == NULL ||
-        strftime(stamp->time, sizeof stamp->time, "%Y%m%dT%H%M%SZ", &parts) == 0)
-        memset(stamp->time, 0, sizeof stamp->time);
-    (void)text_format(stamp->day, sizeof stamp->day, "%.8s", stamp->time);
-}
-
 static void append_path(const struct s3 *s3, const struct s3_request *request, struct text *path)
 {
     text_append(path, "%s", s3->target->path);
@@ -98,87 +81,44 @@ static void append_path(const struct s3 *s3, const struct s3_request *request, s
     }
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(((const struct s3_header *)a)->name, ((const struct s3_header *)b)->name);
-}
-
-/* As it is signed: one blank between its words, none around them. */
-static void append_canonical(struct text *out, const struct s3_header *header)
-{
-    const char *at = header->value + strspn(header->value, " \t");
-    text_append(out, "%s:", header->name);
-    while (*at != '\0') {
-        size_t word = strcspn(at, " \t");
-        const char *next = at + word + strspn(at + word, " \t");
-        text_append(out, "%.*s%s", (int)word, at, *next != '\0' ? " " : "");
-        at = next;
-    }
-    text_append(out, "\n");
-}
-
 /* The headers that are signed, and the signature. */
 static void append_signed(const struct s3_target *target, const struct s3_request *request,
-                          const char *path, const struct stamp *stamp, const char *hash,
-                          struct text *head)
+                          const char *path, struct text *head)
 {
-    const struct s3_header own[] = {
-        {"host", target->host}, {"x-amz-content-sha256", hash}, {"x-amz-date", stamp->time}};
-    size_t count = sizeof own / sizeof own[0];
-    struct s3_header *headers = mem_alloc((count + request->header_count) * sizeof *headers);
-    memcpy(headers, own, sizeof own);
-    for (size_t i = 0; i < request->header_count; i++)
-        headers[count++] = request->headers[i];
-    qsort(headers, count, sizeof *headers, by_name);
-
-    uint8_t key[32];
-    char signature[SIGV4_HEX_SIZE];
-    struct text canonical;
-    struct text names;
-    text_init(&canonical);
-    text_init(&names);
-    text_append(&canonical, "%s\n%s\n%s\n", request->method, path,
-                request->query == NULL ? "" : request->query);
-    for (size_t i = 0; i < count; i++) {
-        append_canonical(&canonical, &headers[i]);
-        text_append(&names, "%s%s", i == 0 ? "" : ";", headers[i].name);
-        text_append(head, "%s: %s\r\n", headers[i].name, headers[i].value);
-    }
-    text_append(&canonical, "\n%s\n%s", text_cstr(&names), hash);
-    sigv4_key(target->credentials.secret, stamp->day, target->region, key);
-    sigv4_sign(key, stamp->time, stamp->day, target->region,
-               slice_of(canonical.data, canonical.length), signature);
-    explicit_bzero(key, sizeof key);
-    text_append(head,
-                "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s/%s/s3/aws4_request, "
-                "SignedHeaders=%s, Signature=%s\r\n",
-                target->credentials.access_key, stamp->day, target->region, text_cstr(&names),
-                signature);
-    text_release(&names);
-    text_release(&canonical);
-    mem_free(headers);
+    uint8_t digest[32];
+    char hash[SIGV4_HEX_SIZE];
+    gw_sha256(request->body, digest);
+    gw_hex_encode(digest, sizeof digest, hash);
+    const struct sigv4_request to_sign = {
+        .method = request->method,
+        .host = target->host,
+        .path = path,
+        .query = request->query == NULL ? "" : request->query,
+        .body_hash = hash,
+        .headers = request->headers,
+        .header_count = request->header_count,
+    };
+    struct sigv4_signer signer;
+    sigv4_signer_init(&signer, target->credentials.access_key, target->credentials.secret,
+                      target->region);
+    sigv4_append_headers(&signer, &to_sign, time(NULL), head);
+    sigv4_signer_release(&signer);
 }
 
 enum http_outcome s3_send(struct s3 *s3, const struct s3_request *request)
 {
     const struct s3_target *target = s3->target;
-    struct stamp stamp;
-    uint8_t digest[32];
-    char hash[65];
     struct text path;
     struct text head;
     text_init(&path);
     text_init(&head);
     if (s3->requests != NULL)
         (void)atomic_fetch_add(s3->requests, 1);
-    stamp_now(&stamp);
-    gw_sha256(request->body, digest);
-    gw_hex_encode(digest, sizeof digest, hash);
     append_path(s3, request, &path);
     text_append(&head, "%s %s%s%s HTTP/1.1\r\nUser-Agent: catena\r\n", request->method,
                 text_cstr(&path), request->query == NULL ? "" : "?",
                 request->query == NULL ? "" : request->query);
-    append_signed(target, request, text_cstr(&path), &stamp, hash, &head);
+    append_signed(target, request, text_cstr(&path), &head);
     if (request->condition != NULL)
         text_append(&head, "%s: %s\r\n", request->condition, request->etag);
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "DELETE") != 0)

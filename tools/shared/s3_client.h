@@ -6,6 +6,7 @@
 
 #include "tools/shared/credentials.h"
 #include "tools/shared/s3_http.h"
+#include "tools/shared/signature.h"
 
 enum { S3_NAME_SIZE = 128 };
 
@@ -31,12 +32,6 @@ struct s3 {
 };
 void s3_init(struct s3 *s3, const struct s3_target *target, atomic_uint_fast64_t *requests);
 void s3_release(struct s3 *s3);
-
-/* The name in lower case; no control characters in either. */
-struct s3_header {
-    const char *name;
-    const char *value;
-};
 
 struct s3_request {
     const char *method;

@@ -1,7 +1,9 @@
 #include "tools/shared/signature.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/buf.h"
 #include "tools/shared/digest.h"
 #include "tools/shared/escape.h"
 
@@ -48,6 +50,94 @@ void sigv4_sign(const uint8_t key[32], const char *timestamp, const char *date, 
     gw_hmac_sha256(slice_of(key, 32), slice_of(to_sign.data, to_sign.length), digest);
     gw_hex_encode(digest, sizeof digest, signature);
     text_release(&to_sign);
+}
+
+void sigv4_signer_init(struct sigv4_signer *signer, const char *access_key, const char *secret,
+                       const char *region)
+{
+    *signer = (struct sigv4_signer){.access_key = access_key, .secret = secret, .region = region};
+}
+
+void sigv4_signer_release(struct sigv4_signer *signer)
+{
+    explicit_bzero(signer->key, sizeof signer->key);
+}
+
+/* A time that has no such form leaves the timestamp empty, and the server refuses the request. */
+static void set_time(struct sigv4_signer *signer, time_t now)
+{
+    if (signer->timestamp[0] != '\0' && signer->second == now)
+        return;
+    struct tm parts;
+    signer->second = now;
+    if (gmtime_r(&now, &parts) == NULL ||
+        strftime(signer->timestamp, sizeof signer->timestamp, "%Y%m%dT%H%M%SZ", &parts) == 0)
+        memset(signer->timestamp, 0, sizeof signer->timestamp);
+    if (memcmp(signer->date, signer->timestamp, sizeof signer->date - 1) == 0)
+        return;
+    memcpy(signer->date, signer->timestamp, sizeof signer->date - 1);
+    sigv4_key(signer->secret, signer->date, signer->region, signer->key);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(((const struct s3_header *)a)->name, ((const struct s3_header *)b)->name);
+}
+
+/* "name:value\n", with one blank between the words of the value and none around them. */
+static void append_canonical(struct text *out, const struct s3_header *header)
+{
+    const char *at = header->value + strspn(header->value, " \t");
+    append(out, header->name);
+    append(out, ":");
+    while (*at != '\0') {
+        size_t word = strcspn(at, " \t");
+        text_append_bytes(out, slice_of(at, word));
+        at += word + strspn(at + word, " \t");
+        if (*at != '\0')
+            append(out, " ");
+    }
+    append(out, "\n");
+}
+
+void sigv4_append_headers(struct sigv4_signer *signer, const struct sigv4_request *request,
+                          time_t now, struct text *head)
+{
+    set_time(signer, now);
+    const struct s3_header own[] = {{"host", request->host},
+                                    {"x-amz-content-sha256", request->body_hash},
+                                    {"x-amz-date", signer->timestamp}};
+    size_t count = sizeof own / sizeof own[0];
+    struct s3_header *headers = mem_alloc((count + request->header_count) * sizeof *headers);
+    memcpy(headers, own, sizeof own);
+    for (size_t i = 0; i < request->header_count; i++)
+        headers[count++] = request->headers[i];
+    qsort(headers, count, sizeof *headers, by_name);
+
+    char signature[SIGV4_HEX_SIZE];
+    struct text canonical;
+    struct text names;
+    text_init(&canonical);
+    text_init(&names);
+    text_reserve(&canonical, USUAL_BYTES);
+    text_append(&canonical, "%s\n%s\n%s\n", request->method, request->path, request->query);
+    for (size_t i = 0; i < count; i++) {
+        append_canonical(&canonical, &headers[i]);
+        if (i > 0)
+            append(&names, ";");
+        append(&names, headers[i].name);
+        text_append(head, "%s: %s\r\n", headers[i].name, headers[i].value);
+    }
+    text_append(&canonical, "\n%s\n%s", text_cstr(&names), request->body_hash);
+    sigv4_sign(signer->key, signer->timestamp, signer->date, signer->region,
+               slice_of(canonical.data, canonical.length), signature);
+    text_append(head,
+                "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s/%s/s3/aws4_request, "
+                "SignedHeaders=%s, Signature=%s\r\n",
+                signer->access_key, signer->date, signer->region, text_cstr(&names), signature);
+    text_release(&names);
+    text_release(&canonical);
+    mem_free(headers);
 }
 
 /* The parameters stand in the order in which they are signed. */

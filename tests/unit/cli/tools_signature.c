@@ -53,4 +53,52 @@ START_TEST(whatever_a_key_has_is_encoded)
 }
 END_TEST
 
-SUITE_MAIN("tools_signature", documented_address_is_made, whatever_a_key_has_is_encoded)
+static void sign_example(struct sigv4_signer *signer, time_t now, struct text *head)
+{
+    const struct s3_header range = {"range", "bytes=0-9"};
+    const struct sigv4_request request = {
+        .method = "GET",
+        .host = "examplebucket.s3.amazonaws.com",
+        .path = "/test.txt",
+        .query = "",
+        .body_hash = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
+        .headers = &range,
+        .header_count = 1,
+    };
+    text_clear(head);
+    sigv4_append_headers(signer, &request, now, head);
+}
+
+/* "Example: GET Object" of "Signature Calculations for the Authorization Header". It is signed
+ * by a new signer, and by one that has the key of the day before. */
+START_TEST(documented_request_is_signed)
+{
+    const time_t midnight = 1369353600; /* 2013-05-24 */
+    struct sigv4_signer signer;
+    struct text head;
+    text_init(&head);
+    for (int has_old_key = 0; has_old_key <= 1; has_old_key++) {
+        sigv4_signer_init(&signer, "AKIAIOSFODNN7EXAMPLE",
+                          "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "us-east-1");
+        if (has_old_key)
+            sign_example(&signer, midnight - 1, &head);
+        sign_example(&signer, midnight, &head);
+        ck_assert_str_eq(
+            text_cstr(&head),
+            "host: examplebucket.s3.amazonaws.com\r\n"
+            "range: bytes=0-9\r\n"
+            "x-amz-content-sha256: "
+            "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855\r\n"
+            "x-amz-date: 20130524T000000Z\r\n"
+            "Authorization: AWS4-HMAC-SHA256 "
+            "Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "
+            "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date, "
+            "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41\r\n");
+        sigv4_signer_release(&signer);
+    }
+    text_release(&head);
+}
+END_TEST
+
+SUITE_MAIN("tools_signature", documented_request_is_signed, documented_address_is_made,
+           whatever_a_key_has_is_encoded)
