@@ -22,6 +22,12 @@ uint64_t clock_monotonic_us(void)
     return read_us(CLOCK_MONOTONIC);
 }
 
+uint64_t clock_deadline_us(uint64_t timeout_us)
+{
+    uint64_t now_us = clock_monotonic_us();
+    return timeout_us > UINT64_MAX - now_us ? UINT64_MAX : now_us + timeout_us;
+}
+
 uint64_t clock_wall_ms(void)
 {
     return read_us(CLOCK_REALTIME) / 1000u;

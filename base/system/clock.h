@@ -9,6 +9,8 @@
 uint64_t clock_boot_us(void);
 /* Microseconds of CLOCK_MONOTONIC: for measuring durations. */
 uint64_t clock_monotonic_us(void);
+/* What clock_monotonic_us() will be after the timeout; UINT64_MAX if that is too far to count. */
+uint64_t clock_deadline_us(uint64_t timeout_us);
 /* Milliseconds since 1970 (CLOCK_REALTIME): for people only, never decides an order. */
 uint64_t clock_wall_ms(void);
 

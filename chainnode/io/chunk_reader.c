@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/buf.h"
 #include "base/bytes.h"
@@ -10,9 +9,10 @@
 #include "base/hash.h"
 #include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "chainnode/core/cn_core.h"
 
-enum { CHECKSUM_BYTES = 8, THREADS_MAX = 64, LOOK_AGAIN_NS = 5000000 };
+enum { CHECKSUM_BYTES = 8, THREADS_MAX = 64, LOOK_AGAIN_US = 5000 };
 
 struct request {
     uint64_t conn;
@@ -162,12 +162,7 @@ static bool take_ready(struct chunk_reader *reader, struct request *ret_request)
 /* With the mutex. Nobody tells when a full connection has room again. */
 static void wait_for_room(struct chunk_reader *reader)
 {
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_nsec += LOOK_AGAIN_NS;
-    until.tv_sec += until.tv_nsec / 1000000000;
-    until.tv_nsec %= 1000000000;
-    (void)pthread_cond_timedwait(&reader->changed, &reader->mutex, &until);
+    (void)condition_wait_until(&reader->changed, &reader->mutex, clock_deadline_us(LOOK_AGAIN_US));
 }
 
 static void *reader_run(void *argument)
@@ -201,12 +196,8 @@ struct chunk_reader *chunk_reader_new(const struct chunk_reader_options *options
     struct chunk_reader *reader = mem_calloc(1, sizeof *reader);
     reader->options = *options;
     reader->ring = mem_calloc(options->queue_max, sizeof *reader->ring);
-    pthread_condattr_t attributes;
     int failed = pthread_mutex_init(&reader->mutex, NULL);
-    failed |= pthread_condattr_init(&attributes);
-    failed |= pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    failed |= pthread_cond_init(&reader->changed, &attributes);
-    failed |= pthread_condattr_destroy(&attributes);
+    failed |= pthread_cond_init(&reader->changed, NULL);
     for (uint32_t i = 0; i < options->threads; i++)
         failed |= pthread_create(&reader->threads[i], NULL, reader_run, reader);
     PRE(failed == 0);

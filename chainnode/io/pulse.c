@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 
 struct pulse {
     struct pulse_options options;
@@ -28,13 +29,6 @@ static void beat(struct pulse *pulse)
     (void)pulse->options.post(pulse->options.context, pulse->conn, &pulse->last);
 }
 
-static struct timespec after(uint64_t us)
-{
-    uint64_t until_us = clock_monotonic_us() + us;
-    return (struct timespec){.tv_sec = (time_t)(until_us / 1000000),
-                             .tv_nsec = (long)(until_us % 1000000 * 1000)};
-}
-
 static void *pulse_run(void *argument)
 {
     (void)pthread_setname_np(pthread_self(), "pulse");
@@ -42,8 +36,8 @@ static void *pulse_run(void *argument)
     (void)pthread_mutex_lock(&pulse->mutex);
     while (!pulse->is_stopping) {
         beat(pulse);
-        struct timespec until = after(pulse->options.period_us);
-        (void)pthread_cond_timedwait(&pulse->changed, &pulse->mutex, &until);
+        (void)condition_wait_until(&pulse->changed, &pulse->mutex,
+                                   clock_deadline_us(pulse->options.period_us));
     }
     (void)pthread_mutex_unlock(&pulse->mutex);
     return NULL;
@@ -54,12 +48,8 @@ struct pulse *pulse_new(const struct pulse_options *options)
     PRE(options->post != NULL && options->period_us > 0);
     struct pulse *pulse = mem_calloc(1, sizeof *pulse);
     pulse->options = *options;
-    pthread_condattr_t attributes;
     int failed = pthread_mutex_init(&pulse->mutex, NULL);
-    failed |= pthread_condattr_init(&attributes);
-    failed |= pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    failed |= pthread_cond_init(&pulse->changed, &attributes);
-    failed |= pthread_condattr_destroy(&attributes);
+    failed |= pthread_cond_init(&pulse->changed, NULL);
     failed |= pthread_create(&pulse->thread, NULL, pulse_run, pulse);
     PRE(failed == 0);
     return pulse;

@@ -2,13 +2,13 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <time.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/log.h"
 #include "base/list.h"
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "base/system/file.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/io/damage_text.h"
@@ -317,16 +317,6 @@ static uint64_t scrub_step(struct verifier *verifier)
 
 /* ---- the thread ---- */
 
-static struct timespec after(uint64_t period_us)
-{
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    uint64_t nanoseconds = (uint64_t)until.tv_nsec + period_us % 1000000 * 1000;
-    until.tv_sec += (time_t)(period_us / 1000000 + nanoseconds / 1000000000);
-    until.tv_nsec = (long)(nanoseconds % 1000000000);
-    return until;
-}
-
 static void *verifier_run(void *argument)
 {
     (void)pthread_setname_np(pthread_self(), "verifier");
@@ -350,8 +340,8 @@ static void *verifier_run(void *argument)
         if (wait_us == 0 || verifier->has_news || atomic_load(&verifier->is_stopping) ||
             !list_is_empty(&verifier->queued))
             continue;
-        struct timespec until = after(wait_us);
-        (void)pthread_cond_timedwait(&verifier->changed, &verifier->mutex, &until);
+        (void)condition_wait_until(&verifier->changed, &verifier->mutex,
+                                   clock_deadline_us(wait_us));
     }
     unlock(verifier);
     walk_drop(verifier, &verifier->walk);
@@ -381,12 +371,8 @@ struct verifier *verifier_new(const struct verifier_options *options)
         buf_unref(saved);
     for (uint32_t i = 0; options->has_new_tables && i < verifier->scrub.damage_count; i++)
         verifier->scrub.damages[i].is_table = false;
-    pthread_condattr_t attributes;
     int failures = pthread_mutex_init(&verifier->mutex, NULL);
-    failures |= pthread_condattr_init(&attributes);
-    failures |= pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    failures |= pthread_cond_init(&verifier->changed, &attributes);
-    failures |= pthread_condattr_destroy(&attributes);
+    failures |= pthread_cond_init(&verifier->changed, NULL);
     failures |= pthread_create(&verifier->thread, NULL, verifier_run, verifier);
     PRE(failures == 0);
     return verifier;

@@ -1,8 +1,9 @@
 /* Calls: from any thread to the engine, and blocking waits for their end. */
 #include <string.h>
-#include <time.h>
 
 #include "base/contract.h"
+#include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "client/io/client.h"
 
 enum { CANCEL_LOOK_US = 50000 };
@@ -70,19 +71,12 @@ uint64_t deadline_after(const struct catena_client *client, uint32_t timeout_ms)
     return engine_now_us() + ms * 1000u;
 }
 
-struct timespec timespec_of(uint64_t us)
-{
-    return (struct timespec){.tv_sec = (time_t)(us / 1000000u),
-                             .tv_nsec = (long)(us % 1000000u) * 1000};
-}
-
 bool slot_take(struct catena_client *client, bool may_block, uint64_t deadline_us)
 {
-    struct timespec until = timespec_of(deadline_us);
     bool is_taken = false;
     pthread_mutex_lock(&client->mutex);
     while (client->slots_used >= client->requests_max && may_block)
-        if (pthread_cond_timedwait(&client->slots_freed, &client->mutex, &until) != 0)
+        if (!condition_wait_until(&client->slots_freed, &client->mutex, deadline_us))
             break;
     if (client->slots_used < client->requests_max) {
         client->slots_used++;
@@ -134,11 +128,10 @@ void wait_init(struct wait *wait, struct catena_client *client)
 
 static bool is_done_within(struct wait *wait, uint64_t patience_us)
 {
-    struct timespec until = timespec_of(engine_now_us() + patience_us);
+    uint64_t until_us = clock_deadline_us(patience_us);
     pthread_mutex_lock(&wait->client->mutex);
     if (!wait->is_done)
-        (void)pthread_cond_clockwait(&wait->is_done_cond, &wait->client->mutex, CLOCK_MONOTONIC,
-                                     &until);
+        (void)condition_wait_until(&wait->is_done_cond, &wait->client->mutex, until_us);
     bool is_done = wait->is_done;
     pthread_mutex_unlock(&wait->client->mutex);
     return is_done;

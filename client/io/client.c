@@ -159,14 +159,10 @@ enum catena_status check_not_inherited(const struct catena_client *client)
 static struct catena_client *client_new(void)
 {
     struct catena_client *client = mem_calloc(1, sizeof *client);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_mutex_init(&client->mutex, NULL);
     pthread_mutex_init(&client->engine, NULL);
-    pthread_cond_init(&client->slots_freed, &monotonic);
-    pthread_cond_init(&client->memory_freed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    pthread_cond_init(&client->slots_freed, NULL);
+    pthread_cond_init(&client->memory_freed, NULL);
     list_init(&client->queue);
     client->next_number = 1;
     client->forks = forks_count();

@@ -153,7 +153,6 @@ void call_cancel(struct catena_client *client, const struct call *call);
 /* One of requests_max slots. Blocks until the deadline if `may_block`. False: none. */
 bool slot_take(struct catena_client *client, bool may_block, uint64_t deadline_us);
 void slot_give(struct catena_client *client);
-struct timespec timespec_of(uint64_t us);
 uint64_t deadline_after(const struct catena_client *client, uint32_t timeout_ms);
 
 /* A blocking call: start it, wait, read the fields. */

@@ -18,6 +18,7 @@
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "base/system/condition.h"
 #include "client/io/client.h"
 #include "wire/manifest.h"
 
@@ -403,8 +404,7 @@ static bool may_ask(struct download *download, uint64_t bytes, bool may_block)
     while (!may && is_first && may_block) {
         if (until_us == 0)
             until_us = engine_now_us() + MEMORY_PATIENCE_US;
-        struct timespec until = timespec_of(until_us);
-        if (pthread_cond_timedwait(&client->memory_freed, &client->mutex, &until) != 0)
+        if (!condition_wait_until(&client->memory_freed, &client->mutex, until_us))
             break;
         may = memory_may_download(&client->memory, 0, bytes);
     }

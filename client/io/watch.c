@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/system/condition.h"
 #include "client/core/cl_feed.h"
 #include "client/io/client.h"
 #include "wire/version_id.h"
@@ -95,16 +96,10 @@ static void start_polls(struct wait *wait, const struct call_end *end)
 /* until_us: 0 does not wait, UINT64_MAX as long as polls may take. */
 static bool take_news(struct catena_watch *watch, uint64_t until_us, struct cl_news *ret_news)
 {
-    struct timespec until = timespec_of(until_us);
     bool has_news;
     pthread_mutex_lock(&watch->mutex);
-    while (!(has_news = cl_feed_take(watch->feed, ret_news)) && engine_now_us() < until_us) {
-        if (until_us == UINT64_MAX)
-            pthread_cond_wait(&watch->is_answered, &watch->mutex);
-        else
-            (void)pthread_cond_clockwait(&watch->is_answered, &watch->mutex, CLOCK_MONOTONIC,
-                                         &until);
-    }
+    while (!(has_news = cl_feed_take(watch->feed, ret_news)) && engine_now_us() < until_us)
+        (void)condition_wait_until(&watch->is_answered, &watch->mutex, until_us);
     pthread_mutex_unlock(&watch->mutex);
     watch->has_long_polls = watch->has_long_polls && !has_news;
     return has_news;

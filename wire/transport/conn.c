@@ -1,4 +1,5 @@
 #include "base/contract.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 #include "wire/transport/forks.h"
 #include "wire/transport/internal.h"
@@ -125,7 +126,7 @@ bool conn_start(struct transport *transport, nng_stream *stream, const struct co
     conn_send(conn);
     conn_receive(conn);
     pthread_mutex_unlock(&conn->lock);
-    keeper_look_by(transport, thread_clock_us() + PATIENCE_LOOK_US);
+    keeper_look_by(transport, clock_monotonic_us() + PATIENCE_LOOK_US);
     return true;
 }
 

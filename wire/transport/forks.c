@@ -3,7 +3,8 @@
 #include <pthread.h>
 
 #include "base/contract.h"
-#include "wire/transport/thread.h"
+#include "base/system/clock.h"
+#include "base/system/condition.h"
 
 static uint64_t count;  /* written only while the process has one thread */
 static bool is_waiting; /* written only before the first transport */
@@ -26,7 +27,7 @@ static void reset(void)
     int failed = pthread_rwlock_init(&gate, NULL);
     failed |= pthread_mutex_init(&lookups.lock, NULL);
     INVARIANT(failed == 0);
-    thread_cond_init(&lookups.changed);
+    (void)pthread_cond_init(&lookups.changed, NULL);
     lookups.forks_waiting = lookups.running = 0;
     lookups.newest_until_us = lookups.abandoned_until_us = 0;
 }
@@ -58,9 +59,9 @@ static void before_fork(void)
     for (;;) {
         uint64_t until_us =
             lookups.running > 0 ? lookups.newest_until_us : lookups.abandoned_until_us;
-        if (thread_clock_us() >= until_us)
+        if (clock_monotonic_us() >= until_us)
             break;
-        thread_wait_until(&lookups.changed, &lookups.lock, until_us);
+        (void)condition_wait_until(&lookups.changed, &lookups.lock, until_us);
     }
     pthread_mutex_unlock(&lookups.lock);
     (void)pthread_rwlock_wrlock(&gate);
@@ -98,11 +99,11 @@ static bool begin_lookup(bool may_wait)
 {
     pthread_mutex_lock(&lookups.lock);
     while (may_wait && lookups.forks_waiting > 0)
-        thread_wait_until(&lookups.changed, &lookups.lock, UINT64_MAX);
+        (void)pthread_cond_wait(&lookups.changed, &lookups.lock);
     bool has_begun = lookups.forks_waiting == 0;
     if (has_begun) {
         lookups.running++;
-        lookups.newest_until_us = thread_clock_us() + FORKS_LOOKUP_MS * UINT64_C(1000);
+        lookups.newest_until_us = clock_monotonic_us() + FORKS_LOOKUP_MS * UINT64_C(1000);
     }
     pthread_mutex_unlock(&lookups.lock);
     return has_begun;

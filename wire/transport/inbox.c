@@ -1,9 +1,8 @@
 #include "wire/transport/inbox.h"
 
-#include <errno.h>
-#include <time.h>
-
 #include "base/contract.h"
+#include "base/system/clock.h"
+#include "base/system/condition.h"
 
 enum { CAPACITY_KEPT = 4096 };
 
@@ -28,13 +27,8 @@ void inbox_batch_release(struct inbox_batch *batch)
 void inbox_init(struct inbox *inbox)
 {
     memset(inbox, 0, sizeof *inbox);
-    pthread_condattr_t attributes;
     int failed = pthread_mutex_init(&inbox->lock, NULL);
-    failed |= pthread_condattr_init(&attributes);
-    /* Waits must not follow a clock that people set. */
-    failed |= pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    failed |= pthread_cond_init(&inbox->changed, &attributes);
-    failed |= pthread_condattr_destroy(&attributes);
+    failed |= pthread_cond_init(&inbox->changed, NULL);
     INVARIANT(failed == 0);
 }
 
@@ -91,23 +85,6 @@ void inbox_add_chore(struct inbox *inbox)
     unlock_and_alert(inbox, true);
 }
 
-static struct timespec deadline_after(uint64_t timeout_us)
-{
-    /* Far enough to be for ever, near enough not to overflow. */
-    const uint64_t year_us = UINT64_C(31536000000000);
-    struct timespec at;
-    (void)clock_gettime(CLOCK_MONOTONIC, &at);
-    if (timeout_us > year_us)
-        timeout_us = year_us;
-    at.tv_sec += (time_t)(timeout_us / 1000000);
-    at.tv_nsec += (long)(timeout_us % 1000000) * 1000;
-    if (at.tv_nsec >= 1000000000) {
-        at.tv_nsec -= 1000000000;
-        at.tv_sec++;
-    }
-    return at;
-}
-
 /* The owner has taken all that it had. */
 static void forget_taken(struct inbox *inbox)
 {
@@ -141,12 +118,12 @@ bool inbox_look(struct inbox *inbox)
 
 enum inbox_result inbox_sleep(struct inbox *inbox, uint64_t timeout_us)
 {
-    struct timespec deadline = deadline_after(timeout_us);
-    int waited = 0;
+    uint64_t deadline_us = clock_deadline_us(timeout_us);
+    bool has_time = true;
     pthread_mutex_lock(&inbox->lock);
-    while (waited != ETIMEDOUT && !inbox->is_woken && !inbox->has_chores) {
+    while (has_time && !inbox->is_woken && !inbox->has_chores) {
         inbox->is_waiting = true;
-        waited = pthread_cond_timedwait(&inbox->changed, &inbox->lock, &deadline);
+        has_time = condition_wait_until(&inbox->changed, &inbox->lock, deadline_us);
         inbox->is_waiting = false;
     }
     enum inbox_result result = inbox->has_chores ? INBOX_CHORES
@@ -163,16 +140,13 @@ enum inbox_result inbox_wait(struct inbox *inbox, uint64_t timeout_us)
     if (inbox->taken_next < inbox->taken.count)
         return INBOX_ITEMS;
     forget_taken(inbox);
-    struct timespec deadline = {0};
-    if (timeout_us > 0)
-        deadline = deadline_after(timeout_us);
+    bool has_time = timeout_us > 0;
+    uint64_t deadline_us = has_time ? clock_deadline_us(timeout_us) : 0;
     enum inbox_result result = INBOX_TIMEOUT;
-    int waited = 0;
     pthread_mutex_lock(&inbox->lock);
-    while (timeout_us > 0 && waited != ETIMEDOUT && inbox->arriving.count == 0 &&
-           !inbox->is_woken && !inbox->has_chores) {
+    while (has_time && inbox->arriving.count == 0 && !inbox->is_woken && !inbox->has_chores) {
         inbox->is_waiting = true;
-        waited = pthread_cond_timedwait(&inbox->changed, &inbox->lock, &deadline);
+        has_time = condition_wait_until(&inbox->changed, &inbox->lock, deadline_us);
         inbox->is_waiting = false;
     }
     if (inbox->has_chores) {

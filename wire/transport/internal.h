@@ -134,7 +134,7 @@ struct keeper {
     pthread_t thread;
     pthread_mutex_t lock; /* all below */
     pthread_cond_t changed;
-    uint64_t due_us; /* when to look, by thread_clock_us() */
+    uint64_t due_us; /* when to look, by clock_monotonic_us() */
     bool is_woken;   /* look at once */
     bool is_stopping;
 };
@@ -247,7 +247,7 @@ void keeper_start(struct transport *transport);
 void keeper_stop(struct transport *transport);
 /* When no callback can call it any more. */
 void keeper_release(struct transport *transport);
-/* Something is due then, by thread_clock_us(). */
+/* Something is due then, by clock_monotonic_us(). */
 void keeper_look_by(struct transport *transport, uint64_t at_us);
 /* Something is due now. */
 void keeper_wake(struct transport *transport);

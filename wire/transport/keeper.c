@@ -3,12 +3,14 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "wire/transport/forks.h"
 #include "wire/transport/internal.h"
 
 uint64_t transport_now_us(struct transport *transport)
 {
-    return thread_clock_us() - atomic_load_explicit(&transport->lost_us, memory_order_relaxed);
+    return clock_monotonic_us() - atomic_load_explicit(&transport->lost_us, memory_order_relaxed);
 }
 
 void keeper_look_by(struct transport *transport, uint64_t at_us)
@@ -91,9 +93,9 @@ static void *keep(void *argument)
     thread_ignores_signals();
     pthread_mutex_lock(&keeper->lock);
     while (!keeper->is_stopping) {
-        uint64_t now_us = thread_clock_us();
+        uint64_t now_us = clock_monotonic_us();
         if (!keeper->is_woken && now_us < keeper->due_us) {
-            thread_wait_until(&keeper->changed, &keeper->lock, keeper->due_us);
+            (void)condition_wait_until(&keeper->changed, &keeper->lock, keeper->due_us);
             continue;
         }
         /* Late by much: this process did not run, and has heard nobody for that reason. */
@@ -116,7 +118,7 @@ void keeper_start(struct transport *transport)
 {
     struct keeper *keeper = &transport->keeper;
     int failed = pthread_mutex_init(&keeper->lock, NULL);
-    thread_cond_init(&keeper->changed);
+    (void)pthread_cond_init(&keeper->changed, NULL);
     keeper->due_us = UINT64_MAX;
     failed |= pthread_create(&keeper->thread, NULL, keep, transport);
     INVARIANT(failed == 0);

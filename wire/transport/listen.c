@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/contract.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 #include "wire/transport/address.h"
 #include "wire/transport/internal.h"
@@ -71,7 +72,7 @@ static bool has_another_way(struct listener *listener, int result)
     }
     pthread_mutex_unlock(&transport->lock);
     if (!can_refuse)
-        keeper_look_by(transport, thread_clock_us() + REST_US);
+        keeper_look_by(transport, clock_monotonic_us() + REST_US);
     return can_refuse;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 #include "wire/transport/forks.h"
 #include "wire/transport/thread.h"
@@ -141,9 +142,9 @@ static void *run(void *argument)
     struct names *names = lookup->names;
     struct names_answer answer;
     thread_ignores_signals();
-    uint64_t began_us = thread_clock_us();
+    uint64_t began_us = clock_monotonic_us();
     look_up(lookup->name->host, &answer); /* set once: needs no lock */
-    bool is_slow = thread_clock_us() - began_us > NAMES_REFRESH_US;
+    bool is_slow = clock_monotonic_us() - began_us > NAMES_REFRESH_US;
     pthread_mutex_lock(&names->lock);
     note(lookup->name, &answer, is_slow);
     names->running--;

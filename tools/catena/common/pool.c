@@ -1,28 +1,15 @@
 #include "tools/catena/common/pool.h"
 
-#include <time.h>
+#include "base/system/clock.h"
+#include "base/system/condition.h"
 
-enum { WAIT_MS = 100 };
+enum { WAIT_US = 100000 };
 
 void pool_init(struct pool *pool, unsigned count_max, uint64_t bytes_max)
 {
     *pool = (struct pool){.count_max = count_max, .bytes_max = bytes_max};
     (void)pthread_mutex_init(&pool->mutex, NULL);
-    pthread_condattr_t attributes;
-    (void)pthread_condattr_init(&attributes);
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&pool->changed, &attributes);
-    (void)pthread_condattr_destroy(&attributes);
-}
-
-static struct timespec deadline_after(unsigned wait_ms)
-{
-    struct timespec deadline;
-    (void)clock_gettime(CLOCK_MONOTONIC, &deadline);
-    deadline.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-    deadline.tv_sec += (time_t)(wait_ms / 1000) + deadline.tv_nsec / 1000000000;
-    deadline.tv_nsec %= 1000000000;
-    return deadline;
+    (void)pthread_cond_init(&pool->changed, NULL);
 }
 
 static bool has_room(const struct pool *pool, uint64_t bytes)
@@ -34,10 +21,10 @@ static bool has_room(const struct pool *pool, uint64_t bytes)
 
 bool pool_enter(struct pool *pool, uint64_t bytes)
 {
-    struct timespec deadline = deadline_after(WAIT_MS);
+    uint64_t until_us = clock_deadline_us(WAIT_US);
     (void)pthread_mutex_lock(&pool->mutex);
     while (!has_room(pool, bytes))
-        if (pthread_cond_timedwait(&pool->changed, &pool->mutex, &deadline) != 0)
+        if (!condition_wait_until(&pool->changed, &pool->mutex, until_us))
             break;
     bool is_in = has_room(pool, bytes);
     if (is_in) {
@@ -59,10 +46,10 @@ void pool_leave(struct pool *pool, uint64_t bytes)
 
 bool pool_is_empty(struct pool *pool, unsigned wait_ms)
 {
-    struct timespec deadline = deadline_after(wait_ms);
+    uint64_t until_us = clock_deadline_us((uint64_t)wait_ms * 1000);
     (void)pthread_mutex_lock(&pool->mutex);
     while (pool->count > 0)
-        if (pthread_cond_timedwait(&pool->changed, &pool->mutex, &deadline) != 0)
+        if (!condition_wait_until(&pool->changed, &pool->mutex, until_us))
             break;
     bool is_empty = pool->count == 0;
     (void)pthread_mutex_unlock(&pool->mutex);
@@ -71,8 +58,8 @@ bool pool_is_empty(struct pool *pool, unsigned wait_ms)
 
 void pool_wait(struct pool *pool)
 {
-    struct timespec deadline = deadline_after(WAIT_MS);
+    uint64_t until_us = clock_deadline_us(WAIT_US);
     (void)pthread_mutex_lock(&pool->mutex);
-    (void)pthread_cond_timedwait(&pool->changed, &pool->mutex, &deadline);
+    (void)condition_wait_until(&pool->changed, &pool->mutex, until_us);
     (void)pthread_mutex_unlock(&pool->mutex);
 }

@@ -1,11 +1,11 @@
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
 
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/daemon/metrics.h"
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "tools/gateway/lifecycle/lifecycle_versions.h"
 #include "tools/gateway/s3/lifecycle.h"
 #include "tools/gateway/state/audit.h"
@@ -377,18 +377,11 @@ static void pass(struct gw_lifecycle_worker *worker)
 
 static void wait_us(struct gw_lifecycle_worker *worker, uint64_t us)
 {
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (time_t)(us / 1000000);
-    until.tv_nsec += (long)(us % 1000000) * 1000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
+    uint64_t until_us = clock_deadline_us(us);
     pthread_mutex_lock(&worker->mutex);
-    int result = 0;
-    while (!is_ending(worker) && result == 0)
-        result = pthread_cond_timedwait(&worker->is_ended, &worker->mutex, &until);
+    while (!is_ending(worker))
+        if (!condition_wait_until(&worker->is_ended, &worker->mutex, until_us))
+            break;
     pthread_mutex_unlock(&worker->mutex);
 }
 
@@ -408,15 +401,11 @@ struct gw_lifecycle_worker *gw_lifecycle_worker_new(struct gateway *gateway, uin
                                                     uint64_t day_ms)
 {
     struct gw_lifecycle_worker *worker = gw_zalloc(sizeof *worker);
-    pthread_condattr_t clock;
     worker->gateway = gateway;
     worker->interval_us = interval_us;
     worker->day_ms = day_ms;
     pthread_mutex_init(&worker->mutex, NULL);
-    pthread_condattr_init(&clock);
-    (void)pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&worker->is_ended, &clock);
-    pthread_condattr_destroy(&clock);
+    pthread_cond_init(&worker->is_ended, NULL);
     if (interval_us > 0 && pthread_create(&worker->thread, NULL, run, worker) != 0) {
         worker->interval_us = 0;
         gw_lifecycle_worker_free(worker);

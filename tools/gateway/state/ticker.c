@@ -3,9 +3,9 @@
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "tools/gateway/text/encode.h"
 
 struct gw_ticker {
@@ -24,10 +24,8 @@ static void *run(void *context)
     pthread_mutex_lock(&ticker->mutex);
     uint64_t next_us = clock_monotonic_us() + ticker->every_us;
     while (!ticker->is_stopping) {
-        struct timespec until = {.tv_sec = (time_t)(next_us / 1000000),
-                                 .tv_nsec = (long)(next_us % 1000000) * 1000};
         if (clock_monotonic_us() < next_us) {
-            (void)pthread_cond_timedwait(&ticker->stopping_cond, &ticker->mutex, &until);
+            (void)condition_wait_until(&ticker->stopping_cond, &ticker->mutex, next_us);
             continue;
         }
         next_us = clock_monotonic_us() + ticker->every_us;
@@ -49,15 +47,11 @@ static void ticker_free(struct gw_ticker *ticker)
 struct gw_ticker *gw_ticker_start(uint64_t every_us, void (*tick)(void *context), void *context)
 {
     struct gw_ticker *ticker = gw_zalloc(sizeof *ticker);
-    pthread_condattr_t monotonic;
     ticker->every_us = every_us;
     ticker->tick = tick;
     ticker->context = context;
     pthread_mutex_init(&ticker->mutex, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&ticker->stopping_cond, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    pthread_cond_init(&ticker->stopping_cond, NULL);
     if (pthread_create(&ticker->thread, NULL, run, ticker) != 0) {
         ticker_free(ticker);
         return NULL;

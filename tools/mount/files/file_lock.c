@@ -4,6 +4,7 @@
 
 #include "base/contract.h"
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "tools/mount/files/contents.h"
 #include "tools/mount/files/fence.h"
 #include "tools/mount/files/write_back.h"
@@ -11,16 +12,11 @@
 /* The kernel tells of the close that ends a flock only after close has returned. Who tries right
  * afterwards, without waiting, still has to get it. */
 enum { FLOCK_GRACE_MS = 100 };
-enum { LOOK_EVERY_NS = 100000000, SECOND_NS = 1000000000 };
+enum { LOOK_EVERY_US = 100000 };
 
 static void wait_for_change(struct fs *fs)
 {
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_nsec += LOOK_EVERY_NS;
-    until.tv_sec += until.tv_nsec / SECOND_NS;
-    until.tv_nsec %= SECOND_NS;
-    (void)pthread_cond_clockwait(&fs->lock_changed, &fs->mutex, CLOCK_MONOTONIC, &until);
+    (void)condition_wait_until(&fs->lock_changed, &fs->mutex, clock_deadline_us(LOOK_EVERY_US));
 }
 
 /* A file that was unlinked or renamed keeps the lease of its old key. A new file there shares it,
