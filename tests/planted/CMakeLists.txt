@@ -39,7 +39,7 @@ if(CATENA_PLANTED)
     list(GET hunt 0 bug)
     list(GET hunt 1 faults)
     add_test(NAME planted_chaos_${bug}
-             COMMAND ${CMAKE_SOURCE_DIR}/tests/integration/chaos.sh ${CMAKE_BINARY_DIR}/bin broken --seed 5 --only ${faults})
+             COMMAND ${CMAKE_SOURCE_DIR}/tests/integration/chaos/chaos.sh ${CMAKE_BINARY_DIR}/bin broken --seed 5 --only ${faults})
     set_tests_properties(planted_chaos_${bug} PROPERTIES LABELS "planted;long" TIMEOUT 900 RUN_SERIAL ON
                          ENVIRONMENT CATENA_PLANTED_BUG=${bug} FIXTURES_REQUIRED planted_chaos)
   endforeach()

@@ -2,6 +2,7 @@
 # join, disks that fill up. Sourced with $1 = directory of the binaries; sets $bin, $catena, $work, CATENA_MASTERS.
 # Every wait is for a condition, with a deadline.
 
+. "$(dirname "${BASH_SOURCE[0]}")/paths.sh"
 bin=$(cd "$1" && pwd)
 catena="$bin/catena"
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-$(basename "$0" .sh)-XXXXXX")

@@ -2,11 +2,11 @@
 # directory of the binaries; sets $bin, $here, $work, CATENA_MASTERS. Every wait is for a condition.
 set -uo pipefail
 bin=$(cd "$1" && pwd)
-here=$(cd "$(dirname "$0")" && pwd)
+. "$(dirname "${BASH_SOURCE[0]}")/paths.sh"
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-s3-XXXXXX")
 failures=0
 unset CATENA_MASTERS AWS_PROFILE AWS_CA_BUNDLE SSL_CERT_FILE HTTP_PROXY HTTPS_PROXY http_proxy https_proxy
-export PYTHONDONTWRITEBYTECODE=1 AWS_EC2_METADATA_DISABLED=true
+export AWS_EC2_METADATA_DISABLED=true
 
 # Only who still runs: the number of a gateway that has ended may by now be that of another test's process.
 finish() {
@@ -72,7 +72,7 @@ start() {
 # What the last check of a script says: how much it looked at.
 tell() { tail -n "${1:-1}" "$work/out"; }
 presign() { # URL METHOD KEY: an address for something in the bucket "shared"
-    python3 -c "import sys; sys.path.insert(0, '$here'); from s3_signer import Client
+    python3 -c "from s3_signer import Client
 print(Client('$1', 'AKIATEST', 'secret-of-the-test').presign('$2', 'shared', '$3'))"
 }
 # Who is killed must not hold the only copy of anything.

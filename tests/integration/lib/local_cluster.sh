@@ -3,7 +3,7 @@
 # access key in the environment. They end with the test.
 local_cluster() {
     trap 'status=$?; "$catena" down --dir "$work/cluster" >/dev/null 2>&1; (exit "$status"); finish' EXIT
-    export HOME="$work/home" PYTHONDONTWRITEBYTECODE=1
+    export HOME="$work/home"
     unset XDG_CONFIG_HOME XDG_CACHE_HOME XDG_STATE_HOME CATENA_CERTIFICATE
     mkdir "$HOME"
     "$catena" up --dir "$work/cluster" --masters 1 --nodes 1 --chains 2 "$@" >"$work/up.log" 2>&1 || die "$(cat "$work/up.log")"

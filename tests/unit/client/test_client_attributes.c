@@ -1,5 +1,5 @@
-/* Encoding and decoding of S3's attributes. tests/integration/library_attributes.py compares them
- * with what a gateway serves. */
+/* Encoding and decoding of S3's attributes. tests/integration/library/library_attributes.py
+ * compares them with what a gateway serves. */
 #include <check.h>
 #include <stdlib.h>
 

@@ -193,7 +193,7 @@ static void append_actions(struct text *table, const struct gw_permission *row, 
     text_append(table, " |");
 }
 
-/* tests/integration/s3_access.py reads the manual's table, and tries each row on a gateway. */
+/* tests/integration/s3/s3_access.py reads the manual's table, and tries each row on a gateway. */
 START_TEST(every_routed_request_has_a_row_which_the_manual_shows)
 {
     static const char *const methods[] = {"GET", "HEAD", "PUT", "POST", "DELETE"};

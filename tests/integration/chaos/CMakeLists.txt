@@ -1,0 +1,49 @@
+# catena-chaos: separate hosts and real faults (docs/chaos.md). Its verdicts do not depend on the machine's load.
+integration_script(chaos_mount chaos_mount.sh 900 long ${bin})
+if(CATENA_SANITIZE)
+  return()
+endif()
+
+integration_script(chaos chaos.sh 400 ${bin} held --seed 1 --pace 25
+                   --only kill-worker,kill-host,cut-link,pause-long,kill-all,kill-leader)
+set_tests_properties(chaos PROPERTIES COST 500)
+integration_script(chaos_long chaos.sh 5000 long ${bin} held --seconds 3600)
+integration_script(chaos_gateway chaos_gateway.sh 200 long ${bin})
+integration_script(chaos_notices chaos.sh 400 long ${bin} broken --only disk-lies)
+
+# An S3 server that breaks one promise at a time. The checker must notice each.
+integration_script(chaos_s3 chaos_s3.sh 300 ${bin} none=held "lost-write=acknowledged and missing" "short-list=in the wrong lists")
+integration_script(chaos_s3_all chaos_s3.sh 600 long ${bin} none=held "no-conditions=ignores If-None-Match"
+                   "old-value=not linearizable" "flipped-byte=bytes that nobody wrote" "old-list=in the wrong lists"
+                   "two-winners=more than one winner" "lost-swap=not linearizable" "lost-deletion=not linearizable"
+                   "lost-part=bytes that nobody wrote" "late-completion=not linearizable")
+
+if(NOT CATENA_PLANTED)
+  integration_script(chaos_pairs chaos.sh 9000 long ${bin} held --seconds 7200 --pairs --tls --pace 50)
+  add_test(NAME chaos_campaign COMMAND catena-chaos campaign --seconds 3600 --pace 10)
+  set_tests_properties(chaos_campaign PROPERTIES LABELS "integration;long" TIMEOUT 5400)
+  integration_script(chaos_skipped chaos_skipped.sh 200 long ${bin})
+  return()
+endif()
+
+# The library has its own copy of everything, and so its own choice of a bug.
+target_sources(catena_client_io PRIVATE ${CMAKE_SOURCE_DIR}/tests/lib/planted_env.c)
+foreach(program catena-chaos catena-gateway catena-master catena-node)
+  target_sources(${program} PRIVATE ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.c)
+endforeach()
+foreach(program catena-master catena-node)
+  target_compile_definitions(${program} PRIVATE IN_SERVER)
+  target_link_options(${program} PRIVATE LINKER:--wrap=fdatasync,--wrap=patience_judge,--wrap=SSL_get_error)
+endforeach()
+target_compile_definitions(catena-master PRIVATE IN_MASTER)
+target_link_options(catena-master PRIVATE LINKER:--wrap=cm_op_transfer_leader)
+target_compile_definitions(catena-node PRIVATE IN_NODE)
+target_link_options(catena-node PRIVATE LINKER:--wrap=cn_halt,--wrap=pread)
+target_compile_definitions(catena-chaos PRIVATE IN_CLIENT)
+foreach(call put list append lock_fence cluster_get access_key_revoke admin_node_drain lock_acquire watch_next
+             get admin_scrub_start bucket_delete quota_set)
+  target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
+endforeach()
+
+add_test(NAME planted_chaos_all COMMAND ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.sh ${bin})
+set_tests_properties(planted_chaos_all PROPERTIES LABELS "planted;long" TIMEOUT 10800 RUN_SERIAL ON FIXTURES_REQUIRED planted_chaos)

@@ -1,0 +1,28 @@
+# The commands of `catena`.
+
+# Copies of `catena` in which another process acts at the worst moment.
+integration_program(catena_raced catena_raced.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
+target_link_options(catena_raced PRIVATE LINKER:--wrap=catena_versions_list,--wrap=catena_append)
+integration_program(catena_meddled catena_meddled.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
+target_link_options(catena_meddled PRIVATE LINKER:--wrap=upload_confirm,--wrap=sync_check_removals)
+
+add_test(NAME cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli_test.sh ${bin})
+set_tests_properties(cli PROPERTIES LABELS integration TIMEOUT 300)
+integration_script(home home.sh 300 ${bin})
+integration_script(up_shapes up_shapes.sh 300 long ${bin})
+
+# Files and trees. The promise is 10,000 files and 1 GiB; every run checks a smaller tree.
+integration_script(cli_files cli_files.sh 300 ${bin} ${helpers}/catena_meddled)
+integration_script(cli_dry_run on_local_cluster.sh 300 long ${bin} cli_dry_run.py)
+integration_script(put_interrupted put_interrupted.sh 300 ${bin})
+integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 2000 128)
+set_tests_properties(tree_roundtrip PROPERTIES COST 300)
+integration_script(tree_roundtrip_full tree_roundtrip.sh 900 long ${bin} 10000 1024)
+
+integration_script(cli_retention cli_retention.sh 300 ${bin} ${helpers}/catena_raced)
+integration_script(cli_follow cli_follow.sh 300 ${bin} ${helpers}/catena_raced)
+integration_script(cli_lock cli_lock.sh 300 ${bin})
+integration_script(cli_lock_counter cli_lock_counter.sh 600 long ${bin})
+integration_script(cli_lock_counter_unfenced cli_lock_counter.sh 600 long ${bin} unfenced)
+integration_script(cli_mirror cli_mirror.sh 300 ${bin})
+integration_script(cli_mirror_outages cli_mirror.sh 900 long ${bin} outages)

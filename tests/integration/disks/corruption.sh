@@ -1,0 +1,317 @@
+#!/usr/bin/env bash
+# Promise 7 on real stores: every replica is corrupt in another place, or the only serving replica is corrupt and the
+# others are stale. Every object stays readable and the chain heals. What is really lost is listed (R59, R60).
+#
+#   corruption.sh BIN chunks|records|lost|compaction|full|advice|scrub_full
+#
+# The parts "full" and "scrub_full" mount a tmpfs, so they need root; otherwise they are skipped (status 77).
+set -uo pipefail
+# shellcheck source=tests/integration/lib/daemons.sh
+. "$(dirname "$0")/../lib/daemons.sh"
+part=$2
+
+if [[ $part == *full ]]; then
+    mkdir "$work/node-2"
+    mount -t tmpfs -o size=128m catena-test "$work/node-2" 2>/dev/null || {
+        echo "SKIPPED: mounting a tmpfs needs root (CAP_SYS_ADMIN)"
+        exit 77
+    }
+    mounts+=("$work/node-2")
+fi
+
+start_small() { start_node "$1" --cache 1MiB; }
+found 1
+for id in 1 2 3; do start_small "$id"; done
+"$catena" admin init --chains 1 --replicas 3 >/dev/null || die "init"
+healthy
+until_true 60 "the feature level is on" status_is '.features >= 6'
+"$catena" mb data >/dev/null || die "mb"
+mkdir "$work/in"
+
+store() { # COUNT BYTES
+    for i in $(seq 100 $((99 + $1))); do { echo "object-$i-" && head -c "$2" /dev/urandom; } >"$work/in/$i"; done
+    "$catena" cp -r --quiet "$work/in" catena:data/in >/dev/null || die "cp"
+}
+same() {
+    rm -rf "$work/out"
+    "$catena" cp -r --quiet catena:data/in "$work/out" >/dev/null && diff -r "$work/in" "$work/out" >/dev/null
+}
+corrupt() { # NODE OBJECT SUFFIX: in every file of that kind that has the object's first bytes
+    local file offset
+    grep -robUaF --include="*.$3" -- "object-$2-" "$work/node-$1/store" >"$work/hits" ||
+        die "no $3 file of node $1 has object $2"
+    while IFS=: read -r file offset _; do
+        printf 'X' | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
+    done <"$work/hits"
+}
+exits() { # STATUS ARGUMENT...
+    local wanted=$1 status=0
+    shift
+    timeout 120 "$catena" "$@" >"$work/stdout" 2>"$work/stderr" || status=$?
+    [ "$status" -eq "$wanted" ] ||
+        complain "$*: status $status instead of $wanted: $(head -c 900 "$work/stdout" "$work/stderr")"
+}
+# Node 1 alone serves the chain, and its replica is newer than those of the others.
+leave_node_1_alone() {
+    stop node-2
+    stop node-3
+    echo newer | "$catena" put --quiet - data/z-newer || die "a put with one replica"
+}
+return_and_heal() {
+    start_small 2
+    start_small 3
+    healthy 120
+    same || complain "$1: the objects are not what went in"
+    say "$1: repaired"
+}
+
+chunks() {
+    store 8 200000
+    for id in 1 2 3; do corrupt "$id" $((100 + id)) seg; done
+    exits 9 admin scrub --wait
+    ! grep member-damaged "$work/master-1.log" || complain "a replica was evicted for one chunk"
+    exits 0 admin scrub --wait
+    exits 0 admin damaged
+    say "one chunk on every replica: repaired in place"
+
+    leave_node_1_alone
+    corrupt 1 104 seg
+    return_and_heal "a chunk of the only serving replica"
+
+    for id in 1 2 3; do corrupt "$id" 105 seg; done
+    exits 8 get data/in/105 "$work/lost"
+    stop node-3
+    rm -r "$work/node-3"
+    start_small 3
+    until_true 60 "a new disk gets the chain with its lost chunk" \
+        status_is '[.chains[0].members[] | select(.role != "joiner")] | length == 3'
+    exits 8 admin scrub --wait
+    exits 9 status --check
+    exits 8 admin damaged --json
+    jq -e '.complete and (.damaged | length == 1) and
+        (.damaged[0] | .bucket == "data" and .key == "in/105" and .lost and .nodes == [1, 2, 3])' \
+        "$work/stdout" >/dev/null || complain "the lost object is not listed: $(cat "$work/stdout")"
+    "$catena" put --quiet "$work/in/105" data/in/105 || complain "the lost object cannot be stored again"
+    healthy
+    exits 0 admin damaged
+    same || complain "the other objects are not what went in"
+    say "a chunk that is lost everywhere: listed, replicated past, replaced"
+}
+
+# What the nodes have goes to table files. After a planned stop they need no resync, so their caches stay empty.
+restart_all() {
+    "$catena" admin stop >/dev/null || die "admin stop"
+    for id in 1 2 3; do stop "node-$id"; done
+    for id in 1 2 3; do start_small "$id"; done
+    healthy
+}
+
+was_rewritten() { # TIMES NODE...
+    local times=$1 id
+    shift
+    for id; do [ "$(grep -c store_written_anew "$work/node-$id.log")" -ge "$times" ] || return 1; done
+}
+
+records() {
+    store 300 12000
+    restart_all
+    for id in 1 2 3; do corrupt "$id" $((100 + id * 70)) sst; done
+    exits 0 admin scrub
+    until_true 120 "every store is rewritten" was_rewritten 1 1 2 3
+    healthy 120
+    same || complain "a block of every replica: the objects are not what went in"
+    say "one block of a table on every replica: repaired"
+
+    restart_all
+    for id in 2 3; do corrupt "$id" 120 sst; done
+    "$catena" put --quiet "$work/in/120" data/in/120 || complain "a put over a corrupt record"
+    until_true 60 "both stores are rewritten" was_rewritten 2 2 3
+    healthy 120
+    same || complain "an update that meets a corrupt block: the objects are not what went in"
+    say "an update that meets a corrupt block on two replicas: repaired"
+
+    restart_all
+    leave_node_1_alone
+    stop node-1
+    corrupt 1 250 sst
+    start_small 1
+    until_true 60 "node 1 serves alone" "$catena" stat data/z-newer
+    exits 8 get data/in/250 "$work/lost"
+    return_and_heal "a block of the only serving replica"
+    [ "$("$catena" cat data/z-newer)" = newer ] || complain "the newest object is gone"
+}
+
+restart_from_node_1() {
+    until_true 120 "the records are lost" lists_lost_records
+    exits 9 status --check
+    exits 8 admin damaged
+    grep -q "chain-restart-from 0 " "$work/stderr" || complain "no way out is named: $(cat "$work/stderr")"
+    exits 0 admin chain-restart-from 0 1 --yes
+}
+lists_lost_records() {
+    { "$catena" admin damaged --json || true; } | jq -e '(.damaged | length > 0) and all(.damaged[]; .lost)'
+}
+lists() { "$catena" ls -r data >"$work/listed"; }
+has_three_replicas() { status_is '[.chains[0].members[] | select(.role != "joiner")] | length == 3'; }
+has_set_aside() { "$catena" admin set-aside --json | jq -e 'any(.copies[]; .state == "set-aside")'; }
+# Prints the objects that are missing. All others have to be what went in.
+missing() {
+    rm -rf "$work/out"
+    "$catena" cp -r --quiet catena:data/in "$work/out" >/dev/null || complain "the remaining objects cannot be read"
+    diff -r "$work/in" "$work/out" | sed 's/^Only in .*in: //'
+}
+
+# Records that no running node has (R64).
+lost() {
+    store 100 6000
+    restart_all
+    leave_node_1_alone
+    echo between | "$catena" put --quiet - data/in/149-between || die "put"
+    echo between >"$work/in/149-between"
+    stop node-1
+    corrupt 1 150 sst
+    start_small 1
+    until_true 60 "node 1 serves alone" "$catena" stat data/z-newer
+    exits 0 admin scrub
+    restart_from_node_1
+    until_true 120 "the chain lists its objects again" lists
+    missing >"$work/missing"
+    if ! grep -x 150 "$work/missing" >/dev/null || grep -vx '1[45][0-9]' "$work/missing"; then
+        complain "other objects than those of the corrupt block are missing: $(xargs <"$work/missing")"
+    fi
+    for id in 2 3; do start_small "$id"; done
+    until_true 120 "the chain has its replicas again" has_three_replicas
+    until_true 60 "the returning replicas are set aside" has_set_aside
+    exits 0 admin recover
+    "$catena" ls -r data-recovered | sed 's,.*/,,' | cmp -s - "$work/missing" ||
+        complain "recover did not bring exactly the lost objects: $("$catena" ls -r data-recovered)"
+    exits 0 cp -r catena:data-recovered/in catena:data/in
+    exits 0 admin discard all --yes
+    healthy 120
+    same || complain "the objects are not what went in"
+    say "the only running replica has lost records: restarted, replicated, recovered from the others"
+
+    restart_all
+    for id in 1 2 3; do corrupt "$id" 120 sst; done
+    exits 0 admin scrub
+    restart_from_node_1
+    until_true 120 "the chain lists its objects again" lists
+    until_true 60 "the other replicas are set aside" has_unreadable_copies
+    timeout 120 "$catena" admin recover >/dev/null 2>&1 # it reports the records that it cannot read
+    exits 0 admin discard all --yes --force
+    until_true 120 "the chain has its replicas again" has_three_replicas
+    healthy 120
+    missing >"$work/missing"
+    if ! grep -x 120 "$work/missing" >/dev/null || grep -vx '1[12][0-9]' "$work/missing"; then
+        complain "other objects than those of the corrupt block are missing: $(xargs <"$work/missing")"
+    fi
+    exits 0 put "$work/in/120" data/in/120
+    exits 0 admin scrub --wait
+    say "a block is corrupt on every replica: restarted and replicated without it"
+}
+has_unreadable_copies() { "$catena" admin set-aside --json | jq -e '[.copies[] | select(.corrupt)] | length == 2'; }
+
+# RocksDB compacts when level 0 has four tables, and writes nothing more once that has met a corrupt block.
+compaction() {
+    store 100 12000
+    restart_all
+    corrupt 2 150 sst
+    for round in 1 2 3 4; do
+        for key in a z; do echo "$round" | "$catena" put --quiet - "data/$key" || complain "put $key"; done
+        restart_all
+        ! was_rewritten 1 2 || break
+    done
+    until_true 60 "the store is rewritten" was_rewritten 1 2
+    healthy 120
+    same || complain "the objects are not what went in"
+}
+
+# So many tables are corrupt that the disk has no room to replace them. Once it has, the node rewrites its store by itself.
+full() {
+    local disk=$work/node-2
+    store 300 50000
+    restart_all
+    "$catena" admin stop >/dev/null || die "admin stop"
+    for id in 1 2 3; do stop "node-$id"; done
+    for object in $(seq 105 10 399); do corrupt 2 "$object" sst; done
+    rm -f "$disk/store/ballast"
+    fallocate -l $(($(df -B1 --output=avail "$disk" | tail -n 1) - (5 << 20))) "$disk/foreign" || die "fallocate"
+    echo 0 >"$disk/rebuild" # as a node leaves it that has found the corrupt block in chain 0
+    start_small 2
+    until_true 60 "the rewrite fails" grep -q 'store_not_written_anew.*space' "$work/node-2.log"
+    until_true 60 "node 2 runs on its full disk" grep -q is_full=true "$work/node-2.log"
+    for id in 1 3; do start_small "$id"; done
+    rm "$disk/foreign"
+    until_true 60 "the chain serves" "$catena" stat data/in/399
+    exits 0 admin scrub
+    until_true 40 "the store is rewritten" was_rewritten 1 2
+    healthy 120
+    same || complain "the objects are not what went in"
+    [ "$(grep -c 'store_not_written_anew.*space' "$work/node-2.log")" -eq 1 ] ||
+        complain "the rewrite was tried again without space"
+}
+
+says() { # TEXT: the last command of `exits` has printed it
+    grep -qE -- "$1" "$work/stdout" "$work/stderr" ||
+        complain "/$1/ is missing in: $(head -c 900 "$work/stdout" "$work/stderr")"
+}
+status_says() { "$catena" status | grep -E -- "$1"; }
+
+# What the commands tell an operator on the way from lost records to a healthy cluster.
+advice() {
+    store 100 6000
+    restart_all
+    exits 6 admin chain-restart-from 0 1 --yes
+    says 'needs no restart; no chain was restarted'
+
+    for id in 1 2 3; do corrupt "$id" 120 sst; done
+    exits 0 admin scrub
+    until_true 120 "the records are lost on every replica" \
+        status_is '[.scrubs[].damages[] | select(.repair == "lost")] | length == 3'
+    exits 8 admin damaged
+    ! grep -F '\x00' "$work/stdout" || complain "a range ends with a key that no user has written"
+    exits 8 ls -r data
+    says 'catena admin damaged'
+    exits 2 admin chain-restart-from 0 1
+    says 'gives up the records that node 1 cannot read'
+    says 'serving, incomplete'
+    exits 0 admin chain-restart-from 0 1 --yes
+    says 'Next run catena admin recover'
+
+    until_true 120 "the chain lists its objects again" lists
+    until_true 60 "the other replicas are set aside" has_unreadable_copies
+    exits 8 admin recover --dry-run
+    exits 8 admin recover
+    says 'discard CHAIN --yes --force'
+    until_true 60 "node 1 has repaired its replica" status_says ' -- repaired$'
+    exits 9 admin damaged
+    says 'out of service'
+    until_true 20 "status names the way out" status_says 'NOT REPAIRED.*catena admin discard'
+    exits 9 status --check
+    says 'then catena admin discard --force'
+    ! grep 'has the only copy' "$work/stdout" || complain "a joiner is said to have the only copy"
+    exits 8 admin scrub 2 --wait
+    exits 0 admin discard all --yes --force
+    healthy 120
+    exits 0 admin damaged
+}
+
+# A scrub waits while the disk is full. The command says so and ends, and the scrub goes on once there is space.
+scrub_full() {
+    local disk=$work/node-2
+    store 100 6000
+    restart_all
+    corrupt 2 150 sst
+    cat /dev/zero >"$disk/foreign" 2>/dev/null
+    until_true 60 "node 2 is full" status_says 'node 2 has reached the reserve'
+    exits 7 admin scrub --wait
+    says 'the disk of node 2 is full'
+    rm "$disk/foreign"
+    until_true 120 "the store is rewritten" was_rewritten 1 2
+    healthy 120
+    same || complain "the objects are not what went in"
+}
+
+"$part"
+all_alive
+[ "$failures" -eq 0 ] && say "ok: corruption, $part"

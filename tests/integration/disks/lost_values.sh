@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Everything loses power, and the node that is back first has lost its files of large values. Were it to start the
+# chains alone, the whole copies of the others would be out of date, and the values lost (R39).
+#
+#   lost_values.sh BIN
+set -uo pipefail
+. "$(dirname "$0")/../lib/daemons.sh"
+
+found 1
+for id in 1 2 3; do start_node "$id"; done
+until_true 20 "three nodes are there" status_is '[.nodes[] | select(.state == "alive")] | length == 3'
+"$catena" admin init --chains 1 >/dev/null || die "init"
+healthy
+"$catena" mb photos >/dev/null || die "mb"
+head -c 1000000 /dev/urandom >"$work/photo"
+"$catena" put "$work/photo" photos/photo >/dev/null || die "put"
+
+is_writable() { echo again | "$catena" put photos/new - --timeout 4; }
+only_the_damaged_one_returns() {
+    local name
+    for name in master-1 node-1 node-2 node-3; do kill_9 "$name"; done
+    rm "$work"/node-1/store/values/*.seg || die "node 1 has no files of values"
+    : >"$work/master-1.log"
+    start_master 1
+    start_node 1
+    until_true 20 "node 1 is back" grep 'node-registered node=1' "$work/master-1.log"
+    ! is_writable >/dev/null 2>&1 || die "the damaged node has started the chain"
+}
+
+only_the_damaged_one_returns
+for id in 2 3; do start_node "$id"; done
+healthy
+"$catena" cat photos/photo | cmp - "$work/photo" || complain "the photo is not whole"
+
+say "the others are lost for good: what is left is served when an operator says so"
+only_the_damaged_one_returns
+"$catena" status | grep 'chain-restart-from 0' >/dev/null || complain "status does not say what to do"
+"$catena" admin chain-restart-from 0 1 --yes >/dev/null || complain "chain-restart-from"
+until_true 30 "the chain is written to" is_writable
+all_alive

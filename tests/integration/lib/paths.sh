@@ -1,0 +1,9 @@
+# shellcheck shell=bash disable=SC2034 # the scripts that source this file use the variables
+# Where a test finds its files. daemons.sh and gateways.sh source this file; a script that uses neither sources it itself.
+#
+#   $here         the folder of the running script
+#   $repository   the top of the source tree
+#   PYTHONPATH    has this folder, so Python in any folder can import s3_signer and s3_harness
+here=$(cd "$(dirname "$0")" && pwd)
+repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
+export PYTHONPATH=$repository/tests/integration/lib${PYTHONPATH:+:$PYTHONPATH} PYTHONDONTWRITEBYTECODE=1

@@ -1,0 +1,29 @@
+# Programs that use catena.h against a real cluster.
+
+# Retention, watches, locks and appends.
+integration_program(library_test appends.c harness.c locks.c main.c versions.c watches.c ${lib}/cluster.c ${lib}/history.c
+                    LIBS catena_client_io Threads::Threads)
+add_test(NAME library COMMAND library_test ${bin} calm)
+add_test(NAME library_failures COMMAND library_test ${bin} failures)
+set_tests_properties(library PROPERTIES LABELS integration TIMEOUT 300)
+set_tests_properties(library_failures PROPERTIES LABELS "integration;long" TIMEOUT 900)
+
+integration_program(multipart multipart.c multipart_load.c ${lib}/cluster.c ${lib}/history.c ${lib}/parts.c
+                    LIBS catena_static catena_node_parts Threads::Threads)
+integration_script(multipart multipart.sh 300 long ${bin} ${helpers}/multipart)
+set_tests_properties(multipart PROPERTIES RUN_SERIAL ON) # its nodes drop uploads that are idle for 3 s
+
+integration_script(versions versions.sh 300 ${bin})
+integration_script(versions_many versions.sh 600 long ${bin} many)
+integration_script(versions_million versions_million.sh 1800 long ${bin})
+
+# These link the libraries as they are shipped.
+integration_program(library_attributes attributes.c LIBS catena_shared Threads::Threads)
+integration_program(library_forks forks.c LIBS catena_shared Threads::Threads ${CMAKE_DL_LIBS})
+integration_program(library_forks_static forks.c LIBS catena_static ${CMAKE_DL_LIBS})
+if(CATENA_SANITIZE) # the sanitizers' own locks do not survive a fork of a process with threads
+  integration_script(library_programs library_programs.sh 300 ${bin} ${helpers} 0)
+else()
+  integration_script(library_programs library_programs.sh 300 ${bin} ${helpers} 5)
+  integration_script(library_many_forks library_programs.sh 900 long ${bin} ${helpers} 1000)
+endif()

@@ -1,8 +1,0 @@
-set(bin ${CMAKE_BINARY_DIR}/bin)
-integration_script(mount mount.sh 600 ${bin} 1 -m unittest mount_files mount_hosts mount_model mount_failures.Quick
-  mount_access)
-integration_script(mount_failures mount.sh 900 long ${bin} 1 -m unittest mount_failures.Slow)
-integration_script(mount_programs mount.sh 3600 long ${bin} 3 -m unittest mount_programs)
-integration_script(mount_model_hour mount.sh 4200 long ${bin} 3 -m mount_model --seconds 3600)
-integration_script(mount_model_versions mount.sh 600 long ${bin} 3 -m mount_model --seconds 30 --versions)
-integration_script(mount_times mount.sh 3600 long ${bin} 3 -m mount_times --files 20000)

@@ -1,0 +1,44 @@
+# The S3 gateway.
+
+# As a service.
+integration_script(s3_gateway s3_gateway.sh 600 ${bin})
+integration_script(s3_audit s3_audit.sh 120 ${bin})
+integration_script(direct_reads direct_reads.sh 120 ${bin})
+integration_script(page page.sh 300 ${bin})
+
+# The protocol.
+integration_script(s3_protocol s3_protocol.sh 600 ${bin} http)
+integration_script(s3_protocol_https s3_protocol.sh 600 long ${bin} https)
+integration_script(s3_features s3_features.sh 400 ${bin})
+integration_script(s3_buckets s3_buckets.sh 200 ${bin})
+integration_script(s3_website_level s3_website_level.sh 200 long ${bin})
+
+# Keys, policies and quotas.
+integration_script(admin_keys admin_keys.sh 300 ${bin})
+integration_script(s3_access s3_access.sh 200 ${bin})
+integration_script(s3_policy_context s3_policy_context.sh 200 ${bin})
+integration_script(s3_policy_level s3_policy_level.sh 200 long ${bin})
+integration_script(quotas quotas.sh 300 ${bin})
+
+# Real clients. Every run has those whose requests differ most; the AWS command lines are slow, and use the same releases of
+# botocore as boto3. s3_clients_all also compares the table in docs/s3-clients.md.
+set(table ${CMAKE_SOURCE_DIR}/docs/s3-clients.md)
+integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} boto3 boto3-1.26 sdk-js rclone restic curl)
+integration_script(s3_clients_all s3_clients.sh 900 long ${bin} ${table})
+integration_script(s3_versioned_clients s3_versioned_clients.sh 900 long ${bin})
+integration_script(s3_terraform s3_terraform.sh 900 long ${bin})
+
+# While nodes are killed.
+integration_script(s3_kills s3_kills.sh 600 long ${bin})
+integration_script(s3_list_while_killed s3_long.sh 600 long ${bin} list)
+integration_script(s3_race_while_killed s3_long.sh 600 long ${bin} race)
+integration_script(s3_notify_while_killed s3_features.sh 400 long ${bin} kills)
+
+# Under load.
+integration_script(s3_memory s3_long.sh 2400 long ${bin} soak 20)
+integration_script(s3_many_uploads s3_many.sh 1500 long ${bin})
+integration_script(s3_copy_5gb s3_long.sh 1200 long ${bin} copy)
+
+set_tests_properties(s3_clients PROPERTIES COST 700)
+set_tests_properties(s3_protocol PROPERTIES COST 600)
+set_tests_properties(s3_gateway PROPERTIES COST 400)
