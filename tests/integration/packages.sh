@@ -30,7 +30,7 @@ package() {
 }
 manual() { echo "share/man/man1/$1.1.gz"; }
 package catena libnng1 bin/catena bin/catena-bench "$(manual catena)" share/bash-completion/completions/catena \
-    share/zsh/vendor-completions/_catena share/fish/vendor_completions.d/catena.fish
+    share/zsh/vendor-completions/_catena share/fish/vendor_completions.d/catena.fish share/doc/catena/docs/troubleshooting.md
 package libcatena0 libnng1 'lib/.*libcatena.so.0'
 package libcatena-dev 'libcatena0 (= ' include/catena.h 'lib/.*libcatena.a' 'lib/.*pkgconfig/catena.pc' \
     'lib/.*cmake/Catena/catena-config.cmake' 'lib/.*cmake/Catena/catena-config-version.cmake'
@@ -44,6 +44,20 @@ package catena-server librocksdb share/catena/alerts.yml share/catena/dashboard.
     echo "bin/catena-$name lib/systemd/system/catena-$name.service share/doc/catena/catena-$name.conf.example"
     manual "catena-$name"
 done)
+
+# Every page that a program, man page, unit or example names is installed, and so is every page and image that those link to.
+pages=$root/usr/share/doc/catena
+for name in catena-server catena-mount; do
+    dpkg-deb -f "$work/debs/${name}"_*.deb Depends | grep -E '(^|, )catena(,|$)' >/dev/null || complain "$name can be installed without the manual"
+done
+for page in $(find "$root/usr" -type f ! -name '*.md' ! -name changelog.gz -exec zgrep -aohE 'docs/[a-z0-9-]+\.md' {} + | sort -u); do
+    [ -e "$pages/$page" ] || complain "$page is named, and no package has it"
+done
+(cd "$pages" && grep -roHP --include='*.md' '\]\(\K(?!https?:)[^)# ]+\.(md|png)' .) >"$work/links" || complain "the manual has no links"
+while IFS=: read -r page link; do
+    [ -e "$pages/$(dirname "$page")/$link" ] || complain "$page links to $link, and no package has it"
+done <"$work/links"
+
 for script in postinst prerm postrm; do
     sh -n "$work/control/$script" || complain "$script of catena-server"
 done

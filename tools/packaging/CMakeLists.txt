@@ -13,6 +13,11 @@ install(CODE "
 foreach(unit ${units})
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${unit} DESTINATION lib/systemd/system COMPONENT server EXCLUDE_FROM_ALL)
 endforeach()
+# The manual is in the package catena. Every package whose messages or man pages refer to it depends on that one.
+install(CODE "
+  set(MANUAL_SOURCE \"${CMAKE_SOURCE_DIR}\")
+  set(MANUAL_DESTINATION \"\${CMAKE_INSTALL_PREFIX}/share/doc/catena\")
+  include(\"${CMAKE_CURRENT_SOURCE_DIR}/install_manual.cmake\")" COMPONENT client)
 install(FILES monitoring/alerts.yml monitoring/dashboard.json DESTINATION share/catena COMPONENT server)
 install(FILES completion/catena.bash RENAME catena DESTINATION share/bash-completion/completions
         COMPONENT client EXCLUDE_FROM_ALL)
@@ -58,29 +63,32 @@ macro(package component name section summary text)
     endif()" COMPONENT ${component} EXCLUDE_FROM_ALL)
 endmacro()
 
-set(what "Catena keeps each object on several servers and loses none that it\nhas acknowledged.")
+set(what "Catena is a strongly consistent, S3-compatible object store built on\nchain replication.\n")
 set(same "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
 # Loaded where it is installed, so no program is seen to need it (base/tls/vector_gcm.h).
 set(cipher "")
 if(IPSEC_MB_DIRECTORY)
   set(cipher ", libipsec-mb1")
 endif()
-package(client catena net "object store: command line" "${what} This is the command catena, and a benchmark."
+package(client catena net "object store: command line"
+        "${what}This package contains the catena command, a benchmark and the manual."
         DEPENDS media-types RECOMMENDS "catena-server${cipher}" SUGGESTS catena-mount)
 package(server catena-server net "object store: servers"
-        "${what} These are its masters, its storage nodes and its S3\ngateway, with units for systemd."
-        DEPENDS adduser RECOMMENDS "catena, ca-certificates${cipher}")
+        "${what}This package contains the master, the storage node and the S3 gateway,\nwith their systemd units."
+        DEPENDS "adduser, catena" RECOMMENDS "ca-certificates${cipher}")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
                                               ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
-package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client library" "${what} This is its library for programs in C."
+package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client library"
+        "${what}This package contains the C library."
         DEPENDS "libnng1 (>= 1.5.2)") # loaded with dlopen(), where dpkg-shlibdeps does not see it
 package(development libcatena-dev libdevel "object store: development files"
-        "${what} These are header, static library and an example for\nprograms in C."
-        DEPENDS "libcatena${PROJECT_VERSION_MAJOR} ${same}" RECOMMENDS "libnng-dev, libcbor-dev, libssl-dev, libxxhash-dev")
-package(chaos catena-chaos net "object store: breaks clusters of its own and judges them"
-        "${what} This is a program that tries it." DEPENDS "catena-server ${same}" RECOMMENDS "iproute2, nftables, catena-mount")
+        "${what}This package contains the C headers, the static library and an example."
+        DEPENDS "libcatena${PROJECT_VERSION_MAJOR} ${same}" RECOMMENDS "libnng-dev, libcbor-dev, libssl-dev, libxxhash-dev, catena")
+package(chaos catena-chaos net "object store: fault-injection tests"
+        "${what}This package contains a program that injects faults into a test cluster\nand checks the guarantees."
+        DEPENDS "catena-server ${same}" RECOMMENDS "iproute2, nftables, catena-mount")
 if(FUSE_FOUND)
-  package(mount catena-mount net "object store: buckets as directories"
-          "${what} This is the file system behind catena mount." DEPENDS "fuse3, media-types" RECOMMENDS catena)
+  package(mount catena-mount net "object store: FUSE file system"
+          "${what}This package mounts a bucket as a file system." DEPENDS "fuse3, media-types, catena")
 endif()
 include(CPack)
