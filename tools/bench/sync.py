@@ -98,7 +98,8 @@ def main() -> None:
         make_tree(tree, options.files, options.size)
         seconds = measure(catena, tree, options.rounds)
     own = next(iter(seconds.values()))
-    ratios = {name: statistics.median(a / b for a, b in zip(times, own)) for name, times in seconds.items()}
+    ratios = {name: statistics.median(a / b for a, b in zip(times, own, strict=True))
+              for name, times in seconds.items()}
     if options.json:
         print(json.dumps({"files": options.files, "seconds": seconds}))
     else:

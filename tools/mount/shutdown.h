@@ -10,7 +10,7 @@
 /* Once, on the thread that will run libfuse's loop. A signal that is ignored stays ignored. */
 void shutdown_catch_signals(void);
 /* A thread of its own, for a struct fs: waits for a signal, and then makes that loop return. */
-void *shutdown_at_signal(void *fs);
+void *shutdown_at_signal(void *context);
 /* To be called when the loop has returned, for whatever reason. With the mutex. */
 void shutdown_note_loop_ended(void);
 

@@ -15,7 +15,7 @@ static int begin(struct upload *upload)
 {
     static char path[] = "/tmp/catena-unit-XXXXXX";
     char *error = NULL;
-    memcpy(path + strlen(path) - 6, "XXXXXX", 6);
+    memcpy(path + strlen(path) - 6, "XXXXXX", sizeof "XXXXXX");
     int fd = mkstemp(path);
     ck_assert_int_eq(write(fd, "first", 5), 5);
     ck_assert_int_eq(upload_open(upload, path, "key"), 0);

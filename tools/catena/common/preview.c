@@ -77,12 +77,13 @@ enum catena_status preview_delete(struct cli *cli, const char *bucket, struct sl
     enum catena_status status =
         catena_stat(cli->client, bucket, key.data, key.length, &which, &info);
     (void)catena_info_id(&info, &is_marker);
+    bool is_needed_but_absent =
+        status == CATENA_NO_KEY && !has_id(op->id) && op->condition != CATENA_ALWAYS;
+    bool is_other_version = status == CATENA_OK && op->condition == CATENA_IF_VERSION &&
+                            !versions_equal(op->version, info.version);
     if (status == CATENA_NO_KEY && has_id(op->id) && is_marker)
         status = CATENA_OK;
-    else if (status == CATENA_NO_KEY && !has_id(op->id) && op->condition != CATENA_ALWAYS)
-        status = CATENA_CONDITION_FAILED;
-    else if (status == CATENA_OK && op->condition == CATENA_IF_VERSION &&
-             !versions_equal(op->version, info.version))
+    else if (is_needed_but_absent || is_other_version)
         status = CATENA_CONDITION_FAILED;
     else if (status == CATENA_OK && has_id(op->id))
         status = check_unprotected(cli, catena_info_protection(&info), op->bypass_governance);

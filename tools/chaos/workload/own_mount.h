@@ -25,6 +25,6 @@ const char *own_mount_obstacle(void);
  */
 bool own_mount_poll(struct own_mount *mount, const struct load_options *options, struct text *why);
 /* Unmounts, and waits for the process. */
-void own_mount_end(struct own_mount *mount);
+void own_mount_end(struct own_mount *own);
 
 #endif

@@ -150,7 +150,7 @@ START_TEST(the_only_replica_restarts_its_chains_when_its_disk_is_mounted_again)
     for (uint32_t id = 1; id <= 3; id++)
         lose(id);
     struct world_node real = *world_node(&world, 3);
-    for (uint8_t i = 0; i < CM_FORMER_DISKS + 2; i++) {
+    for (unsigned i = 0; i < CM_FORMER_DISKS + 2; i++) {
         (void)start_empty(3, (uint8_t)(50 + i));
         run_s(5);
         ck_assert_uint_eq(world_row(&world, 0)->members[0].incarnation, real.incarnation);
