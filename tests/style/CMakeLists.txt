@@ -10,3 +10,13 @@ add_test(NAME style_options
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/options.sh ${CMAKE_BINARY_DIR}/bin
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)
+
+# The linters, on the files that lint_exempt.txt does not list.
+foreach(linter exempt clang-tidy shellcheck ruff mypy analyzer)
+  string(REPLACE - _ name style_lint_${linter})
+  add_test(NAME ${name}
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint.py ${linter} --build ${CMAKE_BINARY_DIR}
+           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS style TIMEOUT 300)
+endforeach()
+set_tests_properties(style_lint_analyzer PROPERTIES LABELS long TIMEOUT 1800)

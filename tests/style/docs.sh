@@ -59,10 +59,8 @@ stories=$(grep -nE "\b($diary)\b" $(grep -v CHANGELOG <<<"$pages") /dev/null)
 [ -z "$stories" ] || complain "$stories
     the manual says what is, not how it came"
 
-if command -v mandoc >/dev/null; then
-    for page in docs/man/*.[1-8]; do
-        [ -e "$page" ] || continue
-        mandoc -T lint -W warning "$page" || bad=1
-    done
-fi
+for page in docs/man/*.[1-8]; do
+    [ -e "$page" ] || continue
+    mandoc -T lint -W warning "$page" || bad=1
+done
 exit $bad

@@ -125,6 +125,75 @@ plant docs docs/a.md 'A faster way was tried.'
 plant docs docs/a.md '<<<''<<<< HEAD'
 plant docs docs/decisions.md '## D1 is stated' '## D1 is stated again'
 plant limits docs/limits.md '| key | 1,024 | `BOUND_KEY_BYTES` |'
-command -v clang-format >/dev/null && plant format base/a.c 'int  a ;'
-command -v mandoc >/dev/null && plant docs docs/man/a.1 '.Dd x' '.Nonsense'
+plant format base/a.c 'int  a ;'
+plant docs docs/man/a.1 '.Dd x' '.Nonsense'
+
+# The linters. Their tree has one exempt file of each language, each with a fault, and a build that compiles nothing.
+bad_c='int f(int a) { return a == a; }'
+bad_shell='rm $1'
+bad_python='def f(a): return b'
+lint_tree() {
+    fresh
+    cp "$here"/{.clang-tidy,.shellcheckrc,.ruff.toml,.mypy.ini} "$tree/"
+    mkdir -p "$tree"/{build,base,tools}
+    ln -s "$here/build/linters" "$tree/build/linters"
+    echo '[]' >"$tree/build/compile_commands.json"
+    echo "$bad_c" >"$tree/base/old.c"
+    echo "$bad_shell" >"$tree/tools/old.sh"
+    echo "$bad_python" >"$tree/tools/old.py"
+    printf '%s\n' 'at most 4' base/old.c tests/style/sources.sh tools/old.py tools/old.sh >"$exempt"
+    find "$tree/tests/style" -name '*.sh' ! -name sources.sh -delete
+}
+exempt=$tree/tests/style/lint_exempt.txt
+lint() { (cd "$tree" && tests/style/lint.py "$@" 2>&1); }
+
+# refused WORDS ARGUMENT...: lint.py fails and says these words, so it fails for the reason that is meant.
+refused() {
+    local output
+    if output=$(lint "${@:2}") || [[ $output != *"$1"* ]]; then
+        echo "lint.py ${*:2} does not fail with \"$1\": $output"
+        bad=1
+    fi
+}
+accepted() { lint "$@" || { echo "lint.py $* refuses a tree that is right" && bad=1; }; }
+
+# finds LINTER WORDS PATH LINE...: the linter refuses a new file.
+finds() {
+    lint_tree
+    printf '%s\n' "${@:4}" >"$tree/$3"
+    refused "$2" "$1"
+}
+
+lint_tree
+echo 'def f(a): return a' >"$tree/tests/untyped.py"
+for linter in exempt clang-tidy analyzer shellcheck ruff mypy; do accepted $linter; done
+
+finds clang-tidy misc-redundant-expression base/new.c "$bad_c"
+finds clang-tidy misc-redundant-expression tools/old.c "$bad_c" # the name of an exempt file is not enough
+finds clang-tidy bugprone-macro-parentheses base/new.h '#define TWICE(a) a * 2'
+echo '#include "base/new.h"' >"$tree/base/new.c"
+refused bugprone-macro-parentheses clang-tidy
+finds analyzer core.NullDereference base/new.c 'int f(int *a) { return a ? 0 : *a; }'
+finds shellcheck SC2086 tests/new.sh '#!/bin/bash' "$bad_shell"
+finds shellcheck SC2086 tools/new '#!/usr/bin/env bash' "$bad_shell"
+finds ruff F821 tests/new.py "$bad_python"
+finds ruff F821 tools/new '#!/usr/bin/env python3' "$bad_python"
+finds mypy no-untyped-def tools/new.py 'def f(a): return a'
+
+lint_tree
+rm "$tree/build/linters"
+refused 'is not installed' ruff
+echo tests/style/lint.py >>"$exempt"
+refused 'at most 4' exempt
+
+# The list follows a committed move, one that is only staged, and a deletion.
+lint_tree
+in_tree() { git -C "$tree" -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false "$@" >/dev/null 2>&1; }
+in_tree init && in_tree add base tools && in_tree commit -m old
+in_tree mv base/old.c base/moved.c && in_tree rm tools/old.py && in_tree commit -m moved
+in_tree mv base/moved.c tools/moved.c
+refused 'base/old.c does not exist' exempt
+accepted exempt --update
+[ "$(paste -s "$exempt")" = $'at most 3\ttests/style/sources.sh\ttools/moved.c\ttools/old.sh' ] ||
+    { echo "lint.py exempt --update does not follow git: $(cat "$exempt")" && bad=1; }
 exit $bad
