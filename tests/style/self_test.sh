@@ -170,9 +170,9 @@ for linter in exempt clang-tidy analyzer shellcheck ruff mypy; do accepted $lint
 
 finds clang-tidy misc-redundant-expression base/new.c "$bad_c"
 finds clang-tidy misc-redundant-expression tools/old.c "$bad_c" # the name of an exempt file is not enough
-finds clang-tidy bugprone-macro-parentheses base/new.h '#define TWICE(a) a * 2'
+finds clang-tidy misc-redundant-expression base/new.h "static inline $bad_c"
 echo '#include "base/new.h"' >"$tree/base/new.c"
-refused bugprone-macro-parentheses clang-tidy
+refused misc-redundant-expression clang-tidy
 finds analyzer core.NullDereference base/new.c 'int f(int *a) { return a ? 0 : *a; }'
 finds shellcheck SC2086 tests/new.sh '#!/bin/bash' "$bad_shell"
 finds shellcheck SC2086 tools/new '#!/usr/bin/env bash' "$bad_shell"

@@ -48,7 +48,6 @@
 
 /* Written only while this process has no transport of its own. */
 static struct {
-/* NOLINTNEXTLINE(bugprone-macro-parentheses): a declaration, not an expression */
 #define X(result, give, name, parameters, arguments) result(*name) parameters;
     FUNCTIONS(X)
 #undef X

@@ -2,7 +2,7 @@
 #include "base/paused.h"
 #include "tests/unit/base/suite.h"
 
-#define DOCUMENT(bytes) slice_of("\1" bytes, sizeof(bytes))
+#define DOCUMENT(bytes) slice_of("\1" bytes, sizeof bytes)
 #define PUBLIC "\1\0\0\0\1\1"
 #define TAGS "\2\0\0\0\1t"
 #define RULE "\4\0\0\0\4rule"
