@@ -7,7 +7,7 @@
  * batches that includes every batch up to the last one reported done with `sync`.
  *
  * Reads see a prefix of the emitted batches: at least those reported done, perhaps more. Two
- * implementations: RocksDB (base/store/rocksdb/kv_rocksdb.h) and memory (tests/lib/kv_memory.h);
+ * implementations: RocksDB (base/store/kv_store.h) and memory (tests/lib/kv_memory.h);
  * both pass tests/lib/kv_conformance. */
 #ifndef CATENA_BASE_KV_H
 #define CATENA_BASE_KV_H

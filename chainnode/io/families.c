@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_ballast.h"
+#include "base/store/space/kv_ballast.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/cn_core.h"

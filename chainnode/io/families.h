@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "chainnode/core/cn_core.h"
 
 enum { FAMILIES_PATH_BYTES = 4096 };

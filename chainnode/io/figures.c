@@ -2,7 +2,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "chainnode/io/figures_internal.h"
 
 enum { PERIOD_US = 1000000, CHAINS_PER_BATCH = 512 };

@@ -1,6 +1,6 @@
 #include "base/daemon/metrics.h"
 #include "base/features.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "base/system/clock.h"
 #include "chainnode/io/figures_internal.h"
 

@@ -1,7 +1,7 @@
 #include "base/contract.h"
 #include "base/daemon/log.h"
 #include "base/features.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "base/system/clock.h"
 #include "base/system/host.h"
 #include "chainnode/io/corrupt_restart.h"

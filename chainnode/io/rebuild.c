@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/daemon/args.h"
-#include "base/store/rocksdb/kv_rebuild.h"
+#include "base/store/rebuild/kv_rebuild.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/format/disk_chains.h"

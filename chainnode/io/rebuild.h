@@ -1,7 +1,7 @@
 /* A node whose store has a table with a corrupt block, and how it gets rid of it.
  *
  * RocksDB neither reads past such a block nor drops it, and sooner or later it writes nothing more.
- * So such tables are replaced (base/store/rocksdb/kv_rebuild.h) by every record of them that can be
+ * So such tables are replaced (base/store/rebuild/kv_rebuild.h) by every record of them that can be
  * read. All other files stay where they are. A replica that has lost records this way is marked:
  * - as incomplete, if other nodes serve its chain. A resync then sends what it lacks, and until
  * then it still has intact pieces for the repairs of others;

@@ -13,7 +13,7 @@
 #include "base/daemon/ready.h"
 #include "base/daemon/tls_only.h"
 #include "base/features.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/host.h"

@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "base/hash.h"
-#include "base/store/journal/journal_internal.h"
+#include "base/store/journal/journal_format.h"
 #include "base/system/file.h"
 #include "base/text.h"
 

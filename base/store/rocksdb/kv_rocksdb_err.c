@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 
 static bool has(const char *message, const char *part)
 {

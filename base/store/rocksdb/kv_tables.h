@@ -3,7 +3,7 @@
 #ifndef CATENA_BASE_STORE_KV_TABLES_H
 #define CATENA_BASE_STORE_KV_TABLES_H
 
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 
 enum { KV_TABLES_LISTING_US = 2 }; /* what listing one file takes, about */
 

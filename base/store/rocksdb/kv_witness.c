@@ -15,7 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/text.h"
 
 enum { WITNESS_BYTES = 16 };

@@ -1,4 +1,4 @@
-/* base/store/rocksdb/kv_clone.c with the real RocksDB, and what kv_rebuild.c makes of a clone. */
+/* base/store/rebuild/kv_clone.c with the real RocksDB, and what kv_rebuild.c makes of a clone. */
 #include <check.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/store/rocksdb/kv_clone.h"
-#include "base/store/rocksdb/kv_rebuild.h"
+#include "base/store/rebuild/kv_clone.h"
+#include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/rocksdb/kv_tables.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"

@@ -1,4 +1,4 @@
-/* base/store/rocksdb/kv_headroom.c and kv_reclaim.c, with RocksDB on a small tmpfs. Each test
+/* base/store/space/kv_headroom.c and kv_reclaim.c, with RocksDB on a small tmpfs. Each test
  * mounts it in a mount namespace of its own, which needs root; otherwise all are skipped (status
  * 77). */
 #include <check.h>
@@ -16,10 +16,10 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "base/store/rocksdb/kv_ballast.h"
-#include "base/store/rocksdb/kv_headroom.h"
-#include "base/store/rocksdb/kv_rebuild.h"
+#include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/rocksdb/kv_tables.h"
+#include "base/store/space/kv_ballast.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/system/host.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"

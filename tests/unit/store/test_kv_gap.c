@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/unit/base/suite.h"

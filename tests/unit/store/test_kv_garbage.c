@@ -1,7 +1,7 @@
-/* base/store/rocksdb/kv_garbage.c */
+/* base/store/reclaim/kv_garbage.c */
 #include <check.h>
 
-#include "base/store/rocksdb/kv_garbage.h"
+#include "base/store/reclaim/kv_garbage.h"
 #include "base/text.h"
 
 static void add(struct kv_garbage *garbage, unsigned number, uint64_t bytes)

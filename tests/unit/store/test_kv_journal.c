@@ -14,7 +14,7 @@
 
 #include "base/prng.h"
 #include "base/store/journal/journal.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/prng.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/text.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/unit/store/values_store.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
-#include "base/store/rocksdb/kv_rebuild.h"
+#include "base/store/rebuild/kv_rebuild.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"

@@ -4,8 +4,8 @@
 
 #include "base/bytes.h"
 #include "base/prng.h"
+#include "base/store/kv_store.h"
 #include "base/store/memtable/kv_recent.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/unit/base/suite.h"

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/kv_conformance.h"

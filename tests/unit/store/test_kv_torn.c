@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/unit/base/suite.h"

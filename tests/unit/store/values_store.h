@@ -4,7 +4,7 @@
 
 #include <check.h>
 
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "base/store/value_log/value_log.h"
 #include "tests/lib/kv_conformance.h"
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "config_master/io/master.h"
 #include "tests/lib/temp_directory.h"
 

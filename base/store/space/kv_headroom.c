@@ -1,4 +1,4 @@
-#include "base/store/rocksdb/kv_headroom.h"
+#include "base/store/space/kv_headroom.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -7,8 +7,8 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_ballast.h"
 #include "base/store/rocksdb/kv_tables.h"
+#include "base/store/space/kv_ballast.h"
 #include "base/system/clock.h"
 #include "base/system/host.h"
 

@@ -3,10 +3,10 @@
  * when the journal has them on stable storage: else a power cut would leave the later half of an
  * update. So its buffers are never full by themselves, and the journal is synced before it is told
  * to write them out. */
-#include "base/store/rocksdb/kv_journal.h"
+#include "base/store/journal_layer/kv_journal.h"
 
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_headroom.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/system/host.h"
 #include "base/text.h"
 

@@ -1,8 +1,8 @@
 #include <time.h>
 
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_headroom.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/system/clock.h"
 #include "base/text.h"
 

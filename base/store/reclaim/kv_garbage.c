@@ -1,4 +1,4 @@
-#include "base/store/rocksdb/kv_garbage.h"
+#include "base/store/reclaim/kv_garbage.h"
 
 #include <stdlib.h>
 

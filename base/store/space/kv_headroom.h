@@ -20,7 +20,7 @@
 #ifndef CATENA_BASE_STORE_KV_HEADROOM_H
 #define CATENA_BASE_STORE_KV_HEADROOM_H
 
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 
 /* Before RocksDB opens the store. */
 struct kv_headroom *kv_headroom_new(const char *directory, bool stays_paused);

@@ -8,8 +8,8 @@
  * A family with external_min_bytes keeps its large values outside of RocksDB, in a value log
  * (base/store/value_log/value_log.h) in the directory "values" of the database: such a value is
  * written once, its row holds a pointer. Nobody above notices. */
-#ifndef CATENA_BASE_STORE_KV_ROCKSDB_H
-#define CATENA_BASE_STORE_KV_ROCKSDB_H
+#ifndef CATENA_BASE_STORE_KV_STORE_H
+#define CATENA_BASE_STORE_KV_STORE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -15,8 +15,8 @@
 #include <pthread.h>
 
 #include "base/store/journal/journal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/store/memtable/kv_held.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
 #include "base/text.h"
 
 /* ---- bodies (kv_journal_body.c) ---- */

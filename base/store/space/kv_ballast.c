@@ -1,4 +1,4 @@
-#include "base/store/rocksdb/kv_ballast.h"
+#include "base/store/space/kv_ballast.h"
 
 #include <fcntl.h>
 #include <limits.h>

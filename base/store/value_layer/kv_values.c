@@ -2,7 +2,7 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/text.h"
 
 /* The format of the rows of a family, kept in the default family under "external/NAME". A family

@@ -10,7 +10,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/hash.h"
-#include "base/store/journal/journal_internal.h"
+#include "base/store/journal/journal_format.h"
 #include "base/system/file.h"
 #include "base/system/host.h"
 #include "base/text.h"

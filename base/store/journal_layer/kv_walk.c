@@ -1,6 +1,6 @@
 /* Walks over rows as they lie in RocksDB, which report every error (see kv_ranges.c), and over
  * those that are in memory beside them. */
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 
 static rocksdb_readoptions_t *options_new(const rocksdb_snapshot_t *snapshot, struct slice to,
                                           bool with_tombstones, bool fill_cache)

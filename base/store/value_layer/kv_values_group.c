@@ -7,7 +7,7 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/map.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 
 /* A key that the group puts or deletes. */
 struct touched {

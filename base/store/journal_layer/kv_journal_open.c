@@ -1,7 +1,7 @@
 /* Stores get a journal, and start with one. */
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_headroom.h"
-#include "base/store/rocksdb/kv_journal.h"
+#include "base/store/journal_layer/kv_journal.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/host.h"

@@ -1,13 +1,13 @@
 /* Shared by the files of base/store/kv_rocksdb*; nobody else includes it. */
-#ifndef CATENA_BASE_STORE_KV_ROCKSDB_INTERNAL_H
-#define CATENA_BASE_STORE_KV_ROCKSDB_INTERNAL_H
+#ifndef CATENA_BASE_STORE_KV_STORE_INTERNAL_H
+#define CATENA_BASE_STORE_KV_STORE_INTERNAL_H
 
 #include <rocksdb/c.h>
 #include <stdatomic.h>
 
+#include "base/store/kv_store.h"
 #include "base/store/memtable/kv_recent.h"
 #include "base/store/memtable/kv_rows.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
 #include "base/store/value_log/value_log.h"
 
 /* The batches that are being written as one, and the operation that is being added. */

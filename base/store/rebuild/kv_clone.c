@@ -5,7 +5,7 @@
  *   the file is cut into blocks of 32 KiB, and a record into fragments that stay within a block
  *   fragment  masked CRC-32C of type and data u32, length u16, type u8, data; little-endian
  *   record    varints: a tag, then its values */
-#include "base/store/rocksdb/kv_clone.h"
+#include "base/store/rebuild/kv_clone.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -15,7 +15,7 @@
 #define CATENA_BASE_STORE_KV_REBUILD_H
 
 #include "base/kv_gap.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 
 struct kv_rebuild;
 

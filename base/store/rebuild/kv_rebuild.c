@@ -1,4 +1,4 @@
-#include "base/store/rocksdb/kv_rebuild.h"
+#include "base/store/rebuild/kv_rebuild.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,9 +9,9 @@
 
 #include "base/contract.h"
 #include "base/store/journal/journal.h"
-#include "base/store/rocksdb/kv_ballast.h"
-#include "base/store/rocksdb/kv_clone.h"
+#include "base/store/rebuild/kv_clone.h"
 #include "base/store/rocksdb/kv_tables.h"
+#include "base/store/space/kv_ballast.h"
 #include "base/system/file.h"
 #include "base/text.h"
 

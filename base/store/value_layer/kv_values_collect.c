@@ -2,8 +2,8 @@
  * rows are moved in one synced write, and then the segment has no live bytes. */
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_headroom.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/text.h"
 
 /* Looking at the row behind a record that turns out to be garbage costs about this much. */

@@ -2,7 +2,7 @@
 
 #include "base/contract.h"
 #include "base/hash.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 
 struct kv_iterator {
     struct kv_walk walk;

@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/text.h"
 
 /* ---- deleting ---- */

@@ -10,9 +10,9 @@
 #include <pthread.h>
 
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_garbage.h"
-#include "base/store/rocksdb/kv_headroom.h"
+#include "base/store/reclaim/kv_garbage.h"
 #include "base/store/rocksdb/kv_tables.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/system/clock.h"
 
 enum {

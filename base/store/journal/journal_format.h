@@ -1,6 +1,6 @@
 /* Shared by the files of base/store/journal*; nobody else includes it. */
-#ifndef CATENA_BASE_STORE_JOURNAL_INTERNAL_H
-#define CATENA_BASE_STORE_JOURNAL_INTERNAL_H
+#ifndef CATENA_BASE_STORE_JOURNAL_FORMAT_H
+#define CATENA_BASE_STORE_JOURNAL_FORMAT_H
 
 #include "base/store/journal/journal.h"
 

@@ -1,12 +1,12 @@
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 
 #include <stdlib.h>
 #include <sys/resource.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_headroom.h"
-#include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/store/kv_store_internal.h"
+#include "base/store/space/kv_headroom.h"
 #include "base/system/file.h"
 #include "base/text.h"
 

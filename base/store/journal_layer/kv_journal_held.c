@@ -6,7 +6,7 @@
  * look first, and RocksDB gets the last version of each from time to time, in the order of keys.
  * Records are the same with and without this, and a start gives RocksDB all that they have. */
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_journal.h"
+#include "base/store/journal_layer/kv_journal.h"
 
 /* Bounds the memory, and how long a handover or a walk takes. */
 enum { HELD_BYTES_MAX = 256 << 10 };

@@ -1,6 +1,6 @@
 #include "base/bytes.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_journal.h"
+#include "base/store/journal_layer/kv_journal.h"
 
 enum { OP_BYTES = 14, COPY_BYTES = 20, BODY_BYTES_KEPT = 8 << 20 };
 /* Of rocksdb::ValueType and the header of a batch (db/write_batch.cc). */
