@@ -88,7 +88,7 @@ static void sort_points(struct earlier *earlier)
     earlier->count = kept;
 }
 
-static void find_earlier(const struct kv_rocksdb_group *group, const struct kv_op *range,
+static void find_earlier(const struct kv_store_group *group, const struct kv_op *range,
                          struct earlier *earlier)
 {
     for (size_t i = 0; i <= group->batch; i++) {
@@ -120,7 +120,7 @@ static bool is_handled(const struct earlier *earlier, struct slice key)
 
 /* The family's kind of deletion, once for each row that is there: single deletes must neither be
  * mixed with others nor be more than the puts. */
-static void delete_row(struct kv_rocksdb *store, unsigned family, struct slice key)
+static void delete_row(struct kv_store *store, unsigned family, struct slice key)
 {
     const char *bytes = (const char *)key.data;
     if (store->has_single_deletes[family])
@@ -131,7 +131,7 @@ static void delete_row(struct kv_rocksdb *store, unsigned family, struct slice k
     store->batch_bytes += key.length;
 }
 
-enum err kv_ranges_delete(struct kv_rocksdb *store, const struct kv_op *range)
+enum err kv_ranges_delete(struct kv_store *store, const struct kv_op *range)
 {
     if (slice_compare(range->key, range->value) >= 0)
         return ERR_OK;
@@ -158,8 +158,8 @@ enum err kv_ranges_delete(struct kv_rocksdb *store, const struct kv_op *range)
 
 /* ---- opening ---- */
 
-bool kv_rocksdb_table_property(struct kv_rocksdb *store, unsigned family, const char *name,
-                               uint64_t *ret_value)
+bool kv_store_table_property(struct kv_store *store, unsigned family, const char *name,
+                             uint64_t *ret_value)
 {
     char label[64];
     text_format(label, sizeof label, "%s=", name);
@@ -173,15 +173,14 @@ bool kv_rocksdb_table_property(struct kv_rocksdb *store, unsigned family, const 
 }
 
 /* What the log held is in a table since the recovery. */
-static bool count_tombstones(struct kv_rocksdb *store, unsigned family, uint64_t *ret_count)
+static bool count_tombstones(struct kv_store *store, unsigned family, uint64_t *ret_count)
 {
-    return kv_rocksdb_table_property(store, family, "# range deletions", ret_count);
+    return kv_store_table_property(store, family, "# range deletions", ret_count);
 }
 
 /* Every row, tombstones ignored: an error is met here and not by the compaction, after which
  * RocksDB would write nothing more. */
-static enum err read_rows(struct kv_rocksdb *store, unsigned family, char *ret_text,
-                          size_t text_size)
+static enum err read_rows(struct kv_store *store, unsigned family, char *ret_text, size_t text_size)
 {
     struct kv_walk walk;
     struct slice none = slice_of(NULL, 0);
@@ -193,7 +192,7 @@ static enum err read_rows(struct kv_rocksdb *store, unsigned family, char *ret_t
     return kv_walk_close(&walk, ERR_IO, ret_text, text_size);
 }
 
-static enum err clear_family(struct kv_rocksdb *store, unsigned family, char *ret_text,
+static enum err clear_family(struct kv_store *store, unsigned family, char *ret_text,
                              size_t text_size)
 {
     uint64_t count = 0;
@@ -204,22 +203,22 @@ static enum err clear_family(struct kv_rocksdb *store, unsigned family, char *re
     if (err != ERR_OK)
         return err;
     if (is_known)
-        kv_rocksdb_compact_all(store, family);
+        kv_store_compact_all(store, family);
     /* The compaction says nothing of its errors. What is left is respected by reads. */
     store->has_tombstones[family] = !count_tombstones(store, family, &count) || count > 0;
     return ERR_OK;
 }
 
 /* Of a store that is only read: what its log holds stays in memory, uncounted. */
-static bool may_have_tombstones(struct kv_rocksdb *store, unsigned family)
+static bool may_have_tombstones(struct kv_store *store, unsigned family)
 {
     uint64_t count = 0;
     return !count_tombstones(store, family, &count) || count > 0 ||
-           kv_rocksdb_property(store, family, "rocksdb.num-entries-active-mem-table") > 0 ||
-           kv_rocksdb_property(store, family, "rocksdb.num-entries-imm-mem-tables") > 0;
+           kv_store_property(store, family, "rocksdb.num-entries-active-mem-table") > 0 ||
+           kv_store_property(store, family, "rocksdb.num-entries-imm-mem-tables") > 0;
 }
 
-enum err kv_ranges_open(struct kv_rocksdb *store, const struct kv_rocksdb_options *options,
+enum err kv_ranges_open(struct kv_store *store, const struct kv_store_options *options,
                         char *ret_text, size_t text_size)
 {
     for (unsigned i = 0; i < store->family_count; i++) {

@@ -45,8 +45,8 @@ static uint64_t or_default(uint64_t value, uint64_t otherwise)
 
 /* ---- options ---- */
 
-static void set_table_options(rocksdb_options_t *options, const struct kv_rocksdb *store,
-                              const struct kv_rocksdb_family *family)
+static void set_table_options(rocksdb_options_t *options, const struct kv_store *store,
+                              const struct kv_store_family *family)
 {
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(table, store->cache);
@@ -95,8 +95,8 @@ static rocksdb_options_t *with_memory_filter(rocksdb_options_t *options)
     return with_text(options, "memtable_whole_key_filtering=true");
 }
 
-static rocksdb_options_t *family_options(const struct kv_rocksdb *store,
-                                         const struct kv_rocksdb_family *family)
+static rocksdb_options_t *family_options(const struct kv_store *store,
+                                         const struct kv_store_family *family)
 {
     rocksdb_options_t *options = rocksdb_options_create();
     set_table_options(options, store, family);
@@ -126,7 +126,7 @@ static rocksdb_options_t *never_resumed(rocksdb_options_t *options)
 
 /* Table readers keep their files open. The rest of the process needs descriptors too, and RocksDB
  * itself for what it writes: when a flush finds none it gives the database up for good. */
-static int open_files_max(const struct kv_rocksdb_options *given)
+static int open_files_max(const struct kv_store_options *given)
 {
     int wanted = given->open_files_max == 0 ? OPEN_FILES_DEFAULT : given->open_files_max;
     struct rlimit limit;
@@ -136,7 +136,7 @@ static int open_files_max(const struct kv_rocksdb_options *given)
     return share < OPEN_FILES_MIN ? OPEN_FILES_MIN : share;
 }
 
-static rocksdb_options_t *database_options(const struct kv_rocksdb_options *given)
+static rocksdb_options_t *database_options(const struct kv_store_options *given)
 {
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_options_set_create_if_missing(options, given->create);
@@ -171,20 +171,19 @@ static enum err make_directory(const char *path, char *ret_text, size_t text_siz
     return err == ERR_IO ? ERR_DISK_LOST : err;
 }
 
-static enum err open_database(struct kv_rocksdb *store, const struct kv_rocksdb_options *given,
+static enum err open_database(struct kv_store *store, const struct kv_store_options *given,
                               char *ret_text, size_t text_size)
 {
-    const struct kv_rocksdb_family plain = {.name = "default", .write_buffer_bytes = 1 << 20};
-    const struct kv_rocksdb_family journal = {.name = KV_JOURNAL_FAMILY};
+    const struct kv_store_family plain = {.name = "default", .write_buffer_bytes = 1 << 20};
+    const struct kv_store_family journal = {.name = KV_JOURNAL_FAMILY};
     const char *names[KV_FAMILIES_MAX + 2];
     rocksdb_options_t *options[KV_FAMILIES_MAX + 2];
     rocksdb_column_family_handle_t *handles[KV_FAMILIES_MAX + 2];
     unsigned count = given->family_count + (store->journal_family_is_there ? 2 : 1);
     for (unsigned i = 0; i < count; i++) {
-        const struct kv_rocksdb_family *family = i == 0 ? &plain
-                                                 : i > given->family_count
-                                                     ? &journal
-                                                     : &given->families[i - 1];
+        const struct kv_store_family *family = i == 0                    ? &plain
+                                               : i > given->family_count ? &journal
+                                                                         : &given->families[i - 1];
         names[i] = family->name;
         options[i] = family_options(store, family);
         if (given->is_clone) /* RocksDB would seek past many old versions of a key */
@@ -240,11 +239,11 @@ static char *copy_text(const char *text)
     return memcpy(mem_alloc(length), text, length);
 }
 
-static void note_families(struct kv_rocksdb *store, const struct kv_rocksdb_options *options)
+static void note_families(struct kv_store *store, const struct kv_store_options *options)
 {
     store->family_count = options->family_count;
     for (unsigned i = 0; i < options->family_count; i++) {
-        const struct kv_rocksdb_family *family = &options->families[i];
+        const struct kv_store_family *family = &options->families[i];
         PRE(!family->short_lived || family->external_min_bytes == 0);
         PRE(!family->often_replaced ||
             (!family->short_lived && !family->single_deletes && family->external_min_bytes == 0));
@@ -261,7 +260,7 @@ static void note_families(struct kv_rocksdb *store, const struct kv_rocksdb_opti
     }
 }
 
-static void make_caches(struct kv_rocksdb *store, const struct kv_rocksdb_options *options)
+static void make_caches(struct kv_store *store, const struct kv_store_options *options)
 {
     uint64_t bytes = or_default(options->cache_bytes, CACHE_BYTES_DEFAULT);
     uint64_t recent_bytes = 0;
@@ -277,17 +276,17 @@ static void make_caches(struct kv_rocksdb *store, const struct kv_rocksdb_option
 }
 
 /* RocksDB has no read option that bypasses the cache. */
-void kv_rocksdb_drop_cache(struct kv_rocksdb *store)
+void kv_store_drop_cache(struct kv_store *store)
 {
     rocksdb_cache_set_capacity(store->cache, 0);
     rocksdb_cache_set_capacity(store->cache, store->cache_bytes);
 }
 
-enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_rocksdb **ret_store,
-                         char *ret_text, size_t text_size)
+enum err kv_store_open(const struct kv_store_options *options, struct kv_store **ret_store,
+                       char *ret_text, size_t text_size)
 {
     PRE(options->family_count > 0 && options->family_count <= KV_FAMILIES_MAX);
-    struct kv_rocksdb *store = mem_calloc(1, sizeof *store);
+    struct kv_store *store = mem_calloc(1, sizeof *store);
     store->witness_fd = -1;
     note_families(store, options);
     store->directory = copy_text(options->directory);
@@ -319,9 +318,9 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
     if (err == ERR_OK && !options->read_only && !options->is_clone)
         err = kv_values_open(store, options, ret_text, text_size);
     if (err == ERR_OK && options->journal && !options->read_only)
-        err = kv_rocksdb_begin_journal(store, ret_text, text_size);
+        err = kv_store_begin_journal(store, ret_text, text_size);
     if (err != ERR_OK) {
-        kv_rocksdb_close(store);
+        kv_store_close(store);
         return err;
     }
     if (!options->read_only)
@@ -332,7 +331,7 @@ enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_roc
     return ERR_OK;
 }
 
-void kv_rocksdb_close(struct kv_rocksdb *store)
+void kv_store_close(struct kv_store *store)
 {
     if (store == NULL)
         return;
@@ -363,7 +362,7 @@ void kv_rocksdb_close(struct kv_rocksdb *store)
     mem_free(store);
 }
 
-struct kv kv_rocksdb_interface(struct kv_rocksdb *store)
+struct kv kv_store_interface(struct kv_store *store)
 {
-    return (struct kv){.ops = &kv_rocksdb_ops, .context = store};
+    return (struct kv){.ops = &kv_store_ops, .context = store};
 }

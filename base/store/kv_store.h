@@ -1,6 +1,6 @@
 /* The store interface of base/kv.h over RocksDB.
  *
- * Reads (the interface, iterators) from any thread; kv_rocksdb_write from one thread at a time.
+ * Reads (the interface, iterators) from any thread; kv_store_write from one thread at a time.
  * Memory is bounded by the options: cache_bytes for blocks, twice the sum of the families' write
  * buffers, and open_files_max table readers. Every block and log record carries a checksum
  * that is verified on reading. RocksDB's error strings become `enum err` in kv_rocksdb_err.c.
@@ -17,12 +17,12 @@
 
 #include "base/kv.h"
 
-struct kv_rocksdb;
+struct kv_store;
 struct journal_system;
 struct value_log_system;
 struct value_place;
 
-struct kv_rocksdb_family {
+struct kv_store_family {
     const char *name;
     unsigned bloom_bits;         /* per key; 0 = no filter (families that are only scanned) */
     uint64_t write_buffer_bytes; /* 0 = 16 MiB */
@@ -43,7 +43,7 @@ struct kv_rocksdb_family {
     /* Rows are mostly read soon after they were written: with a journal the newest ones are kept at
      * hand, in a quarter of cache_bytes. Not together with the two above or external_min_bytes. */
     bool read_soon;
-    /* The family can hold much: kv_rocksdb_reclaim gets the space of its deleted records back. Each
+    /* The family can hold much: kv_store_reclaim gets the space of its deleted records back. Each
      * deletion then costs a read. */
     bool reclaimed;
     /* Puts with a payload from this size go to the value log; 0 = none do, and the rows have
@@ -51,18 +51,18 @@ struct kv_rocksdb_family {
     uint64_t external_min_bytes;
 };
 
-struct kv_rocksdb_options {
-    const char *directory;                    /* of the database; its parent exists */
-    const struct kv_rocksdb_family *families; /* index = family number of the interface */
-    unsigned family_count;                    /* at most KV_FAMILIES_MAX */
-    bool create;                              /* make it if absent; else ERR_NOT_FOUND */
+struct kv_store_options {
+    const char *directory;                  /* of the database; its parent exists */
+    const struct kv_store_family *families; /* index = family number of the interface */
+    unsigned family_count;                  /* at most KV_FAMILIES_MAX */
+    bool create;                            /* make it if absent; else ERR_NOT_FOUND */
     bool read_only;       /* changes nothing on disk; external values are rows as they lie there */
     uint64_t cache_bytes; /* shared by all families; 0 = 32 MiB */
     uint64_t wal_bytes_max;                /* write-ahead logs on disk; 0 = 128 MiB, or less */
     int open_files_max;                    /* 0 = 512, at most a quarter of the process's limit */
     uint64_t segment_bytes;                /* of the value log; 0 = as value_log.h */
     const struct value_log_system *system; /* of the value log; NULL = the kernel */
-    bool journal;                          /* kv_rocksdb_begin_journal, as soon as it is open */
+    bool journal;                          /* kv_store_begin_journal, as soon as it is open */
     /* For a store that never gets a journal: it is refused if RocksDB's own log has lost a synced
      * write. Otherwise it opens as of before the damage. */
     bool has_witness;
@@ -79,20 +79,20 @@ struct kv_rocksdb_options {
  * another format;
  * ERR_NOT_FOUND, ERR_CORRUPT, ERR_NO_SPACE, ERR_ACCESS, ERR_DISK_LOST. ret_text says more (may be
  * NULL); with ERR_OK it is left as it is, or says which large values are lost. */
-enum err kv_rocksdb_open(const struct kv_rocksdb_options *options, struct kv_rocksdb **ret_store,
-                         char *ret_text, size_t text_size);
+enum err kv_store_open(const struct kv_store_options *options, struct kv_store **ret_store,
+                       char *ret_text, size_t text_size);
 /* Iterators and slices are gone before. Flushes nothing: what was not synced may be lost. */
-void kv_rocksdb_close(struct kv_rocksdb *store);
+void kv_store_close(struct kv_store *store);
 /* Valid until closed. A get error that is not corruption is ERR_IO. */
-struct kv kv_rocksdb_interface(struct kv_rocksdb *store);
+struct kv kv_store_interface(struct kv_store *store);
 
 /* Where the value of a key lies in the value log. False: elsewhere, nowhere, or a get will say what
  * is wrong. For any thread. */
-bool kv_rocksdb_place(struct kv_rocksdb *store, unsigned family, struct slice key,
-                      struct value_place *ret_place);
+bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
+                    struct value_place *ret_place);
 
 /* Empties the block cache, so that what is read next is verified on the disk. Any thread. */
-void kv_rocksdb_drop_cache(struct kv_rocksdb *store);
+void kv_store_drop_cache(struct kv_store *store);
 
 /* The rows of all families as they are at one moment, for threads that look through the data beside
  * the writing one: what later writes put or delete is not seen, checksums are verified, and nothing
@@ -100,81 +100,80 @@ void kv_rocksdb_drop_cache(struct kv_rocksdb *store);
  * is not given back, so it is closed after minutes, not hours. Any thread may open one and use it;
  * one that is shared is closed when all are done. Without values, walks over a family with external
  * ones give its keys, and nothing that means anything as their values: large ones are not read. */
-struct kv_rocksdb_view;
-struct kv_rocksdb_view *kv_rocksdb_view_open(struct kv_rocksdb *store, bool has_values);
+struct kv_store_view;
+struct kv_store_view *kv_store_view_open(struct kv_store *store, bool has_values);
 /* Valid until the view is closed. */
-struct kv kv_rocksdb_view_interface(struct kv_rocksdb_view *view);
+struct kv kv_store_view_interface(struct kv_store_view *view);
 /* Its iterators are gone before. NULL is allowed. */
-void kv_rocksdb_view_close(struct kv_rocksdb_view *view);
+void kv_store_view_close(struct kv_store_view *view);
 
 /* Applies the batches in order as one atomic write; with `sync` it is on stable storage when this
  * returns ERR_OK. The batches stay the caller's. ERR_NO_SPACE: nothing was applied, deletes may
  * free space. ERR_SHORTAGE: for a minute there was no file descriptor or memory; ERR_DISK_LOST,
  * ERR_CORRUPT: never retried, the process stops after each. */
-enum err kv_rocksdb_write_many(struct kv_rocksdb *store, const struct kv_batch *const *batches,
-                               size_t count, bool sync, char *ret_text, size_t text_size);
-enum err kv_rocksdb_write(struct kv_rocksdb *store, const struct kv_batch *batch, bool sync,
-                          char *ret_text, size_t text_size);
+enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
+                             size_t count, bool sync, char *ret_text, size_t text_size);
+enum err kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
+                        char *ret_text, size_t text_size);
 /* Gives space of the value log back, in steps: removes segments that nobody needs, and moves at
  * most about bytes_max bytes of live values out of segments that are mostly garbage. For the
  * writing thread when it has nothing to write (a write that appends to the value log makes a step
  * itself). *ret_more: call again, now or later. Errors as for writing, but never ERR_NO_SPACE. */
-enum err kv_rocksdb_collect(struct kv_rocksdb *store, uint64_t bytes_max, bool *ret_more,
-                            char *ret_text, size_t text_size);
-struct kv_rocksdb_values {
+enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
+                          char *ret_text, size_t text_size);
+struct kv_store_values {
     uint64_t segments;
     uint64_t bytes;
     uint64_t live_bytes;
     uint64_t collected_bytes; /* copied by collection since the start */
 };
 /* Of the value log; zeros without one. For the writing thread. */
-struct kv_rocksdb_values kv_rocksdb_values(const struct kv_rocksdb *store);
+struct kv_store_values kv_store_values(const struct kv_store *store);
 
 /* From now on and for ever, what is written goes to a journal of the store
  * (base/store/journal/journal.h) and RocksDB keeps no log: builds that know no journal refuse the
  * store. For the writing thread; harmless if there is one. Errors as for writing: after
  * ERR_NO_SPACE and ERR_SHORTAGE nothing has changed, and it may be tried again. */
-enum err kv_rocksdb_begin_journal(struct kv_rocksdb *store, char *ret_text, size_t text_size);
-bool kv_rocksdb_has_journal(const struct kv_rocksdb *store);
-struct kv_rocksdb_journal {
+enum err kv_store_begin_journal(struct kv_store *store, char *ret_text, size_t text_size);
+bool kv_store_has_journal(const struct kv_store *store);
+struct kv_store_journal {
     uint64_t segments;
     uint64_t written_bytes;  /* since the start */
     uint64_t replayed_bytes; /* that the start applied */
     uint64_t replay_us;      /* how long it took */
 };
 /* Zeros without one. For any thread. */
-struct kv_rocksdb_journal kv_rocksdb_journal(const struct kv_rocksdb *store);
+struct kv_store_journal kv_store_journal(const struct kv_store *store);
 
 /* Moves what is in memory to table files (a start then reads no log). Errors as for writing; with a
  * journal, ERR_NO_SPACE may just mean that the files would not fit: the store goes on. */
-enum err kv_rocksdb_flush(struct kv_rocksdb *store, char *ret_text, size_t text_size);
+enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size);
 /* Compacts the range of a family now (empty slices: all of it): reclaims deleted ranges. */
-void kv_rocksdb_compact(struct kv_rocksdb *store, unsigned family, struct slice from,
-                        struct slice to);
+void kv_store_compact(struct kv_store *store, unsigned family, struct slice from, struct slice to);
 
 /* The free space below which the owner has to refuse new data, so that the store can still flush,
  * compact and take deletions. It changes with the store's files. For any thread; never waits. */
-uint64_t kv_rocksdb_reserve_bytes(const struct kv_rocksdb *store);
+uint64_t kv_store_reserve_bytes(const struct kv_store *store);
 /* An SST file is rewritten once 1/share of it is garbage. The owner raises the share as the disk
  * fills up; above the default it also applies to the segments of the value log. For any thread. */
-enum { KV_ROCKSDB_RECLAIM_SHARE = 4 }; /* the default, and the smallest */
-void kv_rocksdb_set_reclaim_share(struct kv_rocksdb *store, unsigned share);
+enum { KV_STORE_RECLAIM_SHARE = 4 }; /* the default, and the smallest */
+void kv_store_set_reclaim_share(struct kv_store *store, unsigned share);
 /* Compacts the key ranges of `reclaimed` families that hold that much garbage, as far as there is
  * space to do so; beyond that, it deletes the SST files in which nothing is live. Slow; from one
  * thread at a time, which may be another than the writing one. */
-void kv_rocksdb_reclaim(struct kv_rocksdb *store);
-/* Keeps the ballast file at its size, and calls kv_rocksdb_reclaim when that is due. For a thread
+void kv_store_reclaim(struct kv_store *store);
+/* Keeps the ballast file at its size, and calls kv_store_reclaim when that is due. For a thread
  * of its own, a few times a second. A store that nobody tends has no ballast. */
-void kv_rocksdb_tend(struct kv_rocksdb *store);
+void kv_store_tend(struct kv_store *store);
 /* Before closing: a call of the two above that is in progress returns soon, and later ones compact
  * nothing. For any thread. */
-void kv_rocksdb_stop_tending(struct kv_rocksdb *store);
+void kv_store_stop_tending(struct kv_store *store);
 
 /* An integer property such as "rocksdb.estimate-num-keys"; 0 when RocksDB does not know it. */
-uint64_t kv_rocksdb_property(struct kv_rocksdb *store, unsigned family, const char *name);
+uint64_t kv_store_property(struct kv_store *store, unsigned family, const char *name);
 
 /* What the store has, about: its tables and the large values that are named. For any thread. */
-uint64_t kv_rocksdb_bytes(struct kv_rocksdb *store);
+uint64_t kv_store_bytes(struct kv_store *store);
 
 /* The translation of RocksDB's error strings: the one place. `fallback` is what an input or output
  * error means for the caller (ERR_DISK_LOST for writes, ERR_IO for reads). */

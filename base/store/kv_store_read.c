@@ -18,7 +18,7 @@ struct kv_iterator {
 };
 
 /* The value that a row of a family with external values stands for, in a buffer. */
-static enum err value_of_row(struct kv_rocksdb *store, struct slice key, struct slice row,
+static enum err value_of_row(struct kv_store *store, struct slice key, struct slice row,
                              struct buf **ret_value)
 {
     enum kv_values_tag tag = KV_VALUES_PLAIN;
@@ -41,7 +41,7 @@ static enum err value_of_row(struct kv_rocksdb *store, struct slice key, struct 
     return ERR_OK;
 }
 
-static enum err get_row(struct kv_rocksdb *store, const rocksdb_readoptions_t *options,
+static enum err get_row(struct kv_store *store, const rocksdb_readoptions_t *options,
                         unsigned family, struct slice key, struct buf **ret_value)
 {
     char *message = NULL;
@@ -69,7 +69,7 @@ static enum err get_row(struct kv_rocksdb *store, const rocksdb_readoptions_t *o
 static enum err rocksdb_ops_get(void *context, unsigned family, struct slice key,
                                 struct buf **ret_value)
 {
-    struct kv_rocksdb *store = context;
+    struct kv_store *store = context;
     PRE(family < store->family_count);
     if (kv_journal_get(store, NULL, family, key, ret_value))
         return ERR_OK;
@@ -93,8 +93,8 @@ static enum err rocksdb_ops_get(void *context, unsigned family, struct slice key
     return err;
 }
 
-bool kv_rocksdb_place(struct kv_rocksdb *store, unsigned family, struct slice key,
-                      struct value_place *ret_place)
+bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
+                    struct value_place *ret_place)
 {
     PRE(family < store->family_count);
     bool is_pointer = false;
@@ -106,7 +106,7 @@ bool kv_rocksdb_place(struct kv_rocksdb *store, unsigned family, struct slice ke
 
 /* With a moment: of it, and what is read does not push anything out of the cache. Without values:
  * what the rows of a family with external ones hold is not looked at. */
-static struct kv_iterator *iterate(struct kv_rocksdb *store, const struct kv_moment *moment,
+static struct kv_iterator *iterate(struct kv_store *store, const struct kv_moment *moment,
                                    unsigned family, struct slice from, struct slice to,
                                    bool has_values)
 {
@@ -224,7 +224,7 @@ static void rocksdb_ops_iterator_free(struct kv_iterator *iterator)
     mem_free(iterator);
 }
 
-const struct kv_ops kv_rocksdb_ops = {
+const struct kv_ops kv_store_ops = {
     .get = rocksdb_ops_get,
     .iterate = rocksdb_ops_iterate,
     .iterator_next = rocksdb_ops_next,
@@ -238,8 +238,8 @@ const struct kv_ops kv_rocksdb_ops = {
 
 /* ---- views ---- */
 
-struct kv_rocksdb_view {
-    struct kv_rocksdb *store;
+struct kv_store_view {
+    struct kv_store *store;
     struct kv_moment moment;
     rocksdb_readoptions_t *options; /* of single rows */
     struct value_reader reader;     /* inside for the view's life */
@@ -249,7 +249,7 @@ struct kv_rocksdb_view {
 static enum err view_ops_get(void *context, unsigned family, struct slice key,
                              struct buf **ret_value)
 {
-    struct kv_rocksdb_view *view = context;
+    struct kv_store_view *view = context;
     PRE(family < view->store->family_count);
     if (kv_journal_get(view->store, &view->moment, family, key, ret_value))
         return ERR_OK;
@@ -259,7 +259,7 @@ static enum err view_ops_get(void *context, unsigned family, struct slice key,
 static struct kv_iterator *view_ops_iterate(void *context, unsigned family, struct slice from,
                                             struct slice to)
 {
-    struct kv_rocksdb_view *view = context;
+    struct kv_store_view *view = context;
     return iterate(view->store, &view->moment, family, from, to, view->has_values);
 }
 
@@ -274,9 +274,9 @@ static const struct kv_ops view_ops = {
     .iterator_free = rocksdb_ops_iterator_free,
 };
 
-struct kv_rocksdb_view *kv_rocksdb_view_open(struct kv_rocksdb *store, bool has_values)
+struct kv_store_view *kv_store_view_open(struct kv_store *store, bool has_values)
 {
-    struct kv_rocksdb_view *view = mem_calloc(1, sizeof *view);
+    struct kv_store_view *view = mem_calloc(1, sizeof *view);
     view->has_values = has_values;
     view->store = store;
     /* Inside before the snapshot is taken: what its rows name then stays until we leave. */
@@ -289,12 +289,12 @@ struct kv_rocksdb_view *kv_rocksdb_view_open(struct kv_rocksdb *store, bool has_
     return view;
 }
 
-struct kv kv_rocksdb_view_interface(struct kv_rocksdb_view *view)
+struct kv kv_store_view_interface(struct kv_store_view *view)
 {
     return (struct kv){.ops = &view_ops, .context = view};
 }
 
-void kv_rocksdb_view_close(struct kv_rocksdb_view *view)
+void kv_store_view_close(struct kv_store_view *view)
 {
     if (view == NULL)
         return;

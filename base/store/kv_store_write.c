@@ -18,7 +18,7 @@ static const char *chars(struct slice bytes)
     return bytes.length == 0 ? "" : (const char *)bytes.data;
 }
 
-static void add_put(struct kv_rocksdb *store, const struct kv_op *op)
+static void add_put(struct kv_store *store, const struct kv_op *op)
 {
     rocksdb_column_family_handle_t *family = store->families[op->family];
     if (op->is_new)
@@ -36,7 +36,7 @@ static void add_put(struct kv_rocksdb *store, const struct kv_op *op)
     kv_journal_note_payload(store, op->payload);
 }
 
-static enum err add_op(struct kv_rocksdb *store, const struct kv_op *op)
+static enum err add_op(struct kv_store *store, const struct kv_op *op)
 {
     PRE(op->family < store->family_count);
     if (kv_journal_has(store, op->family)) {
@@ -64,7 +64,7 @@ static enum err add_op(struct kv_rocksdb *store, const struct kv_op *op)
     return ERR_OK;
 }
 
-static void clear_batch(struct kv_rocksdb *store)
+static void clear_batch(struct kv_store *store)
 {
     if (store->batch_bytes > BATCH_BYTES_KEPT) {
         rocksdb_writebatch_destroy(store->batch);
@@ -76,8 +76,7 @@ static void clear_batch(struct kv_rocksdb *store)
     kv_journal_clear(store);
 }
 
-enum err kv_rocksdb_write_batch(struct kv_rocksdb *store, bool sync, char *ret_text,
-                                size_t text_size)
+enum err kv_store_write_batch(struct kv_store *store, bool sync, char *ret_text, size_t text_size)
 {
     char *message = NULL;
     rocksdb_set_perf_level(rocksdb_disable); /* of this thread: it counts each comparison of keys */
@@ -93,7 +92,7 @@ enum err kv_rocksdb_write_batch(struct kv_rocksdb *store, bool sync, char *ret_t
     return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
 }
 
-enum err kv_rocksdb_write_ahead(struct kv_rocksdb *store, rocksdb_writebatch_t *batch)
+enum err kv_store_write_ahead(struct kv_store *store, rocksdb_writebatch_t *batch)
 {
     if (kv_journal_of(store) != NULL)
         return kv_journal_write(store, batch, false, false, NULL, 0);
@@ -102,11 +101,10 @@ enum err kv_rocksdb_write_ahead(struct kv_rocksdb *store, rocksdb_writebatch_t *
     return kv_rocksdb_take_err(message, ERR_DISK_LOST, NULL, 0);
 }
 
-static enum err add_all(struct kv_rocksdb *store, const struct kv_batch *const *batches,
-                        size_t count)
+static enum err add_all(struct kv_store *store, const struct kv_batch *const *batches, size_t count)
 {
     enum err err = ERR_OK;
-    struct kv_rocksdb_group *group = &store->group;
+    struct kv_store_group *group = &store->group;
     group->batches = batches;
     for (group->batch = 0; group->batch < count; group->batch++) {
         const struct kv_batch *batch = batches[group->batch];
@@ -121,7 +119,7 @@ static enum err add_all(struct kv_rocksdb *store, const struct kv_batch *const *
 /* Without a descriptor nothing was applied yet, and the burst of connections that took them all
  * will end: the writes wait for it, as for a slow disk. Nor was anything applied if large values
  * found the disk full: they were accepted before that was known, and get space from the ballast. */
-static enum err add_patiently(struct kv_rocksdb *store, const struct kv_batch *const *batches,
+static enum err add_patiently(struct kv_store *store, const struct kv_batch *const *batches,
                               size_t count, uint64_t bytes, bool sync)
 {
     const struct timespec period = {.tv_nsec = SHORTAGE_RETRY_NS};
@@ -139,8 +137,8 @@ static enum err add_patiently(struct kv_rocksdb *store, const struct kv_batch *c
     }
 }
 
-enum err kv_rocksdb_write_many(struct kv_rocksdb *store, const struct kv_batch *const *batches,
-                               size_t count, bool sync, char *ret_text, size_t text_size)
+enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
+                             size_t count, bool sync, char *ret_text, size_t text_size)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i < count; i++)
@@ -149,7 +147,7 @@ enum err kv_rocksdb_write_many(struct kv_rocksdb *store, const struct kv_batch *
     enum err err = add_patiently(store, batches, count, bytes, sync);
     bool is_added = err == ERR_OK;
     if (is_added) {
-        err = kv_rocksdb_write_batch(store, sync, ret_text, text_size);
+        err = kv_store_write_batch(store, sync, ret_text, text_size);
         kv_reclaim_written(store);
     } else {
         clear_batch(store);
@@ -172,13 +170,13 @@ enum err kv_rocksdb_write_many(struct kv_rocksdb *store, const struct kv_batch *
                              &has_more, ret_text, text_size);
 }
 
-enum err kv_rocksdb_write(struct kv_rocksdb *store, const struct kv_batch *batch, bool sync,
-                          char *ret_text, size_t text_size)
+enum err kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
+                        char *ret_text, size_t text_size)
 {
-    return kv_rocksdb_write_many(store, &batch, 1, sync, ret_text, text_size);
+    return kv_store_write_many(store, &batch, 1, sync, ret_text, text_size);
 }
 
-enum err kv_rocksdb_flush(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size)
 {
     if (kv_journal_of(store) != NULL)
         return kv_journal_settle(store, ret_text, text_size);
@@ -194,8 +192,7 @@ enum err kv_rocksdb_flush(struct kv_rocksdb *store, char *ret_text, size_t text_
     return err;
 }
 
-void kv_rocksdb_compact(struct kv_rocksdb *store, unsigned family, struct slice from,
-                        struct slice to)
+void kv_store_compact(struct kv_store *store, unsigned family, struct slice from, struct slice to)
 {
     PRE(family < store->family_count);
     if (kv_journal_guard(store))
@@ -205,7 +202,7 @@ void kv_rocksdb_compact(struct kv_rocksdb *store, unsigned family, struct slice 
     kv_journal_unguard(store);
 }
 
-void kv_rocksdb_compact_all(struct kv_rocksdb *store, unsigned family)
+void kv_store_compact_all(struct kv_store *store, unsigned family)
 {
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_bottommost_level_compaction(options, BOTTOMMOST_FORCE);
@@ -215,7 +212,7 @@ void kv_rocksdb_compact_all(struct kv_rocksdb *store, unsigned family)
     rocksdb_compactoptions_destroy(options);
 }
 
-uint64_t kv_rocksdb_property(struct kv_rocksdb *store, unsigned family, const char *name)
+uint64_t kv_store_property(struct kv_store *store, unsigned family, const char *name)
 {
     PRE(family < store->family_count);
     uint64_t value = 0;

@@ -33,7 +33,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
     /* Objects and sessions are looked up by keys that are often absent: filters. So are chunks, by
      * each put: their bytes live in the value log (D10), and what a put replaces there is garbage.
      * Pending rows die young: most never reach a table. */
-    const struct kv_rocksdb_family families[CN_FAMILY_COUNT] = {
+    const struct kv_store_family families[CN_FAMILY_COUNT] = {
         [CN_FAMILY_META] = {.name = "meta",
                             .often_replaced = true,
                             .write_buffer_bytes = SMALL_BUFFER_BYTES,
@@ -66,7 +66,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
     };
     memcpy(ret_families->families, families, sizeof families);
     text_format(ret_families->path, sizeof ret_families->path, "%s/store", directory);
-    ret_families->options = (struct kv_rocksdb_options){
+    ret_families->options = (struct kv_store_options){
         .directory = ret_families->path,
         .families = ret_families->families,
         .family_count = CN_FAMILY_COUNT,
@@ -95,9 +95,9 @@ enum err families_write_file(const char *directory, const char *path, struct sli
 }
 
 enum err families_open(const char *directory, uint64_t cache_bytes, uint64_t write_buffer_bytes,
-                       struct kv_rocksdb **ret_store, char *ret_text, size_t text_size)
+                       struct kv_store **ret_store, char *ret_text, size_t text_size)
 {
     struct families families;
     families_layout(directory, cache_bytes, write_buffer_bytes, &families);
-    return kv_rocksdb_open(&families.options, ret_store, ret_text, text_size);
+    return kv_store_open(&families.options, ret_store, ret_text, text_size);
 }

@@ -11,8 +11,8 @@
 enum { FAMILIES_PATH_BYTES = 4096 };
 
 struct families {
-    struct kv_rocksdb_options options; /* points to what follows */
-    struct kv_rocksdb_family families[CN_FAMILY_COUNT];
+    struct kv_store_options options; /* points to what follows */
+    struct kv_store_family families[CN_FAMILY_COUNT];
     char path[FAMILIES_PATH_BYTES];
 };
 
@@ -26,8 +26,8 @@ void families_make_space(const char *directory);
 enum err families_write_file(const char *directory, const char *path, struct slice contents);
 /* Opens (and on the first start makes) the store in `directory`. cache_bytes: blocks, indexes and
  * filters of all families; write_buffer_bytes: rows in memory, all families and both of RocksDB's
- * buffers of each. Errors as kv_rocksdb_open. */
+ * buffers of each. Errors as kv_store_open. */
 enum err families_open(const char *directory, uint64_t cache_bytes, uint64_t write_buffer_bytes,
-                       struct kv_rocksdb **ret_store, char *ret_text, size_t text_size);
+                       struct kv_store **ret_store, char *ret_text, size_t text_size);
 
 #endif

@@ -128,7 +128,7 @@ static void print_traffic(const struct figures_copy *copy, struct text *out)
                 "Other nodes that this one is connected to.");
 }
 
-static void print_journal(const struct kv_rocksdb_journal *journal, struct text *out)
+static void print_journal(const struct kv_store_journal *journal, struct text *out)
 {
     metrics_one(out, "catena_node_journal_segments", "gauge", journal->segments,
                 "Files of the journal that a start would read; 0: the store has none yet.");
@@ -155,7 +155,7 @@ static void print_parts(const struct node *node, struct text *out)
     metrics_one_us(out, "catena_node_disk_wait_seconds", "gauge", disk_waited_us(node),
                    "Since when the oldest read or write waits for the disk.");
     store_writer_print(node->writer, "catena_node", out);
-    const struct kv_rocksdb_journal journal = kv_rocksdb_journal(node->store);
+    const struct kv_store_journal journal = kv_store_journal(node->store);
     print_journal(&journal, out);
 }
 

@@ -63,9 +63,9 @@ static void step_space(struct node *node)
         space_missed(space, node->now_us);
         return;
     }
-    space->store_needs_bytes = kv_rocksdb_reserve_bytes(node->store);
+    space->store_needs_bytes = kv_store_reserve_bytes(node->store);
     space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
-    kv_rocksdb_set_reclaim_share(node->store, space_reclaim_share(space));
+    kv_store_set_reclaim_share(node->store, space_reclaim_share(space));
     if (was_full != space->is_full) {
         verifier_set_full(node->verifier, space->is_full);
         log_warning("space", "is_full=%s free_bytes=%llu reserve_bytes=%llu",
@@ -74,7 +74,7 @@ static void step_space(struct node *node)
     }
     if (node->now_us >= space->data_due_us) {
         space->data_due_us = node->now_us + SPACE_PERIOD_US;
-        space->data_bytes = kv_rocksdb_bytes(node->store);
+        space->data_bytes = kv_store_bytes(node->store);
         allow_rebuild_if_it_fits(node);
         /* A full node writes nothing, and the value log is collected only after writes. */
         if (space_reclaim_share(space) > SPACE_SHARE_AMPLE)

@@ -26,7 +26,7 @@
 #include "wire/transport/links.h"
 
 struct keeper;
-struct kv_rocksdb;
+struct kv_store;
 
 enum {
     NODE_TAG_MASTERS = 1,
@@ -67,7 +67,7 @@ struct node {
     char address[BOUND_ADDRESS_BYTES + 1]; /* advertised */
 
     struct identity *identity;
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     const struct kv *kv;
     struct transport *transport;
     struct masters *masters;

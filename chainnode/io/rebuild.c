@@ -269,7 +269,7 @@ static enum err copy_set_aside(struct work *work)
     return err;
 }
 
-static enum err write_anew(struct work *work, const struct kv_rocksdb_options *options)
+static enum err write_anew(struct work *work, const struct kv_store_options *options)
 {
     enum err err = kv_rebuild_begin(options, &work->rebuild, work->text, work->text_size);
     if (err != ERR_OK)

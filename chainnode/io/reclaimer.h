@@ -1,5 +1,5 @@
 /* The thread that looks after the store's disk space: it calls `reclaim` once in every period
- * (kv_rocksdb_tend), because that can take long and the writing thread must not wait for it. */
+ * (kv_store_tend), because that can take long and the writing thread must not wait for it. */
 #ifndef CATENA_CHAINNODE_IO_RECLAIMER_H
 #define CATENA_CHAINNODE_IO_RECLAIMER_H
 

@@ -16,7 +16,7 @@ enum {
 
 struct space {
     uint64_t reserve_asked_bytes; /* 0: the smaller of 256 MiB and 2 % of the file system */
-    uint64_t store_needs_bytes;   /* kv_rocksdb_reserve_bytes: the reserve is never smaller */
+    uint64_t store_needs_bytes;   /* kv_store_reserve_bytes: the reserve is never smaller */
     uint64_t next_us;
     uint64_t submitted_bytes; /* to the writer, ever */
     uint64_t looked_bytes;    /* submitted_bytes at the last look */
@@ -39,7 +39,7 @@ void space_take(struct space *space, uint64_t now_us, uint64_t total_bytes, uint
 /* The file system did not answer: the old numbers stand until the next look. */
 void space_missed(struct space *space, uint64_t now_us);
 uint64_t space_reserve_bytes(const struct space *space);
-/* For kv_rocksdb_set_reclaim_share: the fuller the disk, the less garbage makes a file worth
+/* For kv_store_set_reclaim_share: the fuller the disk, the less garbage makes a file worth
  * rewriting. */
 unsigned space_reclaim_share(const struct space *space);
 

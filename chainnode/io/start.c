@@ -49,7 +49,7 @@ enum {
 
 struct worker {
     struct node node;
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     struct kv kv;
     struct reclaimer *reclaimer;
     uint64_t journal_retry_us; /* the writing thread's */
@@ -67,9 +67,9 @@ static enum err begin_journal(struct worker *worker)
     char text[TEXT_BYTES] = "";
     char quoted[TEXT_BYTES];
     if (!atomic_load_explicit(&worker->node.may_journal, memory_order_relaxed) ||
-        kv_rocksdb_has_journal(worker->store) || clock_monotonic_us() < worker->journal_retry_us)
+        kv_store_has_journal(worker->store) || clock_monotonic_us() < worker->journal_retry_us)
         return ERR_OK;
-    enum err err = kv_rocksdb_begin_journal(worker->store, text, sizeof text);
+    enum err err = kv_store_begin_journal(worker->store, text, sizeof text);
     if (err == ERR_OK)
         log_info("journal_begun", "dir=%s", worker->node.settings->own.directory);
     else
@@ -96,7 +96,7 @@ static enum err store_write(void *context, const struct kv_batch *const *batches
     enum err err = begin_journal(worker);
     if (err != ERR_OK)
         return note_result(worker, err);
-    err = kv_rocksdb_write_many(worker->store, batches, count, sync, text, sizeof text);
+    err = kv_store_write_many(worker->store, batches, count, sync, text, sizeof text);
     if (err != ERR_OK)
         log_error("store_write_failed", "err=%s text=%s", err_name(err),
                   log_quote(slice_of_text(text), quoted, sizeof quoted));
@@ -109,8 +109,7 @@ static enum err store_idle(void *context, bool *ret_more)
     struct worker *worker = context;
     char text[TEXT_BYTES] = "";
     char quoted[TEXT_BYTES];
-    enum err err =
-        kv_rocksdb_collect(worker->store, COLLECT_BYTES_MAX, ret_more, text, sizeof text);
+    enum err err = kv_store_collect(worker->store, COLLECT_BYTES_MAX, ret_more, text, sizeof text);
     if (err != ERR_OK)
         log_error("store_collect_failed", "err=%s text=%s", err_name(err),
                   log_quote(slice_of_text(text), quoted, sizeof quoted));
@@ -120,7 +119,7 @@ static enum err store_idle(void *context, bool *ret_more)
 static void store_reclaim(void *context)
 {
     struct worker *worker = context;
-    kv_rocksdb_tend(worker->store);
+    kv_store_tend(worker->store);
 }
 
 static void store_wake(void *context)
@@ -156,7 +155,7 @@ static bool chunk_is_full(void *context, uint64_t conn)
 static bool chunk_place(void *context, struct slice key, struct value_place *ret_place)
 {
     struct worker *worker = context;
-    return kv_rocksdb_place(worker->store, CN_FAMILY_CHUNKS, key, ret_place);
+    return kv_store_place(worker->store, CN_FAMILY_CHUNKS, key, ret_place);
 }
 
 static bool chunk_corrupt(void *context, uint64_t conn, const struct wire_chunk_get *request,
@@ -172,22 +171,22 @@ static bool chunk_corrupt(void *context, uint64_t conn, const struct wire_chunk_
 static void *view_open(void *context, bool has_values, struct kv *ret_kv)
 {
     struct worker *worker = context;
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(worker->store, has_values);
+    struct kv_store_view *view = kv_store_view_open(worker->store, has_values);
     if (view != NULL)
-        *ret_kv = kv_rocksdb_view_interface(view);
+        *ret_kv = kv_store_view_interface(view);
     return view;
 }
 
 static void drop_cache(void *context)
 {
     struct worker *worker = context;
-    kv_rocksdb_drop_cache(worker->store);
+    kv_store_drop_cache(worker->store);
 }
 
 static void view_close(void *context, void *view)
 {
     (void)context;
-    kv_rocksdb_view_close(view);
+    kv_store_view_close(view);
 }
 
 static uint64_t users_bytes(void *context)
@@ -271,7 +270,7 @@ static enum err open_store(struct worker *worker, char text[TEXT_BYTES])
                     &families);
     families.options.never_compacts = worker->rebuild.has_failed;
     text[0] = '\0';
-    return kv_rocksdb_open(&families.options, &worker->store, text, TEXT_BYTES);
+    return kv_store_open(&families.options, &worker->store, text, TEXT_BYTES);
 }
 
 static enum err start_store(struct worker *worker)
@@ -298,7 +297,7 @@ static enum err start_store(struct worker *worker)
     worker->has_lost_values = text[0] != '\0';
     if (worker->has_lost_values)
         log_error("values_lost", "text=%s", log_quote(slice_of_text(text), quoted, sizeof quoted));
-    worker->kv = kv_rocksdb_interface(worker->store);
+    worker->kv = kv_store_interface(worker->store);
     worker->node.kv = &worker->kv;
     worker->node.store = worker->store;
     return ERR_OK;
@@ -544,7 +543,7 @@ static void stop(struct worker *worker)
     chunk_reader_free(node->reader); /* it may ask the verifier */
     verifier_free(verifier);
     if (worker->reclaimer != NULL)
-        kv_rocksdb_stop_tending(worker->store);
+        kv_store_stop_tending(worker->store);
     store_writer_free(node->writer);
     reclaimer_free(worker->reclaimer);
     if (node->core != NULL)
@@ -552,7 +551,7 @@ static void stop(struct worker *worker)
     cn_effects_release(&node->effects);
     char text[TEXT_BYTES] = "";
     if (node->core != NULL && !node->is_halted &&
-        kv_rocksdb_flush(worker->store, text, sizeof text) != ERR_OK)
+        kv_store_flush(worker->store, text, sizeof text) != ERR_OK)
         log_warning("flush_failed", "text=\"%s\"", text);
     masters_free(node->masters);
     keeper_free(node->keeper);
@@ -562,7 +561,7 @@ static void stop(struct worker *worker)
     if (node->transport != NULL)
         transport_free(node->transport);
     node_inbound_release(node);
-    kv_rocksdb_close(worker->store);
+    kv_store_close(worker->store);
     identity_close(node->identity);
 }
 

@@ -18,7 +18,7 @@
 #include "config_master/server/server.h"
 #include "wire/transport/links.h"
 
-struct kv_rocksdb;
+struct kv_store;
 
 enum { MASTER_TAG_MASTERS = 1, MASTER_TAG_PROBES = 2 };
 
@@ -26,7 +26,7 @@ struct master {
     const struct master_settings *settings;
     char address[BOUND_ADDRESS_BYTES + 1]; /* advertised */
     struct identity *identity;
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     struct kv kv;
     struct transport *transport;
     struct links *links; /* to the other masters */

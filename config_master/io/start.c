@@ -51,7 +51,7 @@ static enum err store_write(void *context, const struct kv_batch *const *batches
     char text[TEXT_BYTES / 2] = "";
     char quoted[TEXT_BYTES];
     enum err err =
-        kv_rocksdb_write_many(process->master.store, batches, count, sync, text, sizeof text);
+        kv_store_write_many(process->master.store, batches, count, sync, text, sizeof text);
     if (err == ERR_OK)
         return ERR_OK;
     process->is_write_failed = true;
@@ -178,13 +178,13 @@ static enum err start_identity(struct process *process)
 static enum err open_store(struct process *process)
 {
     struct master *master = &process->master;
-    static const struct kv_rocksdb_family families[] = {
+    static const struct kv_store_family families[] = {
         [RAFT_FAMILY_LOG] = {.name = "log", .write_buffer_bytes = 4 << 20},
         [RAFT_FAMILY_META] = {.name = "meta", .write_buffer_bytes = 4 << 20},
     };
     char path[PATH_BYTES];
     char text[TEXT_BYTES / 2] = "";
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = text_format(path, sizeof path, "%s/store", master->settings->own.directory),
         .families = families,
         .family_count = ARRAY_COUNT(families),
@@ -193,7 +193,7 @@ static enum err open_store(struct process *process)
         .wal_bytes_max = 32 << 20,
         .has_witness = true, /* a master that forgets a vote or an entry breaks Raft for all */
     };
-    enum err err = kv_rocksdb_open(&options, &master->store, text, sizeof text);
+    enum err err = kv_store_open(&options, &master->store, text, sizeof text);
     if (err != ERR_OK) {
         const char *advice = err != ERR_CORRUPT
                                  ? ""
@@ -203,7 +203,7 @@ static enum err open_store(struct process *process)
                     master->settings->own.directory, err_text(err), text, advice);
         return err;
     }
-    master->kv = kv_rocksdb_interface(master->store);
+    master->kv = kv_store_interface(master->store);
     return ERR_OK;
 }
 
@@ -242,7 +242,7 @@ static enum err write_founding(struct process *process, const char *marker, stru
     else
         server_bootstrap(batch, settings->bootstrap ? &settings->founders : &nobody);
     char text[TEXT_BYTES / 2] = "";
-    enum err err = kv_rocksdb_write(master->store, batch, true, text, sizeof text);
+    enum err err = kv_store_write(master->store, batch, true, text, sizeof text);
     kv_batch_free(batch);
     process->is_write_failed = err != ERR_OK;
     if (err == ERR_OK)
@@ -477,7 +477,7 @@ static void stop(struct process *process)
         transport_free(master->transport);
     master_inbound_release(master);
     if (master->store != NULL)
-        kv_rocksdb_close(master->store);
+        kv_store_close(master->store);
     identity_close(master->identity);
 }
 

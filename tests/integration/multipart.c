@@ -396,11 +396,11 @@ static void count_rows(const char *directory)
                     {"multi", CN_FAMILY_MULTI},
                     {"purge", CN_FAMILY_PURGE},
                     {"objects", CN_FAMILY_OBJECTS}};
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[256];
     if (families_open(directory, 8 << 20, 8 << 20, &store, text, sizeof text) != ERR_OK)
         test_fail("%s: %s", directory, text);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct slice all = slice_of(NULL, 0);
     for (unsigned i = 0; i < sizeof families / sizeof families[0]; i++) {
         struct kv_iterator *rows = kv_iterate(&kv, families[i].family, all, all);
@@ -414,7 +414,7 @@ static void count_rows(const char *directory)
         printf("%s%s %u", i == 0 ? "" : " ", families[i].name, count);
     }
     printf("\n");
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 int main(int argc, char **argv)

@@ -48,7 +48,7 @@ void kv_journal_free(struct kv_journal *journal)
     mem_free(journal);
 }
 
-void kv_journal_close(struct kv_rocksdb *store)
+void kv_journal_close(struct kv_store *store)
 {
     kv_journal_free(kv_journal_of(store));
     atomic_store(&store->journal, NULL);
@@ -56,7 +56,7 @@ void kv_journal_close(struct kv_rocksdb *store)
 
 /* ---- reading ---- */
 
-void kv_journal_moment(struct kv_rocksdb *store, struct kv_moment *ret_moment)
+void kv_journal_moment(struct kv_store *store, struct kv_moment *ret_moment)
 {
     struct kv_journal *journal = kv_journal_of(store);
     *ret_moment = (struct kv_moment){0};
@@ -77,19 +77,19 @@ void kv_journal_moment(struct kv_rocksdb *store, struct kv_moment *ret_moment)
         kv_rows_list_sort(ret_moment->rows);
 }
 
-static bool is_held(const struct kv_rocksdb *store, unsigned family)
+static bool is_held(const struct kv_store *store, unsigned family)
 {
     return kv_journal_of(store)->log != NULL && store->is_often_replaced[family];
 }
 
-bool kv_journal_may_have(const struct kv_rocksdb *store, unsigned family)
+bool kv_journal_may_have(const struct kv_store *store, unsigned family)
 {
     const struct kv_journal *journal = kv_journal_of(store);
     return journal != NULL && (journal->log == NULL || store->is_short_lived[family] ||
                                store->is_often_replaced[family]);
 }
 
-struct kv_rows_list *kv_journal_list(const struct kv_rocksdb *store, unsigned family,
+struct kv_rows_list *kv_journal_list(const struct kv_store *store, unsigned family,
                                      struct slice from, struct slice to,
                                      const rocksdb_snapshot_t **ret_snapshot)
 {
@@ -114,7 +114,7 @@ static bool value_of(const struct kv_row *row, bool is_alone, struct buf **ret_v
     return row != NULL || is_alone;
 }
 
-bool kv_journal_get(const struct kv_rocksdb *store, const struct kv_moment *moment, unsigned family,
+bool kv_journal_get(const struct kv_store *store, const struct kv_moment *moment, unsigned family,
                     struct slice key, struct buf **ret_value)
 {
     if (!kv_journal_may_have(store, family) || (moment != NULL && moment->rows == NULL))
@@ -137,7 +137,7 @@ bool kv_journal_get(const struct kv_rocksdb *store, const struct kv_moment *mome
 
 /* ---- a group ---- */
 
-void kv_journal_add(struct kv_rocksdb *store, const struct kv_op *op)
+void kv_journal_add(struct kv_store *store, const struct kv_op *op)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal->added_count == journal->added_capacity) {
@@ -149,7 +149,7 @@ void kv_journal_add(struct kv_rocksdb *store, const struct kv_op *op)
 }
 
 /* Only the writing thread changes rows, so it reads them without the mutex. */
-void kv_journal_note_payload(struct kv_rocksdb *store, const struct buf *payload)
+void kv_journal_note_payload(struct kv_store *store, const struct buf *payload)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal == NULL || payload->length < COPY_BYTES_MIN)
@@ -168,7 +168,7 @@ void kv_journal_note_payload(struct kv_rocksdb *store, const struct buf *payload
         .at = length - payload->length, .length = (uint32_t)payload->length, .place = row->place};
 }
 
-void kv_journal_note_new(struct kv_rocksdb *store)
+void kv_journal_note_new(struct kv_store *store)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal == NULL)
@@ -180,7 +180,7 @@ void kv_journal_note_new(struct kv_rocksdb *store)
     journal->news[journal->new_count++] = rocksdb_writebatch_count(store->batch);
 }
 
-void kv_journal_clear(struct kv_rocksdb *store)
+void kv_journal_clear(struct kv_store *store)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal == NULL)
@@ -233,7 +233,7 @@ static void apply(struct kv_journal *journal, struct kv_row **rows, size_t count
 }
 
 /* Nothing from before the current segment is only in memory. */
-static bool has_written_out(const struct kv_rocksdb *store)
+static bool has_written_out(const struct kv_store *store)
 {
     uint64_t waiting = 0;
     for (unsigned i = 0; i <= store->family_count; i++)
@@ -247,7 +247,7 @@ static bool has_written_out(const struct kv_rocksdb *store)
 
 /* Whenever RocksDB may write out rows that it was just given. It does so while it writes tables,
  * too: if the disk was full, it writes out all that it has as soon as there is room. */
-static bool must_sync(const struct kv_rocksdb *store, struct kv_journal *journal)
+static bool must_sync(const struct kv_store *store, struct kv_journal *journal)
 {
     if (journal->is_flushing)
         journal->is_flushing = !has_written_out(store);
@@ -262,12 +262,12 @@ static void note_figures(struct kv_journal *journal)
                           memory_order_relaxed);
 }
 
-struct kv_rocksdb_journal kv_rocksdb_journal(const struct kv_rocksdb *store)
+struct kv_store_journal kv_store_journal(const struct kv_store *store)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal == NULL)
-        return (struct kv_rocksdb_journal){0};
-    return (struct kv_rocksdb_journal){
+        return (struct kv_store_journal){0};
+    return (struct kv_store_journal){
         .segments = atomic_load_explicit(&journal->figures.segments, memory_order_relaxed),
         .written_bytes =
             atomic_load_explicit(&journal->figures.written_bytes, memory_order_relaxed),
@@ -276,7 +276,7 @@ struct kv_rocksdb_journal kv_rocksdb_journal(const struct kv_rocksdb *store)
     };
 }
 
-static enum err write_group(struct kv_rocksdb *store, rocksdb_writebatch_t *batch, bool has_group,
+static enum err write_group(struct kv_store *store, rocksdb_writebatch_t *batch, bool has_group,
                             bool sync, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
@@ -312,7 +312,7 @@ static enum err write_group(struct kv_rocksdb *store, rocksdb_writebatch_t *batc
     return err;
 }
 
-enum err kv_journal_write(struct kv_rocksdb *store, rocksdb_writebatch_t *batch, bool has_group,
+enum err kv_journal_write(struct kv_store *store, rocksdb_writebatch_t *batch, bool has_group,
                           bool sync, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
@@ -322,7 +322,7 @@ enum err kv_journal_write(struct kv_rocksdb *store, rocksdb_writebatch_t *batch,
     return err;
 }
 
-enum err kv_journal_sync(struct kv_rocksdb *store)
+enum err kv_journal_sync(struct kv_store *store)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal == NULL || journal->log == NULL)
@@ -335,7 +335,7 @@ enum err kv_journal_sync(struct kv_rocksdb *store)
 
 /* RocksDB writes small buffers out by itself. One family at a time, for each costs it some syncs of
  * its own files; where that fails everything goes on being synced until it succeeds. */
-static void enlarge_buffer(struct kv_rocksdb *store, struct kv_journal *journal)
+static void enlarge_buffer(struct kv_store *store, struct kv_journal *journal)
 {
     char bytes[32];
     const char *const name = "write_buffer_size";
@@ -349,7 +349,7 @@ static void enlarge_buffer(struct kv_rocksdb *store, struct kv_journal *journal)
     rocksdb_free(message);
 }
 
-enum err kv_journal_rest(struct kv_rocksdb *store, bool *ret_more)
+enum err kv_journal_rest(struct kv_store *store, bool *ret_more)
 {
     struct kv_journal *journal = kv_journal_of(store);
     *ret_more = false;
@@ -365,13 +365,13 @@ enum err kv_journal_rest(struct kv_rocksdb *store, bool *ret_more)
 }
 
 /* Counted before anybody looks for a journal: one that begins meanwhile heeds it. */
-bool kv_journal_guard(struct kv_rocksdb *store)
+bool kv_journal_guard(struct kv_store *store)
 {
     (void)atomic_fetch_add(&store->guards, 1);
     return atomic_load(&store->journal) == NULL || kv_journal_sync(store) == ERR_OK;
 }
 
-void kv_journal_unguard(struct kv_rocksdb *store)
+void kv_journal_unguard(struct kv_store *store)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal != NULL) {
@@ -384,14 +384,14 @@ void kv_journal_unguard(struct kv_rocksdb *store)
 
 /* ---- segments ---- */
 
-const char *kv_journal_directory(const struct kv_rocksdb *store, struct text *path)
+const char *kv_journal_directory(const struct kv_store *store, struct text *path)
 {
     text_init(path);
     text_append(path, "%s/journal", store->directory);
     return text_cstr(path);
 }
 
-uint64_t kv_journal_segment_bytes(const struct kv_rocksdb *store)
+uint64_t kv_journal_segment_bytes(const struct kv_store *store)
 {
     uint64_t total = 0;
     uint64_t available = 0;
@@ -402,7 +402,7 @@ uint64_t kv_journal_segment_bytes(const struct kv_rocksdb *store)
     return bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : bytes;
 }
 
-enum err kv_journal_begin_segment(struct kv_rocksdb *store, struct kv_journal *journal,
+enum err kv_journal_begin_segment(struct kv_store *store, struct kv_journal *journal,
                                   uint64_t oldest)
 {
     PRE(kv_held_bytes(journal->held) == 0);
@@ -430,7 +430,7 @@ enum err kv_journal_begin_segment(struct kv_rocksdb *store, struct kv_journal *j
     return err;
 }
 
-enum err kv_journal_flush(struct kv_rocksdb *store, bool wait, char *ret_text, size_t text_size)
+enum err kv_journal_flush(struct kv_store *store, bool wait, char *ret_text, size_t text_size)
 {
     rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
     rocksdb_flushoptions_set_wait(options, wait);
@@ -443,7 +443,7 @@ enum err kv_journal_flush(struct kv_rocksdb *store, bool wait, char *ret_text, s
 }
 
 /* All that the journal has goes to tables. */
-static enum err write_out(struct kv_rocksdb *store, struct kv_journal *journal, bool wait,
+static enum err write_out(struct kv_store *store, struct kv_journal *journal, bool wait,
                           char *ret_text, size_t text_size)
 {
     enum err err = journal_sync(journal->log);
@@ -453,7 +453,7 @@ static enum err write_out(struct kv_rocksdb *store, struct kv_journal *journal, 
     return err == ERR_OK ? kv_journal_flush(store, wait, ret_text, text_size) : err;
 }
 
-static enum err turn(struct kv_rocksdb *store, struct kv_journal *journal, char *ret_text,
+static enum err turn(struct kv_store *store, struct kv_journal *journal, char *ret_text,
                      size_t text_size)
 {
     if (!kv_headroom_claim_flush(store)) { /* the segment goes on until the tables fit */
@@ -477,7 +477,7 @@ static enum err turn(struct kv_rocksdb *store, struct kv_journal *journal, char 
     return err;
 }
 
-enum err kv_journal_turn(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_journal_turn(struct kv_store *store, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
     if (journal == NULL || journal->log == NULL)
@@ -491,7 +491,7 @@ enum err kv_journal_turn(struct kv_rocksdb *store, char *ret_text, size_t text_s
     return err;
 }
 
-enum err kv_journal_settle(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_journal_settle(struct kv_store *store, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
     (void)pthread_mutex_lock(&journal->writing);

@@ -86,7 +86,7 @@ struct kv_journal {
     struct kv_rows *rows;  /* of short life; in a store that is only read, all that tables lack */
     struct kv_held *held;
 
-    /* As of kv_rocksdb_journal, for threads that never wait for the disk. */
+    /* As of kv_store_journal, for threads that never wait for the disk. */
     struct {
         atomic_uint_fast64_t segments;
         atomic_uint_fast64_t written_bytes;
@@ -109,25 +109,25 @@ struct kv_journal {
 struct kv_journal *kv_journal_new(void);
 void kv_journal_free(struct kv_journal *journal); /* NULL is allowed */
 /* What a segment should hold. */
-uint64_t kv_journal_segment_bytes(const struct kv_rocksdb *store);
+uint64_t kv_journal_segment_bytes(const struct kv_store *store);
 /* A new segment that begins with the rows in memory; see journal_begin. */
-enum err kv_journal_begin_segment(struct kv_rocksdb *store, struct kv_journal *journal,
+enum err kv_journal_begin_segment(struct kv_store *store, struct kv_journal *journal,
                                   uint64_t oldest);
 /* RocksDB writes out all that it has. */
-enum err kv_journal_flush(struct kv_rocksdb *store, bool wait, char *ret_text, size_t text_size);
-const char *kv_journal_directory(const struct kv_rocksdb *store, struct text *path);
+enum err kv_journal_flush(struct kv_store *store, bool wait, char *ret_text, size_t text_size);
+const char *kv_journal_directory(const struct kv_store *store, struct text *path);
 
 /* ---- rows that are held back from RocksDB (kv_journal_held.c); all with `writing` ---- */
 
 /* RocksDB's number of the family becomes ours. False: there is no such family. */
-bool kv_journal_find_family(const struct kv_rocksdb *store, struct kv_journal_op *op);
+bool kv_journal_find_family(const struct kv_store *store, struct kv_journal_op *op);
 /* With the mutex. Each operation of a batch of RocksDB's goes there, or is held back. The first
  * new_count of journal->news are of this batch. */
-enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, size_t new_count,
+enum err kv_journal_apply(struct kv_store *store, struct slice batch, size_t new_count,
                           char *ret_text, size_t text_size);
 bool kv_journal_holds_much(const struct kv_journal *journal);
 /* RocksDB gets all that was held back. It must before it writes the tables that make a segment
  * needless: else those rows would be in neither. */
-enum err kv_journal_hand_over(struct kv_rocksdb *store, char *ret_text, size_t text_size);
+enum err kv_journal_hand_over(struct kv_store *store, char *ret_text, size_t text_size);
 
 #endif

@@ -13,7 +13,7 @@ enum { HELD_BYTES_MAX = 256 << 10 };
 /* What was made for a larger batch is given back. */
 enum { BATCH_BYTES_KEPT = 1 << 20 };
 
-static void add_op(const struct kv_rocksdb *store, rocksdb_writebatch_t *batch,
+static void add_op(const struct kv_store *store, rocksdb_writebatch_t *batch,
                    const struct kv_journal_op *op)
 {
     rocksdb_column_family_handle_t *family = store->families[op->family];
@@ -27,7 +27,7 @@ static void add_op(const struct kv_rocksdb *store, rocksdb_writebatch_t *batch,
         rocksdb_writebatch_delete_cf(batch, family, key, op->key.length);
 }
 
-static enum err write_passed(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+static enum err write_passed(struct kv_store *store, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
     char *message = NULL;
@@ -43,7 +43,7 @@ static enum err write_passed(struct kv_rocksdb *store, char *ret_text, size_t te
     return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
 }
 
-bool kv_journal_find_family(const struct kv_rocksdb *store, struct kv_journal_op *op)
+bool kv_journal_find_family(const struct kv_store *store, struct kv_journal_op *op)
 {
     unsigned family = 0;
     while (family < store->family_count && store->family_ids[family] != op->family)
@@ -53,7 +53,7 @@ bool kv_journal_find_family(const struct kv_rocksdb *store, struct kv_journal_op
 }
 
 /* Into journal->ops; returns how many. */
-static size_t read_ops(const struct kv_rocksdb *store, struct slice batch)
+static size_t read_ops(const struct kv_store *store, struct slice batch)
 {
     struct kv_journal *journal = kv_journal_of(store);
     struct kv_journal_op op;
@@ -74,7 +74,7 @@ static size_t read_ops(const struct kv_rocksdb *store, struct slice batch)
 
 /* Twice for a batch. Its rows are forgotten before RocksDB has it, or a reader could find one of
  * them there and then the former version of another here. */
-static void tell_recent(struct kv_rocksdb *store, const struct kv_journal_op *ops, size_t count,
+static void tell_recent(struct kv_store *store, const struct kv_journal_op *ops, size_t count,
                         bool is_written)
 {
     if (store->recent == NULL)
@@ -89,7 +89,7 @@ static void tell_recent(struct kv_rocksdb *store, const struct kv_journal_op *op
     kv_recent_end(store->recent);
 }
 
-static void hold(struct kv_rocksdb *store, size_t count, size_t new_count)
+static void hold(struct kv_store *store, size_t count, size_t new_count)
 {
     struct kv_journal *journal = kv_journal_of(store);
     for (size_t i = 0, next_new = 0; i < count; i++) {
@@ -103,7 +103,7 @@ static void hold(struct kv_rocksdb *store, size_t count, size_t new_count)
     }
 }
 
-enum err kv_journal_apply(struct kv_rocksdb *store, struct slice batch, size_t new_count,
+enum err kv_journal_apply(struct kv_store *store, struct slice batch, size_t new_count,
                           char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
@@ -132,7 +132,7 @@ bool kv_journal_holds_much(const struct kv_journal *journal)
 }
 
 /* Readers need not wait for RocksDB: until the rows leave memory, both say the same. */
-enum err kv_journal_hand_over(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_journal_hand_over(struct kv_store *store, char *ret_text, size_t text_size)
 {
     struct kv_journal *journal = kv_journal_of(store);
     struct kv_rows_list *list = mem_calloc(1, sizeof *list);

@@ -12,7 +12,7 @@ enum { CLEAR_BYTES = 1 << 20, ROOM_SEGMENTS = 4 /* free, for a journal to begin 
 /* ---- applying what the tables lack ---- */
 
 struct replay {
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     struct kv_journal *journal;
     bool read_only;
     bool has_rows; /* later segments begin with what is known by then */
@@ -21,7 +21,7 @@ struct replay {
 /* A store that is only read gets all rows in memory, beside its tables. */
 static enum err keep_batch(struct replay *replay, struct slice batch)
 {
-    const struct kv_rocksdb *store = replay->store;
+    const struct kv_store *store = replay->store;
     struct kv_journal_op op;
     bool is_broken = false;
     for (size_t at = 0; kv_journal_batch_next(batch, &at, &op, &is_broken);) {
@@ -37,7 +37,7 @@ static enum err keep_batch(struct replay *replay, struct slice batch)
 /* Doing it again where a table has it already changes nothing: all that came later follows. */
 static enum err apply_batch(struct replay *replay, struct slice bytes)
 {
-    struct kv_rocksdb *store = replay->store;
+    struct kv_store *store = replay->store;
     struct kv_journal *journal = replay->journal;
     char *message = NULL;
     rocksdb_writebatch_t *batch =
@@ -98,7 +98,7 @@ static enum err visit(void *context, const struct journal_record *record)
 
 /* ---- rows of short life that RocksDB has from before ---- */
 
-static enum err write_logged(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+static enum err write_logged(struct kv_store *store, char *ret_text, size_t text_size)
 {
     char *message = NULL;
     rocksdb_write(store->db, store->synced, store->batch, &message);
@@ -108,7 +108,7 @@ static enum err write_logged(struct kv_rocksdb *store, char *ret_text, size_t te
 }
 
 /* The journal begins with them; nobody sees these. */
-static enum err clear_family(struct kv_rocksdb *store, unsigned family, char *ret_text,
+static enum err clear_family(struct kv_store *store, unsigned family, char *ret_text,
                              size_t text_size)
 {
     rocksdb_iterator_t *rows =
@@ -135,7 +135,7 @@ static enum err clear_family(struct kv_rocksdb *store, unsigned family, char *re
     return err != ERR_OK ? err : read_err;
 }
 
-static enum err clear_short_lived(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+static enum err clear_short_lived(struct kv_store *store, char *ret_text, size_t text_size)
 {
     enum err err = ERR_OK;
     for (unsigned i = 0; i < store->family_count && err == ERR_OK; i++)
@@ -147,7 +147,7 @@ static enum err clear_short_lived(struct kv_rocksdb *store, char *ret_text, size
 /* ---- a start ---- */
 
 /* What is in tables then needs no journal: one new segment with the rows in memory is enough. */
-static enum err go_on(struct kv_rocksdb *store, struct kv_journal *journal, const char *directory,
+static enum err go_on(struct kv_store *store, struct kv_journal *journal, const char *directory,
                       const struct journal_end *end, char *ret_text, size_t text_size)
 {
     enum err err = clear_short_lived(store, ret_text, text_size);
@@ -167,7 +167,7 @@ static enum err go_on(struct kv_rocksdb *store, struct kv_journal *journal, cons
     return err;
 }
 
-enum err kv_journal_open(struct kv_rocksdb *store, bool read_only, char *ret_text, size_t text_size)
+enum err kv_journal_open(struct kv_store *store, bool read_only, char *ret_text, size_t text_size)
 {
     struct text path;
     uint64_t begun_us = clock_monotonic_us();
@@ -191,7 +191,7 @@ enum err kv_journal_open(struct kv_rocksdb *store, bool read_only, char *ret_tex
 
 /* ---- a store gets a journal ---- */
 
-static enum err take_rows(struct kv_rocksdb *store, struct kv_journal *journal, char *ret_text,
+static enum err take_rows(struct kv_store *store, struct kv_journal *journal, char *ret_text,
                           size_t text_size)
 {
     enum err err = ERR_OK;
@@ -212,7 +212,7 @@ static enum err take_rows(struct kv_rocksdb *store, struct kv_journal *journal, 
 
 /* The store has a journal from the moment when RocksDB lists the family. After an error that is not
  * known: nothing more may be written, so that the rows in the journal are the newest either way. */
-static enum err make_family(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+static enum err make_family(struct kv_store *store, char *ret_text, size_t text_size)
 {
     char *message = NULL;
     rocksdb_options_t *options = rocksdb_options_create();
@@ -226,7 +226,7 @@ static enum err make_family(struct kv_rocksdb *store, char *ret_text, size_t tex
     return ERR_DISK_LOST;
 }
 
-static bool has_room(const struct kv_rocksdb *store)
+static bool has_room(const struct kv_store *store)
 {
     uint64_t total = 0;
     uint64_t available = 0;
@@ -234,7 +234,7 @@ static bool has_room(const struct kv_rocksdb *store)
            available >= ROOM_SEGMENTS * kv_journal_segment_bytes(store);
 }
 
-static enum err begin(struct kv_rocksdb *store, struct kv_journal *journal, const char *directory,
+static enum err begin(struct kv_store *store, struct kv_journal *journal, const char *directory,
                       char *ret_text, size_t text_size)
 {
     const struct journal_end nothing = {0};
@@ -263,7 +263,7 @@ static enum err begin(struct kv_rocksdb *store, struct kv_journal *journal, cons
     return err;
 }
 
-enum err kv_rocksdb_begin_journal(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_store_begin_journal(struct kv_store *store, char *ret_text, size_t text_size)
 {
     if (kv_journal_of(store) != NULL)
         return ERR_OK;
@@ -281,7 +281,7 @@ enum err kv_rocksdb_begin_journal(struct kv_rocksdb *store, char *ret_text, size
     return clear_short_lived(store, ret_text, text_size);
 }
 
-bool kv_rocksdb_has_journal(const struct kv_rocksdb *store)
+bool kv_store_has_journal(const struct kv_store *store)
 {
     return kv_journal_of(store) != NULL;
 }

@@ -16,7 +16,7 @@ static rocksdb_readoptions_t *options_new(const rocksdb_snapshot_t *snapshot, st
 }
 
 /* Of a view: the rows in memory that it was opened with. */
-static void begin_memory(struct kv_walk *walk, struct kv_rocksdb *store,
+static void begin_memory(struct kv_walk *walk, struct kv_store *store,
                          const struct kv_moment *moment, struct slice from, struct slice to)
 {
     if (moment == NULL)
@@ -28,7 +28,7 @@ static void begin_memory(struct kv_walk *walk, struct kv_rocksdb *store,
         walk->to = buf_copy(to);
 }
 
-static void begin(struct kv_walk *walk, struct kv_rocksdb *store, const struct kv_moment *moment,
+static void begin(struct kv_walk *walk, struct kv_store *store, const struct kv_moment *moment,
                   unsigned family, struct slice from, struct slice to, bool fill_cache)
 {
     *walk = (struct kv_walk){.db = store->db, .family = family, .at = SIZE_MAX};
@@ -47,7 +47,7 @@ static void begin(struct kv_walk *walk, struct kv_rocksdb *store, const struct k
     walk->all = rocksdb_create_iterator_cf(store->db, walk->all_options, store->families[family]);
 }
 
-void kv_walk_begin(struct kv_walk *walk, struct kv_rocksdb *store, const struct kv_moment *moment,
+void kv_walk_begin(struct kv_walk *walk, struct kv_store *store, const struct kv_moment *moment,
                    unsigned family, struct slice from, struct slice to, bool fill_cache)
 {
     begin(walk, store, moment, family, from, to, fill_cache);
@@ -192,8 +192,8 @@ void kv_walk_end(struct kv_walk *walk)
         rocksdb_release_snapshot(walk->db, walk->snapshot);
 }
 
-void kv_walk_open(struct kv_walk *walk, struct kv_rocksdb *store, unsigned family,
-                  struct slice from, struct slice to)
+void kv_walk_open(struct kv_walk *walk, struct kv_store *store, unsigned family, struct slice from,
+                  struct slice to)
 {
     kv_walk_begin(walk, store, NULL, family, from, to, false);
     kv_walk_seek(walk, from);

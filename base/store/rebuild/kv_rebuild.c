@@ -25,8 +25,8 @@ struct hole {
 };
 
 struct kv_rebuild {
-    struct kv_rocksdb *old;
-    struct kv_rocksdb *new;
+    struct kv_store *old;
+    struct kv_store *new;
     char directory[PATH_BYTES]; /* of the old one */
     struct hole *holes;         /* sorted by `from` */
     size_t hole_count;
@@ -34,7 +34,7 @@ struct kv_rebuild {
 
 static void close_new(struct kv_rebuild *rebuild)
 {
-    kv_rocksdb_close(rebuild->new);
+    kv_store_close(rebuild->new);
     rebuild->new = NULL;
 }
 
@@ -122,7 +122,7 @@ static enum err drop_suspects(struct kv_rebuild *rebuild, unsigned family, struc
 }
 
 /* Advances *next up to the end of the family, or to an error. */
-static enum err read_family(struct kv_rocksdb *store, unsigned family, struct kv_gap_key *next,
+static enum err read_family(struct kv_store *store, unsigned family, struct kv_gap_key *next,
                             char *ret_text, size_t text_size)
 {
     struct kv_walk walk;
@@ -136,13 +136,13 @@ static enum err read_family(struct kv_rocksdb *store, unsigned family, struct kv
 
 /* Reads all of the clone once. After each corrupt table it goes on without that one, so it also
  * finds those whose corrupt blocks lie behind another's. */
-static enum err drop_corrupt_tables(struct kv_rebuild *rebuild, struct kv_rocksdb_options options,
+static enum err drop_corrupt_tables(struct kv_rebuild *rebuild, struct kv_store_options options,
                                     char *ret_text, size_t text_size)
 {
     char message[2 * PATH_BYTES] = "";
     struct kv_gap_key next = {.length = 0};
     options.read_only = true;
-    enum err err = kv_rocksdb_open(&options, &rebuild->new, message, sizeof message);
+    enum err err = kv_store_open(&options, &rebuild->new, message, sizeof message);
     for (unsigned family = 0; family < options.family_count && err == ERR_OK;) {
         err = read_family(rebuild->new, family, &next, message, sizeof message);
         if (err == ERR_OK) {
@@ -152,7 +152,7 @@ static enum err drop_corrupt_tables(struct kv_rebuild *rebuild, struct kv_rocksd
             err = drop_suspects(rebuild, family, kv_gap_key_slice(&next), message);
             close_new(rebuild);
             if (err == ERR_OK)
-                err = kv_rocksdb_open(&options, &rebuild->new, message, sizeof message);
+                err = kv_store_open(&options, &rebuild->new, message, sizeof message);
             else
                 text_format(message, sizeof message, "cannot drop a corrupt table: %s",
                             err_text(err));
@@ -164,18 +164,18 @@ static enum err drop_corrupt_tables(struct kv_rebuild *rebuild, struct kv_rocksd
     return err;
 }
 
-enum err kv_rebuild_begin(const struct kv_rocksdb_options *options, struct kv_rebuild **ret_rebuild,
+enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
                           char *ret_text, size_t text_size)
 {
     char path[PATH_BYTES];
     struct kv_rebuild *rebuild = mem_calloc(1, sizeof *rebuild);
     text_format(rebuild->directory, sizeof rebuild->directory, "%s", options->directory);
     destroy(beside(options->directory, ".new", path));
-    struct kv_rocksdb_options one = *options;
+    struct kv_store_options one = *options;
     one.create = false;
     one.journal = false; /* the clone has one if the original has */
     one.read_only = true;
-    enum err err = kv_rocksdb_open(&one, &rebuild->old, ret_text, text_size);
+    enum err err = kv_store_open(&one, &rebuild->old, ret_text, text_size);
     if (err == ERR_OK) {
         err = kv_clone_make(options->directory, path);
         if (err != ERR_OK && ret_text != NULL)
@@ -188,7 +188,7 @@ enum err kv_rebuild_begin(const struct kv_rocksdb_options *options, struct kv_re
     if (err == ERR_OK)
         err = drop_corrupt_tables(rebuild, one, ret_text, text_size);
     if (err == ERR_OK)
-        err = kv_rocksdb_open(&one, &rebuild->new, ret_text, text_size);
+        err = kv_store_open(&one, &rebuild->new, ret_text, text_size);
     if (err != ERR_OK) {
         kv_rebuild_abandon(rebuild);
         return err;
@@ -202,7 +202,7 @@ enum err kv_rebuild_begin(const struct kv_rocksdb_options *options, struct kv_re
 enum err kv_rebuild_write(struct kv_rebuild *rebuild, const struct kv_batch *batch, char *ret_text,
                           size_t text_size)
 {
-    enum err err = kv_rocksdb_write(rebuild->new, batch, true, ret_text, text_size);
+    enum err err = kv_store_write(rebuild->new, batch, true, ret_text, text_size);
     return err == ERR_CORRUPT ? ERR_DISK_LOST : err;
 }
 
@@ -368,13 +368,13 @@ enum err kv_rebuild_copy_gap(struct kv_rebuild *rebuild, unsigned family, struct
 
 struct kv kv_rebuild_source(struct kv_rebuild *rebuild)
 {
-    return kv_rocksdb_interface(rebuild->old);
+    return kv_store_interface(rebuild->old);
 }
 
 static void release(struct kv_rebuild *rebuild)
 {
-    kv_rocksdb_close(rebuild->old);
-    kv_rocksdb_close(rebuild->new);
+    kv_store_close(rebuild->old);
+    kv_store_close(rebuild->new);
     for (size_t i = 0; i < rebuild->hole_count; i++) {
         buf_unref(rebuild->holes[i].from);
         buf_unref(rebuild->holes[i].to);

@@ -19,8 +19,8 @@
 
 struct kv_rebuild;
 
-/* Reads all tables. Options as for kv_rocksdb_open. Errors too. */
-enum err kv_rebuild_begin(const struct kv_rocksdb_options *options, struct kv_rebuild **ret_rebuild,
+/* Reads all tables. Options as for kv_store_open. Errors too. */
+enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
                           char *ret_text, size_t text_size);
 /* The old rows; in families with external values they are not what was put. */
 struct kv kv_rebuild_source(struct kv_rebuild *rebuild);
@@ -46,7 +46,7 @@ enum err kv_rebuild_finish(struct kv_rebuild *rebuild, char *ret_text, size_t te
 /* Drops what was copied; the old store is as it was. NULL is allowed. */
 void kv_rebuild_abandon(struct kv_rebuild *rebuild);
 
-/* Whether the text of an error of kv_rocksdb_open names a corrupt table. */
+/* Whether the text of an error of kv_store_open names a corrupt table. */
 bool kv_rebuild_may_help(const char *error_text);
 
 /* Is there a new store that is whole and has not taken the old one's place yet? */

@@ -48,7 +48,7 @@ struct kv_reclaim *kv_reclaim_new(void)
     struct kv_reclaim *reclaim = mem_calloc(1, sizeof *reclaim);
     int failed = pthread_mutex_init(&reclaim->mutex, NULL);
     PRE(failed == 0);
-    atomic_store(&reclaim->share, KV_ROCKSDB_RECLAIM_SHARE);
+    atomic_store(&reclaim->share, KV_STORE_RECLAIM_SHARE);
     reclaim->passed_us = clock_monotonic_us();
     return reclaim;
 }
@@ -64,23 +64,23 @@ void kv_reclaim_free(struct kv_reclaim *reclaim)
     mem_free(reclaim);
 }
 
-void kv_rocksdb_set_reclaim_share(struct kv_rocksdb *store, unsigned share)
+void kv_store_set_reclaim_share(struct kv_store *store, unsigned share)
 {
-    PRE(share >= KV_ROCKSDB_RECLAIM_SHARE);
+    PRE(share >= KV_STORE_RECLAIM_SHARE);
     atomic_store(&store->reclaim->share, share);
 }
 
-unsigned kv_reclaim_share(const struct kv_rocksdb *store)
+unsigned kv_reclaim_share(const struct kv_store *store)
 {
     return atomic_load_explicit(&store->reclaim->share, memory_order_relaxed);
 }
 
-static bool is_short_of_space(const struct kv_rocksdb *store)
+static bool is_short_of_space(const struct kv_store *store)
 {
-    return kv_reclaim_share(store) > KV_ROCKSDB_RECLAIM_SHARE;
+    return kv_reclaim_share(store) > KV_STORE_RECLAIM_SHARE;
 }
 
-bool kv_reclaim_is_due(const struct kv_rocksdb *store)
+bool kv_reclaim_is_due(const struct kv_store *store)
 {
     return is_short_of_space(store) && !atomic_load(&store->reclaim->is_stopping) &&
            (atomic_load(&store->reclaim->has_news) || atomic_load(&store->reclaim->is_passing));
@@ -88,7 +88,7 @@ bool kv_reclaim_is_due(const struct kv_rocksdb *store)
 
 /* ---- the writing thread ---- */
 
-void kv_reclaim_note(struct kv_rocksdb *store, unsigned family, struct slice key,
+void kv_reclaim_note(struct kv_store *store, unsigned family, struct slice key,
                      uint64_t value_bytes)
 {
     if (store->is_reclaimed[family])
@@ -98,7 +98,7 @@ void kv_reclaim_note(struct kv_rocksdb *store, unsigned family, struct slice key
 
 /* What a put replaces is looked up only when space is short. Otherwise puts drive RocksDB's own
  * compactions, and they do not pay for a read. */
-void kv_reclaim_note_op(struct kv_rocksdb *store, const struct kv_op *op)
+void kv_reclaim_note_op(struct kv_store *store, const struct kv_op *op)
 {
     if (!store->is_reclaimed[op->family] || op->kind == KV_OP_DELETE_RANGE || op->key.length == 0 ||
         (op->kind == KV_OP_PUT && (op->is_new || !is_short_of_space(store))))
@@ -117,7 +117,7 @@ void kv_reclaim_note_op(struct kv_rocksdb *store, const struct kv_op *op)
 }
 
 /* Only now, or a pass could find the records still live and forget them. */
-void kv_reclaim_written(struct kv_rocksdb *store)
+void kv_reclaim_written(struct kv_store *store)
 {
     struct kv_reclaim *reclaim = store->reclaim;
     for (unsigned i = 0; i < store->family_count; i++) {
@@ -143,7 +143,7 @@ static size_t shared_length(struct slice a, struct slice b)
 
 /* What the live records of [from, to) take in an SST file, where a key is stored without what it
  * shares with the one before. UINT64_MAX: more than bytes_max, or they cannot be read. */
-static uint64_t live_bytes(struct kv_rocksdb *store, unsigned family, struct slice from,
+static uint64_t live_bytes(struct kv_store *store, unsigned family, struct slice from,
                            struct slice to, uint64_t bytes_max)
 {
     uint8_t previous[1024];
@@ -167,7 +167,7 @@ static uint64_t live_bytes(struct kv_rocksdb *store, unsigned family, struct sli
 }
 
 /* What the files of all levels hold of [from, to), to a block. */
-static uint64_t stored_bytes(struct kv_rocksdb *store, unsigned family, struct slice from,
+static uint64_t stored_bytes(struct kv_store *store, unsigned family, struct slice from,
                              struct slice to)
 {
     const char *from_bytes = (const char *)from.data;
@@ -182,12 +182,12 @@ static uint64_t stored_bytes(struct kv_rocksdb *store, unsigned family, struct s
 
 /* After a start nobody knows where the tombstones in the files point, or how much they hide: each
  * counts as a record of average size, and they are spread over the files by size. */
-static void seed(struct kv_rocksdb *store, unsigned family, const struct kv_tables *tables)
+static void seed(struct kv_store *store, unsigned family, const struct kv_tables *tables)
 {
     uint64_t entries = 0;
     uint64_t deletions = 0;
-    if (!kv_rocksdb_table_property(store, family, "# entries", &entries) ||
-        !kv_rocksdb_table_property(store, family, "# deletions", &deletions) || deletions == 0)
+    if (!kv_store_table_property(store, family, "# entries", &entries) ||
+        !kv_store_table_property(store, family, "# deletions", &deletions) || deletions == 0)
         return;
     double share = 2 * deletions >= entries ? 1 : (double)deletions / (double)(entries - deletions);
     for (size_t i = 0; i < tables->count; i++)
@@ -198,7 +198,7 @@ static void seed(struct kv_rocksdb *store, unsigned family, const struct kv_tabl
 /* ---- a pass ---- */
 
 struct pass {
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     unsigned family;
     unsigned share;        /* of this round */
     bool is_flushed;       /* the files have all that was noted */
@@ -210,7 +210,7 @@ struct pass {
  * second bound is what saves a disk that is too full for the first. */
 static bool claim_compaction(struct pass *pass)
 {
-    struct kv_rocksdb *store = pass->store;
+    struct kv_store *store = pass->store;
     if (kv_headroom_claim(store, kv_headroom_compaction_bytes(store, pass->family)))
         return true;
     if (pass->family_bytes == 0) {
@@ -224,7 +224,7 @@ static bool claim_compaction(struct pass *pass)
 
 static bool flush(struct pass *pass)
 {
-    struct kv_rocksdb *store = pass->store;
+    struct kv_store *store = pass->store;
     if (!kv_headroom_claim_flush(store))
         return false;
     char *message = NULL;
@@ -242,7 +242,7 @@ static bool flush(struct pass *pass)
 /* False: it failed, as when another program took the space meanwhile. */
 static bool compact(struct pass *pass, const struct kv_table *table)
 {
-    struct kv_rocksdb *store = pass->store;
+    struct kv_store *store = pass->store;
     uint64_t errors = kv_headroom_background_errors(store);
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
@@ -260,7 +260,7 @@ static bool compact(struct pass *pass, const struct kv_table *table)
 static void reclaim_range(struct pass *pass, const struct kv_table *table, struct slice to,
                           uint64_t noted)
 {
-    struct kv_rocksdb *store = pass->store;
+    struct kv_store *store = pass->store;
     if (noted < stored_bytes(store, pass->family, table->first, to) / pass->share)
         return;
     /* If space falls although nothing is being deleted, another program is taking it, and would
@@ -318,7 +318,7 @@ static void reclaim_round(struct pass *pass, const struct kv_tables *tables)
 
 /* ---- without compactions ---- */
 
-static bool is_dead(struct kv_rocksdb *store, const struct kv_table *table)
+static bool is_dead(struct kv_store *store, const struct kv_table *table)
 {
     struct buf *to = kv_table_end(table);
     bool result = live_bytes(store, table->family, table->first, buf_slice(to), 0) == 0;
@@ -327,21 +327,21 @@ static bool is_dead(struct kv_rocksdb *store, const struct kv_table *table)
 }
 
 /* The deletions that were seen so far are on stable storage, and no view is older than they. */
-static bool are_deletions_final(struct kv_rocksdb *store)
+static bool are_deletions_final(struct kv_store *store)
 {
     char *message = NULL;
     if (kv_journal_of(store) == NULL)
         rocksdb_flush_wal(store->db, 1, &message);
     bool is_synced = message == NULL && kv_journal_sync(store) == ERR_OK;
     rocksdb_free(message); /* the next write reports it */
-    return is_synced && kv_rocksdb_property(store, 0, "rocksdb.num-snapshots") == 0;
+    return is_synced && kv_store_property(store, 0, "rocksdb.num-snapshots") == 0;
 }
 
 /* This needs no space, and reads no other range. Only files of the last level, because tombstones
  * in any other may hide records; RocksDB checks that again (DBImpl::DeleteFile). */
 static void delete_dead_tables(struct pass *pass, const struct kv_tables *tables)
 {
-    struct kv_rocksdb *store = pass->store;
+    struct kv_store *store = pass->store;
     struct kv_reclaim *reclaim = store->reclaim;
     struct kv_garbage *known = &reclaim->known[pass->family];
     for (size_t i = tables->count; i > 0 && !atomic_load(&reclaim->is_stopping); i--) {
@@ -364,7 +364,7 @@ static void delete_dead_tables(struct pass *pass, const struct kv_tables *tables
 /* ---- all families ---- */
 
 /* The cheapest space first: each round takes files with half as much garbage as the one before. */
-static void reclaim_family(struct kv_rocksdb *store, unsigned family)
+static void reclaim_family(struct kv_store *store, unsigned family)
 {
     struct kv_reclaim *reclaim = store->reclaim;
     struct kv_garbage known = {0};
@@ -384,7 +384,7 @@ static void reclaim_family(struct kv_rocksdb *store, unsigned family)
         seed(store, family, &tables);
     struct pass pass = {.store = store,
                         .family = family,
-                        .share = KV_ROCKSDB_RECLAIM_SHARE,
+                        .share = KV_STORE_RECLAIM_SHARE,
                         .is_over = store->never_compacts};
     for (; may_go_on(&pass); pass.share *= 2)
         reclaim_round(&pass, &tables);
@@ -393,7 +393,7 @@ static void reclaim_family(struct kv_rocksdb *store, unsigned family)
     kv_tables_release(&all);
 }
 
-void kv_rocksdb_reclaim(struct kv_rocksdb *store)
+void kv_store_reclaim(struct kv_store *store)
 {
     struct kv_reclaim *reclaim = store->reclaim;
     atomic_store(&reclaim->is_passing, true);
@@ -407,7 +407,7 @@ void kv_rocksdb_reclaim(struct kv_rocksdb *store)
     atomic_store(&reclaim->is_passing, false);
 }
 
-static bool is_pass_due(struct kv_rocksdb *store)
+static bool is_pass_due(struct kv_store *store)
 {
     struct kv_reclaim *reclaim = store->reclaim;
     uint64_t noted_us = atomic_load(&reclaim->noted_us);
@@ -422,14 +422,14 @@ static bool is_pass_due(struct kv_rocksdb *store)
     return (has_settled || is_late) && !kv_headroom_is_busy(store);
 }
 
-void kv_rocksdb_tend(struct kv_rocksdb *store)
+void kv_store_tend(struct kv_store *store)
 {
     kv_headroom_tend(store);
     if (is_pass_due(store))
-        kv_rocksdb_reclaim(store);
+        kv_store_reclaim(store);
 }
 
-void kv_rocksdb_stop_tending(struct kv_rocksdb *store)
+void kv_store_stop_tending(struct kv_store *store)
 {
     atomic_store(&store->reclaim->is_stopping, true);
     rocksdb_disable_manual_compaction(store->db);

@@ -67,7 +67,7 @@ enum err kv_files_lost_log(char *ret_text, size_t text_size)
 
 /* Without CURRENT RocksDB would begin anew and delete the tables. Without its write-ahead log it
  * opens as of the last tables, and a master would forget how it has voted. */
-enum err kv_files_check(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_files_check(struct kv_store *store, char *ret_text, size_t text_size)
 {
     struct files files = {0};
     if (look(store->directory, &files) != ERR_OK || !files.has_options)

@@ -16,7 +16,7 @@ static int compare_tables(const void *a, const void *b)
 }
 
 /* family_count for RocksDB's default family. */
-static unsigned family_named(const struct kv_rocksdb *store, const char *name)
+static unsigned family_named(const struct kv_store *store, const char *name)
 {
     unsigned family = 0;
     while (family < store->family_count && strcmp(store->family_names[family], name) != 0)
@@ -24,7 +24,7 @@ static unsigned family_named(const struct kv_rocksdb *store, const char *name)
     return family;
 }
 
-void kv_tables_list(struct kv_rocksdb *store, struct kv_tables *ret_tables)
+void kv_tables_list(struct kv_store *store, struct kv_tables *ret_tables)
 {
     const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
     int count = rocksdb_livefiles_count(files);

@@ -24,7 +24,7 @@ struct kv_tables {
 };
 
 /* Holds RocksDB's mutex for a time that grows with the number of files: callers limit how often. */
-void kv_tables_list(struct kv_rocksdb *store, struct kv_tables *ret_tables);
+void kv_tables_list(struct kv_store *store, struct kv_tables *ret_tables);
 void kv_tables_release(struct kv_tables *tables);
 /* The part that belongs to one family. It owns nothing and is not released. */
 struct kv_tables kv_tables_of(const struct kv_tables *tables, unsigned family);

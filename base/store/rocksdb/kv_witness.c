@@ -20,7 +20,7 @@
 
 enum { WITNESS_BYTES = 16 };
 
-enum err kv_witness_open(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+enum err kv_witness_open(struct kv_store *store, char *ret_text, size_t text_size)
 {
     struct text path;
     text_init(&path);
@@ -44,7 +44,7 @@ enum err kv_witness_open(struct kv_rocksdb *store, char *ret_text, size_t text_s
     return ERR_CORRUPT;
 }
 
-void kv_witness_synced(struct kv_rocksdb *store)
+void kv_witness_synced(struct kv_store *store)
 {
     uint8_t bytes[WITNESS_BYTES];
     if (store->witness_fd < 0)
@@ -54,7 +54,7 @@ void kv_witness_synced(struct kv_rocksdb *store)
     (void)!pwrite(store->witness_fd, bytes, sizeof bytes, 0);
 }
 
-void kv_witness_close(struct kv_rocksdb *store)
+void kv_witness_close(struct kv_store *store)
 {
     if (store->witness_fd >= 0)
         close(store->witness_fd);

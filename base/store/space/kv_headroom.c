@@ -70,7 +70,7 @@ struct kv_headroom {
     uint64_t seen_usable_bytes;
     uint64_t falling_until_us;
 
-    atomic_uint_fast64_t reserve_bytes; /* as kv_rocksdb_reserve_bytes */
+    atomic_uint_fast64_t reserve_bytes; /* as kv_store_reserve_bytes */
 };
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -95,7 +95,7 @@ static void disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret
         *ret_total = *ret_free = UINT64_MAX / 2;
 }
 
-static uint64_t free_bytes(const struct kv_rocksdb *store)
+static uint64_t free_bytes(const struct kv_store *store)
 {
     uint64_t total = 0;
     uint64_t available = 0;
@@ -171,7 +171,7 @@ static void publish(struct kv_headroom *headroom)
     atomic_store(&headroom->reserve_bytes, less(bytes, headroom->ballast_bytes));
 }
 
-static void resize_ballast(struct kv_rocksdb *store, uint64_t bytes)
+static void resize_ballast(struct kv_store *store, uint64_t bytes)
 {
     struct kv_headroom *headroom = store->headroom;
     if (bytes != headroom->ballast_bytes)
@@ -179,7 +179,7 @@ static void resize_ballast(struct kv_rocksdb *store, uint64_t bytes)
     publish(headroom);
 }
 
-static uint64_t usable_bytes(const struct kv_rocksdb *store)
+static uint64_t usable_bytes(const struct kv_store *store)
 {
     return less(free_bytes(store) + store->headroom->ballast_bytes, store->headroom->margin_bytes);
 }
@@ -203,7 +203,7 @@ static void note_usable(struct kv_headroom *headroom, uint64_t usable)
 }
 
 /* All of the headroom and not only `bytes`, for other work may run at the same time. */
-static void release_for_work(struct kv_rocksdb *store, uint64_t bytes)
+static void release_for_work(struct kv_store *store, uint64_t bytes)
 {
     struct kv_headroom *headroom = store->headroom;
     uint64_t available = free_bytes(store);
@@ -215,7 +215,7 @@ static void release_for_work(struct kv_rocksdb *store, uint64_t bytes)
     headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;
 }
 
-static void fit_ballast(struct kv_rocksdb *store)
+static void fit_ballast(struct kv_store *store)
 {
     struct kv_headroom *headroom = store->headroom;
     uint64_t now_us = clock_monotonic_us();
@@ -238,15 +238,15 @@ static void fit_ballast(struct kv_rocksdb *store)
 
 /* ---- measuring; all with the mutex ---- */
 
-static uint64_t sum_of(struct kv_rocksdb *store, const char *property)
+static uint64_t sum_of(struct kv_store *store, const char *property)
 {
     uint64_t sum = 0;
     for (unsigned i = 0; i < store->family_count; i++)
-        sum += kv_rocksdb_property(store, i, property);
+        sum += kv_store_property(store, i, property);
     return sum;
 }
 
-static void list_tables(struct kv_rocksdb *store)
+static void list_tables(struct kv_store *store)
 {
     struct kv_headroom *headroom = store->headroom;
     uint64_t begun_us = clock_monotonic_us();
@@ -258,8 +258,8 @@ static void list_tables(struct kv_rocksdb *store)
     for (unsigned i = 0; i < store->family_count; i++) {
         struct kv_tables tables = kv_tables_of(&all, i);
         struct kv_compactions *found = &headroom->compactions[i];
-        *found = kv_tables_compactions(&tables,
-                                       (int)kv_rocksdb_property(store, i, "rocksdb.base-level"));
+        *found =
+            kv_tables_compactions(&tables, (int)kv_store_property(store, i, "rocksdb.base-level"));
         /* Files that do not exist yet are cut so that their compactions stay about this small. */
         uint64_t later_bytes = headroom->compaction_bytes_max + 2 * headroom->table_bytes;
         found->deeper_bytes =
@@ -271,14 +271,14 @@ static void list_tables(struct kv_rocksdb *store)
     kv_tables_release(&all);
 }
 
-static void measure(struct kv_rocksdb *store)
+static void measure(struct kv_store *store)
 {
     struct kv_headroom *headroom = store->headroom;
     uint64_t flush_bytes = 0;
     uint64_t compaction_bytes = 0; /* RocksDB runs one at a time */
     for (unsigned i = 0; i < store->family_count; i++) {
         const struct kv_compactions *found = &headroom->compactions[i];
-        uint64_t memory = kv_rocksdb_property(store, i, "rocksdb.cur-size-all-mem-tables");
+        uint64_t memory = kv_store_property(store, i, "rocksdb.cur-size-all-mem-tables");
         uint64_t bytes = larger(found->level0_bytes + memory, found->deeper_bytes);
         bytes += bytes / 10; /* RocksDB preallocates that much more */
         flush_bytes += memory;
@@ -295,7 +295,7 @@ static void measure(struct kv_rocksdb *store)
 }
 
 /* RocksDB gives up if it cannot write to its manifest. */
-static bool release_for_manifest(struct kv_rocksdb *store, uint64_t kept_bytes)
+static bool release_for_manifest(struct kv_store *store, uint64_t kept_bytes)
 {
     struct kv_headroom *headroom = store->headroom;
     uint64_t missing = less(STEP_BYTES, free_bytes(store));
@@ -305,7 +305,7 @@ static bool release_for_manifest(struct kv_rocksdb *store, uint64_t kept_bytes)
     return true;
 }
 
-static void set_paused(struct kv_rocksdb *store, unsigned family, bool is_paused)
+static void set_paused(struct kv_store *store, unsigned family, bool is_paused)
 {
     struct kv_headroom *headroom = store->headroom;
     if (!release_for_manifest(store, 0))
@@ -319,7 +319,7 @@ static void set_paused(struct kv_rocksdb *store, unsigned family, bool is_paused
     rocksdb_free(message);
 }
 
-static void check(struct kv_rocksdb *store, bool may_list)
+static void check(struct kv_store *store, bool may_list)
 {
     struct kv_headroom *headroom = store->headroom;
     uint64_t usable = usable_bytes(store);
@@ -332,7 +332,7 @@ static void check(struct kv_rocksdb *store, bool may_list)
     for (unsigned i = 0; i < store->family_count && !headroom->stays_paused; i++) {
         bool was_paused = headroom->is_paused[i];
         bool fits = headroom->compaction_bytes[i] + (was_paused ? STEP_BYTES : 0) <= usable;
-        if (fits && (is_due || kv_rocksdb_property(store, i, "rocksdb.compaction-pending") > 0))
+        if (fits && (is_due || kv_store_property(store, i, "rocksdb.compaction-pending") > 0))
             release_for_work(store, 0);
         if (fits == was_paused)
             set_paused(store, i, !fits);
@@ -341,30 +341,30 @@ static void check(struct kv_rocksdb *store, bool may_list)
 
 /* ---- for the rest of the store ---- */
 
-static void lock(struct kv_rocksdb *store)
+static void lock(struct kv_store *store)
 {
     (void)pthread_mutex_lock(&store->headroom->mutex);
 }
 
-static void unlock(struct kv_rocksdb *store)
+static void unlock(struct kv_store *store)
 {
     (void)pthread_mutex_unlock(&store->headroom->mutex);
 }
 
-bool kv_headroom_is_busy(struct kv_rocksdb *store)
+bool kv_headroom_is_busy(struct kv_store *store)
 {
-    return kv_rocksdb_property(store, 0, "rocksdb.num-running-compactions") > 0 ||
-           kv_rocksdb_property(store, 0, "rocksdb.num-running-flushes") > 0;
+    return kv_store_property(store, 0, "rocksdb.num-running-compactions") > 0 ||
+           kv_store_property(store, 0, "rocksdb.num-running-flushes") > 0;
 }
 
-void kv_headroom_check(struct kv_rocksdb *store)
+void kv_headroom_check(struct kv_store *store)
 {
     lock(store);
     check(store, true);
     unlock(store);
 }
 
-void kv_headroom_tend(struct kv_rocksdb *store)
+void kv_headroom_tend(struct kv_store *store)
 {
     lock(store);
     check(store, true);
@@ -372,7 +372,7 @@ void kv_headroom_tend(struct kv_rocksdb *store)
     unlock(store);
 }
 
-bool kv_headroom_claim(struct kv_rocksdb *store, uint64_t bytes)
+bool kv_headroom_claim(struct kv_store *store, uint64_t bytes)
 {
     lock(store);
     check(store, false);
@@ -383,12 +383,12 @@ bool kv_headroom_claim(struct kv_rocksdb *store, uint64_t bytes)
     return fits;
 }
 
-bool kv_headroom_claim_flush(struct kv_rocksdb *store)
+bool kv_headroom_claim_flush(struct kv_store *store)
 {
     return kv_headroom_claim(store, sum_of(store, "rocksdb.cur-size-all-mem-tables"));
 }
 
-bool kv_headroom_claim_manifest(struct kv_rocksdb *store)
+bool kv_headroom_claim_manifest(struct kv_store *store)
 {
     lock(store);
     bool fits = release_for_manifest(store, withheld_bytes(store->headroom));
@@ -396,7 +396,7 @@ bool kv_headroom_claim_manifest(struct kv_rocksdb *store)
     return fits;
 }
 
-uint64_t kv_headroom_usable_bytes(struct kv_rocksdb *store)
+uint64_t kv_headroom_usable_bytes(struct kv_store *store)
 {
     lock(store);
     uint64_t bytes = usable_bytes(store);
@@ -404,7 +404,7 @@ uint64_t kv_headroom_usable_bytes(struct kv_rocksdb *store)
     return bytes;
 }
 
-bool kv_headroom_is_draining(struct kv_rocksdb *store)
+bool kv_headroom_is_draining(struct kv_store *store)
 {
     lock(store);
     uint64_t usable = usable_bytes(store);
@@ -415,7 +415,7 @@ bool kv_headroom_is_draining(struct kv_rocksdb *store)
     return is_draining;
 }
 
-uint64_t kv_headroom_compaction_bytes(struct kv_rocksdb *store, unsigned family)
+uint64_t kv_headroom_compaction_bytes(struct kv_store *store, unsigned family)
 {
     lock(store);
     check(store, false);
@@ -426,7 +426,7 @@ uint64_t kv_headroom_compaction_bytes(struct kv_rocksdb *store, unsigned family)
 
 bool kv_headroom_release(void *context, uint64_t bytes)
 {
-    struct kv_rocksdb *store = context;
+    struct kv_store *store = context;
     struct kv_headroom *headroom = store->headroom;
     lock(store);
     uint64_t before = headroom->ballast_bytes;
@@ -437,7 +437,7 @@ bool kv_headroom_release(void *context, uint64_t bytes)
     return has_released;
 }
 
-uint64_t kv_rocksdb_reserve_bytes(const struct kv_rocksdb *store)
+uint64_t kv_store_reserve_bytes(const struct kv_store *store)
 {
     return atomic_load(&store->headroom->reserve_bytes);
 }
@@ -450,26 +450,26 @@ static void pause_briefly(void)
     (void)nanosleep(&period, NULL);
 }
 
-static bool is_behind(struct kv_rocksdb *store, unsigned family)
+static bool is_behind(struct kv_store *store, unsigned family)
 {
     char *text = rocksdb_property_value_cf(store->db, store->families[family],
                                            "rocksdb.num-files-at-level0");
     uint64_t tables = text == NULL ? 0 : strtoull(text, NULL, 10);
     rocksdb_free(text);
     return tables >= LEVEL0_TABLES_MAX ||
-           kv_rocksdb_property(store, family, "rocksdb.estimate-pending-compaction-bytes") >=
+           kv_store_property(store, family, "rocksdb.estimate-pending-compaction-bytes") >=
                BACKLOG_BYTES_MAX;
 }
 
 /* RocksDB counts its background errors in the default family. */
-uint64_t kv_headroom_background_errors(struct kv_rocksdb *store)
+uint64_t kv_headroom_background_errors(struct kv_store *store)
 {
     uint64_t count = 0;
     (void)rocksdb_property_int(store->db, "rocksdb.background-errors", &count);
     return count;
 }
 
-static bool is_paused(struct kv_rocksdb *store, unsigned family)
+static bool is_paused(struct kv_store *store, unsigned family)
 {
     lock(store);
     bool result = store->headroom->is_paused[family];
@@ -478,7 +478,7 @@ static bool is_paused(struct kv_rocksdb *store, unsigned family)
 }
 
 /* A compaction that RocksDB refuses for lack of space counts as running, and as an error. */
-static void wait_for_compactions(struct kv_rocksdb *store, unsigned family)
+static void wait_for_compactions(struct kv_store *store, unsigned family)
 {
     if (!is_behind(store, family))
         return;
@@ -495,7 +495,7 @@ static void wait_for_compactions(struct kv_rocksdb *store, unsigned family)
 
 /* Deletions can write as much as they free: a delete marker moves the version that it hides. On
  * the last of the space they must not outrun the work that frees the old copies. */
-static void yield_to_reclaiming(struct kv_rocksdb *store)
+static void yield_to_reclaiming(struct kv_store *store)
 {
     uint64_t until_us = clock_monotonic_us() + YIELD_US;
     while ((kv_headroom_is_busy(store) || kv_reclaim_is_due(store)) &&
@@ -503,7 +503,7 @@ static void yield_to_reclaiming(struct kv_rocksdb *store)
         pause_briefly();
 }
 
-void kv_headroom_admit(struct kv_rocksdb *store, uint64_t bytes)
+void kv_headroom_admit(struct kv_store *store, uint64_t bytes)
 {
     struct kv_headroom *headroom = store->headroom;
     headroom->unchecked_bytes += bytes;

@@ -32,35 +32,35 @@ void kv_headroom_set_database_options(const struct kv_headroom *headroom,
                                       rocksdb_options_t *options, uint64_t wal_bytes_max);
 
 /* Measures the headroom, and pauses or resumes compactions. */
-void kv_headroom_check(struct kv_rocksdb *store);
+void kv_headroom_check(struct kv_store *store);
 /* The same, and brings the ballast file to its size. It may take some milliseconds. */
-void kv_headroom_tend(struct kv_rocksdb *store);
+void kv_headroom_tend(struct kv_store *store);
 
 /* For the writing thread, with no lock held, before it writes so many bytes. Waits while
  * compactions are behind, but only as long as they make progress. */
-void kv_headroom_admit(struct kv_rocksdb *store, uint64_t bytes);
+void kv_headroom_admit(struct kv_store *store, uint64_t bytes);
 
 /* Work that writes so many bytes is about to begin: releases ballast for it. False: it does not
  * fit and must not begin. */
-bool kv_headroom_claim(struct kv_rocksdb *store, uint64_t bytes);
+bool kv_headroom_claim(struct kv_store *store, uint64_t bytes);
 /* The same for a flush of all families. */
-bool kv_headroom_claim_flush(struct kv_rocksdb *store);
+bool kv_headroom_claim_flush(struct kv_store *store);
 /* The same for a record in RocksDB's manifest. */
-bool kv_headroom_claim_manifest(struct kv_rocksdb *store);
+bool kv_headroom_claim_manifest(struct kv_store *store);
 /* The most that a claim would be granted now. */
-uint64_t kv_headroom_usable_bytes(struct kv_rocksdb *store);
+uint64_t kv_headroom_usable_bytes(struct kv_store *store);
 /* The most that the next compaction of the family writes, with the flush before it. */
-uint64_t kv_headroom_compaction_bytes(struct kv_rocksdb *store, unsigned family);
+uint64_t kv_headroom_compaction_bytes(struct kv_store *store, unsigned family);
 /* A write of so many bytes found the disk full. True: ballast was released, so try again. The
  * context is the store. */
 bool kv_headroom_release(void *context, uint64_t bytes);
 
 /* Space is falling, and work would have to use the last headroom. */
-bool kv_headroom_is_draining(struct kv_rocksdb *store);
+bool kv_headroom_is_draining(struct kv_store *store);
 /* How many flushes and compactions have failed or were refused. RocksDB's C interface has no other
  * way to learn that of a manual compaction. */
-uint64_t kv_headroom_background_errors(struct kv_rocksdb *store);
+uint64_t kv_headroom_background_errors(struct kv_store *store);
 /* A flush or a compaction runs. */
-bool kv_headroom_is_busy(struct kv_rocksdb *store);
+bool kv_headroom_is_busy(struct kv_store *store);
 
 #endif

@@ -54,8 +54,8 @@ static enum err refuse(const char *family, bool is_older, char *ret_text, size_t
     return ERR_NOT_OURS;
 }
 
-static enum err find_row(struct kv_rocksdb *store, unsigned family, bool *ret_has_row,
-                         char *ret_text, size_t text_size)
+static enum err find_row(struct kv_store *store, unsigned family, bool *ret_has_row, char *ret_text,
+                         size_t text_size)
 {
     struct kv_walk walk;
     struct slice none = slice_of(NULL, 0);
@@ -67,7 +67,7 @@ static enum err find_row(struct kv_rocksdb *store, unsigned family, bool *ret_ha
 }
 
 /* The rows of the family have the format that the options ask for; an empty one takes it. */
-static enum err check_format(struct kv_rocksdb *store, const struct kv_rocksdb_family *family,
+static enum err check_format(struct kv_store *store, const struct kv_store_family *family,
                              unsigned number, char *ret_text, size_t text_size)
 {
     char key[128];
@@ -100,7 +100,7 @@ static enum err check_format(struct kv_rocksdb *store, const struct kv_rocksdb_f
 }
 
 /* Every pointer of the family is counted; values are not read. */
-static enum err count_family(struct kv_rocksdb *store, unsigned family)
+static enum err count_family(struct kv_store *store, unsigned family)
 {
     struct kv_walk walk;
     struct slice none = slice_of(NULL, 0);
@@ -120,7 +120,7 @@ static enum err count_family(struct kv_rocksdb *store, unsigned family)
     return read_err != ERR_OK ? read_err : err;
 }
 
-static enum err open_log(struct kv_rocksdb *store, const struct kv_rocksdb_options *options,
+static enum err open_log(struct kv_store *store, const struct kv_store_options *options,
                          char *ret_text, size_t text_size)
 {
     struct text path;
@@ -147,7 +147,7 @@ static enum err open_log(struct kv_rocksdb *store, const struct kv_rocksdb_optio
     return err;
 }
 
-enum err kv_values_open(struct kv_rocksdb *store, const struct kv_rocksdb_options *options,
+enum err kv_values_open(struct kv_store *store, const struct kv_store_options *options,
                         char *ret_text, size_t text_size)
 {
     bool has_external = false;
@@ -175,12 +175,12 @@ void kv_values_close(struct kv_values *values)
     mem_free(values);
 }
 
-struct kv_rocksdb_values kv_rocksdb_values(const struct kv_rocksdb *store)
+struct kv_store_values kv_store_values(const struct kv_store *store)
 {
     if (store->values == NULL)
-        return (struct kv_rocksdb_values){0};
+        return (struct kv_store_values){0};
     struct value_log_stats stats = value_log_stats(store->values->log);
-    return (struct kv_rocksdb_values){
+    return (struct kv_store_values){
         .segments = stats.segments,
         .bytes = stats.bytes,
         .live_bytes = stats.live_bytes,
@@ -188,12 +188,12 @@ struct kv_rocksdb_values kv_rocksdb_values(const struct kv_rocksdb *store)
     };
 }
 
-uint64_t kv_rocksdb_bytes(struct kv_rocksdb *store)
+uint64_t kv_store_bytes(struct kv_store *store)
 {
     uint64_t bytes = store->values == NULL ? 0 : value_log_live_bytes(store->values->log);
     for (unsigned family = 0; family < store->family_count; family++) {
-        bytes += kv_rocksdb_property(store, family, "rocksdb.live-sst-files-size");
-        bytes += kv_rocksdb_property(store, family, "rocksdb.cur-size-all-mem-tables");
+        bytes += kv_store_property(store, family, "rocksdb.live-sst-files-size");
+        bytes += kv_store_property(store, family, "rocksdb.cur-size-all-mem-tables");
     }
     return bytes;
 }

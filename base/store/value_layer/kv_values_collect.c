@@ -33,7 +33,7 @@ static struct move *add_move(struct step *step)
 }
 
 /* Does the row of this record's key still name it? */
-static enum err is_named(struct kv_rocksdb *store, const struct value_log_record *record,
+static enum err is_named(struct kv_store *store, const struct value_log_record *record,
                          bool *ret_is_named)
 {
     *ret_is_named = false;
@@ -46,7 +46,7 @@ static enum err is_named(struct kv_rocksdb *store, const struct value_log_record
     return err;
 }
 
-static enum err move(struct kv_rocksdb *store, struct step *step,
+static enum err move(struct kv_store *store, struct step *step,
                      const struct value_log_record *record)
 {
     struct value_log *log = store->values->log;
@@ -79,7 +79,7 @@ static enum err move(struct kv_rocksdb *store, struct step *step,
     return ERR_OK;
 }
 
-static enum err fill(struct kv_rocksdb *store, struct step *step, uint64_t bytes_max)
+static enum err fill(struct kv_store *store, struct step *step, uint64_t bytes_max)
 {
     struct value_log *log = store->values->log;
     struct value_log_record record;
@@ -100,11 +100,11 @@ static enum err fill(struct kv_rocksdb *store, struct step *step, uint64_t bytes
     return err;
 }
 
-static enum err move_rows(struct kv_rocksdb *store, const struct step *step, char *ret_text,
+static enum err move_rows(struct kv_store *store, const struct step *step, char *ret_text,
                           size_t text_size)
 {
     struct value_log *log = store->values->log;
-    enum err err = kv_rocksdb_write_batch(store, true, ret_text, text_size);
+    enum err err = kv_store_write_batch(store, true, ret_text, text_size);
     if (err != ERR_OK) {
         store->values->is_frozen = true;
         return err == ERR_NO_SPACE ? ERR_OK : err;
@@ -119,7 +119,7 @@ static enum err move_rows(struct kv_rocksdb *store, const struct step *step, cha
     return ERR_OK;
 }
 
-static enum err sync_rows(struct kv_rocksdb *store, char *ret_text, size_t text_size)
+static enum err sync_rows(struct kv_store *store, char *ret_text, size_t text_size)
 {
     char *message = NULL;
     if (kv_journal_of(store) != NULL) {
@@ -135,7 +135,7 @@ static enum err sync_rows(struct kv_rocksdb *store, char *ret_text, size_t text_
     return ERR_OK;
 }
 
-static enum err collect_step(struct kv_rocksdb *store, struct step *step, uint64_t bytes_max,
+static enum err collect_step(struct kv_store *store, struct step *step, uint64_t bytes_max,
                              char *ret_text, size_t text_size)
 {
     struct value_log *log = store->values->log;
@@ -153,14 +153,14 @@ static enum err collect_step(struct kv_rocksdb *store, struct step *step, uint64
 }
 
 /* As the disk fills up, segments with less and less garbage are worth collecting. */
-static void offer_more(struct kv_rocksdb *store)
+static void offer_more(struct kv_store *store)
 {
     unsigned share = kv_reclaim_share(store);
-    if (share > KV_ROCKSDB_RECLAIM_SHARE)
+    if (share > KV_STORE_RECLAIM_SHARE)
         value_log_offer(store->values->log, share);
 }
 
-enum err kv_values_collect(struct kv_rocksdb *store, uint64_t bytes_max, bool *ret_more,
+enum err kv_values_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
                            char *ret_text, size_t text_size)
 {
     *ret_more = false;
@@ -190,8 +190,8 @@ enum err kv_values_collect(struct kv_rocksdb *store, uint64_t bytes_max, bool *r
     return ERR_OK;
 }
 
-enum err kv_rocksdb_collect(struct kv_rocksdb *store, uint64_t bytes_max, bool *ret_more,
-                            char *ret_text, size_t text_size)
+enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
+                          char *ret_text, size_t text_size)
 {
     bool has_more = false;
     enum err err = kv_journal_rest(store, ret_more);

@@ -122,7 +122,7 @@ static bool is_deleted(const struct kv_values_group *group, unsigned family, str
 
 /* ---- keys ---- */
 
-enum err kv_values_look_up(struct kv_rocksdb *store, unsigned family, struct slice key,
+enum err kv_values_look_up(struct kv_store *store, unsigned family, struct slice key,
                            bool *ret_is_pointer, struct value_pointer *ret_pointer)
 {
     char *message = NULL;
@@ -161,7 +161,7 @@ static void drop(struct kv_values_group *group, struct touched *touched)
     touched->is_pointer = false;
 }
 
-static enum err touch(struct kv_rocksdb *store, unsigned family, struct slice key,
+static enum err touch(struct kv_store *store, unsigned family, struct slice key,
                       struct touched **ret_touched)
 {
     struct kv_values_group *group = store->values->group;
@@ -194,7 +194,7 @@ static enum err touch(struct kv_rocksdb *store, unsigned family, struct slice ke
 /* Deletions of one range. With the group go as many as make a write of bounded size; the rows
  * behind them are deleted at once, in writes of their own (base/kv.h allows it). */
 struct deletion {
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     rocksdb_column_family_handle_t *family;
     rocksdb_writebatch_t *ahead; /* NULL: none yet */
     size_t count;
@@ -202,14 +202,14 @@ struct deletion {
 
 static enum err write_ahead(struct deletion *deletion)
 {
-    enum err err = kv_rocksdb_write_ahead(deletion->store, deletion->ahead);
+    enum err err = kv_store_write_ahead(deletion->store, deletion->ahead);
     rocksdb_writebatch_clear(deletion->ahead);
     return err;
 }
 
 static enum err delete_row(struct deletion *deletion, struct slice key)
 {
-    struct kv_rocksdb *store = deletion->store;
+    struct kv_store *store = deletion->store;
     const char *bytes = (const char *)key.data;
     if (deletion->count++ < KV_RANGE_ROWS_MAX) {
         rocksdb_writebatch_delete_cf(store->batch, deletion->family, bytes, key.length);
@@ -233,7 +233,7 @@ static enum err finish_deletion(struct deletion *deletion, enum err err)
 }
 
 /* Rows that RocksDB has in the range and the group did not touch before. */
-static enum err drop_rows(struct kv_rocksdb *store, unsigned family, struct slice from,
+static enum err drop_rows(struct kv_store *store, unsigned family, struct slice from,
                           struct slice to)
 {
     struct kv_values_group *group = store->values->group;
@@ -262,7 +262,7 @@ static enum err drop_rows(struct kv_rocksdb *store, unsigned family, struct slic
     return finish_deletion(&deletion, read_err != ERR_OK ? read_err : err);
 }
 
-static enum err delete_range(struct kv_rocksdb *store, unsigned family, struct slice from,
+static enum err delete_range(struct kv_store *store, unsigned family, struct slice from,
                              struct slice to)
 {
     struct kv_values_group *group = store->values->group;
@@ -294,7 +294,7 @@ static const char *chars(struct slice bytes)
     return bytes.length == 0 ? "" : (const char *)bytes.data;
 }
 
-static enum err put_external(struct kv_rocksdb *store, const struct kv_op *op,
+static enum err put_external(struct kv_store *store, const struct kv_op *op,
                              struct touched *touched)
 {
     struct kv_values_group *group = store->values->group;
@@ -319,7 +319,7 @@ static enum err put_external(struct kv_rocksdb *store, const struct kv_op *op,
     return ERR_OK;
 }
 
-static void put_plain(struct kv_rocksdb *store, const struct kv_op *op)
+static void put_plain(struct kv_store *store, const struct kv_op *op)
 {
     const char tag = KV_VALUES_PLAIN;
     struct slice payload = buf_slice(op->payload);
@@ -331,7 +331,7 @@ static void put_plain(struct kv_rocksdb *store, const struct kv_op *op)
     store->batch_bytes += op->key.length + 1 + op->value.length + payload.length;
 }
 
-static enum err add_put(struct kv_rocksdb *store, const struct kv_op *op, struct touched *touched)
+static enum err add_put(struct kv_store *store, const struct kv_op *op, struct touched *touched)
 {
     if (op->payload != NULL && op->payload->length >= store->values->external_min_bytes[op->family])
         return put_external(store, op, touched);
@@ -339,7 +339,7 @@ static enum err add_put(struct kv_rocksdb *store, const struct kv_op *op, struct
     return ERR_OK;
 }
 
-enum err kv_values_add(struct kv_rocksdb *store, const struct kv_op *op)
+enum err kv_values_add(struct kv_store *store, const struct kv_op *op)
 {
     rocksdb_column_family_handle_t *family = store->families[op->family];
     if (op->kind == KV_OP_DELETE_RANGE)
@@ -357,17 +357,17 @@ enum err kv_values_add(struct kv_rocksdb *store, const struct kv_op *op)
     return ERR_OK;
 }
 
-enum err kv_values_sync(struct kv_rocksdb *store)
+enum err kv_values_sync(struct kv_store *store)
 {
     return value_log_sync(store->values->log);
 }
 
-uint64_t kv_values_appended(const struct kv_rocksdb *store)
+uint64_t kv_values_appended(const struct kv_store *store)
 {
     return store->values->group->appended;
 }
 
-void kv_values_finish(struct kv_rocksdb *store, enum err err, bool has_written, bool was_synced)
+void kv_values_finish(struct kv_store *store, enum err err, bool has_written, bool was_synced)
 {
     struct kv_values *values = store->values;
     struct kv_values_group *group = values->group;

@@ -16,7 +16,7 @@
 enum { KEYS = 600, VALUE_BYTES = 400, TABLES = 3, PATH_BYTES = 300, MANIFEST_BLOCK_BYTES = 32768 };
 enum { OTHER, RECORDS }; /* so that RocksDB's number of the family matters */
 
-static const struct kv_rocksdb_family families[] = {
+static const struct kv_store_family families[] = {
     {.name = "other", .write_buffer_bytes = 1 << 19},
     {.name = "records", .write_buffer_bytes = 1 << 19},
 };
@@ -38,22 +38,22 @@ int __wrap_link(const char *from, const char *to)
     return has_no_links ? -1 : __real_link(from, to);
 }
 
-static struct kv_rocksdb_options options_of(const char *path)
+static struct kv_store_options options_of(const char *path)
 {
-    return (struct kv_rocksdb_options){.directory = path,
-                                       .families = families,
-                                       .family_count = 2,
-                                       .create = true,
-                                       .journal = has_journal,
-                                       .never_compacts = true};
+    return (struct kv_store_options){.directory = path,
+                                     .families = families,
+                                     .family_count = 2,
+                                     .create = true,
+                                     .journal = has_journal,
+                                     .never_compacts = true};
 }
 
-static struct kv_rocksdb *open_store(const char *path, bool read_only)
+static struct kv_store *open_store(const char *path, bool read_only)
 {
-    struct kv_rocksdb *store = NULL;
-    struct kv_rocksdb_options options = options_of(path);
+    struct kv_store *store = NULL;
+    struct kv_store_options options = options_of(path);
     options.read_only = read_only;
-    ck_assert_msg(kv_rocksdb_open(&options, &store, text, sizeof text) == ERR_OK, "%s", text);
+    ck_assert_msg(kv_store_open(&options, &store, text, sizeof text) == ERR_OK, "%s", text);
     return store;
 }
 
@@ -63,7 +63,7 @@ static struct slice key_of(unsigned number, char name[16])
 }
 
 /* Puts that version, or deletes, every step-th key. */
-static void change(struct kv_rocksdb *store, unsigned from, unsigned step, char version)
+static void change(struct kv_store *store, unsigned from, unsigned step, char version)
 {
     char name[16];
     char value[VALUE_BYTES];
@@ -76,13 +76,13 @@ static void change(struct kv_rocksdb *store, unsigned from, unsigned step, char 
         else
             kv_batch_put(batch, RECORDS, key_of(i, name), slice_of(value, sizeof value), NULL);
     }
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
 }
 
-static void flush(struct kv_rocksdb *store)
+static void flush(struct kv_store *store)
 {
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
 }
 
 /* Three tables over the same keys, each of which replaces and deletes records of those before, and
@@ -90,10 +90,10 @@ static void flush(struct kv_rocksdb *store)
 static void make_store(bool with_journal)
 {
     has_journal = with_journal;
-    struct kv_rocksdb *store = open_store(directory, false);
+    struct kv_store *store = open_store(directory, false);
     change(store, 0, 1, 'a');
     flush(store);
-    kv_rocksdb_compact_all(store, RECORDS);
+    kv_store_compact_all(store, RECORDS);
     change(store, 0, 2, 'b');
     change(store, 1, 6, 0);
     flush(store);
@@ -102,7 +102,7 @@ static void make_store(bool with_journal)
     flush(store);
     change(store, 0, 7, 'd');
     change(store, 3, 30, 0);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 static void setup(void)
@@ -119,8 +119,8 @@ static void teardown(void)
 
 static void expect_versions(const char *path, const char wanted[KEYS])
 {
-    struct kv_rocksdb *store = open_store(path, false);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = open_store(path, false);
+    struct kv kv = kv_store_interface(store);
     for (unsigned i = 0; i < KEYS; i++) {
         char name[16];
         struct buf *value = NULL;
@@ -128,7 +128,7 @@ static void expect_versions(const char *path, const char wanted[KEYS])
         ck_assert_msg((value == NULL ? 0 : (char)value->data[0]) == wanted[i], "key %u", i);
         buf_unref(value);
     }
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 struct found {
@@ -143,7 +143,7 @@ struct found {
 /* The tables of RECORDS: those of level 0 come first. */
 static struct found find_table(const char *path, size_t index)
 {
-    struct kv_rocksdb *store = open_store(path, true);
+    struct kv_store *store = open_store(path, true);
     struct kv_tables all;
     kv_tables_list(store, &all);
     struct kv_tables tables = kv_tables_of(&all, RECORDS);
@@ -155,7 +155,7 @@ static struct found find_table(const char *path, size_t index)
                           .bytes = table->bytes};
     text_format(found.path, sizeof found.path, "%s%s", path, table->name);
     kv_tables_release(&all);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     return found;
 }
 
@@ -168,13 +168,13 @@ START_TEST(writing_to_a_clone_leaves_the_original_as_it_was)
     has_no_links = _i >= 2;
     ck_assert_int_eq(kv_clone_make(directory, copy), ERR_OK);
     expect_versions(copy, original);
-    struct kv_rocksdb *store = open_store(copy, false);
+    struct kv_store *store = open_store(copy, false);
     for (char version = 'e'; version < 'h'; version++) { /* the journal reuses its files */
         change(store, 0, 1, version);
         flush(store);
     }
-    kv_rocksdb_compact_all(store, RECORDS);
-    kv_rocksdb_close(store);
+    kv_store_compact_all(store, RECORDS);
+    kv_store_close(store);
     expect_versions(copy, versions);
     expect_versions(directory, original);
 }
@@ -260,7 +260,7 @@ END_TEST
 static unsigned salvage(void)
 {
     struct kv_rebuild *rebuild = NULL;
-    struct kv_rocksdb_options options = options_of(directory);
+    struct kv_store_options options = options_of(directory);
     struct kv_gap_key next = {.length = 0};
     struct slice end = slice_of_text("z");
     unsigned lost = 0;

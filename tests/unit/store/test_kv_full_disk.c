@@ -27,14 +27,14 @@
 enum { MIB = 1 << 20, VALUE_BYTES = 32 << 10, PER_MIB = MIB / VALUE_BYTES };
 enum { RECORDS, CHUNKS, FULL_SHARE = 32 };
 
-static const struct kv_rocksdb_family families[] = {
+static const struct kv_store_family families[] = {
     {.name = "records", .reclaimed = true, .write_buffer_bytes = MIB / 2},
     {.name = "chunks", .write_buffer_bytes = MIB / 2, .external_min_bytes = 4096},
 };
 
 static char root[128];
 static char directory[160];
-static struct kv_rocksdb *store;
+static struct kv_store *store;
 static atomic_bool holds_compaction;
 static atomic_bool fails_compaction;
 static sem_t level0_is_long;
@@ -76,7 +76,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     ck_assert_int_eq(umount(root), 0);
     temp_directory_remove(root);
 }
@@ -104,18 +104,18 @@ static void leave_free(uint64_t bytes)
     close(fd);
 }
 
-static struct kv_rocksdb_options options = {.directory = directory,
-                                            .families = families,
-                                            .family_count = 2,
-                                            .create = true,
-                                            .journal = true};
+static struct kv_store_options options = {.directory = directory,
+                                          .families = families,
+                                          .family_count = 2,
+                                          .create = true,
+                                          .journal = true};
 
 static void reopen(void)
 {
     char text[300] = "";
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     kv_ballast_drop_if_short(directory);
-    ck_assert_msg(kv_rocksdb_open(&options, &store, text, sizeof text) == ERR_OK, "%s", text);
+    ck_assert_msg(kv_store_open(&options, &store, text, sizeof text) == ERR_OK, "%s", text);
 }
 
 /* Puts or deletes every step-th key of [from, to), one write each. */
@@ -132,8 +132,7 @@ static void change(unsigned family, unsigned from, unsigned to, unsigned step, b
             kv_batch_put(batch, family, key, slice_of(NULL, 0), value);
         else
             kv_batch_delete(batch, family, key);
-        ck_assert_msg(kv_rocksdb_write(store, batch, true, text, sizeof text) == ERR_OK, "%s",
-                      text);
+        ck_assert_msg(kv_store_write(store, batch, true, text, sizeof text) == ERR_OK, "%s", text);
         kv_batch_free(batch);
     }
     buf_unref(value);
@@ -145,15 +144,15 @@ static void store_mib(unsigned mib)
 {
     reopen();
     change(RECORDS, 0, mib * PER_MIB, 1, true);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    kv_rocksdb_compact_all(store, RECORDS);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_store_compact_all(store, RECORDS);
     reopen();
-    ck_assert_uint_lt(kv_rocksdb_journal(store).replayed_bytes, VALUE_BYTES);
+    ck_assert_uint_lt(kv_store_journal(store).replayed_bytes, VALUE_BYTES);
 }
 
 static uint64_t table_bytes(void)
 {
-    return kv_rocksdb_property(store, RECORDS, "rocksdb.live-sst-files-size");
+    return kv_store_property(store, RECORDS, "rocksdb.live-sst-files-size");
 }
 
 static unsigned level0_tables(void)
@@ -191,13 +190,13 @@ START_TEST(a_compaction_that_does_not_fit_stops_nothing_and_deletions_end_that)
     for (unsigned i = 0; i < 40 * PER_MIB; i++)
         change(RECORDS, 0, 1, 1, true);
     ck_assert_uint_gt(level0_tables(), 36); /* where RocksDB would stop all writes */
-    ck_assert_uint_gt(kv_rocksdb_reserve_bytes(store), 30 * MIB);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_uint_gt(kv_store_reserve_bytes(store), 30 * MIB);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     reopen();
     change(RECORDS, 0, 25 * PER_MIB, 1, false);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(table_bytes(), 6 * MIB);
-    ck_assert_uint_lt(kv_rocksdb_reserve_bytes(store), free_bytes());
+    ck_assert_uint_lt(kv_store_reserve_bytes(store), free_bytes());
     ck_assert_uint_eq(level0_tables(), 0);
 }
 END_TEST
@@ -223,13 +222,13 @@ END_TEST
 START_TEST(the_ballast_carries_deletions_on_a_disk_without_a_free_byte)
 {
     store_mib(20);
-    while (kv_rocksdb_reserve_bytes(store) > MIB) /* the ballast grows in steps */
-        kv_rocksdb_tend(store);
+    while (kv_store_reserve_bytes(store) > MIB) /* the ballast grows in steps */
+        kv_store_tend(store);
     leave_free(0);
     change(RECORDS, 20 * PER_MIB, 22 * PER_MIB, 1, true); /* accepted before that was known */
     change(CHUNKS, 0, 8, 1, true);
     change(RECORDS, 0, 22 * PER_MIB, 2, false);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(table_bytes(), 12 * MIB);
 }
 END_TEST
@@ -237,8 +236,8 @@ END_TEST
 START_TEST(a_program_that_takes_all_that_is_released_leaves_room_for_deletions)
 {
     store_mib(20);
-    while (kv_rocksdb_reserve_bytes(store) > MIB)
-        kv_rocksdb_tend(store);
+    while (kv_store_reserve_bytes(store) > MIB)
+        kv_store_tend(store);
     uint64_t held = kv_ballast_bytes(directory);
     for (unsigned i = 0; i < 4; i++) {
         if (free_bytes() > 0)
@@ -255,10 +254,10 @@ START_TEST(a_flush_that_does_not_fit_is_put_off)
     reopen();
     change(RECORDS, 0, PER_MIB / 2, 1, true);
     leave_free(MIB / 4);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_NO_SPACE);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_NO_SPACE);
     change(RECORDS, 0, 1, 1, false);
     resize_disk("size=80m");
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
 }
 END_TEST
 
@@ -266,12 +265,12 @@ START_TEST(the_work_follows_what_was_deleted)
 {
     resize_disk("size=128m");
     store_mib(40);
-    kv_rocksdb_set_reclaim_share(store, FULL_SHARE);
+    kv_store_set_reclaim_share(store, FULL_SHARE);
     uint64_t stored = table_bytes();
     uint64_t written = bytes_written();
     change(RECORDS, 20 * PER_MIB, 22 * PER_MIB, 2, false);
     change(RECORDS, 39 * PER_MIB, 39 * PER_MIB + 1, 1, false);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_le(table_bytes(), stored - MIB);
     ck_assert_uint_lt(bytes_written() - written, 10 * MIB);
 }
@@ -282,13 +281,13 @@ START_TEST(a_compaction_that_failed_is_tried_again)
 {
     resize_disk("size=128g");
     store_mib(4);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     change(RECORDS, 0, 4 * PER_MIB, 2, false);
     atomic_store(&fails_compaction, true);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert(!atomic_load(&fails_compaction));
     ck_assert_uint_gt(table_bytes(), 4 * MIB);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(table_bytes(), 3 * MIB);
 }
 END_TEST
@@ -299,7 +298,7 @@ START_TEST(what_was_deleted_before_a_restart_is_found)
     change(RECORDS, 0, 16 * PER_MIB, 2, false);
     reopen();
     ck_assert_uint_gt(table_bytes(), 16 * MIB);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(table_bytes(), 9 * MIB);
 }
 END_TEST
@@ -323,16 +322,15 @@ START_TEST(files_without_a_live_record_go_although_no_compaction_fits)
 {
     store_mib(20);
     leave_free(MIB);
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
+    struct kv_store_view *view = kv_store_view_open(store, true);
     change(RECORDS, 4 * PER_MIB + 1, 12 * PER_MIB + 1, 1, false);
-    kv_rocksdb_reclaim(store);
-    ck_assert_uint_eq(count_records(kv_rocksdb_view_interface(view), 0, 20 * PER_MIB),
-                      20 * PER_MIB);
-    kv_rocksdb_view_close(view);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
+    ck_assert_uint_eq(count_records(kv_store_view_interface(view), 0, 20 * PER_MIB), 20 * PER_MIB);
+    kv_store_view_close(view);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(table_bytes(), 13 * MIB);
     reopen();
-    ck_assert_uint_eq(count_records(kv_rocksdb_interface(store), 0, 20 * PER_MIB), 12 * PER_MIB);
+    ck_assert_uint_eq(count_records(kv_store_interface(store), 0, 20 * PER_MIB), 12 * PER_MIB);
 }
 END_TEST
 
@@ -357,12 +355,11 @@ START_TEST(deletions_free_space_beside_a_corrupt_table)
     reopen();
     options.never_compacts = false;
     change(RECORDS, 0, 16 * PER_MIB, 1, false);
-    kv_rocksdb_set_reclaim_share(store, FULL_SHARE);
-    kv_rocksdb_tend(store);
+    kv_store_set_reclaim_share(store, FULL_SHARE);
+    kv_store_tend(store);
     ck_assert_uint_lt(table_bytes(), 5 * MIB);
     change(RECORDS, 0, 1, 1, true);
-    ck_assert_uint_eq(count_records(kv_rocksdb_interface(store), PER_MIB, 20 * PER_MIB),
-                      4 * PER_MIB);
+    ck_assert_uint_eq(count_records(kv_store_interface(store), PER_MIB, 20 * PER_MIB), 4 * PER_MIB);
 }
 END_TEST
 
@@ -374,7 +371,7 @@ START_TEST(a_corrupt_table_is_replaced_without_room_for_a_copy_of_the_store)
     struct slice second = slice_of_text("000001");
     store_mib(20);
     corrupt_table();
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     store = NULL;
     leave_free(2 * MIB);
     ck_assert_msg(kv_rebuild_begin(&options, &rebuild, text, sizeof text) == ERR_OK, "%s", text);
@@ -384,10 +381,9 @@ START_TEST(a_corrupt_table_is_replaced_without_room_for_a_copy_of_the_store)
     ck_assert_int_eq(kv_rebuild_finish(rebuild, NULL, 0), ERR_OK);
     ck_assert_int_eq(kv_rebuild_swap(directory, NULL, 0), ERR_OK);
     reopen();
-    ck_assert_uint_eq(count_records(kv_rocksdb_interface(store), 0, 20 * PER_MIB),
-                      20 * PER_MIB - 1);
+    ck_assert_uint_eq(count_records(kv_store_interface(store), 0, 20 * PER_MIB), 20 * PER_MIB - 1);
     change(RECORDS, 0, 20 * PER_MIB, 1, false);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(table_bytes(), MIB);
 }
 END_TEST
@@ -395,8 +391,8 @@ END_TEST
 static uint64_t collect_values(void)
 {
     for (bool has_more = true; has_more;)
-        ck_assert_int_eq(kv_rocksdb_collect(store, MIB, &has_more, NULL, 0), ERR_OK);
-    return kv_rocksdb_values(store).bytes;
+        ck_assert_int_eq(kv_store_collect(store, MIB, &has_more, NULL, 0), ERR_OK);
+    return kv_store_values(store).bytes;
 }
 
 START_TEST(mostly_live_segments_are_collected_only_when_space_is_short)
@@ -405,7 +401,7 @@ START_TEST(mostly_live_segments_are_collected_only_when_space_is_short)
     change(CHUNKS, 0, 24 * PER_MIB, 1, true);
     change(CHUNKS, 0, 24 * PER_MIB, 6, false);
     ck_assert_uint_gt(collect_values(), 24 * MIB);
-    kv_rocksdb_set_reclaim_share(store, FULL_SHARE);
+    kv_store_set_reclaim_share(store, FULL_SHARE);
     ck_assert_uint_lt(collect_values(), 21 * MIB);
 }
 END_TEST

@@ -11,15 +11,15 @@
 
 enum { PLAIN = 0, RECORDS = 24, RECORD_BYTES = 20000, TABLE_BYTES_MAX = 1 << 20 };
 
-static const struct kv_rocksdb_family in_tables[KV_CONFORMANCE_FAMILIES] = {
+static const struct kv_store_family in_tables[KV_CONFORMANCE_FAMILIES] = {
     {.name = "objects", .bloom_bits = 10, .write_buffer_bytes = TABLE_BYTES_MAX},
     {.name = "chunks", .write_buffer_bytes = TABLE_BYTES_MAX},
     {.name = "state", .write_buffer_bytes = TABLE_BYTES_MAX},
 };
 
-static struct kv_rocksdb *open_store(void)
+static struct kv_store *open_store(void)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     ck_assert_int_eq(open_with(in_tables, &store, NULL, 0), ERR_OK);
     return store;
 }
@@ -34,7 +34,7 @@ static struct slice name_of(unsigned number, char name[64])
 /* Each record is larger than a block, so it has one of its own. Its value is one byte, repeated. */
 static void make_table(char path[256])
 {
-    struct kv_rocksdb *store = open_store();
+    struct kv_store *store = open_store();
     struct kv_batch *batch = kv_batch_new();
     static uint8_t value[RECORD_BYTES];
     char name[64];
@@ -43,13 +43,13 @@ static void make_table(char path[256])
         kv_batch_put(batch, PLAIN, name_of(i, name), slice_of(value, sizeof value), NULL);
     }
     must_write(store, batch, true);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
     for (int i = 0; i < rocksdb_livefiles_count(files); i++)
         if (strcmp(rocksdb_livefiles_column_family_name(files, i), in_tables[PLAIN].name) == 0)
             text_format(path, 256, "%s%s", directory, rocksdb_livefiles_name(files, i));
     rocksdb_livefiles_destroy(files);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 /* Writes the table with one bit changed in each record whose bit is set in `corrupt`. */
@@ -99,14 +99,13 @@ START_TEST(records_between_corrupt_blocks_are_found)
     ck_assert_int_eq(file_read(path, TABLE_BYTES_MAX, &intact), ERR_OK);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         write_table(path, intact, cases[i]);
-        struct kv_rocksdb *store = open_store();
-        struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
-        const struct kv kv =
-            i % 2 == 0 ? kv_rocksdb_interface(store) : kv_rocksdb_view_interface(view);
+        struct kv_store *store = open_store();
+        struct kv_store_view *view = kv_store_view_open(store, true);
+        const struct kv kv = i % 2 == 0 ? kv_store_interface(store) : kv_store_view_interface(view);
         uint32_t read = walk_past_gaps(&kv);
         ck_assert_msg(read == (all ^ cases[i]), "corrupt: %06x, read: %06x", cases[i], read);
-        kv_rocksdb_view_close(view);
-        kv_rocksdb_close(store);
+        kv_store_view_close(view);
+        kv_store_close(store);
     }
     buf_unref(intact);
     remove_directory();

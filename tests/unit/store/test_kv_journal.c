@@ -38,16 +38,16 @@ static char directory[160];
 static const struct journal_system *fake_system;
 
 /* Small buffers: tables are written and segments begun every few steps. */
-static const struct kv_rocksdb_family families[FAMILIES] = {
+static const struct kv_store_family families[FAMILIES] = {
     {.name = "rows", .bloom_bits = 10, .write_buffer_bytes = 20000, .read_soon = true},
     {.name = "chunks", .write_buffer_bytes = 20000, .external_min_bytes = 4096},
     {.name = "pending", .write_buffer_bytes = 20000, .single_deletes = true, .short_lived = true},
     {.name = "states", .write_buffer_bytes = 1000, .often_replaced = true},
 };
 
-static enum err open_store(bool journal, bool read_only, struct kv_rocksdb **ret_store, char *told)
+static enum err open_store(bool journal, bool read_only, struct kv_store **ret_store, char *told)
 {
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = directory,
         .families = families,
         .family_count = FAMILIES,
@@ -56,12 +56,12 @@ static enum err open_store(bool journal, bool read_only, struct kv_rocksdb **ret
         .journal = journal,
         .journal_system = fake_system,
     };
-    return kv_rocksdb_open(&options, ret_store, told, TEXT_BYTES);
+    return kv_store_open(&options, ret_store, told, TEXT_BYTES);
 }
 
-static struct kv_rocksdb *must_open(bool journal, bool read_only)
+static struct kv_store *must_open(bool journal, bool read_only)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char told[TEXT_BYTES] = "";
     enum err err = open_store(journal, read_only, &store, told);
     ck_assert_msg(err == ERR_OK, "%s: %s", err_name(err), told);
@@ -150,9 +150,9 @@ static unsigned count_rows(struct kv *kv, unsigned family)
 }
 
 /* Exactly what the first so many steps leave; returns how many. */
-static unsigned expect_steps(struct kv_rocksdb *store, bool read_only)
+static unsigned expect_steps(struct kv_store *store, bool read_only)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     unsigned steps = 0;
     char key[16];
@@ -182,13 +182,13 @@ static unsigned expect_steps(struct kv_rocksdb *store, bool read_only)
     return steps;
 }
 
-static void write_steps(struct kv_rocksdb *store, unsigned from, unsigned to)
+static void write_steps(struct kv_store *store, unsigned from, unsigned to)
 {
     struct buf *payloads[WAITING] = {NULL};
     for (unsigned step = from; step <= to; step++) {
         struct kv_batch *batch = kv_batch_new();
         make_step(batch, step, payloads);
-        ck_assert_int_eq(kv_rocksdb_write(store, batch, step % 4 == 0, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_write(store, batch, step % 4 == 0, NULL, 0), ERR_OK);
         kv_batch_free(batch);
     }
     for (unsigned i = 0; i < WAITING; i++)
@@ -319,20 +319,20 @@ struct progress {
 static void write_until_killed(unsigned from, int report)
 {
     struct buf *payloads[WAITING] = {NULL};
-    struct kv_rocksdb *store = must_open(true, false);
+    struct kv_store *store = must_open(true, false);
     struct progress progress = {from - 1, 0};
     for (unsigned step = from;; step++) {
         struct kv_batch *batch = kv_batch_new();
         make_step(batch, step, payloads);
         bool sync = step % 7 == 0;
-        if (kv_rocksdb_write(store, batch, sync, NULL, 0) != ERR_OK)
+        if (kv_store_write(store, batch, sync, NULL, 0) != ERR_OK)
             _exit(3);
         kv_batch_free(batch);
         progress.written = step;
         if (sync)
             progress.synced = step;
         if (step % 23 == 0) { /* RocksDB writes tables by itself */
-            kv_rocksdb_compact(store, ROWS, slice_of(NULL, 0), slice_of(NULL, 0));
+            kv_store_compact(store, ROWS, slice_of(NULL, 0), slice_of(NULL, 0));
             progress.synced = step;
         }
         if (write(report, &progress, sizeof progress) != sizeof progress)
@@ -369,9 +369,9 @@ static unsigned steps_that_are_left(bool read_only)
     ck_assert_int_eq(pipe(pipes), 0);
     pid_t child = fork();
     if (child == 0) {
-        struct kv_rocksdb *store = must_open(false, read_only);
+        struct kv_store *store = must_open(false, read_only);
         unsigned steps = expect_steps(store, read_only);
-        kv_rocksdb_close(store);
+        kv_store_close(store);
         _exit(write(pipes[1], &steps, sizeof steps) == sizeof steps ? 0 : 1);
     }
     close(pipes[1]);
@@ -387,9 +387,9 @@ static unsigned steps_that_are_left(bool read_only)
 /* Where this process has opened a store before: RocksDB's threads do not follow into a child. */
 static unsigned steps_here(bool read_only)
 {
-    struct kv_rocksdb *store = must_open(false, read_only);
+    struct kv_store *store = must_open(false, read_only);
     unsigned steps = expect_steps(store, read_only);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     return steps;
 }
 
@@ -467,44 +467,44 @@ static atomic_bool is_over;
 /* Whoever reads meanwhile sees the same rows before, during and after the change. */
 static void *read_pending(void *context)
 {
-    struct kv_rocksdb *store = context;
+    struct kv_store *store = context;
     unsigned wrong = 0;
     while (!atomic_load(&is_over)) {
-        struct kv kv = kv_rocksdb_interface(store);
-        struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
-        struct kv seen = kv_rocksdb_view_interface(view);
+        struct kv kv = kv_store_interface(store);
+        struct kv_store_view *view = kv_store_view_open(store, true);
+        struct kv seen = kv_store_view_interface(view);
         struct buf *value = NULL;
         char key[16];
         wrong += count_rows(&kv, PENDING) != WAITING || count_rows(&seen, PENDING) != WAITING;
         wrong += kv_get(&kv, PENDING, key_of('p', 100, key), &value) != ERR_OK || value == NULL;
         buf_unref(value);
-        kv_rocksdb_view_close(view);
+        kv_store_view_close(view);
     }
     return wrong == 0 ? NULL : context;
 }
 
 START_TEST(a_store_gets_a_journal_with_all_that_it_has)
 {
-    struct kv_rocksdb *store = must_open(false, false);
+    struct kv_store *store = must_open(false, false);
     write_steps(store, 1, 100);
     if (_i == 1)
-        ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    ck_assert(!kv_rocksdb_has_journal(store));
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
+        ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    ck_assert(!kv_store_has_journal(store));
+    struct kv_store_view *view = kv_store_view_open(store, true);
     pthread_t reader;
     void *has_failed = NULL;
     ck_assert_int_eq(pthread_create(&reader, NULL, read_pending, store), 0);
-    ck_assert_int_eq(kv_rocksdb_begin_journal(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_begin_journal(store, NULL, 0), ERR_OK);
     atomic_store(&is_over, true);
     ck_assert_int_eq(pthread_join(reader, &has_failed), 0);
     ck_assert_ptr_null(has_failed);
-    ck_assert(kv_rocksdb_has_journal(store));
+    ck_assert(kv_store_has_journal(store));
     ck_assert_uint_eq(expect_steps(store, false), 100);
-    struct kv kv = kv_rocksdb_view_interface(view);
+    struct kv kv = kv_store_view_interface(view);
     ck_assert_uint_eq(count_rows(&kv, PENDING), WAITING); /* as before */
-    kv_rocksdb_view_close(view);
+    kv_store_view_close(view);
     write_steps(store, 101, 110);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     ck_assert_uint_eq(steps_here(true), 110);
     ck_assert_uint_eq(steps_here(false), 110);
 }
@@ -519,10 +519,10 @@ START_TEST(a_journal_begins_whole_or_not_at_all)
         temp_directory_remove(directory);
         pid_t child = fork();
         if (child == 0) {
-            struct kv_rocksdb *store = must_open(false, false);
+            struct kv_store *store = must_open(false, false);
             write_steps(store, 1, 100);
             (void)raise(SIGSTOP);
-            (void)kv_rocksdb_begin_journal(store, NULL, 0);
+            (void)kv_store_begin_journal(store, NULL, 0);
             for (;;)
                 pause();
         }
@@ -542,9 +542,9 @@ END_TEST
 /* What a release without journals does: it lists the families that it knows. */
 START_TEST(a_release_without_journals_refuses_the_store)
 {
-    struct kv_rocksdb *store = must_open(true, false);
+    struct kv_store *store = must_open(true, false);
     write_steps(store, 1, 10);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     const char *names[FAMILIES + 1] = {"default"};
     const rocksdb_options_t *options[FAMILIES + 1];
     rocksdb_column_family_handle_t *handles[FAMILIES + 1];
@@ -592,7 +592,7 @@ static const struct journal_system failing = {.pwritev = failing_pwritev,
                                               .fdatasync = failing_fdatasync};
 
 /* Steps up to the first error, as a node does it; returns those that were stored. */
-static unsigned write_until_error(struct kv_rocksdb *store, unsigned to, enum err *ret_err)
+static unsigned write_until_error(struct kv_store *store, unsigned to, enum err *ret_err)
 {
     struct buf *payloads[WAITING] = {NULL};
     unsigned stored = 0;
@@ -600,7 +600,7 @@ static unsigned write_until_error(struct kv_rocksdb *store, unsigned to, enum er
     while (stored < to && *ret_err == ERR_OK) {
         struct kv_batch *batch = kv_batch_new();
         make_step(batch, stored + 1, payloads);
-        *ret_err = kv_rocksdb_write(store, batch, true, NULL, 0);
+        *ret_err = kv_store_write(store, batch, true, NULL, 0);
         kv_batch_free(batch);
         stored += *ret_err == ERR_OK ? 1 : 0;
     }
@@ -617,8 +617,8 @@ START_TEST(whichever_call_fails_nothing_stored_is_lost)
     for (unsigned call = 1; call < 140; call += 11) {
         enum err err = ERR_OK;
         temp_directory_remove(directory);
-        struct kv_rocksdb *store = must_open(true, false);
-        kv_rocksdb_close(store);
+        struct kv_store *store = must_open(true, false);
+        kv_store_close(store);
         fake_system = &failing;
         calls_left = 0;
         store = must_open(false, false);
@@ -631,7 +631,7 @@ START_TEST(whichever_call_fails_nothing_stored_is_lost)
             ck_assert_uint_eq(write_until_error(store, 1, &err), 0);
             ck_assert(err == errs[_i]);
         }
-        kv_rocksdb_close(store);
+        kv_store_close(store);
         fake_system = NULL;
         unsigned steps = steps_here(false);
         ck_assert_uint_ge(steps, stored);
@@ -649,20 +649,20 @@ START_TEST(after_a_sync_that_failed_no_table_is_written)
     fake_system = &failing;
     calls_left = 0;
     failure = EIO;
-    struct kv_rocksdb *store = must_open(true, false);
+    struct kv_store *store = must_open(true, false);
     bool has_more = true;
     while (has_more)
-        ck_assert_int_eq(kv_rocksdb_collect(store, 0, &has_more, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_collect(store, 0, &has_more, NULL, 0), ERR_OK);
     write_steps(store, 1, 3); /* not synced */
     calls_left = 1;
-    kv_rocksdb_compact(store, ROWS, none, none);
-    ck_assert_uint_gt(kv_rocksdb_property(store, ROWS, rows_in_memory), 0);
-    kv_rocksdb_compact_all(store, ROWS);
-    ck_assert_uint_gt(kv_rocksdb_property(store, ROWS, rows_in_memory), 0);
+    kv_store_compact(store, ROWS, none, none);
+    ck_assert_uint_gt(kv_store_property(store, ROWS, rows_in_memory), 0);
+    kv_store_compact_all(store, ROWS);
+    ck_assert_uint_gt(kv_store_property(store, ROWS, rows_in_memory), 0);
     enum err err = ERR_OK;
     ck_assert_uint_eq(write_until_error(store, 1, &err), 0);
     ck_assert_int_eq(err, ERR_DISK_LOST);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -670,20 +670,20 @@ END_TEST
 
 START_TEST(figures_say_what_was_written_and_read_again)
 {
-    struct kv_rocksdb *store = must_open(false, false);
-    ck_assert_uint_eq(kv_rocksdb_journal(store).segments, 0);
-    ck_assert_int_eq(kv_rocksdb_begin_journal(store, NULL, 0), ERR_OK);
-    ck_assert_uint_eq(kv_rocksdb_journal(store).segments, 1);
-    uint64_t before = kv_rocksdb_journal(store).written_bytes;
+    struct kv_store *store = must_open(false, false);
+    ck_assert_uint_eq(kv_store_journal(store).segments, 0);
+    ck_assert_int_eq(kv_store_begin_journal(store, NULL, 0), ERR_OK);
+    ck_assert_uint_eq(kv_store_journal(store).segments, 1);
+    uint64_t before = kv_store_journal(store).written_bytes;
     write_steps(store, 1, 5);
-    uint64_t written = kv_rocksdb_journal(store).written_bytes - before;
+    uint64_t written = kv_store_journal(store).written_bytes - before;
     ck_assert_uint_gt(written, 1000);
-    ck_assert_uint_eq(kv_rocksdb_journal(store).replayed_bytes, 0);
-    kv_rocksdb_close(store);
+    ck_assert_uint_eq(kv_store_journal(store).replayed_bytes, 0);
+    kv_store_close(store);
     store = must_open(false, false);
-    ck_assert_uint_gt(kv_rocksdb_journal(store).replayed_bytes, written * 9 / 10);
-    ck_assert_uint_gt(kv_rocksdb_journal(store).replay_us, 0);
-    kv_rocksdb_close(store);
+    ck_assert_uint_gt(kv_store_journal(store).replayed_bytes, written * 9 / 10);
+    ck_assert_uint_gt(kv_store_journal(store).replay_us, 0);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -698,7 +698,7 @@ static int counted_fdatasync(int fd)
 static const struct journal_system counting_syncs = {.pwritev = pwritev,
                                                      .fdatasync = counted_fdatasync};
 
-static unsigned syncs_of_steps(struct kv_rocksdb *store, unsigned from)
+static unsigned syncs_of_steps(struct kv_store *store, unsigned from)
 {
     syncs = 0;
     write_steps(store, from, from + 2); /* steps that ask for none */
@@ -709,19 +709,19 @@ static unsigned syncs_of_steps(struct kv_rocksdb *store, unsigned from)
 START_TEST(everything_is_synced_while_rocksdb_may_write_tables)
 {
     fake_system = &counting_syncs;
-    struct kv_rocksdb *store = must_open(false, false);
+    struct kv_store *store = must_open(false, false);
     ck_assert(kv_journal_guard(store));
-    ck_assert_int_eq(kv_rocksdb_begin_journal(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_begin_journal(store, NULL, 0), ERR_OK);
     bool has_more = true;
     while (has_more)
-        ck_assert_int_eq(kv_rocksdb_collect(store, 0, &has_more, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_collect(store, 0, &has_more, NULL, 0), ERR_OK);
     ck_assert_uint_eq(syncs_of_steps(store, 1), 3);
     kv_journal_unguard(store);
     ck_assert_uint_eq(syncs_of_steps(store, 5), 0);
     ck_assert(kv_journal_guard(store));
     ck_assert_uint_eq(syncs_of_steps(store, 9), 3);
     kv_journal_unguard(store);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -741,7 +741,7 @@ START_TEST(a_payload_is_written_to_the_journal_once)
 {
     uint64_t bytes = 0;
     fake_system = &counting;
-    struct kv_rocksdb *store = must_open(true, false);
+    struct kv_store *store = must_open(true, false);
     journal_bytes = 0;
     write_steps(store, 1, 1000);
     for (unsigned i = 1; i <= 1000; i++) {
@@ -751,7 +751,7 @@ START_TEST(a_payload_is_written_to_the_journal_once)
     }
     ck_assert_uint_gt(journal_bytes, bytes);
     ck_assert_uint_lt(journal_bytes, bytes * 14 / 10);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

@@ -13,15 +13,15 @@ enum { OBJECTS, STATES, FAMILIES };
 enum { STEPS = 3000, PLACES = 251 /* more than are held */, VALUE_BYTES = 2000 };
 
 static char root[128];
-static struct kv_rocksdb *store;
+static struct kv_store *store;
 static atomic_bool is_over;
 
 static void open_store(bool read_only)
 {
-    static const struct kv_rocksdb_family families[FAMILIES] = {
+    static const struct kv_store_family families[FAMILIES] = {
         {.name = "objects"}, {.name = "states", .often_replaced = true}};
     char directory[160];
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = text_format(directory, sizeof directory, "%s/db", root),
         .families = families,
         .family_count = FAMILIES,
@@ -29,7 +29,7 @@ static void open_store(bool read_only)
         .read_only = read_only,
         .journal = true,
     };
-    ck_assert_int_eq(kv_rocksdb_open(&options, &store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_open(&options, &store, NULL, 0), ERR_OK);
 }
 
 /* Each family has one row, which moves and holds the number of the step. */
@@ -45,7 +45,7 @@ static void write_steps(uint32_t from, uint32_t to)
             kv_batch_delete(batch, family, slice_of(&old, 1));
             kv_batch_put(batch, family, slice_of(&place, 1), slice_of(value, sizeof value), NULL);
         }
-        ck_assert_int_eq(kv_rocksdb_write(store, batch, false, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_write(store, batch, false, NULL, 0), ERR_OK);
         kv_batch_free(batch);
     }
 }
@@ -63,20 +63,20 @@ static void setup(void)
 {
     temp_directory_make(root, sizeof root);
     open_store(false);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     open_store(false); /* a journal that has just begun syncs every write */
     write_steps(1, 1);
 }
 
 static void teardown(void)
 {
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     temp_directory_remove(root);
 }
 
 static uint64_t versions_in_rocksdb(void)
 {
-    return kv_rocksdb_property(store, STATES, "rocksdb.num-entries-active-mem-table");
+    return kv_store_property(store, STATES, "rocksdb.num-entries-active-mem-table");
 }
 
 /* As a node keeps outcomes: a row that is replaced, and one that comes as the last one goes. */
@@ -97,14 +97,14 @@ static void write_outcomes(bool is_new)
         else
             kv_batch_put(batch, STATES, slice_of(key, sizeof key), slice_of(value, sizeof value),
                          NULL);
-        ck_assert_int_eq(kv_rocksdb_write(store, batch, false, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_write(store, batch, false, NULL, 0), ERR_OK);
         kv_batch_free(batch);
     }
 }
 
 static unsigned count_states(void)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct kv_scan rows = kv_scan_begin(&kv, STATES, slice_of(NULL, 0), slice_of(NULL, 0));
     unsigned count = 0;
     while (kv_scan_next(&rows))
@@ -119,7 +119,7 @@ START_TEST(rocksdb_gets_few_versions_but_not_none)
     ck_assert_uint_gt(versions_in_rocksdb(), 0);
     ck_assert_uint_lt(versions_in_rocksdb(), 100);
     ck_assert_uint_eq(count_states(), 3); /* with that of the first step */
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     ck_assert_uint_eq(count_states(), 3);
 }
 END_TEST
@@ -134,32 +134,32 @@ END_TEST
 
 START_TEST(an_empty_range_has_no_held_rows)
 {
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
-    struct kv kv = _i < 2 ? kv_rocksdb_interface(store) : kv_rocksdb_view_interface(view);
+    struct kv_store_view *view = kv_store_view_open(store, true);
+    struct kv kv = _i < 2 ? kv_store_interface(store) : kv_store_view_interface(view);
     struct slice from = slice_of_text(_i % 2 == 0 ? "y" : "z");
     struct kv_scan rows = kv_scan_begin(&kv, STATES, from, slice_of_text("y"));
     ck_assert(!kv_scan_next(&rows));
     ck_assert_int_eq(kv_scan_end(&rows), ERR_OK);
-    kv_rocksdb_view_close(view);
+    kv_store_view_close(view);
 }
 END_TEST
 
 START_TEST(a_view_keeps_what_was_held_when_it_was_opened)
 {
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
+    struct kv_store_view *view = kv_store_view_open(store, true);
     write_steps(2, 10);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    ck_assert_uint_eq(step_of(kv_rocksdb_view_interface(view), STATES), 1);
-    kv_rocksdb_view_close(view);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    ck_assert_uint_eq(step_of(kv_store_view_interface(view), STATES), 1);
+    kv_store_view_close(view);
 }
 END_TEST
 
 START_TEST(held_rows_outlive_their_segment)
 {
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    kv_rocksdb_close(store);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_store_close(store);
     open_store(_i == 1);
-    ck_assert_uint_eq(step_of(kv_rocksdb_interface(store), STATES), 1);
+    ck_assert_uint_eq(step_of(kv_store_interface(store), STATES), 1);
 }
 END_TEST
 
@@ -167,14 +167,14 @@ static void *read_meanwhile(void *context)
 {
     bool *is_right = context;
     while (*is_right && !atomic_load(&is_over)) {
-        uint32_t object = step_of(kv_rocksdb_interface(store), OBJECTS);
-        uint32_t state = step_of(kv_rocksdb_interface(store), STATES);
-        struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
-        struct kv seen = kv_rocksdb_view_interface(view);
+        uint32_t object = step_of(kv_store_interface(store), OBJECTS);
+        uint32_t state = step_of(kv_store_interface(store), STATES);
+        struct kv_store_view *view = kv_store_view_open(store, true);
+        struct kv seen = kv_store_view_interface(view);
         uint32_t later = step_of(seen, OBJECTS);
         *is_right =
             object > 0 && state >= object && later >= state && step_of(seen, STATES) == later;
-        kv_rocksdb_view_close(view);
+        kv_store_view_close(view);
     }
     return NULL;
 }

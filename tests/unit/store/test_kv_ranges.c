@@ -9,9 +9,9 @@
 
 enum { PLAIN = 0, PENDING = KV_CONFORMANCE_SINGLE_DELETES, BATCHES = 6, KEYS = 40 };
 
-static size_t count_rows(struct kv_rocksdb *store, unsigned family)
+static size_t count_rows(struct kv_store *store, unsigned family)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows = kv_iterate(&kv, family, slice_of(NULL, 0), slice_of(NULL, 0));
     struct slice key;
     struct slice value;
@@ -63,9 +63,9 @@ static void add_random_op(struct prng *prng, struct kv_memory *model, struct kv_
     kv_batch_free(one);
 }
 
-static void expect_same(struct kv_rocksdb *store, struct kv_memory *model)
+static void expect_same(struct kv_store *store, struct kv_memory *model)
 {
-    struct kv kv[] = {kv_rocksdb_interface(store), kv_memory_interface(model)};
+    struct kv kv[] = {kv_store_interface(store), kv_memory_interface(model)};
     for (unsigned family = 0; family < KV_CONFORMANCE_FAMILIES; family++) {
         struct kv_iterator *rows[2];
         for (unsigned i = 0; i < 2; i++)
@@ -87,7 +87,7 @@ static void expect_same(struct kv_rocksdb *store, struct kv_memory *model)
 
 START_TEST(range_covers_what_its_group_has_put)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     struct kv_memory *model = kv_memory_new(KV_CONFORMANCE_FAMILIES);
     struct prng prng;
     prng_init(&prng, (uint64_t)_i + 1);
@@ -98,26 +98,26 @@ START_TEST(range_covers_what_its_group_has_put)
             for (uint64_t ops = prng_below(&prng, 8); ops > 0; ops--)
                 add_random_op(&prng, model, batches[i]);
         }
-        ck_assert_int_eq(kv_rocksdb_write_many(store, (const struct kv_batch *const *)batches,
-                                               BATCHES, false, NULL, 0),
+        ck_assert_int_eq(kv_store_write_many(store, (const struct kv_batch *const *)batches,
+                                             BATCHES, false, NULL, 0),
                          ERR_OK);
         for (unsigned i = 0; i < BATCHES; i++)
             kv_batch_free(batches[i]);
         if (round % 60 == 20)
-            ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+            ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
         if (round % 60 == 40)
-            kv_rocksdb_compact(store, PENDING, slice_of(NULL, 0), slice_of(NULL, 0));
+            kv_store_compact(store, PENDING, slice_of(NULL, 0), slice_of(NULL, 0));
         expect_same(store, model);
     }
     kv_memory_free(model);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(range_larger_than_a_write_is_deleted_whole)
 {
     enum { ROWS = 5 * KV_RANGE_ROWS_MAX / 2 };
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     struct kv_batch *batch = kv_batch_new();
     char key[16];
     char end[16];
@@ -132,7 +132,7 @@ START_TEST(range_larger_than_a_write_is_deleted_whole)
     must_write(store, batch, true);
     ck_assert_uint_eq(count_rows(store, CHUNKS), 2);
     ck_assert_uint_eq(count_rows(store, PLAIN), 2);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -183,17 +183,17 @@ static void delete_as_before(unsigned from, unsigned to, bool flushed)
 /* Nothing is cleared away, and what was deleted stays so. */
 static void expect_rows_read_only(size_t count)
 {
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = directory,
         .families = families,
         .family_count = KV_CONFORMANCE_FAMILIES,
         .read_only = true,
     };
-    struct kv_rocksdb *store = NULL;
-    ck_assert_int_eq(kv_rocksdb_open(&options, &store, NULL, 0), ERR_OK);
+    struct kv_store *store = NULL;
+    ck_assert_int_eq(kv_store_open(&options, &store, NULL, 0), ERR_OK);
     for (unsigned family = 0; family < KV_CONFORMANCE_FAMILIES; family++)
         ck_assert_uint_eq(count_rows(store, family), count);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 START_TEST(range_tombstones_of_an_older_version_are_cleared_away)
@@ -201,7 +201,7 @@ START_TEST(range_tombstones_of_an_older_version_are_cleared_away)
     bool flushed = _i == 1;
     if (kv_conformance_with_journal())
         return; /* the version before refuses such a store */
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     for (unsigned round = 0; round < 3; round++) {
         struct kv_batch *batch = kv_batch_new();
         char key[16];
@@ -209,7 +209,7 @@ START_TEST(range_tombstones_of_an_older_version_are_cleared_away)
             for (unsigned family = 0; family < KV_CONFORMANCE_FAMILIES; family++)
                 kv_batch_put(batch, family, key_of(i, key), slice_of_text("v"), NULL);
         must_write(store, batch, true);
-        kv_rocksdb_close(store);
+        kv_store_close(store);
         delete_as_before(10, 30, flushed);
         expect_rows_read_only(40);
         store = must_open();
@@ -221,7 +221,7 @@ START_TEST(range_tombstones_of_an_older_version_are_cleared_away)
             ck_assert_uint_eq(count_rows(store, family), 40);
         }
     }
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

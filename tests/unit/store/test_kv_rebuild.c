@@ -14,26 +14,26 @@ enum { ROWS = 3000 };
 
 static char text[512];
 
-static struct kv_rocksdb_options options(void)
+static struct kv_store_options options(void)
 {
-    return (struct kv_rocksdb_options){.directory = directory,
-                                       .families = families,
-                                       .family_count = KV_CONFORMANCE_FAMILIES,
-                                       .segment_bytes = SEGMENT_BYTES};
+    return (struct kv_store_options){.directory = directory,
+                                     .families = families,
+                                     .family_count = KV_CONFORMANCE_FAMILIES,
+                                     .segment_bytes = SEGMENT_BYTES};
 }
 
 static void setup(void)
 {
     new_directory();
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 20, 1); /* in the family CHUNKS: its table is whole */
     struct kv_batch *batch = kv_batch_new();
     char key[16];
     for (unsigned i = 0; i < ROWS; i++)
         kv_batch_put(batch, 0, key_of(i, key), slice_of_text("a row of some length"), NULL);
     must_write(store, batch, true);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    kv_rocksdb_close(store);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_store_close(store);
 }
 
 static void teardown(void)
@@ -41,9 +41,9 @@ static void teardown(void)
     remove_directory();
 }
 
-static unsigned count(struct kv_rocksdb *store, unsigned family)
+static unsigned count(struct kv_store *store, unsigned family)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct slice none = slice_of(NULL, 0);
     struct kv_iterator *rows = kv_iterate(&kv, family, none, none);
     struct slice key;
@@ -59,7 +59,7 @@ static unsigned count(struct kv_rocksdb *store, unsigned family)
 static struct kv_rebuild *begin(void)
 {
     struct kv_rebuild *rebuild = NULL;
-    struct kv_rocksdb_options given = options();
+    struct kv_store_options given = options();
     ck_assert_msg(kv_rebuild_begin(&given, &rebuild, text, sizeof text) == ERR_OK, "%s", text);
     return rebuild;
 }
@@ -82,14 +82,14 @@ static enum err erase(struct kv_rebuild *rebuild, unsigned family, unsigned from
 
 static void expect_new(void)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     ck_assert_uint_eq(count(store, 0), 1000);
     for (unsigned i = 0; i < 10; i++)
         expect(store, i, 1);
     expect_absent(store, 10);
     put(store, 50, 2, VALUE_BYTES);
     expect(store, 50, 2);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 static void copy_some(void)
@@ -153,10 +153,10 @@ START_TEST(an_abandoned_one_changes_nothing)
     struct kv_rebuild *rebuild = begin();
     ck_assert_int_eq(erase(rebuild, 0, 0, 2000), ERR_OK);
     kv_rebuild_abandon(rebuild);
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     ck_assert_uint_eq(count(store, 0), ROWS);
     expect(store, 19, 1);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

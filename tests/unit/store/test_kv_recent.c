@@ -75,14 +75,14 @@ END_TEST
 /* ---- in a store ---- */
 
 static char root[128];
-static struct kv_rocksdb *store;
+static struct kv_store *store;
 static atomic_bool is_over;
 
 static void open_store(void)
 {
-    static const struct kv_rocksdb_family family = {.name = "objects", .read_soon = true};
+    static const struct kv_store_family family = {.name = "objects", .read_soon = true};
     char directory[160];
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = text_format(directory, sizeof directory, "%s/db", root),
         .families = &family,
         .family_count = 1,
@@ -90,12 +90,12 @@ static void open_store(void)
         .journal = true,
         .cache_bytes = 1 << 20,
     };
-    ck_assert_int_eq(kv_rocksdb_open(&options, &store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_open(&options, &store, NULL, 0), ERR_OK);
 }
 
 static uint32_t step_of(const char *key)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     enum err err = kv_get(&kv, 0, slice_of_text(key), &value);
     uint32_t step = err != ERR_OK || value == NULL ? 0 : bytes_get_u32(value->data);
@@ -121,7 +121,7 @@ START_TEST(readers_see_whole_steps_and_never_go_back)
     pthread_t reader;
     temp_directory_make(root, sizeof root);
     open_store();
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     open_store(); /* a journal that has just begun syncs every write */
     ck_assert_int_eq(pthread_create(&reader, NULL, read_meanwhile, &is_wrong), 0);
     for (uint32_t step = 1; step <= STEPS; step++) {
@@ -130,14 +130,14 @@ START_TEST(readers_see_whole_steps_and_never_go_back)
         bytes_put_u32(value, step);
         kv_batch_put(batch, 0, slice_of_text("large"), slice_of(value, sizeof value), NULL);
         kv_batch_put(batch, 0, slice_of_text("kept"), slice_of(value, 4), NULL);
-        ck_assert_int_eq(kv_rocksdb_write(store, batch, false, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_write(store, batch, false, NULL, 0), ERR_OK);
         kv_batch_free(batch);
     }
     atomic_store(&is_over, true);
     ck_assert_int_eq(pthread_join(reader, NULL), 0);
     ck_assert(!is_wrong);
     ck_assert_uint_eq(step_of("kept"), STEPS);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     temp_directory_remove(root);
 }
 END_TEST

@@ -19,7 +19,7 @@
 static char root[128];
 static char directory[160];
 
-static struct kv_rocksdb_family families[] = {
+static struct kv_store_family families[] = {
     {.name = "objects",
      .bloom_bits = 10,
      .compress = true,
@@ -29,17 +29,17 @@ static struct kv_rocksdb_family families[] = {
     {.name = "state", .write_buffer_bytes = 1 << 20, .single_deletes = true, .short_lived = true},
 };
 
-static enum err open_store(struct kv_rocksdb **ret_store, bool create, unsigned count, char *text,
+static enum err open_store(struct kv_store **ret_store, bool create, unsigned count, char *text,
                            size_t size)
 {
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = directory,
         .families = families,
         .family_count = count,
         .create = create,
         .journal = kv_conformance_with_journal(),
     };
-    return kv_rocksdb_open(&options, ret_store, text, size);
+    return kv_store_open(&options, ret_store, text, size);
 }
 
 static void new_directory(void)
@@ -53,9 +53,9 @@ static void remove_directory(void)
     temp_directory_remove(root);
 }
 
-static struct kv_rocksdb *must_open(bool create)
+static struct kv_store *must_open(bool create)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     enum err err = open_store(&store, create, KV_CONFORMANCE_FAMILIES, text, sizeof text);
     ck_assert_msg(err == ERR_OK, "%s: %s", err_name(err), text);
@@ -74,24 +74,24 @@ static void *rocksdb_open_empty(void)
 
 static struct kv rocksdb_interface(void *store)
 {
-    return kv_rocksdb_interface(store);
+    return kv_store_interface(store);
 }
 
 static enum err rocksdb_write_synced(void *store, const struct kv_batch *batch)
 {
     char text[300];
-    return kv_rocksdb_write(store, batch, true, text, sizeof text);
+    return kv_store_write(store, batch, true, text, sizeof text);
 }
 
 static void *rocksdb_reopen(void *store)
 {
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     return must_open(false);
 }
 
 static void rocksdb_close_and_remove(void *store)
 {
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     remove_directory();
     families[0].often_replaced = false;
     families[1].read_soon = false;
@@ -107,25 +107,25 @@ static const struct kv_conformance rocksdb_implementation = {
 
 /* ---- what only RocksDB does ---- */
 
-static enum err write_one(struct kv_rocksdb *store, unsigned family, const char *key,
+static enum err write_one(struct kv_store *store, unsigned family, const char *key,
                           struct buf *payload, char *text, size_t size)
 {
     struct kv_batch *batch = kv_batch_new();
     kv_batch_put(batch, family, slice_of_text(key), slice_of_text("v"), payload);
-    enum err err = kv_rocksdb_write(store, batch, true, text, size);
+    enum err err = kv_store_write(store, batch, true, text, size);
     kv_batch_free(batch);
     return err;
 }
 
 START_TEST(absent_database_is_not_found_unless_made)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     ck_assert_int_eq(open_store(&store, false, 3, text, sizeof text), ERR_NOT_FOUND);
     ck_assert_ptr_null(store);
     ck_assert_str_ne(text, "");
-    kv_rocksdb_close(must_open(true));
-    kv_rocksdb_close(must_open(false));
+    kv_store_close(must_open(true));
+    kv_store_close(must_open(false));
 }
 END_TEST
 
@@ -149,14 +149,14 @@ START_TEST(name_of_a_made_database_is_durable)
     struct stat status;
     ck_assert_int_eq(stat(root, &status), 0);
     awaited = status.st_ino;
-    kv_rocksdb_close(must_open(true));
+    kv_store_close(must_open(true));
     ck_assert(is_synced);
 }
 END_TEST
 
 START_TEST(database_under_a_file_is_refused_with_a_text)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     ck_assert_int_eq(file_write(directory, slice_of_text("in the way")), ERR_OK);
     ck_assert_int_eq(open_store(&store, true, 3, text, sizeof text), ERR_EXISTS);
@@ -186,7 +186,7 @@ START_TEST(rocksdb_is_told_to_write_nothing_by_itself_after_a_failed_write)
 {
     static const char *const lines[] = {"max_bgerror_resume_count=0\n",
                                         "info_log_level=FATAL_LEVEL\n"};
-    kv_rocksdb_close(must_open(true));
+    kv_store_close(must_open(true));
     struct buf *options = options_file();
     for (unsigned i = 0; i < 2; i++)
         ck_assert_msg(memmem(options->data, options->length, lines[i], strlen(lines[i])) != NULL,
@@ -198,7 +198,7 @@ END_TEST
 START_TEST(places_of_replaced_rows_are_remembered)
 {
     static const char line[] = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix";
-    kv_rocksdb_close(must_open(true));
+    kv_store_close(must_open(true));
     struct buf *options = options_file();
     ck_assert_ptr_nonnull(memmem(options->data, options->length, line, strlen(line)));
     buf_unref(options);
@@ -207,18 +207,18 @@ END_TEST
 
 START_TEST(second_opening_is_busy)
 {
-    struct kv_rocksdb *first = must_open(true);
-    struct kv_rocksdb *second = NULL;
+    struct kv_store *first = must_open(true);
+    struct kv_store *second = NULL;
     char text[300] = "";
     ck_assert_int_eq(open_store(&second, false, 3, text, sizeof text), ERR_BUSY);
-    kv_rocksdb_close(first);
+    kv_store_close(first);
 }
 END_TEST
 
 START_TEST(database_with_other_families_is_not_ours)
 {
-    kv_rocksdb_close(must_open(true));
-    struct kv_rocksdb *store = NULL;
+    kv_store_close(must_open(true));
+    struct kv_store *store = NULL;
     char text[300] = "";
     ck_assert_int_eq(open_store(&store, false, 2, text, sizeof text), ERR_NOT_OURS);
 }
@@ -226,16 +226,16 @@ END_TEST
 
 START_TEST(several_batches_are_one_atomic_write)
 {
-    struct kv_rocksdb *store = must_open(true);
+    struct kv_store *store = must_open(true);
     struct kv_batch *batches[2] = {kv_batch_new(), kv_batch_new()};
     kv_batch_put(batches[0], 0, slice_of_text("a"), slice_of_text("1"), NULL);
     kv_batch_delete(batches[1], 0, slice_of_text("a"));
     kv_batch_put(batches[1], 2, slice_of_text("b"), slice_of_text("2"), NULL);
     char text[300];
-    ck_assert_int_eq(kv_rocksdb_write_many(store, (const struct kv_batch *const *)batches, 2, true,
-                                           text, sizeof text),
+    ck_assert_int_eq(kv_store_write_many(store, (const struct kv_batch *const *)batches, 2, true,
+                                         text, sizeof text),
                      ERR_OK);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     ck_assert_int_eq(kv_get(&kv, 0, slice_of_text("a"), &value), ERR_OK);
     ck_assert_ptr_null(value);
@@ -244,7 +244,7 @@ START_TEST(several_batches_are_one_atomic_write)
     buf_unref(value);
     kv_batch_free(batches[0]);
     kv_batch_free(batches[1]);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -254,7 +254,7 @@ START_TEST(synced_write_survives_kill)
     ck_assert_int_eq(pipe(pipes), 0);
     pid_t child = fork();
     if (child == 0) {
-        struct kv_rocksdb *store = must_open(true);
+        struct kv_store *store = must_open(true);
         struct buf *payload = buf_new(100000);
         memset(payload->data, 7, payload->length);
         char text[300];
@@ -268,21 +268,21 @@ START_TEST(synced_write_survives_kill)
     ck_assert_int_eq(err, ERR_OK);
     ck_assert_int_eq(kill(child, SIGKILL), 0);
     ck_assert_int_eq(waitpid(child, NULL, 0), child);
-    struct kv_rocksdb *store = must_open(false);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = must_open(false);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     ck_assert_int_eq(kv_get(&kv, 1, slice_of_text("blob"), &value), ERR_OK);
     ck_assert_ptr_nonnull(value);
     ck_assert_uint_eq(value->length, 100001);
     ck_assert_int_eq(value->data[100000], 7);
     buf_unref(value);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(rows_survive_flush_compaction_and_range_delete)
 {
-    struct kv_rocksdb *store = must_open(true);
+    struct kv_store *store = must_open(true);
     struct buf *payload = buf_new(20000);
     memset(payload->data, 7, payload->length);
     char text[300];
@@ -292,13 +292,13 @@ START_TEST(rows_survive_flush_compaction_and_range_delete)
         ck_assert_int_eq(write_one(store, 1, key, payload, text, sizeof text), ERR_OK);
     }
     buf_unref(payload);
-    ck_assert_int_eq(kv_rocksdb_flush(store, text, sizeof text), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, text, sizeof text), ERR_OK);
     struct kv_batch *batch = kv_batch_new();
     kv_batch_delete_range(batch, 1, slice_of_text("0"), slice_of_text("1"));
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, text, sizeof text), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, text, sizeof text), ERR_OK);
     kv_batch_free(batch);
-    kv_rocksdb_compact(store, 1, slice_of(NULL, 0), slice_of(NULL, 0));
-    struct kv kv = kv_rocksdb_interface(store);
+    kv_store_compact(store, 1, slice_of(NULL, 0), slice_of(NULL, 0));
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *iterator = kv_iterate(&kv, 1, slice_of(NULL, 0), slice_of(NULL, 0));
     struct slice key;
     struct slice value;
@@ -311,9 +311,9 @@ START_TEST(rows_survive_flush_compaction_and_range_delete)
     ck_assert_int_eq(kv.ops->iterator_err(iterator), ERR_OK);
     ck_assert_uint_eq(count, 25);
     kv.ops->iterator_free(iterator);
-    ck_assert_uint_gt(kv_rocksdb_property(store, 1, "rocksdb.total-sst-files-size"), 25 * 20000);
-    ck_assert_uint_eq(kv_rocksdb_property(store, 1, "rocksdb.no-such-thing"), 0);
-    kv_rocksdb_close(store);
+    ck_assert_uint_gt(kv_store_property(store, 1, "rocksdb.total-sst-files-size"), 25 * 20000);
+    ck_assert_uint_eq(kv_store_property(store, 1, "rocksdb.no-such-thing"), 0);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -331,20 +331,20 @@ static uint64_t bytes_written(void)
     return bytes;
 }
 
-static void delete_rows(struct kv_rocksdb *store, unsigned from, unsigned to)
+static void delete_rows(struct kv_store *store, unsigned from, unsigned to)
 {
     struct kv_batch *batch = kv_batch_new();
     char key[16];
     for (unsigned i = from; i < to; i++)
         kv_batch_delete(batch, 0, slice_of_text(text_format(key, sizeof key, "%06u", i)));
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
 }
 
 START_TEST(reclaiming_writes_no_more_than_it_is_worth)
 {
     enum { ROWS = 2000, ROW_BYTES = 5000 };
-    struct kv_rocksdb *store = must_open(true);
+    struct kv_store *store = must_open(true);
     struct kv_batch *batch = kv_batch_new();
     struct prng prng;
     prng_init(&prng, 1);
@@ -357,28 +357,28 @@ START_TEST(reclaiming_writes_no_more_than_it_is_worth)
                      slice_of(NULL, 0), payload);
         buf_unref(payload);
     }
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     uint64_t before = bytes_written();
     delete_rows(store, 0, 1);
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(bytes_written() - before, 10 * ROW_BYTES);
     delete_rows(store, 1, ROWS / 2);
-    kv_rocksdb_reclaim(store);
-    ck_assert_uint_lt(kv_rocksdb_property(store, 0, "rocksdb.total-sst-files-size"),
+    kv_store_reclaim(store);
+    ck_assert_uint_lt(kv_store_property(store, 0, "rocksdb.total-sst-files-size"),
                       ROWS * ROW_BYTES * 6 / 10);
     before = bytes_written();
-    kv_rocksdb_reclaim(store);
+    kv_store_reclaim(store);
     ck_assert_uint_lt(bytes_written() - before, ROW_BYTES); /* nothing is left to gain */
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(failed_write_to_the_log_is_an_error_not_a_success)
 {
     /* A file that may not grow: the write to the log fails in the middle. */
-    struct kv_rocksdb *store = must_open(true);
+    struct kv_store *store = must_open(true);
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     ck_assert_int_eq(sigaction(SIGXFSZ, &ignore, NULL), 0);
     struct rlimit old;
@@ -393,7 +393,7 @@ START_TEST(failed_write_to_the_log_is_an_error_not_a_success)
     ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &old), 0);
     ck_assert_int_eq(err, ERR_DISK_LOST);
     ck_assert_str_ne(text, "");
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -413,37 +413,37 @@ START_TEST(no_space_for_a_sync_of_the_log_is_no_lost_disk)
 {
     static const int numbers[] = {ENOSPC, EDQUOT, EIO};
     static const enum err errs[] = {ERR_NO_SPACE, ERR_NO_SPACE, ERR_DISK_LOST};
-    struct kv_rocksdb *store = must_open(true);
+    struct kv_store *store = must_open(true);
     char text[300] = "";
     ck_assert_int_eq(write_one(store, 2, "before", NULL, text, sizeof text), ERR_OK);
     sync_errno = numbers[_i];
     ck_assert_int_eq(write_one(store, 2, "k", NULL, text, sizeof text), errs[_i]);
     ck_assert_str_ne(text, "");
     sync_errno = 0;
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     store = must_open(false);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     ck_assert_int_eq(kv_get(&kv, 2, slice_of_text("before"), &value), ERR_OK);
     ck_assert_ptr_nonnull(value);
     buf_unref(value);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(damaged_table_is_corrupt_not_wrong_data)
 {
-    struct kv_rocksdb *store = must_open(true);
+    struct kv_store *store = must_open(true);
     char text[300] = "";
     struct buf *payload = buf_new(3000);
     memset(payload->data, 7, payload->length);
     ck_assert_int_eq(write_one(store, 1, "key", payload, text, sizeof text), ERR_OK);
     buf_unref(payload);
-    ck_assert_int_eq(kv_rocksdb_flush(store, text, sizeof text), ERR_OK);
-    kv_rocksdb_close(store);
+    ck_assert_int_eq(kv_store_flush(store, text, sizeof text), ERR_OK);
+    kv_store_close(store);
     ck_assert_uint_gt(temp_directory_damage(directory, ".sst", 1000), 0);
     store = must_open(false);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     ck_assert_int_eq(kv_get(&kv, 1, slice_of_text("key"), &value), ERR_CORRUPT);
     ck_assert_ptr_null(value);
@@ -453,7 +453,7 @@ START_TEST(damaged_table_is_corrupt_not_wrong_data)
     ck_assert(!kv.ops->iterator_next(iterator, &key, &row));
     ck_assert_int_eq(kv.ops->iterator_err(iterator), ERR_CORRUPT);
     kv.ops->iterator_free(iterator);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -479,7 +479,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("kv_rocksdb");
+    Suite *suite = suite_create("kv_store");
     kv_conformance_add(suite, &rocksdb_implementation);
     TCase *tcase = tcase_create("rocksdb");
     tcase_set_timeout(tcase, 60);

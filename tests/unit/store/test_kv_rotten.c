@@ -20,7 +20,7 @@ enum { LEVELS = 2 }; /* 0, and a deeper one of several tables */
 static char pristine[160];
 
 /* Small buffers: a store with a journal makes files of their size, and is opened for each case. */
-static const struct kv_rocksdb_family kept[KV_CONFORMANCE_FAMILIES] = {
+static const struct kv_store_family kept[KV_CONFORMANCE_FAMILIES] = {
     {.name = "objects", .bloom_bits = 10, .write_buffer_bytes = BUFFER_BYTES},
     {.name = "chunks",
      .bloom_bits = 10,
@@ -36,7 +36,7 @@ static const char *const kind_names[2] = {"plain", "large values"};
 
 /* ---- the store ---- */
 
-static void put_rows(struct kv_rocksdb *store, unsigned from, unsigned step)
+static void put_rows(struct kv_store *store, unsigned from, unsigned step)
 {
     struct kv_batch *batch = kv_batch_new();
     struct buf *payload = buf_new(100);
@@ -47,10 +47,10 @@ static void put_rows(struct kv_rocksdb *store, unsigned from, unsigned step)
             kv_batch_put(batch, kinds[kind], key_of(i, key), slice_of_text("v"), payload);
     buf_unref(payload);
     must_write(store, batch, true);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
 }
 
-static void note_tables(const struct kv_rocksdb *store)
+static void note_tables(const struct kv_store *store)
 {
     const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
     unsigned deep[2] = {0};
@@ -70,7 +70,7 @@ static void note_tables(const struct kv_rocksdb *store)
 
 static void make_store(void)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     ck_assert_int_eq(open_with(kept, &store, NULL, 0), ERR_OK);
     const char *const names[] = {"target_file_size_base", "level0_file_num_compaction_trigger"};
     const char *const values[] = {"30000", "10"};
@@ -81,10 +81,10 @@ static void make_store(void)
     }
     put_rows(store, 0, 2);
     for (unsigned kind = 0; kind < 2; kind++)
-        kv_rocksdb_compact_all(store, kinds[kind]);
+        kv_store_compact_all(store, kinds[kind]);
     put_rows(store, 1, 2);
     note_tables(store);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 
 /* ---- damage ---- */
@@ -182,9 +182,9 @@ static void copy_pristine(void)
 
 /* ---- what is seen ---- */
 
-static enum err list(struct kv_rocksdb *store, unsigned family, unsigned *ret_count)
+static enum err list(struct kv_store *store, unsigned family, unsigned *ret_count)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows = kv_iterate(&kv, family, slice_of(NULL, 0), slice_of(NULL, 0));
     struct slice key;
     struct slice value;
@@ -197,9 +197,9 @@ static enum err list(struct kv_rocksdb *store, unsigned family, unsigned *ret_co
 }
 
 /* No row that is there reads as absent. */
-static unsigned count_absent(struct kv_rocksdb *store, unsigned family)
+static unsigned count_absent(struct kv_store *store, unsigned family)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     unsigned absent = 0;
     for (unsigned i = 0; i < ROWS; i++) {
         char key[16];
@@ -216,7 +216,7 @@ static bool is_honest(const char *name, unsigned kind, unsigned level, enum spot
 {
     copy_pristine();
     damage(tables[kind][level], spot, prng);
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     unsigned count = 0;
     unsigned absent = 0;
@@ -230,7 +230,7 @@ static bool is_honest(const char *name, unsigned kind, unsigned level, enum spot
         unsigned with_tombstones = 0;
         store->has_tombstones[kinds[kind]] = true;
         is_right = list(store, kinds[kind], &with_tombstones) == err && with_tombstones == count;
-        kv_rocksdb_close(store);
+        kv_store_close(store);
     }
     is_right = is_right && absent == 0 && (err != ERR_OK || count == ROWS);
     (void)printf("%-12s  level %s  %-15s  %s%s\n", kind_names[kind], level == 0 ? "0 " : "1+", name,
@@ -262,7 +262,7 @@ END_TEST
 
 START_TEST(a_block_that_was_cached_is_verified_on_the_disk_again)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     struct prng prng;
     unsigned count = 0;
     prng_init(&prng, 1);
@@ -271,9 +271,9 @@ START_TEST(a_block_that_was_cached_is_verified_on_the_disk_again)
     ck_assert_uint_eq(count_absent(store, PLAIN), 0);
     damage(tables[0][1], SPOT_DATA, &prng);
     ck_assert_int_eq(list(store, PLAIN, &count), ERR_OK);
-    kv_rocksdb_drop_cache(store);
+    kv_store_drop_cache(store);
     ck_assert_int_eq(list(store, PLAIN, &count), ERR_CORRUPT);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

@@ -16,24 +16,24 @@
 
 enum { WRITES = 40, CUTS = 60, FLIPS = 60, PATH_BYTES_MAX = 512 };
 
-static const struct kv_rocksdb_family families[] = {{.name = "rows"}, {.name = "state"}};
+static const struct kv_store_family families[] = {{.name = "rows"}, {.name = "state"}};
 static char root[128];
 static char original[160]; /* closed, with everything in its log */
 static char copied[160];
 static char log_name[64];
 static bool has_witness;
 
-static enum err open_store(const char *directory, struct kv_rocksdb **ret_store, char *text,
+static enum err open_store(const char *directory, struct kv_store **ret_store, char *text,
                            size_t size)
 {
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = directory,
         .families = families,
         .family_count = 2,
         .create = true, /* as the daemons do */
         .has_witness = has_witness,
     };
-    return kv_rocksdb_open(&options, ret_store, text, size);
+    return kv_store_open(&options, ret_store, text, size);
 }
 
 static struct slice key_of(unsigned number, char *array, size_t size)
@@ -107,7 +107,7 @@ static const char *copied_path(const char *name)
 
 static void make_original(void)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     temp_directory_make(root, sizeof root);
     text_format(original, sizeof original, "%s/original", root);
     text_format(copied, sizeof copied, "%s/copied", root);
@@ -115,17 +115,17 @@ static void make_original(void)
     for (unsigned number = 1; number <= WRITES; number++) {
         struct kv_batch *batch = kv_batch_new();
         make_batch(batch, number);
-        ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
         kv_batch_free(batch);
     }
-    kv_rocksdb_close(store); /* writes out nothing */
+    kv_store_close(store); /* writes out nothing */
     find_file("", ".log", log_name, sizeof log_name);
 }
 
 /* How many of the first writes it has; it must have nothing else. */
-static unsigned count_writes(struct kv_rocksdb *store)
+static unsigned count_writes(struct kv_store *store)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     unsigned last = 0;
     ck_assert_int_eq(kv_get(&kv, 1, slice_of_text("last"), &value), ERR_OK);
@@ -158,12 +158,12 @@ static long log_bytes(void)
 /* Opens the copy; it has to open. */
 static unsigned writes_of_copy(void)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     enum err err = open_store(copied, &store, text, sizeof text);
     ck_assert_msg(err == ERR_OK, "%s: %s", err_name(err), text);
     unsigned writes = count_writes(store);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     return writes;
 }
 
@@ -226,12 +226,12 @@ START_TEST(a_damaged_log_shows_whole_writes_or_nothing)
         make_copy();
         long at = (long)prng_below(&prng, bytes);
         flip(log_name, at, (unsigned)prng_below(&prng, 8));
-        struct kv_rocksdb *store = NULL;
+        struct kv_store *store = NULL;
         char text[300] = "";
         enum err err = open_store(copied, &store, text, sizeof text);
         if (err == ERR_OK) {
             ck_assert_uint_lt(count_writes(store), WRITES);
-            kv_rocksdb_close(store);
+            kv_store_close(store);
         } else {
             ck_assert_int_eq(err, ERR_CORRUPT);
             ck_assert_int_ne(text[0], '\0');
@@ -253,7 +253,7 @@ START_TEST(with_a_witness_no_synced_write_is_lost_in_silence)
         else
             ck_assert_int_eq(truncate(copied_path(log_name), at), 0);
         for (int again = 0; again < 2; again++) { /* RocksDB has dropped the damaged log by then */
-            struct kv_rocksdb *store = NULL;
+            struct kv_store *store = NULL;
             char text[300] = "";
             ck_assert_int_eq(open_store(copied, &store, text, sizeof text), ERR_CORRUPT);
             ck_assert_int_ne(text[0], '\0');
@@ -283,7 +283,7 @@ START_TEST(a_store_that_lacks_a_file_is_not_taken_for_a_new_one)
     char name[64];
     make_original();
     for (unsigned i = 0; i < 4; i++) {
-        struct kv_rocksdb *store = NULL;
+        struct kv_store *store = NULL;
         char text[300] = "";
         make_copy();
         find_file(prefixes[i / 2], "", name, sizeof name);

@@ -1,4 +1,4 @@
-/* kv_rocksdb with values in the value log: the suite of every store, space, failures, readers. */
+/* kv_store with values in the value log: the suite of every store, space, failures, readers. */
 #include <errno.h>
 #include <glob.h>
 #include <pthread.h>
@@ -21,23 +21,23 @@ static void *open_empty(void)
 
 static struct kv interface(void *store)
 {
-    return kv_rocksdb_interface(store);
+    return kv_store_interface(store);
 }
 
 static enum err write_synced(void *store, const struct kv_batch *batch)
 {
-    return kv_rocksdb_write(store, batch, true, NULL, 0);
+    return kv_store_write(store, batch, true, NULL, 0);
 }
 
 static void *close_and_open(void *store)
 {
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     return must_open();
 }
 
 static void close_and_remove(void *store)
 {
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     remove_directory();
 }
 
@@ -53,25 +53,25 @@ static const struct kv_conformance implementation = {
 
 START_TEST(large_values_are_not_in_rocksdb)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 50, 1);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    ck_assert_uint_lt(kv_rocksdb_property(store, CHUNKS, "rocksdb.live-sst-files-size"), 20000);
-    struct kv_rocksdb_values values = kv_rocksdb_values(store);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    ck_assert_uint_lt(kv_store_property(store, CHUNKS, "rocksdb.live-sst-files-size"), 20000);
+    struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_ge(values.live_bytes, 50 * VALUE_BYTES);
     ck_assert_uint_lt(values.live_bytes, 50 * (VALUE_BYTES + 100));
     ck_assert_uint_eq(values.live_bytes, values.bytes);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(plain_and_external_rows_are_walked_together)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     for (unsigned i = 0; i < 40; i++)
         put(store, i, 1, i % 2 == 0 ? VALUE_BYTES + i : i);
     store = close_and_open(store);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows =
         kv_iterate(&kv, CHUNKS, slice_of_text("000005"), slice_of_text("000035"));
     struct slice key;
@@ -88,13 +88,13 @@ START_TEST(plain_and_external_rows_are_walked_together)
     ck_assert(slice_equal(key, slice_of_text("000020")));
     ck_assert_int_eq(kv.ops->iterator_err(rows), ERR_OK);
     kv.ops->iterator_free(rows);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(deleted_values_give_their_space_back)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 60, 1);
     struct kv_batch *batch = kv_batch_new();
     char key[16];
@@ -104,7 +104,7 @@ START_TEST(deleted_values_give_their_space_back)
     kv_batch_delete_range(batch, CHUNKS, slice_of_text("000000"), slice_of_text("000010"));
     must_write(store, batch, true);
     collect_all(store);
-    struct kv_rocksdb_values values = kv_rocksdb_values(store);
+    struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_ge(values.live_bytes, 30 * VALUE_BYTES);
     ck_assert_uint_lt(values.live_bytes, 30 * (VALUE_BYTES + 100));
     ck_assert_uint_le(values.bytes, 2 * values.live_bytes + SEGMENT_BYTES);
@@ -112,13 +112,13 @@ START_TEST(deleted_values_give_their_space_back)
         expect_absent(store, i);
     for (unsigned i = 30; i < 60; i++)
         expect(store, i, 1);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(deleted_range_leaves_no_segment)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 60, 1);
     struct kv_batch *batch = kv_batch_new();
     batch_put(batch, 60, 1, VALUE_BYTES); /* put and deleted in one batch */
@@ -126,27 +126,27 @@ START_TEST(deleted_range_leaves_no_segment)
     kv_batch_delete_range(batch, CHUNKS, slice_of_text("000000"), slice_of_text("000070"));
     must_write(store, batch, false);
     collect_all(store);
-    struct kv_rocksdb_values values = kv_rocksdb_values(store);
+    struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_eq(values.live_bytes, 0);
     ck_assert_uint_eq(values.segments, 0);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(overwritten_values_are_collected_while_writing)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     for (unsigned version = 1; version <= 12; version++)
         put_many(store, 0, 40, version);
-    struct kv_rocksdb_values values = kv_rocksdb_values(store);
+    struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_le(values.bytes, 2 * values.live_bytes + 3 * SEGMENT_BYTES);
     for (unsigned i = 0; i < 40; i++)
         expect(store, i, 12);
     store = close_and_open(store);
     for (unsigned i = 0; i < 40; i++)
         expect(store, i, 12);
-    ck_assert_uint_eq(kv_rocksdb_values(store).live_bytes, values.live_bytes);
-    kv_rocksdb_close(store);
+    ck_assert_uint_eq(kv_store_values(store).live_bytes, values.live_bytes);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -154,7 +154,7 @@ END_TEST
 START_TEST(writes_pay_little_for_space)
 {
     enum { KEYS = 200, BATCHES = 150, PUTS = 10 };
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     struct prng prng;
     prng_init(&prng, 11);
     for (unsigned i = 0; i < BATCHES; i++) {
@@ -162,17 +162,17 @@ START_TEST(writes_pay_little_for_space)
         for (unsigned k = 0; k < PUTS; k++)
             batch_put(batch, (unsigned)prng_below(&prng, KEYS), i, VALUE_BYTES);
         must_write(store, batch, true);
-        struct kv_rocksdb_values values = kv_rocksdb_values(store);
+        struct kv_store_values values = kv_store_values(store);
         ck_assert_uint_le(values.bytes, 2 * values.live_bytes + 4 * SEGMENT_BYTES);
     }
-    ck_assert_uint_lt(kv_rocksdb_values(store).collected_bytes, BATCHES * PUTS * VALUE_BYTES / 4);
-    kv_rocksdb_close(store);
+    ck_assert_uint_lt(kv_store_values(store).collected_bytes, BATCHES * PUTS * VALUE_BYTES / 4);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(collection_moves_what_is_live)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 120, 1);
     for (unsigned i = 0; i < 120; i++) {
         char key[16];
@@ -181,9 +181,9 @@ START_TEST(collection_moves_what_is_live)
             kv_batch_delete(batch, CHUNKS, key_of(i, key));
         must_write(store, batch, false);
     }
-    ck_assert_uint_eq(kv_rocksdb_values(store).collected_bytes, 0);
+    ck_assert_uint_eq(kv_store_values(store).collected_bytes, 0);
     collect_all(store);
-    struct kv_rocksdb_values values = kv_rocksdb_values(store);
+    struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_gt(values.collected_bytes, 20 * VALUE_BYTES);
     ck_assert_uint_lt(values.bytes, values.live_bytes + SEGMENT_BYTES);
     for (unsigned round = 0; round < 2; round++) {
@@ -191,22 +191,22 @@ START_TEST(collection_moves_what_is_live)
             expect(store, i, 1);
         store = close_and_open(store);
     }
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(iterator_keeps_its_snapshot_while_segments_go)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 60, 1);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows = kv_iterate(&kv, CHUNKS, slice_of(NULL, 0), slice_of(NULL, 0));
     struct kv_batch *batch = kv_batch_new();
     kv_batch_delete_range(batch, CHUNKS, slice_of_text("000000"), slice_of_text("000060"));
     must_write(store, batch, true);
     put_many(store, 60, 100, 1);
     bool more = false;
-    ck_assert_int_eq(kv_rocksdb_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
     ck_assert(more);
     struct slice key;
     struct slice value;
@@ -218,14 +218,14 @@ START_TEST(iterator_keeps_its_snapshot_while_segments_go)
     ck_assert(!kv.ops->iterator_next(rows, &key, &value));
     kv.ops->iterator_free(rows);
     collect_all(store);
-    ck_assert_uint_eq(kv_rocksdb_values(store).bytes, kv_rocksdb_values(store).live_bytes);
-    kv_rocksdb_close(store);
+    ck_assert_uint_eq(kv_store_values(store).bytes, kv_store_values(store).live_bytes);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(damaged_value_is_corrupt_for_get_and_iterator)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put(store, 1, 1, VALUE_BYTES);
     char values[200];
     text_format(values, sizeof values, "%s/values", directory);
@@ -233,14 +233,14 @@ START_TEST(damaged_value_is_corrupt_for_get_and_iterator)
     struct buf *value = NULL;
     ck_assert_int_eq(get(store, 1, &value), ERR_CORRUPT);
     ck_assert_ptr_null(value);
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows = kv_iterate(&kv, CHUNKS, slice_of(NULL, 0), slice_of(NULL, 0));
     struct slice key;
     struct slice row;
     ck_assert(!kv.ops->iterator_next(rows, &key, &row));
     ck_assert_int_eq(kv.ops->iterator_err(rows), ERR_CORRUPT);
     kv.ops->iterator_free(rows);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -267,12 +267,12 @@ START_TEST(a_missing_file_is_damage_and_is_named)
         {"MANIFEST-*", "MANIFEST", true}, {"*.sst", "No such file", true},
         {"CURRENT", "CURRENT", true},     {"[0-9C]*", "CURRENT", true},
     };
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put(store, CHUNKS, 1, VALUE_BYTES);
     if (cases[_i].is_flushed)
-        ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     put(store, CHUNKS, 2, VALUE_BYTES);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     store = NULL;
     remove_files(cases[_i].files);
     char text[600] = "";
@@ -282,19 +282,19 @@ START_TEST(a_missing_file_is_damage_and_is_named)
     else
         ck_assert_msg(err == ERR_CORRUPT && strstr(text, cases[_i].told) != NULL, "%s: %s",
                       err_name(err), text);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(rows_of_another_format_are_refused)
 {
-    static const struct kv_rocksdb_family old[] = {
+    static const struct kv_store_family old[] = {
         {.name = "objects"}, {.name = "chunks"}, {.name = "state"}};
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     ck_assert_int_eq(open_with(old, &store, text, sizeof text), ERR_OK);
     put(store, 1, 1, VALUE_BYTES);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     store = NULL;
     ck_assert_int_eq(open_with(families, &store, text, sizeof text), ERR_NOT_OURS);
     ck_assert_ptr_null(store);
@@ -302,7 +302,7 @@ START_TEST(rows_of_another_format_are_refused)
                   text);
     remove_directory();
     new_directory();
-    kv_rocksdb_close(must_open());
+    kv_store_close(must_open());
     ck_assert_int_eq(open_with(old, &store, text, sizeof text), ERR_NOT_OURS);
     ck_assert_ptr_null(store);
 }
@@ -332,21 +332,21 @@ static int faulty_fdatasync(int fd)
 static const struct value_log_system faulty = {.pwritev = faulty_pwritev,
                                                .fdatasync = faulty_fdatasync};
 
-static enum err try_put(struct kv_rocksdb *store, unsigned number)
+static enum err try_put(struct kv_store *store, unsigned number)
 {
     struct kv_batch *batch = kv_batch_new();
     kv_batch_put(batch, 2, slice_of_text("beside"), slice_of_text("x"), NULL);
     batch_put(batch, number, 1, VALUE_BYTES);
     char text[300] = "";
-    enum err err = kv_rocksdb_write(store, batch, true, text, sizeof text);
+    enum err err = kv_store_write(store, batch, true, text, sizeof text);
     ck_assert(err == ERR_OK || text[0] != '\0');
     kv_batch_free(batch);
     return err;
 }
 
-static bool has_beside(struct kv_rocksdb *store)
+static bool has_beside(struct kv_store *store)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     ck_assert_int_eq(kv_get(&kv, 2, slice_of_text("beside"), &value), ERR_OK);
     buf_unref(value);
@@ -358,7 +358,7 @@ START_TEST(full_disk_applies_nothing_and_deletes_still_work)
     fake_system = &faulty;
     write_errno = 0;
     sync_errno = 0;
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 40, 1);
     write_errno = ENOSPC;
     ck_assert_int_eq(try_put(store, 100), ERR_NO_SPACE);
@@ -368,15 +368,15 @@ START_TEST(full_disk_applies_nothing_and_deletes_still_work)
     kv_batch_delete_range(batch, CHUNKS, slice_of_text("000000"), slice_of_text("000035"));
     must_write(store, batch, true);
     bool more = true;
-    ck_assert_int_eq(kv_rocksdb_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
-    ck_assert_uint_lt(kv_rocksdb_values(store).segments, 3);
+    ck_assert_int_eq(kv_store_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
+    ck_assert_uint_lt(kv_store_values(store).segments, 3);
     write_errno = 0;
     ck_assert_int_eq(try_put(store, 100), ERR_OK);
     ck_assert(has_beside(store));
     expect(store, 100, 1);
     for (unsigned i = 35; i < 40; i++)
         expect(store, i, 1);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -385,7 +385,7 @@ START_TEST(no_space_for_a_sync_applies_nothing_and_the_next_write_works)
     fake_system = &faulty;
     write_errno = 0;
     sync_errno = 0;
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, 5, 1);
     sync_errno = ENOSPC;
     ck_assert_int_eq(try_put(store, 100), ERR_NO_SPACE);
@@ -393,14 +393,14 @@ START_TEST(no_space_for_a_sync_applies_nothing_and_the_next_write_works)
     expect_absent(store, 100);
     sync_errno = 0;
     ck_assert_int_eq(try_put(store, 100), ERR_OK);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     fake_system = NULL;
     store = must_open();
     ck_assert(has_beside(store));
     expect(store, 100, 1);
     for (unsigned i = 0; i < 5; i++)
         expect(store, i, 1);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -409,17 +409,17 @@ START_TEST(failed_sync_loses_the_disk_and_applies_nothing)
     fake_system = &faulty;
     write_errno = 0;
     sync_errno = EIO;
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     ck_assert_int_eq(try_put(store, 1), ERR_DISK_LOST);
     sync_errno = 0;
     ck_assert_int_eq(try_put(store, 1), ERR_DISK_LOST);
     ck_assert(!has_beside(store));
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     fake_system = NULL;
     store = must_open();
     expect_absent(store, 1);
-    ck_assert_uint_eq(kv_rocksdb_values(store).segments, 0);
-    kv_rocksdb_close(store);
+    ck_assert_uint_eq(kv_store_values(store).segments, 0);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -428,7 +428,7 @@ END_TEST
 enum { READERS = 3, READ_KEYS = 30 };
 
 struct readers {
-    struct kv_rocksdb *store;
+    struct kv_store *store;
     atomic_bool is_stopping;
     atomic_uint wrong;
     atomic_uint reads;
@@ -437,7 +437,7 @@ struct readers {
 static void *read_until_stopped(void *argument)
 {
     struct readers *readers = argument;
-    struct kv kv = kv_rocksdb_interface(readers->store);
+    struct kv kv = kv_store_interface(readers->store);
     for (unsigned i = 0; !atomic_load(&readers->is_stopping); i++) {
         unsigned version = 0;
         struct buf *value = NULL;
@@ -480,17 +480,17 @@ START_TEST(readers_find_every_value_while_segments_are_collected)
             kv_batch_delete(batch, CHUNKS, key_of((unsigned)prng_below(&prng, READ_KEYS), key));
         must_write(readers.store, batch, step % 2 == 0);
         bool more = false;
-        ck_assert_int_eq(kv_rocksdb_collect(readers.store, STEP_BYTES, &more, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_collect(readers.store, STEP_BYTES, &more, NULL, 0), ERR_OK);
     }
     atomic_store(&readers.is_stopping, true);
     for (unsigned i = 0; i < READERS; i++)
         ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
     ck_assert_uint_eq(atomic_load(&readers.wrong), 0);
     collect_all(readers.store);
-    struct kv_rocksdb_values values = kv_rocksdb_values(readers.store);
+    struct kv_store_values values = kv_store_values(readers.store);
     ck_assert_uint_gt(values.collected_bytes, 0);
     ck_assert_uint_le(values.bytes, 2 * values.live_bytes + 2 * SEGMENT_BYTES);
-    kv_rocksdb_close(readers.store);
+    kv_store_close(readers.store);
 }
 END_TEST
 

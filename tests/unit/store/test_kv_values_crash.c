@@ -39,18 +39,18 @@ static void crash_step(struct kv_batch *batch, unsigned step)
 
 static void crash_child(unsigned from, int report)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     for (unsigned step = from;; step++) {
         struct kv_batch *batch = kv_batch_new();
         crash_step(batch, step);
         bool sync = step % 3 == 0;
-        if (kv_rocksdb_write(store, batch, sync, NULL, 0) != ERR_OK)
+        if (kv_store_write(store, batch, sync, NULL, 0) != ERR_OK)
             _exit(3);
         kv_batch_free(batch);
         if (write(report, &step, sizeof step) != sizeof step)
             _exit(4);
         bool more = false;
-        if (step % 5 == 0 && kv_rocksdb_collect(store, STEP_BYTES, &more, NULL, 0) != ERR_OK)
+        if (step % 5 == 0 && kv_store_collect(store, STEP_BYTES, &more, NULL, 0) != ERR_OK)
             _exit(5);
     }
 }
@@ -75,9 +75,9 @@ static void crash_model(unsigned steps, unsigned *versions)
     }
 }
 
-static unsigned last_step(struct kv_rocksdb *store)
+static unsigned last_step(struct kv_store *store)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     struct buf *value = NULL;
     unsigned step = 0;
     ck_assert_int_eq(kv_get(&kv, COUNTER_FAMILY, slice_of_text("step"), &value), ERR_OK);
@@ -95,7 +95,7 @@ static unsigned check_survivors(unsigned reported)
     ck_assert_int_eq(pipe(pipes), 0);
     pid_t child = fork();
     if (child == 0) {
-        struct kv_rocksdb *store = must_open();
+        struct kv_store *store = must_open();
         unsigned steps = last_step(store);
         ck_assert_uint_ge(steps, reported); /* a kill loses nothing that was written */
         ck_assert_uint_le(steps, reported + 1);
@@ -107,7 +107,7 @@ static unsigned check_survivors(unsigned reported)
             else
                 expect(store, i, versions[i]);
         }
-        kv_rocksdb_close(store);
+        kv_store_close(store);
         (void)!write(pipes[1], &steps, sizeof steps);
         _exit(0);
     }

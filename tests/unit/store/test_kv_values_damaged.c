@@ -1,4 +1,4 @@
-/* kv_rocksdb over a value log with bit rot: who walks the rows sees it, and may go past it. */
+/* kv_store over a value log with bit rot: who walks the rows sees it, and may go past it. */
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -8,11 +8,11 @@
 enum { ROWS = 8, DAMAGED = 3 };
 
 /* Rows 0 to ROWS - 1, all in one segment; the value of DAMAGED is overwritten in the file. */
-static struct kv_rocksdb *open_damaged(void)
+static struct kv_store *open_damaged(void)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     put_many(store, 0, ROWS, 1);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     char values[256];
     text_format(values, sizeof values, "%s/values", directory);
     long inside = (long)(VALUE_BYTES + 64) * DAMAGED + VALUE_BYTES / 2;
@@ -36,8 +36,8 @@ static struct kv_iterator *walk_to_damage(const struct kv *kv)
 
 START_TEST(who_does_not_ask_stops_at_a_damaged_value_with_an_error)
 {
-    struct kv_rocksdb *store = open_damaged();
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = open_damaged();
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows = walk_to_damage(&kv);
     struct slice key;
     struct slice value;
@@ -49,14 +49,14 @@ START_TEST(who_does_not_ask_stops_at_a_damaged_value_with_an_error)
     ck_assert(!kv.ops->iterator_next(rows, &key, &value));
     ck_assert_int_eq(kv.ops->iterator_err(rows), ERR_CORRUPT);
     kv.ops->iterator_free(rows);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(a_damaged_value_is_told_by_its_key_and_passed)
 {
-    struct kv_rocksdb *store = open_damaged();
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = open_damaged();
+    struct kv kv = kv_store_interface(store);
     struct kv_iterator *rows = walk_to_damage(&kv);
     struct slice key;
     struct slice value;
@@ -75,18 +75,18 @@ START_TEST(a_damaged_value_is_told_by_its_key_and_passed)
     ck_assert(!kv_iterator_pass_damaged(&kv, rows, &key)); /* the end is no damage */
     ck_assert_int_eq(kv.ops->iterator_err(rows), ERR_OK);
     kv.ops->iterator_free(rows);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 START_TEST(a_damaged_value_is_replaced_by_a_put_and_removed_by_a_delete)
 {
-    struct kv_rocksdb *store = open_damaged();
+    struct kv_store *store = open_damaged();
     struct buf *value = NULL;
     ck_assert_int_eq(get(store, DAMAGED, &value), ERR_CORRUPT);
     put(store, DAMAGED, 2, VALUE_BYTES);
     expect(store, DAMAGED, 2);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     remove_directory();
     new_directory();
     store = open_damaged();
@@ -95,7 +95,7 @@ START_TEST(a_damaged_value_is_replaced_by_a_put_and_removed_by_a_delete)
     kv_batch_delete(batch, CHUNKS, key_of(DAMAGED, name));
     must_write(store, batch, true);
     expect_absent(store, DAMAGED);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

@@ -7,7 +7,7 @@
 enum { PLAIN = 0, ROWS = 60 };
 
 /* One batch: the same version in both families, so a view that mixes moments shows it. */
-static void write_version(struct kv_rocksdb *store, unsigned version)
+static void write_version(struct kv_store *store, unsigned version)
 {
     struct kv_batch *batch = kv_batch_new();
     char key[16];
@@ -18,9 +18,9 @@ static void write_version(struct kv_rocksdb *store, unsigned version)
     must_write(store, batch, true);
 }
 
-static void expect_version(struct kv_rocksdb_view *view, unsigned version)
+static void expect_version(struct kv_store_view *view, unsigned version)
 {
-    struct kv kv = kv_rocksdb_view_interface(view);
+    struct kv kv = kv_store_view_interface(view);
     struct slice none = slice_of(NULL, 0);
     struct kv_iterator *chunks = kv_iterate(&kv, CHUNKS, none, none);
     struct kv_iterator *plain = kv_iterate(&kv, PLAIN, none, none);
@@ -52,35 +52,35 @@ static void expect_version(struct kv_rocksdb_view *view, unsigned version)
 
 START_TEST(view_shows_one_moment_of_all_families)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     write_version(store, 1);
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
+    struct kv_store_view *view = kv_store_view_open(store, true);
     write_version(store, 2);
     struct kv_batch *batch = kv_batch_new();
     for (unsigned family = 0; family <= CHUNKS; family++)
         kv_batch_delete_range(batch, family, slice_of_text("000000"), slice_of_text("000030"));
     must_write(store, batch, true);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     for (unsigned family = 0; family <= CHUNKS; family++)
-        kv_rocksdb_compact(store, family, slice_of(NULL, 0), slice_of(NULL, 0));
+        kv_store_compact(store, family, slice_of(NULL, 0), slice_of(NULL, 0));
     bool more = false;
-    ck_assert_int_eq(kv_rocksdb_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
     expect_version(view, 1);
-    kv_rocksdb_view_close(view);
+    kv_store_view_close(view);
     collect_all(store);
-    struct kv_rocksdb_values values = kv_rocksdb_values(store);
+    struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_lt(values.bytes, ROWS * VALUE_BYTES); /* what the view held is given back */
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
 /* The count of chunks needs no more, and reads no gigabytes for it. */
 START_TEST(view_without_values_reads_none)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     write_version(store, 1);
-    struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, false);
-    struct kv kv = kv_rocksdb_view_interface(view);
+    struct kv_store_view *view = kv_store_view_open(store, false);
+    struct kv kv = kv_store_view_interface(view);
     struct kv_iterator *chunks = kv_iterate(&kv, CHUNKS, slice_of(NULL, 0), slice_of(NULL, 0));
     struct slice key;
     struct slice value;
@@ -92,16 +92,16 @@ START_TEST(view_without_values_reads_none)
     }
     ck_assert(!kv.ops->iterator_next(chunks, &key, &value));
     kv.ops->iterator_free(chunks);
-    kv_rocksdb_view_close(view);
-    kv_rocksdb_close(store);
+    kv_store_view_close(view);
+    kv_store_close(store);
 }
 END_TEST
 
 static void *look_through(void *store)
 {
     for (unsigned round = 0; round < 20; round++) {
-        struct kv_rocksdb_view *view = kv_rocksdb_view_open(store, true);
-        struct kv kv = kv_rocksdb_view_interface(view);
+        struct kv_store_view *view = kv_store_view_open(store, true);
+        struct kv kv = kv_store_view_interface(view);
         struct buf *row = NULL;
         char key[16];
         ck_assert_int_eq(kv_get(&kv, PLAIN, key_of(0, key), &row), ERR_OK);
@@ -109,21 +109,21 @@ static void *look_through(void *store)
         memcpy(&version, row->data, sizeof version);
         buf_unref(row);
         expect_version(view, version);
-        kv_rocksdb_view_close(view);
+        kv_store_view_close(view);
     }
     return NULL;
 }
 
 START_TEST(views_are_whole_beside_the_writing_thread)
 {
-    struct kv_rocksdb *store = must_open();
+    struct kv_store *store = must_open();
     write_version(store, 1);
     pthread_t thread;
     ck_assert_int_eq(pthread_create(&thread, NULL, look_through, store), 0);
     for (unsigned version = 2; version < 20; version++)
         write_version(store, version);
     ck_assert_int_eq(pthread_join(thread, NULL), 0);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

@@ -9,16 +9,16 @@ static char root[128];
 char directory[160];
 const struct value_log_system *fake_system;
 
-const struct kv_rocksdb_family families[KV_CONFORMANCE_FAMILIES] = {
+const struct kv_store_family families[KV_CONFORMANCE_FAMILIES] = {
     {.name = "objects", .bloom_bits = 10, .external_min_bytes = 64},
     {.name = "chunks", .bloom_bits = 10, .external_min_bytes = 4096},
     {.name = "state", .write_buffer_bytes = 1 << 20, .single_deletes = true, .short_lived = true},
 };
 
-enum err open_with(const struct kv_rocksdb_family *list, struct kv_rocksdb **ret_store, char *text,
+enum err open_with(const struct kv_store_family *list, struct kv_store **ret_store, char *text,
                    size_t size)
 {
-    const struct kv_rocksdb_options options = {
+    const struct kv_store_options options = {
         .directory = directory,
         .journal = kv_conformance_with_journal(),
         .families = list,
@@ -27,12 +27,12 @@ enum err open_with(const struct kv_rocksdb_family *list, struct kv_rocksdb **ret
         .segment_bytes = SEGMENT_BYTES,
         .system = fake_system,
     };
-    return kv_rocksdb_open(&options, ret_store, text, size);
+    return kv_store_open(&options, ret_store, text, size);
 }
 
-struct kv_rocksdb *must_open(void)
+struct kv_store *must_open(void)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     char text[300] = "";
     enum err err = open_with(families, &store, text, sizeof text);
     ck_assert_msg(err == ERR_OK, "%s: %s", err_name(err), text);
@@ -77,22 +77,22 @@ void batch_put(struct kv_batch *batch, unsigned number, unsigned version, size_t
     buf_unref(value);
 }
 
-void must_write(struct kv_rocksdb *store, struct kv_batch *batch, bool sync)
+void must_write(struct kv_store *store, struct kv_batch *batch, bool sync)
 {
     char text[300] = "";
-    enum err err = kv_rocksdb_write(store, batch, sync, text, sizeof text);
+    enum err err = kv_store_write(store, batch, sync, text, sizeof text);
     ck_assert_msg(err == ERR_OK, "%s: %s", err_name(err), text);
     kv_batch_free(batch);
 }
 
-void put(struct kv_rocksdb *store, unsigned number, unsigned version, size_t length)
+void put(struct kv_store *store, unsigned number, unsigned version, size_t length)
 {
     struct kv_batch *batch = kv_batch_new();
     batch_put(batch, number, version, length);
     must_write(store, batch, true);
 }
 
-void put_many(struct kv_rocksdb *store, unsigned from, unsigned to, unsigned version)
+void put_many(struct kv_store *store, unsigned from, unsigned to, unsigned version)
 {
     for (unsigned i = from; i < to; i++)
         put(store, i, version, VALUE_BYTES);
@@ -110,14 +110,14 @@ bool is_whole(unsigned number, struct slice found, unsigned *ret_version)
     return same;
 }
 
-enum err get(struct kv_rocksdb *store, unsigned number, struct buf **ret_value)
+enum err get(struct kv_store *store, unsigned number, struct buf **ret_value)
 {
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     char key[16];
     return kv_get(&kv, CHUNKS, key_of(number, key), ret_value);
 }
 
-void expect(struct kv_rocksdb *store, unsigned number, unsigned version)
+void expect(struct kv_store *store, unsigned number, unsigned version)
 {
     struct buf *value = NULL;
     ck_assert_int_eq(get(store, number, &value), ERR_OK);
@@ -128,18 +128,18 @@ void expect(struct kv_rocksdb *store, unsigned number, unsigned version)
     buf_unref(value);
 }
 
-void expect_absent(struct kv_rocksdb *store, unsigned number)
+void expect_absent(struct kv_store *store, unsigned number)
 {
     struct buf *value = NULL;
     ck_assert_int_eq(get(store, number, &value), ERR_OK);
     ck_assert_ptr_null(value);
 }
 
-void collect_all(struct kv_rocksdb *store)
+void collect_all(struct kv_store *store)
 {
     bool more = true;
     for (unsigned step = 0; more; step++) {
         ck_assert_uint_lt(step, 10000);
-        ck_assert_int_eq(kv_rocksdb_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_collect(store, STEP_BYTES, &more, NULL, 0), ERR_OK);
     }
 }

@@ -9,7 +9,7 @@
 enum { CACHE_BYTES = 8 << 20, UPLOAD_KEY_BYTES = 20 /* chain, upload */ };
 
 struct replicas {
-    struct kv_rocksdb **stores;
+    struct kv_store **stores;
     const char *const *directories;
     size_t count;
 };
@@ -17,7 +17,7 @@ struct replicas {
 struct replicas *replicas_open(const char *const *directories, size_t count, struct text *why)
 {
     struct replicas *replicas = mem_calloc(1, sizeof *replicas);
-    replicas->stores = mem_calloc(count, sizeof(struct kv_rocksdb *));
+    replicas->stores = mem_calloc(count, sizeof(struct kv_store *));
     replicas->directories = directories;
     for (; replicas->count < count; replicas->count++) {
         char text[256] = "";
@@ -37,7 +37,7 @@ void replicas_close(struct replicas *replicas)
     if (replicas == NULL)
         return;
     for (size_t i = 0; i < replicas->count; i++)
-        kv_rocksdb_close(replicas->stores[i]);
+        kv_store_close(replicas->stores[i]);
     mem_free(replicas->stores);
     mem_free(replicas);
 }
@@ -74,13 +74,13 @@ static void advance(struct walk *walk)
         walk->has_corrupt_row = walk->has_corrupt_row || !waits_for_purge(walk);
 }
 
-static void begin(struct walk *walk, struct kv_rocksdb *store, uint32_t chain, unsigned family)
+static void begin(struct walk *walk, struct kv_store *store, uint32_t chain, unsigned family)
 {
     uint8_t from[4];
     uint8_t to[4];
     bytes_put_u32(from, chain);
     bytes_put_u32(to, chain + 1);
-    *walk = (struct walk){.kv = kv_rocksdb_interface(store), .family = family};
+    *walk = (struct walk){.kv = kv_store_interface(store), .family = family};
     walk->rows = kv_iterate(&walk->kv, family, slice_of(from, 4), slice_of(to, 4));
     advance(walk);
 }

@@ -19,7 +19,7 @@
 enum { DEADLINE_MS = 60000 };
 
 static char directory[64];
-static struct kv_rocksdb *store;
+static struct kv_store *store;
 static struct kv kv;
 static struct store_writer *writer;
 static int woken;
@@ -28,7 +28,7 @@ static enum err write_batches(void *context, const struct kv_batch *const *batch
                               bool sync)
 {
     (void)context;
-    return kv_rocksdb_write_many(store, batches, count, sync, NULL, 0);
+    return kv_store_write_many(store, batches, count, sync, NULL, 0);
 }
 
 static void wake(void *context)
@@ -43,7 +43,7 @@ static void open_all(void)
     char text[256] = "";
     enum err err = families_open(directory, 8 << 20, 8 << 20, &store, text, sizeof text);
     ck_assert_msg(err == ERR_OK, "%s: %s", err_name(err), text);
-    kv = kv_rocksdb_interface(store);
+    kv = kv_store_interface(store);
     const struct store_writer_options options = {
         .write = write_batches, .wake = wake, .group_bytes_max = 1 << 20, .group_batches_max = 16};
     writer = store_writer_new(&options);
@@ -52,7 +52,7 @@ static void open_all(void)
 static void close_all(void)
 {
     store_writer_free(writer);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     writer = NULL;
     store = NULL;
 }
@@ -157,7 +157,7 @@ START_TEST(large_chunks_come_back_from_the_value_log)
     for (uint64_t i = 1; i <= 32; i++)
         submit(i, CN_FAMILY_CHUNKS, "checksum", payload);
     take(done, 32);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     close_all();
     open_all();
     for (uint64_t i = 1; i <= 32; i++) {
@@ -179,7 +179,7 @@ static void collect_all(void)
 {
     bool has_more = true;
     while (has_more)
-        ck_assert_int_eq(kv_rocksdb_collect(store, 4 << 20, &has_more, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_collect(store, 4 << 20, &has_more, NULL, 0), ERR_OK);
 }
 
 START_TEST(deleted_chunks_give_their_space_back_and_the_others_stay)
@@ -192,7 +192,7 @@ START_TEST(deleted_chunks_give_their_space_back_and_the_others_stay)
         submit(i, CN_FAMILY_CHUNKS, "checksum", payload);
     take(done, CHUNKS);
     buf_unref(payload);
-    ck_assert_uint_ge(kv_rocksdb_values(store).bytes, (uint64_t)CHUNKS << 20);
+    ck_assert_uint_ge(kv_store_values(store).bytes, (uint64_t)CHUNKS << 20);
     struct kv_batch *batch = kv_batch_new();
     for (uint64_t i = 0; i < CHUNKS; i += KEPT_EVERY) {
         uint8_t from[8];
@@ -204,8 +204,7 @@ START_TEST(deleted_chunks_give_their_space_back_and_the_others_stay)
     store_writer_submit(writer, 1, batch, true);
     take(done, 1);
     collect_all();
-    ck_assert_uint_lt(kv_rocksdb_values(store).bytes, (uint64_t)(2 * CHUNKS / KEPT_EVERY + 8)
-                                                          << 20);
+    ck_assert_uint_lt(kv_store_values(store).bytes, (uint64_t)(2 * CHUNKS / KEPT_EVERY + 8) << 20);
     for (uint64_t i = 0; i < CHUNKS; i++) {
         uint8_t key[8];
         bytes_put_u64(key, i);

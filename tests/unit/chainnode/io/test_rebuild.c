@@ -22,9 +22,9 @@ enum { CACHE = 4 << 20, BUFFERS = 8 << 20, CHAINS = 5, ROWS = 200, VALUE_BYTES =
 static char directory[256];
 static char text[512];
 
-static struct kv_rocksdb *open_store(void)
+static struct kv_store *open_store(void)
 {
-    struct kv_rocksdb *store = NULL;
+    struct kv_store *store = NULL;
     ck_assert_msg(families_open(directory, CACHE, BUFFERS, &store, text, sizeof text) == ERR_OK,
                   "%s", text);
     return store;
@@ -41,7 +41,7 @@ static struct slice row_key(uint32_t chain, uint32_t row, uint8_t key[8])
 static void set_up(void)
 {
     temp_directory_make(directory, sizeof directory);
-    struct kv_rocksdb *store = open_store();
+    struct kv_store *store = open_store();
     struct kv_batch *batch = kv_batch_new();
     struct buf *value = buf_new(VALUE_BYTES);
     memset(value->data, 7, value->length);
@@ -56,10 +56,10 @@ static void set_up(void)
         kv_batch_put(batch, CN_FAMILY_CHUNKS, row_key(chain, 0, key), slice_of(NULL, 0), value);
     }
     buf_unref(value);
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    kv_rocksdb_close(store);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_store_close(store);
 }
 
 static void tear_down(void)
@@ -95,14 +95,14 @@ static bool is_complete(const struct kv *kv, uint32_t chain)
 /* Every chain has its large value, and so many are complete. Returns how many objects are gone. */
 static unsigned expect_chains(unsigned complete)
 {
-    struct kv_rocksdb *store = open_store();
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = open_store();
+    struct kv kv = kv_store_interface(store);
     for (uint32_t chain = 0; chain < CHAINS; chain++)
         complete -= is_complete(&kv, chain);
     ck_assert_uint_eq(complete, 0);
     ck_assert_uint_eq(count(&kv, CN_FAMILY_CHUNKS), CHAINS);
     unsigned gone = CHAINS * ROWS - count(&kv, CN_FAMILY_OBJECTS);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
     return gone;
 }
 
@@ -186,8 +186,8 @@ START_TEST(a_kept_chain_has_each_record_or_a_gap_in_its_place)
     order(chains, CHAINS, true);
     ck_assert(run().is_done);
     ck_assert_uint_gt(expect_chains(CHAINS), 0);
-    struct kv_rocksdb *store = open_store();
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = open_store();
+    struct kv kv = kv_store_interface(store);
     for (uint32_t chain = 0; chain < CHAINS; chain++) {
         struct cn_key gaps_key = cn_key_gaps(chain);
         struct cn_gaps gaps = {0};
@@ -205,7 +205,7 @@ START_TEST(a_kept_chain_has_each_record_or_a_gap_in_its_place)
         }
         cn_gaps_release(&gaps);
     }
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -217,7 +217,7 @@ static struct slice between(uint32_t chain, uint32_t row, uint8_t tag, uint8_t k
     return slice_of(key, 9);
 }
 
-static void write_between(struct kv_rocksdb *store, uint8_t tag, bool is_deletion)
+static void write_between(struct kv_store *store, uint8_t tag, bool is_deletion)
 {
     struct kv_batch *batch = kv_batch_new();
     uint8_t key[9];
@@ -228,7 +228,7 @@ static void write_between(struct kv_rocksdb *store, uint8_t tag, bool is_deletio
             kv_batch_put(batch, CN_FAMILY_OBJECTS, between(i / ROWS, i % ROWS, tag, key),
                          slice_of(&tag, 1), NULL);
     }
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
 }
 
@@ -237,19 +237,19 @@ START_TEST(a_kept_chain_keeps_what_other_tables_and_the_log_have_in_its_gaps)
     enum { IN_TABLE, DELETED, IN_LOG, TAGS };
     const uint32_t chains[] = {0, 1, 2, 3, 4};
     damage_objects();
-    struct kv_rocksdb *store = open_store();
+    struct kv_store *store = open_store();
     write_between(store, IN_TABLE, false);
     write_between(store, DELETED, false);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
     if (_i == 1)
-        ck_assert_int_eq(kv_rocksdb_begin_journal(store, NULL, 0), ERR_OK);
+        ck_assert_int_eq(kv_store_begin_journal(store, NULL, 0), ERR_OK);
     write_between(store, DELETED, true);
     write_between(store, IN_LOG, false);
-    kv_rocksdb_close(store); /* it writes no table */
+    kv_store_close(store); /* it writes no table */
     order(chains, CHAINS, true);
     ck_assert_msg(run().is_done, "%s", text);
     store = open_store();
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv kv = kv_store_interface(store);
     ck_assert_uint_lt(count(&kv, CN_FAMILY_OBJECTS), 3 * CHAINS * ROWS);
     for (uint32_t i = 0; i < TAGS * CHAINS * ROWS; i++) {
         uint8_t key[9];
@@ -262,7 +262,7 @@ START_TEST(a_kept_chain_keeps_what_other_tables_and_the_log_have_in_its_gaps)
                       "record %u with tag %u", i / TAGS, tag);
         buf_unref(record);
     }
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 
@@ -270,7 +270,7 @@ END_TEST
  */
 static void put_copies(enum wire_copy_state state, uint32_t rows)
 {
-    struct kv_rocksdb *store = open_store();
+    struct kv_store *store = open_store();
     struct kv_batch *batch = kv_batch_new();
     static const uint8_t value[200];
     for (uint32_t i = 0; i < 3; i++) {
@@ -283,10 +283,10 @@ static void put_copies(enum wire_copy_state state, uint32_t rows)
             kv_batch_put(batch, CN_FAMILY_OBJECTS, row_key(aside.copy.number, row, key),
                          slice_of(value, sizeof value), NULL);
     }
-    ck_assert_int_eq(kv_rocksdb_write(store, batch, true, NULL, 0), ERR_OK);
+    ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
     kv_batch_free(batch);
-    ck_assert_int_eq(kv_rocksdb_flush(store, NULL, 0), ERR_OK);
-    kv_rocksdb_close(store);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    kv_store_close(store);
 }
 
 START_TEST(a_corrupt_set_aside_copy_stops_the_rewrite_until_it_is_discarded)
@@ -298,10 +298,10 @@ START_TEST(a_corrupt_set_aside_copy_stops_the_rewrite_until_it_is_discarded)
     put_copies(WIRE_COPY_DISCARDING, 0);
     order(NULL, 0, false);
     ck_assert(run().is_done);
-    struct kv_rocksdb *store = open_store();
-    struct kv kv = kv_rocksdb_interface(store);
+    struct kv_store *store = open_store();
+    struct kv kv = kv_store_interface(store);
     ck_assert_uint_eq(count(&kv, CN_FAMILY_OBJECTS), CHAINS * ROWS + 2);
-    kv_rocksdb_close(store);
+    kv_store_close(store);
 }
 END_TEST
 

@@ -18,46 +18,43 @@ static enum err refusal;
 static bool is_founding_refused;
 static bool is_refused;
 
-enum err __real_kv_rocksdb_write_many(struct kv_rocksdb *store,
-                                      const struct kv_batch *const *batches, size_t count,
-                                      bool sync, char *ret_text, size_t text_size);
-enum err __wrap_kv_rocksdb_write_many(struct kv_rocksdb *store,
-                                      const struct kv_batch *const *batches, size_t count,
-                                      bool sync, char *ret_text, size_t text_size);
-void __real_kv_rocksdb_close(struct kv_rocksdb *store);
-void __wrap_kv_rocksdb_close(struct kv_rocksdb *store);
+enum err __real_kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
+                                    size_t count, bool sync, char *ret_text, size_t text_size);
+enum err __wrap_kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
+                                    size_t count, bool sync, char *ret_text, size_t text_size);
+void __real_kv_store_close(struct kv_store *store);
+void __wrap_kv_store_close(struct kv_store *store);
 
-enum err __wrap_kv_rocksdb_write_many(struct kv_rocksdb *store,
-                                      const struct kv_batch *const *batches, size_t count,
-                                      bool sync, char *ret_text, size_t text_size)
+enum err __wrap_kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
+                                    size_t count, bool sync, char *ret_text, size_t text_size)
 {
     if (is_refused)
         _exit(EXIT_TOUCHED);
     if (refusal == ERR_OK)
-        return __real_kv_rocksdb_write_many(store, batches, count, sync, ret_text, text_size);
+        return __real_kv_store_write_many(store, batches, count, sync, ret_text, text_size);
     is_refused = true;
     return refusal;
 }
 
-void __wrap_kv_rocksdb_close(struct kv_rocksdb *store)
+void __wrap_kv_store_close(struct kv_store *store)
 {
     if (is_refused)
         _exit(EXIT_TOUCHED);
-    __real_kv_rocksdb_close(store);
+    __real_kv_store_close(store);
 }
 
-enum err __real_kv_rocksdb_write(struct kv_rocksdb *store, const struct kv_batch *batch, bool sync,
-                                 char *ret_text, size_t text_size);
-enum err __wrap_kv_rocksdb_write(struct kv_rocksdb *store, const struct kv_batch *batch, bool sync,
-                                 char *ret_text, size_t text_size);
+enum err __real_kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
+                               char *ret_text, size_t text_size);
+enum err __wrap_kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
+                               char *ret_text, size_t text_size);
 
 /* The founding rows. */
-enum err __wrap_kv_rocksdb_write(struct kv_rocksdb *store, const struct kv_batch *batch, bool sync,
-                                 char *ret_text, size_t text_size)
+enum err __wrap_kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
+                               char *ret_text, size_t text_size)
 {
     if (!is_founding_refused)
-        return __real_kv_rocksdb_write(store, batch, sync, ret_text, text_size);
-    return __wrap_kv_rocksdb_write_many(store, &batch, 1, sync, ret_text, text_size);
+        return __real_kv_store_write(store, batch, sync, ret_text, text_size);
+    return __wrap_kv_store_write_many(store, &batch, 1, sync, ret_text, text_size);
 }
 
 static void setup(void)
