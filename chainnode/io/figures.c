@@ -2,7 +2,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/kv_store.h"
 #include "chainnode/io/figures_internal.h"
 
 enum { PERIOD_US = 1000000, CHAINS_PER_BATCH = 512 };
@@ -79,7 +79,7 @@ void node_figures_look(struct figures *figures)
         .made_us = node->now_us,
         .chains = figures->chains,
         .space = node->space,
-        .objects = kv_rocksdb_property(node->store, CN_FAMILY_OBJECTS, "rocksdb.estimate-num-keys"),
+        .objects = kv_store_property(node->store, CN_FAMILY_OBJECTS, "rocksdb.estimate-num-keys"),
         .counters = node->counters,
     };
     count_connections(node, &copy);
