@@ -118,26 +118,28 @@ bool bucket_resolve(struct cl_core *core, struct op *op)
     return false;
 }
 
-/* The leader's word on a name: all who wait for it go on or end. */
-void bucket_answered(struct cl_core *core, struct op *asker, enum err err,
+bool bucket_is_awaited(const struct op *op, const struct op *lookup)
+{
+    return op->state == OP_WAIT_BUCKET && slice_equal(op->in.bucket, lookup->in.bucket);
+}
+
+bool bucket_answered(struct cl_core *core, const struct op *lookup, enum err err,
                      const struct wire_admin_reply *reply)
 {
-    bool is_final = err == ERR_NO_BUCKET || err == ERR_INVALID;
+    if (err == ERR_NO_BUCKET || err == ERR_INVALID)
+        return false;
     if (err == ERR_OK && reply != NULL)
-        bucket_put(core, asker->in.bucket, reply->value, reply->version);
+        bucket_put(core, lookup->in.bucket, reply->value, reply->version);
     LIST_FOREACH_SAFE (node, &core->ops) {
         struct op *op = CONTAINER_OF(node, struct op, node);
-        if (op->state != OP_WAIT_BUCKET || !slice_equal(op->in.bucket, asker->in.bucket))
+        if (!bucket_is_awaited(op, lookup))
             continue;
-        if (is_final) {
-            op_fail(core, op, err);
+        if (err == ERR_OK) {
+            op_wake(core, op);
             continue;
         }
-        if (err != ERR_OK)
-            op_note_reason(op, err, "%s", asker->last_reason);
-        if (err == ERR_OK)
-            op_wake(core, op);
-        else
-            retry_later(core, op, true);
+        op_note_reason(op, err, "%s", lookup->last_reason);
+        retry_later(core, op, true);
     }
+    return true;
 }

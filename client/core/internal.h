@@ -281,7 +281,8 @@ void bucket_remove(struct cl_core *core, struct slice name, uint64_t version);
 void bucket_drop_older(struct cl_core *core, uint64_t version);
 /* Sets op->bucket_id, or starts to ask for it and returns false. */
 bool bucket_resolve(struct cl_core *core, struct op *op);
-void bucket_answered(struct cl_core *core, struct op *asker, enum err err,
+bool bucket_is_awaited(const struct op *op, const struct op *lookup);
+bool bucket_answered(struct cl_core *core, const struct op *lookup, enum err err,
                      const struct wire_admin_reply *reply);
 void bucket_release_all(struct cl_core *core);
 
@@ -366,13 +367,12 @@ void explain(const struct cl_core *core, const struct op *op, const struct cl_re
 void op_advance(struct cl_core *core, struct op *op);
 /* Where the op should go under the present map; 0 = nowhere yet. */
 uint32_t route_target(const struct cl_core *core, const struct op *op);
-/* False: the server is too old for the operation, which has ended. */
-bool route_is_understood(struct cl_core *core, struct op *op, const struct peer *peer);
 /* No first map came for a while. */
 void route_map_overdue(struct cl_core *core, struct op *op);
 /* Ops whose target moved are sent again at once. */
 void route_map_changed(struct cl_core *core);
 void request_free(struct cl_core *core, struct request *request);
+void request_free_all(struct cl_core *core, struct op *op);
 /* Emits the message as a new copy of op to its peer. */
 void request_send(struct cl_core *core, struct op *op, struct peer *peer, uint64_t epoch,
                   uint32_t part, struct wire_message *message);
@@ -430,7 +430,7 @@ void chunk_refused(struct cl_core *core, struct op *op, uint32_t node, enum err 
 void chunk_explain(const struct cl_core *core, const struct op *op, struct text *text);
 
 /* op_fence.c */
-void fence_advance(struct cl_core *core, struct op *op);
+bool fence_advance(struct cl_core *core, struct op *op);
 void fence_step_ended(struct cl_core *core, const struct op *step, enum err err);
 /* The operation ends: its open steps are given up. */
 void fence_abandon(struct cl_core *core, struct op *op);
@@ -480,7 +480,8 @@ bool list_has_open(const struct op *op);
  */
 bool list_map_changed(struct cl_core *core, struct op *op);
 void list_release(struct op *op);
-void admin_advance(struct cl_core *core, struct op *op);
+struct peer *route_master(struct cl_core *core);
+void admin_fill(const struct op *op, struct wire_message *message);
 void admin_receive(struct cl_core *core, struct request *request,
                    const struct wire_message *message);
 /* A master says that it does not lead. */
@@ -492,6 +493,6 @@ void bucket_delete_listed(struct cl_core *core, struct op *op, bool is_empty);
 /* The master says that the steps so far are void (NOT_READY). */
 void bucket_delete_void(struct cl_core *core, struct op *op);
 /* The deadline came while the bucket is marked: take the mark back, best effort. */
-void bucket_delete_give_up(struct cl_core *core, struct op *op);
+bool bucket_delete_give_up(struct cl_core *core, struct op *op);
 
 #endif

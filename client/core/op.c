@@ -221,8 +221,8 @@ static void reach_deadline(struct cl_core *core, struct op *op)
         err = ERR_UNREACHABLE; /* whoever can be reached could not help */
     else if (op->last_err == ERR_BUSY)
         err = ERR_BUSY;
-    if (op->in.kind == CL_OP_BUCKET_DELETE)
-        bucket_delete_give_up(core, op);
+    if (op->in.kind == CL_OP_BUCKET_DELETE && bucket_delete_give_up(core, op))
+        op_advance(core, op); /* sends the REVERT; nobody waits for its answer */
     if (op->phase == PHASE_REVERT)
         err = op->verdict;
     op_fail(core, op, err);
@@ -301,8 +301,7 @@ void op_note_reason(struct op *op, enum err err, const char *format, ...)
 /* Out of every list but the grave, which keeps its memory until the effects were executed. */
 static void detach(struct cl_core *core, struct op *op)
 {
-    while (!list_is_empty(&op->requests))
-        request_free(core, CONTAINER_OF(op->requests.next, struct request, by_op));
+    request_free_all(core, op);
     list_remove(&op->ready);
     list_remove(&op->window_node);
     list_remove(&op->node);
@@ -317,27 +316,9 @@ static void detach(struct cl_core *core, struct op *op)
     list_append(&core->grave, &op->node);
 }
 
-static void continue_internal(struct cl_core *core, struct op *op, const struct cl_result *result)
+static void report_done(struct cl_core *core, struct op *op, const struct cl_result *result,
+                        struct buf *payload)
 {
-    if (op->internal == OP_INTERNAL_SESSION)
-        session_opened(core, result->err, result->admin);
-    else if (op->internal == OP_INTERNAL_FENCE)
-        fence_step_ended(core, op, result->err);
-    else
-        bucket_answered(core, op, result->err, result->admin);
-}
-
-void op_end(struct cl_core *core, struct op *op, const struct cl_result *result,
-            struct buf *payload)
-{
-    PRE(op->state != OP_ENDED);
-    detach(core, op);
-    if (result->err == ERR_OK && op->in.kind != CL_OP_TIMER)
-        retry_earn(core);
-    if (op->internal != OP_NOT_INTERNAL) {
-        continue_internal(core, op, result);
-        return;
-    }
     struct cl_effect *effect = effect_push(core, CL_EFFECT_DONE);
     effect->op = op->in.op;
     effect->result = *result;
@@ -351,6 +332,48 @@ void op_end(struct cl_core *core, struct op *op, const struct cl_result *result,
     }
     TRACE(&core->options.trace, "done op=%llu kind=%d err=%s attempts=%u",
           (unsigned long long)op->in.op, (int)op->in.kind, err_name(result->err), op->attempts);
+}
+
+static void end_one(struct cl_core *core, struct op *op, const struct cl_result *result,
+                    struct buf *payload)
+{
+    PRE(op->state != OP_ENDED);
+    detach(core, op);
+    if (result->err == ERR_OK && op->in.kind != CL_OP_TIMER)
+        retry_earn(core);
+    switch (op->internal) {
+    case OP_NOT_INTERNAL:
+        report_done(core, op, result, payload);
+        break;
+    case OP_INTERNAL_SESSION:
+        session_opened(core, result->err, result->admin);
+        break;
+    case OP_INTERNAL_FENCE:
+        fence_step_ended(core, op, result->err);
+        break;
+    case OP_INTERNAL_BUCKET: /* may end others: see op_end() */
+        break;
+    }
+}
+
+/* None of them is a look-up itself, so this goes no deeper. */
+static void end_bucket_waiters(struct cl_core *core, const struct op *lookup, enum err err)
+{
+    const struct cl_result result = {.err = err};
+    LIST_FOREACH_SAFE (node, &core->ops) {
+        struct op *op = CONTAINER_OF(node, struct op, node);
+        if (bucket_is_awaited(op, lookup))
+            end_one(core, op, &result, NULL);
+    }
+}
+
+void op_end(struct cl_core *core, struct op *op, const struct cl_result *result,
+            struct buf *payload)
+{
+    end_one(core, op, result, payload);
+    if (op->internal == OP_INTERNAL_BUCKET &&
+        !bucket_answered(core, op, result->err, result->admin))
+        end_bucket_waiters(core, op, result->err);
 }
 
 void op_fail(struct cl_core *core, struct op *op, enum err err)

@@ -6,7 +6,7 @@
 
 enum { STATUS_TRIES = 3, STATUS_LEADER_WAIT_US = 3000000 };
 
-static struct peer *next_master(struct cl_core *core)
+struct peer *route_master(struct cl_core *core)
 {
     if (core->leader != NULL && core->leader->is_up)
         return core->leader;
@@ -33,19 +33,10 @@ static uint64_t first_argument_of(const struct op *op)
     return op->phase == PHASE_MARK ? 0 : (op->phase == PHASE_FINISH ? 1 : 2);
 }
 
-void admin_advance(struct cl_core *core, struct op *op)
+void admin_fill(const struct op *op, struct wire_message *message)
 {
-    struct peer *peer = next_master(core);
-    if (peer == NULL) {
-        op_wait(op, OP_WAIT_PEER);
-        op->target = 0;
-        op_note_reason(op, ERR_UNREACHABLE, "no master is connected");
-        return;
-    }
-    if (!route_is_understood(core, op, peer))
-        return;
-    struct wire_message message = {.type = WIRE_ADMIN};
-    message.u.admin = (struct wire_admin){
+    message->type = WIRE_ADMIN;
+    message->u.admin = (struct wire_admin){
         .op = admin_op_of(op),
         .a = first_argument_of(op),
         .b = op->in.kind == CL_OP_BUCKET_DELETE ? 1 : op->in.b, /* versions are looked for too */
@@ -55,8 +46,7 @@ void admin_advance(struct cl_core *core, struct op *op)
         .wall_ms = op->in.wall_ms,
     };
     if (op->in.kind == CL_OP_ADMIN)
-        message.payload = buf_ref(op->in.payload);
-    request_send(core, op, peer, 0, 0, &message);
+        message->payload = buf_ref(op->in.payload);
 }
 
 void admin_not_leader(struct cl_core *core, struct peer *peer, uint32_t leader,

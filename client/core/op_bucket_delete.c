@@ -12,8 +12,7 @@
 
 static void begin_phase(struct cl_core *core, struct op *op, enum op_phase phase)
 {
-    while (!list_is_empty(&op->requests))
-        request_free(core, CONTAINER_OF(op->requests.next, struct request, by_op));
+    request_free_all(core, op);
     list_release(op);
     op->phase = phase;
     op->nonce = prng_next(&core->prng);
@@ -63,14 +62,14 @@ void bucket_delete_void(struct cl_core *core, struct op *op)
 }
 
 /* Without this the bucket would stay marked until somebody deletes it again. */
-void bucket_delete_give_up(struct cl_core *core, struct op *op)
+bool bucket_delete_give_up(struct cl_core *core, struct op *op)
 {
     bool may_be_marked = op->phase == PHASE_LOOK || (op->phase == PHASE_MARK && op->unsettled > 0);
     if (!may_be_marked)
-        return;
+        return false;
     op->phase = PHASE_REVERT;
     op->verdict = ERR_TIMEOUT;
     op->nonce = prng_next(&core->prng);
     op->unsettled = 0;
-    admin_advance(core, op);
+    return true;
 }

@@ -17,7 +17,7 @@ static void begin_step(struct cl_core *core, struct op *op)
     op->steps_open++;
 }
 
-void fence_advance(struct cl_core *core, struct op *op)
+bool fence_advance(struct cl_core *core, struct op *op)
 {
     /* A fence with a hole is worth nothing; taking one down is worth it in each single chain. */
     bool is_in_vain = op->verdict != ERR_OK && op->in.lock_step == WIRE_LOCK_FENCE;
@@ -25,9 +25,9 @@ void fence_advance(struct cl_core *core, struct op *op)
            op->steps_open < STEPS_OPEN_MAX)
         begin_step(core, op);
     if (is_in_vain || op->steps_open == 0)
-        op_fail(core, op, op->verdict);
-    else
-        op_wait(op, OP_WAIT_CHAINS);
+        return false;
+    op_wait(op, OP_WAIT_CHAINS);
+    return true;
 }
 
 static void take_reason(struct op *op, const struct op *step)

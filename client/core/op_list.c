@@ -64,8 +64,7 @@ void list_reopen_all(struct op *op)
 /* Chains were split: nothing of the scan says in which of them a key would be now. */
 static void begin_again(struct cl_core *core, struct op *op)
 {
-    while (!list_is_empty(&op->requests))
-        request_free(core, CONTAINER_OF(op->requests.next, struct request, by_op));
+    request_free_all(core, op);
     list_release(op);
 }
 

@@ -183,8 +183,7 @@ static void check_bucket(struct cl_core *core, struct op *op)
     session_leave(core, op);
     op->is_routed = false;
     if (op_asks_list(op)) { /* nothing of the old bucket may get into the answer */
-        while (!list_is_empty(&op->requests))
-            request_free(core, CONTAINER_OF(op->requests.next, struct request, by_op));
+        request_free_all(core, op);
         list_release(op);
         op->bucket_id = 0;
     }

@@ -25,6 +25,12 @@ void request_free(struct cl_core *core, struct request *request)
     mem_free(request);
 }
 
+void request_free_all(struct cl_core *core, struct op *op)
+{
+    while (!list_is_empty(&op->requests))
+        request_free(core, CONTAINER_OF(op->requests.next, struct request, by_op));
+}
+
 static void set_request_id(struct wire_message *message, uint64_t id)
 {
     switch ((unsigned)message->type) {
@@ -124,7 +130,8 @@ static void wait_for_peer(struct cl_core *core, struct op *op, uint32_t target)
                    peer != NULL && peer->has_failed ? peer->down_text : "not connected");
 }
 
-bool route_is_understood(struct cl_core *core, struct op *op, const struct peer *peer)
+/* False: the server is too old for the operation, which has ended. */
+static bool is_understood(struct cl_core *core, struct op *op, const struct peer *peer)
 {
     uint32_t needed = submit_features(&op->in);
     if (peer->features >= needed)
@@ -147,7 +154,7 @@ static struct peer *reach(struct cl_core *core, struct op *op, uint32_t target)
         wait_for_peer(core, op, target);
         return NULL;
     }
-    return route_is_understood(core, op, peer) ? peer : NULL;
+    return is_understood(core, op, peer) ? peer : NULL;
 }
 
 static void advance_keyed(struct cl_core *core, struct op *op)
@@ -232,6 +239,22 @@ static void advance_changes(struct cl_core *core, struct op *op)
     request_send(core, op, peer, 0, 0, &message);
 }
 
+static void advance_admin(struct cl_core *core, struct op *op)
+{
+    struct peer *peer = route_master(core);
+    if (peer == NULL) {
+        op_wait(op, OP_WAIT_PEER);
+        op->target = 0;
+        op_note_reason(op, ERR_UNREACHABLE, "no master is connected");
+        return;
+    }
+    if (!is_understood(core, op, peer))
+        return;
+    struct wire_message message = {0};
+    admin_fill(op, &message);
+    request_send(core, op, peer, 0, 0, &message);
+}
+
 static void advance_map(struct cl_core *core, struct op *op)
 {
     if (core->map.is_installed && core->map.version >= op->in.version) {
@@ -264,7 +287,7 @@ void op_advance(struct cl_core *core, struct op *op)
     } else if (op->internal == OP_INTERNAL_FENCE && op->fence == NULL) {
         op_fail(core, op, ERR_CANCELLED);
     } else if (op_asks_leader(op)) {
-        admin_advance(core, op);
+        advance_admin(core, op);
     } else if (core->map.chain_count == 0) {
         wait_for_map(core, op);
     } else if (op_asks_list(op)) {
@@ -274,7 +297,8 @@ void op_advance(struct cl_core *core, struct op *op)
     } else if (op->in.kind == CL_OP_CHANGES) {
         advance_changes(core, op);
     } else if (op->in.kind == CL_OP_FENCE) {
-        fence_advance(core, op);
+        if (!fence_advance(core, op))
+            op_fail(core, op, op->verdict);
     } else {
         advance_keyed(core, op);
     }
