@@ -55,7 +55,7 @@ static bool has_no_server(const struct op *op)
     if (op_asks_leader(op) || op->in.kind == CL_OP_MAP)
         return false;
     if (op_asks_list(op))
-        return op->scan != NULL && list_has_open(op);
+        return op->scan != NULL && scan_has_open(op);
     return op->is_routed &&
            (op->state == OP_WAIT_PEER || op->state == OP_WAIT_MAP ||
             ((op->state == OP_WAIT_BACKOFF || op->state == OP_WAIT_ANSWER) && is_repeated));
@@ -68,7 +68,7 @@ static void ask_for(struct cl_core *core, const struct op *op)
         return;
     }
     for (uint32_t chain = 0; chain < op->scan->chain_count; chain++)
-        if (list_is_open(op, chain))
+        if (scan_is_open(op, chain))
             ask_about(core, chain);
 }
 

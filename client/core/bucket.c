@@ -139,7 +139,7 @@ bool bucket_answered(struct cl_core *core, const struct op *lookup, enum err err
             continue;
         }
         op_note_reason(op, err, "%s", lookup->last_reason);
-        retry_later(core, op, true);
+        backoff_begin(core, op, true);
     }
     return true;
 }

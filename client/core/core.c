@@ -180,11 +180,12 @@ static void receive_refused(struct cl_core *core, struct peer *peer,
     if (request == NULL || request->peer != peer)
         return;
     if (err == ERR_NOT_LEADER || err == ERR_NO_LEADER)
-        admin_not_leader(core, peer, refused->leader, refused->leader_address);
+        route_note_leader(core, peer, refused->leader, refused->leader_address);
     retry_refused(core, request, err, refused->text, is_newer);
 }
 
-static void receive(struct cl_core *core, uint32_t peer_id, const struct wire_message *message)
+static void receive_message(struct cl_core *core, uint32_t peer_id,
+                            const struct wire_message *message)
 {
     struct peer *peer = peer_find(core, peer_id);
     if (peer == NULL || !peer->is_up)
@@ -236,14 +237,14 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
     case CL_EVENT_TICK:
         break;
     case CL_EVENT_PEER_UP:
-        peer_up(core, event->peer, event->features);
+        connection_up(core, event->peer, event->features);
         break;
     case CL_EVENT_PEER_DOWN:
-        peer_down(core, event->peer, event->err, event->text);
+        connection_down(core, event->peer, event->err, event->text);
         break;
     case CL_EVENT_RECEIVE:
         PRE(event->message != NULL);
-        receive(core, event->peer, event->message);
+        receive_message(core, event->peer, event->message);
         break;
     case CL_EVENT_SUBMIT:
         PRE(event->submit != NULL);

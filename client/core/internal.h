@@ -313,10 +313,10 @@ struct peer *peer_find(const struct cl_core *core, uint32_t id);
 struct peer *peer_master_at(struct cl_core *core, struct slice address);
 /* Makes sure that it is dialed; true if it is up. */
 bool peer_want(struct cl_core *core, struct peer *peer);
-void peer_up(struct cl_core *core, uint32_t id, uint32_t features);
-void peer_down(struct cl_core *core, uint32_t id, enum err err, const char *text);
+void connection_up(struct cl_core *core, uint32_t id, uint32_t features);
+void connection_down(struct cl_core *core, uint32_t id, enum err err, const char *text);
 /* A node's address may have changed with the map. */
-void peer_readdress(struct cl_core *core);
+void connection_follow_addresses(struct cl_core *core);
 /* "node 2 (127.0.0.1:7002)". Returns text. */
 char *peer_describe(const struct cl_core *core, uint32_t id, char *text, size_t size);
 void peer_release_all(struct cl_core *core);
@@ -368,9 +368,9 @@ void op_advance(struct cl_core *core, struct op *op);
 /* Where the op should go under the present map; 0 = nowhere yet. */
 uint32_t route_target(const struct cl_core *core, const struct op *op);
 /* No first map came for a while. */
-void route_map_overdue(struct cl_core *core, struct op *op);
+void advance_map_overdue(struct cl_core *core, struct op *op);
 /* Ops whose target moved are sent again at once. */
-void route_map_changed(struct cl_core *core);
+void reroute_all(struct cl_core *core);
 void request_free(struct cl_core *core, struct request *request);
 void request_free_all(struct cl_core *core, struct op *op);
 /* Emits the message as a new copy of op to its peer. */
@@ -404,16 +404,16 @@ bool window_excuses(struct cl_core *core, struct op *op);
 
 /* retry.c */
 /* Tries again after a jittered, growing delay; one token of the budget if `costs`. */
-void retry_later(struct cl_core *core, struct op *op, bool costs);
+void backoff_begin(struct cl_core *core, struct op *op, bool costs);
 /* The delay is over: goes on if the budget allows. */
-void retry_now(struct cl_core *core, struct op *op);
+void backoff_end(struct cl_core *core, struct op *op);
 /* A copy was refused: decide between retry and end. */
 void retry_refused(struct cl_core *core, struct request *request, enum err err, struct slice text,
                    bool has_newer_row);
 void retry_lost(struct cl_core *core, struct request *request, enum err err);
 void retry_timed_out(struct cl_core *core, struct op *op);
-void retry_earn(struct cl_core *core);
-uint64_t retry_attempt_us(const struct cl_core *core, const struct op *op);
+void backoff_earn(struct cl_core *core);
+uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op);
 
 /* op_chunk.c */
 /* Whom to ask: members not asked in this round first, from the tail on; NULL: nobody who may have
@@ -450,11 +450,11 @@ void update_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
 void update_receive(struct cl_core *core, struct request *request,
                     const struct wire_updated *updated);
 /* May this STAGE go now? (Its predecessor was sent to the same peer.) */
-bool update_may_stage(const struct op *op, uint32_t target);
+bool upload_may_stage(const struct op *op, uint32_t target);
 /* After a STAGE failed: those behind it wait for it again. */
-void update_hold_later_stages(struct op *op);
+void upload_hold_later_stages(struct op *op);
 /* After a STAGE was sent or ended: the next one may go. */
-void update_release_next_stage(struct cl_core *core, struct op *op);
+void upload_release_next_stage(struct cl_core *core, struct op *op);
 void upload_enter(struct cl_core *core, struct op *op);
 void upload_leave(struct cl_core *core, struct op *op);
 void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
@@ -471,22 +471,22 @@ void list_advance(struct cl_core *core, struct op *op);
 void list_receive(struct cl_core *core, struct request *request,
                   const struct wire_message *message);
 /* Part of a scan failed: its chains are open again. */
-void list_reopen(struct op *op, uint32_t part);
-void list_reopen_all(struct op *op);
-bool list_is_open(const struct op *op, uint32_t chain);
+void scan_reopen(struct op *op, uint32_t part);
+void scan_reopen_all(struct op *op);
+bool scan_is_open(const struct op *op, uint32_t chain);
 /* Some chain is not asked at the moment. */
-bool list_has_open(const struct op *op);
+bool scan_has_open(const struct op *op);
 /* Parts whose chains have another tail or epoch now are reopened; true if there is reason to go on.
  */
 bool list_map_changed(struct cl_core *core, struct op *op);
-void list_release(struct op *op);
+void scan_release(struct op *op);
 struct peer *route_master(struct cl_core *core);
 void admin_fill(const struct op *op, struct wire_message *message);
 void admin_receive(struct cl_core *core, struct request *request,
                    const struct wire_message *message);
 /* A master says that it does not lead. */
-void admin_not_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
-                      struct slice leader_address);
+void route_note_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
+                       struct slice leader_address);
 void bucket_delete_answered(struct cl_core *core, struct op *op,
                             const struct wire_admin_reply *reply);
 void bucket_delete_listed(struct cl_core *core, struct op *op, bool is_empty);

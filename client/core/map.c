@@ -172,7 +172,7 @@ bool map_install_rows(struct cl_core *core, const struct wire_row *rows, uint32_
     for (uint32_t i = 0; i < count; i++)
         is_newer |= install_row(core, &rows[i]);
     if (is_newer)
-        route_map_changed(core);
+        reroute_all(core);
     return is_newer;
 }
 
@@ -185,12 +185,12 @@ bool map_install_refusal(struct cl_core *core, const struct wire_refused *refuse
     for (uint32_t i = 0; i < refused->nodes_count; i++)
         is_news |= install_place(core, &refused->nodes[i]);
     if (is_news)
-        peer_readdress(core);
+        connection_follow_addresses(core);
     if (refused->chain_count > chains)
         is_news |= set_chain_count(core, refused->chain_count, refused->chains_founded);
     bool is_newer = map_install_rows(core, refused->rows, refused->rows_count);
     if (is_news && !is_newer)
-        route_map_changed(core);
+        reroute_all(core);
     return is_newer;
 }
 
@@ -205,7 +205,7 @@ static void install_page(struct cl_core *core, const struct wire_config *config)
     install_masters(core, config);
 }
 
-static void drop_nodes(struct cl_core *core)
+static void map_drop_nodes(struct cl_core *core)
 {
     size_t cursor = 0;
     struct cl_node *node;
@@ -221,7 +221,7 @@ static void install_pages(struct cl_core *core)
     if (!set_chain_count(core, last->chain_count, last->chains_founded))
         core->stats.nonsense++;
     if (last->from_version == 0) {
-        drop_nodes(core);
+        map_drop_nodes(core);
         bucket_drop_older(core, last->version);
     }
     for (uint32_t i = 0; i < core->pages_count; i++)
@@ -234,8 +234,8 @@ static void install_pages(struct cl_core *core)
           (unsigned long long)last->version, core->map.chain_count,
           (unsigned long long)core->map.nodes.count);
     map_drop_pages(core);
-    peer_readdress(core);
-    route_map_changed(core);
+    connection_follow_addresses(core);
+    reroute_all(core);
 }
 
 void map_drop_pages(struct cl_core *core)
@@ -246,7 +246,7 @@ void map_drop_pages(struct cl_core *core)
     core->pages_request = 0;
 }
 
-static bool keep_page(struct cl_core *core)
+static bool map_keep_page(struct cl_core *core)
 {
     if (core->pages_count == PAGES_MAX)
         return false;
@@ -267,7 +267,7 @@ static bool config_fits(const struct cl_core *core, const struct wire_config *co
 
 /* The one that follows what is kept: several masters may answer at the same time, and one of them
  * may begin anew. */
-static bool is_next_page(const struct cl_core *core, const struct wire_config *config)
+static bool map_is_next_page(const struct cl_core *core, const struct wire_config *config)
 {
     return core->pages_count > 0 && core->pages_request == config->request &&
            config->page == core->pages_count && core->pages[0].u.config.version == config->version;
@@ -299,12 +299,12 @@ void map_receive_config(struct cl_core *core, struct peer *peer, const struct wi
     if (config->page == 0) {
         map_drop_pages(core);
         core->pages_request = config->request;
-    } else if (!is_next_page(core, config)) {
+    } else if (!map_is_next_page(core, config)) {
         if (!config->more) /* asked again */
             watch_answered(core, peer, false);
         return;
     }
-    if (!keep_page(core)) {
+    if (!map_keep_page(core)) {
         core->stats.nonsense++;
         map_drop_pages(core);
         watch_answered(core, peer, false);
@@ -320,6 +320,6 @@ void map_release_all(struct cl_core *core)
 {
     map_drop_pages(core);
     mem_free(core->pages);
-    drop_nodes(core);
+    map_drop_nodes(core);
     mem_free(core->map.rows);
 }

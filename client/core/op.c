@@ -238,7 +238,7 @@ static void tick_op(struct cl_core *core, struct op *op)
         return;
     switch (op->state) {
     case OP_WAIT_BACKOFF:
-        retry_now(core, op);
+        backoff_end(core, op);
         break;
     case OP_WAIT_ANSWER:
         op->next_us = window_copy_us(core, op);
@@ -247,7 +247,7 @@ static void tick_op(struct cl_core *core, struct op *op)
         break;
     case OP_WAIT_MAP:
         if (op->in.kind == CL_OP_MAP)
-            route_map_overdue(core, op);
+            advance_map_overdue(core, op);
         else
             op_fail(core, op, ERR_NOT_READY);
         break;
@@ -340,7 +340,7 @@ static void end_one(struct cl_core *core, struct op *op, const struct cl_result 
     PRE(op->state != OP_ENDED);
     detach(core, op);
     if (result->err == ERR_OK && op->in.kind != CL_OP_TIMER)
-        retry_earn(core);
+        backoff_earn(core);
     switch (op->internal) {
     case OP_NOT_INTERNAL:
         report_done(core, op, result, payload);
@@ -385,7 +385,7 @@ void op_fail(struct cl_core *core, struct op *op, enum err err)
 static void op_free(struct op *op)
 {
     list_remove(&op->node);
-    list_release(op);
+    scan_release(op);
     buf_unref(op->in.payload);
     mem_free(op->memory);
     mem_free(op->cursors);

@@ -49,8 +49,8 @@ void admin_fill(const struct op *op, struct wire_message *message)
         message->payload = buf_ref(op->in.payload);
 }
 
-void admin_not_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
-                      struct slice leader_address)
+void route_note_leader(struct cl_core *core, struct peer *peer, uint32_t leader,
+                       struct slice leader_address)
 {
     struct peer *hint = NULL;
     if (leader_address.length > 0)
@@ -100,7 +100,7 @@ void admin_receive(struct cl_core *core, struct request *request,
     enum err err = err_is_valid(reply->err) ? (enum err)reply->err : ERR_PROTOCOL;
     bool is_status = op->in.kind == CL_OP_ADMIN && op->in.admin_op == WIRE_ADMIN_STATUS;
     if (err == ERR_NOT_LEADER || err == ERR_NO_LEADER || is_status)
-        admin_not_leader(core, request->peer, reply->leader, leader_address(reply));
+        route_note_leader(core, request->peer, reply->leader, leader_address(reply));
     else
         core->leader = request->peer;
     if (is_status && err == ERR_OK && asks_leader_too(core, op, reply)) {
@@ -108,7 +108,7 @@ void admin_receive(struct cl_core *core, struct request *request,
         if (peer_want(core, core->leader) && op->tries <= STATUS_TRIES)
             op_wake(core, op);
         else
-            retry_later(core, op, false);
+            backoff_begin(core, op, false);
         return;
     }
     if (op->in.kind == CL_OP_BUCKET_DELETE && op->phase == PHASE_FINISH && err == ERR_NO_BUCKET &&

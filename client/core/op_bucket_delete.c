@@ -13,7 +13,7 @@
 static void begin_phase(struct cl_core *core, struct op *op, enum op_phase phase)
 {
     request_free_all(core, op);
-    list_release(op);
+    scan_release(op);
     op->phase = phase;
     op->nonce = prng_next(&core->prng);
     op->unsettled = 0;
@@ -58,7 +58,7 @@ void bucket_delete_void(struct cl_core *core, struct op *op)
         return;
     }
     begin_phase(core, op, PHASE_MARK);
-    retry_later(core, op, true);
+    backoff_begin(core, op, true);
 }
 
 /* Without this the bucket would stay marked until somebody deletes it again. */

@@ -97,7 +97,7 @@ static bool search_on(struct cl_core *core, struct op *op)
     op->chain = op->in.chain;
     op->chunk_epoch = 0;
     op->failures = 0;
-    retry_later(core, op, false);
+    backoff_begin(core, op, false);
     return true;
 }
 
@@ -120,7 +120,7 @@ void chunk_refused(struct cl_core *core, struct op *op, uint32_t node, enum err 
         }
     }
     if (is_awaited)
-        retry_later(core, op, !is_absent);
+        backoff_begin(core, op, !is_absent);
 }
 
 void chunk_explain(const struct cl_core *core, const struct op *op, struct text *text)

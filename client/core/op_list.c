@@ -14,7 +14,7 @@
 enum { CHAIN_OPEN, CHAIN_ASKED, CHAIN_ANSWERED };
 enum { SHARE_DEVIATIONS = 3, SHARE_SPARE = 4 /* small shares scatter more than that says */ };
 
-void list_release(struct op *op)
+void scan_release(struct op *op)
 {
     struct list_scan *scan = op->scan;
     if (scan == NULL)
@@ -39,7 +39,7 @@ static void scan_start(const struct cl_core *core, struct op *op)
     op->scan = scan;
 }
 
-void list_reopen(struct op *op, uint32_t number)
+void scan_reopen(struct op *op, uint32_t number)
 {
     struct list_scan *scan = op->scan;
     if (scan == NULL || number >= scan->parts_count)
@@ -53,19 +53,19 @@ void list_reopen(struct op *op, uint32_t number)
             scan->covered[part->chains[i].chain] = CHAIN_OPEN;
 }
 
-void list_reopen_all(struct op *op)
+void scan_reopen_all(struct op *op)
 {
     if (op->scan == NULL)
         return;
     for (uint32_t i = 0; i < op->scan->parts_count; i++)
-        list_reopen(op, i);
+        scan_reopen(op, i);
 }
 
 /* Chains were split: nothing of the scan says in which of them a key would be now. */
 static void begin_again(struct cl_core *core, struct op *op)
 {
     request_free_all(core, op);
-    list_release(op);
+    scan_release(op);
 }
 
 static bool part_is_outdated(const struct cl_core *core, const struct list_part *part)
@@ -79,15 +79,15 @@ static bool part_is_outdated(const struct cl_core *core, const struct list_part 
     return false;
 }
 
-bool list_is_open(const struct op *op, uint32_t chain)
+bool scan_is_open(const struct op *op, uint32_t chain)
 {
     return op->scan->covered[chain] == CHAIN_OPEN;
 }
 
-bool list_has_open(const struct op *op)
+bool scan_has_open(const struct op *op)
 {
     for (uint32_t i = 0; op->scan != NULL && i < op->scan->chain_count; i++)
-        if (list_is_open(op, i))
+        if (scan_is_open(op, i))
             return true;
     return false;
 }
@@ -102,12 +102,12 @@ bool list_map_changed(struct cl_core *core, struct op *op)
         return true;
     if (op->scan == NULL)
         return false;
-    bool is_changed = list_has_open(op);
+    bool is_changed = scan_has_open(op);
     for (uint32_t i = 0; i < op->scan->parts_count; i++) {
         const struct list_part *part = &op->scan->parts[i];
         if (part->is_answered || part->is_dropped || !part_is_outdated(core, part))
             continue;
-        list_reopen(op, i);
+        scan_reopen(op, i);
         is_changed = true;
     }
     return is_changed;
@@ -243,7 +243,7 @@ void list_advance(struct cl_core *core, struct op *op)
     op->target = 0;
     if (all_up || is_waiting_for_answers(op)) {
         op->state = OP_WAIT_ANSWER;
-        op->next_us = core->now_us + retry_attempt_us(core, op);
+        op->next_us = core->now_us + backoff_attempt_us(core, op);
     } else {
         op_wait(op, OP_WAIT_PEER);
     }

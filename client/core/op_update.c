@@ -283,7 +283,7 @@ void upload_leave(struct cl_core *core, struct op *op)
     struct upload *upload = op->upload;
     if (upload == NULL)
         return;
-    update_release_next_stage(core, op);
+    upload_release_next_stage(core, op);
     list_remove(&op->upload_node);
     op->upload = NULL;
     if (list_is_empty(&upload->ops)) {
@@ -292,14 +292,14 @@ void upload_leave(struct cl_core *core, struct op *op)
     }
 }
 
-bool update_may_stage(const struct op *op, uint32_t target)
+bool upload_may_stage(const struct op *op, uint32_t target)
 {
     const struct op *before = stage_before(op);
     return before == NULL || (before->state == OP_WAIT_ANSWER && before->target == target);
 }
 
 /* Go back: the head refuses a gap, so what follows a failed chunk is sent after it, in order. */
-void update_hold_later_stages(struct op *op)
+void upload_hold_later_stages(struct op *op)
 {
     if (op->upload == NULL)
         return;
@@ -307,7 +307,7 @@ void update_hold_later_stages(struct op *op)
         op_wait(later, OP_WAIT_ORDER);
 }
 
-void update_release_next_stage(struct cl_core *core, struct op *op)
+void upload_release_next_stage(struct cl_core *core, struct op *op)
 {
     struct op *next = stage_after(op);
     if (next != NULL && next->state == OP_WAIT_ORDER)

@@ -22,7 +22,7 @@ struct peer *peer_find(const struct cl_core *core, uint32_t id)
     return map_get(&core->peers, id);
 }
 
-static void announce(struct cl_core *core, struct peer *peer)
+static void peer_announce(struct cl_core *core, struct peer *peer)
 {
     struct cl_effect *effect = effect_push(core, CL_EFFECT_PEER);
     effect->peer = peer->id;
@@ -48,7 +48,7 @@ static struct peer *reuse_master(struct cl_core *core, struct slice address)
         memcpy(peer->address, address.data, address.length);
         peer->address[address.length] = '\0';
         peer->has_failed = false;
-        announce(core, peer);
+        peer_announce(core, peer);
         return peer;
     }
     return NULL;
@@ -87,7 +87,7 @@ bool peer_want(struct cl_core *core, struct peer *peer)
 {
     if (!peer->is_dialed && peer->address[0] != '\0') {
         peer->is_dialed = true;
-        announce(core, peer);
+        peer_announce(core, peer);
     }
     return peer->is_up;
 }
@@ -95,7 +95,7 @@ bool peer_want(struct cl_core *core, struct peer *peer)
 static bool waits_for(const struct cl_core *core, const struct op *op, const struct peer *peer)
 {
     if (op_asks_list(op) && op->state == OP_WAIT_ANSWER && (peer->id & CL_PEER_MASTER) == 0)
-        return list_has_open(op);
+        return scan_has_open(op);
     if (op->in.kind == CL_OP_CHUNK && op->state == OP_WAIT_ANSWER)
         return chunk_wants(core, op, peer);
     if (op->state != OP_WAIT_PEER)
@@ -105,7 +105,7 @@ static bool waits_for(const struct cl_core *core, const struct op *op, const str
     return op_asks_leader(op) == ((peer->id & CL_PEER_MASTER) != 0);
 }
 
-void peer_up(struct cl_core *core, uint32_t id, uint32_t features)
+void connection_up(struct cl_core *core, uint32_t id, uint32_t features)
 {
     struct peer *peer = peer_find(core, id);
     if (peer == NULL || peer->is_up)
@@ -132,7 +132,7 @@ static void lose_requests(struct cl_core *core, struct peer *peer, enum err err)
         retry_lost(core, CONTAINER_OF(peer->requests.next, struct request, by_peer), err);
 }
 
-void peer_down(struct cl_core *core, uint32_t id, enum err err, const char *text)
+void connection_down(struct cl_core *core, uint32_t id, enum err err, const char *text)
 {
     struct peer *peer = peer_find(core, id);
     if (peer == NULL)
@@ -152,7 +152,7 @@ void peer_down(struct cl_core *core, uint32_t id, enum err err, const char *text
     lose_requests(core, peer, err);
 }
 
-void peer_readdress(struct cl_core *core)
+void connection_follow_addresses(struct cl_core *core)
 {
     size_t cursor = 0;
     struct peer *peer;
@@ -165,8 +165,8 @@ void peer_readdress(struct cl_core *core)
         bool was_dialed = peer->is_dialed;
         peer->is_dialed = was_dialed && address[0] != '\0';
         if (was_dialed) {
-            announce(core, peer);
-            peer_down(core, peer->id, ERR_UNREACHABLE, "the node has moved");
+            peer_announce(core, peer);
+            connection_down(core, peer->id, ERR_UNREACHABLE, "the node has moved");
         }
     }
 }

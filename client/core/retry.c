@@ -13,7 +13,7 @@ enum {
     ATTEMPT_DOUBLINGS = 2,
 };
 
-uint64_t retry_attempt_us(const struct cl_core *core, const struct op *op)
+uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op)
 {
     if (op->reader != 0 && core->options.attempt_us > CL_READER_US)
         return CL_READER_US;
@@ -37,7 +37,7 @@ static void refill(struct cl_core *core)
         core->budget = limit;
 }
 
-void retry_earn(struct cl_core *core)
+void backoff_earn(struct cl_core *core)
 {
     core->budget += BUDGET_SUCCESS; /* cut at the next refill */
 }
@@ -52,7 +52,7 @@ static uint64_t delay_us(struct cl_core *core, uint32_t failures)
     return prng_between(&core->prng, delay / 2, delay);
 }
 
-void retry_later(struct cl_core *core, struct op *op, bool costs)
+void backoff_begin(struct cl_core *core, struct op *op, bool costs)
 {
     op_wait(op, OP_WAIT_BACKOFF);
     op->next_us = core->now_us + delay_us(core, op->failures);
@@ -61,10 +61,10 @@ void retry_later(struct cl_core *core, struct op *op, bool costs)
     timer_note(core, op->next_us);
     core->stats.retries++;
     if (op->in.kind == CL_OP_STAGE)
-        update_hold_later_stages(op);
+        upload_hold_later_stages(op);
 }
 
-void retry_now(struct cl_core *core, struct op *op)
+void backoff_end(struct cl_core *core, struct op *op)
 {
     if (op->is_unpaid) {
         refill(core);
@@ -184,10 +184,10 @@ static void check_bucket(struct cl_core *core, struct op *op)
     op->is_routed = false;
     if (op_asks_list(op)) { /* nothing of the old bucket may get into the answer */
         request_free_all(core, op);
-        list_release(op);
+        scan_release(op);
         op->bucket_id = 0;
     }
-    retry_later(core, op, true);
+    backoff_begin(core, op, true);
 }
 
 /* Exactly this copy could have run and it was refused: the update starts over in a new session. If
@@ -200,7 +200,7 @@ static void renew_session(struct cl_core *core, struct op *op)
         return;
     }
     session_leave(core, op);
-    retry_later(core, op, false);
+    backoff_begin(core, op, false);
 }
 
 static bool is_newest(const struct op *op, const struct request *request)
@@ -230,12 +230,12 @@ static void act_on_verdict(struct cl_core *core, struct op *op, enum err err, bo
 {
     switch (judge(op, err, has_newer_row)) {
     case VERDICT_RETRY:
-        retry_later(core, op, err != ERR_NOT_LEADER);
+        backoff_begin(core, op, err != ERR_NOT_LEADER);
         break;
     case VERDICT_REDIRECT:
         op->failures = 0;
         if (op->in.kind == CL_OP_STAGE)
-            update_hold_later_stages(op);
+            upload_hold_later_stages(op);
         op_wake(core, op);
         break;
     case VERDICT_END:
@@ -272,7 +272,7 @@ void retry_refused(struct cl_core *core, struct request *request, enum err err, 
         err = ERR_WRONG_EPOCH;
     }
     if (op_asks_list(op)) {
-        list_reopen(op, part);
+        scan_reopen(op, part);
         if (op->state == OP_WAIT_ANSWER || judge(op, err, has_newer_row) != VERDICT_RETRY)
             act_on_verdict(core, op, err, has_newer_row);
         return;
@@ -308,13 +308,13 @@ void retry_lost(struct cl_core *core, struct request *request, enum err err)
     if (PLANTED(R11_LOST_COPY_REFUSED))
         op->unsettled--;
     if (op_asks_list(op))
-        list_reopen(op, part);
+        scan_reopen(op, part);
     else if (!was_newest)
         return;
     if (op->state != OP_WAIT_ANSWER)
         return;
     (void)reader_failed(core, op, err);
-    retry_later(core, op, false);
+    backoff_begin(core, op, false);
 }
 
 void retry_timed_out(struct cl_core *core, struct op *op)
@@ -322,11 +322,11 @@ void retry_timed_out(struct cl_core *core, struct op *op)
     char name[BOUND_ADDRESS_BYTES + 64];
     op_note_reason(op, ERR_TIMEOUT, "no answer from %s within %llu ms",
                    peer_describe(core, op->target, name, sizeof name),
-                   (unsigned long long)(retry_attempt_us(core, op) / 1000u));
+                   (unsigned long long)(backoff_attempt_us(core, op) / 1000u));
     if (op_asks_list(op))
-        list_reopen_all(op);
+        scan_reopen_all(op);
     if (op_asks_leader(op) && core->leader != NULL && core->leader->id == op->target)
         core->leader = NULL;
     (void)reader_failed(core, op, ERR_TIMEOUT);
-    retry_later(core, op, true);
+    backoff_begin(core, op, true);
 }

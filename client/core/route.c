@@ -88,7 +88,7 @@ void request_send(struct cl_core *core, struct op *op, struct peer *peer, uint64
     op->unsettled++;
     op->target = peer->id;
     op->state = OP_WAIT_ANSWER;
-    op->next_us = core->now_us + retry_attempt_us(core, op);
+    op->next_us = core->now_us + backoff_attempt_us(core, op);
     timer_note(core, op->next_us);
     core->stats.sent++;
 }
@@ -176,7 +176,7 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         return;
     reader_choose(core, op);
     uint32_t target = route_target(core, op);
-    if (op->in.kind == CL_OP_STAGE && !update_may_stage(op, target)) {
+    if (op->in.kind == CL_OP_STAGE && !upload_may_stage(op, target)) {
         op_wait(op, OP_WAIT_ORDER);
         return;
     }
@@ -192,7 +192,7 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         update_fill(core, op, row, &message);
     request_send(core, op, peer, row->epoch, 0, &message);
     if (op->in.kind == CL_OP_STAGE)
-        update_release_next_stage(core, op);
+        upload_release_next_stage(core, op);
 }
 
 static void advance_chunk(struct cl_core *core, struct op *op)
@@ -267,7 +267,7 @@ static void advance_map(struct cl_core *core, struct op *op)
 }
 
 /* The first map: when every master has failed for a while, waiting on would only hide why. */
-void route_map_overdue(struct cl_core *core, struct op *op)
+void advance_map_overdue(struct cl_core *core, struct op *op)
 {
     char text[8];
     bool all_failed;
@@ -318,7 +318,7 @@ static bool must_move(const struct cl_core *core, const struct op *op)
            op->target != route_target(core, op);
 }
 
-void route_map_changed(struct cl_core *core)
+void reroute_all(struct cl_core *core)
 {
     LIST_FOREACH (node, &core->ops) {
         struct op *op = CONTAINER_OF(node, struct op, node);

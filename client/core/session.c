@@ -157,7 +157,7 @@ void session_opened(struct cl_core *core, enum err err, const struct wire_admin_
             continue;
         }
         op_note_reason(op, err, "no session: %s", asker->last_reason);
-        retry_later(core, op, true);
+        backoff_begin(core, op, true);
     }
 }
 

@@ -125,7 +125,7 @@ static const struct request *copy_in_line(const struct op *op)
 uint64_t window_copy_us(const struct cl_core *core, const struct op *op)
 {
     const struct request *copy = copy_in_line(op);
-    return copy == NULL ? 0 : copy->peer->window_moved_us + retry_attempt_us(core, op);
+    return copy == NULL ? 0 : copy->peer->window_moved_us + backoff_attempt_us(core, op);
 }
 
 bool window_excuses(struct cl_core *core, struct op *op)
