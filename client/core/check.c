@@ -1,5 +1,9 @@
 /* cl_core_check: every documented invariant, asserted after each simulated step. */
-#include "client/core/internal.h"
+#include "base/contract.h"
+#include "client/core/send/session.h"
+#include "client/core/state/op.h"
+#include "client/core/state/peer.h"
+#include "client/core/state/upload.h"
 
 static void check_lane(const struct lane *lane)
 {

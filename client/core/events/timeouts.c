@@ -1,0 +1,112 @@
+#include "client/core/events/timeouts.h"
+
+#include "base/contract.h"
+#include "client/core/events/advance.h"
+#include "client/core/outcome/bucket_delete.h"
+#include "client/core/outcome/finish.h"
+#include "client/core/outcome/retry.h"
+#include "client/core/send/window.h"
+#include "client/core/state/backoff.h"
+#include "client/core/state/effects.h"
+
+static bool admin_changes_nothing(uint32_t admin_op)
+{
+    return admin_op == WIRE_ADMIN_STATUS || admin_op == WIRE_ADMIN_BUCKET_GET ||
+           admin_op == WIRE_ADMIN_BUCKET_LIST || admin_op == WIRE_ADMIN_SESSION_OPEN ||
+           admin_op == WIRE_ADMIN_KEY_LIST || admin_op == WIRE_ADMIN_BUCKET_CONFIG_GET ||
+           admin_op == WIRE_ADMIN_QUOTA_LIST || admin_op == WIRE_ADMIN_CERTIFICATE_LIST ||
+           admin_op == WIRE_ADMIN_BACKUP;
+}
+
+/* May it have happened although we do not know? */
+static bool may_have_happened(const struct op *op)
+{
+    if (op->unsettled == 0)
+        return false;
+    if (op->in.kind == CL_OP_ADMIN)
+        return !admin_changes_nothing(op->in.admin_op);
+    if (op->in.kind == CL_OP_BUCKET_DELETE)
+        return op->phase == PHASE_FINISH;
+    return op_has_session(op) || op->in.kind == CL_OP_BUCKET_CREATE;
+}
+
+static bool waits_for_server(const struct op *op)
+{
+    return op->state == OP_WAIT_PEER || op->state == OP_WAIT_BUCKET || op->state == OP_WAIT_SESSION;
+}
+
+static void reach_deadline(struct cl_core *core, struct op *op)
+{
+    enum err err = ERR_TIMEOUT;
+    if (op->in.kind == CL_OP_TIMER)
+        err = ERR_OK;
+    else if (may_have_happened(op))
+        err = ERR_OUTCOME_UNKNOWN;
+    else if (op->attempts == 0 && (waits_for_server(op) || !core->map.is_installed))
+        err = ERR_UNREACHABLE;
+    else if (op->in.kind == CL_OP_CHUNK && op->state == OP_WAIT_PEER)
+        err = ERR_UNREACHABLE; /* whoever can be reached could not help */
+    else if (op->last_err == ERR_BUSY)
+        err = ERR_BUSY;
+    if (op->in.kind == CL_OP_BUCKET_DELETE && bucket_delete_give_up(core, op))
+        op_advance(core, op); /* sends the REVERT; nobody waits for its answer */
+    if (op->phase == PHASE_REVERT)
+        err = op->verdict;
+    op_fail(core, op, err);
+}
+
+static void tick_op(struct cl_core *core, struct op *op)
+{
+    if (core->now_us >= op->in.deadline_us && !window_excuses(core, op)) {
+        reach_deadline(core, op);
+        return;
+    }
+    if (core->now_us < op->next_us)
+        return;
+    switch (op->state) {
+    case OP_WAIT_BACKOFF:
+        backoff_end(core, op);
+        break;
+    case OP_WAIT_ANSWER:
+        op->next_us = window_copy_us(core, op);
+        if (op->next_us <= core->now_us)
+            retry_timed_out(core, op);
+        break;
+    case OP_WAIT_MAP:
+        if (op->in.kind == CL_OP_MAP)
+            advance_map_overdue(core, op);
+        else
+            op_fail(core, op, ERR_NOT_READY);
+        break;
+    case OP_READY:
+    case OP_WAIT_BUCKET:
+    case OP_WAIT_SESSION:
+    case OP_WAIT_LANE:
+    case OP_WAIT_ORDER:
+    case OP_WAIT_WINDOW:
+    case OP_WAIT_PEER:
+    case OP_WAIT_CHAINS:
+    case OP_WAIT_TIME:
+    case OP_ENDED:
+        break;
+    }
+}
+
+void op_tick(struct cl_core *core)
+{
+    LIST_FOREACH_SAFE (node, &core->ops) {
+        struct op *op = CONTAINER_OF(node, struct op, node);
+        tick_op(core, op);
+        if (op->state != OP_ENDED) {
+            timer_note(core, op->next_us);
+            timer_note(core, op->in.deadline_us);
+        }
+    }
+}
+
+void op_cancel(struct cl_core *core, uint64_t number)
+{
+    struct op *op = map_get(&core->ops_by_number, number);
+    if (op != NULL)
+        op_fail(core, op, may_have_happened(op) ? ERR_OUTCOME_UNKNOWN : ERR_CANCELLED);
+}

@@ -1,0 +1,244 @@
+#include "client/core/ops/op_update.h"
+
+#include "base/contract.h"
+#include "client/core/outcome/finish.h"
+#include "client/core/outcome/retry.h"
+#include "client/core/send/session.h"
+#include "client/core/state/map.h"
+#include "wire/version_id.h"
+
+/* Other metadata for one version. */
+static bool is_amendment(const struct op *op)
+{
+    return op->in.step == WIRE_PUT_RESTAMP && !origin_is_none(op->in.id);
+}
+
+static void fill_put(struct cl_core *core, const struct op *op, uint64_t epoch,
+                     struct wire_put *put)
+{
+    /* The id of a version takes the place of the multipart upload's. */
+    bool has_id = !origin_is_none(op->in.id);
+    *put = (struct wire_put){
+        .chain = op->chain,
+        .epoch = epoch,
+        .map_version = op_map_version(core, op),
+        .session = op->lane->session,
+        .session_owner = core->session_secret,
+        .seq = op->seq,
+        .seq_floor = session_floor(op),
+        .bucket = op->bucket_id,
+        .key = op->in.key,
+        .condition = (uint8_t)op->in.condition,
+        .match = op->in.match,
+        .size = op->in.size,
+        .checksum = op->in.checksum,
+        .meta = op->in.meta,
+        .upload = op->in.upload,
+        .chunk_count = op->in.chunk_count,
+        .chunk_bytes = op->in.chunk_bytes,
+        .step = (uint8_t)(is_amendment(op) ? WIRE_PUT_AMEND : op->in.step),
+        .multi = has_id ? (struct id128){op->in.id.epoch, op->in.id.lsn} : op->in.multi,
+        .part = op->in.part,
+        .keep_mtime = op->in.keep_mtime,
+        .token = op->in.token,
+        .protection = op->in.protection,
+        .retain_ms = op->in.retain_ms,
+        .bypass = op->in.bypass && op->in.step == WIRE_PUT_PROTECT,
+        .lock = op->in.lock,
+        .fence = op->in.fence,
+        .cause = op->in.cause,
+    };
+}
+
+/* What has to hold of the version that is deleted. */
+static struct id128 version_condition(const struct op *op)
+{
+    bool has_match = op->in.condition == WIRE_CONDITION_MATCH;
+    return (struct id128){.high = has_match ? op->in.match.epoch : 0,
+                          .low = (has_match ? op->in.match.lsn : 0) |
+                                 (op->in.if_older ? WIRE_IF_OLDER_BIT : 0)};
+}
+
+static void fill_delete(struct cl_core *core, const struct op *op, uint64_t epoch,
+                        struct wire_delete *delete)
+{
+    bool is_that = !origin_is_none(op->in.id); /* older nodes refuse the condition */
+    *delete = (struct wire_delete){
+        .chain = op->chain,
+        .epoch = epoch,
+        .map_version = op_map_version(core, op),
+        .session = op->lane->session,
+        .session_owner = core->session_secret,
+        .seq = op->seq,
+        .seq_floor = session_floor(op),
+        .bucket = op->bucket_id,
+        .key = op->in.key,
+        .condition = (uint8_t)(is_that ? WIRE_CONDITION_THAT : op->in.condition),
+        .match = is_that ? op->in.id : op->in.match,
+        .multi = is_that ? version_condition(op) : op->in.multi,
+        .bypass = op->in.bypass && is_that,
+        .lock = op->in.lock,
+        .fence = op->in.fence,
+        .cause = op->in.cause,
+    };
+}
+
+static void fill_stage(struct cl_core *core, const struct op *op, uint64_t epoch,
+                       struct wire_stage *stage)
+{
+    *stage = (struct wire_stage){
+        .chain = op->chain,
+        .epoch = epoch,
+        .map_version = op_map_version(core, op),
+        .bucket = op->bucket_id,
+        .key = op->in.key,
+        .upload = op->in.upload,
+        .index = op->in.index,
+        .checksum = op->in.checksum,
+    };
+}
+
+static void fill_abort(struct cl_core *core, const struct op *op, uint64_t epoch,
+                       struct wire_abort *abort)
+{
+    *abort = (struct wire_abort){
+        .chain = op->chain,
+        .epoch = epoch,
+        .map_version = op_map_version(core, op),
+        .bucket = op->bucket_id,
+        .key = op->in.key,
+        .upload = op->in.upload,
+    };
+}
+
+static void fill_lock(struct cl_core *core, const struct op *op, uint64_t epoch,
+                      struct wire_lock *lock)
+{
+    *lock = (struct wire_lock){
+        .chain = op->chain,
+        .epoch = epoch,
+        .map_version = op_map_version(core, op),
+        .bucket = op->bucket_id,
+        .key = op->in.key,
+        .step = (uint8_t)op->in.lock_step,
+        .owner = op->in.owner,
+    };
+    if (op_has_session(op)) {
+        lock->session = op->lane->session;
+        lock->session_owner = core->session_secret;
+        lock->seq = op->seq;
+        lock->seq_floor = session_floor(op);
+    }
+    switch (op->in.lock_step) {
+    case WIRE_LOCK_CLAIM:
+        lock->flags = op->in.claim_flags;
+        lock->ttl_ms = op->in.ttl_ms;
+        lock->note = op->in.text;
+        break;
+    case WIRE_LOCK_RENEW:
+        lock->wait_ms = op_wait_ms(core, op);
+        break;
+    case WIRE_LOCK_RELEASE:
+        break;
+    case WIRE_LOCK_FENCE:
+    case WIRE_LOCK_UNFENCE:
+        lock->token = op->in.fence;
+        lock->chain_count = core->map.chain_count;
+        break;
+    }
+}
+
+void update_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
+                 struct wire_message *message)
+{
+    switch (op->in.kind) {
+    case CL_OP_PUT:
+        message->type = WIRE_PUT;
+        fill_put(core, op, row->epoch, &message->u.put);
+        message->payload = buf_ref(op->in.payload);
+        break;
+    case CL_OP_DELETE:
+        message->type = WIRE_DELETE;
+        fill_delete(core, op, row->epoch, &message->u.delete);
+        break;
+    case CL_OP_STAGE:
+        message->type = WIRE_STAGE;
+        fill_stage(core, op, row->epoch, &message->u.stage);
+        message->payload = buf_ref(op->in.payload);
+        break;
+    case CL_OP_ABORT:
+        message->type = WIRE_ABORT;
+        fill_abort(core, op, row->epoch, &message->u.abort);
+        break;
+    case CL_OP_LOCK:
+        message->type = WIRE_LOCK;
+        fill_lock(core, op, row->epoch, &message->u.lock);
+        break;
+    case CL_OP_GET:
+    case CL_OP_STAT:
+    case CL_OP_CHUNK:
+    case CL_OP_LIST:
+    case CL_OP_PARTS_LIST:
+    case CL_OP_BUCKET_CREATE:
+    case CL_OP_BUCKET_DELETE:
+    case CL_OP_ADMIN:
+    case CL_OP_MAP:
+    case CL_OP_FENCE:
+    case CL_OP_CHANGES:
+    case CL_OP_TIMER:
+        IMPOSSIBLE("not an update");
+    }
+}
+
+/* What `current` means depends on the question and the outcome (wire/messages.h). */
+static void take_current(const struct op *op, struct origin current, struct cl_result *result)
+{
+    if (result->err == ERR_PROTECTED) {
+        result->protection = (uint8_t)(current.epoch & WIRE_PROTECT_KEPT);
+        result->retain_ms = current.lsn;
+    }
+    if (result->err != ERR_OK)
+        return;
+    if (op->in.kind == CL_OP_LOCK) {
+        result->token = current;
+    } else if (op->in.kind == CL_OP_PUT && op->in.step == WIRE_PUT_APPEND) {
+        result->offset = current.lsn;
+        result->size = current.lsn + op->in.size;
+    } else {
+        result->id = current;
+    }
+}
+
+void update_receive(struct cl_core *core, struct request *request,
+                    const struct wire_updated *updated)
+{
+    struct op *op = request->op;
+    bool is_exact = updated->exactly != ERR_OK && err_is_valid(updated->exactly);
+    uint32_t number = is_exact ? updated->exactly : updated->outcome;
+    enum err outcome = err_is_valid(number) ? (enum err)number : ERR_PROTOCOL;
+    map_note_epoch(core, updated->chain, updated->epoch);
+    /* Whether it came too early, or too late, retry.c knows from the chunks before it. */
+    bool is_early =
+        (outcome == ERR_UPLOAD_ORDER || outcome == ERR_UPLOAD_GONE) && op->in.kind == CL_OP_STAGE;
+    if (outcome == ERR_SESSION_EXPIRED || outcome == ERR_OUTCOME_UNKNOWN || is_early) {
+        retry_refused(core, request, outcome, slice_of(NULL, 0), false);
+        return;
+    }
+    struct cl_result result = {
+        .err = outcome,
+        .version = updated->version,
+        .current = updated->current,
+        .replicas_durable = updated->replicas_durable,
+    };
+    take_current(op, updated->current, &result);
+    bool is_value =
+        op->in.kind == CL_OP_PUT && (op->in.step == WIRE_PUT_VALUE || op->in.step == WIRE_PUT_PART);
+    if (is_value) {
+        result.size = op->in.size;
+        result.checksum = op->in.checksum;
+    } else if (op->in.step == WIRE_PUT_COMPLETE && outcome == ERR_OK) {
+        result.part_count = op->in.part;
+        result.multi = op->in.multi;
+    }
+    op_end(core, op, &result, NULL);
+}

@@ -1,0 +1,91 @@
+#include "client/core/outcome/explain_outcome.h"
+
+#include "client/core/state/submit.h"
+
+enum { DAY_S = 86400, DAYS_OF_400_YEARS = 146097 };
+
+static unsigned days_of_month(uint64_t year, unsigned month)
+{
+    static const unsigned days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+    return days[month] + (month == 1 && is_leap ? 1u : 0u);
+}
+
+/* As in RFC 3339. Cores have no time.h. */
+static void append_date(struct text *text, uint64_t ms)
+{
+    uint64_t days = ms / 1000u / DAY_S;
+    unsigned second = (unsigned)(ms / 1000u % DAY_S);
+    uint64_t year = 1970 + days / DAYS_OF_400_YEARS * 400;
+    unsigned day = (unsigned)(days % DAYS_OF_400_YEARS);
+    unsigned month = 0;
+    while (day >= days_of_month(year, month)) {
+        day -= days_of_month(year, month);
+        month = (month + 1) % 12;
+        year += month == 0;
+    }
+    text_append(text, "%llu-%02u-%02uT%02u:%02u:%02uZ", (unsigned long long)year, month + 1,
+                day + 1, second / 3600, second / 60 % 60, second % 60);
+}
+
+static void explain_protected(const struct cl_result *result, struct text *text)
+{
+    bool is_held = (result->protection & WIRE_PROTECT_HOLD) != 0;
+    bool is_compliance = (result->protection & WIRE_PROTECT_COMPLIANCE) != 0;
+    if ((result->protection & WIRE_PROTECT_MODES) == 0) {
+        text_append(text, "the version is under legal hold; take the hold off first");
+        return;
+    }
+    text_append(text, "the version is %sretained in %s mode until ",
+                is_held ? "under legal hold, and " : "",
+                is_compliance ? "compliance" : "governance");
+    append_date(text, result->retain_ms);
+    text_append(text, "; %s",
+                is_compliance ? "nobody can shorten that"
+                              : "wait, or bypass the retention as an owner of the bucket");
+}
+
+static void explain_fenced(const struct op *op, struct text *text)
+{
+    if (op->in.lock.length == 0) {
+        text_append(text, "the lease has ended, and somebody else may have had the lock since; "
+                          "a longer lease outlasts longer pauses");
+        return;
+    }
+    text_append(text, "the token %llu.%llu is out of date%s; nothing was changed; take the lock ",
+                (unsigned long long)op->in.fence.epoch, (unsigned long long)op->in.fence.lsn,
+                slice_equal(op->in.lock, op->in.key) ? "" : ", or does not guard the whole bucket");
+    text_append_escaped(text, op->in.lock);
+    text_append(text, " again");
+}
+
+bool explain_outcome(const struct op *op, const struct cl_result *result, struct text *text)
+{
+    enum err err = result->err;
+    bool is_append = op->in.kind == CL_OP_PUT && op->in.step == WIRE_PUT_APPEND;
+    bool was_refused = op->last_err == err; /* before admission: it is no outcome */
+    if (err == ERR_PROTECTED && result->protection != 0)
+        explain_protected(result, text);
+    else if (err == ERR_FENCED)
+        explain_fenced(op, text);
+    else if (err == ERR_UNSUPPORTED && was_refused && submit_features(&op->in) != 0)
+        text_append(text,
+                    "this needs feature level %u; upgrade all masters and nodes, and do not "
+                    "hold the level back with --features-max",
+                    submit_features(&op->in));
+    else if (err == ERR_TOO_LARGE && op->in.kind == CL_OP_LOCK)
+        text_append(text, "%u hold the lock or wait for it, which is the limit; try again later",
+                    BOUND_LOCK_CLAIMS);
+    else if (was_refused)
+        return false;
+    else if (err == ERR_TOO_LARGE && is_append)
+        text_append(text,
+                    "the object has %u parts, which is the limit (each record of more than "
+                    "%u bytes takes up to two); go on under another key",
+                    BOUND_PARTS, BOUND_INLINE_BYTES);
+    else if (err == ERR_UNSUPPORTED && is_append)
+        text_append(text, "nothing can be appended to an encrypted object; use another key");
+    else
+        return false;
+    return true;
+}

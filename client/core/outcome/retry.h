@@ -1,0 +1,17 @@
+/* What follows when a request was refused, lost or left unanswered: a retry, a redirection, or the
+ * end of its operation. state/backoff.h has the delays. */
+#ifndef CATENA_CLIENT_CORE_OUTCOME_RETRY_H
+#define CATENA_CLIENT_CORE_OUTCOME_RETRY_H
+
+#include "client/core/state/op.h"
+
+/* The server refused the request, or its answer is unusable. Frees the request. has_newer_row: the
+ * refusal brought a newer chain configuration. */
+void retry_refused(struct cl_core *core, struct request *request, enum err err, struct slice text,
+                   bool has_newer_row);
+/* The request's connection has closed. Frees the request. */
+void retry_lost(struct cl_core *core, struct request *request, enum err err);
+/* No answer came in time. The requests stay, because a late answer is as good. */
+void retry_timed_out(struct cl_core *core, struct op *op);
+
+#endif

@@ -1,0 +1,81 @@
+#include "client/core/state/backoff.h"
+
+#include "client/core/state/effects.h"
+#include "client/core/state/upload.h"
+
+enum {
+    CL_READER_US = 200000, /* the tail is asked when another member has not answered for so long */
+};
+
+enum {
+    BUDGET_SUCCESS = 100, /* thousandths earned by one success */
+    BUDGET_RETRY = 1000,
+    ATTEMPT_DOUBLINGS = 2,
+};
+
+uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op)
+{
+    if (op->reader != 0 && core->options.attempt_us > CL_READER_US)
+        return CL_READER_US;
+    bool is_bulk = op->in.kind == CL_OP_STAGE || op->in.kind == CL_OP_CHUNK;
+    uint64_t base = is_bulk ? core->options.attempt_bulk_us : core->options.attempt_us;
+    uint32_t doublings = op->attempts == 0 ? 0 : op->attempts - 1;
+    if (doublings > ATTEMPT_DOUBLINGS)
+        doublings = ATTEMPT_DOUBLINGS;
+    return (base << doublings) + (uint64_t)op_wait_ms(core, op) * 1000u;
+}
+
+static void refill(struct cl_core *core)
+{
+    uint64_t limit = (uint64_t)core->options.retries_burst * BUDGET_RETRY;
+    uint64_t passed_us = core->now_us - core->budget_us;
+    core->budget_us = core->now_us;
+    if (passed_us > 1000000000u)
+        passed_us = 1000000000u;
+    core->budget += passed_us * core->options.retries_per_second / 1000u;
+    if (core->budget > limit)
+        core->budget = limit;
+}
+
+void backoff_earn(struct cl_core *core)
+{
+    core->budget += BUDGET_SUCCESS; /* cut at the next refill */
+}
+
+static uint64_t delay_us(struct cl_core *core, uint32_t failures)
+{
+    uint64_t delay = core->options.backoff_min_us;
+    for (uint32_t i = 0; i < failures && delay < core->options.backoff_max_us; i++)
+        delay *= 2;
+    if (delay > core->options.backoff_max_us)
+        delay = core->options.backoff_max_us;
+    return prng_between(&core->prng, delay / 2, delay);
+}
+
+void backoff_begin(struct cl_core *core, struct op *op, bool costs)
+{
+    op_wait(op, OP_WAIT_BACKOFF);
+    op->next_us = core->now_us + delay_us(core, op->failures);
+    op->failures++;
+    op->is_unpaid = costs;
+    timer_note(core, op->next_us);
+    core->stats.retries++;
+    if (op->in.kind == CL_OP_STAGE)
+        upload_hold_later_stages(op);
+}
+
+void backoff_end(struct cl_core *core, struct op *op)
+{
+    if (op->is_unpaid) {
+        refill(core);
+        if (core->budget < BUDGET_RETRY) {
+            uint64_t most_us = core->options.backoff_max_us;
+            op->next_us = core->now_us + prng_between(&core->prng, most_us / 2, most_us);
+            core->stats.budget_waits++;
+            return;
+        }
+        core->budget -= BUDGET_RETRY;
+        op->is_unpaid = false;
+    }
+    op_wake(core, op);
+}
