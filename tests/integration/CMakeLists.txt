@@ -12,14 +12,19 @@ function(integration_program name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${helpers})
 endfunction()
 
-# integration_script(NAME SCRIPT TIMEOUT [long] ARGUMENT...): a test that runs a script of the current folder.
+# integration_script(NAME SCRIPT TIMEOUT [long] ARGUMENT...): a test that runs a script of the current folder, or a program
+# with an absolute path. The folder's name is one of its labels, which puts a long test into a part of tests/run --long.
 function(integration_script name script timeout)
-  set(labels integration)
+  cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
+  set(labels integration ${folder})
   if("long" IN_LIST ARGN)
     list(REMOVE_ITEM ARGN long)
     list(APPEND labels long)
   endif()
   cmake_path(ABSOLUTE_PATH script NORMALIZE)
+  if(CATENA_SANITIZE)
+    list(PREPEND script ${lib}/sanitized.sh)
+  endif()
   add_test(NAME ${name} COMMAND ${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
 endfunction()

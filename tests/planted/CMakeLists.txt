@@ -22,12 +22,12 @@ if(CATENA_PLANTED)
   add_test(NAME planted_quick
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${CMAKE_BINARY_DIR} --quick)
   set_tests_properties(planted_quick PROPERTIES LABELS planted TIMEOUT 900)
-  add_test(NAME planted_all COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${CMAKE_BINARY_DIR})
-  set_tests_properties(planted_all PROPERTIES LABELS "planted;long" TIMEOUT 14400)
+  foreach(share 1 2 3)
+    add_test(NAME planted_all_${share} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${CMAKE_BINARY_DIR} --share ${share}/3)
+    set_tests_properties(planted_all_${share} PROPERTIES LABELS "planted;long" TIMEOUT 4800)
+  endforeach()
 
   # Real processes have to show some of them to real clients: the bug, and the faults under which it does harm.
-  add_test(NAME planted_chaos_build COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target catena-chaos)
-  set_tests_properties(planted_chaos_build PROPERTIES LABELS "planted;long" TIMEOUT 1800 FIXTURES_SETUP planted_chaos)
   foreach(hunt "C41_WRITTEN_IS_DURABLE power-cut-all,power-cut-all,power-cut-all"
                "R11_CONDITION_FIRST kill-host,cut-one-way,cut-link-one-way"
                "R11_IN_MEMORY_ONLY kill-all,cut-one-way,kill-all"
@@ -41,7 +41,7 @@ if(CATENA_PLANTED)
     add_test(NAME planted_chaos_${bug}
              COMMAND ${CMAKE_SOURCE_DIR}/tests/integration/chaos/chaos.sh ${CMAKE_BINARY_DIR}/bin broken --seed 5 --only ${faults})
     set_tests_properties(planted_chaos_${bug} PROPERTIES LABELS "planted;long" TIMEOUT 900 RUN_SERIAL ON
-                         ENVIRONMENT CATENA_PLANTED_BUG=${bug} FIXTURES_REQUIRED planted_chaos)
+                         ENVIRONMENT CATENA_PLANTED_BUG=${bug})
   endforeach()
 else()
   add_test(NAME style_planted COMMAND ${CMAKE_SOURCE_DIR}/tests/style/planted.sh ${CMAKE_BINARY_DIR})

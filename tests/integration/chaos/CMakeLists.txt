@@ -7,7 +7,6 @@ endif()
 integration_script(chaos chaos.sh 400 ${bin} held --seed 1 --pace 25
                    --only kill-worker,kill-host,cut-link,pause-long,kill-all,kill-leader)
 set_tests_properties(chaos PROPERTIES COST 500)
-integration_script(chaos_long chaos.sh 5000 long ${bin} held --seconds 3600)
 integration_script(chaos_gateway chaos_gateway.sh 200 long ${bin})
 integration_script(chaos_notices chaos.sh 400 long ${bin} broken --only disk-lies)
 
@@ -19,9 +18,16 @@ integration_script(chaos_s3_all chaos_s3.sh 600 long ${bin} none=held "no-condit
                    "lost-part=bytes that nobody wrote" "late-completion=not linearizable")
 
 if(NOT CATENA_PLANTED)
-  integration_script(chaos_pairs chaos.sh 9000 long ${bin} held --seconds 7200 --pairs --tls --pace 50)
-  add_test(NAME chaos_campaign COMMAND catena-chaos campaign --seconds 3600 --pace 10)
-  set_tests_properties(chaos_campaign PROPERTIES LABELS "integration;long" TIMEOUT 5400)
+  # The parts soak-1 to soak-3, each from new seeds. Together: an hour of single faults, two hours of pairs, and a campaign
+  # over all pairs of events.
+  set(part 0)
+  foreach(events failover,power-cut,corruption full-disk,drain,split recreate,restore,restart-from)
+    math(EXPR part "${part} + 1")
+    integration_script(chaos_long_${part} chaos.sh 2000 long ${bin} held --seconds 1200)
+    integration_script(chaos_pairs_${part} chaos.sh 3300 long ${bin} held --seconds 2400 --pairs --tls --pace 50)
+    integration_script(chaos_campaign_${part} chaos_campaign.sh 2400 long ${bin} --seconds 1320 --pace 10 --events ${events})
+    set_tests_properties(chaos_pairs_${part} PROPERTIES COST 3000)
+  endforeach()
   integration_script(chaos_skipped chaos_skipped.sh 200 long ${bin})
   return()
 endif()
@@ -45,5 +51,7 @@ foreach(call put list append lock_fence cluster_get access_key_revoke admin_node
   target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
 endforeach()
 
-add_test(NAME planted_chaos_all COMMAND ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.sh ${bin})
-set_tests_properties(planted_chaos_all PROPERTIES LABELS "planted;long" TIMEOUT 10800 RUN_SERIAL ON FIXTURES_REQUIRED planted_chaos)
+foreach(share 1 2 3)
+  add_test(NAME planted_chaos_all_${share} COMMAND ${CMAKE_CURRENT_LIST_DIR}/chaos_planted.sh ${bin} . ${share}/3)
+  set_tests_properties(planted_chaos_all_${share} PROPERTIES LABELS "planted;long" TIMEOUT 3600)
+endforeach()

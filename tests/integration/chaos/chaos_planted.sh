@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# chaos_planted.sh BIN [PATTERN]: the runs of chaos_planted.txt (those whose line matches), with the programs of a planted tree.
+# chaos_planted.sh BIN [PATTERN [I/N]]: the runs of chaos_planted.txt, with the programs of a planted tree: those whose line
+# matches, and of these every Nth, beginning with the Ith.
 # Each has to break the promise that its line names. Prints the rows of tools/chaos/noticed.md.
 set -u
-bin=${1:?usage: chaos_planted.sh BIN [PATTERN]}
+bin=${1:?usage: chaos_planted.sh BIN [PATTERN [I/N]]}
 table=$(dirname "$0")/chaos_planted.txt
 work=$(mktemp -d "${TMPDIR:-/tmp}/chaos-planted-XXXXXX")
 trap 'rm -rf -- "$work"' EXIT
@@ -24,7 +25,7 @@ noticed() {
     broken=$(sed -En '/^promise /,/^$/s/ +[1-9][0-9]*$//p' "$work/out" | grep -Em1 -- "$promise")
 }
 
-grep -v '^#\|^$' "$table" | grep -E -- "${2:-.}" >"$work/rows"
+grep -v '^#\|^$' "$table" | grep -E -- "${2:-.}" | split -n "r/${3:-1/1}" >"$work/rows"
 while read -r faults planted promise arguments; do
     began=$SECONDS
     for seed in $(seq "${CHAOS_TRIES:-5}") none; do

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # chaos_skipped.sh BIN: without its preload library catena-chaos cannot cut power. Its verdict and reports have to say so.
 set -u
+. "$(dirname "$0")/../lib/skip.sh"
 bin=${1:?usage: chaos_skipped.sh BIN}
 work=$(mktemp -d "${TMPDIR:-/tmp}/chaos-skipped-XXXXXX")
 trap 'rm -rf -- "$work"' EXIT
@@ -12,7 +13,7 @@ ln -s "$bin/catena-master" "$bin/catena-node" "$work/bin/"
     --only power-cut-all,kill-worker,disk-hang >"$work/out" 2>&1
 status=$?
 cat "$work/out"
-! grep -F "namespaces are not allowed" "$work/out" >/dev/null || exit 77
+! grep -F "namespaces are not allowed" "$work/out" >/dev/null || no_namespaces
 [ "$status" -eq 0 ] || exit 1
 "$bin/catena-chaos" check "$work/run/history.jsonl" --json "$work/again.json" >/dev/null || exit 1
 

@@ -6,8 +6,7 @@ target_link_options(catena_raced PRIVATE LINKER:--wrap=catena_versions_list,--wr
 integration_program(catena_meddled catena_meddled.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
 target_link_options(catena_meddled PRIVATE LINKER:--wrap=upload_confirm,--wrap=sync_check_removals)
 
-add_test(NAME cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli_test.sh ${bin})
-set_tests_properties(cli PROPERTIES LABELS integration TIMEOUT 300)
+integration_script(cli cli_test.sh 300 ${bin})
 integration_script(home home.sh 300 ${bin})
 integration_script(up_shapes up_shapes.sh 300 long ${bin})
 

@@ -249,6 +249,8 @@ if [ "$(id -u)" = 0 ]; then
     is 555 stat -c %a home/tree/locked
     ok rm -r box/tree/locked
     catena=as_user holds '.removed == 3' sync -p --delete catena:box/tree home/tree
+else
+    skip_part "changing the owner of a file needs root"
 fi
 chmod -R u+w tree copy
 

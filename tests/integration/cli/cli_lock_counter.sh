@@ -5,7 +5,8 @@
 #   cli_lock_counter.sh BIN [unfenced]     unfenced: without tokens the count has to go wrong
 # The hosts are network namespaces; without root: skipped (77).
 set -uo pipefail
-[ "${INSIDE:-}" = yes ] || { unshare -n true 2>/dev/null || exit 77; INSIDE=yes exec unshare -n "$0" "$@"; }
+. "$(dirname "$0")/../lib/skip.sh"
+in_network_namespace "$@"
 . "$(dirname "$0")/../lib/daemons.sh"
 . "$(dirname "$0")/../lib/commands.sh"
 net=10.78.3 rounds=20
@@ -16,7 +17,7 @@ unshare -n sleep 1000 &
 far=$!
 until [ "$(readlink "/proc/$far/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do :; done
 ip link set lo up
-ip link add port type veth peer name cable netns "$far" || exit 77
+ip link add port type veth peer name cable netns "$far" || no_namespaces
 ip addr add "$net.1/24" dev port && ip link set port up
 nsenter -t "$far" -n sh -c "ip addr add $net.2/24 dev cable; ip link set cable up"
 choose_addresses() { address_of[master-1]=$net.1:7000; }

@@ -6,6 +6,7 @@
 #
 # Starts a cluster of its own in a temporary directory. Prints times and rates.
 set -euo pipefail
+. "$(dirname "$0")/../lib/skip.sh"
 bin=$(cd "$1" && pwd)
 files=${2:-10000}
 large_mib=${3:-1024}
@@ -62,7 +63,7 @@ attributes_come_along() {
     head -c 5000000 /dev/zero >"$work/site/sub/large"
     # tmpfs learned this with Linux 6.6.
     if ! python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.catena", b"")' "$work/up.log" 2>/dev/null; then
-        echo "attributes: not tried, $work takes none"
+        skip_part "TMPDIR has no extended attributes"
         return
     fi
     python3 - "$work/site" <<'END'

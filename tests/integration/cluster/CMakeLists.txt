@@ -2,20 +2,20 @@
 
 # These measure how long a failover takes, so they run alone.
 integration_program(must_show must_show.c ${lib}/cluster.c ${lib}/history.c ${lib}/workload.c LIBS catena_static Threads::Threads)
-foreach(scenario kill-roles kill-all race pause-tail swap-roles)
-  add_test(NAME must_show_${scenario} COMMAND must_show ${bin} ${scenario})
-  set_tests_properties(must_show_${scenario} PROPERTIES LABELS integration TIMEOUT 420 RUN_SERIAL ON)
+foreach(scenario race swap-roles)
+  integration_script(must_show_${scenario} ${helpers}/must_show 420 ${bin} ${scenario})
+  set_tests_properties(must_show_${scenario} PROPERTIES RUN_SERIAL ON)
 endforeach()
-# The test `chaos` injects the same faults in every run.
-set_tests_properties(must_show_kill-roles must_show_kill-all must_show_pause-tail PROPERTIES LABELS "integration;long")
+foreach(scenario kill-roles kill-all pause-tail) # the test `chaos` injects the same faults in every run
+  integration_script(must_show_${scenario} ${helpers}/must_show 420 long ${bin} ${scenario})
+  set_tests_properties(must_show_${scenario} PROPERTIES RUN_SERIAL ON)
+endforeach()
 
 integration_program(node_alone node_alone.c LIBS catena_transport catena_store)
-add_test(NAME node_alone COMMAND node_alone $<TARGET_FILE:catena-node>)
-set_tests_properties(node_alone PROPERTIES LABELS integration TIMEOUT 120)
+integration_script(node_alone ${helpers}/node_alone 120 ${bin}/catena-node)
 
 integration_program(hostile_peer hostile_peer.c LIBS catena_test_lib catena_wire_codec)
-add_test(NAME bad_input COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bad_input.sh ${bin} ${helpers}/hostile_peer)
-set_tests_properties(bad_input PROPERTIES LABELS integration TIMEOUT 300)
+integration_script(bad_input bad_input.sh 300 ${bin} ${helpers}/hostile_peer)
 
 foreach(test any_replica links masters_moved metrics nodes_change quotas_events reload restore_pauses)
   integration_script(${test} ${test}.sh 300 ${bin})

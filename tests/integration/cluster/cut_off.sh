@@ -5,7 +5,8 @@
 #   cut_off.sh BIN PROGRAM     PROGRAM: the test program steady
 # Without root, or without namespaces: skipped (77).
 set -uo pipefail
-[ "${INSIDE:-}" = yes ] || { unshare -n true 2>/dev/null || exit 77; INSIDE=yes exec unshare -n "$0" "$@"; }
+. "$(dirname "$0")/../lib/skip.sh"
+in_network_namespace "$@"
 . "$(dirname "$0")/../lib/daemons.sh"
 masters=10.78.1 nodes=10.78.2
 
@@ -13,7 +14,7 @@ unshare -n sleep 1000 &
 client=$!
 until [ "$(readlink "/proc/$client/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do :; done
 ip link set lo up
-ip link add port type veth peer name cable netns "$client" || exit 77
+ip link add port type veth peer name cable netns "$client" || no_namespaces
 ip addr add "$masters.1/24" dev port && ip addr add "$nodes.1/24" dev port && ip link set port up
 as_client() { nsenter -t "$client" -n "$@"; }
 as_client sh -c "ip link set lo up; ip addr add $masters.9/24 dev cable; ip addr add $nodes.9/24 dev cable; ip link set cable up"

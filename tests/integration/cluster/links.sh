@@ -4,7 +4,8 @@
 #     links.sh DIRECTORY_OF_BINARIES [SECONDS_OUT]
 # Without root, or without namespaces: skipped (77).
 set -u
-[ "${INSIDE:-}" = yes ] || { unshare -n true 2>/dev/null || exit 77; INSIDE=yes exec unshare -n "$0" "$@"; }
+. "$(dirname "$0")/../lib/skip.sh"
+in_network_namespace "$@"
 bin=$1 out_s=${2:-8} limit_ms=3000
 dir=$(mktemp -d) hosts=()
 declare -A programs
@@ -23,11 +24,11 @@ host() { # NUMBER
     unshare -n sleep 1000 &
     hosts[$1]=$!
     until [ "$(readlink "/proc/$!/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do :; done
-    ip link add "port$1" type veth peer name cable netns "$!" || exit 77
+    ip link add "port$1" type veth peer name cable netns "$!" || no_namespaces
     ip link set "port$1" master switch up
     nsenter -t "$!" -n sh -c "ip link set lo up; ip addr add 10.77.0.$1/24 dev cable; ip link set cable up"
 }
-ip link add switch type bridge || exit 77
+ip link add switch type bridge || no_namespaces
 ip link set switch up
 for number in 1 2 3; do host $number; done
 on() { # NUMBER COMMAND...

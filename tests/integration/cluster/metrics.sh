@@ -69,6 +69,8 @@ python3 "$here/metrics_named.py" "$monitoring/alerts.yml" "$monitoring/dashboard
 if command -v promtool >/dev/null; then
     promtool check rules "$monitoring/alerts.yml" >"$work/promtool.log" || complain "$(cat "$work/promtool.log")"
     for file in "$work"/*.txt; do promtool check metrics <"$file" || complain "promtool on $file"; done
+else
+    skip_part "promtool is not installed"
 fi
 
 say "a node dies"

@@ -3,6 +3,7 @@
 # Every wait is for a condition, with a deadline.
 
 . "$(dirname "${BASH_SOURCE[0]}")/paths.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/skip.sh"
 bin=$(cd "$1" && pwd)
 catena="$bin/catena"
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-$(basename "$0" .sh)-XXXXXX")
@@ -21,7 +22,7 @@ finish() {
     for name in "$port_claims"*; do [ "$(readlink "$name")" != "$work" ] || rm -f -- "$name"; done
     for mount in "${mounts[@]}"; do until_true 10 "$mount is unmounted" umount "$mount"; done
     [ "$failures" -eq 0 ] || status=1
-    if [ "$status" -eq 0 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
+    if [ "$status" -eq 0 ] || [ "$status" -eq 77 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
     exit "$status"
 }
 trap finish EXIT

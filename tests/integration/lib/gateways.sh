@@ -3,6 +3,7 @@
 set -uo pipefail
 bin=$(cd "$1" && pwd)
 . "$(dirname "${BASH_SOURCE[0]}")/paths.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/skip.sh"
 work=$(mktemp -d "${TMPDIR:-/tmp}/catena-s3-XXXXXX")
 failures=0
 unset CATENA_MASTERS AWS_PROFILE AWS_CA_BUNDLE SSL_CERT_FILE HTTP_PROXY HTTPS_PROXY http_proxy https_proxy

@@ -3,10 +3,8 @@
 # Retention, watches, locks and appends.
 integration_program(library_test appends.c harness.c locks.c main.c versions.c watches.c ${lib}/cluster.c ${lib}/history.c
                     LIBS catena_client_io Threads::Threads)
-add_test(NAME library COMMAND library_test ${bin} calm)
-add_test(NAME library_failures COMMAND library_test ${bin} failures)
-set_tests_properties(library PROPERTIES LABELS integration TIMEOUT 300)
-set_tests_properties(library_failures PROPERTIES LABELS "integration;long" TIMEOUT 900)
+integration_script(library ${helpers}/library_test 300 ${bin} calm)
+integration_script(library_failures ${helpers}/library_test 900 long ${bin} failures)
 
 integration_program(multipart multipart.c multipart_load.c ${lib}/cluster.c ${lib}/history.c ${lib}/parts.c
                     LIBS catena_static catena_node_parts Threads::Threads)
@@ -21,9 +19,11 @@ integration_script(versions_million versions_million.sh 1800 long ${bin})
 integration_program(library_attributes attributes.c LIBS catena_shared Threads::Threads)
 integration_program(library_forks forks.c LIBS catena_shared Threads::Threads ${CMAKE_DL_LIBS})
 integration_program(library_forks_static forks.c LIBS catena_static ${CMAKE_DL_LIBS})
+set(shipped ${CMAKE_CURRENT_BINARY_DIR})
+set_target_properties(library_attributes library_forks library_forks_static PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${shipped})
 if(CATENA_SANITIZE) # the sanitizers' own locks do not survive a fork of a process with threads
-  integration_script(library_programs library_programs.sh 300 ${bin} ${helpers} 0)
+  integration_script(library_programs library_programs.sh 300 ${bin} ${shipped} 0)
 else()
-  integration_script(library_programs library_programs.sh 300 ${bin} ${helpers} 5)
-  integration_script(library_many_forks library_programs.sh 900 long ${bin} ${helpers} 1000)
+  integration_script(library_programs library_programs.sh 300 ${bin} ${shipped} 5)
+  integration_script(library_many_forks library_programs.sh 900 long ${bin} ${shipped} 1000)
 endif()

@@ -6,7 +6,7 @@
 #
 # A single node keeps its data in memory, where a test can fill it up. More are as `catena up` makes them.
 set -uo pipefail
-skip() { echo "SKIPPED: $*" && exit 77; }
+. "$(dirname "$0")/../lib/skip.sh"
 if [ $$ -ne 1 ]; then
     apart=(unshare --mount --net --pid --fork --kill-child --mount-proc)
     [ "$(id -u)" -eq 0 ] || apart+=(--map-root-user)

@@ -82,6 +82,8 @@ def main():
         }
         if shutil.which("s3fs"):
             places["s3fs"] = stack.enter_context(s3fs())
+        else:
+            print("SKIPPED: s3fs is not installed")
         measure(places, make_archive(options.files // options.rounds), options.rounds)
 
 

@@ -4,6 +4,7 @@ integration_script(measured measured.sh 300 long ${bin})
 if(NOT CATENA_SANITIZE)
   integration_script(packages packages.sh 300 long ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
   integration_script(debian_hosts debian_hosts.sh 2400 long ${CMAKE_SOURCE_DIR})
+  set_tests_properties(debian_hosts PROPERTIES COST 1000)
 endif()
 
 # Earlier releases are built once, from the repository's history. Every run tests the last one; the others are long tests.

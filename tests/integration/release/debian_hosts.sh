@@ -12,9 +12,9 @@ bare=${2:-}
 packages=${3:-}
 set -- "$source"
 . "$(dirname "$0")/../lib/daemons.sh"
-[ "$(id -u)" = 0 ] || { echo "only root can make hosts: skipped" && exit 77; }
+[ "$(id -u)" = 0 ] || skip "making hosts needs root"
 for command in ip debootstrap cpack dpkg-shlibdeps; do
-    command -v $command >/dev/null || { echo "$command is missing: skipped" && exit 77; }
+    command -v $command >/dev/null || skip "$command is not installed"
 done
 root=$work/root
 lan=catena-$$

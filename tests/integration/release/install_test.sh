@@ -19,8 +19,8 @@ for program in catena catena-master catena-node catena-bench catena-chaos catena
     find "$prefix/share/man" -name "$program.1*" | grep . >/dev/null || complain "the manual page of $program is not installed"
     grep -q "^\.Nm $program\$" "$source/docs/man/$program.1" || complain "docs/man/$program.1 is of something else"
 done
+command -v systemd-analyze >/dev/null || skip_part "systemd-analyze is not installed"
 for program in catena-master catena-node catena-gateway; do
-    [ -x "$prefix/bin/$program" ] || continue
     [ -e "$prefix/share/doc/catena/$program.service" ] || complain "the unit of $program is not installed"
     [ -e "$prefix/share/doc/catena/$program.conf.example" ] || complain "the example of $program is not installed"
     ! command -v systemd-analyze >/dev/null || {
@@ -45,7 +45,7 @@ readelf -d "$work/shared" | grep -E 'NEEDED.*libcatena\.so\.0\]' >/dev/null || c
 readelf -d "$work/static" | grep 'NEEDED.*libcatena' >/dev/null && complain "the static program needs the shared library"
 echo '#include <catena.h>
 int main(void) { return 0; }' >"$work/alone.cc"
-! command -v c++ >/dev/null || c++ $flags -c "$work/alone.cc" -o "$work/alone.o" || complain "catena.h is no C++"
+clang++ $flags -c "$work/alone.cc" -o "$work/alone.o" || complain "catena.h is no C++"
 
 # Every block of C in docs/client.md compiles with the headers of the first, which is a program. The page's CMakeLists.txt
 # builds that from a moved tree.

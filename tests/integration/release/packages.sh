@@ -8,7 +8,7 @@ build=$(cd "$2" && pwd)
 set -- "$build/bin"
 . "$(dirname "$0")/../lib/daemons.sh"
 for command in cpack dpkg-shlibdeps; do
-    command -v $command >/dev/null || { echo "$command is missing: skipped" && exit 77; }
+    command -v $command >/dev/null || skip "$command is not installed"
 done
 cpack --config "$build/CPackConfig.cmake" -B "$work/debs" >"$work/cpack.log" 2>&1 || die "cpack: $(tail "$work/cpack.log")"
 root="$work/root"

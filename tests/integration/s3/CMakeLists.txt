@@ -38,6 +38,8 @@ integration_script(s3_notify_while_killed s3_features.sh 400 long ${bin} kills)
 integration_script(s3_memory s3_long.sh 2400 long ${bin} soak 20)
 integration_script(s3_many_uploads s3_many.sh 1500 long ${bin})
 integration_script(s3_copy_5gb s3_long.sh 1200 long ${bin} copy)
+set_tests_properties(s3_many_uploads s3_copy_5gb PROPERTIES RESOURCE_LOCK disk_space) # 50 GB each
+set_tests_properties(s3_memory s3_many_uploads s3_clients_all PROPERTIES COST 1000)
 
 set_tests_properties(s3_clients PROPERTIES COST 700)
 set_tests_properties(s3_protocol PROPERTIES COST 600)

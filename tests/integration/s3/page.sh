@@ -3,7 +3,7 @@
 # Usage: page.sh BIN
 set -uo pipefail
 . "$(dirname "$0")/../lib/daemons.sh"
-command -v chromium >/dev/null || { echo "skipped: chromium is not installed"; exit 77; }
+command -v chromium >/dev/null || skip "chromium is not installed"
 
 markup='<hr>'
 found 1

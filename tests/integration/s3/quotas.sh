@@ -71,7 +71,7 @@ secret=$("$catena" admin key rotate OWNER-KEY --json | jq -r .secret)
 until_ready() { for _ in $(seq 200); do grep -q '^ready' "$work/ready" && return; sleep 0.05; done; complain "no gateway"; }
 until_ready
 url=$(sed -n 's/.*address=\([^ ]*\) scheme=\([^ ]*\).*/\2:\/\/\1/p' "$work/ready")
-timeout 100 python3 "$here/quotas_s3.py" "$url" OWNER-KEY "$secret" "$catena" || complain "S3"
+timeout 100 /usr/bin/python3 "$here/quotas_s3.py" "$url" OWNER-KEY "$secret" "$catena" || complain "S3"
 
 section "another master leads"
 good "$catena" admin bucket-quota small --objects 5

@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import boto3
+import botocore
 from s3_harness import check, expect, finish
 from s3_signer import Client
 
@@ -43,11 +45,6 @@ expect("a part too much", client.request("PUT", "mine-one", "big", part, body=by
 expect("it is dropped", client.request("DELETE", "mine-one", "big", {"uploadId": upload}), 204)
 
 # SDKs do not ask again.
-try:
-    import boto3
-    import botocore
-except ImportError:
-    finish()
 asked = []
 s3 = boto3.client("s3", endpoint_url=url, aws_access_key_id=key, aws_secret_access_key=secret, region_name="us-east-1")
 s3.meta.events.register("before-send.s3.PutObject", lambda **_: asked.append(1))

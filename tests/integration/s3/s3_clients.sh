@@ -81,7 +81,6 @@ run() {
 }
 missing() { # NAME REASON
     for transport in HTTP HTTPS; do echo "$1 all $transport skipped $2" >"$work/$1-$transport.results"; done
-    echo "$1: skipped, $2"
 }
 has() { command -v "$1" >/dev/null; }
 node() { # the newest there is
@@ -155,6 +154,7 @@ done
 
 cat "$work"/*.results >"$work/results"
 [ -z "${S3_RESULTS:-}" ] || cp "$work/results" "$S3_RESULTS"
+sed -nE 's/^([^ ]+) [^ ]+ [^ ]+ skipped /SKIPPED: \1: /p' "$work/results" | sort -u
 cat "$work"/*.errors >&2
 for name in HTTP HTTPS; do
     grep -hE 'level=(error|fatal)|AddressSanitizer|runtime error' "$work/$name.log" && die "the gateway for $name complains"

@@ -126,7 +126,7 @@ is_there() { # Midnight Commander has the name of MinIO's client.
 }
 clients=${*:2}
 for client in ${clients:-restic rclone terraform mc}; do
-    is_there "$client" || { echo "$client is not installed: left out" && continue; }
+    is_there "$client" || { skip_part "$client is not installed" && continue; }
     section "$client"
     mkdir "$work/in-$client"
     # Not in a condition, where -e would not count.

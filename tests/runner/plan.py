@@ -1,0 +1,115 @@
+"""What tests/run runs: the steps of the default run, of --quick, and of each part of --long."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Step:
+    """One run of ctest in the tree of one CMake preset. Only the programs that its tests name are built."""
+
+    title: str
+    preset: str
+    selection: str  # options of ctest, separated by spaces
+    parallel: Callable[[int], int] = lambda cores: cores  # how many tests run at a time
+    compiles_everything: bool = False  # every source file, to get this compiler's warnings
+
+
+@dataclass(frozen=True)
+class Part:
+    """Steps of --long that take less than an hour on two cores, including the build."""
+
+    minutes: int
+    summary: str
+    steps: list[Step]
+    packages: str = "test"  # a section of tools/packages
+
+
+def few_wait(cores):
+    return cores + 1
+
+
+def half_wait(cores):
+    return cores * 2
+
+
+def most_wait(cores):
+    return cores * 3
+
+
+def alone(cores):
+    return 1
+
+
+def all_three(cores):
+    return 3
+
+
+# The slowest tests under each sanitizer. The default run has them in the release tree only.
+SLOW_ASAN = "^(test_kv_.+_journal|cm_(jobs|patience|walk)|chain_(jobs|multi_faults|multipart|random|split)|sim_seed_.+)$"
+SLOW_TSAN = "^(test_kv_.+)$"
+
+QUICK = [Step("style and unit", "release", "-L ^(style|unit)$ -LE ^long$", compiles_everything=True)]
+
+# Three trees serve two compilers and three sanitizers. Fuzz targets run where the address sanitizer watches them. Models
+# do not: they allocate from their own heaps, of which it sees little.
+DEFAULT = [
+    Step("style", "release", "-L ^style$ -LE ^long$", compiles_everything=True),
+    Step("unit, scenario and simulation", "release", "-LE ^(style|integration|long|fuzz)$", few_wait),
+    Step("integration", "release", "-L ^integration$ -LE ^long$", most_wait),
+    Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
+    Step("thread sanitizer", "tsan", f"-L ^threaded$ -LE ^long$ -E {SLOW_TSAN}", lambda cores: cores * 4, compiles_everything=True),
+]
+
+SOAKS = "^(chaos_(long|pairs|campaign)|mount_model_long)_"
+
+
+def integration(minutes, summary, folders, parallel, packages="test"):
+    """The long tests of these folders of tests/integration, except the soak tests."""
+    selection = f"-L ^long$ -L ^({'|'.join(folders)})$ -E {SOAKS}"
+    return Part(minutes, summary, [Step(f"long tests of {', '.join(folders)}", "release", selection, parallel)], packages)
+
+
+def soak(number):
+    step = Step(f"soak {number}", "release", f"-R {SOAKS}{number}$", all_three)
+    return Part(48, "catena-chaos with single faults, pairs and events; random operations on mounts", [step])
+
+
+def planted(number, *others):
+    step = Step(f"planted bugs {number}", "planted", f"-R ^({'|'.join([f'planted_all_{number}', *others])})$", alone)
+    return Part(35, "the random suites hunt a third of the planted bugs", [step])
+
+
+PARTS = {
+    "cluster": integration(20, "failover, commands, the library, TLS", ["cli", "cluster", "library", "tls"], half_wait),
+    "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks"], half_wait),
+    "s3": integration(35, "all S3 clients; the gateway under load and while nodes are killed", ["s3"], few_wait),
+    "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),
+    "releases": integration(25, "Debian packages, benchmarks, upgrades from every release", ["release"], few_wait, "bench"),
+    "sim": Part(40, "an hour of simulated clusters; determinism across compilers", [Step("simulator", "release", "-L ^long$ -R ^sim_")]),
+    "models": Part(20, "exhaustive models with larger bounds", [
+        Step("large models", "release", "-L ^long$ -L ^model$"),
+        Step("models under the address sanitizer", "asan", "-L ^model$ -LE ^long$"),
+    ]),
+    "asan": Part(35, "slow suites and real processes under the address sanitizer", [
+        Step("slow suites under the address sanitizer", "asan", f"-R {SLOW_ASAN}"),
+        Step("long unit tests under the address sanitizer", "asan", "-L ^unit$ -L ^long$"),
+        Step("real processes under the address sanitizer", "asan", "-L ^integration$ -LE ^long$"),
+    ]),
+    "tsan": Part(45, "the store and real processes under the thread sanitizer", [
+        Step("real processes under the thread sanitizer", "tsan", "-L ^integration$ -LE ^(long|threaded)$"),
+    ]),
+    "clang": Part(35, "unit tests as clang optimizes them; libFuzzer; the static analyzer", [
+        Step("clang", "clang", "-L ^(unit|fuzz)$ -LE ^long$", compiles_everything=True),
+        Step("libFuzzer and the static analyzer", "release", "-R ^(libfuzzer|style_lint_analyzer)$", alone),
+    ]),
+    "planted-1": planted(1, "planted_quick", "long_parts"),
+    "planted-2": planted(2),
+    "planted-3": planted(3),
+    "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
+        Step("planted bugs in real processes", "planted", "-R ^planted_chaos_", all_three),
+    ]),
+    "soak-1": soak(1),
+    "soak-2": soak(2),
+    "soak-3": soak(3),
+}
