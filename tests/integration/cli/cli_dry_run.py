@@ -18,7 +18,7 @@ BUCKETS = ("plain", "locked", "copy", "small")
 
 
 def attempt(*words):
-    return subprocess.run([catena, *words], capture_output=True, text=True, timeout=180)
+    return subprocess.run([catena, *words], capture_output=True, text=True, timeout=180, check=False)
 
 
 def put(bucket, key, body=b"value", headers=None):

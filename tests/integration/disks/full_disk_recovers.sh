@@ -132,7 +132,7 @@ start_node 2 --purge-grace 100ms
 rm "$disk/foreign"
 healthy
 stop node-1
-"$catena" cp -q -r "catena:full/$((batches - 1))/" "$work/back" && diff -r "$work/batch" "$work/back" ||
+{ "$catena" cp -q -r "catena:full/$((batches - 1))/" "$work/back" && diff -r "$work/batch" "$work/back"; } ||
     complain "the last batch is damaged"
 "$catena" cat other/kept | cmp - "$work/batch/aaa" || complain "other/kept is damaged"
 [ "$failures" -eq 0 ] && say "ok: $kind objects"

@@ -27,7 +27,7 @@ class Scans(unittest.TestCase):
                     time.sleep(1.1 / len(early))
                 size = os.stat(mount / late).st_size
                 times.append(time.monotonic())
-                if max(b - a for a, b in zip(times, times[2:])) < 1:  # or a busy machine has ended the scan
+                if max(b - a for a, b in zip(times, times[2:], strict=False)) < 1:  # or a busy machine has ended the scan
                     break
             self.assertEqual((size, os.stat(mount / late).st_size), (1, 2))
             time.sleep(1)

@@ -130,8 +130,8 @@ def table():
     check("the manual has the table", len(rows) > 70, len(rows))
     bodies = {"PutObjectTagging": tagging("a"), "PutObjectLegalHold": HOLD_ON, "PutObjectRetention": RETENTION}
     for name, method, key, query, plain, of_version in rows:
-        for actions, has_version in ((plain, False), (of_version, True)):
-            actions = actions.replace(",", " ").split()
+        for cell, has_version in ((plain, False), (of_version, True)):
+            actions = cell.replace(",", " ").split()
             if not actions:
                 continue
             parameters = dict([(query + "=").split("=")[:2]]) if query else {}
@@ -143,7 +143,7 @@ def table():
                 created = owner.request("POST", bucket, name, {"uploads": ""}).body.decode()
                 parameters = {"uploadId": re.search("<UploadId>(.*)</UploadId>", created)[1]} | ({"partNumber": "1"} if method == "PUT" else {})
 
-            def status(client):
+            def status(client, name=name, method=method, key=key, parameters=parameters, headers=headers):
                 if name == "PostObject":
                     return form(client, bucket, {"key": name}).status
                 return client.request(method, bucket, name if key else None, parameters, headers, bodies.get(name, b"")).status
@@ -192,7 +192,7 @@ def existing_tags():
             ("PUT", "", {}, b"new", 200), ("DELETE", "", {}, b" ", 204)):
         for tag, status in (("public", good), ("private", 403)):
             put(bucket, "k", "public")
-            late.meanwhile = lambda: put(bucket, "k", tag)
+            late.meanwhile = lambda tag=tag: put(bucket, "k", tag)
             parameters = dict([(sub + "=").split("=")[:2]]) if sub else {}
             expect(f"{method} ?{sub} of what became {tag}", late.request(method, bucket, "k", parameters, headers, body), status)
         check("which stays", owner.request("GET", bucket, "k").body == b"private")

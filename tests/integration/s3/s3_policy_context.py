@@ -22,7 +22,7 @@ ARN = f"arn:aws:s3:::{BUCKET}"
 owner = Client(proxied, "AKIATEST", SECRET)
 secure_owner = Client(secure, "AKIATEST", SECRET)
 reader = Client(proxied, "AKIAREAD", "secret-of-the-reader")
-now = datetime.datetime.now(datetime.timezone.utc)
+now = datetime.datetime.now(datetime.UTC)
 
 
 def configure(name, body, client=owner, bucket=BUCKET):
