@@ -42,7 +42,7 @@ catena_fuzz_target(step_server LIBS catena_cm_server)
 catena_fuzz_target(step_client LIBS catena_client_core)
 catena_fuzz_target(text_parsers LIBS catena_cli catena_store catena_test_files)
 catena_fuzz_target(gateway_http LIBS catena_gateway_http)
-foreach(name bodies xml headers signatures)
+foreach(name bodies xml headers signatures policy)
   catena_fuzz_target(gateway_${name} LIBS catena_gateway_s3)
 endforeach()
 

@@ -4,9 +4,14 @@
 
 #include "tests/fuzz/fuzz.h"
 #include "tools/gateway/s3/cors.h"
+#include "tools/gateway/s3/encryption_rule.h"
 #include "tools/gateway/s3/lifecycle.h"
 #include "tools/gateway/s3/multipart.h"
+#include "tools/gateway/s3/notification.h"
+#include "tools/gateway/s3/object_lock.h"
+#include "tools/gateway/s3/settings.h"
 #include "tools/gateway/s3/tagging.h"
+#include "tools/gateway/s3/website.h"
 #include "tools/gateway/s3/xml_read.h"
 
 /* Reads and writes; false: refused. */
@@ -50,6 +55,74 @@ static bool tags_again(struct slice document, struct text *out)
     return is_good;
 }
 
+static bool website_again(struct slice document, struct text *out)
+{
+    const struct gw_website_request request = {.host = "h", .key = "docs/a", .query = "q"};
+    struct gw_website website;
+    struct text detail;
+    struct text location;
+    text_init(&detail);
+    text_init(&location);
+    bool is_good = gw_website_from_xml(document, &website, &detail) == S3_OK;
+    if (is_good) {
+        gw_website_to_xml(&website, out);
+        (void)gw_website_redirect(&website, &request, 0, &location);
+        (void)gw_website_redirect(&website, &request, 404, &location);
+        PRE(strpbrk(text_cstr(&location), "\r\n") == NULL); /* it becomes a header */
+    }
+    gw_website_release(&website);
+    text_release(&location);
+    text_release(&detail);
+    return is_good;
+}
+
+static bool notification_again(struct slice document, struct text *out)
+{
+    struct gw_notification notification;
+    struct text problem;
+    text_init(&problem);
+    bool is_good =
+        gw_notification_from_xml(document, GW_DIALECT_AWS, &notification, &problem) == S3_OK;
+    if (is_good)
+        gw_notification_to_xml(&notification, out);
+    gw_notification_release(&notification);
+    text_release(&problem);
+    return is_good;
+}
+
+static bool encryption_again(struct slice document, struct text *out)
+{
+    struct gw_encryption_rule rule;
+    const char *detail = NULL;
+    if (gw_encryption_rule_from_xml(document, &rule, &detail) != S3_OK)
+        return false;
+    gw_encryption_rule_to_xml(&rule, out);
+    PRE(gw_encryption_blocks_sse_c(slice_of(out->data, out->length)) ==
+        (rule.blocked == GW_BLOCKED_SSE_C));
+    return true;
+}
+
+static bool object_lock_again(struct slice document, struct text *out)
+{
+    struct catena_object_lock lock;
+    struct gw_lock_request request;
+    const char *detail = NULL;
+    if (gw_object_lock_from_xml(document, &lock, &detail) == S3_OK)
+        gw_object_lock_to_xml(&lock, out);
+    else if (gw_retention_from_xml(document, &request) == S3_OK &&
+             gw_protection_is_set(&request.protection))
+        gw_retention_to_xml(&request.protection, out);
+    else if (gw_legal_hold_from_xml(document, &request) == S3_OK)
+        gw_legal_hold_to_xml(gw_protection_is_set(&request.protection), out);
+    return out->length > 0;
+}
+
+static bool public_access_block_again(struct slice document, struct text *out)
+{
+    char element[GW_ELEMENT_MAX];
+    return gw_setting_read("publicAccessBlock", document, out, element) == S3_OK;
+}
+
 static void there_and_back(struct slice document, bool (*again)(struct slice, struct text *))
 {
     struct text first;
@@ -73,6 +146,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     there_and_back(document, cors_again);
     there_and_back(document, lifecycle_again);
     there_and_back(document, tags_again);
+    there_and_back(document, website_again);
+    there_and_back(document, notification_again);
+    there_and_back(document, encryption_again);
+    there_and_back(document, object_lock_again);
+    there_and_back(document, public_access_block_again);
     if (gw_xml_read_delete(document, &request))
         PRE(request.count > 0 && request.count <= GW_DELETE_OBJECTS_MAX);
     gw_delete_release(&request);
