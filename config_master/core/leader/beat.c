@@ -343,6 +343,8 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
         /* It counts from when the heartbeat was sent (R30): before now. */
         live->lease_end_us = core->now_us + cm_with_drift(core, core->options.lease_us);
     }
+    if (!is_pulse)
+        cm_op_quota_heard(core); /* last: it emits, which invalidates `message` */
 }
 
 void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat)

@@ -411,6 +411,8 @@ struct cm_core {
 void cm_map_free(struct map *map);
 
 /* ---- effects.c ---- */
+/* Appends an effect. The array may move: the result is valid only until the next effect is emitted,
+ * by any of these functions. */
 struct cm_effect *cm_emit(struct cm_core *core, enum cm_effect_kind kind);
 /* An empty message of that type to a connection, to be filled. */
 struct wire_message *cm_emit_message(struct cm_core *core, uint64_t conn, enum wire_type type);

@@ -440,7 +440,6 @@ void cm_quotas_order(struct cm_core *core, const struct wire_heartbeat *beat,
     if (core->state->features < FEATURES_QUOTAS)
         return;
     look(core);
-    cm_op_quota_heard(core);
     struct cm_quotas *quotas = &core->quotas;
     struct wire_beat_reply *reply = &message->u.beat_reply;
     uint64_t heard = beat->quotas_term == core->term ? beat->quotas_heard : 0;

@@ -114,6 +114,23 @@ START_TEST(what_all_chains_have_is_taken_off)
 }
 END_TEST
 
+/* One heartbeat completes all the requests, and their answers outgrow the array of effects. The
+ * address sanitizer sees a write to the old array even where realloc() would not move it. */
+START_TEST(a_heartbeat_that_completes_many_requests_gets_its_lease)
+{
+    for (uint32_t i = 0; i < 500; i++)
+        ask(WIRE_ADMIN_QUOTA_SET, "bucket", "photos", 1000 + i, 10);
+    ck_assert_int_ne(world.last_reply.type, WIRE_ADMIN_REPLY);
+    for (uint32_t step = 0; step < 50; step++) {
+        world_run(&world, 10000);
+        for (uint32_t id = 1; id <= 3; id++)
+            ck_assert(world_node(&world, id)->last_lease);
+    }
+    ck_assert_int_eq(world.last_reply.type, WIRE_ADMIN_REPLY);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+}
+END_TEST
+
 static void own(const char *bucket, const char *key)
 {
     uint8_t bytes[64] = {SECTIONS_FORMAT, SECTION_OWNER, 0, 0, 0, (uint8_t)strlen(key)};
@@ -304,6 +321,7 @@ int main(void)
     tcase_add_checked_fixture(tests, setup, teardown);
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, what_all_chains_have_is_taken_off);
+    tcase_add_test(tests, a_heartbeat_that_completes_many_requests_gets_its_lease);
     tcase_add_test(tests, buckets_of_one_key_share_its_quota);
     tcase_add_test(tests, what_a_split_chain_gave_away_counts_once);
     tcase_add_test(tests, a_late_word_of_a_former_head_counts_for_nothing);
