@@ -5,7 +5,7 @@
 
 #include "base/bounds.h"
 
-#define WIRE_SUMMARY_BYTES 1024 /* config_master/core/status/summary.h */
+#define WIRE_SUMMARY_BYTES 1024 /* config_master/core/state/summary.h */
 
 /* node -> leading master */
 #define WIRE_FIELDS_heartbeat(F)                                                                   \

@@ -2,8 +2,8 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/text.h"
-#include "config_master/core/leader/certificates.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/status/certificates.h"
 
 enum { CONNS_MAX = 16384, DRIFT_PPM_MAX = 100000 };
 

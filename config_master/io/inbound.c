@@ -2,7 +2,7 @@
  * accepted ones, whose every message the server judges. */
 #include "base/buf.h"
 #include "base/daemon/log.h"
-#include "config_master/core/admin/trust.h"
+#include "config_master/core/state/trust.h"
 #include "config_master/io/master.h"
 #include "config_master/io/plain.h"
 #include "config_master/io/rights.h"

@@ -11,8 +11,8 @@
 #include "base/system/file.h"
 #include "base/system/host.h"
 #include "base/text.h"
-#include "config_master/core/admin/restore_pause.h"
 #include "config_master/core/restore/restore.h"
+#include "config_master/core/state/restore_pause.h"
 #include "wire/transport/transport.h"
 
 enum {

@@ -3,7 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 struct slice cm_request_name(const struct cm_request *request)
 {

@@ -2,7 +2,7 @@
  * answered when those of all chains have acknowledged the map with the change (R37). */
 #include "base/contract.h"
 #include "base/planted.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { HEADS_WAIT_US = 20000000 };
 

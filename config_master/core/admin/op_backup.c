@@ -3,7 +3,7 @@
 #include "base/backup.h"
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { PIECE_BYTES = 524288, PATIENCE_US = 5000000 };
 

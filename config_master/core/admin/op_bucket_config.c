@@ -7,7 +7,7 @@
 #include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_op_bucket_config_get(struct cm_core *core, struct cm_request *request)
 {

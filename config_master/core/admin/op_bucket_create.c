@@ -1,7 +1,7 @@
 /* BUCKET_CREATE: a name, an id that is never used twice (R37). */
 #include "base/bucket_name.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_op_bucket_create(struct cm_core *core, struct cm_request *request)
 {

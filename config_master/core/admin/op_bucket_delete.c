@@ -19,7 +19,7 @@
 #include "base/contract.h"
 #include "base/planted.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { REVERT_AFTER_US = 30000000 };
 

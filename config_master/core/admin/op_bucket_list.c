@@ -1,5 +1,5 @@
 /* BUCKET_LIST: buckets in order of name after a given one, linearizable. */
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_op_bucket_list(struct cm_core *core, struct cm_request *request)
 {

@@ -3,7 +3,7 @@
 #include "base/bucket_name.h"
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 static bool parse_retention(const struct cm_request *request, struct cm_retention *ret_retention)
 {

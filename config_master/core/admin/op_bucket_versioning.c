@@ -5,7 +5,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request)
 {

@@ -7,9 +7,9 @@
 #include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/admin/rescue.h"
+#include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/state/restarts.h"
 
 void cm_op_chain_forget(struct cm_core *core, struct cm_request *request)

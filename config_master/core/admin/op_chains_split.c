@@ -3,7 +3,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 /* ERR_BUSY would have clients ask again for a while. False: not now, or never, and the answer says
  * why. The same on every master. */

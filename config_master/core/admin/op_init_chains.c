@@ -3,7 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 #include "placement/placement.h"
 
 /* Living, registered nodes; returns how many. */

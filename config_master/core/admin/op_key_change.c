@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 static bool needs_secret(enum cm_item_kind kind)
 {

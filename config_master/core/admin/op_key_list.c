@@ -3,8 +3,8 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/planted.h"
-#include "config_master/core/admin/restore_pause.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/state/restore_pause.h"
 
 void cm_op_key_list(struct cm_core *core, struct cm_request *request)
 {

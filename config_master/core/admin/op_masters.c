@@ -1,7 +1,7 @@
 /* MASTER_ADD, MASTER_REMOVE, TRANSFER_LEADER: handed to Raft (R32); it says how they ended. */
 #include "base/contract.h"
 #include "base/planted.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 static const struct wire_master_info *find_master(const struct cm_core *core, uint64_t id)
 {

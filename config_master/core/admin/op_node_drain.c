@@ -1,7 +1,7 @@
 /* NODE_DRAIN: a node's chains move away, or it is to hold data again (D31). */
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 /* Nodes that may hold data when `without` is drained. */
 static uint32_t nodes_left(const struct cm_state *state, uint32_t without)

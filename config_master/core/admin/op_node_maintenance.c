@@ -1,7 +1,7 @@
 /* NODE_MAINTENANCE: a node will be away for a while, and its chains wait for it (D35). */
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { MAINTENANCE_MAX_S = 7 * 86400 };
 

@@ -1,7 +1,7 @@
 /* NODE_REMOVE: forgets a node that is down or drained and that no chain needs. One that was drained
  * does not come back with the same disk, whoever starts it. */
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 /* False: chains need it, and the answer says so. */
 static bool is_free(const struct cm_state *state, const struct cm_node *node,

@@ -3,7 +3,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { HEARD_WITHIN_US = 3000000 };
 

@@ -2,7 +2,7 @@
  * travels with the answers to heartbeats, and the request is answered when each node that is alive
  * has told that it has it. What nodes say of their scrubs is kept for STATUS. */
 #include "base/contract.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { TOLD_WITHIN_US = 5000000 };
 

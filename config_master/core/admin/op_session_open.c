@@ -1,6 +1,6 @@
 /* SESSION_OPEN: the next session number. They grow for ever (R11, D4). */
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_op_session_open(struct cm_core *core, struct cm_request *request)
 {

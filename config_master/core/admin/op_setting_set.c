@@ -2,7 +2,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { DELETE_AFTER_MAX_S = 30 * 86400, REPLACE_AFTER_MAX_S = 7 * 86400 };
 

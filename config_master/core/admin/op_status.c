@@ -1,9 +1,9 @@
 /* STATUS: what this master knows about the masters. Any master answers, also without a leader: it
  * is how people find out that there is none. Nodes, chains and buckets come by WATCH. */
 #include "base/text.h"
-#include "config_master/core/admin/rescue.h"
-#include "config_master/core/admin/restore_pause.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/rescue.h"
+#include "config_master/core/state/restore_pause.h"
 #include "config_master/core/status/cut_links.h"
 
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)

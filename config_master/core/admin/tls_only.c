@@ -3,8 +3,8 @@
 #include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/certificates.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/status/certificates.h"
 
 /* NULL: it goes on when only TLS is spoken. */
 static const char *why_shut_out(uint8_t tls)

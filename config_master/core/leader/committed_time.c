@@ -3,7 +3,7 @@
 #include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { PERIOD_US = 1000000, FAR_MS = 900000 };
 

@@ -8,7 +8,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 /* A node or link that has behaved for so many times its last delay begins anew. */
 enum { EVIDENCE_AGE = 10 };

@@ -10,7 +10,7 @@
 
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum {
     DISK_HANGS_US = 1000000,

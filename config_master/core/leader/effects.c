@@ -1,7 +1,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_effects_init(struct cm_effects *effects)
 {

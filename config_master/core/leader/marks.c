@@ -15,7 +15,7 @@
 #include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { MARKS_PERIOD_US = 2000000 };
 

@@ -13,7 +13,7 @@
 #include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/leader/candidates.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_moves_reset(struct cm_core *core)
 {

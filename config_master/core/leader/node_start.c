@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { NODES_NAMED = 16 };
 

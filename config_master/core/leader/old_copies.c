@@ -5,8 +5,8 @@
  * been whole without it for the whole grace. What is leader-local here begins anew with each
  * leader: then the copy stays for longer. */
 #include "base/features.h"
+#include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
-#include "config_master/core/leader/leader.h"
 
 enum { BAD_FLAGS = WIRE_REPORT_ROTTEN | WIRE_REPORT_DAMAGED | WIRE_REPORT_HALTED };
 

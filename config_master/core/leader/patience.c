@@ -9,7 +9,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 static uint64_t later(uint64_t a, uint64_t b)
 {

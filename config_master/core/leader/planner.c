@@ -5,7 +5,7 @@
 #include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/leader/candidates.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 #include "config_master/plan/validate.h"
 
 enum {

@@ -5,7 +5,7 @@
  * receivers costs bounded memory. Rows that change while pages are under way carry their own
  * newer version and come again in the next delta. Only active rows are ever published (R28). */
 #include "base/contract.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 static void fill_common(struct cm_core *core, struct wire_message *message, uint64_t request,
                         uint64_t from_version, uint64_t version)

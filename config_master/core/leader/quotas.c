@@ -6,7 +6,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum {
     UNKNOWN_FOR_US =

@@ -9,8 +9,8 @@
 
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
-#include "config_master/core/leader/leader.h"
 
 enum { FAILURES_MAX = 6 }; /* doublings of the time until the next attempt */
 

@@ -12,7 +12,7 @@
 #include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { DRAIN_MAX_US = 30000000 };
 /* A node that is switched on later than the others is waited for, for so many times the grace of an

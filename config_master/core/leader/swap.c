@@ -10,7 +10,7 @@
  * chain follow the normal removal. */
 #include "base/buf.h"
 #include "base/contract.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { FAILURES_MAX = 8 }; /* doublings of the settling time */
 

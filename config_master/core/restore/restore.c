@@ -5,8 +5,8 @@
 #include "base/map.h"
 #include "base/prng.h"
 #include "base/text.h"
-#include "config_master/core/admin/restore_pause.h"
 #include "config_master/core/restore/restore_evidence.h"
+#include "config_master/core/state/restore_pause.h"
 #include "placement/placement.h"
 
 enum {

@@ -2,7 +2,7 @@
 
 #include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 /* The highest level that a release has whose nodes do not store the level. */
 #define LEVEL_NOT_STORED 5u

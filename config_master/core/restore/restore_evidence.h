@@ -3,7 +3,7 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_RESTORE_EVIDENCE_H
 #define CATENA_CONFIG_MASTER_CORE_RESTORE_EVIDENCE_H
 
-#include "config_master/core/status/summary.h"
+#include "config_master/core/state/summary.h"
 
 /* Begins as zeros. */
 struct cm_evidence {

@@ -19,9 +19,9 @@
 #include "base/bounds.h"
 #include "base/list.h"
 #include "base/uuid.h"
-#include "config_master/core/admin/trust.h"
 #include "config_master/core/state/command.h"
 #include "config_master/core/state/node_history.h"
+#include "config_master/core/state/trust.h"
 #include "wire/access_key.h"
 #include "wire/messages.h"
 

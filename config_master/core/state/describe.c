@@ -2,7 +2,7 @@
  * the data lie. Never a secret. */
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 /* The separator, and the key of a member that follows. */
 static void begin(struct text *out, bool is_first, const char *key)

@@ -3,9 +3,9 @@
  * members report now. */
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/certificates.h"
+#include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/status/certificates.h"
 
 enum {
     ALARM_BYTES_MAX = 900, /* of a status reply's text */

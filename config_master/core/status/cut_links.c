@@ -1,6 +1,6 @@
 #include "config_master/core/status/cut_links.h"
 
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum {
     LINKS_TOLD = 16,

@@ -2,7 +2,7 @@
 
 #include "base/features.h"
 #include "base/text.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { SAMPLE_PERIOD_US = 1000000 };
 

@@ -4,8 +4,8 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "config_master/core/leader/candidates.h"
-#include "config_master/core/leader/certificates.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/status/certificates.h"
 
 void cm_outlook_row_changed(struct cm_core *core, uint32_t chain)
 {

@@ -4,9 +4,9 @@
 
 #include "base/features.h"
 #include "base/paused.h"
-#include "config_master/core/admin/restore_pause.h"
 #include "config_master/core/restore/restore.h"
-#include "config_master/core/status/summary.h"
+#include "config_master/core/state/restore_pause.h"
+#include "config_master/core/state/summary.h"
 #include "tests/unit/config_master/core/world.h"
 
 #define ABOVE ((uint64_t)1 << 32)

@@ -2,9 +2,9 @@
  * (R28, R30, R31). */
 #include "base/contract.h"
 #include "base/planted.h"
-#include "config_master/core/admin/rescue.h"
-#include "config_master/core/leader/leader.h"
-#include "config_master/core/status/summary.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/rescue.h"
+#include "config_master/core/state/summary.h"
 
 enum { SPACE_PERIOD_US = 10000000 };
 

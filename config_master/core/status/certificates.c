@@ -1,6 +1,6 @@
-#include "config_master/core/leader/certificates.h"
+#include "config_master/core/status/certificates.h"
 
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum {
     REJECTION_FRESH_US = 5000000, /* a locked-out server dials at least twice a second */

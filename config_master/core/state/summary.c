@@ -1,6 +1,6 @@
-#include "config_master/core/status/summary.h"
+#include "config_master/core/state/summary.h"
 
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 _Static_assert(24 + CM_SETTINGS * (2 + sizeof(struct cm_setting)) <= WIRE_SUMMARY_BYTES,
                "all settings fit into a summary");

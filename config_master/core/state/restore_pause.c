@@ -1,4 +1,4 @@
-#include "config_master/core/admin/restore_pause.h"
+#include "config_master/core/state/restore_pause.h"
 
 #include "base/paused.h"
 #include "base/prng.h"

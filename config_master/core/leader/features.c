@@ -9,7 +9,7 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { FOUNDING_US = 60000000 };
 

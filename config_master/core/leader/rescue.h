@@ -3,7 +3,7 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_RESCUE_H
 #define CATENA_CONFIG_MASTER_CORE_RESCUE_H
 
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
 /* The node's copy of the chain has every update up to this one. None: the copy is missing,

@@ -1,10 +1,10 @@
-#include "config_master/core/admin/trust.h"
+#include "config_master/core/state/trust.h"
 
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
 
 enum { REVOCATION_BYTES_MIN = 34, DAY_MS = 86400000 };
 

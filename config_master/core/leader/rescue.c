@@ -1,4 +1,4 @@
-#include "config_master/core/admin/rescue.h"
+#include "config_master/core/leader/rescue.h"
 
 #include "base/buf.h"
 #include "base/text.h"

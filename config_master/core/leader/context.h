@@ -5,8 +5,8 @@
  * detector.c (who is alive), beat.c (heartbeats, registration, leases), planner.c (facts ->
  * chain_plan -> commands), publish.c (maps to nodes and watchers), admin.c and op_*.c
  * (administrative requests), core.c (events). Internal to config_master/core. */
-#ifndef CATENA_CONFIG_MASTER_CORE_LEADER_H
-#define CATENA_CONFIG_MASTER_CORE_LEADER_H
+#ifndef CATENA_CONFIG_MASTER_CORE_LEADER_CONTEXT_H
+#define CATENA_CONFIG_MASTER_CORE_LEADER_CONTEXT_H
 
 #include "base/map.h"
 #include "base/prng.h"
