@@ -27,8 +27,8 @@ bool cm_has_answered(const struct cm_live *live, uint64_t challenge)
     return live->echo >= challenge && live->echo >> 32 == challenge >> 32;
 }
 
-static struct wire_message *reply_to(struct cm_core *core, const struct cm_conn *conn,
-                                     const struct wire_heartbeat *beat, enum err err)
+static struct wire_message *cm_emit_beat_reply(struct cm_core *core, const struct cm_conn *conn,
+                                               const struct wire_heartbeat *beat, enum err err)
 {
     struct wire_message *message = cm_emit_message(core, conn->conn, WIRE_BEAT_REPLY);
     message->u.beat_reply.beat = beat->beat;
@@ -100,8 +100,8 @@ static enum admission hold_or_refuse(struct cm_core *core, struct cm_live *live,
     return cm_has_answered(live, pretender->challenge) ? ADMISSION_REFUSE : ADMISSION_HOLD;
 }
 
-static enum admission admit(struct cm_core *core, const struct wire_heartbeat *beat,
-                            const char **ret_why, enum err *ret_err)
+static enum admission decide(struct cm_core *core, const struct wire_heartbeat *beat,
+                             const char **ret_why, enum err *ret_err)
 {
     const struct cm_node *known = cm_state_node(core->state, beat->node);
     if (beat->founding > core->state->founding) {
@@ -188,7 +188,7 @@ static void propose_registration(struct cm_core *core, const struct wire_heartbe
 
 /* R28: as long as a decided removal of this member is not acknowledged by it, no lease is granted
  * to it at all: it could use it with the older row. Tells it again. */
-static bool removal_is_unacknowledged(struct cm_core *core, struct wire_member member)
+static bool cm_lease_is_withheld(struct cm_core *core, struct wire_member member)
 {
     bool found = false;
     LIST_FOREACH (link, &core->state->decided_chains) {
@@ -200,12 +200,26 @@ static bool removal_is_unacknowledged(struct cm_core *core, struct wire_member m
             cm_member_find(decided->members, decided->members_count, member) <
                 decided->members_count)
             continue;
-        if (cm_planner_acknowledged(core, active->chain, member) >= decided->epoch)
+        if (cm_acknowledged_epoch(core, active->chain, member) >= decided->epoch)
             continue;
         cm_send_decided(core, chain, member.node);
         found = true;
     }
     return found;
+}
+
+static bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_live *live,
+                           struct wire_beat_reply *reply)
+{
+    /* R31: only while this leader surely leads. */
+    if (core->now_us >= core->lease_until_us)
+        return false;
+    reply->lease = true;
+    reply->lease_ms = core->options.lease_us / 1000;
+    reply->lease_map_version = node->fence_version;
+    /* It counts from when the heartbeat was sent (R30): before now. */
+    live->lease_end_us = core->now_us + cm_with_drift(core, core->options.lease_us);
+    return true;
 }
 
 /* Every master can tell about how full the nodes are: written down when it has changed by a
@@ -239,8 +253,8 @@ const struct cm_seen *cm_seen_find(const struct cm_core *core, uint32_t chain, u
     return NULL;
 }
 
-uint64_t cm_planner_acknowledged(const struct cm_core *core, uint32_t chain,
-                                 struct wire_member member)
+uint64_t cm_acknowledged_epoch(const struct cm_core *core, uint32_t chain,
+                               struct wire_member member)
 {
     const struct cm_seen *seen = cm_seen_find(core, chain, member.node);
     return seen != NULL && cm_member_equal(seen->member, member) ? seen->epoch : 0;
@@ -259,7 +273,7 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
         cm_send_masters(core, conn);
     }
     live->conn = conn->conn;
-    cm_detector_heard(core, live);
+    cm_live_heard(core, live);
     live->refused = false;
     if (live->map_version != beat->map_version)
         core->heads_due = true;
@@ -303,23 +317,23 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     note_beat(core, conn, live, beat);
     note_space(core, live, node);
     struct wire_member member = {.node = beat->node, .incarnation = beat->incarnation};
-    cm_planner_heard(core, member);
+    cm_activation_heard(core, member);
     for (uint32_t i = 0; i < beat->chains_count; i++)
-        cm_planner_report(core, member, &beat->chains[i]);
+        cm_reports_record(core, member, &beat->chains[i]);
     if (beat->full_report)
         live->has_chains = beat->chains_count > 0;
     if (beat->full_report && !live->is_reported) {
         live->is_reported = true;
-        cm_planner_mark_node(core, beat->node);
+        cm_replan_node(core, beat->node);
     }
     cm_rescue_told(core, live, beat);
     cm_quotas_told(core, live, beat);
     for (uint32_t i = 0; i < beat->links_count; i++)
-        cm_detector_accuse(core, beat->node, &beat->links[i]);
+        cm_links_accuse(core, beat->node, &beat->links[i]);
     cm_detector_judge_node(core, node, false);
 
-    bool is_fenced = removal_is_unacknowledged(core, member);
-    struct wire_message *message = reply_to(core, conn, beat, ERR_OK);
+    bool is_fenced = cm_lease_is_withheld(core, member);
+    struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_OK);
     struct wire_beat_reply *reply = &message->u.beat_reply;
     reply->want_full_report = !live->is_reported;
     reply->challenge = (core->term << 32) | core->challenges;
@@ -327,31 +341,24 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     reply->prove_disk = cm_disk_is_asked(core, live);
     reply->features = core->state->features;
     cm_summary_tell(core->state, message);
-    bool is_pulse = beat->beat == 0; /* nobody would be there to use the lease */
-    if (!is_pulse) {
-        cm_quotas_order(core, beat, message);
-        cm_op_bucket_delete_told(core, beat);
-    }
-    /* R31: only while this leader surely leads. */
-    if (!is_pulse && core->now_us < core->lease_until_us &&
-        (!is_fenced || PLANTED(R28_LEASE_AFTER_DECISION))) {
-        reply->lease = true;
-        reply->lease_ms = core->options.lease_us / 1000;
-        reply->lease_map_version = node->fence_version;
+    if (beat->beat == 0)
+        return; /* a pulse: nobody would be there to use the lease */
+    cm_quotas_order(core, beat, message);
+    cm_op_bucket_delete_told(core, beat);
+    if ((!is_fenced || PLANTED(R28_LEASE_AFTER_DECISION)) &&
+        cm_lease_grant(core, node, live, reply)) {
         reply->next_session = core->state->last_session + 1;
         cm_old_copies_order(core, beat, reply);
-        /* It counts from when the heartbeat was sent (R30): before now. */
-        live->lease_end_us = core->now_us + cm_with_drift(core, core->options.lease_us);
     }
-    if (!is_pulse)
-        cm_op_quota_heard(core); /* last: it emits, which invalidates `message` */
+    cm_op_quota_heard(core); /* last: it emits, which invalidates `message` */
 }
 
-void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat)
+static bool cm_admit(struct cm_core *core, const struct cm_conn *conn,
+                     const struct wire_heartbeat *beat)
 {
     if (!core->is_leader) {
         cm_refuse_not_leader(core, conn->conn, 0);
-        return;
+        return false;
     }
     const char *why = what_is_wrong(conn, beat);
     if (why != NULL) {
@@ -359,34 +366,33 @@ void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heart
         message->u.refused.err = ERR_PROTOCOL;
         message->u.refused.text = slice_of_text(why);
         cm_emit(core, CM_EFFECT_CLOSE)->conn = conn->conn;
-        return;
+        return false;
     }
     enum err err = ERR_OK;
-    switch (admit(core, beat, &why, &err)) {
+    switch (decide(core, beat, &why, &err)) {
     case ADMISSION_ACCEPT:
-        accept(core, conn, beat);
-        break;
+        return true;
     case ADMISSION_REGISTER:
         if (cm_state_node(core->state, beat->node) == NULL &&
             core->state->node_count == BOUND_NODES) {
-            struct wire_message *message = reply_to(core, conn, beat, ERR_BUSY);
+            struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_BUSY);
             message->u.beat_reply.text =
                 cm_message_format(message, "node %u: the cluster has %u nodes, which is the limit",
                                   beat->node, BOUND_NODES);
             break;
         }
         propose_registration(core, beat);
-        reply_to(core, conn, beat, ERR_OK);
+        cm_emit_beat_reply(core, conn, beat, ERR_OK);
         break;
     case ADMISSION_HOLD: {
-        struct wire_message *message = reply_to(core, conn, beat, ERR_NOT_READY);
+        struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_NOT_READY);
         message->u.beat_reply.text = cm_message_format(
             message, "node %u: waiting for the process that is known under this id to fall silent",
             beat->node);
         break;
     }
     case ADMISSION_RENUMBER: {
-        struct wire_beat_reply *reply = &reply_to(core, conn, beat, err)->u.beat_reply;
+        struct wire_beat_reply *reply = &cm_emit_beat_reply(core, conn, beat, err)->u.beat_reply;
         reply->text = slice_of_text(why);
         reply->incarnation_above = cm_state_node(core->state, beat->node)->incarnation;
         break;
@@ -399,9 +405,16 @@ void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heart
                   (unsigned long long)beat->incarnation, err_name(err));
         if (live != NULL)
             live->pretender.is_refused = live->pretender.incarnation == beat->incarnation;
-        struct wire_message *message = reply_to(core, conn, beat, err);
+        struct wire_message *message = cm_emit_beat_reply(core, conn, beat, err);
         message->u.beat_reply.text = cm_message_format(message, "node %u: %s", beat->node, why);
         break;
     }
     }
+    return false;
+}
+
+void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat)
+{
+    if (cm_admit(core, conn, beat))
+        accept(core, conn, beat);
 }

@@ -36,6 +36,20 @@ enum err cm_options_check(const struct cm_options *options, const char **ret_why
     return why == NULL ? ERR_OK : ERR_INVALID;
 }
 
+/* Forgets all that is known or planned per chain: the term has changed, or the state has other
+ * chains. */
+static void reset_chains(struct cm_core *core)
+{
+    cm_books_reset(core);
+    cm_replan_reset(core);
+    cm_planner_reset(core);
+    cm_swap_reset(core);
+    cm_moves_reset(core);
+    cm_marks_reset(core);
+    cm_split_reset(core);
+    cm_jobs_reset(core);
+}
+
 struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uint64_t now_us)
 {
     PRE(cm_options_check(options, NULL) == ERR_OK);
@@ -52,7 +66,7 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     map_init(&core->stale_copies);
     list_init(&core->requests);
     cm_quotas_begin(core);
-    cm_planner_reset(core);
+    reset_chains(core);
     return core;
 }
 
@@ -187,12 +201,39 @@ static void on_receive(struct cm_core *core, const struct cm_event *event)
 
 /* ---- the log ---- */
 
+/* What the leader does about a configuration that was decided or became active. */
+static void lead_row_change(struct cm_core *core, uint32_t chain, unsigned change_kind)
+{
+    if (!core->is_leader || chain >= core->book_count)
+        return;
+    const struct cm_chain *state = &core->state->chains[chain];
+    bool is_decided = change_kind == CM_CHANGE_DECIDE;
+    const struct plan_row *row = is_decided ? &state->decided : &state->active;
+    TRACE(&core->options.trace, "chain-%s chain=%u epoch=%llu members=%u joiner=%u",
+          is_decided ? "decided" : "active", chain, (unsigned long long)row->epoch,
+          row->members_count, row->joiner.node);
+    core->books[chain].unsound_us = core->now_us;
+    cm_swap_row_changed(core, chain, is_decided);
+    cm_split_row_changed(core, chain, change_kind);
+    cm_moves_row_changed(core, chain);
+    cm_books_row_changed(core, chain);
+    /* The copy under way keeps its place; what waited for places may go on. */
+    cm_replan_chain(core, chain);
+    if (is_decided) {
+        cm_activation_decided(core, chain);
+        cm_send_decided(core, state, 0);
+    } else {
+        core->books[chain].gather_since_us = 0;
+        core->room_due = true;
+    }
+}
+
 static void on_row(void *context, uint32_t chain, unsigned change_kind)
 {
     struct cm_core *core = context;
     if (change_kind != 0) {
         cm_patience_row_changed(core, chain);
-        cm_planner_row_changed(core, chain, change_kind);
+        lead_row_change(core, chain, change_kind);
         return;
     }
     if (core->is_leader)
@@ -200,8 +241,8 @@ static void on_row(void *context, uint32_t chain, unsigned change_kind)
               core->state->chain_count, core->state->replicas);
     core->founded_us = core->is_leader ? core->now_us : 0;
     cm_patience_reset(core, true);
-    cm_planner_reset(core);
-    cm_planner_mark_all(core);
+    reset_chains(core);
+    cm_replan_all(core);
 }
 
 static void on_node(void *context, uint32_t id, bool is_registered)
@@ -231,7 +272,7 @@ static void on_node(void *context, uint32_t id, bool is_registered)
         cm_detector_registered(core, node);
     cm_swap_disturbed(core);
     cm_moves_disturbed(core);
-    cm_planner_mark_node(core, id);
+    cm_replan_node(core, id);
     core->short_due = true;
 }
 
@@ -245,7 +286,7 @@ static void on_drain(void *context, uint32_t id)
     core->short_due = true;
     cm_swap_disturbed(core);
     cm_moves_disturbed(core);
-    cm_planner_mark_node(core, id);
+    cm_replan_node(core, id);
 }
 
 static void on_maintenance(void *context, uint32_t id)
@@ -277,7 +318,7 @@ static void on_setting(void *context)
     cm_stop_changed(core);
     cm_swap_disturbed(core);
     cm_moves_changed(core);
-    cm_planner_mark_all(core);
+    cm_replan_all(core);
 }
 
 static void on_features(void *context)
@@ -297,7 +338,7 @@ static void on_bucket(void *context, uint64_t bucket)
 static void on_chains(void *context)
 {
     struct cm_core *core = context;
-    cm_planner_grow(core);
+    cm_books_grow(core);
     cm_patience_grow(core);
     cm_split_ordered(core);
     cm_publish_again(core);
@@ -343,8 +384,8 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
     core->state = state;
     cm_quotas_reset(core);
     cm_patience_reset(core, false);
-    cm_planner_reset(core);
-    cm_planner_mark_all(core);
+    reset_chains(core);
+    cm_replan_all(core);
     cm_op_bucket_delete_reset(core);
     cm_publish_again(core);
     TRACE(&core->options.trace, "restored index=%llu version=%llu",
@@ -370,7 +411,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
     if (was_leader)
         cm_admin_reset(core);
     cm_detector_reset(core);
-    cm_planner_reset(core);
+    reset_chains(core);
     cm_op_bucket_delete_reset(core);
     cm_features_reset(core);
     cm_time_reset(core);
@@ -387,7 +428,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
         if (conn->stream.request == 0)
             conn->stream.is_open = false;
     }
-    cm_planner_mark_all(core);
+    cm_replan_all(core);
 }
 
 static void on_masters(struct cm_core *core, const struct cm_event *event)
@@ -423,7 +464,7 @@ static void on_tick(struct cm_core *core)
     cm_detector_judge(core, true);
     cm_disks_tick(core);
     cm_patience_tick(core);
-    cm_planner_tick(core);
+    cm_replan_tick(core);
     cm_moves_tick(core);
     cm_swap_tick(core);
     cm_marks_tick(core);
@@ -514,13 +555,13 @@ void cm_core_step(struct cm_core *core, const struct cm_event *event, struct cm_
     dispatch(core, event);
     if (core->is_leader) {
         if (core->short_due)
-            cm_planner_mark_short(core);
+            cm_replan_short(core);
         else if (core->room_due)
-            cm_planner_mark_room(core);
+            cm_replan_room(core);
         core->short_due = core->room_due = false;
         cm_planner_run(core);
         if (core->heads_due)
-            cm_heads_look(core);
+            cm_admin_check_heads(core);
     }
     cm_publish_run(core);
     core->effects = NULL;

@@ -15,7 +15,7 @@ struct slice cm_request_text(const struct cm_request *request)
     return slice_of(request->text, request->text_length);
 }
 
-static void request_free(struct cm_core *core, struct cm_request *request)
+static void cm_request_free(struct cm_core *core, struct cm_request *request)
 {
     list_remove(&request->link);
     core->request_count--;
@@ -23,7 +23,8 @@ static void request_free(struct cm_core *core, struct cm_request *request)
     mem_free(request);
 }
 
-static struct wire_message *emit_reply(struct cm_core *core, uint64_t conn, uint64_t request)
+static struct wire_message *cm_emit_admin_reply(struct cm_core *core, uint64_t conn,
+                                                uint64_t request)
 {
     struct wire_message *message = cm_emit_message(core, conn, WIRE_ADMIN_REPLY);
     message->u.admin_reply.request = request;
@@ -35,8 +36,8 @@ static struct wire_message *emit_reply(struct cm_core *core, uint64_t conn, uint
 
 struct wire_message *cm_request_answer(struct cm_core *core, struct cm_request *request)
 {
-    struct wire_message *message = emit_reply(core, request->conn, request->request);
-    request_free(core, request);
+    struct wire_message *message = cm_emit_admin_reply(core, request->conn, request->request);
+    cm_request_free(core, request);
     return message;
 }
 
@@ -193,7 +194,7 @@ static void request_start(struct cm_core *core, struct cm_request *request)
 static void refuse(struct cm_core *core, uint64_t conn, uint64_t request, enum err err,
                    const char *text)
 {
-    struct wire_message *message = emit_reply(core, conn, request);
+    struct wire_message *message = cm_emit_admin_reply(core, conn, request);
     message->u.admin_reply.err = (uint32_t)err;
     message->u.admin_reply.text = slice_of_text(text);
 }
@@ -231,8 +232,8 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
     return true;
 }
 
-static struct cm_request *request_new(struct cm_core *core, uint64_t conn,
-                                      const struct wire_message *message)
+static struct cm_request *cm_request_new(struct cm_core *core, uint64_t conn,
+                                         const struct wire_message *message)
 {
     const struct wire_admin *admin = &message->u.admin;
     struct cm_request *request = mem_calloc(1, sizeof *request);
@@ -296,13 +297,13 @@ void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_messa
                "too many administrative requests are under way; try again");
         return;
     }
-    struct cm_request *request = request_new(core, conn, message);
+    struct cm_request *request = cm_request_new(core, conn, message);
     if (!answered_before(core, request))
         request_start(core, request);
 }
 
-static struct cm_request *request_find(struct cm_core *core, uint64_t id,
-                                       enum cm_request_phase phase)
+static struct cm_request *cm_request_find(struct cm_core *core, uint64_t id,
+                                          enum cm_request_phase phase)
 {
     LIST_FOREACH (link, &core->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
@@ -314,12 +315,12 @@ static struct cm_request *request_find(struct cm_core *core, uint64_t id,
 
 bool cm_admin_proposed(struct cm_core *core, uint64_t id, enum err err)
 {
-    struct cm_request *request = request_find(core, id, CM_PHASE_PROPOSED);
+    struct cm_request *request = cm_request_find(core, id, CM_PHASE_PROPOSED);
     if (request == NULL)
         return false;
     if (err == ERR_NOT_LEADER) {
         cm_refuse_not_leader(core, request->conn, request->request);
-        request_free(core, request);
+        cm_request_free(core, request);
     } else if (err != ERR_OK) {
         cm_request_reply(core, request, err, 0, 0, "%s; ask again with the same nonce to find it",
                          err_text(err));
@@ -332,12 +333,12 @@ bool cm_admin_proposed(struct cm_core *core, uint64_t id, enum err err)
 
 void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err)
 {
-    struct cm_request *request = request_find(core, id, CM_PHASE_READING);
+    struct cm_request *request = cm_request_find(core, id, CM_PHASE_READING);
     if (request == NULL)
         return;
     if (err != ERR_OK) {
         cm_refuse_not_leader(core, request->conn, request->request);
-        request_free(core, request);
+        cm_request_free(core, request);
     } else if (request->op == WIRE_ADMIN_BUCKET_GET) {
         cm_op_bucket_get_ready(core, request);
     } else if (request->op == WIRE_ADMIN_KEY_LIST) {
@@ -358,7 +359,7 @@ void cm_admin_forget(struct cm_core *core, uint64_t conn)
     LIST_FOREACH_SAFE (link, &core->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->conn == conn)
-            request_free(core, request);
+            cm_request_free(core, request);
     }
 }
 
@@ -366,7 +367,7 @@ void cm_admin_release(struct cm_core *core)
 {
     cm_backup_forget(core);
     LIST_FOREACH_SAFE (link, &core->requests) {
-        request_free(core, CONTAINER_OF(link, struct cm_request, link));
+        cm_request_free(core, CONTAINER_OF(link, struct cm_request, link));
     }
 }
 
@@ -379,7 +380,7 @@ void cm_admin_reset(struct cm_core *core)
         if (request->phase == CM_PHASE_PROPOSED || request->phase == CM_PHASE_CHANGING)
             continue;
         cm_refuse_not_leader(core, request->conn, request->request);
-        request_free(core, request);
+        cm_request_free(core, request);
     }
 }
 

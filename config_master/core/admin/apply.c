@@ -252,7 +252,7 @@ bool cm_apply_change(struct cm_apply *apply, const struct cm_change *change)
     return true;
 }
 
-static void apply_rows(struct cm_apply *apply, const struct cm_item *item)
+static void cm_apply_rows(struct cm_apply *apply, const struct cm_item *item)
 {
     struct cm_reader reader = item->u.rows.encoded;
     for (uint32_t i = 0; i < item->u.rows.count; i++) {
@@ -349,7 +349,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
         cm_state_add_answer(apply->state, &answer);
 }
 
-static void apply_node_space(struct cm_apply *apply, const struct cm_item *item)
+static void cm_apply_node_space(struct cm_apply *apply, const struct cm_item *item)
 {
     struct cm_node *node = cm_state_node(apply->state, item->u.node_space.node);
     if (node == NULL)
@@ -358,7 +358,7 @@ static void apply_node_space(struct cm_apply *apply, const struct cm_item *item)
     node->space_free = item->u.node_space.free;
 }
 
-static void apply_bad_link(struct cm_apply *apply, const struct cm_item *item)
+static void cm_apply_bad_link(struct cm_apply *apply, const struct cm_item *item)
 {
     if (item->u.bad_link.a == item->u.bad_link.b)
         return;
@@ -378,13 +378,13 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
         cm_apply_node_state(apply, item);
         break;
     case CM_ITEM_ROWS:
-        apply_rows(apply, item);
+        cm_apply_rows(apply, item);
         break;
     case CM_ITEM_BAD_LINK:
-        apply_bad_link(apply, item);
+        cm_apply_bad_link(apply, item);
         break;
     case CM_ITEM_NODE_SPACE:
-        apply_node_space(apply, item);
+        cm_apply_node_space(apply, item);
         break;
     case CM_ITEM_CHAIN_MARKS:
         cm_apply_chain_marks(apply, item);

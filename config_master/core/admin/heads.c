@@ -32,7 +32,7 @@ static uint64_t head_version(const struct cm_core *core, const struct cm_chain *
 }
 
 /* The lowest map version that the heads of all chains have installed; 0 if one is unknown. */
-static uint64_t heads_version(const struct cm_core *core)
+static uint64_t cm_heads_version(const struct cm_core *core)
 {
     uint64_t lowest = UINT64_MAX;
     uint32_t count = PLANTED(R37_HEADS_NOT_ASKED) ? 0 : core->state->chain_count;
@@ -45,8 +45,8 @@ static uint64_t heads_version(const struct cm_core *core)
 
 /* The answer shows the bucket as it is now. Its history may have been dropped and begun anew since
  * the request: a watcher must not hear of that one before the heads keep it (R56). */
-static void answer_if_known(struct cm_core *core, struct cm_request *request,
-                            uint64_t known_version)
+static void cm_heads_answer_if_known(struct cm_core *core, struct cm_request *request,
+                                     uint64_t known_version)
 {
     const struct cm_bucket *bucket = cm_state_bucket(core->state, cm_request_name(request));
     if (bucket == NULL || bucket->id != request->bucket)
@@ -55,7 +55,7 @@ static void answer_if_known(struct cm_core *core, struct cm_request *request,
         cm_request_answer_bucket(core, request, bucket);
 }
 
-void cm_heads_look(struct cm_core *core)
+void cm_admin_check_heads(struct cm_core *core)
 {
     core->heads_due = false;
     uint64_t lowest = 0;
@@ -65,11 +65,11 @@ void cm_heads_look(struct cm_core *core)
         if (request->phase != CM_PHASE_HEADS)
             continue;
         if (!is_known)
-            lowest = heads_version(core);
+            lowest = cm_heads_version(core);
         is_known = true;
         if (request->op == WIRE_ADMIN_BUCKET_DELETE)
             cm_op_bucket_delete_heads(core, request, lowest);
         else
-            answer_if_known(core, request, lowest);
+            cm_heads_answer_if_known(core, request, lowest);
     }
 }

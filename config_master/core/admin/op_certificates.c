@@ -28,7 +28,7 @@ void cm_trust_tell(const struct cm_state *state, struct wire_message *message, u
 
 /* ---- CERTIFICATE_REVOKE, CERTIFICATE_LIST ---- */
 
-static bool is_holder(struct slice holder)
+static bool cm_trust_is_holder(struct slice holder)
 {
     for (size_t i = 0; i < holder.length; i++)
         if (holder.data[i] < ' ' || holder.data[i] > '~')
@@ -47,7 +47,7 @@ void cm_op_certificate_revoke(struct cm_core *core, struct cm_request *request)
         return;
     }
     if (serial.length != 16 || id128_is_none(id128_get(serial.data)) ||
-        !is_holder(cm_request_text(request))) {
+        !cm_trust_is_holder(cm_request_text(request))) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "that is no certificate's number");
         return;
     }
@@ -96,7 +96,7 @@ void cm_apply_certificate_revoke(struct cm_apply *apply, const struct cm_item *i
         .revoked_ms = item->u.certificate_revoke.revoked_ms,
         .ends_s = item->u.certificate_revoke.ends_s,
     };
-    if (holder.length > 0 && is_holder(holder))
+    if (holder.length > 0 && cm_trust_is_holder(holder))
         memcpy(made->holder, holder.data, holder.length);
     cm_apply_trust(apply);
     answer->value = trust->version;
@@ -158,7 +158,7 @@ void cm_trust_read(struct cm_reader *reader, struct cm_trust *trust)
         item->revoked_ms = cm_read_u64(reader);
         item->ends_s = cm_read_u64(reader);
         struct slice holder = cm_read_bytes(reader, BOUND_HOLDER_BYTES);
-        if (!is_holder(holder))
+        if (!cm_trust_is_holder(holder))
             reader->failed = true;
         else if (holder.length > 0)
             memcpy(item->holder, holder.data, holder.length);

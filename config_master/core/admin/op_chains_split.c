@@ -47,7 +47,7 @@ void cm_op_chains_split(struct cm_core *core, struct cm_request *request)
     cm_request_propose(core, request, &item);
 }
 
-static void tell(struct cm_apply *apply)
+static void cm_apply_on_chains(struct cm_apply *apply)
 {
     if (apply->observer != NULL && apply->observer->on_chains != NULL)
         apply->observer->on_chains(apply->observer->context);
@@ -71,7 +71,7 @@ void cm_apply_chains_split(struct cm_apply *apply, const struct cm_item *item,
     cm_state_reserve_chains(state, state->chains_wanted);
     state->version = apply->index; /* nodes and clients have to hear of it */
     answer->value = state->chains_wanted;
-    tell(apply);
+    cm_apply_on_chains(apply);
 }
 
 bool cm_apply_split_fits(const struct cm_state *state, const struct cm_change *change)
@@ -99,6 +99,6 @@ void cm_apply_split_off(struct cm_apply *apply, const struct cm_change *change)
     cm_apply_install_row(apply, twin, &row);
     if (state->chain_count == state->chains_wanted)
         state->chains_wanted = 0;
-    tell(apply);
+    cm_apply_on_chains(apply);
     cm_apply_on_row(apply, change->twin, change->kind);
 }

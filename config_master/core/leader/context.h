@@ -433,7 +433,7 @@ struct cm_live *cm_live_add(struct cm_core *core, uint32_t node); /* NULL when t
 uint64_t cm_with_drift(const struct cm_core *core, uint64_t us);
 bool cm_is_alive(const struct cm_core *core, uint32_t node);
 /* A heartbeat came: how long the node let us wait for it belongs to its ways. */
-void cm_detector_heard(struct cm_core *core, struct cm_live *live);
+void cm_live_heard(struct cm_core *core, struct cm_live *live);
 /* Since when this process is silent, if nothing else speaks against it; else 0. Who was alive for
  * the leader before us and was never heard by us is silent since we lead. */
 uint64_t cm_silent_since_us(const struct cm_core *core, struct wire_member member);
@@ -452,7 +452,7 @@ void cm_detector_damaged(struct cm_core *core, uint32_t node);
 void cm_detector_disconnected(struct cm_core *core, uint32_t node, uint64_t conn);
 void cm_detector_obituary(struct cm_core *core, uint64_t conn,
                           const struct wire_obituary *obituary);
-void cm_detector_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report);
+void cm_links_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report);
 /* R35: reported now. */
 bool cm_link_is_cut(const struct cm_core *core, uint32_t a, uint32_t b);
 /* R35: cut before, and its growing delay is not over. */
@@ -491,30 +491,46 @@ bool cm_has_answered(const struct cm_live *live, uint64_t challenge);
 void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat);
 
 /* ---- planner.c ---- */
-void cm_planner_mark(struct cm_core *core, uint32_t chain);
-void cm_planner_mark_node(struct cm_core *core, uint32_t node);
-void cm_planner_mark_all(struct cm_core *core);
+/* Each of these queues chains, if this master leads. They are planned at the end of the step. */
+void cm_replan_chain(struct cm_core *core, uint32_t chain);
+/* The chains that name this node. */
+void cm_replan_node(struct cm_core *core, uint32_t node);
+void cm_replan_all(struct cm_core *core);
 /* Chains that lack members: something may have become possible. */
-void cm_planner_mark_short(struct cm_core *core);
+void cm_replan_short(struct cm_core *core);
 /* The same when nothing has changed for them but how many copies each node makes. */
-void cm_planner_mark_room(struct cm_core *core);
-void cm_planner_report(struct cm_core *core, struct wire_member sender,
+void cm_replan_room(struct cm_core *core);
+/* Asks for a tick at that time, which queues all chains that wait for a time. */
+void cm_replan_at(struct cm_core *core, uint64_t when_us);
+void cm_replan_tick(struct cm_core *core);
+/* Empties the queue. */
+void cm_replan_reset(struct cm_core *core);
+/* Records one report of a heartbeat, and queues its chain if that may change the plan. */
+void cm_reports_record(struct cm_core *core, struct wire_member sender,
                        const struct wire_chain_report *report);
-/* A heartbeat of that member came: decided rows that it is to serve in may wait for it. */
+/* Empty books for the chains of the state. */
+void cm_books_reset(struct cm_core *core);
+/* There are more chains, or there is to be room for more. Pointers to books become invalid. */
+void cm_books_grow(struct cm_core *core);
 /* What that node last said about the chain, under whatever incarnation; NULL: nothing. */
 const struct cm_seen *cm_seen_find(const struct cm_core *core, uint32_t chain, uint32_t node);
-void cm_planner_heard(struct cm_core *core, struct wire_member member);
 /* The epoch of the chain that this member has acknowledged in this term, 0: none. */
-uint64_t cm_planner_acknowledged(const struct cm_core *core, uint32_t chain,
-                                 struct wire_member member);
+uint64_t cm_acknowledged_epoch(const struct cm_core *core, uint32_t chain,
+                               struct wire_member member);
+/* A decision for this chain has just been applied. */
+void cm_activation_decided(struct cm_core *core, uint32_t chain);
+/* A heartbeat of that member came: decided rows that it is to serve in may wait for it. */
+void cm_activation_heard(struct cm_core *core, struct wire_member member);
+/* Plans the queued chains and proposes what follows, with the detector's changed verdicts. */
 void cm_planner_run(struct cm_core *core);
-void cm_planner_tick(struct cm_core *core);
+/* The outcome of a proposal is known: the chains that it concerned are planned again. */
 void cm_planner_proposed(struct cm_core *core, uint64_t id, enum err err);
-void cm_planner_row_changed(struct cm_core *core, uint32_t chain, unsigned change_kind);
-/* There are more chains, or there is to be room for more. */
-void cm_planner_grow(struct cm_core *core);
-/* Books for the chains of the state; forgets what belongs to a term. */
+/* Forgets the proposals in flight. */
 void cm_planner_reset(struct cm_core *core);
+/* As a member, as the joiner or in the serving set, under whatever incarnation. */
+bool cm_row_names_node(const struct plan_row *row, uint32_t node);
+/* Whether this incarnation is the node's registered one, and is believed to be alive. */
+bool cm_member_is_alive(const struct cm_core *core, struct wire_member member);
 
 /* ---- swap.c ---- */
 /* The order that the chain is to get, or NULL. */
@@ -613,7 +629,7 @@ void cm_alarms_print(const struct cm_core *core, struct text *text);
 
 /* ---- outlook.c ---- */
 /* A chain is short from now on, or not any more. */
-void cm_outlook_row_changed(struct cm_core *core, uint32_t chain);
+void cm_books_row_changed(struct cm_core *core, uint32_t chain);
 /* What moves, who is drained, and what becomes of chains that are not whole, into an ADMIN_REPLY.
  */
 void cm_outlook_status(struct cm_core *core, struct wire_message *message);
@@ -670,7 +686,7 @@ void cm_request_read(struct cm_core *core, struct cm_request *request);
 void cm_heads_await(struct cm_core *core, struct cm_request *request,
                     const struct cm_answer *answer);
 /* Answers requests whose heads have all acknowledged. */
-void cm_heads_look(struct cm_core *core);
+void cm_admin_check_heads(struct cm_core *core);
 
 /* ---- op_*.c ---- */
 void cm_op_backup(struct cm_core *core, struct cm_request *request);

@@ -11,7 +11,7 @@
 #include "config_master/core/leader/context.h"
 
 /* A node or link that has behaved for so many times its last delay begins anew. */
-enum { EVIDENCE_AGE = 10 };
+enum { CM_EVIDENCE_AGE = 10 };
 /* On a busy machine heartbeats come late. A node may be silent for so many times the longest wait
  * of the last half minute or so, and for so many times the usual limit at most. */
 enum { WAITS_ALLOWED = 3, SILENCE_STRETCHED = 5, WAIT_FADES_US = 30000000 };
@@ -37,6 +37,14 @@ uint64_t cm_with_drift(const struct cm_core *core, uint64_t us)
     return us + us * core->options.drift_ppm / 1000000 + 1;
 }
 
+static void cm_links_reset(struct cm_core *core)
+{
+    core->accusation_count = 0;
+    /* Times are not replicated: what failed before this term counts once, and is soon forgiven. */
+    for (uint32_t i = 0; i < CM_BAD_LINKS; i++)
+        core->link_evidence[i] = (struct cm_link_evidence){.weight = 1, .learnt_us = core->now_us};
+}
+
 void cm_detector_reset(struct cm_core *core)
 {
     size_t cursor = 0;
@@ -51,14 +59,11 @@ void cm_detector_reset(struct cm_core *core)
         live->was_alive = node != NULL && node->state == WIRE_NODE_ALIVE;
         live->was_inherited = live->was_alive;
     }
-    core->accusation_count = 0;
-    /* Times are not replicated: what failed before this term counts once, and is soon forgiven. */
-    for (uint32_t i = 0; i < CM_BAD_LINKS; i++)
-        core->link_evidence[i] = (struct cm_link_evidence){.weight = 1, .learnt_us = core->now_us};
+    cm_links_reset(core);
     core->grace_until_us = core->now_us + cm_with_drift(core, core->options.lease_us);
 }
 
-static uint64_t silence_allowed_us(const struct cm_core *core, const struct cm_live *live)
+static uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live *live)
 {
     uint64_t usual_us = core->options.silence_us;
     uint64_t allowed_us = WAITS_ALLOWED * live->wait_us;
@@ -72,8 +77,9 @@ static uint64_t link_silence_allowed_us(const struct cm_core *core, uint32_t a, 
 {
     const struct cm_live *one = map_get(&core->lives, a);
     const struct cm_live *other = map_get(&core->lives, b);
-    uint64_t one_us = one == NULL ? core->options.silence_us : silence_allowed_us(core, one);
-    uint64_t other_us = other == NULL ? core->options.silence_us : silence_allowed_us(core, other);
+    uint64_t one_us = one == NULL ? core->options.silence_us : cm_silence_allowed_us(core, one);
+    uint64_t other_us =
+        other == NULL ? core->options.silence_us : cm_silence_allowed_us(core, other);
     return one_us > other_us ? one_us : other_us;
 }
 
@@ -86,7 +92,7 @@ static bool accusation_counts(const struct cm_core *core, const struct cm_accusa
            (from == NULL || one->last_us >= from->beat_us);
 }
 
-void cm_detector_heard(struct cm_core *core, struct cm_live *live)
+void cm_live_heard(struct cm_core *core, struct cm_live *live)
 {
     uint64_t wait_us = live->beat_us == 0 ? 0 : core->now_us - live->beat_us;
     live->beat_us = core->now_us;
@@ -119,7 +125,7 @@ static bool judge(const struct cm_core *core, const struct cm_node *node,
         return false;
     if (live->beat_us == 0 || live->incarnation != node->incarnation)
         return live->was_alive && core->now_us < core->grace_until_us;
-    bool is_silent = core->now_us >= live->beat_us + silence_allowed_us(core, live);
+    bool is_silent = core->now_us >= live->beat_us + cm_silence_allowed_us(core, live);
     if (!is_silent)
         return true;
     /* Only a tick, which comes after every message that was there, and no pause of our own, makes
@@ -147,7 +153,7 @@ static const char *why_dead(const struct cm_core *core, const struct cm_node *no
 }
 
 /* Who fails often waits longer before it is given work again (case 16). */
-static uint64_t readmit_delay_us(const struct cm_core *core, uint32_t failures)
+static uint64_t cm_readmit_delay_us(const struct cm_core *core, uint32_t failures)
 {
     uint64_t delay_us = core->options.readmit_min_us;
     for (uint32_t i = 1; i < failures && delay_us < core->options.readmit_max_us; i++)
@@ -159,7 +165,8 @@ static void count_failure(struct cm_core *core, struct cm_live *live)
 {
     uint64_t up_us = core->now_us - live->alive_since_us;
     /* It has behaved for long enough. */
-    if (live->alive_since_us != 0 && up_us > EVIDENCE_AGE * readmit_delay_us(core, live->failures))
+    if (live->alive_since_us != 0 &&
+        up_us > CM_EVIDENCE_AGE * cm_readmit_delay_us(core, live->failures))
         live->failures = 0;
     if (live->failures < 32)
         live->failures++;
@@ -170,9 +177,8 @@ static void count_return(struct cm_core *core, struct cm_live *live)
     live->alive_since_us = core->now_us;
     if (live->failures == 0)
         return;
-    live->readmit_us = core->now_us + readmit_delay_us(core, live->failures);
-    if (live->readmit_us < core->plan_wake_us)
-        core->plan_wake_us = live->readmit_us;
+    live->readmit_us = core->now_us + cm_readmit_delay_us(core, live->failures);
+    cm_replan_at(core, live->readmit_us);
 }
 
 void cm_live_begin(struct cm_live *live, uint64_t incarnation)
@@ -190,7 +196,7 @@ void cm_live_begin(struct cm_live *live, uint64_t incarnation)
 }
 
 /* Complaints about, and by, a process that is gone say nothing about the one that follows it. */
-static void forget_accusations(struct cm_core *core, uint32_t node)
+static void cm_links_forget_node(struct cm_core *core, uint32_t node)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < core->accusation_count; i++) {
@@ -206,7 +212,7 @@ static void forget_accusations(struct cm_core *core, uint32_t node)
 void cm_detector_removed(struct cm_core *core, uint32_t node)
 {
     struct cm_live *live = cm_live(core, node);
-    forget_accusations(core, node);
+    cm_links_forget_node(core, node);
     if (live == NULL)
         return;
     cm_live_begin(live, 0);
@@ -222,7 +228,7 @@ void cm_detector_removed(struct cm_core *core, uint32_t node)
 void cm_detector_registered(struct cm_core *core, const struct cm_node *node)
 {
     struct cm_live *live = cm_live_add(core, node->id);
-    forget_accusations(core, node->id);
+    cm_links_forget_node(core, node->id);
     cm_start_registered(core, node);
     if (live == NULL || live->obituary == node->incarnation)
         return;
@@ -293,25 +299,31 @@ void cm_detector_judge_node(struct cm_core *core, const struct cm_node *node, bo
             count_failure(core, live);
         }
         cm_swap_disturbed(core);
-        cm_planner_mark_node(core, node->id);
-        cm_planner_mark_short(core);
+        cm_replan_node(core, node->id);
+        cm_replan_short(core);
     }
     enum wire_node_state wanted = is_alive ? WIRE_NODE_ALIVE : WIRE_NODE_DOWN;
     if (node->state != wanted && live->state_proposal == 0)
         core->nodes_dirty = true;
 }
 
+static void cm_links_tick(struct cm_core *core)
+{
+    if (core->accusation_count == 0)
+        return;
+    expire_accusations(core);
+    judge_accused(core);
+    for (uint32_t i = 0; i < core->accusation_count; i++) {
+        if (cm_link_is_cut(core, core->accusations[i].from, core->accusations[i].to))
+            cm_replan_node(core, core->accusations[i].to);
+    }
+}
+
 void cm_detector_judge(struct cm_core *core, bool is_tick)
 {
     PRE(core->is_leader);
-    if (is_tick && core->accusation_count > 0) {
-        expire_accusations(core);
-        judge_accused(core);
-        for (uint32_t i = 0; i < core->accusation_count; i++) {
-            if (cm_link_is_cut(core, core->accusations[i].from, core->accusations[i].to))
-                cm_planner_mark_node(core, core->accusations[i].to);
-        }
-    }
+    if (is_tick)
+        cm_links_tick(core);
     for (uint32_t i = 0; i < core->state->node_count; i++)
         cm_detector_judge_node(core, core->state->nodes[i], is_tick);
 }
@@ -367,7 +379,7 @@ void cm_detector_obituary(struct cm_core *core, uint64_t conn, const struct wire
     live->obituary = obituary->incarnation;
     /* A refused connection may have come first: then the removal is decided already and waits for a
      * lease that this proof ends. */
-    cm_planner_mark_node(core, obituary->node);
+    cm_replan_node(core, obituary->node);
 }
 
 /* Neighbours in the active row, or its tail and its joiner. */
@@ -392,7 +404,7 @@ static bool names_registered_process(const struct cm_core *core, const struct pl
            cm_member_find(row->members, row->members_count, member) < row->members_count;
 }
 
-void cm_detector_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report)
+void cm_links_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report)
 {
     if (report->chain >= core->state->chain_count)
         return;
@@ -454,7 +466,7 @@ bool cm_link_is_remembered(const struct cm_core *core, uint32_t a, uint32_t b)
     if (link == NULL || PLANTED(R35_LINK_FORGOTTEN))
         return false;
     const struct cm_link_evidence *evidence = &core->link_evidence[link - core->state->bad_links];
-    return core->now_us < evidence->learnt_us + readmit_delay_us(core, evidence->weight);
+    return core->now_us < evidence->learnt_us + cm_readmit_delay_us(core, evidence->weight);
 }
 
 uint32_t cm_link_struck(struct cm_core *core, uint32_t link)
@@ -462,7 +474,7 @@ uint32_t cm_link_struck(struct cm_core *core, uint32_t link)
     struct cm_link_evidence *evidence = &core->link_evidence[link];
     uint64_t held_us = core->now_us - evidence->learnt_us;
     if (core->state->bad_links[link].strikes <= 1 ||
-        held_us > EVIDENCE_AGE * readmit_delay_us(core, evidence->weight))
+        held_us > CM_EVIDENCE_AGE * cm_readmit_delay_us(core, evidence->weight))
         evidence->weight = 0; /* another pair had this place, or it has held for long enough */
     if (evidence->weight < 32)
         evidence->weight++;

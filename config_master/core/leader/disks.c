@@ -42,7 +42,7 @@ void cm_disk_told(struct cm_core *core, struct cm_live *live, const struct wire_
         core->disk_doubt_us = core->now_us + DISK_DOUBT_US;
     }
     if (cm_disk_is_bad(core, live) || was_bad)
-        cm_planner_mark_node(core, live->node);
+        cm_replan_node(core, live->node);
 }
 
 bool cm_disk_is_asked(const struct cm_core *core, const struct cm_live *live)
@@ -138,7 +138,7 @@ void cm_disks_tick(struct cm_core *core)
         else if (disk->slow_since_us == 0)
             disk->slow_since_us = core->now_us;
         if (was_slow || is_slow(core, live))
-            cm_planner_mark_node(core, live->node);
+            cm_replan_node(core, live->node);
     }
 }
 

@@ -22,7 +22,7 @@ static uint32_t shown_by_node(const struct cm_core *core, const struct cm_node *
 
 /* The level that everybody knows; `waits` (may be NULL) gets a word about each who holds it back.
  */
-static uint32_t level_of_all(const struct cm_core *core, struct text *waits)
+static uint32_t cm_features_level_of_all(const struct cm_core *core, struct text *waits)
 {
     uint32_t level = core->masters_count == 0 ? FEATURES_NONE : FEATURES_KNOWN;
     for (uint32_t i = 0; i < core->masters_count; i++) {
@@ -61,7 +61,7 @@ void cm_features_tick(struct cm_core *core)
 {
     if (core->state->features >= FEATURES_KNOWN || core->state->chain_count == 0)
         return;
-    uint32_t level = level_of_all(core, NULL);
+    uint32_t level = cm_features_level_of_all(core, NULL);
     if (level <= core->state->features) {
         core->features_since_us = 0;
         return;
@@ -103,7 +103,7 @@ void cm_features_set(struct cm_core *core, struct cm_request *request)
     } else {
         struct text waits;
         text_init(&waits);
-        if (level_of_all(core, &waits) >= request->a) {
+        if (cm_features_level_of_all(core, &waits) >= request->a) {
             struct cm_item item = {.kind = CM_ITEM_FEATURES};
             item.u.features.level = (uint32_t)request->a;
             cm_request_propose(core, request, &item);
@@ -122,7 +122,7 @@ void cm_features_print(const struct cm_core *core, struct text *text)
         return;
     struct text waits;
     text_init(&waits);
-    uint32_t level = level_of_all(core, &waits);
+    uint32_t level = cm_features_level_of_all(core, &waits);
     if (core->state->chain_count == 0)
         text_append(text, "level %u comes with the chains", FEATURES_KNOWN);
     else if (level > core->state->features && core->features_since_us != 0)

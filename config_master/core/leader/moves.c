@@ -284,7 +284,7 @@ static void order_some(struct cm_core *core)
             cm_candidates_may_move(core, &chain->active, step.to, moves_per_node(core))) {
             moves->ordered[moves->ordered_count++] =
                 (struct cm_move){.chain = step.chain, .from = step.from, .to = step.to};
-            cm_planner_mark(core, step.chain);
+            cm_replan_chain(core, step.chain);
         }
         moves->plan[kept++] = step;
     }

@@ -16,14 +16,6 @@ void cm_old_copies_told(struct cm_core *core, const struct wire_chain_report *re
         core->books[report->chain].unsound_us = core->now_us;
 }
 
-static bool is_named(const struct plan_row *row, uint32_t node)
-{
-    for (uint32_t i = 0; i < row->serving_count; i++)
-        if (row->serving[i].node == node)
-            return true;
-    return row->joiner.node == node || cm_row_has_node(row, node);
-}
-
 /* The member lives, has been in reach since then, and has entered this row. It got there with a
  * copy that was proven (R40), and its neighbours compare their sums all the time (R41). */
 static bool is_sound(struct cm_core *core, const struct plan_row *row, struct wire_member member,
@@ -32,7 +24,7 @@ static bool is_sound(struct cm_core *core, const struct plan_row *row, struct wi
     const struct cm_live *live = cm_live(core, member.node);
     if (live == NULL || live->incarnation != member.incarnation || !live->is_reported ||
         !cm_is_alive(core, member.node) || live->alive_since_us > since_us ||
-        cm_planner_acknowledged(core, row->chain, member) != row->epoch)
+        cm_acknowledged_epoch(core, row->chain, member) != row->epoch)
         return false;
     for (uint32_t i = 0; i < CM_SEEN; i++) {
         const struct cm_seen *seen = &core->books[row->chain].seen[i];
@@ -53,7 +45,7 @@ static bool is_needless(struct cm_core *core, uint32_t node, uint32_t number, ui
         cm_state_setting(core->state, "delete-after", CM_DELETE_AFTER_SECONDS) * 1000000;
     uint64_t unsound_us = book->unsound_us > core->since_us ? book->unsound_us : core->since_us;
     uint32_t to = 0;
-    if (row->epoch != epoch || is_named(row, node) || chain->has_decided || row->frozen ||
+    if (row->epoch != epoch || cm_row_names_node(row, node) || chain->has_decided || row->frozen ||
         row->joiner.node != 0 || cm_moves_leaver(core, number, &to) != 0 || book->proposal != 0 ||
         row->members_count < row->replicas || row->members_count < core->state->replicas ||
         cm_chain_is_halted(core, number) || cm_corruption_needs_stale(core, number) ||

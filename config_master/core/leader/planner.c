@@ -9,16 +9,16 @@
 #include "config_master/plan/validate.h"
 
 enum {
-    PLAN_NODES = 6 * BOUND_CHAIN_MEMBERS + CM_CANDIDATES,
-    PLAN_LINKS = BOUND_CHAIN_MEMBERS + 1,
+    CM_FACT_NODES = 6 * BOUND_CHAIN_MEMBERS + CM_CANDIDATES,
+    CM_FACT_LINKS = BOUND_CHAIN_MEMBERS + 1,
     INFLIGHT_MAX = 256,
 };
 
 /* Everything chain_plan is told about one chain, with room of its own. */
-struct facts {
+struct cm_facts {
     struct plan_input input;
-    struct plan_node nodes[PLAN_NODES];
-    struct plan_link links[PLAN_LINKS];
+    struct plan_node nodes[CM_FACT_NODES];
+    struct plan_link links[CM_FACT_LINKS];
     uint32_t candidates[CM_CANDIDATES];
 };
 
@@ -40,14 +40,14 @@ static void enqueue(struct cm_core *core, uint32_t chain)
     core->dirty[core->dirty_count++] = chain;
 }
 
-void cm_planner_mark(struct cm_core *core, uint32_t chain)
+void cm_replan_chain(struct cm_core *core, uint32_t chain)
 {
     PRE(chain < core->book_count);
     enqueue(core, chain);
     core->books[chain].wants_room_only = false;
 }
 
-static bool row_names(const struct plan_row *row, uint32_t node)
+bool cm_row_names_node(const struct plan_row *row, uint32_t node)
 {
     if (row->joiner.node == node)
         return true;
@@ -62,47 +62,51 @@ static bool row_names(const struct plan_row *row, uint32_t node)
     return false;
 }
 
-void cm_planner_mark_node(struct cm_core *core, uint32_t node)
+static bool cm_chain_names_node(const struct cm_chain *chain, uint32_t node)
+{
+    return cm_row_names_node(&chain->active, node) ||
+           (chain->has_decided && cm_row_names_node(&chain->decided, node));
+}
+
+void cm_replan_node(struct cm_core *core, uint32_t node)
 {
     for (uint32_t i = 0; i < core->book_count; i++) {
-        const struct cm_chain *chain = &core->state->chains[i];
-        if (row_names(&chain->active, node) ||
-            (chain->has_decided && row_names(&chain->decided, node)))
-            cm_planner_mark(core, i);
+        if (cm_chain_names_node(&core->state->chains[i], node))
+            cm_replan_chain(core, i);
     }
 }
 
-void cm_planner_mark_all(struct cm_core *core)
+void cm_replan_all(struct cm_core *core)
 {
     for (uint32_t i = 0; i < core->book_count; i++)
-        cm_planner_mark(core, i);
+        cm_replan_chain(core, i);
 }
 
-static bool is_short(const struct cm_chain *chain)
+static bool cm_chain_is_short(const struct cm_chain *chain)
 {
     return !chain->has_decided && chain->active.joiner.node == 0 &&
            chain->active.members_count < chain->active.replicas;
 }
 
-void cm_planner_mark_short(struct cm_core *core)
+void cm_replan_short(struct cm_core *core)
 {
     for (uint32_t i = 0; i < core->book_count; i++) {
-        if (is_short(&core->state->chains[i]))
-            cm_planner_mark(core, i);
+        if (cm_chain_is_short(&core->state->chains[i]))
+            cm_replan_chain(core, i);
     }
 }
 
-void cm_planner_mark_room(struct cm_core *core)
+void cm_replan_room(struct cm_core *core)
 {
     for (uint32_t i = 0; i < core->book_count; i++) {
-        if (core->books[i].is_dirty || !is_short(&core->state->chains[i]))
+        if (core->books[i].is_dirty || !cm_chain_is_short(&core->state->chains[i]))
             continue;
         enqueue(core, i);
         core->books[i].wants_room_only = true;
     }
 }
 
-void cm_planner_grow(struct cm_core *core)
+void cm_books_grow(struct cm_core *core)
 {
     const struct cm_state *state = core->state;
     core->books = mem_realloc(core->books, (state->chain_capacity + 1u) * sizeof *core->books);
@@ -112,32 +116,30 @@ void cm_planner_grow(struct cm_core *core)
     core->book_count = state->chain_count;
 }
 
-void cm_planner_reset(struct cm_core *core)
+void cm_replan_at(struct cm_core *core, uint64_t when_us)
 {
-    core->book_count = 0;
-    cm_planner_grow(core);
+    if (when_us < core->plan_wake_us)
+        core->plan_wake_us = when_us;
+}
+
+void cm_replan_reset(struct cm_core *core)
+{
     core->dirty_count = 0;
     core->nodes_dirty = false;
-    core->inflight = 0;
     core->plan_wake_us = UINT64_MAX;
+}
+
+void cm_books_reset(struct cm_core *core)
+{
+    core->book_count = 0;
+    cm_books_grow(core);
     for (uint32_t i = 0; i < core->book_count; i++) {
         core->books[i].leaver = core->state->chains[i].leaver;
-        cm_outlook_row_changed(core, i);
+        cm_books_row_changed(core, i);
     }
-    cm_swap_reset(core);
-    cm_moves_reset(core);
-    cm_marks_reset(core);
-    cm_split_reset(core);
-    core->jobs = (struct cm_jobs){0};
 }
 
 /* ---- what members report ---- */
-
-static bool seen_is_needed(const struct cm_chain *chain, uint32_t node)
-{
-    return row_names(&chain->active, node) ||
-           (chain->has_decided && row_names(&chain->decided, node));
-}
 
 static struct cm_seen *seen_place(struct cm_core *core, uint32_t chain, uint32_t node)
 {
@@ -147,8 +149,9 @@ static struct cm_seen *seen_place(struct cm_core *core, uint32_t chain, uint32_t
         struct cm_seen *seen = &book->seen[i];
         if (seen->member.node == node)
             return seen;
-        if (free_place == NULL && (seen->member.node == 0 ||
-                                   !seen_is_needed(&core->state->chains[chain], seen->member.node)))
+        if (free_place == NULL &&
+            (seen->member.node == 0 ||
+             !cm_chain_names_node(&core->state->chains[chain], seen->member.node)))
             free_place = seen;
     }
     return free_place;
@@ -170,13 +173,13 @@ static void note_positions(struct cm_seen *seen, const struct wire_chain_report 
     seen->twin = report->twin;
 }
 
-void cm_planner_report(struct cm_core *core, struct wire_member sender,
+void cm_reports_record(struct cm_core *core, struct wire_member sender,
                        const struct wire_chain_report *report)
 {
     if (report->chain >= core->book_count)
         return;
     const struct cm_chain *chain = &core->state->chains[report->chain];
-    if (!seen_is_needed(chain, sender.node))
+    if (!cm_chain_names_node(chain, sender.node))
         return;
     cm_marks_told(core, sender, report);
     struct cm_seen *seen = seen_place(core, report->chain, sender.node);
@@ -206,12 +209,12 @@ void cm_planner_report(struct cm_core *core, struct wire_member sender,
               "disk-rolled-back chain=%u node=%u holds=%llu committed=%llu: not believed",
               report->chain, sender.node, (unsigned long long)seen->applied,
               (unsigned long long)chain->mark);
-    cm_planner_mark(core, report->chain);
+    cm_replan_chain(core, report->chain);
 }
 
 /* ---- facts ---- */
 
-static const struct plan_node *facts_find(const struct facts *facts, uint32_t node)
+static const struct plan_node *facts_find(const struct cm_facts *facts, uint32_t node)
 {
     for (uint32_t i = 0; i < facts->input.nodes_count; i++) {
         if (facts->nodes[i].node == node)
@@ -230,18 +233,18 @@ static uint64_t serving_incarnation(const struct plan_row *row, uint32_t node)
     return 0;
 }
 
-static bool row_names_process(const struct plan_row *row, struct wire_member member)
+static bool cm_row_names_process(const struct plan_row *row, struct wire_member member)
 {
     return cm_member_equal(row->joiner, member) ||
            cm_member_find(row->members, row->members_count, member) < row->members_count;
 }
 
-static void add_node(struct cm_core *core, const struct cm_chain *chain, struct facts *facts,
+static void add_node(struct cm_core *core, const struct cm_chain *chain, struct cm_facts *facts,
                      struct wire_member member)
 {
     if (member.node == 0 || facts_find(facts, member.node) != NULL)
         return;
-    INVARIANT(facts->input.nodes_count < PLAN_NODES);
+    INVARIANT(facts->input.nodes_count < CM_FACT_NODES);
     struct plan_node *fact = &facts->nodes[facts->input.nodes_count++];
     *fact = (struct plan_node){.node = member.node, .dead_through = cm_dead_through(core, member)};
     const struct cm_node *node = cm_state_node(core->state, member.node);
@@ -259,7 +262,7 @@ static void add_node(struct cm_core *core, const struct cm_chain *chain, struct 
     fact->is_syncing = (seen->flags & WIRE_REPORT_SYNCING) != 0;
     /* R39: what a member said in another epoch is no proof now, and after a repair no damage. */
     bool is_about_now = seen->epoch == chain->active.epoch;
-    bool has_role = row_names_process(&chain->active, seen->member);
+    bool has_role = cm_row_names_process(&chain->active, seen->member);
     fact->is_proven = (seen->flags & WIRE_REPORT_PROVEN) != 0 && has_role &&
                       (is_about_now || PLANTED(R39_OLD_PROOF));
     fact->is_rotten = (seen->flags & WIRE_REPORT_ROTTEN) != 0 && (!has_role || is_about_now);
@@ -271,8 +274,8 @@ static void add_node(struct cm_core *core, const struct cm_chain *chain, struct 
                   !cm_marks_is_rolled_back(core, chain->active.chain, seen);
 }
 
-static void add_row_nodes(struct cm_core *core, const struct cm_chain *chain, struct facts *facts,
-                          const struct plan_row *row)
+static void add_row_nodes(struct cm_core *core, const struct cm_chain *chain,
+                          struct cm_facts *facts, const struct plan_row *row)
 {
     for (uint32_t i = 0; i < row->members_count; i++)
         add_node(core, chain, facts, row->members[i]);
@@ -284,7 +287,8 @@ static void add_row_nodes(struct cm_core *core, const struct cm_chain *chain, st
 /* A busy moment makes many silent at once, and whoever is left alone has the only copy: its death
  * would stop the chain. So mere silence takes the last copy but one only after a longer while;
  * until then the silent ones count as alive here, and what they have to answer waits. */
-static void spare_last_copies(struct cm_core *core, struct facts *facts, const struct plan_row *row)
+static void spare_last_copies(struct cm_core *core, struct cm_facts *facts,
+                              const struct plan_row *row)
 {
     uint32_t alive = 0;
     for (uint32_t i = 0; i < row->members_count; i++)
@@ -298,25 +302,24 @@ static void spare_last_copies(struct cm_core *core, struct facts *facts, const s
             if (facts->nodes[k].node == row->members[i].node)
                 facts->nodes[k].is_alive = true;
         core->books[row->chain].spares_silent = true;
-        if (until_us < core->plan_wake_us)
-            core->plan_wake_us = until_us;
+        cm_replan_at(core, until_us);
     }
 }
 
 /* R43: who holds the others up counts as dead here, though it lives: it is told, and says at once
  * that it has left. */
-static void give_up_disks(const struct cm_core *core, struct facts *facts,
+static void give_up_disks(const struct cm_core *core, struct cm_facts *facts,
                           const struct plan_row *row)
 {
     for (uint32_t i = 0; i < facts->input.nodes_count; i++) {
         struct plan_node *fact = &facts->nodes[i];
         struct wire_member process = {.node = fact->node, .incarnation = fact->incarnation};
-        if (row_names_process(row, process) && cm_disk_gives_way(core, row, process))
+        if (cm_row_names_process(row, process) && cm_disk_gives_way(core, row, process))
             fact->is_alive = false;
     }
 }
 
-static void add_link(struct cm_core *core, struct facts *facts, uint32_t a, uint32_t b)
+static void add_link(struct cm_core *core, struct cm_facts *facts, uint32_t a, uint32_t b)
 {
     /* Who halted says nothing any more: that is no cut link, and nobody is taken out for it (R27).
      */
@@ -324,7 +327,7 @@ static void add_link(struct cm_core *core, struct facts *facts, uint32_t a, uint
         cm_link_is_cut(core, a, b) && !cm_chain_is_halted(core, facts->input.active->chain);
     if (!is_cut && !cm_link_is_remembered(core, a, b))
         return;
-    if (facts->input.links_count < PLAN_LINKS)
+    if (facts->input.links_count < CM_FACT_LINKS)
         facts->links[facts->input.links_count++] =
             (struct plan_link){.a = a, .b = b, .is_cut = is_cut};
 }
@@ -338,18 +341,47 @@ static void add_report(const struct cm_core *core, uint32_t chain, struct wire_m
 }
 
 /* D31: who is to be replaced, and by whom. */
-static void add_move(struct cm_core *core, const struct cm_chain *chain, struct facts *facts)
+static void add_move(struct cm_core *core, const struct cm_chain *chain, struct cm_facts *facts)
 {
     uint32_t to = 0;
     facts->input.evict = cm_moves_leaver(core, chain->active.chain, &to);
-    if (to == 0 || is_short(chain))
+    if (to == 0 || cm_chain_is_short(chain))
         return;
     facts->candidates[0] = to;
     facts->input.candidates_count = 1;
     add_node(core, chain, facts, (struct wire_member){.node = to});
 }
 
-static void gather_facts(struct cm_core *core, uint32_t number, struct facts *facts)
+/* From a chain that has ended nobody is taken out: so whoever is back has to be waited for, or
+ * given up, also when its disk has nothing (R49). */
+static bool is_back(const struct plan_input *input, const struct plan_node *fact)
+{
+    uint64_t served = serving_incarnation(input->active, fact->node);
+    return fact->is_alive && (fact->holds || (input->has_ended && fact->has_told && served != 0 &&
+                                              served < fact->incarnation));
+}
+
+/* R33: some member of the last serving set has returned; the others get a short time to. */
+static bool grace_is_over(struct cm_core *core, uint32_t number, const struct cm_facts *facts)
+{
+    struct cm_chain_book *book = &core->books[number];
+    bool any_returned = false;
+    for (uint32_t i = 0; i < facts->input.nodes_count; i++)
+        any_returned = any_returned || is_back(&facts->input, &facts->nodes[i]);
+    if (!any_returned) {
+        book->gather_since_us = 0;
+        return false;
+    }
+    if (book->gather_since_us == 0)
+        book->gather_since_us = core->now_us;
+    uint64_t end_us = book->gather_since_us + cm_stop_grace_us(core, number);
+    if (core->now_us >= end_us)
+        return true;
+    cm_replan_at(core, end_us);
+    return false;
+}
+
+static void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *facts)
 {
     struct cm_chain *chain = &core->state->chains[number];
     const struct plan_row *row = &chain->active;
@@ -373,7 +405,7 @@ static void gather_facts(struct cm_core *core, uint32_t number, struct facts *fa
     uint32_t tail = row->members[row->members_count - 1].node;
     if (row->joiner.node != 0)
         add_link(core, facts, tail, row->joiner.node);
-    if (is_short(chain)) {
+    if (cm_chain_is_short(chain)) {
         input->candidates_count = cm_candidates(core, row, facts->candidates, CM_CANDIDATES);
         for (uint32_t i = 0; i < input->candidates_count; i++) {
             add_node(core, chain, facts, (struct wire_member){.node = facts->candidates[i]});
@@ -387,36 +419,7 @@ static void gather_facts(struct cm_core *core, uint32_t number, struct facts *fa
     input->any_replica = cm_state_setting(core->state, "any-replica", 0) != 0;
     input->write_floor = (uint32_t)cm_state_setting(core->state, "write-floor", 1);
     input->replicas = (uint32_t)cm_state_setting(core->state, "replicas", core->state->replicas);
-}
-
-/* From a chain that has ended nobody is taken out: so whoever is back has to be waited for, or
- * given up, also when its disk has nothing (R49). */
-static bool is_back(const struct plan_input *input, const struct plan_node *fact)
-{
-    uint64_t served = serving_incarnation(input->active, fact->node);
-    return fact->is_alive && (fact->holds || (input->has_ended && fact->has_told && served != 0 &&
-                                              served < fact->incarnation));
-}
-
-/* R33: some member of the last serving set has returned; the others get a short time to. */
-static bool grace_is_over(struct cm_core *core, uint32_t number, const struct facts *facts)
-{
-    struct cm_chain_book *book = &core->books[number];
-    bool any_returned = false;
-    for (uint32_t i = 0; i < facts->input.nodes_count; i++)
-        any_returned = any_returned || is_back(&facts->input, &facts->nodes[i]);
-    if (!any_returned) {
-        book->gather_since_us = 0;
-        return false;
-    }
-    if (book->gather_since_us == 0)
-        book->gather_since_us = core->now_us;
-    uint64_t end_us = book->gather_since_us + cm_stop_grace_us(core, number);
-    if (core->now_us >= end_us)
-        return true;
-    if (end_us < core->plan_wake_us)
-        core->plan_wake_us = end_us;
-    return false;
+    input->grace_is_over = grace_is_over(core, number, facts);
 }
 
 /* R29, R31: whether what the step fences can surely not read any more; else wakes us up then. */
@@ -435,7 +438,7 @@ static bool fences_are_over(struct cm_core *core, uint32_t number, const struct 
         INVARIANT(position < chain->active.members_count);
         uint64_t read_epoch = chain->reader_epochs[position];
         /* It has entered an epoch from which on it never was a reader, or never was one at all. */
-        if (read_epoch == 0 || cm_planner_acknowledged(core, number, member) > read_epoch)
+        if (read_epoch == 0 || cm_acknowledged_epoch(core, number, member) > read_epoch)
             continue;
         bool is_tail = position + 1 == chain->active.members_count;
         if (PLANTED(R29_NO_WAIT) || (PLANTED(R29_TAIL_ONLY) && !is_tail))
@@ -445,8 +448,7 @@ static bool fences_are_over(struct cm_core *core, uint32_t number, const struct 
     }
     if (core->now_us >= ready_us)
         return true;
-    if (ready_us < core->plan_wake_us)
-        core->plan_wake_us = ready_us;
+    cm_replan_at(core, ready_us);
     return false;
 }
 
@@ -474,7 +476,19 @@ static bool is_heard(struct cm_core *core, uint32_t number, const struct plan_ro
     return false;
 }
 
-void cm_planner_heard(struct cm_core *core, struct wire_member member)
+static bool cm_activation_is_due(struct cm_core *core, uint32_t chain, const struct plan_step *step)
+{
+    return fences_are_over(core, chain, step) && is_heard(core, chain, &step->row);
+}
+
+void cm_activation_decided(struct cm_core *core, uint32_t chain)
+{
+    core->books[chain].decided_challenge = cm_challenge_new(core);
+    core->books[chain].decided_version = core->state->applied; /* before this command */
+    core->books[chain].awaits_beat = false;
+}
+
+void cm_activation_heard(struct cm_core *core, struct wire_member member)
 {
     LIST_FOREACH (link, &core->state->decided_chains) {
         const struct cm_chain *chain = CONTAINER_OF(link, struct cm_chain, decided_link);
@@ -484,7 +498,7 @@ void cm_planner_heard(struct cm_core *core, struct wire_member member)
                                                  member) == decided->members_count)
             continue;
         book->awaits_beat = false;
-        cm_planner_mark(core, chain->active.chain);
+        cm_replan_chain(core, chain->active.chain);
     }
 }
 
@@ -546,7 +560,7 @@ static void batch_flush(struct cm_core *core, struct batch *batch)
 
 /* R35: a removal or cancellation because of a cut link is remembered with it, once per pair. */
 static void remember_cut_links(const struct cm_core *core, struct batch *batch,
-                               const struct facts *facts)
+                               const struct cm_facts *facts)
 {
     for (uint32_t i = 0; i < facts->input.links_count; i++) {
         const struct plan_link *link = &facts->links[i];
@@ -564,14 +578,15 @@ static void remember_cut_links(const struct cm_core *core, struct batch *batch,
 
 /* R39, R43: a member, or joiner, that is alive and leaves because of its disk comes back to it; if
  * that happens again and again it waits longer each time. */
-static void note_damaged_leavers(struct cm_core *core, const struct facts *facts,
+static void note_damaged_leavers(struct cm_core *core, const struct cm_facts *facts,
                                  const struct plan_row *after)
 {
     for (uint32_t i = 0; i < facts->input.nodes_count; i++) {
         const struct plan_node *fact = &facts->nodes[i];
         struct wire_member process = {.node = fact->node, .incarnation = fact->incarnation};
         bool is_given_up = !fact->is_alive && cm_is_alive(core, fact->node);
-        if (row_names_process(facts->input.active, process) && !row_names_process(after, process) &&
+        if (cm_row_names_process(facts->input.active, process) &&
+            !cm_row_names_process(after, process) &&
             (is_given_up || (fact->is_alive && fact->is_rotten)))
             cm_detector_damaged(core, fact->node);
     }
@@ -628,9 +643,7 @@ static void batch_add(struct cm_core *core, struct batch *batch, uint32_t number
 static void plan_later(struct cm_core *core, uint32_t chain)
 {
     core->books[chain].was_refused = true;
-    uint64_t again_us = core->now_us + core->options.heartbeat_us / 10;
-    if (again_us < core->plan_wake_us)
-        core->plan_wake_us = again_us;
+    cm_replan_at(core, core->now_us + core->options.heartbeat_us / 10);
 }
 
 /* R49: a member of a chain that has ended lives by the log, but this leader has not heard it. It
@@ -652,12 +665,11 @@ static bool awaits_word(const struct plan_input *input)
 /* What a candidate waits for (re-admission, a remembered link) has no event. */
 static void plan_short_again(struct cm_core *core, uint32_t number)
 {
-    uint64_t again_us = cm_patience_again_us(core, number);
-    if (is_short(&core->state->chains[number]) && again_us < core->plan_wake_us)
-        core->plan_wake_us = again_us;
+    if (cm_chain_is_short(&core->state->chains[number]))
+        cm_replan_at(core, cm_patience_again_us(core, number));
 }
 
-static void plan_chain(struct cm_core *core, uint32_t number, struct facts *facts,
+static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *facts,
                        struct batch *batch)
 {
     struct cm_chain_book *book = &core->books[number];
@@ -670,8 +682,7 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct facts *fact
         plan_short_again(core, number);
         return;
     }
-    gather_facts(core, number, facts);
-    facts->input.grace_is_over = grace_is_over(core, number, facts);
+    cm_facts_gather(core, number, facts);
     if (awaits_word(&facts->input)) {
         plan_later(core, number);
         return;
@@ -684,10 +695,9 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct facts *fact
         plan_short_again(core, number);
         return;
     }
-    if (step.kind == PLAN_ACTIVATE &&
-        (!fences_are_over(core, number, &step) || !is_heard(core, number, &step.row)))
+    if (step.kind == PLAN_ACTIVATE && !cm_activation_is_due(core, number, &step))
         return;
-    uint32_t leaver = is_short(&core->state->chains[number]) ? 0 : facts->input.evict;
+    uint32_t leaver = cm_chain_is_short(&core->state->chains[number]) ? 0 : facts->input.evict;
     if (step.kind == PLAN_ADD_JOINER && leaver == 0)
         cm_candidates_count_join(core, &step.row);
     if (step.kind == PLAN_REMOVE || step.kind == PLAN_CANCEL_JOINER) {
@@ -702,7 +712,7 @@ void cm_planner_run(struct cm_core *core)
     if (!core->is_leader || core->stop.proposal != 0 ||
         (core->dirty_count == 0 && !core->nodes_dirty) || core->inflight >= INFLIGHT_MAX)
         return;
-    struct facts *facts = mem_alloc(sizeof *facts);
+    struct cm_facts *facts = mem_alloc(sizeof *facts);
     struct batch batch = {0};
     batch.changes = mem_alloc(CM_ROWS_PER_COMMAND * sizeof *batch.changes);
     cm_candidates_begin(core);
@@ -716,7 +726,7 @@ void cm_planner_run(struct cm_core *core)
     mem_free(facts);
 }
 
-void cm_planner_tick(struct cm_core *core)
+void cm_replan_tick(struct cm_core *core)
 {
     if (!core->is_leader || core->now_us < core->plan_wake_us)
         return;
@@ -724,8 +734,8 @@ void cm_planner_tick(struct cm_core *core)
     for (uint32_t i = 0; i < core->book_count; i++) {
         if (core->state->chains[i].has_decided || core->books[i].gather_since_us != 0 ||
             core->books[i].was_refused || core->books[i].spares_silent ||
-            is_short(&core->state->chains[i]))
-            cm_planner_mark(core, i);
+            cm_chain_is_short(&core->state->chains[i]))
+            cm_replan_chain(core, i);
         core->books[i].was_refused = core->books[i].spares_silent = false;
     }
 }
@@ -738,7 +748,7 @@ void cm_planner_proposed(struct cm_core *core, uint64_t id, enum err err)
             continue;
         core->books[i].proposal = 0;
         if (err == ERR_OK)
-            cm_planner_mark(core, i);
+            cm_replan_chain(core, i);
         else
             plan_later(core, i);
         ours = true;
@@ -757,30 +767,7 @@ void cm_planner_proposed(struct cm_core *core, uint64_t id, enum err err)
         core->inflight--;
 }
 
-void cm_planner_row_changed(struct cm_core *core, uint32_t chain, unsigned change_kind)
+void cm_planner_reset(struct cm_core *core)
 {
-    if (!core->is_leader || chain >= core->book_count)
-        return;
-    const struct cm_chain *state = &core->state->chains[chain];
-    bool is_decided = change_kind == CM_CHANGE_DECIDE;
-    const struct plan_row *row = is_decided ? &state->decided : &state->active;
-    TRACE(&core->options.trace, "chain-%s chain=%u epoch=%llu members=%u joiner=%u",
-          is_decided ? "decided" : "active", chain, (unsigned long long)row->epoch,
-          row->members_count, row->joiner.node);
-    core->books[chain].unsound_us = core->now_us;
-    cm_swap_row_changed(core, chain, is_decided);
-    cm_split_row_changed(core, chain, change_kind);
-    cm_moves_row_changed(core, chain);
-    cm_outlook_row_changed(core, chain);
-    /* The copy under way keeps its place; what waited for places may go on. */
-    cm_planner_mark(core, chain);
-    if (is_decided) {
-        core->books[chain].decided_challenge = cm_challenge_new(core);
-        core->books[chain].decided_version = core->state->applied; /* before this command */
-        core->books[chain].awaits_beat = false;
-        cm_send_decided(core, state, 0);
-    } else {
-        core->books[chain].gather_since_us = 0;
-        core->room_due = true;
-    }
+    core->inflight = 0;
 }

@@ -144,7 +144,7 @@ void cm_split_facts(const struct cm_core *core, uint32_t number, struct plan_inp
 void cm_split_told(struct cm_core *core, uint32_t chain)
 {
     if (core->state->chains[chain].active.frozen && cm_split_is_of(core, chain))
-        cm_planner_mark(core, chain);
+        cm_replan_chain(core, chain);
 }
 
 /* ---- the chain changes ---- */
@@ -171,7 +171,7 @@ void cm_split_row_changed(struct cm_core *core, uint32_t chain, unsigned change_
         *book = (struct cm_split_book){.begun_us = book->begun_us, .done = done};
         note_turn(core);
         if (cm_split_is_running(core))
-            cm_planner_mark(core, parent_of(core));
+            cm_replan_chain(core, parent_of(core));
         return;
     }
     if (change_kind == CM_CHANGE_DECIDE || !cm_split_is_of(core, chain))
@@ -203,14 +203,14 @@ void cm_split_tick(struct cm_core *core)
     book->awaits_repair =
         cm_split_is_running(core) && cm_corruption_holds_split(core, parent_of(core));
     if (awaited_repair && !book->awaits_repair && cm_split_is_running(core))
-        cm_planner_mark(core, parent_of(core));
+        cm_replan_chain(core, parent_of(core));
     if (core->now_us < cm_split_deadline_us(core))
         return;
     if (book->frozen_us != 0)
         book->is_ended = true;
     else
         book->again_us = 0;
-    cm_planner_mark(core, parent_of(core));
+    cm_replan_chain(core, parent_of(core));
 }
 
 /* ---- status ---- */

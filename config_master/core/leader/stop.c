@@ -56,7 +56,7 @@ uint64_t cm_stop_grace_us(const struct cm_core *core, uint32_t chain)
 
 /* ---- whether a chain has ended ---- */
 
-static bool member_lives(const struct cm_core *core, struct wire_member member)
+bool cm_member_is_alive(const struct cm_core *core, struct wire_member member)
 {
     const struct cm_node *node = cm_state_node(core->state, member.node);
     return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
@@ -83,7 +83,7 @@ static uint32_t who_is_awaited(const struct cm_core *core, uint32_t number)
     const struct cm_chain_book *book = &core->books[number];
     uint32_t living = 0;
     for (uint32_t i = 0; i < row->members_count; i++)
-        living += member_lives(core, row->members[i]) ? 1 : 0;
+        living += cm_member_is_alive(core, row->members[i]) ? 1 : 0;
     if (!chain->has_decided && (living == 0 || cm_chain_is_halted(core, number)))
         return 0;
     if (chain->has_decided || !row->frozen || row->joiner.node != 0 || book->proposal != 0)
@@ -92,7 +92,7 @@ static uint32_t who_is_awaited(const struct cm_core *core, uint32_t number)
         const struct cm_seen *seen = cm_seen_find(core, number, row->members[i].node);
         bool is_drained = i > 0 || (seen != NULL && (seen->flags & WIRE_REPORT_DRAINED) != 0);
         if (!is_at_mark(core, number, row->members[i]) || seen->epoch != row->epoch ||
-            !is_drained || !member_lives(core, row->members[i]))
+            !is_drained || !cm_member_is_alive(core, row->members[i]))
             return row->members[i].node;
     }
     return 0;
@@ -125,7 +125,7 @@ static bool are_members_at_mark(const struct cm_core *core, uint32_t number)
 {
     const struct plan_row *row = &core->state->chains[number].active;
     for (uint32_t i = 0; i < row->members_count; i++)
-        if (member_lives(core, row->members[i]) && !is_at_mark(core, number, row->members[i]))
+        if (cm_member_is_alive(core, row->members[i]) && !is_at_mark(core, number, row->members[i]))
             return false;
     return true;
 }
@@ -217,7 +217,7 @@ static bool is_over(const struct cm_core *core, enum wire_stop stop)
         const struct plan_row *row = &core->state->chains[i].active;
         bool is_awaited = stop == WIRE_STOP_DONE;
         for (uint32_t k = 0; k < row->members_count; k++)
-            is_awaited = is_awaited || member_lives(core, row->members[k]);
+            is_awaited = is_awaited || cm_member_is_alive(core, row->members[k]);
         if (row->frozen && is_awaited)
             return false;
     }
@@ -262,7 +262,8 @@ static bool has_a_member_come_back(const struct cm_core *core)
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         const struct plan_row *row = &core->state->chains[i].active;
         for (uint32_t k = 0; row->frozen && k < row->members_count; k++)
-            if (cm_is_alive(core, row->members[k].node) && !member_lives(core, row->members[k]))
+            if (cm_is_alive(core, row->members[k].node) &&
+                !cm_member_is_alive(core, row->members[k]))
                 return true;
     }
     return false;
@@ -271,7 +272,7 @@ static bool has_a_member_come_back(const struct cm_core *core)
 /* The setting is behind the chains, and a stop that is DONE would be taken for the one that is
  * ordered now: the operator would switch off a cluster that takes writes. So the former one is
  * ended first. False: that cannot be done yet. */
-static bool end_former_stop(struct cm_core *core)
+static bool cm_stop_end_former(struct cm_core *core)
 {
     enum wire_stop stop = cm_stop_state(core->state);
     if (stop != WIRE_STOP_DONE && stop != WIRE_STOP_LEAVING)
@@ -299,7 +300,7 @@ void cm_stop_set(struct cm_core *core, struct cm_request *request)
                          FEATURES_STOPS);
         return;
     }
-    if (request->a == 1 && !end_former_stop(core)) {
+    if (request->a == 1 && !cm_stop_end_former(core)) {
         cm_request_reply(core, request, ERR_BUSY, 0, 0,
                          "the cluster is being started; stop it when it takes writes, or see "
                          "`catena status` for what it waits for");

@@ -45,7 +45,7 @@ static void forget_plan(struct cm_core *core)
     core->swap_plan_count = 0;
     core->swap_plan_next = 0;
     for (uint32_t i = 0; i < count; i++)
-        cm_planner_mark(core, core->swaps[i].chain);
+        cm_replan_chain(core, core->swaps[i].chain);
 }
 
 void cm_swap_disturbed(struct cm_core *core)
@@ -78,7 +78,7 @@ static void start_some(struct cm_core *core)
         *swap =
             (struct cm_swap){.chain = step->chain, .order_count = count, .since_us = core->now_us};
         memcpy(swap->order, step->order, count * sizeof swap->order[0]);
-        cm_planner_mark(core, step->chain);
+        cm_replan_chain(core, step->chain);
     }
     if (core->swap_count == 0 && core->swap_plan_count > 0) {
         TRACE(&core->options.trace, "roles-balanced");

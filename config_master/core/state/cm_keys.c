@@ -43,7 +43,7 @@ struct cm_limit *cm_state_key_quota(struct cm_state *state, struct slice id)
     return key == NULL ? NULL : &state->keys[key - state->keys].quota;
 }
 
-static void record_free(struct cm_key *key)
+static void cm_key_release(struct cm_key *key)
 {
     explicit_bzero(key->record, key->length);
     mem_free(key->record);
@@ -77,7 +77,7 @@ bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key,
     if (old == NULL)
         open_place(state, position);
     else
-        record_free(&state->keys[position]);
+        cm_key_release(&state->keys[position]);
     state->keys[position] = made;
     state->keys_bytes = bytes;
     state->keys_version = index;
@@ -93,7 +93,7 @@ void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint6
     state->keys_bytes -= place->length;
     state->keys_version = index;
     state->quotas_changes++;
-    record_free(place);
+    cm_key_release(place);
     state->key_count--;
     memmove(place, place + 1, (state->key_count - position) * sizeof *place);
 }
@@ -101,7 +101,7 @@ void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint6
 void cm_state_release_keys(struct cm_state *state)
 {
     for (uint32_t i = 0; i < state->key_count; i++)
-        record_free(&state->keys[i]);
+        cm_key_release(&state->keys[i]);
     mem_free(state->keys);
     state->keys = NULL;
     state->key_count = 0;

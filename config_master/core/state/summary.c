@@ -5,18 +5,23 @@
 _Static_assert(24 + CM_SETTINGS * (2 + sizeof(struct cm_setting)) <= WIRE_SUMMARY_BYTES,
                "all settings fit into a summary");
 
+void cm_summary_write(struct cm_writer *writer, const struct cm_state *state)
+{
+    cm_write_u64(writer, state->keys_version);
+    cm_write_u64(writer, state->time_ms - state->time_ms % CM_SUMMARY_TIME_MS);
+    cm_write_u32(writer, state->replicas);
+    cm_write_u32(writer, state->setting_count);
+    for (uint32_t i = 0; i < state->setting_count; i++) {
+        cm_write_bytes(writer, slice_of_text(state->settings[i].name));
+        cm_write_u64(writer, state->settings[i].value);
+    }
+}
+
 void cm_summary_tell(const struct cm_state *state, struct wire_message *message)
 {
     struct cm_writer writer;
     cm_writer_init(&writer);
-    cm_write_u64(&writer, state->keys_version);
-    cm_write_u64(&writer, state->time_ms - state->time_ms % CM_SUMMARY_TIME_MS);
-    cm_write_u32(&writer, state->replicas);
-    cm_write_u32(&writer, state->setting_count);
-    for (uint32_t i = 0; i < state->setting_count; i++) {
-        cm_write_bytes(&writer, slice_of_text(state->settings[i].name));
-        cm_write_u64(&writer, state->settings[i].value);
-    }
+    cm_summary_write(&writer, state);
     uint8_t *bytes = cm_message_alloc(message, writer.length);
     memcpy(bytes, writer.data, writer.length);
     message->u.beat_reply.summary = slice_of(bytes, writer.length);

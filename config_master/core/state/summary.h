@@ -20,6 +20,7 @@ struct cm_summary {
     struct cm_setting settings[CM_SETTINGS];
 };
 
+void cm_summary_write(struct cm_writer *writer, const struct cm_state *state);
 /* Adds the summary of the state to a BEAT_REPLY. */
 void cm_summary_tell(const struct cm_state *state, struct wire_message *message);
 /* False if the bytes are not a summary. */

@@ -340,6 +340,11 @@ static void watch_all(struct cm_core *core, enum cm_job job)
         TRACE(&core->options.trace, "jobs-stuck job=%s count=%u", kinds[job].name, summary->stuck);
 }
 
+void cm_jobs_reset(struct cm_core *core)
+{
+    core->jobs = (struct cm_jobs){0};
+}
+
 void cm_jobs_tick(struct cm_core *core)
 {
     if (core->now_us < core->jobs.sample_due_us)

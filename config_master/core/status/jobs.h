@@ -92,6 +92,7 @@ uint32_t cm_scrubs_overdue(const struct cm_core *core);
 
 /* Internal to config_master/core. */
 void cm_jobs_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
+void cm_jobs_reset(struct cm_core *core);
 void cm_jobs_tick(struct cm_core *core);
 /* Sources of alarms. */
 void cm_jobs_print_stuck(const struct cm_core *core, struct text *text);

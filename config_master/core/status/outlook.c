@@ -7,7 +7,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/status/certificates.h"
 
-void cm_outlook_row_changed(struct cm_core *core, uint32_t chain)
+void cm_books_row_changed(struct cm_core *core, uint32_t chain)
 {
     const struct plan_row *row = &core->state->chains[chain].active;
     struct cm_chain_book *book = &core->books[chain];
@@ -88,12 +88,6 @@ static void fill_drains(const struct cm_core *core, struct wire_message *message
 }
 
 /* ---- chains that are not whole ---- */
-
-static bool member_lives(const struct cm_core *core, struct wire_member member)
-{
-    const struct cm_node *node = cm_state_node(core->state, member.node);
-    return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
-}
 
 /* Nodes that could take a copy, or could if they were told to (draining) or started (down); with
  * the first one of each. */
@@ -296,7 +290,7 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
     uint32_t alive = 0;
     uint32_t silent = 0;
     for (uint32_t i = 0; i < row->members_count; i++) {
-        bool lives = member_lives(core, row->members[i]);
+        bool lives = cm_member_is_alive(core, row->members[i]);
         alive += lives ? 1 : 0;
         silent = lives ? silent : row->members[i].node;
     }
