@@ -1,9 +1,33 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
-#include "base/text.h"
+#include "config_master/core/admin/admin.h"
+#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/op_bucket_delete.h"
+#include "config_master/core/admin/op_masters.h"
+#include "config_master/core/beat.h"
+#include "config_master/core/leader/activation.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/committed_time.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/detector.h"
+#include "config_master/core/leader/disks.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/features.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/marks.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/planner.h"
+#include "config_master/core/leader/publish.h"
+#include "config_master/core/leader/quotas.h"
+#include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/split.h"
+#include "config_master/core/leader/stop.h"
+#include "config_master/core/leader/swap.h"
+#include "config_master/core/state/apply_context.h"
 #include "config_master/core/status/certificates.h"
+#include "config_master/core/status/jobs.h"
 
 enum { CONNS_MAX = 16384, DRIFT_PPM_MAX = 100000 };
 
@@ -68,15 +92,6 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     cm_quotas_begin(core);
     reset_chains(core);
     return core;
-}
-
-void cm_map_free(struct map *map)
-{
-    size_t cursor = 0;
-    void *value;
-    while ((value = map_next(map, &cursor, NULL)) != NULL)
-        mem_free(value);
-    map_release(map);
 }
 
 void cm_core_free(struct cm_core *core)

@@ -1,6 +1,7 @@
 /* What a configuration master reads back: commands of the log, snapshots, rows from the wire. */
 #include <string.h>
 
+#include "config_master/core/admin/apply.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/codec.h"
 #include "config_master/plan/validate.h"

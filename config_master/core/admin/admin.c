@@ -1,100 +1,35 @@
-/* Administrative requests: admission, the way through the log, answers. What each one means is in
- * its op_*.c file. */
+#include "config_master/core/admin/admin.h"
+
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/text.h"
+#include "config_master/core/admin/heads.h"
+#include "config_master/core/admin/op_backup.h"
+#include "config_master/core/admin/op_bucket_config.h"
+#include "config_master/core/admin/op_bucket_create.h"
+#include "config_master/core/admin/op_bucket_delete.h"
+#include "config_master/core/admin/op_bucket_get.h"
+#include "config_master/core/admin/op_bucket_history.h"
+#include "config_master/core/admin/op_bucket_list.h"
+#include "config_master/core/admin/op_bucket_object_lock.h"
+#include "config_master/core/admin/op_bucket_versioning.h"
+#include "config_master/core/admin/op_certificates.h"
+#include "config_master/core/admin/op_chain_forget.h"
+#include "config_master/core/admin/op_chains_split.h"
+#include "config_master/core/admin/op_init_chains.h"
+#include "config_master/core/admin/op_key_change.h"
+#include "config_master/core/admin/op_key_list.h"
+#include "config_master/core/admin/op_masters.h"
+#include "config_master/core/admin/op_node_drain.h"
+#include "config_master/core/admin/op_node_maintenance.h"
+#include "config_master/core/admin/op_node_remove.h"
+#include "config_master/core/admin/op_quota.h"
+#include "config_master/core/admin/op_scrub.h"
+#include "config_master/core/admin/op_session_open.h"
+#include "config_master/core/admin/op_setting_set.h"
+#include "config_master/core/admin/op_status.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
-
-struct slice cm_request_name(const struct cm_request *request)
-{
-    return slice_of(request->name, request->name_length);
-}
-
-struct slice cm_request_text(const struct cm_request *request)
-{
-    return slice_of(request->text, request->text_length);
-}
-
-static void cm_request_free(struct cm_core *core, struct cm_request *request)
-{
-    list_remove(&request->link);
-    core->request_count--;
-    buf_unref(request->payload);
-    mem_free(request);
-}
-
-static struct wire_message *cm_emit_admin_reply(struct cm_core *core, uint64_t conn,
-                                                uint64_t request)
-{
-    struct wire_message *message = cm_emit_message(core, conn, WIRE_ADMIN_REPLY);
-    message->u.admin_reply.request = request;
-    message->u.admin_reply.version = core->state->version;
-    message->u.admin_reply.term = core->term;
-    message->u.admin_reply.leader = core->is_leader ? core->options.id : core->leader;
-    return message;
-}
-
-struct wire_message *cm_request_answer(struct cm_core *core, struct cm_request *request)
-{
-    struct wire_message *message = cm_emit_admin_reply(core, request->conn, request->request);
-    cm_request_free(core, request);
-    return message;
-}
-
-void cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
-                              const struct cm_bucket *bucket)
-{
-    struct wire_message *message = cm_request_answer(core, request);
-    struct wire_bucket_info *info = cm_message_alloc(message, sizeof *info);
-    cm_bucket_to_wire(bucket, info);
-    message->u.admin_reply.value = bucket->id;
-    message->u.admin_reply.buckets = info;
-    message->u.admin_reply.buckets_count = 1;
-}
-
-void cm_request_reply(struct cm_core *core, struct cm_request *request, enum err err,
-                      uint64_t value, uint64_t version, const char *format, ...)
-{
-    struct text text;
-    text_init(&text);
-    va_list arguments;
-    va_start(arguments, format);
-    text_append_v(&text, format, arguments);
-    va_end(arguments);
-    struct wire_message *message = cm_request_answer(core, request);
-    struct wire_admin_reply *reply = &message->u.admin_reply;
-    reply->err = (uint32_t)err;
-    reply->value = value;
-    if (version != 0)
-        reply->version = version;
-    reply->text = cm_message_format(message, "%s", text_cstr(&text));
-    text_release(&text);
-}
-
-void cm_request_propose(struct cm_core *core, struct cm_request *request, struct cm_item *item)
-{
-    item->nonce = request->nonce;
-    struct cm_writer writer;
-    cm_writer_init(&writer);
-    cm_command_begin(&writer);
-    cm_command_append(&writer, item);
-    if (writer.length > CM_COMMAND_BYTES_MAX) {
-        cm_writer_release(&writer);
-        cm_request_reply(core, request, ERR_TOO_LARGE, 0, 0,
-                         "the request is larger than one log entry may be");
-        return;
-    }
-    request->phase = CM_PHASE_PROPOSED;
-    request->id = cm_propose(core, &writer);
-}
-
-void cm_request_read(struct cm_core *core, struct cm_request *request)
-{
-    struct cm_effect *effect = cm_emit(core, CM_EFFECT_READ);
-    effect->id = core->next_id++;
-    request->id = effect->id;
-    request->phase = CM_PHASE_READING;
-}
+#include "config_master/core/leader/effects.h"
 
 static void request_start(struct cm_core *core, struct cm_request *request)
 {
@@ -232,35 +167,6 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
     return true;
 }
 
-static struct cm_request *cm_request_new(struct cm_core *core, uint64_t conn,
-                                         const struct wire_message *message)
-{
-    const struct wire_admin *admin = &message->u.admin;
-    struct cm_request *request = mem_calloc(1, sizeof *request);
-    request->conn = conn;
-    request->request = admin->request;
-    request->op = (enum wire_admin_op)admin->op;
-    request->a = admin->a;
-    request->b = admin->b;
-    request->wall_ms = admin->wall_ms;
-    request->nonce = admin->nonce;
-    while (request->nonce == 0)
-        request->nonce = prng_next(&core->prng);
-    request->deadline_us = UINT64_MAX;
-    request->payload = buf_ref(message->payload);
-    if (request->op == WIRE_ADMIN_KEY_CREATE || request->op == WIRE_ADMIN_KEY_ROTATE)
-        buf_keep_secret(request->payload);
-    request->name_length = (uint32_t)admin->name.length;
-    request->text_length = (uint32_t)admin->text.length;
-    if (admin->name.length > 0)
-        memcpy(request->name, admin->name.data, admin->name.length);
-    if (admin->text.length > 0)
-        memcpy(request->text, admin->text.data, admin->text.length);
-    list_append(&core->requests, &request->link);
-    core->request_count++;
-    return request;
-}
-
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
@@ -302,17 +208,6 @@ void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_messa
         request_start(core, request);
 }
 
-static struct cm_request *cm_request_find(struct cm_core *core, uint64_t id,
-                                          enum cm_request_phase phase)
-{
-    LIST_FOREACH (link, &core->requests) {
-        struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
-        if (request->id == id && request->phase == phase)
-            return request;
-    }
-    return NULL;
-}
-
 bool cm_admin_proposed(struct cm_core *core, uint64_t id, enum err err)
 {
     struct cm_request *request = cm_request_find(core, id, CM_PHASE_PROPOSED);
@@ -351,6 +246,25 @@ void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err)
         cm_op_backup_ready(core, request);
     } else {
         cm_op_bucket_list_ready(core, request);
+    }
+}
+
+void cm_admin_check_heads(struct cm_core *core)
+{
+    core->heads_due = false;
+    uint64_t lowest = 0;
+    bool is_known = false;
+    LIST_FOREACH_SAFE (link, &core->requests) {
+        struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
+        if (request->phase != CM_PHASE_HEADS)
+            continue;
+        if (!is_known)
+            lowest = cm_heads_version(core);
+        is_known = true;
+        if (request->op == WIRE_ADMIN_BUCKET_DELETE)
+            cm_op_bucket_delete_heads(core, request, lowest);
+        else
+            cm_heads_answer_if_known(core, request, lowest);
     }
 }
 

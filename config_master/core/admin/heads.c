@@ -1,7 +1,7 @@
-/* Requests that change what heads do with a bucket. Heads decide by their map, so such a request is
- * answered when those of all chains have acknowledged the map with the change (R37). */
-#include "base/contract.h"
+#include "config_master/core/admin/heads.h"
+
 #include "base/planted.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 
 enum { HEADS_WAIT_US = 20000000 };
@@ -32,7 +32,7 @@ static uint64_t head_version(const struct cm_core *core, const struct cm_chain *
 }
 
 /* The lowest map version that the heads of all chains have installed; 0 if one is unknown. */
-static uint64_t cm_heads_version(const struct cm_core *core)
+uint64_t cm_heads_version(const struct cm_core *core)
 {
     uint64_t lowest = UINT64_MAX;
     uint32_t count = PLANTED(R37_HEADS_NOT_ASKED) ? 0 : core->state->chain_count;
@@ -45,31 +45,12 @@ static uint64_t cm_heads_version(const struct cm_core *core)
 
 /* The answer shows the bucket as it is now. Its history may have been dropped and begun anew since
  * the request: a watcher must not hear of that one before the heads keep it (R56). */
-static void cm_heads_answer_if_known(struct cm_core *core, struct cm_request *request,
-                                     uint64_t known_version)
+void cm_heads_answer_if_known(struct cm_core *core, struct cm_request *request,
+                              uint64_t known_version)
 {
     const struct cm_bucket *bucket = cm_state_bucket(core->state, cm_request_name(request));
     if (bucket == NULL || bucket->id != request->bucket)
         cm_request_reply(core, request, ERR_NO_BUCKET, 0, 0, "the bucket was deleted meanwhile");
     else if (known_version >= request->marked_version && known_version >= bucket->history)
         cm_request_answer_bucket(core, request, bucket);
-}
-
-void cm_admin_check_heads(struct cm_core *core)
-{
-    core->heads_due = false;
-    uint64_t lowest = 0;
-    bool is_known = false;
-    LIST_FOREACH_SAFE (link, &core->requests) {
-        struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
-        if (request->phase != CM_PHASE_HEADS)
-            continue;
-        if (!is_known)
-            lowest = cm_heads_version(core);
-        is_known = true;
-        if (request->op == WIRE_ADMIN_BUCKET_DELETE)
-            cm_op_bucket_delete_heads(core, request, lowest);
-        else
-            cm_heads_answer_if_known(core, request, lowest);
-    }
 }

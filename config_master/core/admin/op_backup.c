@@ -1,9 +1,11 @@
-/* BACKUP: the whole state at one moment, in pieces. The leader keeps the bytes until the last piece
- * is fetched, or nobody has asked for a while; what changes meanwhile is not in them. */
+#include "config_master/core/admin/op_backup.h"
+
 #include "base/backup.h"
-#include "base/contract.h"
+#include "base/buf.h"
 #include "base/text.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/describe.h"
 
 enum { PIECE_BYTES = 524288, PATIENCE_US = 5000000 };
 

@@ -1,13 +1,12 @@
-/* BUCKET_CONFIG_GET and BUCKET_CONFIG_PUT: a document for each bucket, which means nothing to the
- * masters. It is replaced whole, if it is still the one that its writer had read; it goes with the
- * bucket, and a bucket of the same name begins without one (D20). No map tells of it. */
+#include "config_master/core/admin/op_bucket_config.h"
+
 #include "base/bucket_name.h"
 #include "base/buf.h"
-#include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 void cm_op_bucket_config_get(struct cm_core *core, struct cm_request *request)
 {

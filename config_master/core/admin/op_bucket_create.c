@@ -1,7 +1,9 @@
-/* BUCKET_CREATE: a name, an id that is never used twice (R37). */
+#include "config_master/core/admin/op_bucket_create.h"
+
 #include "base/bucket_name.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 void cm_op_bucket_create(struct cm_core *core, struct cm_request *request)
 {

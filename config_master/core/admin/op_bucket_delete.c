@@ -1,25 +1,13 @@
-/* BUCKET_DELETE in three requests (R37). The masters stay off the data path, so the client lists:
- *
- *   a = 0  mark (b = 1: the client looks for versions too, D47): state deleting in map v; answered
- * when the head of every chain has installed a map
- *          >= v (a node says so only when the puts that it admitted under older maps are decided)
- *          -> client: lists all tails
- *   a = 1  finish: the list was empty. Void when any chain changed its head since the answer to
- *          a = 0: the new head may have admitted a put under an older map. The client begins again.
- *   a = 2  revert: the list was not empty
- *
- * A bucket whose client vanished in between is reverted by the leader.
- *
- * Under object lock the client's word is not enough (R54): a = 0 is granted only when the head of
- * every chain has called the bucket vacant. Else it is reverted and answered BUCKET_NOT_EMPTY.
- * The same happens while a head has a lock of the bucket (R57): its holder trusts its lease, and
- * the lock of the same name in a new bucket would get a second holder. */
+#include "config_master/core/admin/op_bucket_delete.h"
+
 #include "base/bucket_name.h"
 #include "base/buf.h"
-#include "base/contract.h"
 #include "base/planted.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/heads.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/state/apply_context.h"
 
 enum { REVERT_AFTER_US = 30000000 };
 

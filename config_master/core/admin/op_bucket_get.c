@@ -1,4 +1,6 @@
-/* BUCKET_GET: the id behind a name, linearizable: leadership is confirmed before it is read. */
+#include "config_master/core/admin/op_bucket_get.h"
+
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 
 void cm_op_bucket_get(struct cm_core *core, struct cm_request *request)

@@ -1,11 +1,10 @@
-/* BUCKET_HISTORY: the chains keep the changes of a bucket from now on, or drop them (R56). A
- * history is named by the map in which it began, so a position in one that was dropped fits no
- * later one. Answered when the heads of all chains know it, also to a second watcher: the first may
- * still wait. */
+#include "config_master/core/admin/op_bucket_history.h"
+
 #include "base/bucket_name.h"
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 void cm_op_bucket_history(struct cm_core *core, struct cm_request *request)
 {

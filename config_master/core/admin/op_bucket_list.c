@@ -1,5 +1,8 @@
-/* BUCKET_LIST: buckets in order of name after a given one, linearizable. */
+#include "config_master/core/admin/op_bucket_list.h"
+
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
 
 void cm_op_bucket_list(struct cm_core *core, struct cm_request *request)
 {

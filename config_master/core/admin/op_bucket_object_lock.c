@@ -1,9 +1,11 @@
-/* BUCKET_OBJECT_LOCK: versions in a bucket can be protected from now on and for good, and new ones
- * get a default retention or none (R54). Answered when the heads of all chains know it. */
+#include "config_master/core/admin/op_bucket_object_lock.h"
+
 #include "base/bucket_name.h"
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/leader/committed_time.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 static bool parse_retention(const struct cm_request *request, struct cm_retention *ret_retention)
 {

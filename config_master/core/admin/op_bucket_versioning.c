@@ -1,11 +1,10 @@
-/* BUCKET_VERSIONING: a bucket keeps the versions of its objects from now on, or adds none with an
- * id any more (D47). Heads decide by their map what an update does, so the answer waits until those
- * of all chains have it: whoever writes after it, finds it done. */
+#include "config_master/core/admin/op_bucket_versioning.h"
+
 #include "base/bucket_name.h"
-#include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request)
 {

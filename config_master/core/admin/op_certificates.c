@@ -1,40 +1,13 @@
+#include "config_master/core/admin/op_certificates.h"
+
+#include "base/features.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/trust.h"
 
-#include "base/contract.h"
-#include "base/features.h"
-#include "base/text.h"
-#include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/context.h"
-
-enum { REVOCATION_BYTES_MIN = 34, DAY_MS = 86400000 };
-
-/* ---- what nodes and clients hear ---- */
-
-void cm_trust_tell(const struct cm_state *state, struct wire_message *message, uint64_t from)
-{
-    const struct cm_trust *trust = &state->trust;
-    struct wire_config *config = &message->u.config;
-    if (trust->version <= from)
-        return;
-    struct wire_serial *serials =
-        cm_message_alloc(message, trust->revocation_count * sizeof *serials);
-    for (uint32_t i = 0; i < trust->revocation_count; i++)
-        serials[i].serial = trust->revocations[i].serial;
-    config->trust_version = trust->version;
-    config->tls_only = cm_state_setting(state, CM_TLS_ONLY_SETTING, 0) != 0;
-    config->revoked = serials;
-    config->revoked_count = trust->revocation_count;
-}
-
-/* ---- CERTIFICATE_REVOKE, CERTIFICATE_LIST ---- */
-
-static bool cm_trust_is_holder(struct slice holder)
-{
-    for (size_t i = 0; i < holder.length; i++)
-        if (holder.data[i] < ' ' || holder.data[i] > '~')
-            return false;
-    return holder.length <= BOUND_HOLDER_BYTES;
-}
+enum { DAY_MS = 86400000 };
 
 void cm_op_certificate_revoke(struct cm_core *core, struct cm_request *request)
 {
@@ -129,39 +102,4 @@ void cm_op_certificate_list_ready(struct cm_core *core, struct cm_request *reque
     message->u.admin_reply.value = trust->version;
     message->u.admin_reply.revocations = items;
     message->u.admin_reply.revocations_count = trust->revocation_count;
-}
-
-/* ---- snapshots ---- */
-
-void cm_trust_write(struct cm_writer *writer, const struct cm_trust *trust)
-{
-    cm_write_u64(writer, trust->version);
-    cm_write_u32(writer, trust->revocation_count);
-    for (uint32_t i = 0; i < trust->revocation_count; i++) {
-        const struct cm_revocation *item = &trust->revocations[i];
-        cm_write_u64(writer, item->serial.high);
-        cm_write_u64(writer, item->serial.low);
-        cm_write_u64(writer, item->revoked_ms);
-        cm_write_u64(writer, item->ends_s);
-        cm_write_bytes(writer, slice_of_text(item->holder));
-    }
-}
-
-void cm_trust_read(struct cm_reader *reader, struct cm_trust *trust)
-{
-    trust->version = cm_read_u64(reader);
-    uint32_t count = cm_read_count(reader, BOUND_REVOCATIONS, REVOCATION_BYTES_MIN);
-    for (uint32_t i = 0; i < count && !reader->failed; i++) {
-        struct cm_revocation *item = &trust->revocations[i];
-        item->serial.high = cm_read_u64(reader);
-        item->serial.low = cm_read_u64(reader);
-        item->revoked_ms = cm_read_u64(reader);
-        item->ends_s = cm_read_u64(reader);
-        struct slice holder = cm_read_bytes(reader, BOUND_HOLDER_BYTES);
-        if (!cm_trust_is_holder(holder))
-            reader->failed = true;
-        else if (holder.length > 0)
-            memcpy(item->holder, holder.data, holder.length);
-    }
-    trust->revocation_count = reader->failed ? 0 : count;
 }

@@ -1,15 +1,14 @@
-/* CHAIN_FORGET: the operator declares a chain's last serving set lost for good and goes on from
- * what one living node has (case 10). From feature level 6 on the row says how far that copy
- * went, so that replicas which return set aside what they have beyond it (R62). The row is decided
- * like any removal: the old members' leases are waited for.
- * Living members are no obstacle if all of them lack records: then those are given up (R64).
- */
+#include "config_master/core/admin/op_chain_forget.h"
+
 #include "base/features.h"
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/core/leader/rescue.h"
+#include "config_master/core/state/apply_chains.h"
+#include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/restarts.h"
 
 void cm_op_chain_forget(struct cm_core *core, struct cm_request *request)

@@ -1,9 +1,9 @@
-/* CHAINS_SPLIT: twice as many chains (R50). The request says how many there are to be; the chains
- * are then split one after the other, each by a change of rows (split.c). */
-#include "base/contract.h"
+#include "config_master/core/admin/op_chains_split.h"
+
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 /* ERR_BUSY would have clients ask again for a while. False: not now, or never, and the answer says
  * why. The same on every master. */
@@ -47,12 +47,6 @@ void cm_op_chains_split(struct cm_core *core, struct cm_request *request)
     cm_request_propose(core, request, &item);
 }
 
-static void cm_apply_on_chains(struct cm_apply *apply)
-{
-    if (apply->observer != NULL && apply->observer->on_chains != NULL)
-        apply->observer->on_chains(apply->observer->context);
-}
-
 void cm_apply_chains_split(struct cm_apply *apply, const struct cm_item *item,
                            struct cm_answer *answer)
 {
@@ -72,33 +66,4 @@ void cm_apply_chains_split(struct cm_apply *apply, const struct cm_item *item,
     state->version = apply->index; /* nodes and clients have to hear of it */
     answer->value = state->chains_wanted;
     cm_apply_on_chains(apply);
-}
-
-bool cm_apply_split_fits(const struct cm_state *state, const struct cm_change *change)
-{
-    const struct plan_row *row = &state->chains[change->chain].active;
-    return state->chains_wanted > state->chain_count && change->twin == state->chain_count &&
-           change->chain == pl_split_parent(state->chains_founded, state->chain_count) &&
-           row->frozen && row->joiner.node == 0;
-}
-
-/* The same members in an epoch of the same number, so that versions grow (S4), with the same
- * history behind them (R34). */
-void cm_apply_split_off(struct cm_apply *apply, const struct cm_change *change)
-{
-    struct cm_state *state = apply->state;
-    const struct cm_chain *parent = &state->chains[change->chain];
-    struct cm_chain *twin = &state->chains[state->chain_count++];
-    INVARIANT(state->chain_count <= state->chain_capacity);
-    twin->mark = parent->mark;
-    twin->mark_digest = parent->mark_digest;
-    twin->mark_since = parent->mark_since;
-    twin->shrunk_index = parent->shrunk_index;
-    struct plan_row row = parent->active;
-    row.chain = change->twin;
-    cm_apply_install_row(apply, twin, &row);
-    if (state->chain_count == state->chains_wanted)
-        state->chains_wanted = 0;
-    cm_apply_on_chains(apply);
-    cm_apply_on_row(apply, change->twin, change->kind);
 }

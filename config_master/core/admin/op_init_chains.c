@@ -1,9 +1,11 @@
-/* INIT_CHAINS: the cluster's chains, once. The leader generates the orderings (placement); the
- * command carries them as they are, so masters of different software agree. */
+#include "config_master/core/admin/op_init_chains.h"
+
 #include "base/buf.h"
 #include "base/contract.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_chains.h"
+#include "config_master/core/state/apply_context.h"
 #include "placement/placement.h"
 
 /* Living, registered nodes; returns how many. */

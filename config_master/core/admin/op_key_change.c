@@ -1,13 +1,10 @@
-/* KEY_CREATE, KEY_ROTATE, KEY_GRANT, KEY_REVOKE: the four changes of the table of access keys
- * (D20).
- *
- * Each carries a record (wire/access_key.h) with what is new: a secret, grants. The secret comes
- * from the client, so that a repeated request (same nonce) finds its own success and no answer
- * that is kept holds a secret. No text here names more of a key than its id. */
+#include "config_master/core/admin/op_key_change.h"
+
 #include "base/buf.h"
 #include "base/contract.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 static bool needs_secret(enum cm_item_kind kind)
 {

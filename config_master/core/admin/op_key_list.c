@@ -1,8 +1,9 @@
-/* KEY_LIST: access keys in the order of their ids after a given one, linearizable; nothing when the
- * caller has the present version. Pages are bounded in bytes. */
+#include "config_master/core/admin/op_key_list.h"
+
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/planted.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/restore_pause.h"
 

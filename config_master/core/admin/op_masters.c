@@ -1,7 +1,10 @@
-/* MASTER_ADD, MASTER_REMOVE, TRANSFER_LEADER: handed to Raft (R32); it says how they ended. */
+#include "config_master/core/admin/op_masters.h"
+
 #include "base/contract.h"
 #include "base/planted.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
 
 static const struct wire_master_info *find_master(const struct cm_core *core, uint64_t id)
 {

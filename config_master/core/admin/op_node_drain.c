@@ -1,7 +1,10 @@
-/* NODE_DRAIN: a node's chains move away, or it is to hold data again (D31). */
+#include "config_master/core/admin/op_node_drain.h"
+
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
+#include "config_master/core/status/outlook.h"
 
 /* Nodes that may hold data when `without` is drained. */
 static uint32_t nodes_left(const struct cm_state *state, uint32_t without)

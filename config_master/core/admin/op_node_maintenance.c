@@ -1,7 +1,9 @@
-/* NODE_MAINTENANCE: a node will be away for a while, and its chains wait for it (D35). */
+#include "config_master/core/admin/op_node_maintenance.h"
+
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 enum { MAINTENANCE_MAX_S = 7 * 86400 };
 

@@ -1,7 +1,9 @@
-/* NODE_REMOVE: forgets a node that is down or drained and that no chain needs. One that was drained
- * does not come back with the same disk, whoever starts it. */
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/op_node_remove.h"
+
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/apply_context.h"
 
 /* False: chains need it, and the answer says so. */
 static bool is_free(const struct cm_state *state, const struct cm_node *node,

@@ -1,9 +1,12 @@
-/* QUOTA_SET and QUOTA_LIST: how many bytes and objects a bucket may have, or all buckets together
- * that an access key owns (R51). What they have is in quotas.c. */
+#include "config_master/core/admin/op_quota.h"
+
 #include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/quotas.h"
+#include "config_master/core/state/apply_context.h"
 
 enum { HEARD_WITHIN_US = 3000000 };
 

@@ -1,8 +1,10 @@
-/* SCRUB: an operator wants nodes to read all their data now, or to stop. Leader-local: the order
- * travels with the answers to heartbeats, and the request is answered when each node that is alive
- * has told that it has it. What nodes say of their scrubs is kept for STATUS. */
+#include "config_master/core/admin/op_scrub.h"
+
 #include "base/contract.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
 
 enum { TOLD_WITHIN_US = 5000000 };
 

@@ -1,6 +1,8 @@
-/* SESSION_OPEN: the next session number. They grow for ever (R11, D4). */
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/op_session_open.h"
+
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
 
 void cm_op_session_open(struct cm_core *core, struct cm_request *request)
 {

@@ -1,8 +1,15 @@
-/* SETTING_SET: one of the cluster's replicated settings. */
+#include "config_master/core/admin/op_setting_set.h"
+
 #include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/op_certificates.h"
+#include "config_master/core/admin/op_features.h"
+#include "config_master/core/admin/op_stop.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/admin/tls_only.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/trust.h"
 
 enum { DELETE_AFTER_MAX_S = 30 * 86400, REPLACE_AFTER_MAX_S = 7 * 86400 };
 

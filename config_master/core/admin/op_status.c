@@ -1,10 +1,21 @@
-/* STATUS: what this master knows about the masters. Any master answers, also without a leader: it
- * is how people find out that there is none. Nodes, chains and buckets come by WATCH. */
+#include "config_master/core/admin/op_status.h"
+
 #include "base/text.h"
+#include "config_master/core/admin/op_scrub.h"
+#include "config_master/core/admin/tls_only.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/features.h"
+#include "config_master/core/leader/node_start.h"
+#include "config_master/core/leader/publish.h"
+#include "config_master/core/leader/quotas.h"
 #include "config_master/core/leader/rescue.h"
+#include "config_master/core/leader/split.h"
+#include "config_master/core/leader/stop.h"
 #include "config_master/core/state/restore_pause.h"
+#include "config_master/core/status/alarms.h"
 #include "config_master/core/status/cut_links.h"
+#include "config_master/core/status/outlook.h"
 
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)
 {

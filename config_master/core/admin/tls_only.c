@@ -1,9 +1,10 @@
-/* The setting "tls-only": every process of the cluster refuses plain connections (D42). Whoever
- * would be shut out by that is found before, from what masters and nodes say of themselves. */
-#include "base/features.h"
+#include "config_master/core/admin/tls_only.h"
+
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/state/trust.h"
 #include "config_master/core/status/certificates.h"
 
 /* NULL: it goes on when only TLS is spoken. */

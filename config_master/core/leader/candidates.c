@@ -1,6 +1,12 @@
 #include "config_master/core/leader/candidates.h"
 
 #include "base/contract.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/disks.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/marks.h"
+#include "config_master/core/leader/patience.h"
 #include "placement/placement.h"
 
 /* Copies of moves are counted apart: repairs do not wait for them. */

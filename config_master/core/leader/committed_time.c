@@ -2,8 +2,8 @@
 
 #include "base/planted.h"
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
 
 enum { PERIOD_US = 1000000, FAR_MS = 900000 };
 
@@ -119,12 +119,4 @@ void cm_clock_error_print(struct cm_clock_error error, const char *role, uint32_
     print_span(error.off_ms, text);
     text_append(text, " %s those of most masters: set what is wrong. ",
                 error.is_ahead ? "ahead of" : "behind");
-}
-
-/* The time may have ended with its last bucket, and begun anew, since the item was proposed. */
-void cm_apply_time(struct cm_apply *apply, const struct cm_item *item)
-{
-    uint64_t time_ms = apply->state->time_ms;
-    if (time_ms != 0 && time_ms == item->u.time.from_ms && item->u.time.to_ms > time_ms)
-        apply->state->time_ms = item->u.time.to_ms;
 }

@@ -1,6 +1,8 @@
 #include "config_master/core/leader/corruption.h"
 
 #include "base/text.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
 
 /* Replicas ask a node that has returned for their lost chunks within this time. */
 enum { ASKED_US = 5000000 };

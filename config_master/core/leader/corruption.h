@@ -3,7 +3,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_CORRUPTION_H
 #define CATENA_CONFIG_MASTER_CORE_CORRUPTION_H
 
-#include "config_master/core/leader/context.h"
+#include "base/text.h"
+#include "config_master/core/cm_core.h"
 
 /* Whether a stale replica of this chain may have the only intact copy of a chunk: the chain, or one
  * that was split off it, has corrupt chunks that are not repaired. */

@@ -1,49 +1,13 @@
-/* Failure detector: leader-local, never replicated. It turns evidence into one verdict per node.
- *
- * Evidence against a node: its supervisor's obituary (proof, D6), silence, a refused connection
- * while it has none to us, and the complaints of two or more chain neighbours. For it: heartbeats.
- * A verdict is not a proof of death: what waits for proof asks cm_dead_through() and
- * cm_lease_end_us(). */
-#include "base/buf.h"
+#include "config_master/core/leader/detector.h"
+
 #include "base/contract.h"
-#include "base/features.h"
-#include "base/planted.h"
 #include "config_master/core/leader/context.h"
-
-/* A node or link that has behaved for so many times its last delay begins anew. */
-enum { CM_EVIDENCE_AGE = 10 };
-/* On a busy machine heartbeats come late. A node may be silent for so many times the longest wait
- * of the last half minute or so, and for so many times the usual limit at most. */
-enum { WAITS_ALLOWED = 3, SILENCE_STRETCHED = 5, WAIT_FADES_US = 30000000 };
-
-struct cm_live *cm_live(struct cm_core *core, uint32_t node)
-{
-    return map_get(&core->lives, node);
-}
-
-struct cm_live *cm_live_add(struct cm_core *core, uint32_t node)
-{
-    struct cm_live *live = map_get(&core->lives, node);
-    if (live != NULL || core->lives.count >= (size_t)2 * BOUND_NODES)
-        return live;
-    live = mem_calloc(1, sizeof *live);
-    live->node = node;
-    map_put(&core->lives, node, live);
-    return live;
-}
-
-uint64_t cm_with_drift(const struct cm_core *core, uint64_t us)
-{
-    return us + us * core->options.drift_ppm / 1000000 + 1;
-}
-
-static void cm_links_reset(struct cm_core *core)
-{
-    core->accusation_count = 0;
-    /* Times are not replicated: what failed before this term counts once, and is soon forgiven. */
-    for (uint32_t i = 0; i < CM_BAD_LINKS; i++)
-        core->link_evidence[i] = (struct cm_link_evidence){.weight = 1, .learnt_us = core->now_us};
-}
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/node_start.h"
+#include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/swap.h"
 
 void cm_detector_reset(struct cm_core *core)
 {
@@ -63,59 +27,6 @@ void cm_detector_reset(struct cm_core *core)
     core->grace_until_us = core->now_us + cm_with_drift(core, core->options.lease_us);
 }
 
-static uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live *live)
-{
-    uint64_t usual_us = core->options.silence_us;
-    uint64_t allowed_us = WAITS_ALLOWED * live->wait_us;
-    if (allowed_us > SILENCE_STRETCHED * usual_us)
-        return SILENCE_STRETCHED * usual_us;
-    return allowed_us > usual_us ? allowed_us : usual_us;
-}
-
-/* Of two nodes: whichever is late, complaints and answers between them are late too. */
-static uint64_t link_silence_allowed_us(const struct cm_core *core, uint32_t a, uint32_t b)
-{
-    const struct cm_live *one = map_get(&core->lives, a);
-    const struct cm_live *other = map_get(&core->lives, b);
-    uint64_t one_us = one == NULL ? core->options.silence_us : cm_silence_allowed_us(core, one);
-    uint64_t other_us =
-        other == NULL ? core->options.silence_us : cm_silence_allowed_us(core, other);
-    return one_us > other_us ? one_us : other_us;
-}
-
-/* It has been said for long enough that the time is no usual one, and is still being said. */
-static bool accusation_counts(const struct cm_core *core, const struct cm_accusation *one,
-                              uint64_t now_us)
-{
-    const struct cm_live *from = map_get(&core->lives, one->from);
-    return now_us >= one->first_us + link_silence_allowed_us(core, one->from, one->to) &&
-           (from == NULL || one->last_us >= from->beat_us);
-}
-
-void cm_live_heard(struct cm_core *core, struct cm_live *live)
-{
-    uint64_t wait_us = live->beat_us == 0 ? 0 : core->now_us - live->beat_us;
-    live->beat_us = core->now_us;
-    /* What lasted longer was an outage: it says nothing about the next one. */
-    if (wait_us > SILENCE_STRETCHED * core->options.silence_us)
-        return;
-    live->wait_us -= live->wait_us * wait_us / WAIT_FADES_US;
-    if (wait_us > live->wait_us)
-        live->wait_us = wait_us;
-}
-
-uint64_t cm_silent_since_us(const struct cm_core *core, struct wire_member member)
-{
-    const struct cm_live *live = map_get(&core->lives, member.node);
-    const struct cm_node *node = cm_state_node(core->state, member.node);
-    if (live == NULL || node == NULL || node->incarnation != member.incarnation ||
-        live->was_alive || live->obituary == member.incarnation || live->refused || live->accused)
-        return 0;
-    if (live->beat_us == 0)
-        return live->was_inherited ? core->since_us : 0;
-    return live->incarnation == member.incarnation ? live->beat_us : 0;
-}
-
 /* Whether the newest registered incarnation of that node is believed to be alive. */
 static bool judge(const struct cm_core *core, const struct cm_node *node,
                   const struct cm_live *live, bool is_tick)
@@ -133,13 +44,6 @@ static bool judge(const struct cm_core *core, const struct cm_node *node,
     return live->was_alive && (!is_tick || core->now_us < core->grace_until_us);
 }
 
-bool cm_is_alive(const struct cm_core *core, uint32_t node)
-{
-    const struct cm_live *live = map_get(&core->lives, node);
-    const struct cm_node *known = cm_state_node(core->state, node);
-    return known != NULL && (live == NULL ? known->state == WIRE_NODE_ALIVE : live->was_alive);
-}
-
 static const char *why_dead(const struct cm_core *core, const struct cm_node *node,
                             const struct cm_live *live)
 {
@@ -150,15 +54,6 @@ static const char *why_dead(const struct cm_core *core, const struct cm_node *no
     if (live->accused)
         return "accused";
     return core->now_us >= core->grace_until_us || live->beat_us != 0 ? "silent" : "unknown";
-}
-
-/* Who fails often waits longer before it is given work again (case 16). */
-static uint64_t cm_readmit_delay_us(const struct cm_core *core, uint32_t failures)
-{
-    uint64_t delay_us = core->options.readmit_min_us;
-    for (uint32_t i = 1; i < failures && delay_us < core->options.readmit_max_us; i++)
-        delay_us *= 2;
-    return delay_us < core->options.readmit_max_us ? delay_us : core->options.readmit_max_us;
 }
 
 static void count_failure(struct cm_core *core, struct cm_live *live)
@@ -179,32 +74,6 @@ static void count_return(struct cm_core *core, struct cm_live *live)
         return;
     live->readmit_us = core->now_us + cm_readmit_delay_us(core, live->failures);
     cm_replan_at(core, live->readmit_us);
-}
-
-void cm_live_begin(struct cm_live *live, uint64_t incarnation)
-{
-    if (live->incarnation == incarnation)
-        return;
-    if (live->lease_end_us > live->older_lease_end_us)
-        live->older_lease_end_us = live->lease_end_us;
-    live->lease_end_us = 0;
-    live->incarnation = incarnation;
-    live->is_reported = false;
-    live->map_version = 0;
-    live->echo = 0;
-    live->features = FEATURES_NONE;
-}
-
-/* Complaints about, and by, a process that is gone say nothing about the one that follows it. */
-static void cm_links_forget_node(struct cm_core *core, uint32_t node)
-{
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < core->accusation_count; i++) {
-        struct cm_accusation one = core->accusations[i];
-        if (one.from != node && one.to != node)
-            core->accusations[kept++] = one;
-    }
-    core->accusation_count = kept;
 }
 
 /* The id may register again with any disk and a lower incarnation, so nothing that is known of the
@@ -243,38 +112,6 @@ void cm_detector_registered(struct cm_core *core, const struct cm_node *node)
     count_return(core, live);
 }
 
-/* Two or more neighbours complain about it, and it about fewer: it is the slow one (case 43).
- * A single cut link accuses each end once and is the planner's to decide (case 14). */
-static void judge_accused(struct cm_core *core)
-{
-    size_t cursor = 0;
-    struct cm_live *live;
-    while ((live = map_next(&core->lives, &cursor, NULL)) != NULL) {
-        uint32_t accusers = 0;
-        uint32_t accuses = 0;
-        for (uint32_t i = 0; i < core->accusation_count; i++) {
-            const struct cm_accusation *one = &core->accusations[i];
-            if (!accusation_counts(core, one, core->now_us))
-                continue;
-            accusers += one->to == live->node ? 1 : 0;
-            accuses += one->from == live->node ? 1 : 0;
-        }
-        live->accused = accusers >= 2 && accusers > accuses;
-    }
-}
-
-static void expire_accusations(struct cm_core *core)
-{
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < core->accusation_count; i++) {
-        struct cm_accusation one = core->accusations[i];
-        /* Who complains late is still complaining. */
-        if (core->now_us < one.last_us + link_silence_allowed_us(core, one.from, one.from))
-            core->accusations[kept++] = one;
-    }
-    core->accusation_count = kept;
-}
-
 void cm_detector_judge_node(struct cm_core *core, const struct cm_node *node, bool is_tick)
 {
     struct cm_live *live = cm_live(core, node->id);
@@ -305,18 +142,6 @@ void cm_detector_judge_node(struct cm_core *core, const struct cm_node *node, bo
     enum wire_node_state wanted = is_alive ? WIRE_NODE_ALIVE : WIRE_NODE_DOWN;
     if (node->state != wanted && live->state_proposal == 0)
         core->nodes_dirty = true;
-}
-
-static void cm_links_tick(struct cm_core *core)
-{
-    if (core->accusation_count == 0)
-        return;
-    expire_accusations(core);
-    judge_accused(core);
-    for (uint32_t i = 0; i < core->accusation_count; i++) {
-        if (cm_link_is_cut(core, core->accusations[i].from, core->accusations[i].to))
-            cm_replan_node(core, core->accusations[i].to);
-    }
 }
 
 void cm_detector_judge(struct cm_core *core, bool is_tick)
@@ -380,130 +205,6 @@ void cm_detector_obituary(struct cm_core *core, uint64_t conn, const struct wire
     /* A refused connection may have come first: then the removal is decided already and waits for a
      * lease that this proof ends. */
     cm_replan_node(core, obituary->node);
-}
-
-/* Neighbours in the active row, or its tail and its joiner. */
-static bool are_neighbours(const struct plan_row *row, uint32_t a, uint32_t b)
-{
-    for (uint32_t i = 0; i < row->members_count; i++) {
-        uint32_t next = i + 1 < row->members_count ? row->members[i + 1].node : row->joiner.node;
-        uint32_t one = row->members[i].node;
-        if (next != 0 && ((one == a && next == b) || (one == b && next == a)))
-            return true;
-    }
-    return false;
-}
-
-static bool names_registered_process(const struct cm_core *core, const struct plan_row *row,
-                                     uint32_t peer)
-{
-    const struct cm_node *known = cm_state_node(core->state, peer);
-    struct wire_member member = {.node = peer,
-                                 .incarnation = known == NULL ? 0 : known->incarnation};
-    return cm_member_equal(row->joiner, member) ||
-           cm_member_find(row->members, row->members_count, member) < row->members_count;
-}
-
-void cm_links_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report)
-{
-    if (report->chain >= core->state->chain_count)
-        return;
-    const struct plan_row *row = &core->state->chains[report->chain].active;
-    /* A member that halted the chain is silent in it by intention (R27). */
-    if (cm_chain_is_halted(core, report->chain))
-        return;
-    /* What was said about another epoch says nothing about this one. */
-    if (report->epoch != row->epoch || !are_neighbours(row, from, report->peer))
-        return;
-    /* Nor does what is said about a process that is gone say anything about the one that came after
-     * it: that one has no role in this row and answers nobody (R4). It would never be taken for
-     * alive, could not start its chain again (R33), and the complaints would never end. */
-    if (!names_registered_process(core, row, report->peer))
-        return;
-    for (uint32_t i = 0; i < core->accusation_count; i++) {
-        struct cm_accusation *one = &core->accusations[i];
-        if (one->from == from && one->to == report->peer) {
-            one->last_us = core->now_us;
-            return;
-        }
-    }
-    if (core->accusation_count == CM_ACCUSATIONS)
-        return;
-    TRACE(&core->options.trace, "link-reported from=%u to=%u chain=%u refused=%d", from,
-          report->peer, report->chain, report->refused ? 1 : 0);
-    core->accusations[core->accusation_count++] = (struct cm_accusation){
-        .from = from, .to = report->peer, .first_us = core->now_us, .last_us = core->now_us};
-    const struct cm_live *peer = cm_live(core, report->peer);
-    const struct cm_node *known = cm_state_node(core->state, report->peer);
-    if (report->refused && known != NULL && peer != NULL && peer->conn == 0) {
-        struct cm_effect *effect = cm_emit(core, CM_EFFECT_PROBE);
-        effect->id = report->peer;
-        effect->address = slice_of_text(known->address);
-    }
-}
-
-bool cm_link_is_cut(const struct cm_core *core, uint32_t a, uint32_t b)
-{
-    for (uint32_t i = 0; i < core->accusation_count; i++) {
-        const struct cm_accusation *one = &core->accusations[i];
-        bool same = (one->from == a && one->to == b) || (one->from == b && one->to == a);
-        if (!same)
-            continue;
-        /* The accused must have been heard well after the complaint began: else it is dead, not
-         * cut off, and the living end must not be the one that goes. Nor is it cut off while it
-         * waits for its disk. */
-        const struct cm_live *accused = map_get(&core->lives, one->to);
-        if (accused != NULL && accused->was_alive && !cm_disk_is_late(accused) &&
-            accusation_counts(core, one, accused->beat_us))
-            return true;
-    }
-    return false;
-}
-
-bool cm_link_is_remembered(const struct cm_core *core, uint32_t a, uint32_t b)
-{
-    const struct cm_bad_link *link = cm_state_bad_link(core->state, a, b);
-    if (link == NULL || PLANTED(R35_LINK_FORGOTTEN))
-        return false;
-    const struct cm_link_evidence *evidence = &core->link_evidence[link - core->state->bad_links];
-    return core->now_us < evidence->learnt_us + cm_readmit_delay_us(core, evidence->weight);
-}
-
-uint32_t cm_link_struck(struct cm_core *core, uint32_t link)
-{
-    struct cm_link_evidence *evidence = &core->link_evidence[link];
-    uint64_t held_us = core->now_us - evidence->learnt_us;
-    if (core->state->bad_links[link].strikes <= 1 ||
-        held_us > CM_EVIDENCE_AGE * cm_readmit_delay_us(core, evidence->weight))
-        evidence->weight = 0; /* another pair had this place, or it has held for long enough */
-    if (evidence->weight < 32)
-        evidence->weight++;
-    evidence->learnt_us = core->now_us;
-    return evidence->weight;
-}
-
-uint64_t cm_lease_end_us(const struct cm_core *core, struct wire_member member)
-{
-    /* R31: what the leaders before us granted has run out by then. */
-    uint64_t end_us = core->since_us +
-                      cm_with_drift(core, core->options.lease_us + core->options.election_min_us);
-    if (PLANTED(R28_NO_WAIT_OF_NEW_LEADER))
-        end_us = 0;
-    const struct cm_live *live = map_get(&core->lives, member.node);
-    if (live == NULL)
-        return end_us;
-    uint64_t own_us =
-        live->incarnation == member.incarnation ? live->lease_end_us : live->older_lease_end_us;
-    return own_us > end_us ? own_us : end_us;
-}
-
-uint64_t cm_dead_through(const struct cm_core *core, struct wire_member member)
-{
-    const struct cm_live *live = map_get(&core->lives, member.node);
-    const struct cm_node *node = cm_state_node(core->state, member.node);
-    if (live != NULL && live->obituary == member.incarnation)
-        return member.incarnation;
-    return node != NULL && node->dead_below > 0 ? node->dead_below - 1 : 0;
 }
 
 uint64_t cm_detector_deadline_us(const struct cm_core *core)

@@ -1,16 +1,12 @@
-/* Disks that hang, or are far slower than the others (R43, case 53). Every update of a chain waits
- * for all of its members' disks, so one that has stopped stops the chain, while its process goes on
- * sending heartbeats.
- *
- * A disk is judged by what its node says, and only beside others. One disk may be under all of them
- * (containers, one storage array): then nothing is won by taking anybody out, and copies would be
- * lost. So a member goes only if another member's disk has stored something well after this one
- * began to hang. Whoever has nothing to store is asked to store something. */
+#include "config_master/core/leader/disks.h"
+
 #include <stdlib.h>
 
 #include "base/contract.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/replan.h"
 
 enum {
     DISK_HANGS_US = 1000000,

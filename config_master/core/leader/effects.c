@@ -1,5 +1,6 @@
+#include "config_master/core/leader/effects.h"
+
 #include "base/buf.h"
-#include "base/contract.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
 

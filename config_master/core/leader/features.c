@@ -1,15 +1,10 @@
-/* When the cluster's feature level rises (base/features.h, D22): by itself, after every master and
- * every registered node has shown that it knows the next one.
- *
- * Until then each process can go back to the release before, so an upgrade gets time: the leader
- * waits for features_settle_us from the moment when the last one had shown it. A cluster that has
- * just been founded has nothing to go back to. What was shown is leader-local: a new leader asks
- * again, and its wait begins again. */
+#include "config_master/core/leader/features.h"
+
 #include "base/features.h"
-#include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
 
 enum { FOUNDING_US = 60000000 };
 
@@ -22,7 +17,7 @@ static uint32_t shown_by_node(const struct cm_core *core, const struct cm_node *
 
 /* The level that everybody knows; `waits` (may be NULL) gets a word about each who holds it back.
  */
-static uint32_t cm_features_level_of_all(const struct cm_core *core, struct text *waits)
+uint32_t cm_features_level_of_all(const struct cm_core *core, struct text *waits)
 {
     uint32_t level = core->masters_count == 0 ? FEATURES_NONE : FEATURES_KNOWN;
     for (uint32_t i = 0; i < core->masters_count; i++) {
@@ -81,41 +76,6 @@ void cm_features_proposed(struct cm_core *core, uint64_t id)
         core->features_proposal = 0;
 }
 
-/* `admin set features N`: an operator does not want to wait. */
-void cm_features_set(struct cm_core *core, struct cm_request *request)
-{
-    uint32_t on = core->state->features;
-    if (request->a > FEATURES_KNOWN) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "this release knows feature levels up to %u", FEATURES_KNOWN);
-    } else if (request->a < on) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "feature level %u is switched on and cannot be taken back: what is stored "
-                         "since then is unknown to the release before. To go back, copy the "
-                         "objects to a new cluster of that release",
-                         on);
-    } else if (request->a == on) {
-        cm_request_reply(core, request, ERR_OK, on, 0, "%s",
-                         on == FEATURES_KNOWN
-                             ? ""
-                             : "that is the level now; to stay there, start a master with "
-                               "--features-max");
-    } else {
-        struct text waits;
-        text_init(&waits);
-        if (cm_features_level_of_all(core, &waits) >= request->a) {
-            struct cm_item item = {.kind = CM_ITEM_FEATURES};
-            item.u.features.level = (uint32_t)request->a;
-            cm_request_propose(core, request, &item);
-        } else {
-            cm_request_reply(core, request, ERR_NOT_READY, 0, 0,
-                             "not everybody knows feature level %u yet: %.300s",
-                             (uint32_t)request->a, text_cstr(&waits));
-        }
-        text_release(&waits);
-    }
-}
-
 void cm_features_print(const struct cm_core *core, struct text *text)
 {
     if (core->state->features >= FEATURES_KNOWN || !core->is_leader)
@@ -136,13 +96,4 @@ void cm_features_print(const struct cm_core *core, struct text *text)
     else
         text_append(text, "level %u waits for %.300s", FEATURES_KNOWN, text_cstr(&waits));
     text_release(&waits);
-}
-
-void cm_apply_features(struct cm_apply *apply, const struct cm_item *item, struct cm_answer *answer)
-{
-    if (item->u.features.level > apply->state->features)
-        apply->state->features = item->u.features.level;
-    answer->value = apply->state->features;
-    if (apply->observer != NULL && apply->observer->on_features != NULL)
-        apply->observer->on_features(apply->observer->context);
 }

@@ -1,21 +1,11 @@
-/* How far each chain has committed, slowly replicated (R34, S13): so that a disk which went back in
- * time is recognised when it returns, also by a leader that never heard it before.
- *
- * One mark for a whole chain is enough, and says more than one for each member: what one member
- * knows committed was durable on every member of that row (R8), and who was appended since held it
- * too (R22). So each member of the serving set must show at least the mark, and the same digest
- * where it stands at the mark. Whoever shows less was restored from an older copy: it is never a
- * starter (R33), and joins like an empty disk.
- *
- * The window that remains: marks are written down every two seconds at most, so a disk that went
- * back by less than what was committed since the last mark of a leader that is gone too is not
- * recognised. */
+#include "config_master/core/leader/marks.h"
+
 #include "base/buf.h"
-#include "base/contract.h"
 #include "base/planted.h"
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/stop.h"
 
 enum { MARKS_PERIOD_US = 2000000 };
 
@@ -115,21 +105,4 @@ void cm_marks_proposed(struct cm_core *core, uint64_t id)
 {
     if (core->marks_proposal == id)
         core->marks_proposal = 0;
-}
-
-void cm_apply_chain_marks(struct cm_apply *apply, const struct cm_item *item)
-{
-    struct cm_reader reader = item->u.chain_marks.encoded;
-    for (uint32_t i = 0; i < item->u.chain_marks.count; i++) {
-        struct cm_mark mark;
-        cm_mark_read(&reader, &mark);
-        if (mark.chain >= apply->state->chain_count)
-            continue;
-        struct cm_chain *chain = &apply->state->chains[mark.chain];
-        if (mark.epoch < chain->mark_since || mark.committed <= chain->mark ||
-            PLANTED(R34_MARK_NOT_REPLICATED))
-            continue;
-        chain->mark = mark.committed;
-        chain->mark_digest = mark.digest;
-    }
 }

@@ -1,19 +1,15 @@
-/* Moves (D31), driven by the leader: data goes where there is room, and away from drained nodes.
- *
- * When every chain is whole and every node speaks, placement says which chains should exchange
- * which member. A few at a time are given to chain_plan as "replace this member by that node": the
- * new one joins at full length, and only when it holds everything the old one leaves. That a chain
- * is being moved, and who is to leave it, is in the log with the joiner, so another leader finishes
- * what was begun; what is still to come follows from the map, and is planned anew.
- *
- * Nothing is begun while a chain is short, a node is silent, or chains are frozen for a swap (R36):
- * copies for safety go first. What is under way goes on. */
+#include "config_master/core/leader/moves.h"
+
 #include "base/buf.h"
-#include "base/contract.h"
 #include "base/features.h"
-#include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/split.h"
+#include "placement/placement.h"
 
 void cm_moves_reset(struct cm_core *core)
 {

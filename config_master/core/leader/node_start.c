@@ -4,6 +4,9 @@
 
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/node_history.h"
 
 enum { NODES_NAMED = 16 };
 

@@ -1,12 +1,12 @@
-/* Copies that nodes still have of chains which they have left (R44).
- *
- * A node never decides itself that nobody needs its copy: what it knows may be old. It names one
- * chain in each heartbeat, and the leading master answers that this copy may go when the chain has
- * been whole without it for the whole grace. What is leader-local here begins anew with each
- * leader: then the copy stays for longer. */
+#include "config_master/core/leader/old_copies.h"
+
 #include "base/features.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/state/membership.h"
 
 enum { BAD_FLAGS = WIRE_REPORT_ROTTEN | WIRE_REPORT_DAMAGED | WIRE_REPORT_HALTED };
 

@@ -1,15 +1,14 @@
-/* Patience before data moves (D35): a chain that has lost a member waits for it before another node
- * gets a copy.
- *
- * Each master notes for itself when it saw a member leave its chain, whoever leads at the time: so
- * a new leader goes on with the times that it has seen. One that started since counts from its
- * start. Nobody is waited for when one copy is left, or when the chain takes no updates meanwhile.
- */
+#include "config_master/core/leader/patience.h"
+
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
-#include "base/text.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/node_history.h"
+#include "placement/placement.h"
 
 static uint64_t later(uint64_t a, uint64_t b)
 {

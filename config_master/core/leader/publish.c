@@ -1,11 +1,11 @@
-/* Maps: pushed to nodes when something changed, given to watchers when they ask or it changes.
- *
- * A delta from the version that the receiver is known to have, or, when too much has changed, the
- * complete map page by page: a stream keeps its place between steps, so that a big map for many
- * receivers costs bounded memory. Rows that change while pages are under way carry their own
- * newer version and come again in the next delta. Only active rows are ever published (R28). */
+#include "config_master/core/leader/publish.h"
+
 #include "base/contract.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/summary.h"
+#include "config_master/core/state/trust.h"
 
 static void fill_common(struct cm_core *core, struct wire_message *message, uint64_t request,
                         uint64_t from_version, uint64_t version)
@@ -169,11 +169,28 @@ static void fill_delta_buckets(const struct cm_state *state, struct wire_message
     message->u.config.buckets_count = filled + count;
 }
 
+/* The revocations, if they have changed since that version of the map. */
+static void fill_trust(const struct cm_state *state, struct wire_message *message, uint64_t from)
+{
+    const struct cm_trust *trust = &state->trust;
+    struct wire_config *config = &message->u.config;
+    if (trust->version <= from)
+        return;
+    struct wire_serial *serials =
+        cm_message_alloc(message, trust->revocation_count * sizeof *serials);
+    for (uint32_t i = 0; i < trust->revocation_count; i++)
+        serials[i].serial = trust->revocations[i].serial;
+    config->trust_version = trust->version;
+    config->tls_only = cm_state_setting(state, CM_TLS_ONLY_SETTING, 0) != 0;
+    config->revoked = serials;
+    config->revoked_count = trust->revocation_count;
+}
+
 static void send_delta(struct cm_core *core, uint64_t conn, uint64_t request, uint64_t from)
 {
     struct wire_message *message = cm_emit_message(core, conn, WIRE_CONFIG);
     fill_common(core, message, request, from, core->state->version);
-    cm_trust_tell(core->state, message, from);
+    fill_trust(core->state, message, from);
     fill_delta_rows(core->state, message, from);
     fill_delta_nodes(core, message, from);
     fill_delta_buckets(core->state, message, from);
@@ -188,7 +205,7 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
     struct wire_config *config = &message->u.config;
     fill_common(core, message, stream->request, 0, stream->version);
     if (stream->page == 0)
-        cm_trust_tell(core->state, message, 0);
+        fill_trust(core->state, message, 0);
 
     uint32_t rows_count = state->chain_count - stream->next_chain;
     rows_count = rows_count < page_rows(core) ? rows_count : page_rows(core);
@@ -316,6 +333,18 @@ void cm_publish_again(struct cm_core *core)
             conn->stream = (struct cm_stream){
                 .is_open = true, .request = conn->stream.request, .version = core->state->version};
     }
+}
+
+void cm_summary_tell(const struct cm_state *state, struct wire_message *message)
+{
+    struct cm_writer writer;
+    cm_writer_init(&writer);
+    cm_summary_write(&writer, state);
+    uint8_t *bytes = cm_message_alloc(message, writer.length);
+    memcpy(bytes, writer.data, writer.length);
+    message->u.beat_reply.summary = slice_of(bytes, writer.length);
+    message->u.beat_reply.summary_index = state->applied;
+    cm_writer_release(&writer);
 }
 
 void cm_send_masters(struct cm_core *core, const struct cm_conn *conn)

@@ -1,12 +1,13 @@
-/* Quotas (R51): heads tell what their chains have of each bucket that a quota concerns, the leader
- * adds that up, and the answers to heartbeats tell every node what is left.
- *
- * Nothing of it is in the log but the quotas themselves: a new leader is told everything again, and
- * until then the nodes go by what the former one said. */
+#include "config_master/core/leader/quotas.h"
+
+#include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "placement/placement.h"
 
 enum {
     UNKNOWN_FOR_US =

@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "base/text.h"
+#include "config_master/core/leader/context.h"
 
 enum { NAMED_MAX = 4 };
 

@@ -3,6 +3,7 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_RESCUE_H
 #define CATENA_CONFIG_MASTER_CORE_RESCUE_H
 
+#include "base/text.h"
 #include "config_master/core/leader/context.h"
 
 void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);

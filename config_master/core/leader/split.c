@@ -7,10 +7,14 @@
  * get there within the failure budget is unfrozen (R36) and tried again later. */
 #include "config_master/core/leader/split.h"
 
-#include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/replan.h"
+#include "placement/placement.h"
 
 enum { FAILURES_MAX = 6 }; /* doublings of the time until the next attempt */
 

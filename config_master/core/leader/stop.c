@@ -11,18 +11,15 @@
 #include "base/features.h"
 #include "base/planted.h"
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
 
 enum { DRAIN_MAX_US = 30000000 };
 /* A node that is switched on later than the others is waited for, for so many times the grace of an
  * unplanned restart: less when two members are there. */
 enum { GRACES_FOR_ONE = 20, GRACES_FOR_MORE = 6 };
-
-enum wire_stop cm_stop_state(const struct cm_state *state)
-{
-    return (enum wire_stop)cm_state_setting(state, CM_STOP_SETTING, WIRE_STOP_NONE);
-}
 
 void cm_stop_reset(struct cm_core *core)
 {
@@ -55,12 +52,6 @@ uint64_t cm_stop_grace_us(const struct cm_core *core, uint32_t chain)
 }
 
 /* ---- whether a chain has ended ---- */
-
-bool cm_member_is_alive(const struct cm_core *core, struct wire_member member)
-{
-    const struct cm_node *node = cm_state_node(core->state, member.node);
-    return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
-}
 
 /* What it has committed is the mark: nothing is committed after it, so a member that comes back
  * with less, or with something else, is recognised (R34). */
@@ -245,7 +236,7 @@ uint64_t cm_stop_deadline_us(const struct cm_core *core)
     return is_idle ? UINT64_MAX : core->stop.look_us;
 }
 
-/* ---- requests ---- */
+/* ---- a new stop after a former one ---- */
 
 /* Those that stood still anyway were never frozen. */
 static bool has_a_chain_gone_on(const struct cm_core *core)
@@ -272,7 +263,7 @@ static bool has_a_member_come_back(const struct cm_core *core)
 /* The setting is behind the chains, and a stop that is DONE would be taken for the one that is
  * ordered now: the operator would switch off a cluster that takes writes. So the former one is
  * ended first. False: that cannot be done yet. */
-static bool cm_stop_end_former(struct cm_core *core)
+bool cm_stop_end_former(struct cm_core *core)
 {
     enum wire_stop stop = cm_stop_state(core->state);
     if (stop != WIRE_STOP_DONE && stop != WIRE_STOP_LEAVING)
@@ -284,51 +275,6 @@ static bool cm_stop_end_former(struct cm_core *core)
     if (core->stop.proposal == 0)
         set_state(core, WIRE_STOP_NONE);
     return true;
-}
-
-void cm_stop_set(struct cm_core *core, struct cm_request *request)
-{
-    struct cm_item item = {.kind = CM_ITEM_SETTING_SET};
-    if (request->a > 1) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0, "stop is on (1) or off (0)");
-        return;
-    }
-    if (core->state->features < FEATURES_STOPS) {
-        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "a planned stop needs feature level %u; `catena status` says what that "
-                         "waits for",
-                         FEATURES_STOPS);
-        return;
-    }
-    if (request->a == 1 && !cm_stop_end_former(core)) {
-        cm_request_reply(core, request, ERR_BUSY, 0, 0,
-                         "the cluster is being started; stop it when it takes writes, or see "
-                         "`catena status` for what it waits for");
-        return;
-    }
-    core->stop.is_ordered = core->stop.is_ordered || request->a == 1;
-    item.u.setting_set.name = slice_of_text(CM_STOP_SETTING);
-    item.u.setting_set.value = request->a == 1 ? WIRE_STOP_DRAINING : WIRE_STOP_LEAVING;
-    cm_request_propose(core, request, &item);
-}
-
-/* What was done already is not begun again: after DONE nodes may be gone. */
-void cm_apply_stop(struct cm_state *state, uint64_t value, struct cm_answer *answer)
-{
-    enum wire_stop stop = cm_stop_state(state);
-    enum wire_stop next = stop;
-    if (value == WIRE_STOP_NONE || (value == WIRE_STOP_DRAINING && stop == WIRE_STOP_NONE) ||
-        (value == WIRE_STOP_DONE && stop == WIRE_STOP_DRAINING))
-        next = (enum wire_stop)value;
-    else if (value == WIRE_STOP_LEAVING && stop != WIRE_STOP_NONE)
-        next = stop == WIRE_STOP_DRAINING ? WIRE_STOP_NONE : WIRE_STOP_LEAVING;
-    else if (value == WIRE_STOP_DRAINING && stop == WIRE_STOP_LEAVING)
-        cm_answer_refuse(answer, ERR_BUSY, "the cluster is being started");
-    else if (value > WIRE_STOP_LEAVING)
-        cm_answer_refuse(answer, ERR_INVALID, "no such setting or value");
-    if (next != stop)
-        (void)cm_state_set_setting(state, slice_of_text(CM_STOP_SETTING), next);
-    answer->value = next;
 }
 
 /* ---- status ---- */

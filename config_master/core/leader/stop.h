@@ -8,10 +8,6 @@
 #include "wire/admin.h"
 
 struct cm_core;
-struct cm_request;
-
-/* The replicated setting that holds it. */
-#define CM_STOP_SETTING "stop"
 
 /* Leader-local. */
 struct cm_stop_book {
@@ -22,7 +18,6 @@ struct cm_stop_book {
     uint64_t proposal; /* id of a change of the state, 0: none. Nothing is planned meanwhile */
 };
 
-enum wire_stop cm_stop_state(const struct cm_state *state);
 void cm_stop_reset(struct cm_core *core);
 /* The setting has changed. */
 void cm_stop_changed(struct cm_core *core);
@@ -35,10 +30,10 @@ void cm_stop_facts(const struct cm_core *core, uint32_t chain, struct plan_input
                    struct plan_node *nodes);
 /* How long returners are gathered before a chain starts without the others (R33). */
 uint64_t cm_stop_grace_us(const struct cm_core *core, uint32_t chain);
-/* SETTING_SET "stop". */
-void cm_stop_set(struct cm_core *core, struct cm_request *request);
-void cm_apply_stop(struct cm_state *state, uint64_t value, struct cm_answer *answer);
 /* Into an ADMIN_REPLY. */
 void cm_stop_status(struct cm_core *core, struct wire_message *message);
+/* Called before a new stop is ordered: proposes the end of a former one whose chains have gone
+ * on. False: the cluster is still starting. */
+bool cm_stop_end_former(struct cm_core *core);
 
 #endif

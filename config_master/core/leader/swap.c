@@ -1,16 +1,14 @@
-/* Drain and swap (R36), driven by the leader: after repairs, heads and tails are evened out.
- *
- * When the cluster was whole and quiet for the settling time, placement says which chains should
- * have another order of members. At most CM_SWAPS of them at a time are given to chain_plan, which
- * freezes the chain, waits for the head's "drained", and permutes. All of it is leader-local: a new
- * leader finds at most a few frozen chains and no wish to change their order, so it unfreezes them.
- *
- * A chain that does not drain within the failure budget is unfrozen by an epoch change (R23).
- * Anything else that happens (a death, a return, a setting) ends the plan; failures in a frozen
- * chain follow the normal removal. */
+#include "config_master/core/leader/swap.h"
+
 #include "base/buf.h"
-#include "base/contract.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/split.h"
+#include "placement/placement.h"
 
 enum { FAILURES_MAX = 8 }; /* doublings of the settling time */
 

@@ -2,7 +2,9 @@
 
 #include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/leader/context.h"
+#include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/summary.h"
+#include "config_master/core/state/trust.h"
 
 /* The highest level that a release has whose nodes do not store the level. */
 #define LEVEL_NOT_STORED 5u

@@ -43,12 +43,6 @@ struct cm_limit *cm_state_key_quota(struct cm_state *state, struct slice id)
     return key == NULL ? NULL : &state->keys[key - state->keys].quota;
 }
 
-static void cm_key_release(struct cm_key *key)
-{
-    explicit_bzero(key->record, key->length);
-    mem_free(key->record);
-}
-
 static void open_place(struct cm_state *state, uint32_t position)
 {
     if (state->key_count == state->key_capacity) {
@@ -96,13 +90,4 @@ void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint6
     cm_key_release(place);
     state->key_count--;
     memmove(place, place + 1, (state->key_count - position) * sizeof *place);
-}
-
-void cm_state_release_keys(struct cm_state *state)
-{
-    for (uint32_t i = 0; i < state->key_count; i++)
-        cm_key_release(&state->keys[i]);
-    mem_free(state->keys);
-    state->keys = NULL;
-    state->key_count = 0;
 }

@@ -16,6 +16,21 @@ struct cm_state *cm_state_new(const struct uuid *cluster)
     return state;
 }
 
+void cm_key_release(struct cm_key *key)
+{
+    explicit_bzero(key->record, key->length);
+    mem_free(key->record);
+}
+
+static void cm_state_release_keys(struct cm_state *state)
+{
+    for (uint32_t i = 0; i < state->key_count; i++)
+        cm_key_release(&state->keys[i]);
+    mem_free(state->keys);
+    state->keys = NULL;
+    state->key_count = 0;
+}
+
 void cm_state_free(struct cm_state *state)
 {
     if (state == NULL)
@@ -450,6 +465,11 @@ uint64_t cm_state_setting(const struct cm_state *state, const char *name, uint64
             return state->settings[i].value;
     }
     return otherwise;
+}
+
+enum wire_stop cm_stop_state(const struct cm_state *state)
+{
+    return (enum wire_stop)cm_state_setting(state, CM_STOP_SETTING, WIRE_STOP_NONE);
 }
 
 bool cm_state_set_setting(struct cm_state *state, struct slice name, uint64_t value)

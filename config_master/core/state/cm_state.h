@@ -23,6 +23,7 @@
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/trust.h"
 #include "wire/access_key.h"
+#include "wire/admin.h"
 #include "wire/messages.h"
 
 enum {
@@ -32,7 +33,12 @@ enum {
     CM_SETTINGS = 16,
     CM_RETIRED = 256, /* disks of drained nodes remembered; the oldest is forgotten first */
     CM_ANSWER_TEXT_BYTES = 160,
+    /* Default of "delete-after": how long nodes keep their data of chains that they have left. */
+    CM_DELETE_AFTER_SECONDS = 600,
 };
+
+/* The setting that holds the phase of a planned stop, an enum wire_stop (R49). */
+#define CM_STOP_SETTING "stop"
 
 /* To programs that know no splits, once there are any (R50). */
 #define CM_SPLIT_REFUSAL                                                                           \
@@ -193,29 +199,8 @@ struct cm_state {
 
 struct cm_state *cm_state_new(const struct uuid *cluster);
 void cm_state_free(struct cm_state *state);
-/* Overwrites the secrets; for cm_state_free(). */
-void cm_state_release_keys(struct cm_state *state);
-
-/* What a command did, told while it is applied: for traces and for the leader's books. */
-struct cm_observer {
-    /* kind 0: an initial row. */
-    void (*on_row)(void *context, uint32_t chain, unsigned change_kind);
-    void (*on_node)(void *context, uint32_t node, bool is_registered); /* newly */
-    void (*on_link)(void *context, uint32_t link);                     /* position in bad_links */
-    void (*on_setting)(void *context);
-    void (*on_features)(void *context);
-    void (*on_drain)(void *context, uint32_t node);
-    void (*on_maintenance)(void *context, uint32_t node);
-    void (*on_bucket)(void *context, uint64_t bucket);
-    void (*on_chains)(void *context); /* there are more, or are to be */
-    void *context;
-};
-
-/* Applies one command at a Raft index. ERR_CORRUPT, or ERR_UNSUPPORTED for another format, when it
- * cannot be decoded (nothing is changed):
- * a newer software's command, or a broken log; the process must stop. */
-enum err cm_state_apply(struct cm_state *state, uint64_t index, struct slice command,
-                        const struct cm_observer *observer);
+/* Overwrites the key's record, which holds its secrets, and frees it. */
+void cm_key_release(struct cm_key *key);
 
 /* The whole state as bytes, and back. Restore gives a state that cm_state_check() accepts, or
  * ERR_CORRUPT, ERR_UNSUPPORTED (another format) or ERR_WRONG_CLUSTER and nothing. */
@@ -254,6 +239,7 @@ uint32_t cm_state_memberships(const struct cm_state *state, uint32_t node, uint3
 /* As a member, under whatever incarnation. */
 bool cm_row_has_node(const struct plan_row *row, uint32_t node);
 uint64_t cm_state_setting(const struct cm_state *state, const char *name, uint64_t otherwise);
+enum wire_stop cm_stop_state(const struct cm_state *state);
 /* The position of a member in the list, or count. Compares node and incarnation (R4). */
 uint32_t cm_member_find(const struct wire_member *members, uint32_t count,
                         struct wire_member member);

@@ -1,8 +1,9 @@
-/* The state as JSON for people, in backups: everything that an operator has named or set, and where
- * the data lie. Never a secret. */
+#include "config_master/core/state/describe.h"
+
 #include "base/contract.h"
 #include "base/text.h"
-#include "config_master/core/leader/context.h"
+#include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/trust.h"
 
 /* The separator, and the key of a member that follows. */
 static void begin(struct text *out, bool is_first, const char *key)

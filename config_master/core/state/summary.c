@@ -1,6 +1,6 @@
 #include "config_master/core/state/summary.h"
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/state/cm_state.h"
 
 _Static_assert(24 + CM_SETTINGS * (2 + sizeof(struct cm_setting)) <= WIRE_SUMMARY_BYTES,
                "all settings fit into a summary");
@@ -15,18 +15,6 @@ void cm_summary_write(struct cm_writer *writer, const struct cm_state *state)
         cm_write_bytes(writer, slice_of_text(state->settings[i].name));
         cm_write_u64(writer, state->settings[i].value);
     }
-}
-
-void cm_summary_tell(const struct cm_state *state, struct wire_message *message)
-{
-    struct cm_writer writer;
-    cm_writer_init(&writer);
-    cm_summary_write(&writer, state);
-    uint8_t *bytes = cm_message_alloc(message, writer.length);
-    memcpy(bytes, writer.data, writer.length);
-    message->u.beat_reply.summary = slice_of(bytes, writer.length);
-    message->u.beat_reply.summary_index = state->applied;
-    cm_writer_release(&writer);
 }
 
 bool cm_summary_read(struct slice bytes, struct cm_summary *ret_summary)

@@ -21,8 +21,6 @@ struct cm_summary {
 };
 
 void cm_summary_write(struct cm_writer *writer, const struct cm_state *state);
-/* Adds the summary of the state to a BEAT_REPLY. */
-void cm_summary_tell(const struct cm_state *state, struct wire_message *message);
 /* False if the bytes are not a summary. */
 bool cm_summary_read(struct slice bytes, struct cm_summary *ret_summary);
 

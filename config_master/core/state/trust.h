@@ -13,8 +13,6 @@
 
 #define CM_TLS_ONLY_SETTING "tls-only"
 
-struct cm_state;
-
 struct cm_revocation {
     struct id128 serial;
     uint64_t revoked_ms;
@@ -38,10 +36,10 @@ struct cm_rejection {
 
 enum { CM_REJECTIONS = 32 };
 
-/* What is new since that version of the map. The rest of the message is the caller's. */
-void cm_trust_tell(const struct cm_state *state, struct wire_message *message, uint64_t from);
 /* A section of the snapshot (snapshot.c). */
 void cm_trust_write(struct cm_writer *writer, const struct cm_trust *trust);
 void cm_trust_read(struct cm_reader *reader, struct cm_trust *trust);
+/* Whether the text may be stored as the holder of a revoked certificate. */
+bool cm_trust_is_holder(struct slice holder);
 
 #endif

@@ -1,49 +1,22 @@
-/* What an operator has to know: chains that are halted (R27), disks that went back in time (R34),
- * that are full, or on which something cannot be read (D21, R39). Leader-local: made from what
- * members report now. */
+#include "config_master/core/status/alarms.h"
+
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/committed_time.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/corruption.h"
+#include "config_master/core/leader/disks.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/marks.h"
+#include "config_master/core/leader/node_start.h"
 #include "config_master/core/status/certificates.h"
+#include "config_master/core/status/jobs.h"
 
 enum {
     ALARM_BYTES_MAX = 900, /* of a status reply's text */
     JOINING_US = 2000000,  /* a master that is there has caught up by then, or nearly */
 };
-
-static bool is_member(const struct cm_core *core, uint32_t chain, const struct cm_seen *seen)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    return cm_member_find(row->members, row->members_count, seen->member) < row->members_count;
-}
-
-/* The reason is text from outside: it goes into logs and status as it is. */
-void cm_alarms_note_halted(struct cm_core *core, struct wire_member sender,
-                           const struct wire_chain_report *report)
-{
-    struct text why;
-    text_init(&why);
-    text_append_escaped(&why, report->alarm);
-    text_format(core->books[report->chain].alarm, sizeof core->books[report->chain].alarm, "%s",
-                why.length == 0 ? "see its log" : text_cstr(&why));
-    text_release(&why);
-    core->books[report->chain].is_alarm_of_halt = true;
-    TRACE(&core->options.trace, "chain-halted chain=%u node=%u epoch=%llu why=%s", report->chain,
-          sender.node, (unsigned long long)report->epoch, core->books[report->chain].alarm);
-}
-
-bool cm_chain_is_halted(const struct cm_core *core, uint32_t chain)
-{
-    if (chain >= core->book_count)
-        return false;
-    for (uint32_t i = 0; i < CM_SEEN; i++) {
-        const struct cm_seen *seen = &core->books[chain].seen[i];
-        if ((seen->flags & WIRE_REPORT_HALTED) != 0 && is_member(core, chain, seen))
-            return true;
-    }
-    return false;
-}
 
 static bool has_living_member(const struct cm_core *core, const struct plan_row *row)
 {
@@ -62,10 +35,10 @@ static void print_chain(const struct cm_core *core, uint32_t chain, struct text 
     uint32_t rolled_back = 0;
     for (uint32_t i = 0; i < CM_SEEN; i++) {
         const struct cm_seen *seen = &book->seen[i];
-        if ((seen->flags & WIRE_REPORT_HALTED) != 0 && is_member(core, chain, seen))
+        if ((seen->flags & WIRE_REPORT_HALTED) != 0 && cm_seen_is_member(core, chain, seen))
             text_append(text, "chain %u is halted by node %u: %s. ", chain, seen->member.node,
                         book->alarm);
-        if ((seen->flags & WIRE_REPORT_DAMAGED) != 0 && is_member(core, chain, seen))
+        if ((seen->flags & WIRE_REPORT_DAMAGED) != 0 && cm_seen_is_member(core, chain, seen))
             text_append(text,
                         "node %u cannot read something of chain %u, so the copy to its new member "
                         "waits: see the log of node %u. ",

@@ -1,6 +1,10 @@
 #include "config_master/core/status/certificates.h"
 
+#include "base/text.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/trust.h"
 
 enum {
     REJECTION_FRESH_US = 5000000, /* a locked-out server dials at least twice a second */

@@ -1,6 +1,7 @@
 #include "config_master/core/status/cut_links.h"
 
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
 
 enum {
     LINKS_TOLD = 16,

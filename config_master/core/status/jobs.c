@@ -3,6 +3,10 @@
 #include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/split.h"
+#include "placement/placement.h"
 
 enum { SAMPLE_PERIOD_US = 1000000 };
 

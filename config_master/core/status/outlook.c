@@ -1,25 +1,16 @@
-/* What status tells of the near future: what moves and for how long, who is being drained, and for
- * each chain that is not whole why, since when, what happens by itself and what a person should do.
- * Leader-local: made from the state and from what nodes say now. */
+#include "config_master/core/status/outlook.h"
+
 #include "base/contract.h"
 #include "base/text.h"
 #include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/node_start.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/core/state/node_history.h"
 #include "config_master/core/status/certificates.h"
-
-void cm_books_row_changed(struct cm_core *core, uint32_t chain)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    struct cm_chain_book *book = &core->books[chain];
-    if (row->members_count >= row->replicas)
-        book->short_since_us = 0;
-    else if (book->short_since_us == 0)
-        book->short_since_us = core->now_us;
-    if (book->is_alarm_of_halt && !cm_chain_is_halted(core, chain)) {
-        book->is_alarm_of_halt = false;
-        book->alarm[0] = '\0';
-    }
-}
 
 /* ---- moves ---- */
 

@@ -6,7 +6,7 @@
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
-#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/quotas.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/server/server.h"
 #include "tests/sim/event/events.h"

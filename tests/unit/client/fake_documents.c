@@ -1,6 +1,7 @@
 /* Access keys and bucket configurations of the cluster in memory: the masters' own state, fed with
  * the commands that a leader would write. */
 #include "base/contract.h"
+#include "config_master/core/admin/apply.h"
 #include "config_master/core/state/cm_state.h"
 #include "fake_internal.h"
 

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/features.h"
 #include "base/prng.h"
+#include "config_master/core/admin/apply.h"
 #include "tests/unit/config_master/core/world.h"
 
 static struct plan_row some_row(void)

@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/text.h"
+#include "config_master/core/admin/apply.h"
 #include "tests/unit/config_master/core/world.h"
 #include "wire/access_key.h"
 

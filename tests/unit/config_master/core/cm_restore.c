@@ -4,6 +4,7 @@
 
 #include "base/features.h"
 #include "base/paused.h"
+#include "config_master/core/leader/publish.h"
 #include "config_master/core/restore/restore.h"
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/state/summary.h"

@@ -1,0 +1,10 @@
+/* BUCKET_GET: the id behind a name, linearizable: leadership is confirmed before it is read. */
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_GET_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_GET_H
+
+#include "config_master/core/leader/context.h"
+
+void cm_op_bucket_get(struct cm_core *core, struct cm_request *request);
+void cm_op_bucket_get_ready(struct cm_core *core, struct cm_request *request);
+
+#endif

@@ -1,0 +1,10 @@
+/* BUCKET_LIST: buckets in order of name after a given one, linearizable. */
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_LIST_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_LIST_H
+
+#include "config_master/core/leader/context.h"
+
+void cm_op_bucket_list(struct cm_core *core, struct cm_request *request);
+void cm_op_bucket_list_ready(struct cm_core *core, struct cm_request *request);
+
+#endif

@@ -1,0 +1,13 @@
+/* INIT_CHAINS: the cluster's chains, once. The leader generates the orderings (placement); the
+ * command carries them as they are, so masters of different software agree. */
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_INIT_CHAINS_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_INIT_CHAINS_H
+
+#include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
+
+void cm_op_init_chains(struct cm_core *core, struct cm_request *request);
+void cm_apply_init_chains(struct cm_apply *apply, const struct cm_item *item,
+                          struct cm_answer *answer);
+
+#endif

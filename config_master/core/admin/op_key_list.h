@@ -1,0 +1,11 @@
+/* KEY_LIST: access keys in the order of their ids after a given one, linearizable; nothing when the
+ * caller has the present version. Pages are bounded in bytes. */
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_KEY_LIST_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_KEY_LIST_H
+
+#include "config_master/core/leader/context.h"
+
+void cm_op_key_list(struct cm_core *core, struct cm_request *request);
+void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request);
+
+#endif

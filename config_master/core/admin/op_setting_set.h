@@ -1,0 +1,12 @@
+/* SETTING_SET: one of the cluster's replicated settings. */
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_SETTING_SET_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_SETTING_SET_H
+
+#include "config_master/core/leader/context.h"
+#include "config_master/core/state/apply_context.h"
+
+void cm_op_setting_set(struct cm_core *core, struct cm_request *request);
+void cm_apply_setting_set(struct cm_apply *apply, const struct cm_item *item,
+                          struct cm_answer *answer);
+
+#endif

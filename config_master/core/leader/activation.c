@@ -1,0 +1,89 @@
+#include "config_master/core/leader/activation.h"
+
+#include "base/contract.h"
+#include "base/planted.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/lease.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/replan.h"
+
+/* R29, R31: whether what the step fences can surely not read any more; else wakes us up then. */
+static bool fences_are_over(struct cm_core *core, uint32_t number, const struct plan_step *step)
+{
+    const struct cm_chain *chain = &core->state->chains[number];
+    /* Nothing is activated before the leases of earlier leaders have run out. */
+    uint64_t ready_us = core->since_us +
+                        cm_with_drift(core, core->options.lease_us + core->options.election_min_us);
+    if (PLANTED(R28_NO_WAIT_OF_NEW_LEADER))
+        ready_us = 0;
+    for (uint32_t i = 0; i < step->fences_count; i++) {
+        struct wire_member member = step->fences[i];
+        uint32_t position =
+            cm_member_find(chain->active.members, chain->active.members_count, member);
+        INVARIANT(position < chain->active.members_count);
+        uint64_t read_epoch = chain->reader_epochs[position];
+        /* It has entered an epoch from which on it never was a reader, or never was one at all. */
+        if (read_epoch == 0 || cm_acknowledged_epoch(core, number, member) > read_epoch)
+            continue;
+        bool is_tail = position + 1 == chain->active.members_count;
+        if (PLANTED(R29_NO_WAIT) || (PLANTED(R29_TAIL_ONLY) && !is_tail))
+            continue;
+        uint64_t end_us = cm_lease_end_us(core, member);
+        ready_us = end_us > ready_us ? end_us : ready_us;
+    }
+    if (core->now_us >= ready_us)
+        return true;
+    cm_replan_at(core, ready_us);
+    return false;
+}
+
+/* A row is activated only when one of its members has said something since it was decided. Deaths
+ * come together and are noticed one after the other: a member that is dead already, but not yet
+ * silent for long, would become the whole last serving set, and the chain would wait for it
+ * although the others hold everything (S5). That a heartbeat comes is not enough, it
+ * may be a dead member's last one: it must show something that its
+ * sender can have only since then. The decision itself brings that: with it the dead node's state
+ * is published, and who installs a map says so at once; a head that holds its map back (R37) echoes
+ * the challenge. */
+static bool is_heard(struct cm_core *core, uint32_t number, const struct plan_row *row)
+{
+    struct cm_chain_book *book = &core->books[number];
+    bool is_found = book->decided_challenge == 0;
+    uint64_t challenge = is_found ? (core->term << 32) | 1 : book->decided_challenge;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_live *live = cm_live(core, row->members[i].node);
+        if (live != NULL && live->incarnation == row->members[i].incarnation &&
+            (PLANTED(D14_ANY_BEAT) || cm_has_answered(live, challenge) ||
+             (!is_found && live->map_version > book->decided_version)))
+            return true;
+    }
+    book->awaits_beat = true;
+    return false;
+}
+
+bool cm_activation_is_due(struct cm_core *core, uint32_t chain, const struct plan_step *step)
+{
+    return fences_are_over(core, chain, step) && is_heard(core, chain, &step->row);
+}
+
+void cm_activation_decided(struct cm_core *core, uint32_t chain)
+{
+    core->books[chain].decided_challenge = cm_challenge_new(core);
+    core->books[chain].decided_version = core->state->applied; /* before this command */
+    core->books[chain].awaits_beat = false;
+}
+
+void cm_activation_heard(struct cm_core *core, struct wire_member member)
+{
+    LIST_FOREACH (link, &core->state->decided_chains) {
+        const struct cm_chain *chain = CONTAINER_OF(link, struct cm_chain, decided_link);
+        const struct plan_row *decided = &chain->decided;
+        struct cm_chain_book *book = &core->books[chain->active.chain];
+        if (!book->awaits_beat || cm_member_find(decided->members, decided->members_count,
+                                                 member) == decided->members_count)
+            continue;
+        book->awaits_beat = false;
+        cm_replan_chain(core, chain->active.chain);
+    }
+}

@@ -1,0 +1,17 @@
+/* Decides when a decided row may become active: the members that it removes can no longer serve
+ * reads (R29, R31), and a member that stays has been heard since the decision. */
+#ifndef CATENA_CONFIG_MASTER_CORE_LEADER_ACTIVATION_H
+#define CATENA_CONFIG_MASTER_CORE_LEADER_ACTIVATION_H
+
+#include "config_master/core/cm_core.h"
+#include "config_master/plan/chain_plan.h"
+
+/* For a PLAN_ACTIVATE step. If not, the chain is queued again when the leases have run out, or
+ * when a remaining member is heard. */
+bool cm_activation_is_due(struct cm_core *core, uint32_t chain, const struct plan_step *step);
+/* A decision for this chain has just been applied. */
+void cm_activation_decided(struct cm_core *core, uint32_t chain);
+/* A heartbeat of that member came: decided rows that it is to serve in may wait for it. */
+void cm_activation_heard(struct cm_core *core, struct wire_member member);
+
+#endif

@@ -1,0 +1,67 @@
+#include "config_master/core/leader/lease.h"
+
+#include "base/contract.h"
+#include "base/planted.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/publish.h"
+
+/* R28: as long as a decided removal of this member is not acknowledged by it, no lease is granted
+ * to it at all: it could use it with the older row. Tells it again. */
+bool cm_lease_is_withheld(struct cm_core *core, struct wire_member member)
+{
+    bool found = false;
+    LIST_FOREACH (link, &core->state->decided_chains) {
+        const struct cm_chain *chain = CONTAINER_OF(link, struct cm_chain, decided_link);
+        const struct plan_row *active = &chain->active;
+        const struct plan_row *decided = &chain->decided;
+        if (cm_member_find(active->members, active->members_count, member) ==
+                active->members_count ||
+            cm_member_find(decided->members, decided->members_count, member) <
+                decided->members_count)
+            continue;
+        if (cm_acknowledged_epoch(core, active->chain, member) >= decided->epoch)
+            continue;
+        cm_send_decided(core, chain, member.node);
+        found = true;
+    }
+    return found;
+}
+
+bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_live *live,
+                    struct wire_beat_reply *reply)
+{
+    /* R31: only while this leader surely leads. */
+    if (core->now_us >= core->lease_until_us)
+        return false;
+    reply->lease = true;
+    reply->lease_ms = core->options.lease_us / 1000;
+    reply->lease_map_version = node->fence_version;
+    /* It counts from when the heartbeat was sent (R30): before now. */
+    live->lease_end_us = core->now_us + cm_with_drift(core, core->options.lease_us);
+    return true;
+}
+
+uint64_t cm_lease_end_us(const struct cm_core *core, struct wire_member member)
+{
+    /* R31: what the leaders before us granted has run out by then. */
+    uint64_t end_us = core->since_us +
+                      cm_with_drift(core, core->options.lease_us + core->options.election_min_us);
+    if (PLANTED(R28_NO_WAIT_OF_NEW_LEADER))
+        end_us = 0;
+    const struct cm_live *live = map_get(&core->lives, member.node);
+    if (live == NULL)
+        return end_us;
+    uint64_t own_us =
+        live->incarnation == member.incarnation ? live->lease_end_us : live->older_lease_end_us;
+    return own_us > end_us ? own_us : end_us;
+}
+
+uint64_t cm_dead_through(const struct cm_core *core, struct wire_member member)
+{
+    const struct cm_live *live = map_get(&core->lives, member.node);
+    const struct cm_node *node = cm_state_node(core->state, member.node);
+    if (live != NULL && live->obituary == member.incarnation)
+        return member.incarnation;
+    return node != NULL && node->dead_below > 0 ? node->dead_below - 1 : 0;
+}

@@ -1,0 +1,99 @@
+#include "config_master/core/leader/live.h"
+
+#include "base/buf.h"
+#include "base/features.h"
+#include "config_master/core/leader/context.h"
+
+/* On a busy machine heartbeats come late. A node may be silent for so many times the longest wait
+ * of the last half minute or so, and for so many times the usual limit at most. */
+enum { WAITS_ALLOWED = 3, SILENCE_STRETCHED = 5, WAIT_FADES_US = 30000000 };
+
+struct cm_live *cm_live(struct cm_core *core, uint32_t node)
+{
+    return map_get(&core->lives, node);
+}
+
+struct cm_live *cm_live_add(struct cm_core *core, uint32_t node)
+{
+    struct cm_live *live = map_get(&core->lives, node);
+    if (live != NULL || core->lives.count >= (size_t)2 * BOUND_NODES)
+        return live;
+    live = mem_calloc(1, sizeof *live);
+    live->node = node;
+    map_put(&core->lives, node, live);
+    return live;
+}
+
+void cm_live_begin(struct cm_live *live, uint64_t incarnation)
+{
+    if (live->incarnation == incarnation)
+        return;
+    if (live->lease_end_us > live->older_lease_end_us)
+        live->older_lease_end_us = live->lease_end_us;
+    live->lease_end_us = 0;
+    live->incarnation = incarnation;
+    live->is_reported = false;
+    live->map_version = 0;
+    live->echo = 0;
+    live->features = FEATURES_NONE;
+}
+
+void cm_live_heard(struct cm_core *core, struct cm_live *live)
+{
+    uint64_t wait_us = live->beat_us == 0 ? 0 : core->now_us - live->beat_us;
+    live->beat_us = core->now_us;
+    /* What lasted longer was an outage: it says nothing about the next one. */
+    if (wait_us > SILENCE_STRETCHED * core->options.silence_us)
+        return;
+    live->wait_us -= live->wait_us * wait_us / WAIT_FADES_US;
+    if (wait_us > live->wait_us)
+        live->wait_us = wait_us;
+}
+
+bool cm_is_alive(const struct cm_core *core, uint32_t node)
+{
+    const struct cm_live *live = map_get(&core->lives, node);
+    const struct cm_node *known = cm_state_node(core->state, node);
+    return known != NULL && (live == NULL ? known->state == WIRE_NODE_ALIVE : live->was_alive);
+}
+
+bool cm_member_is_alive(const struct cm_core *core, struct wire_member member)
+{
+    const struct cm_node *node = cm_state_node(core->state, member.node);
+    return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
+}
+
+uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live *live)
+{
+    uint64_t usual_us = core->options.silence_us;
+    uint64_t allowed_us = WAITS_ALLOWED * live->wait_us;
+    if (allowed_us > SILENCE_STRETCHED * usual_us)
+        return SILENCE_STRETCHED * usual_us;
+    return allowed_us > usual_us ? allowed_us : usual_us;
+}
+
+uint64_t cm_silent_since_us(const struct cm_core *core, struct wire_member member)
+{
+    const struct cm_live *live = map_get(&core->lives, member.node);
+    const struct cm_node *node = cm_state_node(core->state, member.node);
+    if (live == NULL || node == NULL || node->incarnation != member.incarnation ||
+        live->was_alive || live->obituary == member.incarnation || live->refused || live->accused)
+        return 0;
+    if (live->beat_us == 0)
+        return live->was_inherited ? core->since_us : 0;
+    return live->incarnation == member.incarnation ? live->beat_us : 0;
+}
+
+/* Who fails often waits longer before it is given work again (case 16). */
+uint64_t cm_readmit_delay_us(const struct cm_core *core, uint32_t failures)
+{
+    uint64_t delay_us = core->options.readmit_min_us;
+    for (uint32_t i = 1; i < failures && delay_us < core->options.readmit_max_us; i++)
+        delay_us *= 2;
+    return delay_us < core->options.readmit_max_us ? delay_us : core->options.readmit_max_us;
+}
+
+bool cm_has_answered(const struct cm_live *live, uint64_t challenge)
+{
+    return live->echo >= challenge && live->echo >> 32 == challenge >> 32;
+}

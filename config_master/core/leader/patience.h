@@ -1,0 +1,31 @@
+/* Patience before data moves (D35): a chain that has lost a member waits for it before another node
+ * gets a copy.
+ *
+ * Each master notes for itself when it saw a member leave its chain, whoever leads at the time: so
+ * a new leader goes on with the times that it has seen. One that started since counts from its
+ * start. Nobody is waited for when one copy is left, or when the chain takes no updates meanwhile.
+ */
+#ifndef CATENA_CONFIG_MASTER_CORE_LEADER_PATIENCE_H
+#define CATENA_CONFIG_MASTER_CORE_LEADER_PATIENCE_H
+
+#include "config_master/core/leader/context.h"
+
+/* The state has other chains: the times that were noted mean nothing. */
+void cm_patience_reset(struct cm_core *core, bool is_founding);
+/* On every master, whoever leads. */
+void cm_patience_row_changed(struct cm_core *core, uint32_t chain);
+/* There are more chains, or there is to be room for more. */
+void cm_patience_grow(struct cm_core *core);
+/* A node was removed; on every master. If it registers again, no chain waits for it. */
+void cm_patience_removed(struct cm_core *core, uint32_t node);
+/* A node's maintenance began, goes on or ended; on every master. */
+void cm_patience_maintained(struct cm_core *core, uint32_t node);
+void cm_patience_tick(struct cm_core *core);
+/* 0: it is in none. */
+uint64_t cm_maintenance_end_us(const struct cm_core *core, const struct cm_node *node);
+struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain);
+/* When a short chain for which nothing can be done now is looked at again. */
+uint64_t cm_patience_again_us(const struct cm_core *core, uint32_t chain);
+bool cm_patience_is_for(const struct cm_wait *wait, uint32_t node);
+
+#endif
