@@ -1,12 +1,14 @@
 #include "config_master/core/beat.h"
 
 #include "base/planted.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/op_bucket_delete.h"
 #include "config_master/core/admin/op_quota.h"
 #include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/admission.h"
 #include "config_master/core/leader/committed_time.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/detector.h"
 #include "config_master/core/leader/disks.h"
@@ -58,7 +60,7 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
     cm_live_heard(core, live);
     live->refused = false;
     if (live->map_version != beat->map_version)
-        core->heads_due = true;
+        core->admin->heads_due = true;
     live->map_version = beat->map_version;
     live->space_total = beat->space_total;
     live->space_free = beat->space_free;

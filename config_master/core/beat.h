@@ -3,7 +3,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_BEAT_H
 #define CATENA_CONFIG_MASTER_CORE_BEAT_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/conn.h"
 
 /* Handles a HEARTBEAT, on any master. */
 void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat);

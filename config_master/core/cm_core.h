@@ -16,7 +16,6 @@
 #include "wire/messages.h"
 
 struct cm_core;
-struct cm_rejection;
 struct cm_state;
 
 /* All in microseconds. cm_options_check() verifies the relations: heartbeat * 3 <= silence,
@@ -71,6 +70,14 @@ struct cm_clocks {
     uint64_t high_ms;
     uint32_t farthest; /* the master whose clock is farthest from both, and what that shows */
     uint64_t farthest_ms;
+};
+
+/* A server that this master refused because its certificate is revoked or outside its dates. */
+struct cm_rejection {
+    enum wire_server server;
+    uint32_t number;
+    char why[160];    /* the sentence that the server was told */
+    uint64_t last_us; /* when it last tried to connect; 0: this slot is free */
 };
 
 struct cm_event {

@@ -3,12 +3,15 @@
 #include "base/features.h"
 #include "config_master/core/admin/admin.h"
 #include "config_master/core/admin/apply.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/op_bucket_delete.h"
 #include "config_master/core/admin/op_masters.h"
+#include "config_master/core/admin/request.h"
 #include "config_master/core/beat.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/committed_time.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/detector.h"
 #include "config_master/core/leader/disks.h"
@@ -88,7 +91,8 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     map_init(&core->lives);
     map_init(&core->conns);
     map_init(&core->stale_copies);
-    list_init(&core->requests);
+    core->status = mem_calloc(1, sizeof *core->status);
+    core->admin = cm_admin_new();
     cm_quotas_begin(core);
     reset_chains(core);
     return core;
@@ -98,7 +102,8 @@ void cm_core_free(struct cm_core *core)
 {
     if (core == NULL)
         return;
-    cm_admin_release(core);
+    cm_admin_free(core);
+    mem_free(core->status);
     cm_quotas_reset(core);
     cm_map_free(&core->lives);
     cm_map_free(&core->conns);
@@ -106,8 +111,6 @@ void cm_core_free(struct cm_core *core)
     mem_free(core->books);
     mem_free(core->absences);
     mem_free(core->dirty);
-    cm_op_bucket_delete_forget(core);
-    mem_free(core->deletions);
     mem_free(core->swap_plan);
     cm_state_free(core->state);
     mem_free(core);
@@ -434,7 +437,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
     cm_quotas_reset(core);
     cm_map_free(&core->stale_copies);
     core->joining = (struct cm_joining){0};
-    core->heads_due = false;
+    core->admin->heads_due = false;
     core->short_due = core->room_due = false;
     size_t cursor = 0;
     struct cm_conn *conn;
@@ -575,7 +578,7 @@ void cm_core_step(struct cm_core *core, const struct cm_event *event, struct cm_
             cm_replan_room(core);
         core->short_due = core->room_due = false;
         cm_planner_run(core);
-        if (core->heads_due)
+        if (core->admin->heads_due)
             cm_admin_check_heads(core);
     }
     cm_publish_run(core);
@@ -612,7 +615,7 @@ void cm_core_check(const struct cm_core *core)
     INVARIANT(core->dirty_count <= core->book_count);
     INVARIANT(ERGO(!core->is_leader, core->dirty_count == 0));
     INVARIANT(core->swap_count <= CM_SWAPS && core->swap_plan_next <= core->swap_plan_count);
-    INVARIANT(core->watch_count <= CM_WATCHES && core->request_count <= CM_REQUESTS);
+    INVARIANT(core->watch_count <= CM_WATCHES && core->admin->request_count <= CM_REQUESTS);
     uint32_t decided = 0;
     LIST_FOREACH (link, &core->state->decided_chains) {
         INVARIANT(CONTAINER_OF(link, struct cm_chain, decided_link)->has_decided);

@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/heads.h"
 #include "config_master/core/admin/op_backup.h"
 #include "config_master/core/admin/op_bucket_config.h"
@@ -30,6 +31,25 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
+
+struct cm_admin *cm_admin_new(void)
+{
+    struct cm_admin *admin = mem_calloc(1, sizeof *admin);
+    list_init(&admin->requests);
+    return admin;
+}
+
+void cm_admin_free(struct cm_core *core)
+{
+    cm_backup_forget(core);
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
+        cm_request_free(core, CONTAINER_OF(link, struct cm_request, link));
+    }
+    cm_op_bucket_delete_forget(core);
+    mem_free(core->admin->deletions);
+    mem_free(core->admin);
+    core->admin = NULL;
+}
 
 static void request_start(struct cm_core *core, struct cm_request *request)
 {
@@ -198,7 +218,7 @@ void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_messa
                "more bytes came with the request than may");
         return;
     }
-    if (core->request_count == CM_REQUESTS) {
+    if (core->admin->request_count == CM_REQUESTS) {
         refuse(core, conn, admin->request, ERR_BUSY,
                "too many administrative requests are under way; try again");
         return;
@@ -251,10 +271,10 @@ void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err)
 
 void cm_admin_check_heads(struct cm_core *core)
 {
-    core->heads_due = false;
+    core->admin->heads_due = false;
     uint64_t lowest = 0;
     bool is_known = false;
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->phase != CM_PHASE_HEADS)
             continue;
@@ -270,25 +290,17 @@ void cm_admin_check_heads(struct cm_core *core)
 
 void cm_admin_forget(struct cm_core *core, uint64_t conn)
 {
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->conn == conn)
             cm_request_free(core, request);
     }
 }
 
-void cm_admin_release(struct cm_core *core)
-{
-    cm_backup_forget(core);
-    LIST_FOREACH_SAFE (link, &core->requests) {
-        cm_request_free(core, CONTAINER_OF(link, struct cm_request, link));
-    }
-}
-
 void cm_admin_reset(struct cm_core *core)
 {
     cm_backup_forget(core);
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         /* What is in the log will be reported by PROPOSED; the rest has had no effect. */
         if (request->phase == CM_PHASE_PROPOSED || request->phase == CM_PHASE_CHANGING)
@@ -301,7 +313,7 @@ void cm_admin_reset(struct cm_core *core)
 void cm_admin_tick(struct cm_core *core)
 {
     cm_backup_tick(core);
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (core->now_us < request->deadline_us)
             continue;
@@ -320,8 +332,9 @@ void cm_admin_tick(struct cm_core *core)
 
 uint64_t cm_admin_deadline_us(const struct cm_core *core)
 {
-    uint64_t deadline_us = core->backup.file != NULL ? core->backup.until_us : UINT64_MAX;
-    LIST_FOREACH (link, &core->requests) {
+    uint64_t deadline_us =
+        core->admin->backup.file != NULL ? core->admin->backup.until_us : UINT64_MAX;
+    LIST_FOREACH (link, &core->admin->requests) {
         const struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->deadline_us < deadline_us)
             deadline_us = request->deadline_us;

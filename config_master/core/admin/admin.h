@@ -3,12 +3,14 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_ADMIN_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_ADMIN_H
 
+#include "config_master/core/admin/context.h"
 #include "config_master/core/cm_core.h"
 
+struct cm_admin *cm_admin_new(void);
+/* Frees core->admin. Requests in progress get no answer. */
+void cm_admin_free(struct cm_core *core);
 /* Handles an ADMIN message, on any master. */
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message);
-/* Every request is forgotten without an answer: the core ends. */
-void cm_admin_release(struct cm_core *core);
 /* False: not the id of a request. */
 bool cm_admin_proposed(struct cm_core *core, uint64_t id, enum err err);
 void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err);

@@ -1,8 +1,10 @@
 #include "config_master/core/admin/heads.h"
 
 #include "base/planted.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
 
 enum { HEADS_WAIT_US = 20000000 };
 
@@ -13,7 +15,7 @@ void cm_heads_await(struct cm_core *core, struct cm_request *request,
     request->bucket = answer->value;
     request->marked_version = answer->version;
     request->deadline_us = core->now_us + HEADS_WAIT_US;
-    core->heads_due = true;
+    core->admin->heads_due = true;
 }
 
 /* The map version that the head of this chain has acknowledged; 0 if it cannot speak for the chain.

@@ -3,7 +3,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_HEADS_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_HEADS_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/state/cm_state.h"
 
 /* The change of a bucket is in the state: the heads have to hear of it. */
 void cm_heads_await(struct cm_core *core, struct cm_request *request,

@@ -3,6 +3,7 @@
 #include "base/backup.h"
 #include "base/buf.h"
 #include "base/text.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/describe.h"
@@ -11,19 +12,19 @@ enum { PIECE_BYTES = 524288, PATIENCE_US = 5000000 };
 
 void cm_backup_forget(struct cm_core *core)
 {
-    buf_unref(core->backup.file);
-    core->backup = (struct cm_backup){0};
+    buf_unref(core->admin->backup.file);
+    core->admin->backup = (struct cm_backup){0};
 }
 
 void cm_backup_tick(struct cm_core *core)
 {
-    if (core->backup.file != NULL && core->now_us >= core->backup.until_us)
+    if (core->admin->backup.file != NULL && core->now_us >= core->admin->backup.until_us)
         cm_backup_forget(core);
 }
 
 static void answer_piece(struct cm_core *core, struct cm_request *request)
 {
-    struct cm_backup *backup = &core->backup;
+    struct cm_backup *backup = &core->admin->backup;
     uint64_t offset = request->a;
     if (backup->file == NULL || backup->id != request->b || offset >= backup->file->length) {
         cm_request_reply(core, request, ERR_CONDITION, 0, 0,
@@ -43,10 +44,10 @@ static void answer_piece(struct cm_core *core, struct cm_request *request)
 
 void cm_op_backup(struct cm_core *core, struct cm_request *request)
 {
-    bool is_known = core->backup.file != NULL && core->backup.id == request->b;
+    bool is_known = core->admin->backup.file != NULL && core->admin->backup.id == request->b;
     if (request->a > 0 || is_known)
         answer_piece(core, request);
-    else if (core->backup.file != NULL)
+    else if (core->admin->backup.file != NULL)
         cm_request_reply(core, request, ERR_BUSY, 0, 0, "another backup is being fetched");
     else
         cm_request_read(core, request);
@@ -55,7 +56,7 @@ void cm_op_backup(struct cm_core *core, struct cm_request *request)
 void cm_op_backup_ready(struct cm_core *core, struct cm_request *request)
 {
     struct text description;
-    if (core->backup.file != NULL) { /* of one who asked at the same time */
+    if (core->admin->backup.file != NULL) { /* of one who asked at the same time */
         cm_op_backup(core, request);
         return;
     }
@@ -70,7 +71,7 @@ void cm_op_backup_ready(struct cm_core *core, struct cm_request *request)
         .description = slice_of(description.data, description.length),
         .state = buf_slice(state),
     };
-    core->backup = (struct cm_backup){.file = backup_pack(&backup), .id = request->b};
+    core->admin->backup = (struct cm_backup){.file = backup_pack(&backup), .id = request->b};
     buf_unref(state);
     text_release(&description);
     answer_piece(core, request);

@@ -3,7 +3,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BACKUP_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BACKUP_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
 
 void cm_op_backup(struct cm_core *core, struct cm_request *request);
 void cm_op_backup_ready(struct cm_core *core, struct cm_request *request);

@@ -3,6 +3,7 @@
 #include "base/bucket_name.h"
 #include "base/buf.h"
 #include "base/planted.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/heads.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
@@ -22,9 +23,9 @@ enum vacancy { VACANCY_UNKNOWN, VACANCY_DENIED, VACANCY_LOCKED, VACANCY_PROVEN }
 
 static struct cm_deletion *deletion_find(struct cm_core *core, uint64_t bucket)
 {
-    for (uint32_t i = 0; i < core->deletion_count; i++) {
-        if (core->deletions[i].bucket == bucket)
-            return &core->deletions[i];
+    for (uint32_t i = 0; i < core->admin->deletion_count; i++) {
+        if (core->admin->deletions[i].bucket == bucket)
+            return &core->admin->deletions[i];
     }
     return NULL;
 }
@@ -37,20 +38,21 @@ void cm_op_bucket_delete_note(struct cm_core *core, uint64_t id)
     struct cm_deletion *deletion = deletion_find(core, id);
     if (deletion != NULL)
         cm_map_free(&deletion->testimonies);
-    core->heads_due = true;
+    core->admin->heads_due = true;
     if (bucket == NULL || bucket->state != WIRE_BUCKET_DELETING) {
         if (deletion != NULL)
-            *deletion = core->deletions[--core->deletion_count];
+            *deletion = core->admin->deletions[--core->admin->deletion_count];
         return;
     }
     if (deletion == NULL) {
-        if (core->deletion_count == core->deletion_capacity) {
-            core->deletion_capacity =
-                core->deletion_capacity == 0 ? 8 : core->deletion_capacity * 2;
-            core->deletions =
-                mem_realloc(core->deletions, core->deletion_capacity * sizeof *core->deletions);
+        if (core->admin->deletion_count == core->admin->deletion_capacity) {
+            core->admin->deletion_capacity =
+                core->admin->deletion_capacity == 0 ? 8 : core->admin->deletion_capacity * 2;
+            core->admin->deletions =
+                mem_realloc(core->admin->deletions,
+                            core->admin->deletion_capacity * sizeof *core->admin->deletions);
         }
-        deletion = &core->deletions[core->deletion_count++];
+        deletion = &core->admin->deletions[core->admin->deletion_count++];
     }
     *deletion = (struct cm_deletion){.bucket = id,
                                      .marked_version = bucket->version,
@@ -61,8 +63,8 @@ void cm_op_bucket_delete_note(struct cm_core *core, uint64_t id)
 
 void cm_op_bucket_delete_forget(struct cm_core *core)
 {
-    while (core->deletion_count > 0)
-        cm_map_free(&core->deletions[--core->deletion_count].testimonies);
+    while (core->admin->deletion_count > 0)
+        cm_map_free(&core->admin->deletions[--core->admin->deletion_count].testimonies);
 }
 
 void cm_op_bucket_delete_reset(struct cm_core *core)
@@ -146,8 +148,8 @@ static bool lists(const struct wire_vacancy *buckets, uint32_t count, uint64_t b
 
 void cm_op_bucket_delete_told(struct cm_core *core, const struct wire_heartbeat *beat)
 {
-    for (uint32_t i = 0; i < core->deletion_count; i++) {
-        struct cm_deletion *deletion = &core->deletions[i];
+    for (uint32_t i = 0; i < core->admin->deletion_count; i++) {
+        struct cm_deletion *deletion = &core->admin->deletions[i];
         /* With an older map it speaks of an earlier mark, and versions may have come since. */
         if (beat->map_version < deletion->marked_version)
             continue;
@@ -157,7 +159,7 @@ void cm_op_bucket_delete_told(struct cm_core *core, const struct wire_heartbeat 
             (void)map_put(&deletion->testimonies, beat->node, testimony);
         }
         if (testimony->map_version != beat->map_version)
-            core->heads_due = true;
+            core->admin->heads_due = true;
         testimony->map_version = beat->map_version;
         testimony->is_vacant = lists(beat->vacancies, beat->vacancies_count, deletion->bucket);
         /* A full list may have had no room for this bucket. */
@@ -233,8 +235,8 @@ void cm_op_bucket_delete_heads(struct cm_core *core, struct cm_request *request,
 
 void cm_op_bucket_delete_tick(struct cm_core *core)
 {
-    for (uint32_t i = 0; i < core->deletion_count; i++) {
-        struct cm_deletion *deletion = &core->deletions[i];
+    for (uint32_t i = 0; i < core->admin->deletion_count; i++) {
+        struct cm_deletion *deletion = &core->admin->deletions[i];
         if (core->now_us < deletion->revert_us || deletion->proposal != 0)
             continue;
         TRACE(&core->options.trace, "bucket-deletion-abandoned bucket=%llu",
@@ -245,18 +247,19 @@ void cm_op_bucket_delete_tick(struct cm_core *core)
 
 void cm_op_bucket_delete_proposed(struct cm_core *core, uint64_t id)
 {
-    for (uint32_t i = 0; i < core->deletion_count; i++) {
-        if (core->deletions[i].proposal == id)
-            core->deletions[i].proposal = 0;
+    for (uint32_t i = 0; i < core->admin->deletion_count; i++) {
+        if (core->admin->deletions[i].proposal == id)
+            core->admin->deletions[i].proposal = 0;
     }
 }
 
 uint64_t cm_op_bucket_delete_deadline_us(const struct cm_core *core)
 {
     uint64_t deadline_us = UINT64_MAX;
-    for (uint32_t i = 0; i < core->deletion_count; i++) {
-        if (core->deletions[i].proposal == 0 && core->deletions[i].revert_us < deadline_us)
-            deadline_us = core->deletions[i].revert_us;
+    for (uint32_t i = 0; i < core->admin->deletion_count; i++) {
+        if (core->admin->deletions[i].proposal == 0 &&
+            core->admin->deletions[i].revert_us < deadline_us)
+            deadline_us = core->admin->deletions[i].revert_us;
     }
     return deadline_us;
 }

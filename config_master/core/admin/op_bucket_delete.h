@@ -17,8 +17,10 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_DELETE_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_DELETE_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/cm_state.h"
 
 void cm_op_bucket_delete(struct cm_core *core, struct cm_request *request);
 /* The bucket is marked in the state: the request now waits for the heads. */
@@ -35,7 +37,7 @@ void cm_op_bucket_delete_heads(struct cm_core *core, struct cm_request *request,
 void cm_op_bucket_delete_forget(struct cm_core *core);
 /* Reverts deletions whose client has vanished. */
 void cm_op_bucket_delete_tick(struct cm_core *core);
-/* Makes them again from the state. */
+/* Rebuilds the records of deletions from the state. */
 void cm_op_bucket_delete_reset(struct cm_core *core);
 void cm_op_bucket_delete_proposed(struct cm_core *core, uint64_t id);
 uint64_t cm_op_bucket_delete_deadline_us(const struct cm_core *core);

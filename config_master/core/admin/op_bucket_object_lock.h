@@ -3,8 +3,10 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_OBJECT_LOCK_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_OBJECT_LOCK_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/cm_state.h"
 
 void cm_op_bucket_object_lock(struct cm_core *core, struct cm_request *request);
 void cm_apply_bucket_object_lock(struct cm_apply *apply, const struct cm_item *item,

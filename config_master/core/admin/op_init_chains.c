@@ -4,6 +4,7 @@
 #include "base/contract.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/core/state/apply_chains.h"
 #include "config_master/core/state/apply_context.h"
 #include "placement/placement.h"

@@ -7,6 +7,8 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/restore_pause.h"
 
+enum { CM_KEYS_PAGE_BYTES = 524288 }; /* of access keys in one reply */
+
 void cm_op_key_list(struct cm_core *core, struct cm_request *request)
 {
     if (PLANTED(D20_REVOKED_NOT_ORDERED))

@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/planted.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
@@ -28,8 +29,9 @@ static struct cm_effect *start_change(struct cm_core *core, struct cm_request *r
 
 static void remember(struct cm_core *core, const struct cm_request *request)
 {
-    struct cm_order *oldest = core->orders;
-    for (struct cm_order *order = core->orders; order < core->orders + CM_ORDERS; order++)
+    struct cm_order *oldest = core->admin->orders;
+    for (struct cm_order *order = core->admin->orders; order < core->admin->orders + CM_ORDERS;
+         order++)
         oldest = order->id < oldest->id ? order : oldest;
     *oldest = (struct cm_order){.nonce = request->nonce, .id = request->id};
 }
@@ -38,7 +40,8 @@ static void remember(struct cm_core *core, const struct cm_request *request)
  * the first: else it would be refused because of its own success. */
 static bool follows_first_copy(struct cm_core *core, struct cm_request *request)
 {
-    for (struct cm_order *order = core->orders; order < core->orders + CM_ORDERS; order++) {
+    for (struct cm_order *order = core->admin->orders; order < core->admin->orders + CM_ORDERS;
+         order++) {
         if (order->nonce != request->nonce)
             continue;
         request->id = order->id;
@@ -135,13 +138,14 @@ void cm_op_masters_changed(struct cm_core *core, uint64_t id, enum err err)
 {
     if (core->joining.id == id)
         core->joining = (struct cm_joining){0};
-    for (struct cm_order *order = core->orders; order < core->orders + CM_ORDERS; order++) {
+    for (struct cm_order *order = core->admin->orders; order < core->admin->orders + CM_ORDERS;
+         order++) {
         if (order->id == id && err == ERR_OK)
             order->is_done = true;
         else if (order->id == id)
             *order = (struct cm_order){0}; /* a copy may try again */
     }
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->id == id && request->phase == CM_PHASE_CHANGING)
             answer_change(core, request, err);

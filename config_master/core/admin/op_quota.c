@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/features.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
@@ -76,7 +77,7 @@ void cm_op_quota_ordered(struct cm_core *core, struct cm_request *request)
 
 void cm_op_quota_heard(struct cm_core *core)
 {
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->phase == CM_PHASE_QUOTA && cm_quotas_are_heard(core, &request->marked_version))
             cm_request_reply(core, request, ERR_OK, 0, 0, "%s", "");

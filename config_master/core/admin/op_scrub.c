@@ -1,6 +1,7 @@
 #include "config_master/core/admin/op_scrub.h"
 
 #include "base/contract.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
@@ -82,7 +83,7 @@ void cm_scrub_order(const struct cm_live *live, struct wire_beat_reply *reply)
  * waited for: status shows what runs. */
 static void answer_told(struct cm_core *core)
 {
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         bool is_done = request->phase == CM_PHASE_TELLING;
         size_t cursor = 0;

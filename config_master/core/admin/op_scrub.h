@@ -4,7 +4,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_SCRUB_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_SCRUB_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
 
 void cm_op_scrub(struct cm_core *core, struct cm_request *request);
 /* What the node has to hear with the answer to its heartbeat. */

@@ -3,7 +3,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_STOP_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_STOP_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/state/cm_state.h"
 
 /* SETTING_SET of "stop". */
 void cm_stop_set(struct cm_core *core, struct cm_request *request);

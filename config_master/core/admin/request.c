@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/admin/context.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 
@@ -30,22 +31,22 @@ struct cm_request *cm_request_new(struct cm_core *core, uint64_t conn,
         memcpy(request->name, admin->name.data, admin->name.length);
     if (admin->text.length > 0)
         memcpy(request->text, admin->text.data, admin->text.length);
-    list_append(&core->requests, &request->link);
-    core->request_count++;
+    list_append(&core->admin->requests, &request->link);
+    core->admin->request_count++;
     return request;
 }
 
 void cm_request_free(struct cm_core *core, struct cm_request *request)
 {
     list_remove(&request->link);
-    core->request_count--;
+    core->admin->request_count--;
     buf_unref(request->payload);
     mem_free(request);
 }
 
 struct cm_request *cm_request_find(struct cm_core *core, uint64_t id, enum cm_request_phase phase)
 {
-    LIST_FOREACH (link, &core->requests) {
+    LIST_FOREACH (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->id == id && request->phase == phase)
             return request;

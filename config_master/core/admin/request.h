@@ -3,7 +3,44 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_REQUEST_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_REQUEST_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/state/cm_state.h"
+
+enum { CM_REQUESTS = 1024 };
+
+enum cm_request_phase {
+    CM_PHASE_START,
+    CM_PHASE_PROPOSED, /* waits for PROPOSED */
+    CM_PHASE_READING,  /* waits for READ_READY */
+    CM_PHASE_CHANGING, /* waits for CHANGED */
+    CM_PHASE_HEADS,    /* a bucket has changed; waits for all heads (R37) */
+    CM_PHASE_TELLING,  /* waits until nodes have heard of it */
+    CM_PHASE_QUOTA,    /* the same of a quota (R51) */
+};
+
+/* An administrative request under way. */
+struct cm_request {
+    struct list_node link;
+    uint64_t id;
+    uint64_t conn;
+    uint64_t request;
+    enum wire_admin_op op;
+    uint64_t a;
+    uint64_t b;
+    uint64_t nonce;
+    uint64_t wall_ms;
+    enum cm_request_phase phase;
+    uint64_t deadline_us;
+    uint64_t bucket;         /* HEADS */
+    uint64_t marked_version; /* HEADS */
+    bool is_occupied;        /* HEADS: a head has versions of the bucket (R54) */
+    bool is_locked;          /* HEADS: is_occupied is set because a head has a lock (R57) */
+    struct buf *payload;     /* owned; may hold a secret */
+    uint32_t name_length;
+    uint32_t text_length;
+    uint8_t name[BOUND_NAME_BYTES + 1];
+    uint8_t text[BOUND_ADDRESS_BYTES + 1];
+};
 
 /* The caller has checked that name and text fit, and that there are fewer than CM_REQUESTS. */
 struct cm_request *cm_request_new(struct cm_core *core, uint64_t conn,

@@ -4,6 +4,7 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/core/state/trust.h"
 #include "config_master/core/status/certificates.h"
 

@@ -3,7 +3,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_TLS_ONLY_H
 #define CATENA_CONFIG_MASTER_CORE_ADMIN_TLS_ONLY_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/cm_core.h"
 
 /* SETTING_SET of tls-only. False: it was refused, for somebody would be shut out. */
 bool cm_tls_only_may(struct cm_core *core, struct cm_request *request);

@@ -6,8 +6,8 @@
 #include "config_master/core/cm_core.h"
 #include "config_master/plan/chain_plan.h"
 
-/* For a PLAN_ACTIVATE step. If not, the chain is queued again when the leases have run out, or
- * when a remaining member is heard. */
+/* Whether this PLAN_ACTIVATE step may be proposed now. If not, the chain is queued again when the
+ * leases have run out, or when a remaining member is heard. */
 bool cm_activation_is_due(struct cm_core *core, uint32_t chain, const struct plan_step *step);
 /* A decision for this chain has just been applied. */
 void cm_activation_decided(struct cm_core *core, uint32_t chain);

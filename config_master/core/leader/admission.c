@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "config_master/core/leader/committed_time.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"

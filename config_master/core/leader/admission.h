@@ -3,7 +3,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_ADMISSION_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_ADMISSION_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/conn.h"
 
 /* A BEAT_REPLY with only the fields that every answer to a heartbeat has. */
 struct wire_message *cm_emit_beat_reply(struct cm_core *core, const struct cm_conn *conn,

@@ -3,7 +3,44 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_BOOKS_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_BOOKS_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/job_progress.h"
+
+enum { CM_SEEN = BOUND_CHAIN_MEMBERS + 2 };
+
+/* What one node last said about one chain. */
+struct cm_seen {
+    struct wire_member member; /* node 0: free */
+    uint64_t epoch;            /* entered: acknowledges that row (R29) */
+    uint32_t flags;            /* WIRE_REPORT_* */
+    uint64_t applied;          /* lsn: end of what its disk holds */
+    uint64_t committed;
+    uint64_t digest;
+    uint64_t twin; /* a hash of both halves when it is to be split (R50), 0: not told */
+};
+
+/* The leader's book of one chain. */
+struct cm_chain_book {
+    uint64_t proposal;          /* id of the change under way, 0: none */
+    uint64_t gather_since_us;   /* the first returner was seen (R33), 0: none */
+    uint64_t decided_challenge; /* new when the newest decision was made; 0: this leader found it */
+    uint64_t decided_version;   /* no map of before that decision is newer */
+    bool is_dirty;              /* in the planner's queue, ... */
+    bool wants_room_only;       /* ... only because some node may have room for another copy */
+    bool was_refused;           /* the log did not take its change: planned again a little later */
+    bool spares_silent;         /* its last copies: looked at again when their time is over */
+    bool awaits_beat;           /* the decided row waits for a heartbeat of one of its members */
+    uint32_t leaver;            /* of the chain, before its newest change (D31) */
+    uint64_t unsound_us;        /* its row changed then, or a member was damaged or halted (R44) */
+    uint64_t short_since_us;    /* it has too few members, as far as this leader knows; 0: no */
+    uint64_t told;              /* newest committed position that a member told this leader (R34) */
+    uint64_t told_digest;
+    uint64_t told_epoch;
+    char alarm[128];       /* why a member halted the chain, or whose history differs (R27) */
+    bool is_alarm_of_halt; /* `alarm` is the reason of a halt, and ends with it */
+    struct cm_seen seen[CM_SEEN];
+    struct cm_chain_jobs jobs;
+};
 
 /* What that node last said about the chain, under whatever incarnation; NULL: nothing. */
 const struct cm_seen *cm_seen_find(const struct cm_core *core, uint32_t chain, uint32_t node);

@@ -1,6 +1,7 @@
 #include "config_master/core/leader/candidates.h"
 
 #include "base/contract.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/disks.h"
 #include "config_master/core/leader/links.h"

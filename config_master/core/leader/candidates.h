@@ -2,7 +2,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_CANDIDATES_H
 #define CATENA_CONFIG_MASTER_CORE_CANDIDATES_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/plan/chain_plan.h"
 
 /* Counts memberships and copies under way; once before a planning run. */
 void cm_candidates_begin(struct cm_core *core);

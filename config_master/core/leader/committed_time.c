@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
 
 enum { PERIOD_US = 1000000, FAR_MS = 900000 };
 

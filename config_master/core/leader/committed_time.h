@@ -7,22 +7,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_COMMITTED_TIME_H
 #define CATENA_CONFIG_MASTER_CORE_COMMITTED_TIME_H
 
+#include "base/text.h"
 #include "config_master/core/cm_core.h"
-
-struct text;
-
-/* Leader-local. */
-struct cm_time_book {
-    struct cm_clocks clocks; /* of the step under way */
-    uint64_t counted_us;     /* what has passed up to then is in the log */
-    uint64_t proposal;       /* id, 0: none */
-};
-
-/* A server's time of day beside the median of the masters'. Nothing is decided by it. */
-struct cm_clock_error {
-    uint64_t off_ms; /* 0 also where the median is not known */
-    bool is_ahead;
-};
+#include "config_master/core/leader/live.h"
 
 void cm_time_reset(struct cm_core *core);
 void cm_time_tick(struct cm_core *core);

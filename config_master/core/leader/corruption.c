@@ -1,6 +1,7 @@
 #include "config_master/core/leader/corruption.h"
 
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
 

@@ -10,7 +10,7 @@
 #include "config_master/core/cm_core.h"
 #include "config_master/core/state/cm_state.h"
 
-/* Judges every node; changed verdicts mark chains. is_tick: silence is judged too. */
+/* Judges every node; changed verdicts queue chains. is_tick: silence is judged too. */
 void cm_detector_judge(struct cm_core *core, bool is_tick);
 void cm_detector_judge_node(struct cm_core *core, const struct cm_node *node, bool is_tick);
 /* Its registration is applied: the heartbeat that asked for it was its first. */

@@ -10,7 +10,9 @@
 #define CATENA_CONFIG_MASTER_CORE_LEADER_DISKS_H
 
 #include "base/text.h"
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/plan/chain_plan.h"
 
 /* A heartbeat says how its node's disk does. */
 void cm_disk_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);

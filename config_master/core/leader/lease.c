@@ -4,6 +4,7 @@
 #include "base/planted.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
 #include "config_master/core/leader/publish.h"
 
 /* R28: as long as a decided removal of this member is not acknowledged by it, no lease is granted

@@ -3,7 +3,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_LEASE_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_LEASE_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/cm_state.h"
 
 /* R28: whether this member has yet to acknowledge a decided removal, and so gets no lease. Sends
  * it the decision again. */

@@ -3,10 +3,102 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_LIVE_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_LIVE_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/job_progress.h"
 
 /* A node or link that has behaved for so many times its last delay begins anew. */
 enum { CM_EVIDENCE_AGE = 10 };
+
+/* Another process that claims a node's id while the known one may live. */
+struct cm_pretender {
+    uint64_t incarnation; /* 0: none */
+    struct uuid disk;
+    uint64_t last_us;
+    uint64_t challenge; /* new when this one was first heard */
+    bool is_refused;    /* told so */
+};
+
+/* What a node's heartbeats say about its disk (disks.c). */
+struct cm_disk {
+    uint64_t since_us;      /* the oldest thing that waits for it has waited since then, 0: none */
+    uint64_t wait_us;       /* so long, as it said last */
+    uint64_t done_us;       /* it stored something then, 0: nobody knows */
+    uint64_t well_since_us; /* nothing has waited for long since then */
+    uint64_t batch_us;      /* what a batch takes lately, 0: there was none */
+    uint64_t slow_since_us; /* far slower than those of the others since then, 0: it is not */
+};
+
+/* The latest process that was refused under the id of a node (node_start.c). */
+struct cm_refusal {
+    const char *why; /* a constant; NULL if this leader has refused no process of the node */
+    uint64_t at_us;
+};
+
+/* A server's time of day beside the median of the masters'. Nothing is decided by it. */
+struct cm_clock_error {
+    uint64_t off_ms; /* 0 also where the median is not known */
+    bool is_ahead;
+};
+
+/* What the leader knows about one node. */
+struct cm_live {
+    uint32_t node;
+    uint64_t obituary;           /* this incarnation is proven dead; kept across terms (R29) */
+    uint64_t incarnation;        /* that beats */
+    uint64_t conn;               /* 0: none */
+    uint64_t beat_us;            /* newest heartbeat in this term, 0: none */
+    uint64_t wait_us;            /* the longest between two of them lately; fades */
+    uint64_t lease_end_us;       /* no lease of that incarnation can be valid after this */
+    uint64_t older_lease_end_us; /* the same for all older ones */
+    uint64_t map_version;        /* installed, as it says */
+    uint64_t echo;               /* highest challenge that it has heard, as it says */
+    uint64_t quotas_heard;       /* this leader's quotas up to this change, as it says (R51) */
+    uint64_t quotas_used;        /* and it has told what its chains have of those up to this one */
+    uint64_t behind_since_us;    /* it lacks a map that was pushed, 0: no */
+    bool refused;                /* its host refused a connection since the newest heartbeat */
+    bool accused;                /* most of its neighbours hear nothing from it */
+    bool was_alive;              /* the verdict at the last judgement */
+    bool was_inherited;          /* ... of the leader before us: alive */
+    bool is_reported;            /* a full report has come in */
+    bool has_chains;             /* its disk had some then */
+    uint32_t failures;
+    uint64_t alive_since_us;
+    uint64_t readmit_us;         /* no new copies there before this */
+    uint64_t rejoined_us;        /* it became a member again of a chain that missed it */
+    uint64_t maintenance_end_us; /* as this master has seen it begin; kept across terms */
+    uint64_t maintenance_due_us; /* what is left of it is not written down again before */
+    uint64_t space_total;
+    uint64_t space_free;
+    uint64_t data_bytes;         /* of all its chains, as it says; 0: not known */
+    uint32_t old_copies;         /* of chains that it has left, as it says (R44) */
+    bool is_full;                /* it refuses puts */
+    uint32_t features;           /* what its build knows (base/features.h) */
+    uint8_t tls;                 /* WIRE_TLS_*, as it says */
+    uint64_t certificate_end_s;  /* as it says; 0: it has none */
+    struct id128 certificate;    /* its serial number; none: not told */
+    struct cm_clock_error clock; /* at the last heartbeat that told it */
+    uint64_t space_due_us;       /* not written down again before */
+    bool was_full;               /* when it was written down last */
+    uint64_t registering;        /* proposal id of its registration, 0: none */
+    uint64_t registering_incarnation;
+    uint64_t state_proposal; /* proposal id of a NODE_STATE, 0: none */
+    uint32_t joins;          /* copies with this node at either end (scratch of the planner) */
+    uint32_t moves;          /* the same for moves (D31) */
+    uint32_t load;           /* memberships (scratch of the planner) */
+    struct cm_pretender pretender;
+    bool obeys_others; /* masters that were restored later (R47) */
+    struct cm_disk disk;
+    struct wire_set_aside set_aside; /* as the node said last (R62) */
+    struct cm_refusal refusal;
+    struct cm_node_jobs jobs;
+    uint64_t wall_ms;     /* the node's time of day in its latest heartbeat; 0 if it sends none */
+    uint64_t scrub_order; /* an operator's, which the node has not heard yet; 0: none */
+    uint64_t scrub_rate;
+    bool scrub_stop;
+    struct wire_scrub scrub; /* as it said last; points to what follows */
+    struct wire_damage damages[BOUND_DAMAGES];
+    uint8_t damage_texts[BOUND_DAMAGES][BOUND_DAMAGE_BYTES];
+};
 
 struct cm_live *cm_live(struct cm_core *core, uint32_t node);     /* NULL when unknown */
 struct cm_live *cm_live_add(struct cm_core *core, uint32_t node); /* NULL when there are too many */
@@ -25,6 +117,7 @@ uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live 
 uint64_t cm_silent_since_us(const struct cm_core *core, struct wire_member member);
 /* How long a node or link with that many recent failures is avoided. */
 uint64_t cm_readmit_delay_us(const struct cm_core *core, uint32_t failures);
+/* Whether the node has echoed that challenge (cm_challenge_new()), or a later one of its term. */
 bool cm_has_answered(const struct cm_live *live, uint64_t challenge);
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/planted.h"
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/stop.h"

@@ -13,7 +13,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_MARKS_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_MARKS_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/books.h"
 
 /* A member of the active row says how far it has committed. */
 void cm_marks_told(struct cm_core *core, struct wire_member sender,

@@ -11,6 +11,8 @@
 #include "config_master/core/leader/split.h"
 #include "placement/placement.h"
 
+enum { CM_MOVES_AWAY_US = 300000000 }; /* how long rebalancing waits for a node that is away */
+
 void cm_moves_reset(struct cm_core *core)
 {
     core->moves = (struct cm_moves){.is_due = true, .calm_since_us = core->now_us};

@@ -6,20 +6,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct cm_core;
-struct cm_live;
-struct cm_node;
-struct text;
-struct wire_heartbeat;
-struct wire_message;
+#include "base/text.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/cm_state.h"
 
 /* How long status mentions that a node started on an empty directory. */
 #define CM_NEW_DISK_NOTICE_US 86400000000ull
-
-struct cm_refusal {
-    const char *why; /* a constant; NULL if this leader has refused no process of the node */
-    uint64_t at_us;
-};
 
 /* Whether the heartbeat comes from a former disk of the node, back on the node's host, and cannot
  * register only because another disk has used a higher incarnation meanwhile. */

@@ -10,6 +10,18 @@
 #include "config_master/core/state/node_history.h"
 #include "placement/placement.h"
 
+/* A member of a chain, and when this master saw it leave; 0: it is there. Node 0: it left before
+ * this master started. */
+struct cm_absence {
+    struct wire_member member;
+    uint64_t left_us;
+};
+
+struct cm_absences {
+    struct cm_absence places[BOUND_CHAIN_MEMBERS];
+    uint32_t count;
+};
+
 static uint64_t later(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;

@@ -8,7 +8,16 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_PATIENCE_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_PATIENCE_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/state/cm_state.h"
+
+/* Whom a short chain waits for before another node gets a copy (D35); count 0: for nobody. */
+struct cm_wait {
+    uint32_t nodes[BOUND_CHAIN_MEMBERS];
+    uint32_t count;
+    uint64_t until_us;    /* the first of them is given up then */
+    bool is_anybody_back; /* and may join */
+};
 
 /* The state has other chains: the times that were noted mean nothing. */
 void cm_patience_reset(struct cm_core *core, bool is_founding);

@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "config_master/core/leader/activation.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/detector.h"

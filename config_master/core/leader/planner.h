@@ -1,5 +1,8 @@
 /* From facts to commands: asks chain_plan for each chain whose facts changed, and batches the
- * answers, so that a node's death costs two log entries however many chains it was in. */
+ * answers, so that a node's death costs two log entries however many chains it was in.
+ *
+ * Only core.c calls it. The other parts of the leader queue chains (replan.h), and the planner
+ * reads what they have recorded (facts.h). */
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_PLANNER_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_PLANNER_H
 

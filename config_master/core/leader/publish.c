@@ -1,6 +1,7 @@
 #include "config_master/core/leader/publish.h"
 
 #include "base/contract.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"

@@ -7,7 +7,12 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_PUBLISH_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_PUBLISH_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/conn.h"
+#include "config_master/core/state/cm_state.h"
+
+/* The most that one page of a map holds, and the most pages that one step sends. */
+enum { CM_PAGE_ROWS = 512, CM_PAGE_NODES = 256, CM_PAGE_BUCKETS = 512, CM_PAGES_PER_STEP = 32 };
 
 /* Puts the nodes' current free space into the answer to STATUS. A client's map has it only as of
  * each node's last change. */

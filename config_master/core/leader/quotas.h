@@ -6,7 +6,8 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_LEADER_QUOTAS_H
 #define CATENA_CONFIG_MASTER_CORE_LEADER_QUOTAS_H
 
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
 
 void cm_quotas_begin(struct cm_core *core); /* a new core */
 void cm_quotas_reset(struct cm_core *core);

@@ -1,6 +1,7 @@
 #include "config_master/core/leader/replan.h"
 
 #include "base/contract.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/membership.h"
 

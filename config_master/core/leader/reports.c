@@ -1,6 +1,7 @@
 #include "config_master/core/leader/reports.h"
 
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/old_copies.h"

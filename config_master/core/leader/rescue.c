@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/live.h"
 
 enum { NAMED_MAX = 4 };
 

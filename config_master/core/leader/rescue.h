@@ -4,7 +4,9 @@
 #define CATENA_CONFIG_MASTER_CORE_RESCUE_H
 
 #include "base/text.h"
-#include "config_master/core/leader/context.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/cm_state.h"
 
 void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
 /* The node's copy of the chain has every update up to this one. None: the copy is missing,

@@ -1,27 +1,14 @@
-/* The leader's part in splitting chains (R50): what it has seen of the chain that is split now.
- * That chains are split, and which one is next, is in the replicated state. Internal to
- * config_master/core. */
+/* The leader's part in splitting chains (R50). That chains are split, and which one is next, is
+ * in the replicated state. Internal to config_master/core. */
 #ifndef CATENA_CONFIG_MASTER_CORE_SPLIT_H
 #define CATENA_CONFIG_MASTER_CORE_SPLIT_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct cm_core;
-struct plan_input;
-struct plan_node;
-struct text;
-struct wire_message;
-
-struct cm_split_book {
-    uint64_t begun_us;  /* this leader looks on since then */
-    uint32_t done;      /* splits since */
-    uint64_t frozen_us; /* the chain is frozen to be split since then; 0: it is not */
-    bool is_ended;      /* ... for too long: it is to be unfrozen */
-    uint64_t again_us;  /* not tried again before, 0: now */
-    uint32_t failures;  /* of this chain */
-    bool awaits_repair; /* at the last tick, the chain waited for the repair of corrupt chunks */
-};
+#include "base/text.h"
+#include "config_master/core/cm_core.h"
+#include "config_master/plan/chain_plan.h"
 
 bool cm_split_is_running(const struct cm_core *core);
 /* This chain is split now, or waits for it as the next one. */

@@ -3,20 +3,9 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_STOP_H
 #define CATENA_CONFIG_MASTER_CORE_STOP_H
 
-#include "config_master/core/state/cm_state.h"
+#include "config_master/core/cm_core.h"
 #include "config_master/plan/chain_plan.h"
 #include "wire/admin.h"
-
-struct cm_core;
-
-/* Leader-local. */
-struct cm_stop_book {
-    bool is_ordered; /* this leader was asked for it; else it is a former one's */
-    uint64_t
-        since_us; /* chains are being drained since then; 0: they are not, or for a former one */
-    uint64_t look_us;
-    uint64_t proposal; /* id of a change of the state, 0: none. Nothing is planned meanwhile */
-};
 
 void cm_stop_reset(struct cm_core *core);
 /* The setting has changed. */

@@ -17,7 +17,7 @@ enum {
     OBEYS_US = 4000000,         /* connected and silent for so long: it has other masters */
     JITTER = 4096,              /* two that are restored at the same time get different numbers */
     TERM_STEP = 1 << 20,        /* elections between two restores */
-    TERM_STEPS = 1 << 11,       /* a challenge has 32 bits for the term (beat.c) */
+    TERM_STEPS = 1 << 11,       /* a challenge has 32 bits for the term (cm_challenge_new) */
 };
 /* More log entries than masters write without a change of the map: 1,000 a second for 34 years. */
 #define FOUNDING_STEP ((uint64_t)1 << 40)

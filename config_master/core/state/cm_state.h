@@ -2,9 +2,9 @@
  *
  * What it is: nodes, chains, buckets, access keys, counters, settings, and the answers already
  * given to administrative requests. What it is not: liveness, leases, connections, clocks
- * (leader-local, see leader.h). It changes only in cm_state_apply() and cm_state_restore(); both
- * are pure functions of their input, so masters that applied the same commands hold the same bytes
- * (snapshot.c).
+ * (leader-local, see leader/context.h). It changes only in cm_state_apply() and cm_state_restore();
+ * both are pure functions of their input, so masters that applied the same commands hold the same
+ * bytes (snapshot.c).
  *
  * Versions: `version` is the Raft index of the last change to the published map (active rows,
  * nodes, buckets); each element carries the index of its own last change, and sits in a list
@@ -20,7 +20,6 @@
 #include "base/list.h"
 #include "base/uuid.h"
 #include "config_master/core/state/command.h"
-#include "config_master/core/state/node_history.h"
 #include "config_master/core/state/trust.h"
 #include "wire/access_key.h"
 #include "wire/admin.h"
@@ -44,6 +43,22 @@ enum {
 #define CM_SPLIT_REFUSAL                                                                           \
     "the cluster's chains were split, and this program would not find all objects: start one of "  \
     "the newer release"
+
+enum { CM_FORMER_DISKS = 4 };
+
+/* All incarnations of the node from `first` to `last`, inclusive, ran on `disk`. */
+struct cm_former_disk {
+    struct uuid disk;
+    uint64_t first;
+    uint64_t last;
+};
+
+/* The past of a node (node_history.h). */
+struct cm_node_history {
+    uint64_t registered_index; /* log index that created the node's record; 0 if not recorded */
+    struct cm_former_disk disks[CM_FORMER_DISKS]; /* oldest first; a disk may appear repeatedly */
+    uint32_t disk_count;
+};
 
 struct cm_node {
     struct list_node change; /* in cm_state.node_changes */

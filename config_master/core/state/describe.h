@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "config_master/core/state/cm_state.h"
 
-/* JSON without secrets. */
 void cm_state_describe(const struct cm_state *state, uint64_t wall_ms, struct text *out);
 
 #endif

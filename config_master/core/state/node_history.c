@@ -3,8 +3,6 @@
 #include <string.h>
 
 #include "base/features.h"
-#include "config_master/core/state/cm_state.h"
-#include "config_master/core/state/codec.h"
 
 static bool is_recorded(const struct cm_state *state)
 {

@@ -7,32 +7,7 @@
 #ifndef CATENA_CONFIG_MASTER_CORE_NODE_HISTORY_H
 #define CATENA_CONFIG_MASTER_CORE_NODE_HISTORY_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/uuid.h"
-
-struct cm_chain;
-struct cm_node;
-struct cm_reader;
-struct cm_state;
-struct cm_writer;
-struct plan_row;
-
-enum { CM_FORMER_DISKS = 4 };
-
-/* All incarnations of the node from `first` to `last`, inclusive, ran on `disk`. */
-struct cm_former_disk {
-    struct uuid disk;
-    uint64_t first;
-    uint64_t last;
-};
-
-struct cm_node_history {
-    uint64_t registered_index; /* log index that created the node's record; 0 if not recorded */
-    struct cm_former_disk disks[CM_FORMER_DISKS]; /* oldest first; a disk may appear repeatedly */
-    uint32_t disk_count;
-};
+#include "config_master/core/state/cm_state.h"
 
 /* For the apply functions. The last two are called before the change that they record. */
 void cm_history_registered(const struct cm_state *state, struct cm_node *node, uint64_t index);

@@ -6,6 +6,7 @@
 #include "base/planted.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/codec.h"
+#include "config_master/core/state/node_history.h"
 #include "config_master/core/state/restarts.h"
 
 /* 1: without marks (R34). Each later one has a section more, and is written only when there is

@@ -26,16 +26,6 @@ struct cm_trust {
     struct cm_revocation revocations[BOUND_REVOCATIONS];
 };
 
-/* A server that this master refused because its certificate is revoked or outside its dates. */
-struct cm_rejection {
-    enum wire_server server;
-    uint32_t number;
-    char why[160];    /* the sentence that the server was told */
-    uint64_t last_us; /* when it last tried to connect; 0: this slot is free */
-};
-
-enum { CM_REJECTIONS = 32 };
-
 /* A section of the snapshot (snapshot.c). */
 void cm_trust_write(struct cm_writer *writer, const struct cm_trust *trust);
 void cm_trust_read(struct cm_reader *reader, struct cm_trust *trust);

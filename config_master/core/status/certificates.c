@@ -1,10 +1,12 @@
 #include "config_master/core/status/certificates.h"
 
 #include "base/text.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/trust.h"
+#include "config_master/core/status/context.h"
 
 enum {
     REJECTION_FRESH_US = 5000000, /* a locked-out server dials at least twice a second */
@@ -20,8 +22,9 @@ static const char *const server_names[] = {
 
 void cm_certificates_rejected(struct cm_core *core, const struct cm_rejection *rejection)
 {
-    struct cm_rejection *slot = core->rejections;
-    for (struct cm_rejection *at = core->rejections; at < core->rejections + CM_REJECTIONS; at++) {
+    struct cm_rejection *slot = core->status->rejections;
+    for (struct cm_rejection *at = core->status->rejections;
+         at < core->status->rejections + CM_REJECTIONS; at++) {
         if (at->last_us != 0 && at->server == rejection->server &&
             at->number == rejection->number) {
             slot = at;
@@ -140,7 +143,7 @@ static bool is_locked_out(const struct cm_core *core, const struct cm_rejection 
 bool cm_certificates_lock_out(const struct cm_core *core, uint32_t node)
 {
     for (uint32_t i = 0; i < CM_REJECTIONS; i++) {
-        const struct cm_rejection *rejection = &core->rejections[i];
+        const struct cm_rejection *rejection = &core->status->rejections[i];
         if (rejection->server == WIRE_SERVER_NODE && rejection->number == node)
             return is_locked_out(core, rejection);
     }
@@ -151,7 +154,7 @@ void cm_certificates_print(const struct cm_core *core, struct text *text)
 {
     struct alarms alarms = {.trust = &core->state->trust, .text = text};
     for (uint32_t i = 0; i < CM_REJECTIONS; i++) {
-        const struct cm_rejection *rejection = &core->rejections[i];
+        const struct cm_rejection *rejection = &core->status->rejections[i];
         if (is_locked_out(core, rejection) && alarms.count++ < SERVERS_NAMED)
             text_append(text, "%s %u is running but locked out, because %s. It needs no restart. ",
                         server_names[rejection->server], rejection->number, rejection->why);

@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "config_master/core/cm_core.h"
-#include "config_master/core/state/trust.h"
 
 /* CM_EVENT_REJECTED. */
 void cm_certificates_rejected(struct cm_core *core, const struct cm_rejection *rejection);

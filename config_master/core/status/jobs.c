@@ -2,10 +2,13 @@
 
 #include "base/features.h"
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/job_progress.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/split.h"
+#include "config_master/core/status/context.h"
 #include "placement/placement.h"
 
 enum { SAMPLE_PERIOD_US = 1000000 };
@@ -131,10 +134,10 @@ static struct sample sample_rebalance(struct cm_core *core, uint32_t subject)
     uint32_t planned = moves->left + moves->under_way;
     if (to_drain == 0 && !cm_moves_are_pending(core))
         return (struct sample){0};
-    return (struct sample){.progress = &core->jobs.rebalance,
+    return (struct sample){.progress = &core->status->jobs.rebalance,
                            .identity = moves->begun_us,
                            .position = moves->done,
-                           .busy_us = core->jobs.moved_us,
+                           .busy_us = core->status->jobs.moved_us,
                            .is_paused = moves->waits_for != NULL,
                            .chains_left = planned > to_drain ? planned : to_drain};
 }
@@ -147,7 +150,7 @@ static struct sample sample_split(struct cm_core *core, uint32_t subject)
         return (struct sample){0};
     uint32_t chain = pl_split_parent(state->chains_founded, state->chain_count);
     const struct plan_row *row = &state->chains[chain].active;
-    struct sample sample = {.progress = &core->jobs.split,
+    struct sample sample = {.progress = &core->status->jobs.split,
                             .identity = state->chain_count,
                             .busy_us = core->books[chain].jobs.verifying_us,
                             .is_paused =
@@ -203,7 +206,7 @@ static struct sample sample_stop(struct cm_core *core, uint32_t subject)
     uint32_t done = 0;
     for (uint32_t i = 0; i < core->state->chain_count; i++)
         done += core->state->chains[i].active.frozen == (stop == WIRE_STOP_DRAINING) ? 1 : 0;
-    return (struct sample){.progress = &core->jobs.stop,
+    return (struct sample){.progress = &core->status->jobs.stop,
                            .identity = stop,
                            .position = done,
                            .chains_left = core->state->chain_count - done};
@@ -301,7 +304,7 @@ static bool take_sample(const struct sample *sample, uint64_t now_us)
 
 static void watch(struct cm_core *core, enum cm_job job, uint32_t subject)
 {
-    struct cm_job_summary *summary = &core->jobs.summaries[job];
+    struct cm_job_summary *summary = &core->status->jobs.summaries[job];
     struct sample sample = kinds[job].sample(core, subject);
     summary->chains_left += sample.chains_left;
     if (sample.progress == NULL)
@@ -309,7 +312,7 @@ static void watch(struct cm_core *core, enum cm_job job, uint32_t subject)
     bool has_advanced = take_sample(&sample, core->now_us);
     uint64_t idle_us = core->now_us - sample.progress->advanced_us;
     if (job == CM_JOB_MOVE && (has_advanced || sample.is_paused))
-        core->jobs.moved_us = core->now_us;
+        core->status->jobs.moved_us = core->now_us;
     summary->running++;
     summary->advances += has_advanced ? 1 : 0;
     summary->stuck += idle_us >= CM_JOB_STUCK_US ? 1 : 0;
@@ -321,7 +324,7 @@ static void watch(struct cm_core *core, enum cm_job job, uint32_t subject)
 
 static void watch_all(struct cm_core *core, enum cm_job job)
 {
-    struct cm_job_summary *summary = &core->jobs.summaries[job];
+    struct cm_job_summary *summary = &core->status->jobs.summaries[job];
     bool was_stuck = summary->stuck > 0;
     *summary = (struct cm_job_summary){.advances = summary->advances};
     switch (kinds[job].scope) {
@@ -346,14 +349,14 @@ static void watch_all(struct cm_core *core, enum cm_job job)
 
 void cm_jobs_reset(struct cm_core *core)
 {
-    core->jobs = (struct cm_jobs){0};
+    core->status->jobs = (struct cm_jobs){0};
 }
 
 void cm_jobs_tick(struct cm_core *core)
 {
-    if (core->now_us < core->jobs.sample_due_us)
+    if (core->now_us < core->status->jobs.sample_due_us)
         return;
-    core->jobs.sample_due_us = core->now_us + SAMPLE_PERIOD_US;
+    core->status->jobs.sample_due_us = core->now_us + SAMPLE_PERIOD_US;
     for (enum cm_job job = 0; job < CM_JOB_COUNT; job++)
         watch_all(core, job);
 }
@@ -362,7 +365,7 @@ void cm_jobs_tick(struct cm_core *core)
 
 const struct cm_job_summary *cm_job_summary(const struct cm_core *core, enum cm_job job)
 {
-    return &core->jobs.summaries[job];
+    return &core->status->jobs.summaries[job];
 }
 
 const char *cm_job_name(enum cm_job job)
@@ -373,7 +376,7 @@ const char *cm_job_name(enum cm_job job)
 void cm_jobs_print_stuck(const struct cm_core *core, struct text *text)
 {
     for (enum cm_job job = 0; job < CM_JOB_COUNT; job++) {
-        const struct cm_job_summary *summary = &core->jobs.summaries[job];
+        const struct cm_job_summary *summary = &core->status->jobs.summaries[job];
         const struct kind *kind = &kinds[job];
         if (summary->stuck == 0)
             continue;

@@ -2,7 +2,9 @@
 
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"

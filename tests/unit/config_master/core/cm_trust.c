@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "config_master/core/status/context.h"
 #include "tests/unit/config_master/core/world.h"
 
 enum { GOOD = WIRE_TLS_IS_TOLD | WIRE_TLS_HAS_CERTIFICATE | WIRE_TLS_DIALS };
