@@ -1,8 +1,8 @@
 #include "config_master/core/beat.h"
 
 #include "base/planted.h"
+#include "config_master/core/admin/bucket/op_bucket_delete.h"
 #include "config_master/core/admin/context.h"
-#include "config_master/core/admin/op_bucket_delete.h"
 #include "config_master/core/admin/op_quota.h"
 #include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/leader/activation.h"

@@ -1,6 +1,6 @@
 /* BUCKET_CREATE: a name, an id that is never used twice (R37). */
-#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_CREATE_H
-#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_CREATE_H
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_CREATE_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_CREATE_H
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/cm_core.h"

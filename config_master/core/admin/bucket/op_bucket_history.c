@@ -1,4 +1,4 @@
-#include "config_master/core/admin/op_bucket_history.h"
+#include "config_master/core/admin/bucket/op_bucket_history.h"
 
 #include "base/bucket_name.h"
 #include "base/features.h"

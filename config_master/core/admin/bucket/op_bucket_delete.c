@@ -1,10 +1,10 @@
-#include "config_master/core/admin/op_bucket_delete.h"
+#include "config_master/core/admin/bucket/op_bucket_delete.h"
 
 #include "base/bucket_name.h"
 #include "base/buf.h"
 #include "base/planted.h"
+#include "config_master/core/admin/bucket/heads.h"
 #include "config_master/core/admin/context.h"
-#include "config_master/core/admin/heads.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"

@@ -1,7 +1,7 @@
 /* Requests that change what heads do with a bucket. Heads decide by their map, so such a request is
  * answered when those of all chains have acknowledged the map with the change (R37). */
-#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_HEADS_H
-#define CATENA_CONFIG_MASTER_CORE_ADMIN_HEADS_H
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_HEADS_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_HEADS_H
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/cm_core.h"

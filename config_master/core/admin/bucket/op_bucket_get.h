@@ -1,6 +1,6 @@
 /* BUCKET_GET: the id behind a name, linearizable: leadership is confirmed before it is read. */
-#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_GET_H
-#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_GET_H
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_GET_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_GET_H
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/cm_core.h"

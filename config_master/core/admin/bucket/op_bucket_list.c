@@ -1,4 +1,4 @@
-#include "config_master/core/admin/op_bucket_list.h"
+#include "config_master/core/admin/bucket/op_bucket_list.h"
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"

@@ -1,4 +1,4 @@
-#include "config_master/core/admin/op_bucket_create.h"
+#include "config_master/core/admin/bucket/op_bucket_create.h"
 
 #include "base/bucket_name.h"
 #include "config_master/core/admin/request.h"

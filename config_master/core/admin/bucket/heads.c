@@ -1,4 +1,4 @@
-#include "config_master/core/admin/heads.h"
+#include "config_master/core/admin/bucket/heads.h"
 
 #include "base/planted.h"
 #include "config_master/core/admin/context.h"

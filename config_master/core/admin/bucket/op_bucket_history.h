@@ -2,8 +2,8 @@
  * history is named by the map in which it began, so a position in one that was dropped fits no
  * later one. Answered when the heads of all chains know it, also to a second watcher: the first may
  * still wait. */
-#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_HISTORY_H
-#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_HISTORY_H
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_HISTORY_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_HISTORY_H
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/cm_core.h"

@@ -1,4 +1,4 @@
-#include "config_master/core/admin/op_bucket_object_lock.h"
+#include "config_master/core/admin/bucket/op_bucket_object_lock.h"
 
 #include "base/bucket_name.h"
 #include "base/features.h"

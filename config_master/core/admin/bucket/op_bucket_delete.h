@@ -14,8 +14,8 @@
  * every chain has called the bucket vacant. Else it is reverted and answered BUCKET_NOT_EMPTY.
  * The same happens while a head has a lock of the bucket (R57): its holder trusts its lease, and
  * the lock of the same name in a new bucket would get a second holder. */
-#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_DELETE_H
-#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_DELETE_H
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_DELETE_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_DELETE_H
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/cm_core.h"

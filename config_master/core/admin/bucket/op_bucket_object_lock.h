@@ -1,7 +1,7 @@
 /* BUCKET_OBJECT_LOCK: versions in a bucket can be protected from now on and for good, and new ones
  * get a default retention or none (R54). Answered when the heads of all chains know it. */
-#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_OBJECT_LOCK_H
-#define CATENA_CONFIG_MASTER_CORE_ADMIN_OP_BUCKET_OBJECT_LOCK_H
+#ifndef CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_OBJECT_LOCK_H
+#define CATENA_CONFIG_MASTER_CORE_ADMIN_BUCKET_OP_BUCKET_OBJECT_LOCK_H
 
 #include "config_master/core/admin/request.h"
 #include "config_master/core/cm_core.h"
