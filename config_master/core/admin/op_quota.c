@@ -1,9 +1,13 @@
-/* QUOTA_SET and QUOTA_LIST: how many bytes and objects a bucket may have, or all buckets together
- * that an access key owns (R51). What they have is in quotas.c. */
+#include "config_master/core/admin/op_quota.h"
+
 #include "base/contract.h"
 #include "base/features.h"
-#include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/admin/context.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/quotas.h"
+#include "config_master/core/state/apply_context.h"
 
 enum { HEARD_WITHIN_US = 3000000 };
 
@@ -73,7 +77,7 @@ void cm_op_quota_ordered(struct cm_core *core, struct cm_request *request)
 
 void cm_op_quota_heard(struct cm_core *core)
 {
-    LIST_FOREACH_SAFE (link, &core->requests) {
+    LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
         if (request->phase == CM_PHASE_QUOTA && cm_quotas_are_heard(core, &request->marked_version))
             cm_request_reply(core, request, ERR_OK, 0, 0, "%s", "");

@@ -1,10 +1,12 @@
-/* The setting "tls-only": every process of the cluster refuses plain connections (D42). Whoever
- * would be shut out by that is found before, from what masters and nodes say of themselves. */
-#include "base/features.h"
+#include "config_master/core/admin/tls_only.h"
+
 #include "base/text.h"
-#include "config_master/core/admin/apply.h"
-#include "config_master/core/leader/certificates.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/admin/request.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/state/trust.h"
+#include "config_master/core/status/certificates.h"
 
 /* NULL: it goes on when only TLS is spoken. */
 static const char *why_shut_out(uint8_t tls)

@@ -1,12 +1,13 @@
-/* Quotas (R51): heads tell what their chains have of each bucket that a quota concerns, the leader
- * adds that up, and the answers to heartbeats tell every node what is left.
- *
- * Nothing of it is in the log but the quotas themselves: a new leader is told everything again, and
- * until then the nodes go by what the former one said. */
+#include "config_master/core/leader/quotas.h"
+
+#include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "placement/placement.h"
 
 enum {
     UNKNOWN_FOR_US =
@@ -440,7 +441,6 @@ void cm_quotas_order(struct cm_core *core, const struct wire_heartbeat *beat,
     if (core->state->features < FEATURES_QUOTAS)
         return;
     look(core);
-    cm_op_quota_heard(core);
     struct cm_quotas *quotas = &core->quotas;
     struct wire_beat_reply *reply = &message->u.beat_reply;
     uint64_t heard = beat->quotas_term == core->term ? beat->quotas_heard : 0;

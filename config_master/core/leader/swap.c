@@ -1,16 +1,14 @@
-/* Drain and swap (R36), driven by the leader: after repairs, heads and tails are evened out.
- *
- * When the cluster was whole and quiet for the settling time, placement says which chains should
- * have another order of members. At most CM_SWAPS of them at a time are given to chain_plan, which
- * freezes the chain, waits for the head's "drained", and permutes. All of it is leader-local: a new
- * leader finds at most a few frozen chains and no wish to change their order, so it unfreezes them.
- *
- * A chain that does not drain within the failure budget is unfrozen by an epoch change (R23).
- * Anything else that happens (a death, a return, a setting) ends the plan; failures in a frozen
- * chain follow the normal removal. */
+#include "config_master/core/leader/swap.h"
+
 #include "base/buf.h"
-#include "base/contract.h"
-#include "config_master/core/leader/leader.h"
+#include "config_master/core/leader/books.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/links.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/split.h"
+#include "placement/placement.h"
 
 enum { FAILURES_MAX = 8 }; /* doublings of the settling time */
 
@@ -45,7 +43,7 @@ static void forget_plan(struct cm_core *core)
     core->swap_plan_count = 0;
     core->swap_plan_next = 0;
     for (uint32_t i = 0; i < count; i++)
-        cm_planner_mark(core, core->swaps[i].chain);
+        cm_replan_chain(core, core->swaps[i].chain);
 }
 
 void cm_swap_disturbed(struct cm_core *core)
@@ -78,7 +76,7 @@ static void start_some(struct cm_core *core)
         *swap =
             (struct cm_swap){.chain = step->chain, .order_count = count, .since_us = core->now_us};
         memcpy(swap->order, step->order, count * sizeof swap->order[0]);
-        cm_planner_mark(core, step->chain);
+        cm_replan_chain(core, step->chain);
     }
     if (core->swap_count == 0 && core->swap_plan_count > 0) {
         TRACE(&core->options.trace, "roles-balanced");

@@ -1,25 +1,18 @@
-/* What status tells of the near future: what moves and for how long, who is being drained, and for
- * each chain that is not whole why, since when, what happens by itself and what a person should do.
- * Leader-local: made from the state and from what nodes say now. */
+#include "config_master/core/status/outlook.h"
+
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
-#include "config_master/core/leader/certificates.h"
-#include "config_master/core/leader/leader.h"
-
-void cm_outlook_row_changed(struct cm_core *core, uint32_t chain)
-{
-    const struct plan_row *row = &core->state->chains[chain].active;
-    struct cm_chain_book *book = &core->books[chain];
-    if (row->members_count >= row->replicas)
-        book->short_since_us = 0;
-    else if (book->short_since_us == 0)
-        book->short_since_us = core->now_us;
-    if (book->is_alarm_of_halt && !cm_chain_is_halted(core, chain)) {
-        book->is_alarm_of_halt = false;
-        book->alarm[0] = '\0';
-    }
-}
+#include "config_master/core/leader/conn.h"
+#include "config_master/core/leader/context.h"
+#include "config_master/core/leader/effects.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/node_start.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/core/state/node_history.h"
+#include "config_master/core/status/certificates.h"
 
 /* ---- moves ---- */
 
@@ -88,12 +81,6 @@ static void fill_drains(const struct cm_core *core, struct wire_message *message
 }
 
 /* ---- chains that are not whole ---- */
-
-static bool member_lives(const struct cm_core *core, struct wire_member member)
-{
-    const struct cm_node *node = cm_state_node(core->state, member.node);
-    return node != NULL && node->incarnation == member.incarnation && cm_is_alive(core, node->id);
-}
 
 /* Nodes that could take a copy, or could if they were told to (draining) or started (down); with
  * the first one of each. */
@@ -296,7 +283,7 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
     uint32_t alive = 0;
     uint32_t silent = 0;
     for (uint32_t i = 0; i < row->members_count; i++) {
-        bool lives = member_lives(core, row->members[i]);
+        bool lives = cm_member_is_alive(core, row->members[i]);
         alive += lives ? 1 : 0;
         silent = lives ? silent : row->members[i].node;
     }
