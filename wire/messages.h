@@ -370,7 +370,8 @@ static inline bool origin_is_none(struct origin a)
     F(ARRAY, parts, part_item, BOUND_LIST_ITEMS)                                                   \
     F(BOOL, truncated, 0)
 
-/* predecessor -> successor, tail -> joiner: one update (R2, R6). `epoch` is the message epoch. */
+/* predecessor -> successor, tail -> joiner: one update (R2, R6). `epoch` is the message epoch.
+ * chainnode/core/update/update_wire.c says which fields each kind uses, and for what. */
 #define WIRE_FIELDS_forward(F)                                                                     \
     F(U32, chain, 0)                                                                               \
     F(U64, epoch, 0)                                                                               \

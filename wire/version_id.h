@@ -28,21 +28,6 @@ enum {
  * any), and in `low` this bit: only while a newer one is there. */
 #define WIRE_IF_OLDER_BIT ((uint64_t)1 << 63)
 
-/* Does the entry make, change or remove a version? */
-static inline bool wire_entry_has_version(const struct wire_forward *f)
-{
-    return !origin_is_none(f->current) && f->outcome == ERR_OK &&
-           (f->flags & WIRE_ENTRY_ANSWERS) == 0;
-}
-
-/* Does it carry an object's value, or what names it? */
-static inline bool wire_entry_has_value(const struct wire_forward *f)
-{
-    return f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_AMEND ||
-           (f->kind == WIRE_ENTRY_UNCOVER &&
-            (f->shown & (WIRE_VERSION_THERE | WIRE_VERSION_MARKER)) == WIRE_VERSION_THERE);
-}
-
 static inline bool wire_id_is_marker(struct origin id)
 {
     return (id.lsn & WIRE_ID_MARKER_BIT) != 0;

@@ -40,7 +40,9 @@ static uint64_t mix_row(uint64_t hash, const struct cn_row *row)
 
 static uint64_t mix_entry(uint64_t hash, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
+    struct wire_forward flat; /* the same fields for every kind */
+    cn_entry_encode(entry, &flat);
+    const struct wire_forward *f = &flat;
     hash = mix_origin(hash, f->origin);
     hash = mix(mix(mix(hash, f->kind), f->session), f->seq);
     hash = mix(mix(mix(hash, f->outcome), f->checksum), f->seq_floor);

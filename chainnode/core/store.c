@@ -22,7 +22,6 @@
 #include "chainnode/core/resync/dispute.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
-#include "chainnode/core/split/foreign.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
@@ -60,12 +59,12 @@ static void write_pending(struct cn_core *core, struct cn_chain *chain, struct k
     while (chain->written < chain->applied.lsn) {
         const struct cn_entry *entry = cn_entry_at(chain, ++chain->written);
         size_t from = batch->count;
-        cn_twin_look(core, chain, &entry->f);
+        cn_twin_look(core, chain, &entry->update);
         cn_pending_row_put(batch, entry);
-        if (entry->f.kind == WIRE_ENTRY_STAGE && !PLANTED(R12_CHUNK_NOT_DURABLE))
+        if (cn_update_has(&entry->update, CN_CARRIES_CHUNK) && !PLANTED(R12_CHUNK_NOT_DURABLE))
             cn_chunk_write(entry, batch); /* in the same batch: R12 */
-        cn_spill_write(&entry->f, batch);
-        cn_twin_follow(core, chain, &entry->f, batch, from);
+        cn_spill_write(entry, batch);
+        cn_twin_follow(core, chain, &entry->update, batch, from);
     }
 }
 
@@ -82,7 +81,7 @@ static void write_state(struct cn_core *core, struct cn_chain *chain, struct kv_
     };
     if (chain->apply_emitted > chain->settled.lsn) {
         const struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted);
-        row.committed = entry->f.origin;
+        row.committed = entry->update.origin;
         row.digest = entry->digest;
     }
     cn_state_row_put(batch, chain->id, &row);
@@ -105,22 +104,21 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
                   struct kv_batch *batch)
 {
     size_t from = batch->count;
-    cn_twin_look(core, chain, &entry->f);
+    cn_twin_look(core, chain, &entry->update);
     core->updated_chain = chain->id;
     /* A new entry stops the node first: the fault may pass, and after the start it is inherited. */
-    bool is_last_try = chain->role == CN_ROLE_SINGLE && entry->f.origin.lsn <= chain->inherited;
+    bool is_last_try =
+        chain->role == CN_ROLE_SINGLE && entry->update.origin.lsn <= chain->inherited;
     core->repair.may_skip = cn_repair_is_on(core) && (is_last_try || chain->is_replaying);
     cn_apply(core, chain, entry, batch);
     core->repair.may_skip = false;
-    cn_lost_records_apply(core, chain, &entry->f, batch);
+    cn_lost_records_apply(core, chain, &entry->update, batch);
     if (core->repair.has_skipped && cn_is_serving(chain))
         cn_unreadable(core, chain, true, ERR_CORRUPT);
     else if (core->repair.has_skipped)
         chain->proof.is_rotten = chain->proof.is_lossy = true;
     core->repair.has_skipped = false;
-    if (entry->f.kind == WIRE_ENTRY_NOTE)
-        cn_foreign_told(chain, &entry->f);
-    cn_twin_follow(core, chain, &entry->f, batch, from);
+    cn_twin_follow(core, chain, &entry->update, batch, from);
 }
 
 /* Everything that one chain wants on disk. True if its part must be synced before it is reported.
@@ -254,7 +252,7 @@ static void settle(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
         return;
     const struct cn_entry *entry = cn_entry_at(chain, lsn);
     INVARIANT(entry != NULL);
-    chain->settled = entry->f.origin;
+    chain->settled = entry->update.origin;
     chain->settled_digest = entry->digest;
     cn_entries_trim(core, chain);
 }

@@ -85,17 +85,18 @@ static void check_log(const struct cn_core *core, const struct cn_chain *chain)
     uint64_t uncommitted = 0;
     for (uint64_t lsn = chain->trimmed.lsn + 1; lsn <= chain->applied.lsn; lsn++) {
         const struct cn_entry *entry = cn_entry_at(chain, lsn);
-        INVARIANT(entry != NULL && entry->f.chain == chain->id && entry->f.origin.lsn == lsn);
-        INVARIANT(origin_compare(entry->f.previous, last) == 0);
-        INVARIANT(origin_compare(entry->f.origin, last) > 0);
+        INVARIANT(entry != NULL && entry->update.chain == chain->id &&
+                  entry->update.origin.lsn == lsn);
+        INVARIANT(origin_compare(entry->update.previous, last) == 0);
+        INVARIANT(origin_compare(entry->update.origin, last) > 0);
         INVARIANT(ERGO(entry->waiters != NULL, lsn > chain->committed && cn_is_head(chain)));
-        INVARIANT(ERGO(entry->f.kind == WIRE_ENTRY_STAGE, entry->payload != NULL));
+        INVARIANT(ERGO(cn_update_has(&entry->update, CN_CARRIES_CHUNK), entry->payload != NULL));
         for (unsigned kind = 0; kind < CN_INDEX_COUNT; kind++)
             INVARIANT(ERGO(entry->is_indexed[kind],
                            map_get(&core->keys[kind], entry->hash[kind]) != NULL));
         bytes += entry->bytes;
         uncommitted += lsn > chain->committed ? entry->bytes : 0;
-        last = entry->f.origin;
+        last = entry->update.origin;
     }
     INVARIANT(origin_compare(last, chain->applied) == 0);
     INVARIANT(bytes == chain->bytes && uncommitted == chain->uncommitted_bytes);

@@ -33,10 +33,9 @@ static void decode_each(struct slice key, struct slice value)
     struct cn_upload_row upload;
     struct cn_session_state session;
     struct cn_outcome_row outcome;
-    struct wire_forward f;
+    struct cn_pending_row pending;
     uint64_t lsn;
     struct id128 id;
-    size_t offset;
     if (cn_state_row_decode(value, &state))
         PRE(!(state.is_complete && state.is_syncing) || value.length > 0);
     if (cn_object_row_decode(value, &object))
@@ -60,21 +59,20 @@ static void decode_each(struct slice key, struct slice value)
     decode_multi_key(key);
     (void)cn_purge_row_decode(value, &lsn);
     (void)cn_purge_key(key, &id);
-    if (!cn_pending_row_decode(key, value, &f, &offset))
+    if (!cn_pending_row_decode(key, value, &pending))
         return;
-    PRE(offset <= value.length && err_is_valid(f.outcome) && f.kind <= WIRE_ENTRY_AMEND);
+    PRE(pending.payload.length <= value.length && err_is_valid(pending.flat.outcome) &&
+        cn_update_kind_is_known(pending.flat.kind));
+    size_t offset = value.length - pending.payload.length;
     /* What was read is written as the same bytes. */
-    struct buf *payload = offset < value.length
-                              ? buf_copy(slice_of(value.data + offset, value.length - offset))
-                              : NULL;
-    struct cn_entry *entry = cn_entry_new(&f, payload);
+    struct buf *payload = pending.payload.length > 0 ? buf_copy(pending.payload) : NULL;
+    struct cn_entry *entry = cn_entry_decode(&pending.flat, payload);
     struct kv_batch *batch = kv_batch_new();
     cn_pending_row_put(batch, entry);
     PRE(slice_equal(batch->ops[0].key, key) && batch->ops[0].value.length == offset &&
         memcmp(batch->ops[0].value.data, value.data, offset) == 0);
     kv_batch_free(batch);
-    buf_unref(entry->payload);
-    mem_free(entry);
+    cn_entry_free(entry);
     buf_unref(payload);
 }
 

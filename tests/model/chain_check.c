@@ -28,15 +28,16 @@ static void note_committed(uint32_t id, const struct cn_chain *chain)
         if (entry == NULL || lsn >= LOG_MAX)
             return;
         for (unsigned i = 1; i < lsn; i++)
-            if (entry->f.session != 0 && world->committed[i].session == entry->f.session &&
-                world->committed[i].seq == entry->f.seq)
+            if (entry->update.session != 0 &&
+                world->committed[i].session == entry->update.session &&
+                world->committed[i].seq == entry->update.seq)
                 model_violation("update (%llu, %llu) is executed twice, at %u and %llu (S10)",
-                                (unsigned long long)entry->f.session,
-                                (unsigned long long)entry->f.seq, i, (unsigned long long)lsn);
+                                (unsigned long long)entry->update.session,
+                                (unsigned long long)entry->update.seq, i, (unsigned long long)lsn);
         world->committed[lsn] = (struct committed){
             .digest = entry->digest,
-            .session = (uint8_t)entry->f.session,
-            .seq = (uint8_t)entry->f.seq,
+            .session = (uint8_t)entry->update.session,
+            .seq = (uint8_t)entry->update.seq,
         };
         world->committed_max = (uint8_t)lsn;
         check_everybody_is_in(id, chain);

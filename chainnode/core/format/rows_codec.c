@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/update/update_wire.h"
 
 enum {
     FORMAT = 1,
@@ -242,28 +243,29 @@ bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
 
 void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
+    const struct cn_value *put = &update->put.value;
     uint8_t value[OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + BOUND_META_BYTES];
-    value[0] = f->part == 0 ? FORMAT : FORMAT_PARTS;
-    put_origin(value + 1, f->origin);
-    bytes_put_u64(value + 17, f->size);
-    bytes_put_u64(value + 25, f->checksum);
-    bytes_put_u64(value + 33, f->mtime_ms);
-    id128_put(value + 41, f->upload);
-    bytes_put_u32(value + 57, f->chunk_count);
-    bytes_put_u32(value + 61, f->chunk_bytes);
-    bytes_put_u32(value + 65, (uint32_t)f->meta.length);
+    value[0] = put->part_count == 0 ? FORMAT : FORMAT_PARTS;
+    put_origin(value + 1, update->origin);
+    bytes_put_u64(value + 17, put->size);
+    bytes_put_u64(value + 25, put->checksum);
+    bytes_put_u64(value + 33, update->mtime_ms);
+    id128_put(value + 41, put->upload);
+    bytes_put_u32(value + 57, put->chunk_count);
+    bytes_put_u32(value + 61, put->chunk_bytes);
+    bytes_put_u32(value + 65, (uint32_t)put->meta.length);
     size_t length = OBJECT_FIXED_BYTES;
-    if (f->part != 0) {
-        bytes_put_u32(value + length, f->part);
-        id128_put(value + length + 4, f->multi);
+    if (put->part_count != 0) {
+        bytes_put_u32(value + length, put->part_count);
+        id128_put(value + length + 4, put->multi);
         length += OBJECT_PARTS_BYTES;
     }
-    if (f->meta.length > 0)
-        memcpy(value + length, f->meta.data, f->meta.length);
-    struct cn_key key = cn_key_object(f->chain, f->bucket, f->key);
+    if (put->meta.length > 0)
+        memcpy(value + length, put->meta.data, put->meta.length);
+    struct cn_key key = cn_key_object(update->chain, update->bucket, update->key);
     kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key),
-                 slice_of(value, length + f->meta.length), entry->payload);
+                 slice_of(value, length + put->meta.length), entry->payload);
 }
 
 void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
@@ -331,24 +333,22 @@ bool cn_upload_row_decode(struct slice value, struct cn_upload_row *ret_row)
     return true;
 }
 
-/* A staged chunk carries in `size` the bytes of the upload so far, itself included, and in
- * `chunk_bytes` the length of the first chunk: the row follows from the newest entry alone. */
 void cn_upload_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
     uint8_t value[UPLOAD_FIXED_BYTES + BOUND_KEY_BYTES];
     value[0] = FORMAT;
-    bytes_put_u64(value + 1, f->bucket);
-    bytes_put_u32(value + 9, f->chunk_count + 1);
-    bytes_put_u32(value + 13, f->chunk_bytes);
-    bytes_put_u64(value + 17, f->size);
-    bytes_put_u64(value + 25, f->origin.lsn);
-    bytes_put_u32(value + 33, (uint32_t)f->key.length);
-    if (f->key.length > 0)
-        memcpy(value + UPLOAD_FIXED_BYTES, f->key.data, f->key.length);
-    struct cn_key key = cn_key_upload(f->chain, f->upload);
+    bytes_put_u64(value + 1, update->bucket);
+    bytes_put_u32(value + 9, update->stage.index + 1);
+    bytes_put_u32(value + 13, update->stage.chunk_bytes);
+    bytes_put_u64(value + 17, update->stage.staged_bytes);
+    bytes_put_u64(value + 25, update->origin.lsn);
+    bytes_put_u32(value + 33, (uint32_t)update->key.length);
+    if (update->key.length > 0)
+        memcpy(value + UPLOAD_FIXED_BYTES, update->key.data, update->key.length);
+    struct cn_key key = cn_key_upload(update->chain, update->stage.upload);
     kv_batch_put(batch, CN_FAMILY_UPLOADS, cn_key_slice(&key),
-                 slice_of(value, UPLOAD_FIXED_BYTES + f->key.length), NULL);
+                 slice_of(value, UPLOAD_FIXED_BYTES + update->key.length), NULL);
 }
 
 bool cn_session_row_decode(struct slice value, struct cn_session_state *ret_row)
@@ -397,13 +397,13 @@ bool cn_outcome_row_decode(struct slice value, struct cn_outcome_row *ret_row)
 
 void cn_outcome_row_put(struct kv_batch *batch, const struct cn_entry *entry, bool is_new)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
     struct origin none = {0};
     uint8_t value[OUTCOME_BYTES] = {FORMAT};
-    bytes_put_u32(value + 1, f->outcome);
-    put_origin(value + 5, f->outcome == ERR_OK ? f->origin : none);
-    put_origin(value + 21, f->current);
-    struct cn_key key = cn_key_outcome(f->chain, f->session, f->seq);
+    bytes_put_u32(value + 1, update->outcome);
+    put_origin(value + 5, update->outcome == ERR_OK ? update->origin : none);
+    put_origin(value + 21, cn_update_current(update));
+    struct cn_key key = cn_key_outcome(update->chain, update->session, update->seq);
     struct slice row = slice_of(value, sizeof value);
     if (is_new)
         kv_batch_put_new(batch, CN_FAMILY_SESSIONS, cn_key_slice(&key), row);

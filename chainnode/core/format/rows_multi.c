@@ -86,18 +86,19 @@ bool cn_multi_row_decode(struct slice value, struct cn_multi_row *ret_row)
 
 void cn_multi_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
     uint8_t value[UPLOAD_FIXED_BYTES + BOUND_META_BYTES] = {FORMAT};
-    bytes_put_u64(value + 1, f->origin.epoch);
-    bytes_put_u64(value + 9, f->origin.lsn);
-    bytes_put_u64(value + 17, f->mtime_ms);
-    bytes_put_u64(value + 25, f->map_version);
-    bytes_put_u32(value + 33, (uint32_t)f->meta.length);
-    if (f->meta.length > 0)
-        memcpy(value + UPLOAD_FIXED_BYTES, f->meta.data, f->meta.length);
-    struct cn_key key = cn_key_multi(f->chain, f->bucket, f->key, f->multi);
+    bytes_put_u64(value + 1, update->origin.epoch);
+    bytes_put_u64(value + 9, update->origin.lsn);
+    bytes_put_u64(value + 17, update->mtime_ms);
+    bytes_put_u64(value + 25, update->open.map_version);
+    bytes_put_u32(value + 33, (uint32_t)update->open.meta.length);
+    if (update->open.meta.length > 0)
+        memcpy(value + UPLOAD_FIXED_BYTES, update->open.meta.data, update->open.meta.length);
+    struct cn_key key =
+        cn_key_multi(update->chain, update->bucket, update->key, update->open.multi);
     kv_batch_put(batch, CN_FAMILY_MULTI, cn_key_slice(&key),
-                 slice_of(value, UPLOAD_FIXED_BYTES + f->meta.length), NULL);
+                 slice_of(value, UPLOAD_FIXED_BYTES + update->open.meta.length), NULL);
 }
 
 bool cn_part_row_decode(struct slice value, struct cn_part *ret_part)
@@ -114,30 +115,25 @@ bool cn_part_row_decode(struct slice value, struct cn_part *ret_part)
     return true;
 }
 
-struct cn_part cn_part_of(const struct wire_forward *f)
+struct cn_part cn_part_of(const struct cn_update *update)
 {
     return (struct cn_part){
-        .part = {.number = f->part,
-                 .upload = f->upload,
-                 .chunk_count = f->chunk_count,
-                 .chunk_bytes = f->chunk_bytes,
-                 .size = f->size,
-                 .checksum = f->checksum,
-                 .meta = f->meta},
-        .version = f->origin,
-        .mtime_ms = f->mtime_ms,
+        .part = update->part.item,
+        .version = update->origin,
+        .mtime_ms = update->mtime_ms,
     };
 }
 
 void cn_part_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
     uint8_t value[PART_FIXED_BYTES + WIRE_PART_BYTES_MAX] = {FORMAT};
-    bytes_put_u64(value + 1, f->origin.epoch);
-    bytes_put_u64(value + 9, f->origin.lsn);
-    bytes_put_u64(value + 17, f->mtime_ms);
-    struct cn_part part = cn_part_of(f);
+    bytes_put_u64(value + 1, update->origin.epoch);
+    bytes_put_u64(value + 9, update->origin.lsn);
+    bytes_put_u64(value + 17, update->mtime_ms);
+    struct cn_part part = cn_part_of(update);
     size_t length = PART_FIXED_BYTES + wire_part_encode(&part.part, value + PART_FIXED_BYTES);
-    struct cn_key key = cn_key_part(f->chain, f->bucket, f->key, f->multi, f->part);
+    struct cn_key key = cn_key_part(update->chain, update->bucket, update->key, update->part.multi,
+                                    part.part.number);
     kv_batch_put(batch, CN_FAMILY_MULTI, cn_key_slice(&key), slice_of(value, length), NULL);
 }

@@ -19,7 +19,7 @@ bool cn_multi_row_decode(struct slice value, struct cn_multi_row *ret_row);
 void cn_multi_row_put(struct kv_batch *batch, const struct cn_entry *entry);
 /* The metadata points into value. */
 bool cn_part_row_decode(struct slice value, struct cn_part *ret_part);
-struct cn_part cn_part_of(const struct wire_forward *f);
+struct cn_part cn_part_of(const struct cn_update *update);
 void cn_part_row_put(struct kv_batch *batch, const struct cn_entry *entry);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/update/update_wire.h"
 
 enum {
     FORMAT = 1,
@@ -64,49 +65,50 @@ bool cn_token_age_decode(struct slice key, struct slice value, struct cn_token_a
     return ret_age->lsn <= CN_LSN_MAX;
 }
 
-struct cn_token_age cn_token_age_of(const struct wire_forward *f)
+struct cn_token_age cn_token_age_of(const struct cn_update *update)
 {
     return (struct cn_token_age){
-        .lsn = f->origin.lsn,
-        .ms = f->token_ms,
-        .token = f->token,
-        .key_hash = cn_token_of_key(f),
+        .lsn = update->origin.lsn,
+        .ms = update->decided_ms,
+        .token = update->token,
+        .key_hash = cn_token_of_key(update),
     };
 }
 
-void cn_token_rows_put(struct kv_batch *batch, const struct wire_forward *f)
+void cn_token_rows_put(struct kv_batch *batch, const struct cn_update *update)
 {
-    struct cn_token_age age = cn_token_age_of(f);
-    bool is_done = f->outcome == ERR_OK;
+    struct cn_token_age age = cn_token_age_of(update);
+    struct origin current = cn_update_current(update);
+    bool is_done = update->outcome == ERR_OK;
     uint8_t row[TOKEN_BYTES] = {FORMAT};
-    bytes_put_u32(row + 1, f->outcome);
-    bytes_put_u64(row + 5, is_done ? f->origin.epoch : 0);
-    bytes_put_u64(row + 13, is_done ? f->origin.lsn : 0);
-    bytes_put_u64(row + 21, f->current.epoch);
-    bytes_put_u64(row + 29, f->current.lsn);
-    struct cn_key key = cn_key_token(f->chain, age.token, age.key_hash, age.lsn);
+    bytes_put_u32(row + 1, update->outcome);
+    bytes_put_u64(row + 5, is_done ? update->origin.epoch : 0);
+    bytes_put_u64(row + 13, is_done ? update->origin.lsn : 0);
+    bytes_put_u64(row + 21, current.epoch);
+    bytes_put_u64(row + 29, current.lsn);
+    struct cn_key key = cn_key_token(update->chain, age.token, age.key_hash, age.lsn);
     kv_batch_put(batch, CN_FAMILY_TOKENS, cn_key_slice(&key), slice_of(row, sizeof row), NULL);
     uint8_t by_age[AGE_BYTES] = {FORMAT};
     bytes_put_u64(by_age + 1, age.ms);
     id128_put(by_age + 9, age.token);
     bytes_put_u64(by_age + 25, age.key_hash);
-    key = cn_key_token_age(f->chain, age.lsn);
+    key = cn_key_token_age(update->chain, age.lsn);
     kv_batch_put(batch, CN_FAMILY_TOKENS, cn_key_slice(&key), slice_of(by_age, sizeof by_age),
                  NULL);
 }
 
-bool cn_has_token(const struct wire_forward *f)
+bool cn_has_token(const struct cn_update *update)
 {
-    return !id128_is_none(f->token);
+    return !id128_is_none(update->token);
 }
 
-bool cn_token_is_remembered(const struct wire_forward *f)
+bool cn_token_is_remembered(const struct cn_update *update)
 {
-    return cn_has_token(f) &&
-           (f->outcome == ERR_OK || f->outcome == ERR_CONDITION || f->outcome == ERR_NO_KEY);
+    return cn_has_token(update) && (update->outcome == ERR_OK || update->outcome == ERR_CONDITION ||
+                                    update->outcome == ERR_NO_KEY);
 }
 
-uint64_t cn_token_of_key(const struct wire_forward *f)
+uint64_t cn_token_of_key(const struct cn_update *update)
 {
-    return hash_bytes(f->key, f->bucket);
+    return hash_bytes(update->key, update->bucket);
 }

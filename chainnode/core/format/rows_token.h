@@ -11,10 +11,10 @@ struct cn_key cn_key_token(uint32_t chain, struct id128 token, uint64_t key_hash
 struct cn_key cn_key_token_age(uint32_t chain, uint64_t lsn);
 bool cn_token_row_decode(struct slice value, struct cn_outcome_row *ret_row);
 bool cn_token_age_decode(struct slice key, struct slice value, struct cn_token_age *ret_age);
-struct cn_token_age cn_token_age_of(const struct wire_forward *f);
-void cn_token_rows_put(struct kv_batch *batch, const struct wire_forward *f);
-bool cn_has_token(const struct wire_forward *f);
-bool cn_token_is_remembered(const struct wire_forward *f);
-uint64_t cn_token_of_key(const struct wire_forward *f);
+struct cn_token_age cn_token_age_of(const struct cn_update *update);
+void cn_token_rows_put(struct kv_batch *batch, const struct cn_update *update);
+bool cn_has_token(const struct cn_update *update);
+bool cn_token_is_remembered(const struct cn_update *update);
+uint64_t cn_token_of_key(const struct cn_update *update);
 
 #endif

@@ -8,7 +8,6 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
-#include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
 #include "wire/version_id.h"
 
@@ -177,14 +176,13 @@ static void look_at_upload(struct cn_findings *findings, struct slice key, struc
 
 static void look_at_pending(struct cn_findings *findings, struct slice key, struct slice value)
 {
-    struct wire_forward f;
-    size_t offset;
-    if (!cn_pending_row_decode(key, value, &f, &offset))
+    struct cn_pending_row row;
+    if (!cn_pending_row_decode(key, value, &row))
         return;
-    struct cn_chunk_span chunks = cn_entry_chunks(&f);
-    const struct cn_owner owner = {.kind = WIRE_DAMAGED_UPLOAD, .bucket = f.bucket};
+    struct cn_chunk_span chunks = cn_update_refs_of(&row.update).chunks;
+    const struct cn_owner owner = {.kind = WIRE_DAMAGED_UPLOAD, .bucket = row.update.bucket};
     if (chunks.first < chunks.end)
-        name(findings, chunks.upload, chunks.end, &owner, f.key);
+        name(findings, chunks.upload, chunks.end, &owner, row.update.key);
 }
 
 void cn_findings_look(struct cn_findings *findings, unsigned family, struct slice key,

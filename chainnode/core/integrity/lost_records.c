@@ -140,14 +140,15 @@ bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct 
 }
 
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
-                           const struct wire_forward *f, struct kv_batch *batch)
+                           const struct cn_update *update, struct kv_batch *batch)
 {
     struct cn_lost_records *lost = &chain->lost;
     bool has_skipped = core->repair.has_skipped;
-    if (cn_is_serving(chain) && cn_gaps_may_close(&lost->found, chain->id, f->bucket, f->key))
+    if (cn_is_serving(chain) &&
+        cn_gaps_may_close(&lost->found, chain->id, update->bucket, update->key))
         cn_proof_want_now(core, chain);
     if (lost->is_tainted ||
-        !(has_skipped || cn_gaps_hide(&lost->salvaged, chain->id, f->bucket, f->key)))
+        !(has_skipped || cn_gaps_hide(&lost->salvaged, chain->id, update->bucket, update->key)))
         return;
     lost->is_tainted = true;
     struct cn_key key = cn_key_gaps(chain->id);

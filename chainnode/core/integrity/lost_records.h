@@ -22,6 +22,6 @@ bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct 
 /* An entry is applied. If it touches a salvaged gap, or has skipped a corrupt record, the sum no
  * longer says which records belong there: a repair could bring back one that this entry deletes. */
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
-                           const struct wire_forward *f, struct kv_batch *batch);
+                           const struct cn_update *update, struct kv_batch *batch);
 
 #endif

@@ -12,7 +12,6 @@
 #include "chainnode/core/integrity/census.h"
 #include "chainnode/core/integrity/findings.h"
 #include "chainnode/core/integrity/record_links.h"
-#include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/types/ranges.h"
 
@@ -150,11 +149,10 @@ static bool look_at_multi(struct cn_verifier *verifier, struct slice key, struct
 
 static bool look_at_pending(struct cn_verifier *verifier, struct slice key, struct slice value)
 {
-    struct wire_forward f;
-    size_t offset;
-    if (!cn_pending_row_decode(key, value, &f, &offset))
+    struct cn_pending_row row;
+    if (!cn_pending_row_decode(key, value, &row))
         return false;
-    struct cn_chunk_span chunks = cn_entry_chunks(&f);
+    struct cn_chunk_span chunks = cn_update_refs_of(&row.update).chunks;
     if (chunks.first < chunks.end)
         cn_census_open(verifier->census, chunks.upload, chunks.end);
     return true;

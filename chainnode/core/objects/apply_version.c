@@ -18,29 +18,29 @@ struct place {
 };
 
 static enum err state_at(struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_forward *f, const struct place *place, uint64_t limit,
+                         const struct cn_update *update, const struct place *place, uint64_t limit,
                          struct cn_object_state *ret_state)
 {
     if (place->is_shown)
-        return cn_object_state(core, chain, f->bucket, f->key, limit, ret_state);
-    return cn_version_state(core, chain, f->bucket, f->key, wire_id_of(f->current), limit,
-                            ret_state);
+        return cn_object_state(core, chain, update->bucket, update->key, limit, ret_state);
+    return cn_version_state(core, chain, update->bucket, update->key,
+                            wire_id_of(update->version_id), limit, ret_state);
 }
 
 static enum err state_before(struct cn_core *core, const struct cn_chain *chain,
-                             const struct wire_forward *f, const struct place *place,
+                             const struct cn_update *update, const struct place *place,
                              struct cn_object_state *ret_before, bool *ret_newer)
 {
     *ret_newer = false;
-    if (f->origin.lsn <= chain->content.copied_lsn && !PLANTED(D47_COPIED_VERSION_REPLACED)) {
-        enum err err = state_at(core, chain, f, place, 0, ret_before);
+    if (update->origin.lsn <= chain->content.copied_lsn && !PLANTED(D47_COPIED_VERSION_REPLACED)) {
+        enum err err = state_at(core, chain, update, place, 0, ret_before);
         *ret_newer = err == ERR_OK && ret_before->exists &&
-                     origin_compare(ret_before->version, f->origin) >= 0;
+                     origin_compare(ret_before->version, update->origin) >= 0;
         if (err != ERR_OK || *ret_newer)
             return err;
         cn_object_state_release(ret_before);
     }
-    return state_at(core, chain, f, place, f->origin.lsn - 1, ret_before);
+    return state_at(core, chain, update, place, update->origin.lsn - 1, ret_before);
 }
 
 static void put_row(const struct place *place, const struct cn_object_state *state,
@@ -66,13 +66,13 @@ static void put_row(const struct place *place, const struct cn_object_state *sta
 }
 
 /* The row is `after` from now on, or gone. */
-static void change(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+static void change(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                    const struct place *place, const struct cn_object_state *after,
                    struct kv_batch *batch)
 {
     struct cn_object_state before;
     bool is_newer;
-    enum err err = state_before(core, chain, f, place, &before, &is_newer);
+    enum err err = state_before(core, chain, update, place, &before, &is_newer);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return;
@@ -80,7 +80,7 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct wi
     bool is_kept = place->is_shown || cn_is_same_value(&before, after);
     if (is_newer) {
         if (!is_kept && after->exists)
-            cn_give_away_value(core, f, after, batch);
+            cn_give_away_value(core, update, after, batch);
         cn_object_state_release(&before);
         return;
     }
@@ -95,27 +95,25 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct wi
         kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&place->key));
     }
     if (!is_kept && before.exists && !PLANTED(D47_REMOVED_CHUNKS_KEPT))
-        cn_give_away_value(core, f, &before, batch);
+        cn_give_away_value(core, update, &before, batch);
     cn_object_state_release(&before);
 }
 
 void cn_apply_version(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                       struct kv_batch *batch)
 {
-    const struct wire_forward *f = &entry->f;
-    struct cn_key upload = cn_key_upload(chain->id, f->upload);
-    if (f->kind == WIRE_ENTRY_PUT && !id128_is_none(f->upload))
-        kv_batch_delete(batch, CN_FAMILY_UPLOADS, cn_key_slice(&upload));
-    struct place version = {
-        .key = cn_key_version(chain->id, f->bucket, f->key, wire_id_of(f->current))};
+    const struct cn_update *update = &entry->update;
+    struct place version = {.key = cn_key_version(chain->id, update->bucket, update->key,
+                                                  wire_id_of(update->version_id))};
     struct cn_object_state after;
     cn_version_state_of(entry, &after);
-    change(core, chain, f, &version, &after, batch);
+    change(core, chain, update, &version, &after, batch);
     cn_object_state_release(&after);
-    if (f->kind == WIRE_ENTRY_REMOVE || f->kind == WIRE_ENTRY_AMEND)
+    if (!cn_update_has(update, CN_CHANGES_KEY))
         return;
-    struct place shown = {.key = cn_key_object(chain->id, f->bucket, f->key), .is_shown = true};
+    struct place shown = {.key = cn_key_object(chain->id, update->bucket, update->key),
+                          .is_shown = true};
     cn_object_state_of(entry, &after);
-    change(core, chain, f, &shown, &after, batch);
+    change(core, chain, update, &shown, &after, batch);
     cn_object_state_release(&after);
 }

@@ -4,7 +4,7 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-/* wire_entry_has_version */
+/* The entry must have a version id. */
 void cn_apply_version(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                       struct kv_batch *batch);
 

@@ -4,26 +4,26 @@
 #include "chainnode/core/objects/purge.h"
 #include "chainnode/core/state/effects.h"
 
-void cn_give_away_upload(struct cn_core *core, const struct wire_forward *f, struct id128 id,
+void cn_give_away_upload(struct cn_core *core, const struct cn_update *update, struct id128 id,
                          struct kv_batch *batch)
 {
     if (id128_is_none(id))
         return;
-    cn_purge_row_put(batch, f->chain, id, f->origin.lsn);
-    cn_purge_add(core, f->chain, id, f->origin.lsn);
+    cn_purge_row_put(batch, update->chain, id, update->origin.lsn);
+    cn_purge_add(core, update->chain, id, update->origin.lsn);
 }
 
-void cn_give_away_value(struct cn_core *core, const struct wire_forward *f,
+void cn_give_away_value(struct cn_core *core, const struct cn_update *update,
                         const struct cn_object_state *value, struct kv_batch *batch)
 {
-    cn_give_away_upload(core, f, value->upload, batch);
+    cn_give_away_upload(core, update, value->upload, batch);
     if (value->part_count == 0)
         return;
     struct wire_manifest manifest = wire_manifest_of(buf_slice(value->payload));
     struct wire_part part;
     enum err err;
     while ((err = wire_manifest_next(&manifest, &part)) == ERR_OK)
-        cn_give_away_upload(core, f, part.upload, batch);
+        cn_give_away_upload(core, update, part.upload, batch);
     if (err != ERR_NOT_FOUND)
         cn_disk_failed(core, ERR_CORRUPT);
 }
@@ -50,9 +50,9 @@ bool cn_is_same_value(const struct cn_object_state *a, const struct cn_object_st
     return a->part_count == 0 || slice_equal(buf_slice(a->payload), buf_slice(b->payload));
 }
 
-bool cn_may_be_newer(const struct cn_chain *chain, const struct wire_forward *f)
+bool cn_may_be_newer(const struct cn_chain *chain, const struct cn_update *update)
 {
-    return f->origin.lsn <= chain->content.copied_lsn && !PLANTED(D18_NEWER_PURGED);
+    return update->origin.lsn <= chain->content.copied_lsn && !PLANTED(D18_NEWER_PURGED);
 }
 
 struct cn_row_facts cn_facts_of(const struct cn_object_state *state)

@@ -10,7 +10,6 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/types/spaces.h"
-#include "wire/version_id.h"
 
 /* A ledger: first, next, bytes (u64 each). A change:
  *
@@ -119,54 +118,57 @@ static bool decode(struct slice value, struct wire_change *ret_change)
 }
 
 /* The change that an entry makes; its key and ETag point into the entry. */
-static struct wire_change describe(const struct wire_forward *f)
+static struct wire_change describe(const struct cn_update *update)
 {
     struct wire_change change = {
-        .kind = f->change,
-        .key = f->key,
-        .id = wire_entry_has_version(f) ? f->current : (struct origin){0},
-        .time_ms = f->token_ms,
-        .has_details = (f->flags & WIRE_ENTRY_DETAILED) != 0,
-        .cause = (uint8_t)(f->flags >> WIRE_ENTRY_CAUSE_SHIFT),
+        .kind = update->feed.change,
+        .key = update->key,
+        .id = update->version_id,
+        .time_ms = update->decided_ms,
+        .has_details = update->feed.has_details,
+        .cause = update->feed.cause,
     };
-    if (f->change == WIRE_CHANGE_REMOVED) /* its entry describes the version that it uncovers */
+    const struct cn_value *value = cn_update_refs_of(update).value;
+    /* The value of a removal is that of the version that it uncovers. */
+    if (value == NULL || change.kind == WIRE_CHANGE_REMOVED)
         return change;
-    change.size = f->size;
-    change.checksum = f->checksum;
-    change.plain_size = f->size;
-    (void)meta_plain_size(f->meta, &change.plain_size);
+    change.size = value->size;
+    change.checksum = value->checksum;
+    change.plain_size = value->size;
+    (void)meta_plain_size(value->meta, &change.plain_size);
     struct slice etag;
-    if (meta_records_find(f->meta, META_RECORD_ETAG, &etag) && etag.length <= WIRE_ETAG_BYTES_MAX)
+    if (meta_records_find(value->meta, META_RECORD_ETAG, &etag) &&
+        etag.length <= WIRE_ETAG_BYTES_MAX)
         change.etag = etag;
     return change;
 }
 
 /* ---- the rows that an entry makes ---- */
 
-static struct cn_object_state row_of(const struct wire_forward *f, struct buf *value)
+static struct cn_object_state row_of(const struct cn_update *update, struct buf *value)
 {
     return (struct cn_object_state){.exists = true,
-                                    .version = f->origin,
+                                    .version = update->origin,
                                     .size = value->length,
                                     .checksum = checksum_bytes(buf_slice(value)),
                                     .payload = value};
 }
 
-static struct cn_object_state ledger_of(const struct wire_forward *f)
+static struct cn_object_state ledger_of(const struct cn_update *update)
 {
-    if ((f->flags & WIRE_ENTRY_ENDS_HISTORY) != 0)
+    if (update->feed.is_end)
         return (struct cn_object_state){0};
     struct buf *value = buf_new(LEDGER_BYTES);
-    bytes_put_u64(value->data, f->history_first);
-    bytes_put_u64(value->data + 8, f->history_next);
-    bytes_put_u64(value->data + 16, f->history_bytes);
-    return row_of(f, value);
+    bytes_put_u64(value->data, update->feed.first);
+    bytes_put_u64(value->data + 8, update->feed.next);
+    bytes_put_u64(value->data + 16, update->feed.bytes);
+    return row_of(update, value);
 }
 
-static struct cn_object_state change_of(const struct wire_forward *f)
+static struct cn_object_state change_of(const struct cn_update *update)
 {
-    struct wire_change change = describe(f);
-    return row_of(f, encode(&change));
+    struct wire_change change = describe(update);
+    return row_of(update, encode(&change));
 }
 
 /* ---- reading: what is in memory decides before what is in rows ---- */
@@ -184,7 +186,7 @@ static enum err ledger_row(struct cn_core *core, const struct cn_chain *chain, u
     const struct cn_entry *entry = cn_index_history(core, chain, bucket, limit);
     if (entry == NULL)
         return stored_row(core, chain, ledger_place(bucket), ret_row);
-    *ret_row = ledger_of(&entry->f);
+    *ret_row = ledger_of(&entry->update);
     return ERR_OK;
 }
 
@@ -192,9 +194,9 @@ static enum err change_row(struct cn_core *core, const struct cn_chain *chain, u
                            uint64_t number, struct cn_object_state *ret_row)
 {
     for (const struct cn_entry *at = cn_index_history(core, chain, bucket, UINT64_MAX);
-         at != NULL && at->f.history_next > number; at = cn_index_history_before(at)) {
-        if (at->f.change != WIRE_CHANGE_NONE && at->f.history_next == number + 1) {
-            *ret_row = change_of(&at->f);
+         at != NULL && at->update.feed.next > number; at = cn_index_history_before(at)) {
+        if (at->update.feed.change != WIRE_CHANGE_NONE && at->update.feed.next == number + 1) {
+            *ret_row = change_of(&at->update);
             return ERR_OK;
         }
     }
@@ -239,28 +241,28 @@ enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint6
 
 /* ---- at the head ---- */
 
-void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_forward *f,
+void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update,
                       uint8_t change, uint8_t cause)
 {
-    const struct cn_bucket *bucket = cn_bucket(core, f->bucket);
+    const struct cn_bucket *bucket = cn_bucket(core, update->bucket);
     if (bucket == NULL || bucket->history == 0)
         return;
     struct cn_ledger ledger;
-    enum err err = cn_ledger_get(core, chain, f->bucket, UINT64_MAX, &ledger);
+    enum err err = cn_ledger_get(core, chain, update->bucket, UINT64_MAX, &ledger);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return;
     }
-    f->change = change;
-    f->token_ms = core->wall_ms; /* mtime_ms may be that of an older value */
+    update->feed.change = change;
+    update->decided_ms = core->wall_ms; /* mtime_ms may be that of an older value */
     if (core->features >= FEATURES_CHANGE_DETAILS) {
-        unsigned recorded = cause <= WIRE_CAUSE_MAX ? cause : WIRE_CAUSE_NONE;
-        f->flags |= (uint8_t)(WIRE_ENTRY_DETAILED | recorded << WIRE_ENTRY_CAUSE_SHIFT);
+        update->feed.has_details = true;
+        update->feed.cause = cause <= WIRE_CAUSE_MAX ? cause : WIRE_CAUSE_NONE;
     }
-    struct wire_change described = describe(f);
-    f->history_first = ledger.first;
-    f->history_next = ledger.next + 1;
-    f->history_bytes = ledger.bytes + cn_change_bytes(&described);
+    struct wire_change described = describe(update);
+    update->feed.first = ledger.first;
+    update->feed.next = ledger.next + 1;
+    update->feed.bytes = ledger.bytes + cn_change_bytes(&described);
 }
 
 /* ---- when it is applied ---- */
@@ -288,36 +290,36 @@ static void replace(struct cn_core *core, struct cn_chain *chain, struct place p
 
 /* R25: a copy has brought the row as this entry leaves it, or newer. It stays. */
 static bool was_copied(struct cn_core *core, const struct cn_chain *chain,
-                       const struct wire_forward *f, struct place place)
+                       const struct cn_update *update, struct place place)
 {
-    if (f->origin.lsn > chain->content.copied_lsn)
+    if (update->origin.lsn > chain->content.copied_lsn)
         return false;
     struct cn_object_state row;
     enum err err = stored_row(core, chain, place, &row);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    bool is_newer = row.exists && origin_compare(row.version, f->origin) >= 0;
+    bool is_newer = row.exists && origin_compare(row.version, update->origin) >= 0;
     cn_object_state_release(&row);
     return is_newer;
 }
 
-void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                       struct kv_batch *batch)
 {
     const struct cn_object_state none = {0};
     struct cn_object_state before;
     enum err err = ERR_OK;
-    struct place added = change_place(f->bucket, f->history_next - 1);
-    if (f->change != WIRE_CHANGE_NONE && !was_copied(core, chain, f, added))
-        replace(core, chain, added, none, change_of(f), batch);
-    for (uint64_t number = f->history_first - f->history_dropped;
-         err == ERR_OK && number < f->history_first; number++) {
-        err = change_row(core, chain, f->bucket, number, &before);
-        replace(core, chain, change_place(f->bucket, number), before, none, batch);
+    struct place added = change_place(update->bucket, update->feed.next - 1);
+    if (update->feed.change != WIRE_CHANGE_NONE && !was_copied(core, chain, update, added))
+        replace(core, chain, added, none, change_of(update), batch);
+    for (uint64_t number = update->feed.first - update->feed.dropped;
+         err == ERR_OK && number < update->feed.first; number++) {
+        err = change_row(core, chain, update->bucket, number, &before);
+        replace(core, chain, change_place(update->bucket, number), before, none, batch);
     }
-    if (err == ERR_OK && !was_copied(core, chain, f, ledger_place(f->bucket))) {
-        err = ledger_row(core, chain, f->bucket, f->origin.lsn - 1, &before);
-        replace(core, chain, ledger_place(f->bucket), before, ledger_of(f), batch);
+    if (err == ERR_OK && !was_copied(core, chain, update, ledger_place(update->bucket))) {
+        err = ledger_row(core, chain, update->bucket, update->origin.lsn - 1, &before);
+        replace(core, chain, ledger_place(update->bucket), before, ledger_of(update), batch);
     }
     if (err != ERR_OK)
         cn_disk_failed(core, err);

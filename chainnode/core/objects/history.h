@@ -26,10 +26,10 @@ enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint6
 uint64_t cn_change_bytes(const struct wire_change *change);
 
 /* At the head: the entry is the next change of its bucket, if that is watched. */
-void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_forward *f,
+void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update,
                       uint8_t change, uint8_t cause);
-/* Of an entry with history_first. */
-void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+/* For an update whose feed.first is not 0. */
+void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                       struct kv_batch *batch);
 
 #endif

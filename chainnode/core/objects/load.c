@@ -16,11 +16,12 @@
  * row may go before it: an ABORT that follows deletes it, while a joiner has still to be sent both.
  */
 static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
-                           const struct wire_forward *f, struct buf **ret_payload)
+                           const struct cn_update *update, struct buf **ret_payload)
 {
+    struct cn_chunk_span chunk = cn_update_refs_of(update).chunks;
     struct buf *row = NULL;
-    enum err err =
-        cn_chunk_read(&core->kv, (struct cn_chunk_name){f->chain, f->upload, f->chunk_count}, &row);
+    enum err err = cn_chunk_read(
+        &core->kv, (struct cn_chunk_name){update->chain, chunk.upload, chunk.first}, &row);
     if (err == ERR_OK)
         *ret_payload = buf_view(row, 8, row->length - 8);
     buf_unref(row);
@@ -28,19 +29,19 @@ static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
     /* R59. A replica that starts its chain alone forwards the entry to nobody. */
     *ret_payload = buf_new(0);
-    chain->hollow_lsn = f->origin.lsn;
-    (void)cn_bad_add(core, chain, f->upload, f->chunk_count);
+    chain->hollow_lsn = update->origin.lsn;
+    (void)cn_bad_add(core, chain, chunk.upload, chunk.first);
     return ERR_OK;
 }
 
 /* Applying an entry reads the record that it replaces. A replica that cannot would stop, so it is
  * the last choice to start the chain (R39). */
 static void check_replaced(const struct cn_core *core, struct cn_chain *chain,
-                           const struct wire_forward *f)
+                           const struct cn_update *update)
 {
-    if (f->key.length == 0)
+    if (update->key.length == 0)
         return;
-    struct cn_key key = cn_key_object(chain->id, f->bucket, f->key);
+    struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record;
     if (kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record) == ERR_CORRUPT)
         chain->proof.is_rotten = chain->proof.is_lossy = true;
@@ -58,25 +59,24 @@ static enum err walk_pending(struct cn_core *core, struct cn_chain *chain, struc
         kv_scan_begin(&core->kv, CN_FAMILY_PENDING, cn_key_slice(&first), cn_key_slice(&end));
     struct origin last = from;
     while (kv_scan_next(&rows)) {
-        struct wire_forward f;
-        size_t offset;
-        if (!cn_pending_row_decode(rows.key, rows.value, &f, &offset) ||
-            origin_compare(f.previous, last) != 0) {
+        struct cn_pending_row row;
+        if (!cn_pending_row_decode(rows.key, rows.value, &row) ||
+            origin_compare(row.update.previous, last) != 0) {
             rows.err = ERR_CORRUPT;
             break;
         }
-        last = f.origin;
+        last = row.update.origin;
         if (!is_kept) {
-            check_replaced(core, chain, &f);
+            check_replaced(core, chain, &row.update);
             continue;
         }
         struct buf *payload = NULL;
-        if (f.kind == WIRE_ENTRY_STAGE)
-            rows.err = load_chunk(core, chain, &f, &payload);
-        else if (rows.value.length > offset)
-            payload = buf_copy(slice_of(rows.value.data + offset, rows.value.length - offset));
+        if (cn_update_has(&row.update, CN_CARRIES_CHUNK))
+            rows.err = load_chunk(core, chain, &row.update, &payload);
+        else if (row.payload.length > 0)
+            payload = buf_copy(row.payload);
         if (rows.err == ERR_OK)
-            cn_entry_append(core, chain, cn_entry_new(&f, payload));
+            cn_entry_append(core, chain, cn_entry_decode(&row.flat, payload));
         buf_unref(payload);
     }
     enum err err = kv_scan_end(&rows);

@@ -5,26 +5,26 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/skip_corrupt.h"
 
-static struct cn_key upload_key(const struct wire_forward *f)
+static struct cn_key upload_key(const struct cn_chain *chain, const struct cn_multi_name *name)
 {
-    return cn_key_multi(f->chain, f->bucket, f->key, f->multi);
+    return cn_key_multi(chain->id, name->bucket, name->key, name->id);
 }
 
 static bool does_end(const struct cn_entry *entry)
 {
-    return entry->f.kind == WIRE_ENTRY_CLOSE || entry->f.kind == WIRE_ENTRY_PUT;
+    return cn_update_has(&entry->update, CN_ENDS_MULTIPART);
 }
 
 /* Every accepted part proves that the upload was open then: the newest entry tells. */
 enum err cn_multi_is_open(struct cn_core *core, const struct cn_chain *chain,
-                          const struct wire_forward *f, bool *ret_open)
+                          const struct cn_multi_name *name, bool *ret_open)
 {
-    const struct cn_entry *entry = cn_index_multi(core, chain, f, UINT64_MAX);
+    const struct cn_entry *entry = cn_index_multi(core, chain, name, UINT64_MAX);
     if (entry != NULL) {
         *ret_open = !does_end(entry);
         return ERR_OK;
     }
-    struct cn_key key = upload_key(f);
+    struct cn_key key = upload_key(chain, name);
     struct buf *value;
     enum err err = kv_get(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&key), &value);
     *ret_open = err == ERR_OK && value != NULL;
@@ -33,18 +33,19 @@ enum err cn_multi_is_open(struct cn_core *core, const struct cn_chain *chain,
 }
 
 enum err cn_multi_opened(struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_forward *f, uint64_t limit, struct origin *ret_version)
+                         const struct cn_multi_name *name, uint64_t limit,
+                         struct origin *ret_version)
 {
-    const struct cn_entry *entry = cn_index_multi(core, chain, f, limit);
+    const struct cn_entry *entry = cn_index_multi(core, chain, name, limit);
     for (; entry != NULL && !does_end(entry); entry = cn_index_multi_before(entry)) {
-        if (entry->f.kind == WIRE_ENTRY_OPEN) {
-            *ret_version = entry->f.origin;
+        if (entry->update.kind == WIRE_ENTRY_OPEN) {
+            *ret_version = entry->update.origin;
             return ERR_OK;
         }
     }
     if (entry != NULL)
         return ERR_NOT_FOUND;
-    struct cn_key key = upload_key(f);
+    struct cn_key key = upload_key(chain, name);
     struct buf *value = NULL;
     enum err err =
         cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&key), &value));
@@ -59,18 +60,19 @@ enum err cn_multi_opened(struct cn_core *core, const struct cn_chain *chain,
 }
 
 enum err cn_part_state(struct cn_core *core, const struct cn_chain *chain,
-                       const struct wire_forward *f, uint64_t limit, struct cn_part *ret_part)
+                       const struct cn_multi_name *name, uint32_t number, uint64_t limit,
+                       struct cn_part *ret_part)
 {
-    const struct cn_entry *entry = cn_index_multi(core, chain, f, limit);
+    const struct cn_entry *entry = cn_index_multi(core, chain, name, limit);
     for (; entry != NULL; entry = cn_index_multi_before(entry)) {
         if (does_end(entry))
             return ERR_NOT_FOUND;
-        if (entry->f.kind == WIRE_ENTRY_PART && entry->f.part == f->part) {
-            *ret_part = cn_part_of(&entry->f);
+        if (entry->update.kind == WIRE_ENTRY_PART && entry->update.part.item.number == number) {
+            *ret_part = cn_part_of(&entry->update);
             return ERR_OK;
         }
     }
-    struct cn_key key = cn_key_part(f->chain, f->bucket, f->key, f->multi, f->part);
+    struct cn_key key = cn_key_part(chain->id, name->bucket, name->key, name->id, number);
     struct buf *value = NULL;
     enum err err =
         cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&key), &value));
@@ -91,11 +93,11 @@ static void parts_add(struct cn_parts *parts, uint32_t number, const struct cn_p
 }
 
 /* The parts in rows that nothing newer in memory has replaced. */
-static enum err collect_rows(struct cn_core *core, const struct wire_forward *f,
-                             struct cn_parts *parts)
+static enum err collect_rows(struct cn_core *core, const struct cn_chain *chain,
+                             const struct cn_multi_name *name, struct cn_parts *parts)
 {
-    struct cn_key from = cn_key_part(f->chain, f->bucket, f->key, f->multi, 0);
-    struct cn_key to = cn_key_part(f->chain, f->bucket, f->key, f->multi, UINT32_MAX);
+    struct cn_key from = cn_key_part(chain->id, name->bucket, name->key, name->id, 0);
+    struct cn_key to = cn_key_part(chain->id, name->bucket, name->key, name->id, UINT32_MAX);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
     while (kv_scan_next(&rows)) {
@@ -115,20 +117,22 @@ static enum err collect_rows(struct cn_core *core, const struct wire_forward *f,
 }
 
 enum err cn_parts_collect(struct cn_core *core, const struct cn_chain *chain,
-                          const struct wire_forward *f, uint64_t limit, struct cn_parts **ret_parts)
+                          const struct cn_multi_name *name, uint64_t limit,
+                          struct cn_parts **ret_parts)
 {
     struct cn_parts *parts = cn_arena_alloc(core, sizeof *parts);
     memset(parts, 0, sizeof *parts);
     *ret_parts = parts;
-    const struct cn_entry *entry = cn_index_multi(core, chain, f, limit);
+    const struct cn_entry *entry = cn_index_multi(core, chain, name, limit);
     for (; entry != NULL; entry = cn_index_multi_before(entry)) {
         if (does_end(entry))
             return ERR_OK; /* what was before it is gone */
-        if (entry->f.kind != WIRE_ENTRY_PART || parts->items[entry->f.part] != NULL)
+        if (entry->update.kind != WIRE_ENTRY_PART ||
+            parts->items[entry->update.part.item.number] != NULL)
             continue;
         struct cn_part *part = cn_arena_alloc(core, sizeof *part);
-        *part = cn_part_of(&entry->f);
-        parts_add(parts, entry->f.part, part);
+        *part = cn_part_of(&entry->update);
+        parts_add(parts, entry->update.part.item.number, part);
     }
-    return collect_rows(core, f, parts);
+    return collect_rows(core, chain, name, parts);
 }

@@ -1,20 +1,22 @@
 /* Multipart uploads (D18): their newest state, as decided by what is in memory before what is in
- * the rows. An upload is named by (bucket, key, id), as an entry carries it. */
+ * the rows. */
 #ifndef CATENA_CHAINNODE_CORE_MULTIPART_H
 #define CATENA_CHAINNODE_CORE_MULTIPART_H
 
 #include "chainnode/core/types/cn_internal.h"
 
 enum err cn_multi_is_open(struct cn_core *core, const struct cn_chain *chain,
-                          const struct wire_forward *f, bool *ret_open);
-/* When the upload that `f` names was opened, after every entry with lsn <= limit; NOT_FOUND. */
+                          const struct cn_multi_name *name, bool *ret_open);
+/* When the upload was opened, after every entry with lsn <= limit; or ERR_NOT_FOUND. */
 enum err cn_multi_opened(struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_forward *f, uint64_t limit, struct origin *ret_version);
-/* The part f->part of the upload that `f` names, after every entry with lsn <= limit; NOT_FOUND. */
+                         const struct cn_multi_name *name, uint64_t limit,
+                         struct origin *ret_version);
+/* The part with this number, after every entry with lsn <= limit; or ERR_NOT_FOUND. */
 enum err cn_part_state(struct cn_core *core, const struct cn_chain *chain,
-                       const struct wire_forward *f, uint64_t limit, struct cn_part *ret_part);
+                       const struct cn_multi_name *name, uint32_t number, uint64_t limit,
+                       struct cn_part *ret_part);
 enum err cn_parts_collect(struct cn_core *core, const struct cn_chain *chain,
-                          const struct wire_forward *f, uint64_t limit,
+                          const struct cn_multi_name *name, uint64_t limit,
                           struct cn_parts **ret_parts);
 
 #endif

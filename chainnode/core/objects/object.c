@@ -9,30 +9,49 @@
 
 void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
+    static const struct cn_value no_value;
+    const struct cn_value *value = entry->refs.value != NULL ? entry->refs.value : &no_value;
     *ret_state = (struct cn_object_state){
-        .exists = wire_entry_has_value(f),
-        .version = f->origin,
-        .size = f->size,
-        .checksum = f->checksum,
-        .mtime_ms = f->mtime_ms,
-        .upload = f->upload,
-        .chunk_count = f->chunk_count,
-        .chunk_bytes = f->chunk_bytes,
-        .part_count = f->part,
-        .multi = f->multi,
-        .protection = f->protection,
-        .retain_ms = f->retain_ms,
-        .meta = f->meta,
+        .exists = entry->refs.value != NULL,
+        .version = update->origin,
+        .size = value->size,
+        .checksum = value->checksum,
+        .mtime_ms = update->mtime_ms,
+        .upload = value->upload,
+        .chunk_count = value->chunk_count,
+        .chunk_bytes = value->chunk_bytes,
+        .part_count = value->part_count,
+        .multi = value->multi,
+        .protection = value->protection,
+        .retain_ms = value->retain_ms,
+        .meta = value->meta,
         .payload = buf_ref(entry->payload),
     };
-    if (!wire_entry_has_version(f))
+    if (!cn_update_has_version(update))
         return;
-    bool is_null = f->kind == WIRE_ENTRY_UNCOVER ? (f->shown & WIRE_VERSION_NULL) != 0
-                                                 : wire_id_is_null(f->current);
+    bool is_null = update->kind == WIRE_ENTRY_UNCOVER
+                       ? (update->uncover.next & WIRE_VERSION_NULL) != 0
+                       : wire_id_is_null(update->version_id);
     ret_state->kind =
         (uint8_t)(CN_VERSION_HAS | CN_VERSION_SHOWN | (is_null ? CN_VERSION_NULL : 0));
-    ret_state->made = origin_is_none(f->made) ? f->origin : f->made;
+    ret_state->made = origin_is_none(value->made) ? update->origin : value->made;
+}
+
+struct cn_value cn_value_of(const struct cn_object_state *state, struct slice meta)
+{
+    return (struct cn_value){
+        .size = state->size,
+        .checksum = state->checksum,
+        .meta = meta,
+        .upload = state->upload,
+        .chunk_count = state->chunk_count,
+        .chunk_bytes = state->chunk_bytes,
+        .part_count = state->part_count,
+        .multi = state->multi,
+        .protection = state->protection,
+        .retain_ms = state->retain_ms,
+    };
 }
 
 void cn_object_state_release(struct cn_object_state *state)
@@ -83,7 +102,7 @@ enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uin
     *ret_state = (struct cn_object_state){0};
     const struct cn_entry *entry = cn_index_key(core, chain, bucket, key, limit);
     if (entry != NULL) {
-        if (wire_entry_has_value(&entry->f))
+        if (entry->refs.value != NULL)
             cn_object_state_of(entry, ret_state);
         return ERR_OK;
     }

@@ -4,10 +4,12 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-/* What the entry carries (wire_entry_has_value). */
+/* The value that the entry carries; `exists` is false if it carries none. */
 void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state);
 /* False: the row cannot be decoded. Takes `value`. */
 bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state);
+/* For an update that carries the same bytes and protection as `state`. `made` is left none. */
+struct cn_value cn_value_of(const struct cn_object_state *state, struct slice meta);
 void cn_object_state_release(struct cn_object_state *state);
 /* State of a key after every entry with lsn <= limit. */
 enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,

@@ -36,7 +36,7 @@ static const char *problem_of(const struct cn_core *core, const struct wire_put 
 bool cn_retention_admits(struct cn_core *core, struct cn_admission *admission, bool bypass,
                          const struct wire_put *put)
 {
-    const struct cn_bucket *bucket = cn_bucket(core, admission->f.bucket);
+    const struct cn_bucket *bucket = cn_bucket(core, admission->update.bucket);
     bool asks = put != NULL && (put->protection != 0 || put->step == WIRE_PUT_PROTECT);
     if (!bucket->has_object_lock && !asks)
         return true;
@@ -52,9 +52,8 @@ bool cn_retention_admits(struct cn_core *core, struct cn_admission *admission, b
         cn_refuse(core, admission->conn, admission->request, ERR_INVALID, NULL, problem);
         return false;
     }
-    admission->f.time_ms = PLANTED(R55_OWN_CLOCK) ? core->wall_ms : core->time_ms;
-    if (bypass)
-        admission->f.flags |= WIRE_ENTRY_BYPASSES;
+    admission->update.cluster_time_ms = PLANTED(R55_OWN_CLOCK) ? core->wall_ms : core->time_ms;
+    admission->update.bypasses_governance = bypass;
     return true;
 }
 
@@ -66,56 +65,62 @@ static uint64_t default_begins_ms(const struct cn_core *core)
     return heard_ms + (core->now_us - core->clock_us) / 1000;
 }
 
-void cn_retention_assign(const struct cn_core *core, struct wire_forward *f,
+void cn_retention_assign(const struct cn_core *core, struct cn_update *update,
                          const struct wire_put *put)
 {
-    if (f->time_ms == 0)
+    bool is_amend = update->kind == WIRE_ENTRY_AMEND;
+    if (update->cluster_time_ms == 0 || (update->kind != WIRE_ENTRY_PUT && !is_amend))
         return;
+    struct cn_value *value = is_amend ? &update->amend.value : &update->put.value;
     unsigned replaced = 0;
     if (is_new_value(put) || (put->protection & WIRE_PROTECT_SET_RETENTION) != 0) {
         replaced |= WIRE_PROTECT_MODES;
-        f->retain_ms = (put->protection & WIRE_PROTECT_MODES) != 0 ? put->retain_ms : 0;
+        value->retain_ms = (put->protection & WIRE_PROTECT_MODES) != 0 ? put->retain_ms : 0;
     }
     if (is_new_value(put) || (put->protection & WIRE_PROTECT_SET_HOLD) != 0)
         replaced |= WIRE_PROTECT_HOLD;
-    f->protection = (uint8_t)((f->protection & ~replaced) | (put->protection & replaced));
-    const struct cn_bucket *bucket = cn_bucket(core, f->bucket);
-    if (is_new_value(put) && f->retain_ms == 0 && bucket->retention != 0) {
-        f->protection |= bucket->retention;
-        f->retain_ms = default_begins_ms(core) + (uint64_t)bucket->retention_days * DAY_MS;
+    value->protection = (uint8_t)((value->protection & ~replaced) | (put->protection & replaced));
+    const struct cn_bucket *bucket = cn_bucket(core, update->bucket);
+    if (is_new_value(put) && value->retain_ms == 0 && bucket->retention != 0) {
+        value->protection |= bucket->retention;
+        value->retain_ms = default_begins_ms(core) + (uint64_t)bucket->retention_days * DAY_MS;
     }
 }
 
-static bool keeps_content(const struct wire_forward *f, const struct cn_object_state *version)
+static bool keeps_content(const struct cn_value *value, const struct cn_object_state *version)
 {
-    return (f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_AMEND) &&
-           origin_compare(f->made, version->made) == 0 && f->checksum == version->checksum &&
-           id128_equal(f->upload, version->upload) && meta_keeps_content(version->meta, f->meta);
+    return origin_compare(value->made, version->made) == 0 &&
+           value->checksum == version->checksum && id128_equal(value->upload, version->upload) &&
+           meta_keeps_content(version->meta, value->meta);
 }
 
 /* The flags of the version that forbid the entry; 0: none does. */
-static unsigned forbidding(const struct wire_forward *f, const struct cn_object_state *version)
+static unsigned forbidding(const struct cn_update *update, const struct cn_object_state *version)
 {
-    unsigned mode = version->retain_ms > f->time_ms ? version->protection & WIRE_PROTECT_MODES : 0;
-    if (mode == WIRE_PROTECT_GOVERNANCE && (f->flags & WIRE_ENTRY_BYPASSES) != 0)
+    unsigned mode =
+        version->retain_ms > update->cluster_time_ms ? version->protection & WIRE_PROTECT_MODES : 0;
+    if (mode == WIRE_PROTECT_GOVERNANCE && update->bypasses_governance)
         mode = 0;
-    if (!keeps_content(f, version))
+    const struct cn_value *value = cn_update_refs_of(update).value;
+    if (value == NULL || cn_update_has(update, CN_REMOVES_VERSION) ||
+        !keeps_content(value, version))
         return mode | (version->protection & WIRE_PROTECT_HOLD);
-    bool is_shorter = f->retain_ms < version->retain_ms && !PLANTED(R54_SHORTENED);
-    return is_shorter || (f->protection & WIRE_PROTECT_MODES) != mode ? mode : 0;
+    bool is_shorter = value->retain_ms < version->retain_ms && !PLANTED(R54_SHORTENED);
+    return is_shorter || (value->protection & WIRE_PROTECT_MODES) != mode ? mode : 0;
 }
 
 /* ERR_PROTECTED and what clients are told with it, ERR_OK, or an error of the store. */
 static enum err check(struct cn_core *core, const struct cn_chain *chain,
-                      const struct wire_forward *f, struct origin *ret_why)
+                      const struct cn_update *update, struct cn_protection *ret_why)
 {
-    if (!wire_entry_has_version(f) || origin_compare(wire_id_of(f->current), f->origin) == 0)
+    if (!cn_update_has_version(update) ||
+        origin_compare(wire_id_of(update->version_id), update->origin) == 0)
         return ERR_OK; /* it touches no version that is there */
     struct cn_object_state version;
-    enum err err = cn_version_state(core, chain, f->bucket, f->key, wire_id_of(f->current),
-                                    UINT64_MAX, &version);
-    unsigned flags = version.protection == 0 ? 0 : forbidding(f, &version);
-    *ret_why = (struct origin){.epoch = flags, .lsn = version.retain_ms};
+    enum err err = cn_version_state(core, chain, update->bucket, update->key,
+                                    wire_id_of(update->version_id), UINT64_MAX, &version);
+    unsigned flags = version.protection == 0 ? 0 : forbidding(update, &version);
+    *ret_why = (struct cn_protection){.flags = (uint8_t)flags, .retain_ms = version.retain_ms};
     cn_object_state_release(&version);
     return flags != 0 ? ERR_PROTECTED : err;
 }
@@ -132,18 +137,19 @@ static bool is_about_to_end(const struct cn_core *core, uint64_t retain_ms)
 bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
                         struct cn_admission *admission)
 {
-    struct wire_forward *f = &admission->f;
-    struct origin why = {0};
-    enum err err = PLANTED(R54_REMOVED_THOUGH_KEPT) ? ERR_OK : check(core, chain, f, &why);
-    if (err == ERR_PROTECTED && (why.epoch & WIRE_PROTECT_HOLD) == 0 && admission->conn != 0 &&
-        is_about_to_end(core, why.lsn)) {
+    struct cn_update *update = &admission->update;
+    struct cn_protection why = {0};
+    enum err err = PLANTED(R54_REMOVED_THOUGH_KEPT) ? ERR_OK : check(core, chain, update, &why);
+    if (err == ERR_PROTECTED && (why.flags & WIRE_PROTECT_HOLD) == 0 && admission->conn != 0 &&
+        is_about_to_end(core, why.retain_ms)) {
         cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL,
                   "the retention ends as soon as the masters have committed the current time");
         return false;
     }
     if (err == ERR_PROTECTED) {
-        f->outcome = err;
-        f->current = why;
+        update->outcome = err;
+        update->version_id = (struct origin){0};
+        update->answer = (struct cn_answer){.kind = CN_ANSWER_PROTECTION, .protection = why};
     } else if (err != ERR_OK) {
         cn_disk_failed(core, err);
     }
@@ -153,13 +159,13 @@ bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
 /* A joiner's rows are of other moments (R25). What a split has given to the other half is protected
  * there, and goes here (R50). */
 bool cn_retention_confirms(struct cn_core *core, struct cn_chain *chain,
-                           const struct wire_forward *f)
+                           const struct cn_update *update)
 {
-    if (!wire_entry_has_version(f) || chain->role == CN_ROLE_JOINER ||
-        !cn_has_key(core, chain, f->bucket, f->key) || PLANTED(R54_MEMBER_BELIEVES))
+    if (!cn_update_has_version(update) || chain->role == CN_ROLE_JOINER ||
+        !cn_has_key(core, chain, update->bucket, update->key) || PLANTED(R54_MEMBER_BELIEVES))
         return true;
-    struct origin why;
-    enum err err = check(core, chain, f, &why);
+    struct cn_protection why;
+    enum err err = check(core, chain, update, &why);
     if (err == ERR_PROTECTED)
         cn_chain_halt(core, chain, "the head would destroy a version that object lock protects");
     else if (err != ERR_OK)

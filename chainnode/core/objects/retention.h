@@ -10,7 +10,7 @@
 bool cn_retention_admits(struct cn_core *core, struct cn_admission *admission, bool bypass,
                          const struct wire_put *put);
 /* Of a PUT that was decided: what protects its version afterwards. */
-void cn_retention_assign(const struct cn_core *core, struct wire_forward *f,
+void cn_retention_assign(const struct cn_core *core, struct cn_update *update,
                          const struct wire_put *put);
 /* Last of all at the head: turns an entry that is forbidden into the outcome PROTECTED. False: the
  * retention is just ending, so the client was told to try again; nothing is to be ordered. */
@@ -19,6 +19,6 @@ bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
 /* At another member, of the entry that comes next. False: its head had to refuse it, and the chain
  * is halted; or the disk has failed. */
 bool cn_retention_confirms(struct cn_core *core, struct cn_chain *chain,
-                           const struct wire_forward *f);
+                           const struct cn_update *update);
 
 #endif

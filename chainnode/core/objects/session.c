@@ -6,13 +6,14 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/update/update_wire.h"
 
 static void answer_from_row(struct cn_core *core, struct cn_chain *chain,
                             const struct cn_admission *admission, const struct cn_outcome_row *row)
 {
     TRACE(&core->options.trace, "chain %u: duplicate (%llu, %llu) answered from its row: %s",
-          chain->id, (unsigned long long)admission->f.session, (unsigned long long)admission->f.seq,
-          err_name((enum err)row->outcome));
+          chain->id, (unsigned long long)admission->update.session,
+          (unsigned long long)admission->update.seq, err_name((enum err)row->outcome));
     cn_updated(core, chain, admission->conn, admission->request, row->outcome, row->version,
                row->current);
 }
@@ -21,17 +22,19 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain,
 void cn_answer_with(struct cn_core *core, struct cn_chain *chain,
                     const struct cn_admission *admission, struct cn_entry *entry)
 {
-    if (entry->f.origin.lsn > chain->committed) {
+    if (entry->update.origin.lsn > chain->committed) {
         TRACE(&core->options.trace, "chain %u: duplicate (%llu, %llu) waits for %llu.%llu",
-              chain->id, (unsigned long long)admission->f.session,
-              (unsigned long long)admission->f.seq, (unsigned long long)entry->f.origin.epoch,
-              (unsigned long long)entry->f.origin.lsn);
+              chain->id, (unsigned long long)admission->update.session,
+              (unsigned long long)admission->update.seq,
+              (unsigned long long)entry->update.origin.epoch,
+              (unsigned long long)entry->update.origin.lsn);
         cn_entry_add_waiter(entry, admission->conn, admission->request);
         return;
     }
-    struct cn_outcome_row row = {.outcome = entry->f.outcome, .current = entry->f.current};
+    struct cn_outcome_row row = {.outcome = entry->update.outcome,
+                                 .current = cn_update_current(&entry->update)};
     if (row.outcome == ERR_OK)
-        row.version = entry->f.origin;
+        row.version = entry->update.origin;
     answer_from_row(core, chain, admission, &row);
 }
 
@@ -72,7 +75,7 @@ static bool check_floor(struct cn_core *core, struct cn_chain *chain)
 static bool may_begin(struct cn_core *core, struct cn_chain *chain,
                       const struct cn_admission *admission)
 {
-    uint64_t id = admission->f.session;
+    uint64_t id = admission->update.session;
     uint64_t next = core->next_session;
     /* A client that has just opened its session should not wait for the next heartbeat. */
     bool is_unissued = next != 0 && id >= next && id - next >= BOUND_SESSIONS_AHEAD;
@@ -96,7 +99,7 @@ static bool may_begin(struct cn_core *core, struct cn_chain *chain,
 static bool may_use(struct cn_core *core, uint64_t owner, struct cn_admission *admission)
 {
     if (owner == 0 && core->features >= FEATURES_SESSION_OWNERS)
-        admission->f.session_owner = admission->session_owner;
+        admission->update.session_owner = admission->session_owner;
     if (owner == 0 || owner == admission->session_owner || PLANTED(R63_OWNER_IGNORED))
         return true;
     cn_refuse(core, admission->conn, admission->request, ERR_SESSION_EXPIRED, NULL,
@@ -106,28 +109,28 @@ static bool may_use(struct cn_core *core, uint64_t owner, struct cn_admission *a
 
 bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
-    const struct wire_forward *f = &admission->f;
+    const struct cn_update *update = &admission->update;
     uint64_t conn = admission->conn;
-    const struct cn_session *session = map_get(&chain->sessions, f->session);
+    const struct cn_session *session = map_get(&chain->sessions, update->session);
     bool is_known = session != NULL && session->accepted.exists;
     if ((!is_known && !may_begin(core, chain, admission)) ||
         !may_use(core, is_known ? session->accepted.owner : 0, admission))
         return false;
     uint64_t floor = is_known ? session->accepted.floor : 0;
-    if (f->seq < floor) {
+    if (update->seq < floor) {
         cn_refuse(core, conn, admission->request, ERR_OUTCOME_UNKNOWN, NULL,
                   "the session has reported this update as answered");
         return false;
     }
-    if (is_known && f->seq <= session->accepted.max_seq) {
-        struct cn_entry *first = cn_index_session(core, chain, f->session, f->seq);
+    if (is_known && update->seq <= session->accepted.max_seq) {
+        struct cn_entry *first = cn_index_session(core, chain, update->session, update->seq);
         if (first != NULL) {
             cn_answer_with(core, chain, admission, first);
             return false;
         }
         struct cn_outcome_row row;
         bool is_found = false;
-        enum err err = read_outcome(core, chain, f->session, f->seq, &row, &is_found);
+        enum err err = read_outcome(core, chain, update->session, update->seq, &row, &is_found);
         if (err != ERR_OK) {
             cn_disk_failed(core, err);
             return false;
@@ -137,9 +140,9 @@ bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_a
             return false;
         }
     }
-    if (f->seq_floor > floor)
-        floor = f->seq_floor;
-    if (f->seq - floor >= BOUND_SESSION_WINDOW) {
+    if (update->seq_floor > floor)
+        floor = update->seq_floor;
+    if (update->seq - floor >= BOUND_SESSION_WINDOW) {
         cn_refuse(core, conn, admission->request, ERR_BUSY, NULL,
                   "the session has too many updates without an answer");
         return false;

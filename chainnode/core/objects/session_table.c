@@ -91,44 +91,51 @@ enum err cn_sessions_accept(struct cn_core *core, struct cn_chain *chain)
         chain->sessions_accepted += session->accepted.exists ? 1u : 0u;
     }
     for (uint64_t lsn = chain->trimmed.lsn + 1; lsn <= chain->applied.lsn; lsn++)
-        cn_session_accepted(core, chain, &cn_entry_at(chain, lsn)->f);
+        cn_session_accepted(core, chain, &cn_entry_at(chain, lsn)->update);
     return ERR_OK;
 }
 
-static void raise(struct cn_session_state *state, const struct wire_forward *f)
+static void raise(struct cn_session_state *state, const struct cn_update *update)
 {
     state->exists = true;
-    if (f->session_owner != 0)
-        state->owner = f->session_owner;
-    if (f->seq_floor > state->floor)
-        state->floor = f->seq_floor;
-    if (f->seq > state->max_seq)
-        state->max_seq = f->seq;
-    if (f->origin.lsn > state->last_lsn)
-        state->last_lsn = f->origin.lsn;
+    if (update->session_owner != 0)
+        state->owner = update->session_owner;
+    if (update->seq_floor > state->floor)
+        state->floor = update->seq_floor;
+    if (update->seq > state->max_seq)
+        state->max_seq = update->seq;
+    if (update->origin.lsn > state->last_lsn)
+        state->last_lsn = update->origin.lsn;
+}
+
+static void accept_expiry(struct cn_core *core, struct cn_chain *chain, uint64_t id)
+{
+    struct cn_session *session = id == 0 ? NULL : cn_session_get(core, chain, id);
+    if (session == NULL)
+        return;
+    if (session->accepted.exists)
+        chain->sessions_accepted--;
+    session->accepted = (struct cn_session_state){0};
+    if (id > chain->session_floor_accepted)
+        chain->session_floor_accepted = id;
+    chain->floor_check_beat = 0; /* this session may be newer than that heartbeat */
 }
 
 /* An entry that a head accepted or inherited: what later updates of the session are checked
  * against. */
-void cn_session_accepted(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f)
+void cn_session_accepted(struct cn_core *core, struct cn_chain *chain,
+                         const struct cn_update *update)
 {
-    if (f->session == 0)
+    if (update->kind == WIRE_ENTRY_EXPIRE_SESSION)
+        accept_expiry(core, chain, update->expire.session);
+    if (update->session == 0)
         return;
-    struct cn_session *session = cn_session_get(core, chain, f->session);
+    struct cn_session *session = cn_session_get(core, chain, update->session);
     if (session == NULL)
         return;
-    if (f->kind == WIRE_ENTRY_EXPIRE_SESSION) {
-        if (session->accepted.exists)
-            chain->sessions_accepted--;
-        session->accepted = (struct cn_session_state){0};
-        if (f->session > chain->session_floor_accepted)
-            chain->session_floor_accepted = f->session;
-        chain->floor_check_beat = 0; /* this session may be newer than that heartbeat */
-        return;
-    }
     if (!session->accepted.exists)
         chain->sessions_accepted++;
-    raise(&session->accepted, f);
+    raise(&session->accepted, update);
 }
 
 static void delete_outcomes(struct cn_chain *chain, uint64_t id, uint64_t from, uint64_t to,
@@ -146,8 +153,12 @@ static void delete_outcomes(struct cn_chain *chain, uint64_t id, uint64_t from, 
     }
 }
 
-static void expire(struct cn_chain *chain, struct cn_session *session, struct kv_batch *batch)
+void cn_session_expire(struct cn_core *core, struct cn_chain *chain, uint64_t id,
+                       struct kv_batch *batch)
 {
+    struct cn_session *session = id == 0 ? NULL : cn_session_get(core, chain, id);
+    if (session == NULL)
+        return;
     struct cn_key from = cn_key_session(chain->id, session->id);
     /* The end of the range must not wrap around. */
     struct cn_key to = session->id == UINT64_MAX
@@ -164,28 +175,24 @@ static void expire(struct cn_chain *chain, struct cn_session *session, struct kv
 void cn_session_apply(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                       struct kv_batch *batch)
 {
-    const struct wire_forward *f = &entry->f;
-    if (f->session == 0 || (PLANTED(R10_REFUSAL_FORGOTTEN) && f->kind == WIRE_ENTRY_NOTE))
+    const struct cn_update *update = &entry->update;
+    if (update->session == 0 || (PLANTED(R10_REFUSAL_FORGOTTEN) && update->kind == WIRE_ENTRY_NOTE))
         return;
-    struct cn_session *session = cn_session_get(core, chain, f->session);
+    struct cn_session *session = cn_session_get(core, chain, update->session);
     if (session == NULL)
         return;
-    if (f->kind == WIRE_ENTRY_EXPIRE_SESSION) {
-        expire(chain, session, batch);
-        return;
-    }
     struct cn_session_state *state = &session->applied;
-    if (state->exists && state->last_lsn >= f->origin.lsn)
+    if (state->exists && state->last_lsn >= update->origin.lsn)
         return;
-    if (state->exists && f->seq_floor > state->floor) {
-        uint64_t end = f->seq_floor <= state->max_seq ? f->seq_floor : state->max_seq + 1;
+    if (state->exists && update->seq_floor > state->floor) {
+        uint64_t end = update->seq_floor <= state->max_seq ? update->seq_floor : state->max_seq + 1;
         delete_outcomes(chain, session->id, state->floor, end, batch);
     }
     /* A copy may have brought outcomes that are newer than the session's row. */
-    bool is_new =
-        state->exists && f->seq > state->max_seq && f->origin.lsn > chain->content.copied_lsn;
-    raise(state, f);
+    bool is_new = state->exists && update->seq > state->max_seq &&
+                  update->origin.lsn > chain->content.copied_lsn;
+    raise(state, update);
     cn_session_row_put(batch, chain->id, session->id, state);
-    if (f->seq >= state->floor)
+    if (update->seq >= state->floor)
         cn_outcome_row_put(batch, entry, is_new);
 }

@@ -11,8 +11,11 @@ void cn_sessions_end(struct cn_chain *chain);
 /* Loads every session row and lays the pending entries over it: a new head (R11). */
 enum err cn_sessions_accept(struct cn_core *core, struct cn_chain *chain);
 void cn_session_accepted(struct cn_core *core, struct cn_chain *chain,
-                         const struct wire_forward *f);
+                         const struct cn_update *update);
 void cn_session_apply(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                       struct kv_batch *batch);
+/* Applies an EXPIRE_SESSION: deletes the session's records and raises the session floor. */
+void cn_session_expire(struct cn_core *core, struct cn_chain *chain, uint64_t id,
+                       struct kv_batch *batch);
 
 #endif

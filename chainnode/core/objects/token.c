@@ -15,12 +15,12 @@ enum {
 
 /* ---- at the head ---- */
 
-static enum err read_row(struct cn_core *core, const struct wire_forward *f,
+static enum err read_row(struct cn_core *core, const struct cn_update *update,
                          struct cn_outcome_row *ret_row)
 {
-    uint64_t hash = cn_token_of_key(f);
-    struct cn_key from = cn_key_token(f->chain, f->token, hash, 0);
-    struct cn_key to = cn_key_token(f->chain, f->token, hash, UINT64_MAX);
+    uint64_t hash = cn_token_of_key(update);
+    struct cn_key from = cn_key_token(update->chain, update->token, hash, 0);
+    struct cn_key to = cn_key_token(update->chain, update->token, hash, UINT64_MAX);
     struct kv_iterator *rows =
         kv_iterate(&core->kv, CN_FAMILY_TOKENS, cn_key_slice(&from), cn_key_slice(&to));
     struct slice key;
@@ -37,16 +37,17 @@ static enum err read_row(struct cn_core *core, const struct wire_forward *f,
 bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
                      const struct cn_admission *admission)
 {
-    const struct wire_forward *f = &admission->f;
-    if (!cn_has_token(f) || PLANTED(D19_TOKEN_FORGOTTEN))
+    const struct cn_update *update = &admission->update;
+    if (!cn_has_token(update) || PLANTED(D19_TOKEN_FORGOTTEN))
         return true;
-    struct cn_entry *first = PLANTED(D19_PENDING_IGNORED) ? NULL : cn_index_token(core, chain, f);
+    struct cn_entry *first =
+        PLANTED(D19_PENDING_IGNORED) ? NULL : cn_index_token(core, chain, update);
     if (first != NULL) {
         cn_answer_with(core, chain, admission, first);
         return false;
     }
     struct cn_outcome_row row;
-    enum err err = read_row(core, f, &row);
+    enum err err = read_row(core, update, &row);
     if (err == ERR_NOT_FOUND)
         return true;
     if (err != ERR_OK)
@@ -58,11 +59,11 @@ bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
 }
 
 /* Are the oldest old enough? They are in the order of their positions. */
-void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_forward *f)
+void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update)
 {
-    if (!cn_token_is_remembered(f))
+    if (!cn_token_is_remembered(update))
         return;
-    f->token_ms = core->wall_ms;
+    update->decided_ms = core->wall_ms;
     uint64_t keep_ms =
         core->options.token_keep_ms != 0 ? core->options.token_keep_ms : TOKEN_KEEP_MS;
     struct cn_key from = cn_key_token_age(chain->id, chain->token_floor);
@@ -77,9 +78,9 @@ void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_fo
             !cn_token_age_decode(key, value, &age))
             break;
         bool is_old = age.ms + keep_ms < core->wall_ms;
-        if (!is_old && age.lsn + TOKEN_ENTRIES > f->origin.lsn)
+        if (!is_old && age.lsn + TOKEN_ENTRIES > update->origin.lsn)
             break;
-        f->token_floor = chain->token_floor = age.lsn + 1;
+        update->token_floor = chain->token_floor = age.lsn + 1;
     }
     if (core->kv.ops->iterator_err(rows) != ERR_OK)
         cn_disk_failed(core, core->kv.ops->iterator_err(rows));
@@ -88,37 +89,37 @@ void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_fo
 
 /* ---- when it is applied ---- */
 
-static void forget(const struct wire_forward *f, const struct cn_token_age *age,
+static void forget(const struct cn_update *update, const struct cn_token_age *age,
                    struct kv_batch *batch)
 {
-    struct cn_key key = cn_key_token_age(f->chain, age->lsn);
+    struct cn_key key = cn_key_token_age(update->chain, age->lsn);
     kv_batch_delete(batch, CN_FAMILY_TOKENS, cn_key_slice(&key));
-    key = cn_key_token(f->chain, age->token, age->key_hash, age->lsn);
+    key = cn_key_token(update->chain, age->token, age->key_hash, age->lsn);
     kv_batch_delete(batch, CN_FAMILY_TOKENS, cn_key_slice(&key));
 }
 
 /* Rows below the floor, and those that batches under way are about to write. */
 static enum err forget_below(struct cn_core *core, const struct cn_chain *chain,
-                             const struct wire_forward *f, struct kv_batch *batch)
+                             const struct cn_update *update, struct kv_batch *batch)
 {
-    struct cn_key from = cn_key_token_age(f->chain, 0);
-    struct cn_key to = cn_key_token_age(f->chain, f->token_floor);
+    struct cn_key from = cn_key_token_age(update->chain, 0);
+    struct cn_key to = cn_key_token_age(update->chain, update->token_floor);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, CN_FAMILY_TOKENS, cn_key_slice(&from), cn_key_slice(&to));
     struct cn_token_age age;
     while (kv_scan_next(&rows)) {
         if (cn_token_age_decode(rows.key, rows.value, &age))
-            forget(f, &age, batch);
+            forget(update, &age, batch);
         else
             rows.err = ERR_CORRUPT;
     }
     enum err err = kv_scan_end(&rows);
-    for (uint64_t lsn = chain->settled.lsn + 1; lsn < f->token_floor; lsn++) {
+    for (uint64_t lsn = chain->settled.lsn + 1; lsn < update->token_floor; lsn++) {
         const struct cn_entry *entry = cn_entry_at(chain, lsn);
-        if (entry == NULL || !cn_token_is_remembered(&entry->f))
+        if (entry == NULL || !cn_token_is_remembered(&entry->update))
             continue;
-        age = cn_token_age_of(&entry->f);
-        forget(f, &age, batch);
+        age = cn_token_age_of(&entry->update);
+        forget(update, &age, batch);
     }
     return err;
 }
@@ -126,13 +127,13 @@ static enum err forget_below(struct cn_core *core, const struct cn_chain *chain,
 void cn_token_apply(struct cn_core *core, const struct cn_chain *chain,
                     const struct cn_entry *entry, struct kv_batch *batch)
 {
-    const struct wire_forward *f = &entry->f;
-    if (!cn_token_is_remembered(f))
+    const struct cn_update *update = &entry->update;
+    if (!cn_token_is_remembered(update))
         return;
-    if (f->token_floor != 0) {
-        enum err err = forget_below(core, chain, f, batch);
+    if (update->token_floor != 0) {
+        enum err err = forget_below(core, chain, update, batch);
         if (err != ERR_OK)
             cn_disk_failed(core, err);
     }
-    cn_token_rows_put(batch, f);
+    cn_token_rows_put(batch, update);
 }

@@ -15,7 +15,7 @@
 bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
                      const struct cn_admission *admission);
 /* At admission: when, and which older ones are forgotten with it. */
-void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct wire_forward *f);
+void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update);
 void cn_token_apply(struct cn_core *core, const struct cn_chain *chain,
                     const struct cn_entry *entry, struct kv_batch *batch);
 

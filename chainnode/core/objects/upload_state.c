@@ -6,18 +6,18 @@
 
 /* Publishing: every chunk is there, and they are the ones that the client means. */
 enum err cn_check_upload(struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_forward *f)
+                         const struct cn_update *update, const struct cn_staged *staged)
 {
     struct cn_upload_state upload;
-    enum err err = cn_upload_state(core, chain, f->upload, &upload);
+    enum err err = cn_upload_state(core, chain, staged->upload, &upload);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return err;
     }
-    if (!upload.is_open || upload.bucket != f->bucket || !slice_equal(upload.key, f->key))
+    if (!upload.is_open || upload.bucket != update->bucket || !slice_equal(upload.key, update->key))
         err = ERR_UPLOAD_GONE;
-    else if (upload.count != f->chunk_count || upload.bytes != f->size ||
-             upload.chunk_bytes != f->chunk_bytes)
+    else if (upload.count != staged->chunk_count || upload.bytes != staged->size ||
+             upload.chunk_bytes != staged->chunk_bytes)
         err = ERR_UPLOAD_ORDER;
     cn_upload_state_release(&upload);
     return err;
@@ -29,17 +29,17 @@ enum err cn_upload_state(struct cn_core *core, const struct cn_chain *chain, str
     *ret_state = (struct cn_upload_state){0};
     const struct cn_entry *entry = cn_index_upload(core, chain, id, UINT64_MAX);
     if (entry != NULL) {
-        const struct wire_forward *f = &entry->f;
-        ret_state->is_published = f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_PART;
-        if (f->kind == WIRE_ENTRY_STAGE)
+        const struct cn_update *update = &entry->update;
+        ret_state->is_published = update->kind != WIRE_ENTRY_ABORT;
+        if (update->kind == WIRE_ENTRY_STAGE)
             *ret_state = (struct cn_upload_state){
                 .is_open = true,
-                .bucket = f->bucket,
-                .key = f->key,
-                .count = f->chunk_count + 1,
-                .chunk_bytes = f->chunk_bytes,
-                .bytes = f->size,
-                .lsn = f->origin.lsn,
+                .bucket = update->bucket,
+                .key = update->key,
+                .count = update->stage.index + 1,
+                .chunk_bytes = update->stage.chunk_bytes,
+                .bytes = update->stage.staged_bytes,
+                .lsn = update->origin.lsn,
             };
         return ERR_OK;
     }

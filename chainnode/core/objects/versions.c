@@ -11,14 +11,14 @@ enum { PASSED_MAX = 4096 }; /* what is looked at for one answer */
 
 void cn_version_state_of(const struct cn_entry *entry, struct cn_object_state *ret_state)
 {
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
     *ret_state = (struct cn_object_state){0};
-    if (f->kind == WIRE_ENTRY_REMOVE || f->kind == WIRE_ENTRY_UNCOVER)
+    if (cn_update_has(update, CN_REMOVES_VERSION))
         return;
     cn_object_state_of(entry, ret_state);
     ret_state->exists = true;
     ret_state->kind &= (uint8_t)~CN_VERSION_SHOWN;
-    if (f->kind == WIRE_ENTRY_DELETE)
+    if (cn_update_makes_marker(update))
         ret_state->kind |= CN_VERSION_MARKER;
 }
 
@@ -83,13 +83,14 @@ static void search_memory(struct search *search)
         cn_index_key(search->core, search->chain, search->bucket, search->key, search->limit);
     for (; at != NULL && search->passed < PASSED_MAX; at = cn_index_key_before(at)) {
         search->passed++;
-        if (search->best->exists && origin_compare(at->f.origin, search->best->made) < 0)
+        if (search->best->exists && origin_compare(at->update.origin, search->best->made) < 0)
             return;
-        if (!wire_entry_has_version(&at->f) || at->f.kind == WIRE_ENTRY_UNCOVER)
+        if (!cn_update_has_version(&at->update) || cn_update_has(&at->update, CN_REMOVES_VERSION))
             continue;
         struct cn_object_state state;
         cn_version_state_of(cn_index_version(search->core, search->chain, search->bucket,
-                                             search->key, wire_id_of(at->f.current), search->limit),
+                                             search->key, wire_id_of(at->update.version_id),
+                                             search->limit),
                             &state);
         (void)offer(search, &state);
     }

@@ -89,8 +89,9 @@ static struct origin id_of_before(const struct cn_core *core, const struct wire_
 static void answer_from_memory(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
                                const struct wire_get *get, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
-    if (!wire_entry_has_value(f)) {
+    const struct cn_update *update = &entry->update;
+    const struct cn_value *shown = entry->refs.value;
+    if (shown == NULL) {
         struct cn_object_state marker;
         if (cn_read_marker_of(get, entry, &marker))
             answer_version(core, chain, conn, get, &marker);
@@ -98,23 +99,23 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
             cn_refuse(core, conn, get->request, ERR_NO_KEY, NULL, NULL);
         return;
     }
-    if (!may_see(core, conn, get, f->meta, f->multi))
+    if (!may_see(core, conn, get, shown->meta, shown->multi))
         return;
     struct buf *value = get->want_value ? buf_ref(entry->payload) : NULL;
     struct wire_object *object = reply_object(core, chain, conn, get->request, value);
-    object->version = f->origin;
-    object->size = f->size;
-    object->checksum = f->checksum;
-    object->mtime_ms = f->mtime_ms;
-    object->meta = f->meta;
-    object->upload = f->upload;
-    object->chunk_count = f->chunk_count;
-    object->chunk_bytes = f->chunk_bytes;
-    object->part_count = f->part;
-    object->multi = f->multi;
-    object->protection = f->protection;
-    object->retain_ms = f->retain_ms;
-    object->id = wire_entry_has_version(f) ? cn_read_shown_id(entry) : id_of_before(core, get);
+    object->version = update->origin;
+    object->size = shown->size;
+    object->checksum = shown->checksum;
+    object->mtime_ms = update->mtime_ms;
+    object->meta = shown->meta;
+    object->upload = shown->upload;
+    object->chunk_count = shown->chunk_count;
+    object->chunk_bytes = shown->chunk_bytes;
+    object->part_count = shown->part_count;
+    object->multi = shown->multi;
+    object->protection = shown->protection;
+    object->retain_ms = shown->retain_ms;
+    object->id = cn_update_has_version(update) ? cn_read_shown_id(entry) : id_of_before(core, get);
 }
 
 /* R42: a member whose rows are rotten, and which nobody can replace, shows what it can read. That
@@ -217,9 +218,10 @@ static bool is_open(const struct cn_core *core, const struct cn_chain *chain,
                     const struct wire_get *get, uint64_t limit)
 {
     const struct cn_entry *entry = cn_index_key(core, chain, row_bucket(get), get->key, limit);
-    if (cn_read_wants_version(get) && (entry == NULL || entry->f.origin.lsn <= chain->committed))
+    if (cn_read_wants_version(get) &&
+        (entry == NULL || entry->update.origin.lsn <= chain->committed))
         entry = cn_index_version(core, chain, get->bucket, get->key, get->id, limit);
-    return entry != NULL && entry->f.origin.lsn > chain->committed;
+    return entry != NULL && entry->update.origin.lsn > chain->committed;
 }
 
 /* R17: the tail may have shown an update that is not known to be committed here. */

@@ -50,16 +50,18 @@ static bool is_marker(const struct cn_object_state *version)
 bool cn_read_marker_of(const struct wire_get *get, const struct cn_entry *entry,
                        struct cn_object_state *ret_marker)
 {
-    const struct wire_forward *f = &entry->f;
-    bool is_next = f->kind == WIRE_ENTRY_UNCOVER && (f->shown & WIRE_VERSION_MARKER) != 0;
-    if (!is_told(get) || !wire_entry_has_version(f) || (f->kind != WIRE_ENTRY_DELETE && !is_next))
+    const struct cn_update *update = &entry->update;
+    bool is_next =
+        update->kind == WIRE_ENTRY_UNCOVER && (update->uncover.next & WIRE_VERSION_MARKER) != 0;
+    if (!is_told(get) || (!cn_update_makes_marker(update) && !is_next))
         return false;
-    bool is_null = is_next ? (f->shown & WIRE_VERSION_NULL) != 0 : wire_id_is_null(f->current);
+    bool is_null = is_next ? (update->uncover.next & WIRE_VERSION_NULL) != 0
+                           : wire_id_is_null(update->version_id);
     *ret_marker = (struct cn_object_state){
         .exists = true,
-        .version = f->origin,
-        .made = is_next ? f->made : f->origin,
-        .mtime_ms = f->mtime_ms,
+        .version = update->origin,
+        .made = is_next ? update->uncover.value.made : update->origin,
+        .mtime_ms = update->mtime_ms,
         .kind = (uint8_t)(CN_VERSION_HAS | CN_VERSION_MARKER | (is_null ? CN_VERSION_NULL : 0)),
     };
     return true;

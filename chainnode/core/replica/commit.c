@@ -1,38 +1,9 @@
 #include "chainnode/core/replica/commit.h"
 
-#include "base/bytes.h"
-#include "base/hash.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/state.h"
-#include "wire/version_id.h"
-
-/* The digest of a committed history: the same on every member that committed the same (R34). */
-static uint64_t digest_after(uint64_t before, const struct wire_forward *f)
-{
-    uint8_t image[8 * 14];
-    size_t length = 8 * 7;
-    bytes_put_u64(image, f->origin.epoch);
-    bytes_put_u64(image + 8, f->origin.lsn);
-    bytes_put_u64(image + 16, ((uint64_t)f->kind << 32) | f->outcome);
-    bytes_put_u64(image + 24, f->bucket);
-    bytes_put_u64(image + 32, hash_bytes(f->key, 0));
-    bytes_put_u64(image + 40, f->checksum);
-    bytes_put_u64(image + 48, f->size);
-    if (!id128_is_none(f->multi)) {
-        id128_put(image + 56, f->multi);
-        bytes_put_u64(image + 72, f->part);
-        length = 8 * 10;
-    }
-    if (wire_entry_has_version(f)) {
-        bytes_put_u64(image + length, f->current.epoch);
-        bytes_put_u64(image + length + 8, f->current.lsn);
-        bytes_put_u64(image + length + 16, f->made.epoch);
-        bytes_put_u64(image + length + 24, f->made.lsn);
-        length += 32;
-    }
-    return hash_bytes(slice_of(image, length), before);
-}
+#include "chainnode/core/update/update_wire.h"
 
 uint64_t cn_digest_at(const struct cn_chain *chain, uint64_t lsn)
 {
@@ -45,19 +16,19 @@ uint64_t cn_digest_at(const struct cn_chain *chain, uint64_t lsn)
     }
     uint64_t digest = chain->digest;
     for (uint64_t at = chain->committed + 1; at <= lsn; at++)
-        digest = digest_after(digest, &cn_entry_at(chain, at)->f);
+        digest = cn_entry_digest(digest, cn_entry_at(chain, at));
     return digest;
 }
 
 static void answer_waiters(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry)
 {
     struct origin none = {0};
-    const struct wire_forward *f = &entry->f;
+    const struct cn_update *update = &entry->update;
     while (entry->waiters != NULL) {
         struct cn_waiter *waiter = entry->waiters;
         entry->waiters = waiter->next;
-        cn_updated(core, chain, waiter->conn, waiter->request, f->outcome,
-                   f->outcome == ERR_OK ? f->origin : none, f->current);
+        cn_updated(core, chain, waiter->conn, waiter->request, update->outcome,
+                   update->outcome == ERR_OK ? update->origin : none, cn_update_current(update));
         mem_free(waiter);
     }
 }
@@ -71,13 +42,13 @@ void cn_commit_to(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
     while (chain->committed < lsn) {
         struct cn_entry *entry = cn_entry_at(chain, chain->committed + 1);
         INVARIANT(entry != NULL);
-        chain->digest = digest_after(chain->digest, &entry->f);
+        chain->digest = cn_entry_digest(chain->digest, entry);
         entry->digest = chain->digest;
         chain->uncommitted_bytes -= entry->bytes;
         chain->committed++;
-        if (entry->f.change != WIRE_CHANGE_NONE)
+        if (entry->update.feed.change != WIRE_CHANGE_NONE)
             chain->changed_lsn = chain->committed;
-        if (entry->f.change != WIRE_CHANGE_NONE || was_inherited)
+        if (entry->update.feed.change != WIRE_CHANGE_NONE || was_inherited)
             core->polls_due_us = 0;
         answer_waiters(core, chain, entry);
     }

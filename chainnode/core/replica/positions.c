@@ -38,7 +38,7 @@ static void cn_forward_one(struct cn_core *core, struct cn_chain *chain, uint32_
     struct cn_entry *entry = cn_entry_at(chain, lsn);
     INVARIANT(entry != NULL);
     struct wire_message *message = cn_send_node(core, node, WIRE_FORWARD);
-    message->u.forward = entry->f;
+    cn_entry_encode(entry, &message->u.forward);
     message->u.forward.epoch = chain->epoch; /* the message's epoch; the origin stays (R2) */
     if (PLANTED(R2_STAMPED_AGAIN))
         message->u.forward.origin.epoch = chain->epoch;

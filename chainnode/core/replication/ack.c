@@ -15,7 +15,7 @@ static bool is_in_history(const struct cn_chain *chain, struct origin at)
     if (at.lsn == chain->trimmed.lsn)
         return origin_compare(at, chain->trimmed) == 0;
     const struct cn_entry *entry = cn_entry_at(chain, at.lsn);
-    return entry != NULL && origin_compare(entry->f.origin, at) == 0;
+    return entry != NULL && origin_compare(entry->update.origin, at) == 0;
 }
 
 /* R27: what the successor committed is what this member is about to commit, or has. Checked before

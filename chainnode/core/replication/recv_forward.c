@@ -1,30 +1,25 @@
 #include "chainnode/core/replication/recv_forward.h"
 
-#include "base/hash.h"
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/replica/halt.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/membership.h"
-#include "wire/version_id.h"
+#include "chainnode/core/update/update_wire.h"
 
-static bool is_well_formed(const struct wire_forward *f, const struct buf *payload)
+/* NULL: the message is malformed. */
+static struct cn_entry *entry_of(const struct wire_message *message)
 {
-    if (f->kind > WIRE_ENTRY_AMEND || !err_is_valid(f->outcome) ||
-        f->origin.lsn != f->previous.lsn + 1 || f->origin.lsn > CN_LSN_MAX || f->origin.lsn == 0 ||
-        f->origin.epoch > f->epoch || f->origin.epoch < f->previous.epoch ||
-        f->key.length > BOUND_KEY_BYTES || f->meta.length > BOUND_META_BYTES)
-        return false;
-    return cn_entry_names_are_sound(f) && cn_entry_payload_is_sound(f, buf_slice(payload));
-}
-
-static bool is_intact(const struct wire_forward *f, const struct buf *payload)
-{
-    bool has_bytes =
-        f->kind == WIRE_ENTRY_STAGE || (wire_entry_has_value(f) && id128_is_none(f->upload));
-    if (f->spill.length > 0 && checksum_bytes(f->spill) != f->spill_checksum)
-        return false;
-    return !has_bytes || checksum_bytes(buf_slice(payload)) == f->checksum;
+    const struct wire_forward *flat = &message->u.forward;
+    if (!cn_update_can_decode(flat) || flat->origin.lsn == 0 || flat->origin.epoch > flat->epoch ||
+        flat->origin.epoch < flat->previous.epoch)
+        return NULL;
+    struct cn_entry *entry = cn_entry_decode(flat, message->payload);
+    if (cn_update_is_sound(&entry->update) &&
+        cn_update_fits_payload(&entry->update, buf_slice(entry->payload)))
+        return entry;
+    cn_entry_free(entry);
+    return NULL;
 }
 
 /* What is held at that lsn, if it is still known. */
@@ -32,50 +27,64 @@ static bool is_known_otherwise(const struct cn_chain *chain, struct origin origi
 {
     const struct cn_entry *entry = cn_entry_at(chain, origin.lsn);
     if (entry != NULL)
-        return origin_compare(entry->f.origin, origin) != 0;
+        return origin_compare(entry->update.origin, origin) != 0;
     return origin.lsn == chain->trimmed.lsn && origin_compare(chain->trimmed, origin) != 0;
+}
+
+/* Whether the entry continues the log here. If not, the chain may have asked again, or halted. */
+static bool may_append(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry)
+{
+    const struct cn_update *update = &entry->update;
+    if (update->origin.lsn <= chain->applied.lsn) {
+        if (is_known_otherwise(chain, update->origin) || PLANTED(R8_REPEATED_IS_FATAL))
+            cn_chain_halt(core, chain, "the predecessor holds another update at this position");
+        return false;
+    }
+    if (update->previous.lsn > chain->applied.lsn && !PLANTED(R6_GAP_IGNORED)) {
+        cn_ask_resend(core, chain);
+        return false;
+    }
+    if (origin_compare(update->previous, chain->applied) != 0) {
+        cn_chain_halt(core, chain, "the predecessor's history differs");
+        return false;
+    }
+    if (!cn_update_is_intact(update, buf_slice(entry->payload))) {
+        core->dropped++;
+        TRACE(&core->options.trace, "chain %u epoch %llu: %llu.%llu arrives damaged", chain->id,
+              (unsigned long long)chain->epoch, (unsigned long long)update->origin.epoch,
+              (unsigned long long)update->origin.lsn);
+        cn_ask_resend(core, chain);
+        return false;
+    }
+    return cn_retention_confirms(core, chain, update);
+}
+
+static bool has_room(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return chain->applied.lsn - chain->trimmed.lsn < CN_LOG_ENTRIES_MAX &&
+           core->bytes <= 4 * core->options.pending_bytes_max;
 }
 
 void cn_recv_forward(struct cn_core *core, const struct cn_event *event)
 {
-    const struct wire_forward *f = &event->message->u.forward;
-    struct buf *payload = event->message->payload;
-    struct cn_chain *chain = cn_match_epoch(core, event, f->chain, f->epoch);
+    const struct wire_message *message = event->message;
+    struct cn_chain *chain =
+        cn_match_epoch(core, event, message->u.forward.chain, message->u.forward.epoch);
     if (chain == NULL || !cn_event_is_from(event, cn_predecessor_of(core, chain)))
         return;
     chain->predecessor.heard_us = core->now_us;
     if (chain->role == CN_ROLE_JOINER && chain->target.state != CN_TARGET_COPYING &&
         chain->target.state != CN_TARGET_DONE)
         return;
-    if (!is_well_formed(f, payload) ||
-        chain->applied.lsn - chain->trimmed.lsn >= CN_LOG_ENTRIES_MAX ||
-        core->bytes > 4 * core->options.pending_bytes_max) {
+    struct cn_entry *entry = has_room(core, chain) ? entry_of(message) : NULL;
+    if (entry == NULL) {
         core->dropped++;
         return;
     }
-    if (f->origin.lsn <= chain->applied.lsn) {
-        if (is_known_otherwise(chain, f->origin) || PLANTED(R8_REPEATED_IS_FATAL))
-            cn_chain_halt(core, chain, "the predecessor holds another update at this position");
+    if (!may_append(core, chain, entry)) {
+        cn_entry_free(entry);
         return;
     }
-    if (f->previous.lsn > chain->applied.lsn && !PLANTED(R6_GAP_IGNORED)) {
-        cn_ask_resend(core, chain);
-        return;
-    }
-    if (origin_compare(f->previous, chain->applied) != 0) {
-        cn_chain_halt(core, chain, "the predecessor's history differs");
-        return;
-    }
-    if (!is_intact(f, payload)) {
-        core->dropped++;
-        TRACE(&core->options.trace, "chain %u epoch %llu: %llu.%llu arrives damaged", chain->id,
-              (unsigned long long)chain->epoch, (unsigned long long)f->origin.epoch,
-              (unsigned long long)f->origin.lsn);
-        cn_ask_resend(core, chain);
-        return;
-    }
-    if (!cn_retention_confirms(core, chain, f))
-        return;
-    cn_entry_append(core, chain, cn_entry_new(f, payload));
+    cn_entry_append(core, chain, entry);
     cn_forward_pump(core, chain);
 }

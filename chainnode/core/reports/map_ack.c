@@ -11,37 +11,37 @@
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
-#include "wire/version_id.h"
 
 enum { FOREIGN_PASSED_MAX = 1024 };
 
 /* Of an entry that was admitted under an older map, and is not settled. */
 static bool holds_back(const struct cn_core *core, const struct cn_chain *chain,
-                       const struct wire_forward *f)
+                       const struct cn_update *update)
 {
-    bool is_lock = cn_space_of(f->bucket) == CN_SPACE_LOCKS;
+    bool is_lock = cn_space_of(update->bucket) == CN_SPACE_LOCKS;
     const struct cn_bucket *bucket =
-        cn_bucket(core, is_lock ? cn_without_space(f->bucket) : f->bucket);
+        cn_bucket(core, is_lock ? cn_without_space(update->bucket) : update->bucket);
     if (bucket == NULL)
         return false;
     bool is_deleting = bucket->state == WIRE_BUCKET_DELETING;
     if (is_lock)
         return is_deleting; /* R37: locks are read from stored records */
-    bool has_version = wire_entry_has_version(f);
+    bool has_version = cn_update_has_version(update);
     /* R54: vacancies are read from rows. */
-    if (is_deleting && bucket->has_object_lock && has_version && f->session != 0)
+    if (is_deleting && bucket->has_object_lock && has_version && update->session != 0)
         return true;
-    if (f->origin.lsn <= chain->committed)
+    if (update->origin.lsn <= chain->committed)
         return false;
     /* R37: the listing that decides a deletion has to find every put and every delete marker. */
-    bool is_adding = f->kind == WIRE_ENTRY_PUT || (f->kind == WIRE_ENTRY_DELETE && has_version);
+    bool is_adding = cn_update_has(update, CN_ADDS_OBJECT) || cn_update_makes_marker(update);
     if (is_deleting && is_adding && !PLANTED(R37_UNDECIDED_ACKNOWLEDGED))
         return true;
     /* R56: so has that of a new watcher every change that no history has. Of a head's own entries
      * only the end of an ephemeral object is one. */
-    bool is_change = f->kind == WIRE_ENTRY_DELETE ? cn_has_key(core, chain, f->bucket, f->key)
-                                                  : f->session != 0 && (is_adding || has_version);
-    return bucket->history != 0 && is_change && f->change == WIRE_CHANGE_NONE;
+    bool is_change = update->kind == WIRE_ENTRY_DELETE
+                         ? cn_has_key(core, chain, update->bucket, update->key)
+                         : update->session != 0 && (is_adding || has_version);
+    return bucket->history != 0 && is_change && update->feed.change == WIRE_CHANGE_NONE;
 }
 
 static bool is_held_back(const struct cn_core *core)
@@ -51,7 +51,7 @@ static bool is_held_back(const struct cn_core *core)
         if (!cn_is_head(chain))
             continue;
         for (uint64_t lsn = chain->settled.lsn + 1; lsn <= chain->applied.lsn; lsn++)
-            if (holds_back(core, chain, &cn_entry_at(chain, lsn)->f))
+            if (holds_back(core, chain, &cn_entry_at(chain, lsn)->update))
                 return true;
     }
     return false;

@@ -404,7 +404,7 @@ void cn_source_ack(struct cn_core *core, struct cn_chain *chain, const struct wi
     if (!source->is_accepted || ack->sync != source->sync || ack->applied.lsn < source->acked.lsn)
         return;
     const struct cn_entry *entry = cn_entry_at(chain, ack->applied.lsn);
-    bool is_ours = entry != NULL ? origin_compare(entry->f.origin, ack->applied) == 0
+    bool is_ours = entry != NULL ? origin_compare(entry->update.origin, ack->applied) == 0
                                  : origin_compare(ack->applied, chain->trimmed) == 0 ||
                                        origin_compare(ack->applied, source->acked) == 0;
     if (ack->applied.lsn > chain->applied.lsn || ack->durable > ack->applied.lsn || !is_ours) {

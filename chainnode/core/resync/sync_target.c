@@ -362,13 +362,12 @@ static bool find_live_chunk(const struct cn_chain *chain, struct slice from, str
 {
     bool is_found = false;
     for (uint64_t lsn = chain->settled.lsn + 1; lsn <= chain->applied.lsn; lsn++) {
-        const struct wire_forward *f = &cn_entry_at(chain, lsn)->f;
-        if (f->kind != WIRE_ENTRY_STAGE && PLANTED(R58_LIVE_SPILL_DROPPED))
+        struct cn_chunk_span chunks = cn_entry_at(chain, lsn)->refs.chunks;
+        if (PLANTED(R58_LIVE_SPILL_DROPPED) && chunks.bytes.length > 0)
             continue;
-        struct cn_chunk_span chunks = cn_entry_chunks(f);
         for (uint32_t index = chunks.first; index < chunks.end; index++) {
             uint8_t live[CN_CHUNK_KEY_BYTES];
-            cn_chunk_key(f->chain, chunks.upload, index, live);
+            cn_chunk_key(chain->id, chunks.upload, index, live);
             struct slice key = slice_of(live, sizeof live);
             if (slice_compare(key, from) < 0 || slice_compare(key, to) >= 0)
                 continue;

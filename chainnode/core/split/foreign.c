@@ -59,20 +59,13 @@ static bool tell_others(struct cn_core *core)
             !cn_may_admit_own(chain))
             continue;
         struct cn_admission note = {
-            .f = {.kind = WIRE_ENTRY_NOTE, .chunk_count = chain->pruned},
+            .update = {.kind = WIRE_ENTRY_NOTE, .note.pruned_splits = chain->pruned},
         };
         chain->pruned_epoch = chain->epoch;
         cn_admit(core, chain, &note);
         has_told = true;
     }
     return has_told;
-}
-
-void cn_foreign_told(struct cn_chain *chain, const struct wire_forward *f)
-{
-    if (f->session == 0 && f->outcome == ERR_OK && f->chunk_count > chain->pruned &&
-        f->chunk_count <= chain->row.splits)
-        chain->pruned = f->chunk_count;
 }
 
 /* The next chain by number, round and round. */
@@ -110,54 +103,58 @@ static void begin(struct cn_core *core, const struct cn_chain *chain)
 
 /* Versions go one by one, and the row that shows the newest by itself. */
 static bool order_for_object(struct slice key, struct cn_object_key *object,
-                             struct wire_forward *ret_f)
+                             struct cn_update *ret_update)
 {
     if (!cn_object_key_decode(key, object))
         return false;
-    ret_f->kind = object->is_version ? WIRE_ENTRY_REMOVE : WIRE_ENTRY_DELETE;
-    ret_f->bucket = object->bucket;
-    ret_f->key = object->name;
-    ret_f->current = object->id;
+    ret_update->kind = object->is_version ? WIRE_ENTRY_REMOVE : WIRE_ENTRY_DELETE;
+    ret_update->bucket = object->bucket;
+    ret_update->key = object->name;
+    ret_update->version_id = object->id;
     return true;
 }
 
 /* What deletes the row; false: it cannot be decoded. Parts go with their upload. */
 static bool order_for(const struct cn_chain *chain, unsigned family, struct slice key,
-                      struct slice value, struct names *names, struct wire_forward *ret_f)
+                      struct slice value, struct names *names, struct cn_update *ret_update)
 {
-    *ret_f = (struct wire_forward){.chain = chain->id, .kind = WIRE_ENTRY_NOTE};
+    *ret_update = (struct cn_update){.chain = chain->id, .kind = WIRE_ENTRY_NOTE};
     struct cn_multi_key *multi = &names->multi;
     if (family == CN_FAMILY_OBJECTS)
-        return order_for_object(key, &names->object, ret_f);
+        return order_for_object(key, &names->object, ret_update);
     if (family == CN_FAMILY_MULTI) {
         if (!cn_multi_key_decode(key, multi))
             return false;
-        ret_f->kind = multi->number == 0 ? WIRE_ENTRY_CLOSE : WIRE_ENTRY_NOTE;
-        ret_f->bucket = multi->bucket;
-        ret_f->key = multi->name;
-        ret_f->multi = multi->id;
+        ret_update->kind = multi->number == 0 ? WIRE_ENTRY_CLOSE : WIRE_ENTRY_NOTE;
+        ret_update->bucket = multi->bucket;
+        ret_update->key = multi->name;
+        if (multi->number == 0)
+            ret_update->close.multi = multi->id;
         return true;
     }
     struct cn_upload_row row;
     if (key.length != 20 || !cn_upload_row_decode(value, &row))
         return false;
-    ret_f->kind = WIRE_ENTRY_ABORT;
-    ret_f->bucket = row.bucket;
-    ret_f->key = row.key;
-    ret_f->upload = id128_get(key.data + 4);
+    ret_update->kind = WIRE_ENTRY_ABORT;
+    ret_update->bucket = row.bucket;
+    ret_update->key = row.key;
+    ret_update->abort.upload = id128_get(key.data + 4);
     return true;
 }
 
 static bool is_under_way(const struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_forward *f)
+                         const struct cn_update *update)
 {
-    if (f->kind == WIRE_ENTRY_ABORT)
-        return cn_index_upload(core, chain, f->upload, UINT64_MAX) != NULL;
-    if (f->kind == WIRE_ENTRY_CLOSE)
-        return cn_index_multi(core, chain, f, UINT64_MAX) != NULL;
-    if (f->kind == WIRE_ENTRY_REMOVE)
-        return cn_index_version(core, chain, f->bucket, f->key, f->current, UINT64_MAX) != NULL;
-    return cn_index_key(core, chain, f->bucket, f->key, UINT64_MAX) != NULL;
+    if (update->kind == WIRE_ENTRY_ABORT)
+        return cn_index_upload(core, chain, update->abort.upload, UINT64_MAX) != NULL;
+    if (update->kind == WIRE_ENTRY_CLOSE) {
+        const struct cn_multi_name name = cn_update_multi_name(update);
+        return cn_index_multi(core, chain, &name, UINT64_MAX) != NULL;
+    }
+    if (update->kind == WIRE_ENTRY_REMOVE)
+        return cn_index_version(core, chain, update->bucket, update->key, update->version_id,
+                                UINT64_MAX) != NULL;
+    return cn_index_key(core, chain, update->bucket, update->key, UINT64_MAX) != NULL;
 }
 
 /* False at the end of the family. */
@@ -175,7 +172,7 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
         struct names names;
         struct cn_admission admission = {0};
         if (rows.key.length > sizeof prune->cursor.bytes ||
-            !order_for(chain, family, rows.key, rows.value, &names, &admission.f)) {
+            !order_for(chain, family, rows.key, rows.value, &names, &admission.update)) {
             rows.err = ERR_CORRUPT;
             break;
         }
@@ -183,11 +180,11 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
         prune->cursor.length = rows.key.length;
         seen++;
         prune->seen += cn_is_summed(family) ? 1 : 0;
-        if (admission.f.kind == WIRE_ENTRY_NOTE ||
-            cn_has_key(core, chain, admission.f.bucket, admission.f.key))
+        if (admission.update.kind == WIRE_ENTRY_NOTE ||
+            cn_has_key(core, chain, admission.update.bucket, admission.update.key))
             continue;
         prune->has_found = true;
-        if (is_under_way(core, chain, &admission.f))
+        if (is_under_way(core, chain, &admission.update))
             continue;
         cn_admit(core, chain, &admission);
         deleted++;

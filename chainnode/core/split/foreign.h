@@ -6,8 +6,6 @@
 #include "chainnode/core/types/cn_internal.h"
 
 void cn_foreign_tick(struct cn_core *core);
-/* A NOTE is applied. One without a session or a refusal says that the head has found none. */
-void cn_foreign_told(struct cn_chain *chain, const struct wire_forward *f);
 uint64_t cn_foreign_due_us(const struct cn_core *core);
 
 #endif

@@ -138,27 +138,29 @@ static bool is_upper(const struct cn_core *core, const struct cn_chain *chain, u
                           chain->row.splits + 1) == chain->twin->half->id;
 }
 
-void cn_twin_look(const struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f)
+void cn_twin_look(const struct cn_core *core, struct cn_chain *chain,
+                  const struct cn_update *update)
 {
     if (chain->twin != NULL && chain->twin->is_swept)
-        chain->twin->is_following = f->key.length > 0 && is_upper(core, chain, f->bucket, f->key);
+        chain->twin->is_following =
+            update->key.length > 0 && is_upper(core, chain, update->bucket, update->key);
 }
 
 /* Sessions and tokens are for all keys. Who drops an upload may name another key than its own. */
-static bool is_followed(const struct cn_twin *twin, const struct wire_forward *f,
+static bool is_followed(const struct cn_twin *twin, const struct cn_update *update,
                         const struct kv_op *op)
 {
     if (op->family == CN_FAMILY_META || op->family == CN_FAMILY_PENDING)
         return false;
     if (op->family != CN_FAMILY_SESSIONS && op->family != CN_FAMILY_TOKENS &&
-        f->kind != WIRE_ENTRY_ABORT && !cn_twin_gets(twin, op->family, op->key))
+        !cn_update_has(update, CN_ANY_KEY) && !cn_twin_gets(twin, op->family, op->key))
         return false;
     /* Chunks have no turn of their own; and what a purge finds is not missed by anybody. */
     return op->kind != KV_OP_PUT || op->family == CN_FAMILY_CHUNKS ||
            op->family == CN_FAMILY_PURGE || cn_twin_has(twin, op->family, op->key);
 }
 
-static void follow(struct cn_core *core, const struct cn_twin *twin, const struct wire_forward *f,
+static void follow(struct cn_core *core, const struct cn_twin *twin, const struct cn_update *update,
                    struct kv_batch *batch, const struct kv_op *op)
 {
     struct cn_key key = cn_twin_key(twin, op->key);
@@ -173,10 +175,10 @@ static void follow(struct cn_core *core, const struct cn_twin *twin, const struc
     }
     kv_batch_put(batch, op->family, cn_key_slice(&key), op->value, op->payload);
     if (op->family == CN_FAMILY_PURGE)
-        cn_purge_add(core, twin->half->id, id128_get(op->key.data + 4), f->origin.lsn);
+        cn_purge_add(core, twin->half->id, id128_get(op->key.data + 4), update->origin.lsn);
 }
 
-void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                     struct kv_batch *batch, size_t from)
 {
     struct cn_twin *twin = chain->twin;
@@ -186,8 +188,8 @@ void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct w
     bool is_left = PLANTED(R50_PROMISE_NOT_KEPT) && twin->is_whole;
     for (size_t i = from; i < end && !is_left; i++) {
         struct kv_op op = batch->ops[i]; /* the array may move */
-        if (is_followed(twin, f, &op))
-            follow(core, twin, f, batch, &op);
+        if (is_followed(twin, update, &op))
+            follow(core, twin, update, batch, &op);
     }
     twin->is_following = false;
 }

@@ -19,8 +19,9 @@ bool cn_twin_waits(const struct cn_core *core, const struct cn_chain *chain);
 void cn_twin_copy(struct cn_core *core, struct cn_job_batch *out);
 bool cn_twin_progress(const struct cn_core *core, struct wire_job *ret_job);
 /* Around what one entry writes: what concerns the upper half is written for the twin too. */
-void cn_twin_look(const struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f);
-void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct wire_forward *f,
+void cn_twin_look(const struct cn_core *core, struct cn_chain *chain,
+                  const struct cn_update *update);
+void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                     struct kv_batch *batch, size_t from);
 /* With the state row of the chain. */
 void cn_twin_state_write(struct cn_core *core, struct cn_chain *chain,

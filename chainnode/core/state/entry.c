@@ -1,112 +1,88 @@
 #include "chainnode/core/state/entry.h"
 
-#include "base/text.h"
-#include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/state.h"
-#include "wire/version_id.h"
+#include "chainnode/core/update/update_wire.h"
 
 enum { RING_MIN = 16, ENTRY_OVERHEAD_BYTES = 256 };
 
-struct cn_entry *cn_entry_new(const struct wire_forward *f, struct buf *payload)
+static uint8_t *move_bytes(struct slice *bytes, uint8_t *to)
 {
-    size_t copied = f->key.length + f->meta.length + f->spill.length;
+    if (bytes->length > 0)
+        memcpy(to, bytes->data, bytes->length);
+    bytes->data = to;
+    return to + bytes->length;
+}
+
+/* Copies the bytes of `flat` into a new entry, and leaves `flat` pointing at the copies. A head
+ * makes its entries from the flat form too, so that it applies exactly what its successors do. */
+static struct cn_entry *entry_of(struct wire_forward *flat, struct buf *payload)
+{
+    size_t copied = flat->key.length + flat->meta.length + flat->spill.length;
     struct cn_entry *entry = mem_calloc(1, sizeof *entry + copied);
-    uint8_t *bytes = (uint8_t *)(entry + 1);
-    entry->f = *f;
-    if (f->key.length > 0)
-        memcpy(bytes, f->key.data, f->key.length);
-    entry->f.key = slice_of(bytes, f->key.length);
-    if (f->meta.length > 0)
-        memcpy(bytes + f->key.length, f->meta.data, f->meta.length);
-    entry->f.meta = slice_of(bytes + f->key.length, f->meta.length);
-    if (f->spill.length > 0)
-        entry->f.spill.data =
-            memcpy(bytes + copied - f->spill.length, f->spill.data, f->spill.length);
+    uint8_t *at = move_bytes(&flat->key, (uint8_t *)(entry + 1));
+    at = move_bytes(&flat->meta, at);
+    (void)move_bytes(&flat->spill, at);
+    cn_update_decode(flat, &entry->update);
+    entry->refs = cn_update_refs_of(&entry->update);
     entry->payload = buf_ref(payload);
-    size_t size = ENTRY_OVERHEAD_BYTES + copied;
-    size += payload == NULL ? 0 : payload->length;
-    entry->bytes = (uint32_t)size;
+    entry->bytes = (uint32_t)(ENTRY_OVERHEAD_BYTES + copied + buf_slice(payload).length);
     return entry;
 }
 
-struct cn_chunk_span cn_entry_chunks(const struct wire_forward *f)
+struct cn_entry *cn_entry_new(const struct cn_update *update, struct buf *payload)
 {
-    if (f->kind == WIRE_ENTRY_STAGE)
-        return (struct cn_chunk_span){f->upload, f->chunk_count, f->chunk_count + 1};
-    size_t count = (f->spill.length + WIRE_GROWN_CHUNK_BYTES - 1) / WIRE_GROWN_CHUNK_BYTES;
-    return (struct cn_chunk_span){f->spill_upload, f->spill_index,
-                                  f->spill_index + (uint32_t)count};
+    struct wire_forward flat;
+    cn_update_encode(update, &flat);
+    return entry_of(&flat, payload);
 }
 
-static bool is_history_sound(const struct wire_forward *f)
+struct cn_entry *cn_entry_decode(const struct wire_forward *flat, struct buf *payload)
 {
-    if (f->history_first == 0)
-        return f->change == WIRE_CHANGE_NONE;
-    return f->change <= WIRE_CHANGE_REMOVED && f->history_next <= CN_LSN_MAX &&
-           f->history_first <= f->history_next && f->history_dropped < f->history_first &&
-           f->history_dropped <= CN_DROPPED_MAX &&
-           (f->change == WIRE_CHANGE_NONE || f->history_first < f->history_next);
+    struct wire_forward own = *flat;
+    struct cn_entry *entry = entry_of(&own, payload);
+    if (!cn_update_encodes_to(&entry->update, &own)) {
+        entry->verbatim = mem_alloc(sizeof own);
+        *entry->verbatim = own;
+    }
+    return entry;
 }
 
-static bool is_append_sound(const struct wire_forward *f)
+struct cn_entry *cn_entry_new_note(const struct cn_update *update, struct buf *payload)
 {
-    if (f->spill.length == 0 && id128_is_none(f->record))
-        return true;
-    return f->kind == WIRE_ENTRY_PUT && wire_is_appended(f->multi) &&
-           (f->flags & WIRE_ENTRY_ANSWERS) != 0 && f->spill.length <= 2 * BOUND_INLINE_BYTES &&
-           f->spill_index < BOUND_CHUNKS;
+    struct wire_forward flat;
+    cn_update_encode(update, &flat);
+    flat.kind = WIRE_ENTRY_NOTE;
+    flat.meta = slice_of(NULL, 0);
+    return cn_entry_decode(&flat, payload);
 }
 
-/* What an entry from outside says about multipart uploads, their parts (D18) and tokens (D19). */
-bool cn_entry_names_are_sound(const struct wire_forward *f)
+void cn_entry_encode(const struct cn_entry *entry, struct wire_forward *ret_flat)
 {
-    bool has_upload = !id128_is_none(f->upload);
-    bool has_multi = !id128_is_none(f->multi);
-    if (f->token_floor > f->origin.lsn || f->made.lsn > CN_LSN_MAX ||
-        (f->kind >= WIRE_ENTRY_REMOVE && !wire_entry_has_version(f)))
-        return false;
-    if (!is_history_sound(f) || !is_append_sound(f))
-        return false;
-    if (wire_entry_has_value(f) && f->part != 0)
-        return has_multi && !has_upload;
-    if (f->kind != WIRE_ENTRY_OPEN && f->kind != WIRE_ENTRY_PART && f->kind != WIRE_ENTRY_CLOSE)
-        return true;
-    if (!has_multi || f->key.length == 0 || !utf8_is_valid(f->key))
-        return false;
-    if (f->kind != WIRE_ENTRY_PART)
-        return true;
-    uint8_t bytes[WIRE_PART_BYTES_MAX];
-    const struct wire_part part = cn_part_of(f).part;
-    if (f->meta.length > BOUND_PART_META_BYTES)
-        return false;
-    struct slice one = slice_of(bytes, wire_part_encode(&part, bytes));
-    return wire_manifest_check(one, 1, f->size) == ERR_OK;
+    if (entry->verbatim != NULL)
+        *ret_flat = *entry->verbatim;
+    else
+        cn_update_encode(&entry->update, ret_flat);
 }
 
-bool cn_entry_payload_is_sound(const struct wire_forward *f, struct slice payload)
+uint64_t cn_entry_digest(uint64_t before, const struct cn_entry *entry)
 {
-    if (f->kind == WIRE_ENTRY_STAGE)
-        return payload.length > 0 && payload.length <= BOUND_CHUNK_BYTES &&
-               f->chunk_count < BOUND_CHUNKS;
-    bool has_value = wire_entry_has_value(f);
-    if (has_value && f->part != 0)
-        return wire_manifest_check(payload, f->part, f->size) == ERR_OK &&
-               (wire_is_appended(f->multi) ||
-                payload.length <= (size_t)f->part * WIRE_PART_BYTES_MAX);
-    if (has_value && id128_is_none(f->upload))
-        return payload.length == f->size && payload.length <= BOUND_INLINE_BYTES;
-    return payload.length == 0;
+    struct wire_forward flat;
+    cn_entry_encode(entry, &flat);
+    return cn_update_digest(before, &flat);
 }
 
-static void entry_free(struct cn_entry *entry)
+void cn_entry_free(struct cn_entry *entry)
 {
+    if (entry == NULL)
+        return;
     while (entry->waiters != NULL) {
         struct cn_waiter *next = entry->waiters->next;
         mem_free(entry->waiters);
         entry->waiters = next;
     }
     buf_unref(entry->payload);
+    mem_free(entry->verbatim);
     mem_free(entry);
 }
 
@@ -131,12 +107,12 @@ static void ring_grow(struct cn_chain *chain)
 /* The entry follows everything accepted; ownership passes to the chain. */
 void cn_entry_append(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry)
 {
-    PRE(entry->f.origin.lsn == chain->applied.lsn + 1);
-    PRE(origin_compare(entry->f.previous, chain->applied) == 0);
+    PRE(entry->update.origin.lsn == chain->applied.lsn + 1);
+    PRE(origin_compare(entry->update.previous, chain->applied) == 0);
     if (chain->applied.lsn - chain->trimmed.lsn == chain->ring_capacity)
         ring_grow(chain);
-    chain->applied = entry->f.origin;
-    chain->ring[entry->f.origin.lsn & (chain->ring_capacity - 1)] = entry;
+    chain->applied = entry->update.origin;
+    chain->ring[entry->update.origin.lsn & (chain->ring_capacity - 1)] = entry;
     chain->bytes += entry->bytes;
     chain->uncommitted_bytes += entry->bytes;
     core->bytes += entry->bytes;
@@ -168,7 +144,7 @@ void cn_entries_bury(struct cn_core *core)
 {
     while (core->dead != NULL) {
         struct cn_entry *next = core->dead->next_dead;
-        entry_free(core->dead);
+        cn_entry_free(core->dead);
         core->dead = next;
     }
 }
@@ -183,7 +159,7 @@ void cn_entries_trim(struct cn_core *core, struct cn_chain *chain)
         INVARIANT(entry != NULL && entry->waiters == NULL);
         cn_session_settled(chain, entry);
         bury(core, chain, entry);
-        chain->trimmed = entry->f.origin;
+        chain->trimmed = entry->update.origin;
     }
 }
 

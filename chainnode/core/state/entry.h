@@ -4,17 +4,19 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-struct cn_entry *cn_entry_new(const struct wire_forward *f, struct buf *payload);
-/* The chunks [first, end) that are written with the pending row of an entry; most have none. */
-struct cn_chunk_span {
-    struct id128 upload;
-    uint32_t first;
-    uint32_t end;
-};
-struct cn_chunk_span cn_entry_chunks(const struct wire_forward *f);
-/* Does an entry from outside name what its kind needs, and carry what it names? */
-bool cn_entry_names_are_sound(const struct wire_forward *f);
-bool cn_entry_payload_is_sound(const struct wire_forward *f, struct slice payload);
+/* The three constructors copy the bytes of slices, and take a reference to `payload` (or NULL). */
+struct cn_entry *cn_entry_new(const struct cn_update *update, struct buf *payload);
+/* The NOTE that is ordered in place of an update that is refused (R10) or changes nothing. */
+struct cn_entry *cn_entry_new_note(const struct cn_update *update, struct buf *payload);
+/* The kind must be known (cn_update_can_decode). */
+struct cn_entry *cn_entry_decode(const struct wire_forward *flat, struct buf *payload);
+/* Only for an entry that was not appended. Accepts NULL. */
+void cn_entry_free(struct cn_entry *entry);
+/* The flat form, the same on every replica. Its slices point into the entry. */
+void cn_entry_encode(const struct cn_entry *entry, struct wire_forward *ret_flat);
+/* The digest of the log after this entry, given the digest before it (R34). */
+uint64_t cn_entry_digest(uint64_t before, const struct cn_entry *entry);
+
 struct cn_entry *cn_entry_at(const struct cn_chain *chain, uint64_t lsn);
 void cn_entry_append(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry);
 void cn_entry_add_waiter(struct cn_entry *entry, uint64_t conn, uint64_t request);

@@ -22,37 +22,15 @@ static uint64_t hash_of_pair(uint32_t chain, uint64_t a, uint64_t b)
     return mix(mix(chain, a), b);
 }
 
-struct id128 cn_staged_upload(const struct wire_forward *f)
+static uint64_t hash_of_key_and_id(uint32_t chain, uint64_t bucket, struct slice key,
+                                   struct id128 id)
 {
-    return id128_is_none(f->record) ? f->upload : f->record;
+    return mix(hash_of_key(chain, bucket, key), mix(id.high, id.low));
 }
 
-static bool has_upload(const struct wire_forward *f)
+static uint64_t hash_of_token(const struct cn_update *update)
 {
-    bool does_consume = f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_PART;
-    return (does_consume && !id128_is_none(cn_staged_upload(f))) || f->kind == WIRE_ENTRY_STAGE ||
-           f->kind == WIRE_ENTRY_ABORT;
-}
-
-bool cn_completes_multi(const struct wire_forward *f)
-{
-    return f->kind == WIRE_ENTRY_PUT && f->part != 0 && !wire_is_appended(f->multi);
-}
-
-static bool has_multi(const struct wire_forward *f)
-{
-    return f->kind == WIRE_ENTRY_OPEN || f->kind == WIRE_ENTRY_PART ||
-           f->kind == WIRE_ENTRY_CLOSE || cn_completes_multi(f);
-}
-
-static uint64_t hash_of_multi(const struct wire_forward *f)
-{
-    return mix(hash_of_key(f->chain, f->bucket, f->key), mix(f->multi.high, f->multi.low));
-}
-
-static uint64_t hash_of_token(const struct wire_forward *f)
-{
-    return mix(hash_of_key(f->chain, f->bucket, f->key), mix(f->token.high, f->token.low));
+    return hash_of_key_and_id(update->chain, update->bucket, update->key, update->token);
 }
 
 static uint64_t hash_of_version(uint32_t chain, uint64_t bucket, struct slice key, struct origin id)
@@ -60,52 +38,35 @@ static uint64_t hash_of_version(uint32_t chain, uint64_t bucket, struct slice ke
     return mix(hash_of_key(chain, bucket, key), mix(id.epoch, id.lsn));
 }
 
-/* Which indexes hold an entry, and under which hash. */
-static bool index_hash(const struct wire_forward *f, enum cn_index_kind kind, uint64_t *ret_hash)
+static void add(struct cn_core *core, struct cn_entry *entry, enum cn_index_kind kind,
+                uint64_t hash)
 {
-    switch (kind) {
-    case CN_INDEX_KEY:
-        *ret_hash = hash_of_key(f->chain, f->bucket, f->key);
-        return f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_DELETE ||
-               f->kind == WIRE_ENTRY_UNCOVER;
-    case CN_INDEX_UPLOAD:
-        *ret_hash = hash_of_pair(f->chain, cn_staged_upload(f).high, cn_staged_upload(f).low);
-        return has_upload(f);
-    case CN_INDEX_SESSION:
-        *ret_hash = hash_of_pair(f->chain, f->session, f->seq);
-        return f->session != 0 && f->seq != 0;
-    case CN_INDEX_MULTI:
-        if (!has_multi(f))
-            return false;
-        *ret_hash = hash_of_multi(f);
-        return true;
-    case CN_INDEX_TOKEN:
-        if (!cn_token_is_remembered(f))
-            return false;
-        *ret_hash = hash_of_token(f);
-        return true;
-    case CN_INDEX_VERSION:
-        if (!wire_entry_has_version(f))
-            return false;
-        *ret_hash = hash_of_version(f->chain, f->bucket, f->key, wire_id_of(f->current));
-        return true;
-    case CN_INDEX_HISTORY:
-        *ret_hash = mix(f->chain, f->bucket);
-        return f->history_first != 0;
-    case CN_INDEX_COUNT:
-        break;
-    }
-    IMPOSSIBLE("the kinds of index are listed above");
+    entry->is_indexed[kind] = true;
+    entry->hash[kind] = hash;
+    entry->older[kind] = map_put(&core->keys[kind], hash, entry);
 }
 
 void cn_index_add(struct cn_core *core, struct cn_entry *entry)
 {
-    for (enum cn_index_kind kind = 0; kind < CN_INDEX_COUNT; kind++) {
-        if (!index_hash(&entry->f, kind, &entry->hash[kind]))
-            continue;
-        entry->is_indexed[kind] = true;
-        entry->older[kind] = map_put(&core->keys[kind], entry->hash[kind], entry);
-    }
+    const struct cn_update *update = &entry->update;
+    const struct cn_update_refs *refs = &entry->refs;
+    uint32_t chain = update->chain;
+    if (cn_update_has(update, CN_CHANGES_KEY))
+        add(core, entry, CN_INDEX_KEY, hash_of_key(chain, update->bucket, update->key));
+    if (!id128_is_none(refs->upload))
+        add(core, entry, CN_INDEX_UPLOAD, hash_of_pair(chain, refs->upload.high, refs->upload.low));
+    if (update->session != 0 && update->seq != 0)
+        add(core, entry, CN_INDEX_SESSION, hash_of_pair(chain, update->session, update->seq));
+    if (!id128_is_none(refs->multi))
+        add(core, entry, CN_INDEX_MULTI,
+            hash_of_key_and_id(chain, update->bucket, update->key, refs->multi));
+    if (cn_token_is_remembered(update))
+        add(core, entry, CN_INDEX_TOKEN, hash_of_token(update));
+    if (cn_update_has_version(update))
+        add(core, entry, CN_INDEX_VERSION,
+            hash_of_version(chain, update->bucket, update->key, wire_id_of(update->version_id)));
+    if (update->feed.first != 0)
+        add(core, entry, CN_INDEX_HISTORY, mix(chain, update->bucket));
 }
 
 void cn_index_remove(struct cn_core *core, struct cn_entry *entry)
@@ -135,8 +96,8 @@ void cn_index_remove(struct cn_core *core, struct cn_entry *entry)
 static struct cn_entry *first_of_key(struct cn_entry *at, uint32_t chain, uint64_t bucket,
                                      struct slice key, uint64_t limit)
 {
-    while (at != NULL && (at->f.chain != chain || at->f.origin.lsn > limit ||
-                          at->f.bucket != bucket || !slice_equal(at->f.key, key)))
+    while (at != NULL && (at->update.chain != chain || at->update.origin.lsn > limit ||
+                          at->update.bucket != bucket || !slice_equal(at->update.key, key)))
         at = at->older[CN_INDEX_KEY];
     return at;
 }
@@ -150,8 +111,9 @@ struct cn_entry *cn_index_key(const struct cn_core *core, const struct cn_chain 
 
 struct cn_entry *cn_index_key_before(const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
-    return first_of_key(entry->older[CN_INDEX_KEY], f->chain, f->bucket, f->key, UINT64_MAX);
+    const struct cn_update *update = &entry->update;
+    return first_of_key(entry->older[CN_INDEX_KEY], update->chain, update->bucket, update->key,
+                        UINT64_MAX);
 }
 
 struct cn_entry *cn_index_version(const struct cn_core *core, const struct cn_chain *chain,
@@ -162,9 +124,9 @@ struct cn_entry *cn_index_version(const struct cn_core *core, const struct cn_ch
         id); /* as in the key of a row: else the row would be taken for the newest state */
     struct cn_entry *at =
         map_get(&core->keys[CN_INDEX_VERSION], hash_of_version(chain->id, bucket, key, id));
-    while (at != NULL &&
-           (at->f.chain != chain->id || at->f.origin.lsn > limit || at->f.bucket != bucket ||
-            !slice_equal(at->f.key, key) || origin_compare(wire_id_of(at->f.current), id) != 0))
+    while (at != NULL && (at->update.chain != chain->id || at->update.origin.lsn > limit ||
+                          at->update.bucket != bucket || !slice_equal(at->update.key, key) ||
+                          origin_compare(wire_id_of(at->update.version_id), id) != 0))
         at = at->older[CN_INDEX_VERSION];
     return at;
 }
@@ -175,8 +137,8 @@ struct cn_entry *cn_index_upload(const struct cn_core *core, const struct cn_cha
     uint64_t hash = hash_of_pair(chain->id, id.high, id.low);
     for (struct cn_entry *at = map_get(&core->keys[CN_INDEX_UPLOAD], hash); at != NULL;
          at = at->older[CN_INDEX_UPLOAD])
-        if (at->f.chain == chain->id && at->f.origin.lsn <= limit &&
-            id128_equal(cn_staged_upload(&at->f), id))
+        if (at->update.chain == chain->id && at->update.origin.lsn <= limit &&
+            id128_equal(at->refs.upload, id))
             return at;
     return NULL;
 }
@@ -187,8 +149,8 @@ struct cn_entry *cn_index_stage(const struct cn_core *core, const struct cn_chai
     uint64_t hash = hash_of_pair(chain->id, id.high, id.low);
     for (struct cn_entry *at = map_get(&core->keys[CN_INDEX_UPLOAD], hash); at != NULL;
          at = at->older[CN_INDEX_UPLOAD])
-        if (at->f.chain == chain->id && at->f.kind == WIRE_ENTRY_STAGE &&
-            id128_equal(at->f.upload, id) && at->f.chunk_count == index)
+        if (at->update.chain == chain->id && at->update.kind == WIRE_ENTRY_STAGE &&
+            id128_equal(at->update.stage.upload, id) && at->update.stage.index == index)
             return at;
     return NULL;
 }
@@ -199,38 +161,40 @@ struct cn_entry *cn_index_session(const struct cn_core *core, const struct cn_ch
     uint64_t hash = hash_of_pair(chain->id, session, seq);
     for (struct cn_entry *at = map_get(&core->keys[CN_INDEX_SESSION], hash); at != NULL;
          at = at->older[CN_INDEX_SESSION])
-        if (at->f.chain == chain->id && at->f.session == session && at->f.seq == seq)
+        if (at->update.chain == chain->id && at->update.session == session && at->update.seq == seq)
             return at;
     return NULL;
 }
 
-static struct cn_entry *first_of_multi(struct cn_entry *at, const struct wire_forward *f,
-                                       uint64_t limit)
+static struct cn_entry *first_of_multi(struct cn_entry *at, uint32_t chain,
+                                       const struct cn_multi_name *name, uint64_t limit)
 {
     while (at != NULL &&
-           (at->f.chain != f->chain || at->f.origin.lsn > limit || at->f.bucket != f->bucket ||
-            !id128_equal(at->f.multi, f->multi) || !slice_equal(at->f.key, f->key)))
+           (at->update.chain != chain || at->update.origin.lsn > limit ||
+            at->update.bucket != name->bucket || !id128_equal(at->refs.multi, name->id) ||
+            !slice_equal(at->update.key, name->key)))
         at = at->older[CN_INDEX_MULTI];
     return at;
 }
 
 struct cn_entry *cn_index_multi(const struct cn_core *core, const struct cn_chain *chain,
-                                const struct wire_forward *f, uint64_t limit)
+                                const struct cn_multi_name *name, uint64_t limit)
 {
-    PRE(f->chain == chain->id);
-    return first_of_multi(map_get(&core->keys[CN_INDEX_MULTI], hash_of_multi(f)), f, limit);
+    uint64_t hash = hash_of_key_and_id(chain->id, name->bucket, name->key, name->id);
+    return first_of_multi(map_get(&core->keys[CN_INDEX_MULTI], hash), chain->id, name, limit);
 }
 
 struct cn_entry *cn_index_multi_before(const struct cn_entry *entry)
 {
-    return first_of_multi(entry->older[CN_INDEX_MULTI], &entry->f, UINT64_MAX);
+    const struct cn_multi_name name = {entry->update.bucket, entry->update.key, entry->refs.multi};
+    return first_of_multi(entry->older[CN_INDEX_MULTI], entry->update.chain, &name, UINT64_MAX);
 }
 
 static struct cn_entry *first_of_history(struct cn_entry *at, uint32_t chain, uint64_t bucket,
                                          uint64_t limit)
 {
-    while (at != NULL &&
-           (at->f.chain != chain || at->f.origin.lsn > limit || at->f.bucket != bucket))
+    while (at != NULL && (at->update.chain != chain || at->update.origin.lsn > limit ||
+                          at->update.bucket != bucket))
         at = at->older[CN_INDEX_HISTORY];
     return at;
 }
@@ -244,17 +208,19 @@ struct cn_entry *cn_index_history(const struct cn_core *core, const struct cn_ch
 
 struct cn_entry *cn_index_history_before(const struct cn_entry *entry)
 {
-    return first_of_history(entry->older[CN_INDEX_HISTORY], entry->f.chain, entry->f.bucket,
-                            UINT64_MAX);
+    return first_of_history(entry->older[CN_INDEX_HISTORY], entry->update.chain,
+                            entry->update.bucket, UINT64_MAX);
 }
 
 struct cn_entry *cn_index_token(const struct cn_core *core, const struct cn_chain *chain,
-                                const struct wire_forward *f)
+                                const struct cn_update *update)
 {
-    PRE(f->chain == chain->id);
-    struct cn_entry *at = map_get(&core->keys[CN_INDEX_TOKEN], hash_of_token(f));
-    while (at != NULL && (at->f.chain != f->chain || at->f.bucket != f->bucket ||
-                          !id128_equal(at->f.token, f->token) || !slice_equal(at->f.key, f->key)))
+    PRE(update->chain == chain->id);
+    struct cn_entry *at = map_get(&core->keys[CN_INDEX_TOKEN], hash_of_token(update));
+    while (at != NULL &&
+           (at->update.chain != update->chain || at->update.bucket != update->bucket ||
+            !id128_equal(at->update.token, update->token) ||
+            !slice_equal(at->update.key, update->key)))
         at = at->older[CN_INDEX_TOKEN];
     return at;
 }

@@ -6,11 +6,6 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-/* The upload that an entry stages, publishes, appends or drops; none for most. */
-struct id128 cn_staged_upload(const struct wire_forward *f);
-/* A PUT of an assembled value ends the multipart upload that it came from. */
-bool cn_completes_multi(const struct wire_forward *f);
-
 void cn_index_add(struct cn_core *core, struct cn_entry *entry);
 void cn_index_remove(struct cn_core *core, struct cn_entry *entry);
 /* Newest entry with lsn <= limit that changes what the key shows, or NULL: PUT, DELETE, UNCOVER. */
@@ -23,14 +18,14 @@ struct cn_entry *cn_index_stage(const struct cn_core *core, const struct cn_chai
                                 struct id128 id, uint32_t index);
 struct cn_entry *cn_index_session(const struct cn_core *core, const struct cn_chain *chain,
                                   uint64_t session, uint64_t seq);
-/* Newest OPEN, PART, CLOSE or completing PUT of the multipart upload that `f` names, with
+/* Newest OPEN, PART, CLOSE or completing PUT of the multipart upload with
  * lsn <= limit, or NULL; and the one before. */
 struct cn_entry *cn_index_multi(const struct cn_core *core, const struct cn_chain *chain,
-                                const struct wire_forward *f, uint64_t limit);
+                                const struct cn_multi_name *name, uint64_t limit);
 struct cn_entry *cn_index_multi_before(const struct cn_entry *entry);
-/* Newest remembered entry with the token and key of `f`, or NULL. */
+/* Newest remembered entry with the token and key of `update`, or NULL. */
 struct cn_entry *cn_index_token(const struct cn_core *core, const struct cn_chain *chain,
-                                const struct wire_forward *f);
+                                const struct cn_update *update);
 
 /* Newest entry with lsn <= limit that makes, changes or removes this version of the key, or NULL.
  * id: WIRE_ID_NULL or the version's (D47). */

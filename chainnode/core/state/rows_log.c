@@ -5,7 +5,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/types/cn_internal.h"
-#include "wire/version_id.h"
+#include "chainnode/core/update/update_wire.h"
 
 enum {
     FORMAT = 1,
@@ -104,11 +104,10 @@ static void read_level_5(struct reader *reader, struct wire_forward *f)
     f->spill_checksum = read_u64(reader);
 }
 
-bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_forward *ret_f,
-                           size_t *ret_payload_offset)
+bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pending_row *ret_row)
 {
     if (key.length != KEY_BYTES || value.length < FIXED_BYTES || value.data[0] < FORMAT ||
-        value.data[0] > FORMAT_OWNER || value.data[1] > WIRE_ENTRY_AMEND)
+        value.data[0] > FORMAT_OWNER)
         return false;
     size_t fixed = fixed_bytes(value.data[0]);
     struct reader reader = {.at = value.data + 2};
@@ -131,7 +130,7 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_for
     uint32_t key_length = read_u32(&reader);
     uint32_t meta_length = read_u32(&reader);
     if (key_length > BOUND_KEY_BYTES || meta_length > BOUND_META_BYTES ||
-        value.length < fixed + key_length + meta_length || !err_is_valid(f.outcome))
+        value.length < fixed + key_length + meta_length)
         return false;
     if (value.data[0] >= FORMAT_MORE)
         read_more(&reader, &f);
@@ -149,14 +148,17 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_for
     f.key = slice_of(reader.at, key_length);
     f.meta = slice_of(reader.at + key_length, meta_length);
     f.spill.data = reader.at + key_length + meta_length;
-    bool is_chunk = f.kind == WIRE_ENTRY_STAGE; /* its bytes have a row of their own */
-    struct slice payload = slice_of(value.data + offset, value.length - offset);
-    if (f.origin.lsn > CN_LSN_MAX || f.previous.lsn + 1 != f.origin.lsn ||
-        !cn_entry_names_are_sound(&f) ||
-        (is_chunk ? payload.length != 0 : !cn_entry_payload_is_sound(&f, payload)))
+    if (!cn_update_can_decode(&f))
         return false;
-    *ret_f = f;
-    *ret_payload_offset = offset;
+    struct cn_pending_row row = {.flat = f,
+                                 .payload = slice_of(value.data + offset, value.length - offset)};
+    cn_update_decode(&f, &row.update);
+    if (!cn_update_is_sound(&row.update))
+        return false;
+    bool is_chunk = cn_update_has(&row.update, CN_CARRIES_CHUNK); /* it has a record of its own */
+    if (is_chunk ? row.payload.length != 0 : !cn_update_fits_payload(&row.update, row.payload))
+        return false;
+    *ret_row = row;
     return true;
 }
 
@@ -219,7 +221,9 @@ static void write_level_5(struct writer *writer, const struct wire_forward *f)
 
 void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
-    const struct wire_forward *f = &entry->f;
+    struct wire_forward flat;
+    cn_entry_encode(entry, &flat);
+    const struct wire_forward *f = &flat;
     uint8_t usual[FIXED_BYTES + MORE_BYTES + VERSIONS_BYTES + LEVEL_5_BYTES + OWNER_BYTES +
                   BOUND_KEY_BYTES + BOUND_META_BYTES];
     uint8_t *value = f->spill.length == 0 ? usual : mem_alloc(sizeof usual + f->spill.length);
@@ -262,7 +266,7 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     struct cn_key key = cn_key_pending(f->chain, f->origin.lsn);
     kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
                  slice_of(value, (size_t)(writer.at - value)),
-                 wire_entry_has_value(f) ? entry->payload : NULL);
+                 entry->refs.value != NULL ? entry->payload : NULL);
     if (value != usual)
         mem_free(value);
 }
@@ -277,19 +281,21 @@ static void put_chunk(struct kv_batch *batch, const struct cn_key *key, uint64_t
 
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch)
 {
-    const struct wire_forward *f = &entry->f;
-    struct cn_key key = cn_key_chunk(f->chain, f->upload, f->chunk_count);
-    put_chunk(batch, &key, f->checksum, entry->payload);
+    const struct cn_chunk_span *chunk = &entry->refs.chunks;
+    struct cn_key key = cn_key_chunk(entry->update.chain, chunk->upload, chunk->first);
+    put_chunk(batch, &key, chunk->checksum, entry->payload);
 }
 
-void cn_spill_write(const struct wire_forward *f, struct kv_batch *batch)
+void cn_spill_write(const struct cn_entry *entry, struct kv_batch *batch)
 {
-    uint32_t index = f->spill_index;
-    for (size_t at = 0; at < f->spill.length; at += WIRE_GROWN_CHUNK_BYTES) {
-        size_t left = f->spill.length - at;
-        struct buf *bytes = buf_copy(slice_of(
-            f->spill.data + at, left < WIRE_GROWN_CHUNK_BYTES ? left : WIRE_GROWN_CHUNK_BYTES));
-        struct cn_key key = cn_key_chunk(f->chain, f->spill_upload, index++);
+    const struct cn_chunk_span *chunks = &entry->refs.chunks;
+    uint32_t index = chunks->first;
+    for (size_t at = 0; at < chunks->bytes.length; at += WIRE_GROWN_CHUNK_BYTES) {
+        size_t left = chunks->bytes.length - at;
+        struct buf *bytes =
+            buf_copy(slice_of(chunks->bytes.data + at,
+                              left < WIRE_GROWN_CHUNK_BYTES ? left : WIRE_GROWN_CHUNK_BYTES));
+        struct cn_key key = cn_key_chunk(entry->update.chain, chunks->upload, index++);
         put_chunk(batch, &key, checksum_bytes(buf_slice(bytes)), bytes);
         buf_unref(bytes);
     }

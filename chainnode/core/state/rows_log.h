@@ -5,13 +5,19 @@
 
 #include "chainnode/core/types/cn_rows.h"
 
-/* Slices point into value; *ret_payload_offset is where an inline value begins. */
-bool cn_pending_row_decode(struct slice key, struct slice value, struct wire_forward *ret_f,
-                           size_t *ret_payload_offset);
+/* A decoded pending record. Its slices point into the record. */
+struct cn_pending_row {
+    struct cn_update update;
+    struct wire_forward flat; /* as it was stored: for cn_entry_decode */
+    struct slice payload;     /* an inline value or a manifest; never a chunk */
+};
+
+/* False: the record is corrupt. */
+bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pending_row *ret_row);
 void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry);
-/* The bytes of a STAGE entry into the chunks family. */
+/* The payload of an entry with CN_CARRIES_CHUNK, into the chunks family. */
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch);
 /* The chunks that an append has filled (R58). */
-void cn_spill_write(const struct wire_forward *f, struct kv_batch *batch);
+void cn_spill_write(const struct cn_entry *entry, struct kv_batch *batch);
 
 #endif

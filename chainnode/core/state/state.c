@@ -98,13 +98,13 @@ void cn_sessions_clear(struct cn_chain *chain)
 /* A session that expired is dropped from memory when nothing can ask for it any more. */
 void cn_session_settled(struct cn_chain *chain, const struct cn_entry *entry)
 {
-    if (entry->f.kind != WIRE_ENTRY_EXPIRE_SESSION)
+    if (entry->update.kind != WIRE_ENTRY_EXPIRE_SESSION)
         return;
-    struct cn_session *session = map_get(&chain->sessions, entry->f.session);
+    struct cn_session *session = map_get(&chain->sessions, entry->update.expire.session);
     if (session == NULL || session->applied.exists ||
         (chain->are_sessions_accepted && session->accepted.exists))
         return;
-    mem_free(map_remove(&chain->sessions, entry->f.session));
+    mem_free(map_remove(&chain->sessions, entry->update.expire.session));
 }
 
 bool cn_source_is_waiting(const struct cn_chain *chain)

@@ -3,10 +3,7 @@
 #define CATENA_CHAINNODE_CORE_STATE_STRUCTS_H
 
 #include "chainnode/core/cn_core.h"
-
-enum {
-    CN_DROPPED_MAX = 256, /* changes that one entry drops from a history (R56) */
-};
+#include "chainnode/core/update/update.h"
 
 /* A copy of a wire row that owns its arrays. */
 struct cn_row {
@@ -50,9 +47,13 @@ struct cn_amount {
     int64_t bytes;
 };
 
-/* One update: as it travels (`f`, its slices point behind the struct) and what is known of it. */
+/* An update in the log, and what this replica knows about it. */
 struct cn_entry {
-    struct wire_forward f;
+    struct cn_update update;    /* the bytes of its slices lie behind this struct */
+    struct cn_update_refs refs; /* of `update` */
+    /* Owned, and usually NULL: the flat form, if it has fields that `update` has no place for. Only
+     * cn_entry_encode reads it. */
+    struct wire_forward *verbatim;
     struct buf *payload;                    /* inline value or chunk */
     uint32_t bytes;                         /* counted against the bounds */
     uint64_t digest;                        /* of the history up to here; set when committed */

@@ -5,13 +5,10 @@
 
 #include "base/content_sum.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/update/update.h"
 #include "wire/manifest.h"
 
 struct cn_entry;
-
-/* No history gets there: a row or a peer that names a higher lsn is refused, and one more never
- * overflows. */
-#define CN_LSN_MAX (UINT64_MAX >> 1)
 
 /* The longest row key: of a part of a multipart upload. */
 enum { CN_KEY_BYTES_MAX = 12 + BOUND_KEY_BYTES + 1 + 16 + 4 };

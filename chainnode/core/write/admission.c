@@ -18,6 +18,7 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/update/update_wire.h"
 #include "wire/version_id.h"
 
 static void refuse(struct cn_core *core, const struct cn_admission *admission, enum err err,
@@ -35,12 +36,12 @@ static void refuse_as_corrupt(struct cn_core *core, const struct cn_chain *chain
 
 bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission)
 {
-    struct slice key = admission->f.key;
+    struct slice key = admission->update.key;
     enum err err = ERR_OK;
     if (key.length == 0)
         err = ERR_INVALID;
     else if (key.length > BOUND_KEY_BYTES || admission->lock.length > BOUND_KEY_BYTES ||
-             admission->f.meta.length > BOUND_META_BYTES)
+             admission->meta_bytes > BOUND_META_BYTES)
         err = ERR_TOO_LARGE;
     else if (!utf8_is_valid(key))
         err = ERR_BAD_UTF8;
@@ -68,12 +69,12 @@ bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, 
 /* An unconditional put reads the old record only when it is applied, which is too late to refuse
  * it. Only the last replica and a corrupt one look first: any other head can be replaced. */
 static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
-                                 const struct wire_forward *f)
+                                 const struct cn_update *update)
 {
     if ((chain->role != CN_ROLE_SINGLE && !chain->proof.is_rotten) || !cn_repair_is_on(core) ||
-        f->key.length == 0 || f->key.length > BOUND_KEY_BYTES)
+        update->key.length == 0 || update->key.length > BOUND_KEY_BYTES)
         return false;
-    struct cn_key key = cn_key_object(chain->id, f->bucket, f->key);
+    struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record = NULL;
     enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record);
     buf_unref(record);
@@ -84,7 +85,7 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
 
 struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission)
 {
-    struct cn_chain *chain = cn_chain_get(core, admission->f.chain);
+    struct cn_chain *chain = cn_chain_get(core, admission->update.chain);
     if (chain == NULL || chain->row.epoch == 0) {
         core->is_beat_wanted = true;
         refuse(core, admission, ERR_NOT_READY, NULL, "this node does not know the chain yet");
@@ -107,13 +108,13 @@ struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission 
         refuse(core, admission, ERR_NOT_READY, NULL, "the chain is halted: histories differ");
         return NULL;
     }
-    if (!cn_has_key(core, chain, admission->f.bucket, admission->f.key)) {
+    if (!cn_has_key(core, chain, admission->update.bucket, admission->update.key)) {
         refuse(core, admission, ERR_WRONG_EPOCH, chain, NULL); /* the row says so (R50) */
         return NULL;
     }
     core->updated_chain = chain->id;
-    if (cn_lost_records_hide(chain, admission->f.bucket, admission->f.key) ||
-        meets_corrupt_record(core, chain, &admission->f)) {
+    if (cn_lost_records_hide(chain, admission->update.bucket, admission->update.key) ||
+        meets_corrupt_record(core, chain, &admission->update)) {
         refuse_as_corrupt(core, chain, admission);
         return NULL;
     }
@@ -128,7 +129,7 @@ static enum err room(const struct cn_core *core, const struct cn_chain *chain,
      * which are being deleted, or gone (R37): the master asked the heads of before. */
     if (core->map_version < chain->row.version && !PLANTED(R37_OLDER_MAP_ADMITS))
         return ERR_NOT_READY;
-    enum err bucket = cn_bucket_state(core, admission->f.bucket, admission->map_version);
+    enum err bucket = cn_bucket_state(core, admission->update.bucket, admission->map_version);
     if (bucket == ERR_NO_BUCKET || bucket == ERR_NOT_READY)
         return bucket;
     bool is_barred = bucket == ERR_BUCKET_DELETING && !PLANTED(R37_PUT_INTO_DELETING);
@@ -199,6 +200,15 @@ bool cn_may_admit_own(const struct cn_chain *chain)
            chain->applied.lsn - chain->committed < BOUND_CHAIN_PENDING_ENTRIES;
 }
 
+static struct cn_entry *entry_of(const struct cn_admission *admission)
+{
+    if (admission->update.outcome != ERR_OK) /* R10: the refusal itself is ordered */
+        return cn_entry_new_note(&admission->update, NULL);
+    if (admission->has_no_effect)
+        return cn_entry_new_note(&admission->update, admission->payload);
+    return cn_entry_new(&admission->update, admission->payload);
+}
+
 void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
     PRE(cn_is_head(chain) && chain->are_sessions_accepted);
@@ -208,35 +218,30 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
         refuse_as_corrupt(core, chain, admission);
         return;
     }
-    struct wire_forward *f = &admission->f;
-    f->chain = chain->id;
-    f->epoch = chain->epoch;
-    f->origin = (struct origin){.epoch = chain->epoch, .lsn = chain->applied.lsn + 1};
-    f->previous = chain->applied;
-    f->mtime_ms = admission->mtime_ms != 0 ? admission->mtime_ms : core->wall_ms;
-    if (admission->new_version != 0 && f->outcome == ERR_OK)
-        f->current = wire_id_of_new(f->origin, admission->new_version);
-    if (PLANTED(R10_REFUSED_AT_ONCE) && f->outcome != ERR_OK && admission->conn != 0) {
+    struct cn_update *update = &admission->update;
+    update->chain = chain->id;
+    update->origin = (struct origin){.epoch = chain->epoch, .lsn = chain->applied.lsn + 1};
+    update->previous = chain->applied;
+    update->mtime_ms = admission->mtime_ms != 0 ? admission->mtime_ms : core->wall_ms;
+    if (admission->new_version != 0 && update->outcome == ERR_OK)
+        update->version_id = wire_id_of_new(update->origin, admission->new_version);
+    if (PLANTED(R10_REFUSED_AT_ONCE) && update->outcome != ERR_OK && admission->conn != 0) {
         struct origin none = {0};
-        cn_updated(core, chain, admission->conn, admission->request, f->outcome, none, f->current);
+        cn_updated(core, chain, admission->conn, admission->request, update->outcome, none,
+                   cn_update_current(update));
         return;
     }
-    if (f->outcome != ERR_OK) { /* R10: the refusal itself is ordered */
-        f->kind = WIRE_ENTRY_NOTE;
-        f->meta = slice_of(NULL, 0);
-        admission->payload = NULL;
-    }
-    cn_token_stamp(core, chain, f);
-    if (admission->change != WIRE_CHANGE_NONE && f->outcome == ERR_OK)
-        cn_history_stamp(core, chain, f, admission->change, admission->cause);
+    cn_token_stamp(core, chain, update);
+    if (admission->change != WIRE_CHANGE_NONE && update->outcome == ERR_OK)
+        cn_history_stamp(core, chain, update, admission->change, admission->cause);
     if (core->is_dead) /* a read failed: the others must not get a change that no history has */
         return;
-    struct cn_entry *entry = cn_entry_new(f, admission->payload);
-    entry->adds = f->outcome == ERR_OK ? admission->adds : (struct cn_amount){0};
+    struct cn_entry *entry = entry_of(admission);
+    entry->adds = update->outcome == ERR_OK ? admission->adds : (struct cn_amount){0};
     if (admission->conn != 0)
         cn_entry_add_waiter(entry, admission->conn, admission->request);
     cn_entry_append(core, chain, entry);
-    cn_session_accepted(core, chain, f);
+    cn_session_accepted(core, chain, &entry->update);
     cn_forward_pump(core, chain);
 }
 
@@ -244,12 +249,12 @@ void cn_admit_row(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
                   enum cn_space space, struct slice value)
 {
     struct cn_admission row = *admission;
-    row.f.bucket = cn_in_space(space, row.f.bucket);
-    row.f.kind = WIRE_ENTRY_DELETE;
+    row.update.bucket = cn_in_space(space, row.update.bucket);
+    row.update.kind = WIRE_ENTRY_DELETE;
     if (value.length > 0) {
-        row.f.kind = WIRE_ENTRY_PUT;
-        row.f.size = value.length;
-        row.f.checksum = checksum_bytes(value);
+        row.update.kind = WIRE_ENTRY_PUT;
+        row.update.put = (struct cn_put_body){
+            .value = {.size = value.length, .checksum = checksum_bytes(value)}};
         row.payload = buf_copy(value);
     }
     cn_admit(core, chain, &row);
@@ -277,7 +282,7 @@ void cn_session_evict(struct cn_core *core, struct cn_chain *chain, uint64_t kee
     TRACE(&core->options.trace, "chain %u: session %llu expires", chain->id,
           (unsigned long long)oldest->id);
     struct cn_admission expiry = {
-        .f = {.kind = WIRE_ENTRY_EXPIRE_SESSION, .session = oldest->id},
+        .update = {.kind = WIRE_ENTRY_EXPIRE_SESSION, .expire.session = oldest->id},
     };
     cn_admit(core, chain, &expiry);
 }

@@ -33,9 +33,9 @@ enum err cn_fence_check(struct cn_core *core, const struct cn_chain *chain,
     if (admission->lock.length == 0 || PLANTED(R57_FENCE_IGNORED))
         return ERR_OK;
     enum cn_space space =
-        slice_equal(admission->lock, admission->f.key) ? CN_SPACE_LOCKS : CN_SPACE_FENCES;
+        slice_equal(admission->lock, admission->update.key) ? CN_SPACE_LOCKS : CN_SPACE_FENCES;
     struct origin token;
-    enum err err = token_in(core, chain, space, admission->f.bucket, admission->lock, &token);
+    enum err err = token_in(core, chain, space, admission->update.bucket, admission->lock, &token);
     if (err != ERR_OK)
         return err;
     return !origin_is_none(token) && origin_compare(token, admission->fence) == 0 ? ERR_OK
@@ -52,7 +52,7 @@ void cn_fence_order(struct cn_core *core, struct cn_chain *chain, struct cn_admi
         return;
     bool is_raised = request->step == WIRE_LOCK_FENCE;
     if (origin_compare(token, request->token) > 0) {
-        admission->f.outcome = is_raised ? ERR_FENCED : ERR_OK;
+        admission->update.outcome = is_raised ? ERR_FENCED : ERR_OK;
         cn_admit(core, chain, admission);
         return;
     }

@@ -107,7 +107,7 @@ static struct cn_amount growth(struct cn_core *core, struct cn_quota *quota,
     }
     for (uint64_t lsn = chain->apply_emitted + 1; lsn <= chain->applied.lsn; lsn++) {
         const struct cn_entry *entry = cn_entry_at(chain, lsn);
-        if (entry == NULL || entry->f.bucket != quota->bucket)
+        if (entry == NULL || entry->update.bucket != quota->bucket)
             continue;
         more.objects += entry->adds.objects;
         more.bytes += entry->adds.bytes;
@@ -150,17 +150,18 @@ static bool is_too_early(const struct cn_core *core, struct cn_quota *quota,
 static enum err released_parts(struct cn_core *core, const struct cn_chain *chain,
                                const struct cn_admission *admission, uint64_t *ret_bytes)
 {
-    const struct wire_forward *f = &admission->f;
+    const struct cn_update *update = &admission->update;
+    const struct cn_multi_name name = cn_update_multi_name(update);
     enum err err = ERR_OK;
     *ret_bytes = 0;
-    if (f->kind == WIRE_ENTRY_PART) {
+    if (update->kind == WIRE_ENTRY_PART) {
         struct cn_part old;
-        err = cn_part_state(core, chain, f, UINT64_MAX, &old);
+        err = cn_part_state(core, chain, &name, update->part.item.number, UINT64_MAX, &old);
         if (err == ERR_OK)
             *ret_bytes = old.part.size;
     } else if (admission->change == WIRE_CHANGE_COMPLETED) {
         struct cn_parts *parts;
-        err = cn_parts_collect(core, chain, f, UINT64_MAX, &parts);
+        err = cn_parts_collect(core, chain, &name, UINT64_MAX, &parts);
         for (uint32_t i = 0; err == ERR_OK && i <= parts->highest; i++)
             *ret_bytes += parts->items[i] == NULL ? 0 : parts->items[i]->part.size;
     }
@@ -169,11 +170,11 @@ static enum err released_parts(struct cn_core *core, const struct cn_chain *chai
 
 /* A chunk does not say whether it belongs to a part that is sent again. This estimates what such a
  * part would release, from the first parts of the key; the part itself is checked exactly. */
-static uint64_t largest_part(struct cn_core *core, const struct wire_forward *f)
+static uint64_t largest_part(struct cn_core *core, const struct cn_update *update)
 {
     const struct id128 last = {UINT64_MAX, UINT64_MAX};
-    struct cn_key from = cn_key_multi_name(f->chain, f->bucket, f->key);
-    struct cn_key to = cn_key_part(f->chain, f->bucket, f->key, last, UINT32_MAX);
+    struct cn_key from = cn_key_multi_name(update->chain, update->bucket, update->key);
+    struct cn_key to = cn_key_part(update->chain, update->bucket, update->key, last, UINT32_MAX);
     struct kv_scan rows =
         kv_scan_begin(&core->kv, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to));
     uint64_t largest = 0;
@@ -218,19 +219,30 @@ static const char *what_is_reached(struct cn_core *core, const struct cn_quota *
                        whose, (long long)(bytes < 0 ? 0 : bytes), (long long)adds->bytes);
 }
 
+/* A chunk is weighed together with the earlier chunks of its upload, which are not counted yet. */
+static uint64_t bytes_brought(const struct cn_update *update)
+{
+    if (update->kind == WIRE_ENTRY_STAGE)
+        return update->stage.staged_bytes;
+    if (update->kind == WIRE_ENTRY_PART)
+        return update->part.item.size;
+    const struct cn_value *value = cn_update_refs_of(update).value;
+    return value == NULL ? 0 : value->size;
+}
+
 /* What the update must have room for. `newest`: the object that it replaces, or will replace. */
 static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
                       const struct cn_admission *admission, const struct cn_object_state *newest,
                       struct cn_amount *ret_needs)
 {
-    const struct wire_forward *f = &admission->f;
-    uint64_t size = f->kind == WIRE_ENTRY_DELETE || f->kind == WIRE_ENTRY_OPEN ? 0 : f->size;
+    const struct cn_update *update = &admission->update;
+    uint64_t size = bytes_brought(update);
     uint64_t released;
     enum err err = released_parts(core, chain, admission, &released);
-    bool is_marker = f->kind == WIRE_ENTRY_DELETE && admission->new_version != 0;
-    if (!is_marker && f->kind != WIRE_ENTRY_PART)
+    bool is_marker = update->kind == WIRE_ENTRY_DELETE && admission->new_version != 0;
+    if (!is_marker && update->kind != WIRE_ENTRY_PART)
         released += newest->size;
-    int64_t there = f->kind == WIRE_ENTRY_DELETE ? 0 : 1;
+    int64_t there = update->kind == WIRE_ENTRY_DELETE ? 0 : 1;
     *ret_needs = (struct cn_amount){.objects = there - (newest->exists ? 1 : 0),
                                     .bytes = (int64_t)size - (int64_t)released};
     return err;
@@ -238,33 +250,34 @@ static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
 
 /* NULL: there is room. Otherwise the text for the client. */
 static const char *check_room(struct cn_core *core, struct cn_quota *quota,
-                              const struct cn_chain *chain, const struct wire_forward *f,
+                              const struct cn_chain *chain, const struct cn_update *update,
                               uint64_t replaced_bytes, struct cn_amount needs)
 {
     struct cn_amount more = growth(core, quota, chain);
     /* Parts may use the space of the object that they will replace, so that a full bucket can still
      * be overwritten. All uploads of a key share that space, because all their parts are counted.
      */
-    if (f->kind == WIRE_ENTRY_PART)
+    if (update->kind == WIRE_ENTRY_PART)
         more.bytes -= (int64_t)replaced_bytes;
     const char *text = what_is_reached(core, quota, &more, &needs);
-    if (text == NULL || f->kind != WIRE_ENTRY_STAGE)
+    if (text == NULL || update->kind != WIRE_ENTRY_STAGE)
         return text;
-    needs.bytes -= (int64_t)largest_part(core, f);
+    needs.bytes -= (int64_t)largest_part(core, update);
     return what_is_reached(core, quota, &more, &needs) == NULL ? NULL : text;
 }
 
 bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
                      struct cn_admission *admission, const struct cn_object_state *newest)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     struct cn_quota *quota =
-        core->quotas.buckets.count == 0 ? NULL : map_get(&core->quotas.buckets, f->bucket);
-    if (quota == NULL || f->kind == WIRE_ENTRY_NOTE)
+        core->quotas.buckets.count == 0 ? NULL : map_get(&core->quotas.buckets, update->bucket);
+    if (quota == NULL || admission->has_no_effect)
         return true;
     struct cn_object_state found = {0};
     if (newest == NULL) {
-        enum err err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &found);
+        enum err err =
+            cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &found);
         if (err != ERR_OK) {
             cn_disk_failed(core, err);
             return false;
@@ -281,7 +294,7 @@ bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
     }
     const char *text = PLANTED(R51_QUOTA_IGNORED)
                            ? NULL
-                           : check_room(core, quota, chain, f, replaced_bytes, needs);
+                           : check_room(core, quota, chain, update, replaced_bytes, needs);
     if (text != NULL && wait_for_news(core, admission))
         return false;
     if (text != NULL) {
@@ -293,9 +306,9 @@ bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
                   "the masters are still adding up the bucket's usage for its quota");
         return false;
     }
-    if (f->kind == WIRE_ENTRY_PART)
+    if (update->kind == WIRE_ENTRY_PART)
         admission->adds.bytes = needs.bytes;
-    if (f->kind == WIRE_ENTRY_PUT || f->kind == WIRE_ENTRY_DELETE)
+    if (update->kind == WIRE_ENTRY_PUT || update->kind == WIRE_ENTRY_DELETE)
         admission->adds = needs;
     return true;
 }

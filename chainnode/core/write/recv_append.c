@@ -107,15 +107,15 @@ static struct wire_part *growing_part(struct cn_core *core, const struct cn_chai
 
 /* The first bytes of the tail become chunks. */
 static void spill(struct cn_core *core, const struct cn_chain *chain, struct value *value,
-                  size_t bytes, struct wire_forward *f)
+                  size_t bytes, struct cn_append *append)
 {
     if (bytes == 0)
         return;
     struct wire_part *part = growing_part(core, chain, value);
-    f->spill = slice_of(value->tail.data, bytes);
-    f->spill_upload = part->upload;
-    f->spill_index = part->chunk_count;
-    f->spill_checksum = checksum_bytes(f->spill);
+    append->spill = slice_of(value->tail.data, bytes);
+    append->spill_upload = part->upload;
+    append->spill_index = part->chunk_count;
+    append->spill_checksum = checksum_bytes(append->spill);
     part->size += bytes;
     part->chunk_count = (uint32_t)((part->size - 1) / WIRE_GROWN_CHUNK_BYTES + 1);
     value->tail = slice_of(value->tail.data + bytes, value->tail.length - bytes);
@@ -137,21 +137,24 @@ enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
                           struct cn_admission *admission, const struct cn_object_state *newest,
                           struct buf **ret_manifest)
 {
-    struct wire_forward f = admission->f;
+    struct cn_update *update = &admission->update;
+    const struct cn_value record = update->put.value;
+    struct cn_append append = {.record = record.upload};
     struct value value;
-    if (meta_is_sealed(newest->meta) || meta_is_sealed(f.meta))
+    if (meta_is_sealed(newest->meta) || meta_is_sealed(record.meta))
         return ERR_UNSUPPORTED;
     if (!take_apart(core, newest, &value)) {
         cn_disk_failed(core, ERR_CORRUPT);
         return ERR_CORRUPT;
     }
-    if (id128_is_none(f.upload)) {
+    if (id128_is_none(record.upload)) {
         value.tail = joined(core, value.tail, buf_slice(admission->payload));
         spill(core, chain, &value, value.tail.length - value.tail.length % WIRE_GROWN_CHUNK_BYTES,
-              &f);
+              &append);
     } else {
-        spill(core, chain, &value, value.tail.length, &f);
-        add_upload(&value, f.upload, f.chunk_count, f.chunk_bytes, f.size, f.checksum);
+        spill(core, chain, &value, value.tail.length, &append);
+        add_upload(&value, record.upload, record.chunk_count, record.chunk_bytes, record.size,
+                   record.checksum);
     }
     if (value.tail.length > 0)
         value.parts[value.count++] = (struct wire_part){
@@ -159,20 +162,20 @@ enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
     if (value.count > BOUND_PARTS)
         return ERR_TOO_LARGE;
     *ret_manifest = manifest_of(&value);
-    if (f.meta.length == 0)
-        f.meta = meta_after_append(newest->meta, cn_arena_alloc(core, newest->meta.length));
-    f.record = f.upload;
-    f.upload = (struct id128){0};
-    f.chunk_count = 0;
-    f.chunk_bytes = 0;
-    f.size += newest->size;
-    f.checksum = checksum_bytes(buf_slice(*ret_manifest));
-    f.part = value.count;
-    f.multi = wire_is_appended(newest->multi)
-                  ? newest->multi
-                  : (struct id128){WIRE_APPENDED, chain->applied.lsn + 1};
-    f.flags |= WIRE_ENTRY_ANSWERS;
-    f.current = (struct origin){.epoch = 1, .lsn = newest->size};
-    admission->f = f;
+    struct slice meta = record.meta;
+    if (meta.length == 0)
+        meta = meta_after_append(newest->meta, cn_arena_alloc(core, newest->meta.length));
+    update->put.value = (struct cn_value){
+        .size = newest->size + record.size,
+        .checksum = checksum_bytes(buf_slice(*ret_manifest)),
+        .meta = meta,
+        .part_count = value.count,
+        .multi = wire_is_appended(newest->multi)
+                     ? newest->multi
+                     : (struct id128){WIRE_APPENDED, chain->applied.lsn + 1},
+    };
+    update->put.append = append;
+    update->answer =
+        (struct cn_answer){.kind = CN_ANSWER_APPEND_OFFSET, .append_offset = newest->size};
     return ERR_OK;
 }

@@ -5,8 +5,8 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
-/* admission->f names the record, as a put names its value. ERR_OK: it names the object with the
- * record now, and *ret_manifest, the caller's, is its payload. */
+/* admission->update names the record, as a put names its value. ERR_OK: it names the object with
+ * the record now, and *ret_manifest, the caller's, is its payload. */
 enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
                           struct cn_admission *admission, const struct cn_object_state *newest,
                           struct buf **ret_manifest);

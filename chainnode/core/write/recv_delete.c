@@ -15,16 +15,16 @@
 static enum err decide_object(struct cn_core *core, struct cn_chain *chain,
                               struct cn_admission *admission)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     struct cn_object_state newest;
-    enum err err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &newest);
+    enum err err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &newest);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return err;
     }
     err = cn_condition(admission, &newest);
     if (err == ERR_CONDITION)
-        f->current = newest.version;
+        update->answer.version = newest.version;
     else if (admission->new_version != 0) /* a delete marker, whatever it hides */
         cn_keep_null_version(core, chain, admission, &newest);
     else if (!newest.exists)
@@ -36,8 +36,9 @@ static enum err decide_object(struct cn_core *core, struct cn_chain *chain,
 static enum err decide_upload(struct cn_core *core, const struct cn_chain *chain,
                               const struct cn_admission *admission)
 {
+    const struct cn_multi_name name = cn_update_multi_name(&admission->update);
     bool is_open;
-    enum err err = cn_multi_is_open(core, chain, &admission->f, &is_open);
+    enum err err = cn_multi_is_open(core, chain, &name, &is_open);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
     else if (!is_open)
@@ -57,7 +58,7 @@ static bool is_well_formed(const struct wire_delete *request)
 static bool is_noted(struct cn_core *core, const struct cn_chain *chain,
                      struct cn_admission *admission)
 {
-    return admission->f.kind != WIRE_ENTRY_DELETE || admission->f.outcome != ERR_OK ||
+    return admission->update.kind != WIRE_ENTRY_DELETE || admission->update.outcome != ERR_OK ||
            cn_quota_admits(core, chain, admission, NULL);
 }
 
@@ -67,7 +68,7 @@ static enum err decide(struct cn_core *core, struct cn_chain *chain, struct cn_a
     enum err err = cn_fence_check(core, chain, admission);
     if (err != ERR_OK)
         return err;
-    if (admission->f.kind == WIRE_ENTRY_CLOSE)
+    if (admission->update.kind == WIRE_ENTRY_CLOSE)
         return decide_upload(core, chain, admission);
     if (admission->condition != WIRE_CONDITION_THAT) {
         admission->change = admission->new_version != 0 ? WIRE_CHANGE_MARKED : WIRE_CHANGE_DELETED;
@@ -75,23 +76,23 @@ static enum err decide(struct cn_core *core, struct cn_chain *chain, struct cn_a
     }
     err = cn_decide_removal(core, chain, admission, ret_next);
     admission->change =
-        admission->f.kind == WIRE_ENTRY_DELETE ? WIRE_CHANGE_DELETED : WIRE_CHANGE_REMOVED;
+        admission->update.kind == WIRE_ENTRY_DELETE ? WIRE_CHANGE_DELETED : WIRE_CHANGE_REMOVED;
     return err;
 }
 
 /* Drops what it names, by an ordered outcome like any other. */
 static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     struct cn_object_state next = {0};
-    f->outcome = decide(core, chain, admission, &next);
+    update->outcome = decide(core, chain, admission, &next);
     bool is_decided = cn_retention_judge(core, chain, admission);
-    if (f->outcome == ERR_BUSY) {
+    if (update->outcome == ERR_BUSY) {
         cn_refuse(core, admission->conn, admission->request, ERR_BUSY, NULL,
                   "too many versions of the key were removed just now");
     } else if (is_decided && !core->is_dead && is_noted(core, chain, admission)) {
         cn_admit(core, chain, admission);
-        cn_session_evict(core, chain, f->session);
+        cn_session_evict(core, chain, update->session);
     }
     cn_object_state_release(&next);
 }
@@ -108,7 +109,7 @@ void cn_delete_own(struct cn_core *core, struct cn_chain *chain, uint64_t bucket
     struct cn_admission admission = {
         .condition = WIRE_CONDITION_EXISTS,
         .new_version = marker_kind(core, bucket),
-        .f = {.chain = chain->id, .kind = WIRE_ENTRY_DELETE, .bucket = bucket, .key = key},
+        .update = {.chain = chain->id, .kind = WIRE_ENTRY_DELETE, .bucket = bucket, .key = key},
     };
     order(core, chain, &admission);
 }
@@ -129,15 +130,16 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
         .fence = request->fence,
         .session_owner = request->session_owner,
         .cause = request->cause,
-        .f = {.chain = request->chain,
-              .kind = has_multi ? WIRE_ENTRY_CLOSE : WIRE_ENTRY_DELETE,
-              .session = request->session,
-              .seq = request->seq,
-              .seq_floor = request->seq_floor,
-              .bucket = request->bucket,
-              .key = request->key,
-              .multi = has_multi ? request->multi : (struct id128){0}},
+        .update = {.chain = request->chain,
+                   .kind = has_multi ? WIRE_ENTRY_CLOSE : WIRE_ENTRY_DELETE,
+                   .session = request->session,
+                   .seq = request->seq,
+                   .seq_floor = request->seq_floor,
+                   .bucket = request->bucket,
+                   .key = request->key},
     };
+    if (has_multi)
+        admission.update.close.multi = request->multi;
     if (is_that) {
         admission.match = wire_id_of(request->match);
         admission.seen = (struct origin){.epoch = request->multi.high,

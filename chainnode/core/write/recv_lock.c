@@ -94,7 +94,8 @@ static void wake(struct lock *lock, const struct wire_claim *claim)
     struct cn_admission answer = {
         .conn = lease->conn,
         .request = lease->request,
-        .f = {.kind = WIRE_ENTRY_NOTE, .flags = WIRE_ENTRY_ANSWERS, .current = claim->token},
+        .update = {.kind = WIRE_ENTRY_NOTE,
+                   .answer = {.kind = CN_ANSWER_LOCK_TOKEN, .lock_token = claim->token}},
     };
     lease->conn = 0;
     cn_claim_lease_renew(lock->core, lock->chain, lease);
@@ -114,7 +115,7 @@ static void lock_write(struct lock *lock, struct cn_admission *admission)
 
 static void answer(struct lock *lock, struct cn_admission *admission, enum err outcome)
 {
-    admission->f.outcome = outcome;
+    admission->update.outcome = outcome;
     cn_admit(lock->core, lock->chain, admission);
 }
 
@@ -151,7 +152,7 @@ static void add_claim(struct lock *lock, const struct wire_lock *request,
         return;
     }
     cn_claim_lease_renew(lock->core, lock->chain, lease_of(lock, claim));
-    admission->f.current = claim->token;
+    admission->update.answer.lock_token = claim->token;
     lock_write(lock, admission);
 }
 
@@ -161,7 +162,7 @@ static void renew_claim(struct lock *lock, const struct wire_claim *claim,
     struct cn_claim_lease *lease = lease_of(lock, claim);
     cn_claim_lease_renew(lock->core, lock->chain, lease);
     if (holds(claim) || request->step != WIRE_LOCK_RENEW || request->wait_ms == 0) {
-        admission->f.current = claim->token;
+        admission->update.answer.lock_token = claim->token;
         answer(lock, admission, ERR_OK);
         return;
     }
@@ -221,7 +222,7 @@ static struct cn_chain *admit_chain(struct cn_core *core, const struct cn_admiss
     if (!is_for_all_chains(request))
         return cn_admit_chain(core, admission);
     struct cn_admission anywhere = *admission;
-    anywhere.f.bucket = cn_in_space(CN_SPACE_FENCES, request->bucket);
+    anywhere.update.bucket = cn_in_space(CN_SPACE_FENCES, request->bucket);
     struct cn_chain *chain = cn_admit_chain(core, &anywhere);
     if (chain == NULL || cn_is_split_so(core, chain, request->chain_count))
         return chain;
@@ -239,14 +240,14 @@ void cn_recv_lock(struct cn_core *core, const struct cn_event *event)
         .epoch = request->epoch,
         .map_version = request->map_version,
         .session_owner = request->session_owner,
-        .f = {.chain = request->chain,
-              .kind = WIRE_ENTRY_NOTE,
-              .flags = WIRE_ENTRY_ANSWERS,
-              .session = request->session,
-              .seq = request->seq,
-              .seq_floor = request->seq_floor,
-              .bucket = request->bucket,
-              .key = request->key},
+        .update = {.chain = request->chain,
+                   .kind = WIRE_ENTRY_NOTE,
+                   .answer.kind = CN_ANSWER_LOCK_TOKEN,
+                   .session = request->session,
+                   .seq = request->seq,
+                   .seq_floor = request->seq_floor,
+                   .bucket = request->bucket,
+                   .key = request->key},
     };
     if (!cn_admit_key(core, &admission) || !cn_admit_level(core, &admission, FEATURES_LOCKS))
         return;
@@ -289,7 +290,7 @@ static void expire(struct cn_core *core, struct cn_chain *chain, struct cn_claim
     struct lock lock;
     enum err err = lock_read(&lock, core, chain, lease->bucket, lease->key);
     struct wire_claim *claim = claim_of(&lock, lease->owner);
-    struct cn_admission admission = {.f = {.bucket = lease->bucket, .key = lease->key}};
+    struct cn_admission admission = {.update = {.bucket = lease->bucket, .key = lease->key}};
     TRACE(&core->options.trace, "chain %u: the lease of claim %016llx%016llx has run out",
           chain->id, (unsigned long long)lease->owner.high, (unsigned long long)lease->owner.low);
     if (err != ERR_OK)

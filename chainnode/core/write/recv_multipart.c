@@ -8,10 +8,11 @@
 
 /* OK: the upload is open. */
 static enum err check_open(struct cn_core *core, const struct cn_chain *chain,
-                           const struct wire_forward *f)
+                           const struct cn_update *update)
 {
+    const struct cn_multi_name name = cn_update_multi_name(update);
     bool is_open;
-    enum err err = cn_multi_is_open(core, chain, f, &is_open);
+    enum err err = cn_multi_is_open(core, chain, &name, &is_open);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
     else if (!is_open)
@@ -23,32 +24,30 @@ static enum err check_open(struct cn_core *core, const struct cn_chain *chain,
 enum err cn_decide_open(struct cn_core *core, const struct cn_chain *chain,
                         struct cn_admission *admission, const struct cn_object_state *newest)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     enum err err = cn_condition(admission, newest);
     if (err != ERR_OK)
         return err;
-    if (newest->exists && newest->part_count != 0 && id128_equal(newest->multi, f->multi))
+    if (newest->exists && newest->part_count != 0 && id128_equal(newest->multi, update->open.multi))
         return ERR_UPLOAD_GONE;
-    err = check_open(core, chain, f);
-    if (err == ERR_OK) {
-        f->kind = WIRE_ENTRY_NOTE;
-        f->meta = slice_of(NULL, 0);
-    }
-    f->size = 0;
-    f->checksum = 0;
-    f->map_version = core->map_version;
+    err = check_open(core, chain, update);
+    admission->has_no_effect = err == ERR_OK;
+    update->open.map_version = core->map_version;
     return err == ERR_UPLOAD_GONE ? ERR_OK : err;
 }
 
 enum err cn_decide_part(struct cn_core *core, const struct cn_chain *chain,
                         const struct cn_admission *admission, const struct cn_object_state *newest)
 {
-    const struct wire_forward *f = &admission->f;
-    enum err err = PLANTED(D18_PART_AFTER_THE_END) ? ERR_OK : check_open(core, chain, f);
+    const struct cn_update *update = &admission->update;
+    enum err err = PLANTED(D18_PART_AFTER_THE_END) ? ERR_OK : check_open(core, chain, update);
     if (err == ERR_OK)
         err = cn_condition(admission, newest);
-    if (err == ERR_OK && !id128_is_none(f->upload))
-        err = cn_check_upload(core, chain, f);
+    const struct wire_part *item = &update->part.item;
+    const struct cn_staged staged = {item->upload, item->chunk_count, item->chunk_bytes,
+                                     item->size};
+    if (err == ERR_OK && !id128_is_none(staged.upload))
+        err = cn_check_upload(core, chain, update, &staged);
     return err;
 }
 
@@ -79,23 +78,26 @@ enum err cn_decide_complete(struct cn_core *core, const struct cn_chain *chain,
                             struct cn_admission *admission, const struct cn_object_state *newest,
                             struct buf **ret_manifest)
 {
-    struct wire_forward *f = &admission->f;
-    enum err err = PLANTED(D18_ENDED_TWICE) ? ERR_OK : check_open(core, chain, f);
+    struct cn_update *update = &admission->update;
+    enum err err = PLANTED(D18_ENDED_TWICE) ? ERR_OK : check_open(core, chain, update);
     if (err == ERR_OK && !PLANTED(D18_COMPLETE_IGNORES_CONDITION))
         err = cn_condition(admission, newest);
     if (err != ERR_OK)
         return err;
+    const struct cn_multi_name name = cn_update_multi_name(update);
+    struct cn_value *value = &update->put.value;
     struct cn_parts *parts;
     uint64_t limit = PLANTED(D18_PENDING_PART_IGNORED) ? chain->committed : UINT64_MAX;
-    err = cn_parts_collect(core, chain, f, limit, &parts);
+    err = cn_parts_collect(core, chain, &name, limit, &parts);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return err;
     }
-    *ret_manifest = build_manifest(parts, buf_slice(admission->payload), f->part, &f->size);
+    *ret_manifest =
+        build_manifest(parts, buf_slice(admission->payload), value->part_count, &value->size);
     if (*ret_manifest == NULL)
         return ERR_NO_PART;
-    f->checksum = checksum_bytes(buf_slice(*ret_manifest));
+    value->checksum = checksum_bytes(buf_slice(*ret_manifest));
     return ERR_OK;
 }
 
@@ -103,19 +105,11 @@ enum err cn_decide_complete(struct cn_core *core, const struct cn_chain *chain,
 enum err cn_decide_restamp(struct cn_admission *admission, const struct cn_object_state *newest,
                            bool keep_mtime)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_value *value = &admission->update.put.value;
     enum err err = cn_condition(admission, newest);
     if (err != ERR_OK || !newest->exists)
         return err == ERR_OK ? ERR_NO_KEY : err;
-    f->size = newest->size;
-    f->checksum = newest->checksum;
-    f->upload = newest->upload;
-    f->chunk_count = newest->chunk_count;
-    f->chunk_bytes = newest->chunk_bytes;
-    f->part = newest->part_count;
-    f->multi = newest->multi;
-    f->protection = newest->protection;
-    f->retain_ms = newest->retain_ms;
+    *value = cn_value_of(newest, value->meta);
     admission->payload = newest->payload;
     admission->has_corrupt_value |= cn_object_state_is_corrupt(newest);
     if (keep_mtime || newest->protection != 0)

@@ -19,61 +19,63 @@
 #include "wire/version_id.h"
 
 /* Chunks that the update consumes; no payload then. */
-static enum err check_chunks(const struct wire_forward *f)
+static enum err check_chunks(const struct wire_put *put)
 {
-    return f->chunk_count == 0 || f->chunk_count > BOUND_CHUNKS || f->chunk_bytes == 0 ||
-                   f->chunk_bytes > BOUND_CHUNK_BYTES
+    return put->chunk_count == 0 || put->chunk_count > BOUND_CHUNKS || put->chunk_bytes == 0 ||
+                   put->chunk_bytes > BOUND_CHUNK_BYTES
                ? ERR_INVALID
                : ERR_OK;
 }
 
-static enum err check_value(const struct wire_forward *f, size_t payload)
+static enum err check_value(const struct wire_put *put, size_t payload)
 {
-    if (!id128_is_none(f->upload))
-        return payload != 0 ? ERR_INVALID : check_chunks(f);
+    if (!id128_is_none(put->upload))
+        return payload != 0 ? ERR_INVALID : check_chunks(put);
     if (payload > BOUND_INLINE_BYTES)
         return ERR_TOO_LARGE;
-    return payload != f->size || f->chunk_count != 0 || f->chunk_bytes != 0 ? ERR_INVALID : ERR_OK;
+    return payload != put->size || put->chunk_count != 0 || put->chunk_bytes != 0 ? ERR_INVALID
+                                                                                  : ERR_OK;
 }
 
-static enum err check_part(const struct wire_forward *f, size_t payload)
+static enum err check_part(const struct wire_put *put, size_t payload)
 {
-    if (f->part == 0 || f->part > BOUND_PARTS || payload != 0)
+    if (put->part == 0 || put->part > BOUND_PARTS || payload != 0)
         return ERR_INVALID;
-    if (f->meta.length > BOUND_PART_META_BYTES)
+    if (put->meta.length > BOUND_PART_META_BYTES)
         return ERR_TOO_LARGE;
-    if (!id128_is_none(f->upload))
-        return check_chunks(f);
-    return f->size != 0 || f->chunk_count != 0 || f->chunk_bytes != 0 ? ERR_INVALID : ERR_OK;
+    if (!id128_is_none(put->upload))
+        return check_chunks(put);
+    return put->size != 0 || put->chunk_count != 0 || put->chunk_bytes != 0 ? ERR_INVALID : ERR_OK;
 }
 
 /* The shape of the request, before anything is looked up. */
-static enum err check_shape(const struct cn_admission *admission, unsigned step)
+static enum err check_shape(const struct wire_put *put, struct slice payload)
 {
-    const struct wire_forward *f = &admission->f;
-    struct slice payload = buf_slice(admission->payload);
-    if (f->session == 0 || f->seq == 0 || f->seq_floor > f->seq ||
-        admission->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_APPEND ||
-        wire_is_appended(f->multi))
+    unsigned step = put->step;
+    bool is_version_id = step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT;
+    bool has_multi = !is_version_id && !id128_is_none(put->multi);
+    if (put->session == 0 || put->seq == 0 || put->seq_floor > put->seq ||
+        put->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_APPEND ||
+        (has_multi && wire_is_appended(put->multi)))
         return ERR_INVALID;
-    bool has_multi = !id128_is_none(f->multi);
-    bool has_chunks = (f->upload.high | f->upload.low | f->chunk_count | f->chunk_bytes) != 0;
+    bool has_chunks =
+        (put->upload.high | put->upload.low | put->chunk_count | put->chunk_bytes) != 0;
     if (has_multi != (step == WIRE_PUT_OPEN || step == WIRE_PUT_PART || step == WIRE_PUT_COMPLETE))
         return ERR_INVALID;
     switch ((enum wire_put_step)step) {
     case WIRE_PUT_VALUE:
-        return f->part != 0 ? ERR_INVALID : check_value(f, payload.length);
+        return put->part != 0 ? ERR_INVALID : check_value(put, payload.length);
     case WIRE_PUT_PART:
-        return check_part(f, payload.length);
+        return check_part(put, payload.length);
     case WIRE_PUT_COMPLETE:
-        return has_chunks ? ERR_INVALID : wire_choices_check(payload, f->part);
+        return has_chunks ? ERR_INVALID : wire_choices_check(payload, put->part);
     case WIRE_PUT_OPEN:
     case WIRE_PUT_RESTAMP:
     case WIRE_PUT_AMEND:
     case WIRE_PUT_PROTECT:
-        return has_chunks || f->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
+        return has_chunks || put->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
     case WIRE_PUT_APPEND:
-        return f->part != 0 || f->size == 0 ? ERR_INVALID : check_value(f, payload.length);
+        return put->part != 0 || put->size == 0 ? ERR_INVALID : check_value(put, payload.length);
     }
     return ERR_INVALID;
 }
@@ -82,8 +84,29 @@ static enum err decide_value(struct cn_core *core, const struct cn_chain *chain,
                              struct cn_admission *admission, const struct cn_object_state *newest)
 {
     enum err err = cn_condition(admission, newest);
-    bool has_upload = !id128_is_none(admission->f.upload);
-    return err == ERR_OK && has_upload ? cn_check_upload(core, chain, &admission->f) : err;
+    const struct cn_value *value = &admission->update.put.value;
+    const struct cn_staged staged = {value->upload, value->chunk_count, value->chunk_bytes,
+                                     value->size};
+    if (err == ERR_OK && !id128_is_none(staged.upload))
+        err = cn_check_upload(core, chain, &admission->update, &staged);
+    return err;
+}
+
+/* Only the protection of the version `id` (none: the newest) changes, so its metadata stays. */
+static enum err decide_protect(struct cn_core *core, const struct cn_chain *chain,
+                               struct cn_admission *admission, struct origin id,
+                               const struct cn_object_state *newest,
+                               struct cn_object_state *ret_older)
+{
+    struct cn_update *update = &admission->update;
+    enum err err = origin_is_none(id)
+                       ? cn_decide_restamp(admission, newest, true)
+                       : cn_decide_amend(core, chain, admission, id, true, newest, ret_older);
+    if (update->kind == WIRE_ENTRY_AMEND)
+        update->amend.value.meta = ret_older->meta;
+    else
+        update->put.value.meta = newest->meta;
+    return err;
 }
 
 static enum err decide(struct cn_core *core, const struct cn_chain *chain,
@@ -109,11 +132,7 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
     case WIRE_PUT_AMEND:
         return cn_decide_amend(core, chain, admission, id, put->keep_mtime, newest, ret_older);
     case WIRE_PUT_PROTECT:
-        err = origin_is_none(id)
-                  ? cn_decide_restamp(admission, newest, true)
-                  : cn_decide_amend(core, chain, admission, id, true, newest, ret_older);
-        admission->f.meta = ret_older->exists ? ret_older->meta : newest->meta;
-        return err;
+        return decide_protect(core, chain, admission, id, newest, ret_older);
     case WIRE_PUT_APPEND:
         err = decide_value(core, chain, admission, newest);
         return err == ERR_OK ? cn_decide_append(core, chain, admission, newest, ret_manifest) : err;
@@ -157,14 +176,14 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
     struct cn_object_state older = {0};
     err = decide(core, chain, admission, put, &newest, &older, &manifest);
     if (err == ERR_CONDITION)
-        admission->f.current = newest.version;
+        admission->update.answer.version = newest.version;
     if (manifest != NULL)
         admission->payload = manifest;
-    admission->f.outcome = err;
+    admission->update.outcome = err;
     if (!core->is_dead && (err != ERR_OK || has_room(core, chain, admission, put, &newest))) {
         if (err == ERR_OK) {
             cn_version_of_put(core, chain, admission, put->step, &newest);
-            cn_retention_assign(core, &admission->f, put);
+            cn_retention_assign(core, &admission->update, put);
         }
         if (err != ERR_OK || cn_retention_judge(core, chain, admission)) {
             cn_admit(core, chain, admission);
@@ -176,11 +195,34 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
     cn_object_state_release(&older);
 }
 
-static uint8_t kind_of(const struct wire_put *put)
+/* The kind and the body, as far as the request gives them. */
+static void set_body(struct cn_update *update, const struct wire_put *put)
 {
-    if (put->step == WIRE_PUT_OPEN)
-        return WIRE_ENTRY_OPEN;
-    return put->step == WIRE_PUT_PART ? WIRE_ENTRY_PART : WIRE_ENTRY_PUT;
+    if (put->step == WIRE_PUT_OPEN) {
+        update->kind = WIRE_ENTRY_OPEN;
+        update->open = (struct cn_open_body){.multi = put->multi, .meta = put->meta};
+    } else if (put->step == WIRE_PUT_PART) {
+        update->kind = WIRE_ENTRY_PART;
+        update->part.multi = put->multi;
+        update->part.item = (struct wire_part){.number = put->part,
+                                               .upload = put->upload,
+                                               .chunk_count = put->chunk_count,
+                                               .chunk_bytes = put->chunk_bytes,
+                                               .size = put->size,
+                                               .checksum = put->checksum,
+                                               .meta = put->meta};
+    } else {
+        update->kind = WIRE_ENTRY_PUT;
+        update->put.value = (struct cn_value){.size = put->size,
+                                              .checksum = put->checksum,
+                                              .meta = put->meta,
+                                              .upload = put->upload,
+                                              .chunk_count = put->chunk_count,
+                                              .chunk_bytes = put->chunk_bytes,
+                                              .part_count = put->part};
+        if (put->step == WIRE_PUT_COMPLETE)
+            update->put.value.multi = put->multi;
+    }
 }
 
 /* By enum wire_put_step; uploads that are not complete change no object. */
@@ -193,7 +235,7 @@ static const uint8_t change_of[WIRE_PUT_APPEND + 1] = {
 /* A version never changes its bytes, and owns its chunks alone (R53). */
 static bool may_append(struct cn_core *core, const struct cn_admission *admission)
 {
-    if (cn_bucket_versioning(core, admission->f.bucket) == WIRE_VERSIONING_OFF)
+    if (cn_bucket_versioning(core, admission->update.bucket) == WIRE_VERSIONING_OFF)
         return cn_admit_level(core, admission, FEATURES_APPEND);
     cn_refuse(core, admission->conn, admission->request, ERR_UNSUPPORTED, NULL,
               "the bucket keeps versions, and these never change: append in a bucket without");
@@ -203,7 +245,6 @@ static bool may_append(struct cn_core *core, const struct cn_admission *admissio
 void cn_recv_put(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_put *put = &event->message->u.put;
-    bool is_amend = put->step == WIRE_PUT_AMEND || put->step == WIRE_PUT_PROTECT;
     struct cn_admission admission = {
         .conn = event->conn,
         .request = put->request,
@@ -217,26 +258,19 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
         .cause = put->cause,
         .payload = event->message->payload,
         .message = event->message,
-        .f = {.chain = put->chain,
-              .kind = kind_of(put),
-              .session = put->session,
-              .seq = put->seq,
-              .seq_floor = put->seq_floor,
-              .bucket = put->bucket,
-              .key = put->key,
-              .size = put->size,
-              .checksum = put->checksum,
-              .meta = put->meta,
-              .upload = put->upload,
-              .chunk_count = put->chunk_count,
-              .chunk_bytes = put->chunk_bytes,
-              .multi = is_amend ? (struct id128){0} : put->multi, /* there it is a version's id */
-              .part = put->part,
-              .token = put->token},
+        .meta_bytes = put->meta.length,
+        .update = {.chain = put->chain,
+                   .session = put->session,
+                   .seq = put->seq,
+                   .seq_floor = put->seq_floor,
+                   .bucket = put->bucket,
+                   .key = put->key,
+                   .token = put->token},
     };
+    set_body(&admission.update, put);
     if (!cn_admit_key(core, &admission))
         return;
-    enum err err = check_shape(&admission, put->step);
+    enum err err = check_shape(put, buf_slice(admission.payload));
     if (err != ERR_OK) {
         cn_refuse(core, event->conn, put->request, err, NULL, NULL);
         return;

@@ -16,10 +16,10 @@
 static void answer_staged(struct cn_core *core, struct cn_chain *chain,
                           const struct cn_admission *admission)
 {
-    const struct wire_forward *f = &admission->f;
+    const struct cn_update *update = &admission->update;
     struct origin none = {0};
-    struct cn_entry *entry = cn_index_stage(core, chain, f->upload, f->chunk_count);
-    if (entry != NULL && entry->f.origin.lsn > chain->committed)
+    struct cn_entry *entry = cn_index_stage(core, chain, update->stage.upload, update->stage.index);
+    if (entry != NULL && entry->update.origin.lsn > chain->committed)
         cn_entry_add_waiter(entry, admission->conn, admission->request);
     else
         cn_updated(core, chain, admission->conn, admission->request, ERR_OK, none, none);
@@ -29,9 +29,9 @@ static void answer_staged(struct cn_core *core, struct cn_chain *chain,
  * upload again: collecting that one would take the chunks with it. An upload that is not open and
  * still has the chunk was published (or is being purged: nobody needs the copy then). */
 static bool is_published(struct cn_core *core, const struct cn_chain *chain,
-                         const struct wire_forward *f)
+                         const struct cn_update *update)
 {
-    struct cn_key key = cn_key_chunk(chain->id, f->upload, f->chunk_count);
+    struct cn_key key = cn_key_chunk(chain->id, update->stage.upload, update->stage.index);
     struct buf *chunk = NULL;
     enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &chunk);
     /* A chunk that is here and cannot be read is here. */
@@ -46,36 +46,36 @@ static bool is_published(struct cn_core *core, const struct cn_chain *chain,
 static bool decide_stage(struct cn_core *core, struct cn_chain *chain,
                          struct cn_admission *admission)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     struct cn_upload_state upload;
-    enum err err = cn_upload_state(core, chain, f->upload, &upload);
+    enum err err = cn_upload_state(core, chain, update->stage.upload, &upload);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return false;
     }
     uint64_t length = admission->payload->length;
-    f->outcome = ERR_OK;
+    update->outcome = ERR_OK;
     bool is_new = true;
-    if (upload.is_open && f->chunk_count < upload.count) {
+    if (upload.is_open && update->stage.index < upload.count) {
         is_new = false;
     } else if (upload.is_open) {
-        bool is_same = upload.bucket == f->bucket && slice_equal(upload.key, f->key);
-        f->chunk_bytes = upload.chunk_bytes;
-        f->size = upload.bytes + length;
+        bool is_same = upload.bucket == update->bucket && slice_equal(upload.key, update->key);
+        update->stage.chunk_bytes = upload.chunk_bytes;
+        update->stage.staged_bytes = upload.bytes + length;
         /* All chunks but the last have the first one's size. */
         bool is_regular = upload.bytes == (uint64_t)upload.count * upload.chunk_bytes &&
                           length <= upload.chunk_bytes;
         if (!is_same)
-            f->outcome = ERR_UPLOAD_GONE;
-        else if (f->chunk_count > upload.count || !is_regular)
-            f->outcome = ERR_UPLOAD_ORDER;
-    } else if (upload.is_published || is_published(core, chain, f)) {
+            update->outcome = ERR_UPLOAD_GONE;
+        else if (update->stage.index > upload.count || !is_regular)
+            update->outcome = ERR_UPLOAD_ORDER;
+    } else if (upload.is_published || is_published(core, chain, update)) {
         is_new = false;
-    } else if (f->chunk_count != 0) {
-        f->outcome = ERR_UPLOAD_GONE;
+    } else if (update->stage.index != 0) {
+        update->outcome = ERR_UPLOAD_GONE;
     } else {
-        f->chunk_bytes = (uint32_t)length;
-        f->size = length;
+        update->stage.chunk_bytes = (uint32_t)length;
+        update->stage.staged_bytes = length;
     }
     cn_upload_state_release(&upload);
     if (!is_new && !core->is_dead)
@@ -86,11 +86,11 @@ static bool decide_stage(struct cn_core *core, struct cn_chain *chain,
 static bool has_room(struct cn_core *core, const struct cn_chain *chain,
                      struct cn_admission *admission)
 {
-    const struct wire_forward *f = &admission->f;
+    const struct cn_update *update = &admission->update;
     struct cn_object_state newest;
-    if (f->outcome != ERR_OK || !cn_quota_concerns(core, f->bucket))
+    if (update->outcome != ERR_OK || !cn_quota_concerns(core, update->bucket))
         return true;
-    enum err err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &newest);
+    enum err err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &newest);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
     bool is_admitted = err == ERR_OK && cn_version_has_room(core, chain, admission, &newest);
@@ -108,13 +108,13 @@ void cn_recv_stage(struct cn_core *core, const struct cn_event *event)
         .map_version = stage->map_version,
         .payload = event->message->payload,
         .message = event->message,
-        .f = {.chain = stage->chain,
-              .kind = WIRE_ENTRY_STAGE,
-              .bucket = stage->bucket,
-              .key = stage->key,
-              .checksum = stage->checksum,
-              .upload = stage->upload,
-              .chunk_count = stage->index},
+        .update = {.chain = stage->chain,
+                   .kind = WIRE_ENTRY_STAGE,
+                   .bucket = stage->bucket,
+                   .key = stage->key,
+                   .stage = {.upload = stage->upload,
+                             .index = stage->index,
+                             .checksum = stage->checksum}},
     };
     if (!cn_admit_key(core, &admission))
         return;
@@ -145,11 +145,11 @@ void cn_recv_abort(struct cn_core *core, const struct cn_event *event)
         .request = request->request,
         .epoch = request->epoch,
         .map_version = request->map_version,
-        .f = {.chain = request->chain,
-              .kind = WIRE_ENTRY_ABORT,
-              .bucket = request->bucket,
-              .key = request->key,
-              .upload = request->upload},
+        .update = {.chain = request->chain,
+                   .kind = WIRE_ENTRY_ABORT,
+                   .bucket = request->bucket,
+                   .key = request->key,
+                   .abort.upload = request->upload},
     };
     if (!cn_admit_key(core, &admission))
         return;
@@ -167,7 +167,7 @@ void cn_recv_abort(struct cn_core *core, const struct cn_event *event)
         return;
     }
     if (!upload.is_open)
-        admission.f.outcome = ERR_UPLOAD_GONE; /* published, aborted or never begun */
+        admission.update.outcome = ERR_UPLOAD_GONE; /* published, aborted or never begun */
     cn_upload_state_release(&upload);
     cn_admit(core, chain, &admission);
 }

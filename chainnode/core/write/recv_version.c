@@ -29,21 +29,12 @@ uint8_t cn_version_kind(const struct cn_core *core, uint64_t bucket)
     return WIRE_VERSION_THERE; /* a later release's: what keeps most */
 }
 
-/* The entry names the value of this version. */
-static void take_value(struct cn_admission *admission, const struct cn_object_state *version)
+/* The update carries the value of this version. `ret_value` is in its body. */
+static void take_value(struct cn_admission *admission, const struct cn_object_state *version,
+                       struct cn_value *ret_value)
 {
-    struct wire_forward *f = &admission->f;
-    f->size = version->size;
-    f->checksum = version->checksum;
-    f->meta = version->meta;
-    f->upload = version->upload;
-    f->chunk_count = version->chunk_count;
-    f->chunk_bytes = version->chunk_bytes;
-    f->part = version->part_count;
-    f->multi = version->multi;
-    f->protection = version->protection;
-    f->retain_ms = version->retain_ms;
-    f->made = version->kind != 0 ? version->made : version->version;
+    *ret_value = cn_value_of(version, version->meta);
+    ret_value->made = version->kind != 0 ? version->made : version->version;
     admission->payload = version->payload;
     admission->has_corrupt_value |= cn_object_state_is_corrupt(version);
     admission->mtime_ms = version->mtime_ms;
@@ -52,10 +43,10 @@ static void take_value(struct cn_admission *admission, const struct cn_object_st
 /* The bytes that a new value frees: in a bucket with versions those of the null version that it may
  * replace. */
 static enum err look_up_replaced(struct cn_core *core, const struct cn_chain *chain,
-                                 const struct wire_forward *f, const struct cn_object_state *newest,
-                                 uint64_t *ret_size)
+                                 const struct cn_update *update,
+                                 const struct cn_object_state *newest, uint64_t *ret_size)
 {
-    uint8_t kind = cn_version_kind(core, f->bucket);
+    uint8_t kind = cn_version_kind(core, update->bucket);
     bool replaces_null = (kind & WIRE_VERSION_NULL) != 0;
     bool is_plain = newest->exists && newest->kind == 0;
     *ret_size = kind == 0 || (replaces_null && is_plain) ? newest->size : 0;
@@ -63,7 +54,7 @@ static enum err look_up_replaced(struct cn_core *core, const struct cn_chain *ch
         return ERR_OK;
     struct cn_object_state null;
     enum err err =
-        cn_version_state(core, chain, f->bucket, f->key, WIRE_ID_NULL, UINT64_MAX, &null);
+        cn_version_state(core, chain, update->bucket, update->key, WIRE_ID_NULL, UINT64_MAX, &null);
     if (err == ERR_OK && null.exists)
         *ret_size = null.size;
     cn_object_state_release(&null);
@@ -74,7 +65,7 @@ bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_admission *admission, const struct cn_object_state *newest)
 {
     struct cn_object_state replaced = {.exists = newest->exists};
-    enum err err = look_up_replaced(core, chain, &admission->f, newest, &replaced.size);
+    enum err err = look_up_replaced(core, chain, &admission->update, newest, &replaced.size);
     if (err == ERR_OK)
         return cn_quota_admits(core, chain, admission, &replaced);
     cn_disk_failed(core, err);
@@ -84,13 +75,16 @@ bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,
 void cn_keep_null_version(struct cn_core *core, struct cn_chain *chain,
                           struct cn_admission *admission, const struct cn_object_state *newest)
 {
-    const struct wire_forward *f = &admission->f;
+    const struct cn_update *update = &admission->update;
     if (!newest->exists || newest->kind != 0 || PLANTED(D47_NULL_VERSION_LOST))
         return;
     struct cn_admission keep = {
-        .f = {.kind = WIRE_ENTRY_PUT, .bucket = f->bucket, .key = f->key, .current = WIRE_ID_NULL},
+        .update = {.kind = WIRE_ENTRY_PUT,
+                   .bucket = update->bucket,
+                   .key = update->key,
+                   .version_id = WIRE_ID_NULL},
     };
-    take_value(&keep, newest);
+    take_value(&keep, newest, &keep.update.put.value);
     if (keep.has_corrupt_value)
         admission->has_corrupt_value = true;
     else
@@ -100,18 +94,18 @@ void cn_keep_null_version(struct cn_core *core, struct cn_chain *chain,
 void cn_version_of_put(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
                        unsigned step, const struct cn_object_state *newest)
 {
-    struct wire_forward *f = &admission->f;
-    uint8_t kind = cn_version_kind(core, f->bucket);
+    struct cn_update *update = &admission->update;
+    uint8_t kind = cn_version_kind(core, update->bucket);
     bool is_restamp = cn_step_keeps_value(step);
-    if (f->kind != WIRE_ENTRY_PUT || (kind == 0 && !(is_restamp && newest->kind != 0)))
+    if (update->kind != WIRE_ENTRY_PUT || (kind == 0 && !(is_restamp && newest->kind != 0)))
         return;
     cn_keep_null_version(core, chain, admission, newest);
     if (!is_restamp) {
         admission->new_version = kind;
         return;
     }
-    f->current = cn_version_id(newest);
-    f->made = newest->kind != 0 ? newest->made : newest->version;
+    update->version_id = cn_version_id(newest);
+    update->put.value.made = newest->kind != 0 ? newest->made : newest->version;
 }
 
 static bool is_that(const struct cn_object_state *version, struct origin id)
@@ -128,8 +122,8 @@ static enum err accept_own_row(struct cn_core *core, const struct cn_chain *chai
     struct cn_object_state own;
     if (admission->condition != WIRE_CONDITION_MATCH || newest->kind == 0)
         return ERR_OK;
-    enum err err =
-        cn_version_state(core, chain, admission->f.bucket, admission->f.key, id, UINT64_MAX, &own);
+    enum err err = cn_version_state(core, chain, admission->update.bucket, admission->update.key,
+                                    id, UINT64_MAX, &own);
     if (err == ERR_OK && own.exists && origin_compare(own.version, admission->match) == 0)
         admission->match = newest->version;
     cn_object_state_release(&own);
@@ -142,13 +136,13 @@ enum err cn_decide_amend(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_admission *admission, struct origin id, bool keep_mtime,
                          const struct cn_object_state *newest, struct cn_object_state *ret_older)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     enum err err = ERR_OK;
     if (is_that(newest, id)) {
         err = accept_own_row(core, chain, admission, id, newest);
         return err == ERR_OK ? cn_decide_restamp(admission, newest, keep_mtime) : err;
     }
-    err = cn_version_state(core, chain, f->bucket, f->key, id, UINT64_MAX, ret_older);
+    err = cn_version_state(core, chain, update->bucket, update->key, id, UINT64_MAX, ret_older);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);
         return err;
@@ -158,28 +152,31 @@ enum err cn_decide_amend(struct cn_core *core, const struct cn_chain *chain,
     err = cn_decide_restamp(admission, ret_older, keep_mtime);
     if (err != ERR_OK)
         return err;
-    f->kind = WIRE_ENTRY_AMEND;
-    f->current = id;
-    f->made = ret_older->made;
+    struct cn_value value = update->put.value;
+    value.made = ret_older->made;
+    update->kind = WIRE_ENTRY_AMEND;
+    update->amend.value = value;
+    update->version_id = id;
     return ERR_OK;
 }
 
 /* The newest version goes: the next one is shown from now on, if it is no delete marker. */
 static void uncover(struct cn_admission *admission, const struct cn_object_state *next)
 {
-    struct wire_forward *f = &admission->f;
-    f->kind = WIRE_ENTRY_UNCOVER;
+    struct cn_update *update = &admission->update;
+    update->kind = WIRE_ENTRY_UNCOVER;
+    update->uncover = (struct cn_uncover_body){0};
     if (!next->exists || PLANTED(D47_NEXT_NOT_SHOWN))
         return;
     bool is_marker = (next->kind & CN_VERSION_MARKER) != 0;
-    f->shown = (uint8_t)(WIRE_VERSION_THERE | (is_marker ? WIRE_VERSION_MARKER : 0) |
-                         ((next->kind & CN_VERSION_NULL) != 0 ? WIRE_VERSION_NULL : 0));
-    take_value(admission, next);
+    update->uncover.next = (uint8_t)(WIRE_VERSION_THERE | (is_marker ? WIRE_VERSION_MARKER : 0) |
+                                     ((next->kind & CN_VERSION_NULL) != 0 ? WIRE_VERSION_NULL : 0));
+    take_value(admission, next, &update->uncover.value);
 }
 
 /* Is it the newest of its key? The key shows it then, or it is a delete marker above all others. */
 static enum err is_newest(struct cn_core *core, const struct cn_chain *chain,
-                          const struct wire_forward *f, const struct cn_object_state *shown,
+                          const struct cn_update *update, const struct cn_object_state *shown,
                           const struct cn_object_state *version, bool *ret_newest)
 {
     *ret_newest = shown->exists && origin_compare(shown->made, version->made) == 0;
@@ -187,7 +184,7 @@ static enum err is_newest(struct cn_core *core, const struct cn_chain *chain,
         return ERR_OK;
     struct cn_object_state newest;
     enum err err =
-        cn_version_before(core, chain, f->bucket, f->key, above_all, UINT64_MAX, &newest);
+        cn_version_before(core, chain, update->bucket, update->key, above_all, UINT64_MAX, &newest);
     *ret_newest = err == ERR_OK && origin_compare(newest.made, version->made) == 0;
     cn_object_state_release(&newest);
     return err;
@@ -202,7 +199,7 @@ static enum err judge(struct cn_admission *admission, const struct cn_object_sta
                    (is_top && shown->exists && origin_compare(shown->version, seen) == 0);
     if (is_same && !(is_top && admission->if_older))
         return ERR_OK;
-    admission->f.current = version->version;
+    admission->update.answer.version = version->version;
     return ERR_CONDITION;
 }
 
@@ -210,25 +207,26 @@ static enum err decide_version(struct cn_core *core, const struct cn_chain *chai
                                struct cn_admission *admission, const struct cn_object_state *shown,
                                struct cn_object_state *ret_next)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     struct cn_object_state version;
-    enum err err =
-        cn_version_state(core, chain, f->bucket, f->key, admission->match, UINT64_MAX, &version);
+    enum err err = cn_version_state(core, chain, update->bucket, update->key, admission->match,
+                                    UINT64_MAX, &version);
     if (err == ERR_OK && !version.exists)
         return ERR_NO_KEY;
     bool is_marker = (version.kind & CN_VERSION_MARKER) != 0;
     bool is_top = false;
     if (err == ERR_OK)
-        err = is_newest(core, chain, f, shown, &version, &is_top);
+        err = is_newest(core, chain, update, shown, &version, &is_top);
     if (err == ERR_OK)
         err = judge(admission, shown, &version, is_top);
     if (err == ERR_OK && is_top)
-        err = cn_version_before(core, chain, f->bucket, f->key, version.made, UINT64_MAX, ret_next);
+        err = cn_version_before(core, chain, update->bucket, update->key, version.made, UINT64_MAX,
+                                ret_next);
     cn_object_state_release(&version);
     if (err != ERR_OK)
         return err;
-    f->current = is_marker ? wire_id_with_marker(admission->match) : admission->match;
-    f->kind = WIRE_ENTRY_REMOVE;
+    update->version_id = is_marker ? wire_id_with_marker(admission->match) : admission->match;
+    update->kind = WIRE_ENTRY_REMOVE;
     if (is_top)
         uncover(admission, ret_next);
     return ERR_OK;
@@ -237,20 +235,20 @@ static enum err decide_version(struct cn_core *core, const struct cn_chain *chai
 enum err cn_decide_removal(struct cn_core *core, struct cn_chain *chain,
                            struct cn_admission *admission, struct cn_object_state *ret_next)
 {
-    struct wire_forward *f = &admission->f;
+    struct cn_update *update = &admission->update;
     struct cn_object_state shown;
-    enum err err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &shown);
+    enum err err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &shown);
     bool is_plain = err == ERR_OK && shown.exists && shown.kind == 0;
     if (is_plain && !wire_id_is_null(admission->match)) {
         err = ERR_NO_KEY;
     } else if (is_plain) {
         err = judge(admission, &shown, &shown, true);
     }
-    if (err == ERR_OK && is_plain && cn_version_kind(core, f->bucket) != 0) {
+    if (err == ERR_OK && is_plain && cn_version_kind(core, update->bucket) != 0) {
         cn_keep_null_version(core, chain, admission, &shown);
         admission->seen = (struct origin){0}; /* it has another one now */
         cn_object_state_release(&shown);
-        err = cn_object_state(core, chain, f->bucket, f->key, UINT64_MAX, &shown);
+        err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &shown);
         is_plain = admission->has_corrupt_value;
     }
     /* Without versioning an object is the only version of its key. */

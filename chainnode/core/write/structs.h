@@ -17,7 +17,9 @@ struct cn_admission {
     uint64_t request;
     uint64_t epoch;
     uint64_t map_version;
-    struct wire_forward f; /* being filled */
+    struct cn_update update; /* being filled; cn_admit orders a NOTE instead if it is refused */
+    bool has_no_effect;      /* it succeeds and changes nothing, so a NOTE is ordered too */
+    size_t meta_bytes;       /* the length of the request's metadata */
     uint8_t condition;
     struct origin match;
     struct origin seen;                 /* of the version `match`: its `version`; none: any */

@@ -63,16 +63,16 @@ static enum err pass_old(struct round *round, uint64_t bucket, uint64_t bytes_ma
 }
 
 static void order_ledger(struct round *round, uint64_t bucket, const struct cn_ledger *ledger,
-                         uint32_t dropped, uint8_t flags)
+                         uint32_t dropped, bool is_end)
 {
     struct cn_admission note = {
-        .f = {.kind = WIRE_ENTRY_NOTE,
-              .flags = flags,
-              .bucket = bucket,
-              .history_first = ledger->first,
-              .history_next = ledger->next,
-              .history_bytes = ledger->bytes,
-              .history_dropped = dropped},
+        .update = {.kind = WIRE_ENTRY_NOTE,
+                   .bucket = bucket,
+                   .feed = {.first = ledger->first,
+                            .next = ledger->next,
+                            .bytes = ledger->bytes,
+                            .dropped = dropped,
+                            .is_end = is_end}},
     };
     cn_admit(round->core, round->chain, &note);
 }
@@ -87,7 +87,7 @@ static enum err trim(struct round *round, uint64_t bucket, uint64_t bytes_max,
         err = pass_old(round, bucket, bytes_max, ret_ledger);
         if (ret_ledger->first == first)
             return err;
-        order_ledger(round, bucket, ret_ledger, (uint32_t)(ret_ledger->first - first), 0);
+        order_ledger(round, bucket, ret_ledger, (uint32_t)(ret_ledger->first - first), false);
     }
     return err == ERR_OK ? ERR_BUSY : err;
 }
@@ -104,7 +104,7 @@ static enum err sweep_history(struct round *round, uint64_t bucket)
     if (err != ERR_OK)
         return err;
     if (known == NULL && ledger.first == ledger.next && ledger.next > 1)
-        order_ledger(round, bucket, &ledger, 0, WIRE_ENTRY_ENDS_HISTORY);
+        order_ledger(round, bucket, &ledger, 0, true);
     sweep->bytes += ledger.bytes;
     if (ledger.bytes > sweep->largest_bytes) {
         sweep->largest = bucket;
@@ -136,7 +136,7 @@ static void sweep_fence(struct round *round, const struct cn_object_key *key, st
     } else if (cn_index_key(round->core, round->chain, key->bucket, key->name, UINT64_MAX) ==
                NULL) {
         struct cn_admission drop = {
-            .f = {.kind = WIRE_ENTRY_DELETE, .bucket = key->bucket, .key = key->name},
+            .update = {.kind = WIRE_ENTRY_DELETE, .bucket = key->bucket, .key = key->name},
         };
         cn_admit(round->core, round->chain, &drop);
     }

@@ -45,7 +45,10 @@ static void abort_upload(struct cn_core *core, struct cn_chain *chain,
     TRACE(&core->options.trace, "chain %u: abandoned upload %016llx%016llx is dropped", chain->id,
           (unsigned long long)id.high, (unsigned long long)id.low);
     struct cn_admission admission = {
-        .f = {.kind = WIRE_ENTRY_ABORT, .bucket = row->bucket, .key = row->key, .upload = id},
+        .update = {.kind = WIRE_ENTRY_ABORT,
+                   .bucket = row->bucket,
+                   .key = row->key,
+                   .abort.upload = id},
     };
     cn_admit(core, chain, &admission);
 }
@@ -160,13 +163,13 @@ static void drop_upload(struct cn_core *core, struct cn_chain *chain,
                         const struct cn_multi_key *name)
 {
     struct cn_admission admission = {
-        .f = {.chain = chain->id,
-              .kind = WIRE_ENTRY_CLOSE,
-              .bucket = name->bucket,
-              .key = name->name,
-              .multi = name->id},
+        .update = {.kind = WIRE_ENTRY_CLOSE,
+                   .bucket = name->bucket,
+                   .key = name->name,
+                   .close.multi = name->id},
     };
-    if (cn_index_multi(core, chain, &admission.f, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
+    const struct cn_multi_name closed = cn_update_multi_name(&admission.update);
+    if (cn_index_multi(core, chain, &closed, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
         return;
     TRACE(&core->options.trace, "chain %u: multipart upload %016llx%016llx goes with its bucket",
           chain->id, (unsigned long long)name->id.high, (unsigned long long)name->id.low);

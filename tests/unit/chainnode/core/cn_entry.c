@@ -30,19 +30,19 @@ static void tear_down(void)
 
 static struct cn_entry *append(enum wire_entry_kind kind, const char *key, uint64_t seq)
 {
-    struct wire_forward f = {
+    struct cn_update update = {
         .chain = 2,
-        .kind = (uint8_t)kind,
+        .kind = kind,
         .previous = chain->applied,
         .origin = {.epoch = 1, .lsn = chain->applied.lsn + 1},
         .session = 7,
         .seq = seq,
         .bucket = 1,
         .key = slice_of_text(key),
-        .upload.low = kind == WIRE_ENTRY_STAGE ? 9 : 0,
-        .chunk_count = (uint32_t)seq,
     };
-    struct cn_entry *entry = cn_entry_new(&f, NULL);
+    if (kind == WIRE_ENTRY_STAGE)
+        update.stage = (struct cn_stage_body){.upload.low = 9, .index = (uint32_t)seq};
+    struct cn_entry *entry = cn_entry_new(&update, NULL);
     cn_entry_append(core, chain, entry);
     return entry;
 }
@@ -83,7 +83,7 @@ START_TEST(trimming_and_dropping_leave_exact_counts)
     cn_entries_trim(core, chain);
     ck_assert_uint_eq(chain->trimmed.lsn, 150);
     ck_assert_ptr_null(cn_entry_at(chain, 150));
-    ck_assert_uint_eq(cn_entry_at(chain, 151)->f.origin.lsn, 151);
+    ck_assert_uint_eq(cn_entry_at(chain, 151)->update.origin.lsn, 151);
     ck_assert_ptr_null(cn_entry_at(chain, 201));
     ck_assert_ptr_null(cn_index_key(core, chain, 1, slice_of_text("a"), 150));
     cn_entries_drop(core, chain);

@@ -50,15 +50,9 @@ static struct wire_forward sample(void)
 static struct cn_entry *sample_entry(const struct wire_forward *f, const char *value)
 {
     struct buf *payload = value == NULL ? NULL : buf_copy(slice_of_text(value));
-    struct cn_entry *entry = cn_entry_new(f, payload);
+    struct cn_entry *entry = cn_entry_decode(f, payload);
     buf_unref(payload);
     return entry;
-}
-
-static void free_entry(struct cn_entry *entry)
-{
-    buf_unref(entry->payload);
-    mem_free(entry);
 }
 
 START_TEST(an_object_row_round_trips_and_no_part_of_it_is_accepted)
@@ -84,7 +78,7 @@ START_TEST(an_object_row_round_trips_and_no_part_of_it_is_accepted)
     ck_assert(!cn_object_row_decode(buf_slice(row), &decoded));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 END_TEST
 
@@ -155,9 +149,9 @@ START_TEST(a_pending_row_round_trips_and_no_part_of_it_is_accepted)
     cn_pending_row_put(batch, entry);
     struct slice key;
     struct buf *row = row_of(batch, &key);
-    struct wire_forward decoded;
-    size_t offset;
-    ck_assert(cn_pending_row_decode(key, buf_slice(row), &decoded, &offset));
+    struct cn_pending_row pending;
+    ck_assert(cn_pending_row_decode(key, buf_slice(row), &pending));
+    const struct cn_update decoded = pending.update;
     ck_assert_uint_eq(decoded.chain, 3);
     ck_assert_int_eq(origin_compare(decoded.origin, f.origin), 0);
     ck_assert_int_eq(origin_compare(decoded.previous, f.previous), 0);
@@ -166,18 +160,17 @@ START_TEST(a_pending_row_round_trips_and_no_part_of_it_is_accepted)
     ck_assert_uint_eq(decoded.seq_floor, 2);
     ck_assert_uint_eq(decoded.bucket, 11);
     ck_assert_uint_eq(decoded.mtime_ms, 99);
-    ck_assert(slice_equal(decoded.key, f.key) && slice_equal(decoded.meta, f.meta));
-    ck_assert_int_eq(memcmp(row->data + offset, "value", 5), 0);
+    ck_assert(slice_equal(decoded.key, f.key) && slice_equal(decoded.put.value.meta, f.meta));
+    ck_assert(slice_equal(pending.payload, slice_of_text("value")));
     for (size_t length = 0; length < row->length; length++)
-        ck_assert(!cn_pending_row_decode(key, slice_of(row->data, length), &decoded, &offset));
+        ck_assert(!cn_pending_row_decode(key, slice_of(row->data, length), &pending));
     for (size_t length = 0; length < key.length; length++)
-        ck_assert(
-            !cn_pending_row_decode(slice_of(key.data, length), buf_slice(row), &decoded, &offset));
+        ck_assert(!cn_pending_row_decode(slice_of(key.data, length), buf_slice(row), &pending));
     row->data[1] = WIRE_ENTRY_CLOSE + 1; /* an unknown kind */
-    ck_assert(!cn_pending_row_decode(key, buf_slice(row), &decoded, &offset));
+    ck_assert(!cn_pending_row_decode(key, buf_slice(row), &pending));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 END_TEST
 
@@ -207,7 +200,7 @@ START_TEST(a_staged_chunk_is_named_by_its_pending_row_and_not_in_it)
         ck_assert(!cn_upload_row_decode(slice_of(row->data, length), &decoded));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 END_TEST
 
@@ -241,7 +234,7 @@ START_TEST(session_outcome_state_and_purge_rows_round_trip)
     ck_assert(!cn_outcome_row_decode(buf_slice(row), &outcome));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 
     batch = kv_batch_new();
     struct cn_state_row state = {.committed = {.epoch = 4, .lsn = 5},

@@ -9,6 +9,7 @@
 #include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/cn_rows.h"
+#include "chainnode/core/update/update_wire.h"
 
 static struct wire_forward sample(void)
 {
@@ -38,15 +39,9 @@ static struct wire_forward sample(void)
 static struct cn_entry *entry_of(const struct wire_forward *f, struct slice payload)
 {
     struct buf *bytes = payload.length == 0 ? NULL : buf_copy(payload);
-    struct cn_entry *entry = cn_entry_new(f, bytes);
+    struct cn_entry *entry = cn_entry_decode(f, bytes);
     buf_unref(bytes);
     return entry;
-}
-
-static void free_entry(struct cn_entry *entry)
-{
-    buf_unref(entry->payload);
-    mem_free(entry);
 }
 
 static struct buf *value_of(const struct kv_op *op)
@@ -62,6 +57,7 @@ static struct buf *value_of(const struct kv_op *op)
 START_TEST(an_upload_row_round_trips_and_no_part_of_it_is_accepted)
 {
     struct wire_forward f = sample();
+    f.kind = WIRE_ENTRY_OPEN;
     struct cn_entry *entry = entry_of(&f, slice_of(NULL, 0));
     struct kv_batch *batch = kv_batch_new();
     cn_multi_row_put(batch, entry);
@@ -83,7 +79,7 @@ START_TEST(an_upload_row_round_trips_and_no_part_of_it_is_accepted)
     ck_assert(!cn_multi_row_decode(buf_slice(row), &decoded));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 END_TEST
 
@@ -107,7 +103,7 @@ START_TEST(a_part_row_round_trips_and_no_part_of_it_is_accepted)
         ck_assert(!cn_part_row_decode(slice_of(row->data, length), &decoded));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 END_TEST
 
@@ -189,7 +185,7 @@ START_TEST(an_assembled_object_row_round_trips_and_no_part_of_it_is_accepted)
         ck_assert(!cn_object_row_decode(slice_of(row->data, length), &decoded));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 END_TEST
 
@@ -199,20 +195,19 @@ static void check_pending(struct wire_forward f, struct slice payload)
     struct kv_batch *batch = kv_batch_new();
     cn_pending_row_put(batch, entry);
     struct buf *row = value_of(&batch->ops[0]);
-    struct wire_forward decoded;
-    size_t offset;
-    ck_assert(cn_pending_row_decode(batch->ops[0].key, buf_slice(row), &decoded, &offset));
+    struct cn_pending_row pending;
+    ck_assert(cn_pending_row_decode(batch->ops[0].key, buf_slice(row), &pending));
+    const struct wire_forward decoded = pending.flat;
     ck_assert(id128_equal(decoded.multi, f.multi));
     ck_assert_uint_eq(decoded.part, f.part);
     ck_assert(decoded.token.high == 21 && decoded.token.low == 22 && decoded.token_ms == 23);
     ck_assert(decoded.token_floor == 24 && decoded.map_version == 25);
-    ck_assert(slice_equal(slice_of(row->data + offset, row->length - offset), payload));
+    ck_assert(slice_equal(pending.payload, payload));
     for (size_t length = 0; length < row->length; length++)
-        ck_assert(!cn_pending_row_decode(batch->ops[0].key, slice_of(row->data, length), &decoded,
-                                         &offset));
+        ck_assert(!cn_pending_row_decode(batch->ops[0].key, slice_of(row->data, length), &pending));
     buf_unref(row);
     kv_batch_free(batch);
-    free_entry(entry);
+    cn_entry_free(entry);
 }
 
 START_TEST(pending_rows_of_every_step_round_trip)
@@ -232,32 +227,39 @@ START_TEST(pending_rows_of_every_step_round_trip)
 }
 END_TEST
 
+static bool is_sound(const struct wire_forward *f)
+{
+    struct cn_update update;
+    cn_update_decode(f, &update);
+    return cn_update_can_decode(f) && cn_update_is_sound(&update);
+}
+
 START_TEST(an_entry_that_does_not_name_what_it_needs_is_refused)
 {
     struct wire_forward good = sample();
-    ck_assert(cn_entry_names_are_sound(&good));
+    ck_assert(is_sound(&good));
     struct wire_forward f = good;
     f.multi = (struct id128){0};
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
     f = good;
     f.key = slice_of_text("\xff");
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
     f = good;
     f.part = BOUND_PARTS + 1;
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
     f = good;
     f.chunk_count = 3; /* not as many as the size needs */
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
     f = good;
     f.token_floor = f.origin.lsn + 1; /* forgets what has not been */
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
     uint8_t meta[BOUND_PART_META_BYTES + 1] = {0};
     f = good;
     f.meta = slice_of(meta, sizeof meta);
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
     f = good;
     f.kind = WIRE_ENTRY_PUT; /* parts, and chunks of its own */
-    ck_assert(!cn_entry_names_are_sound(&f));
+    ck_assert(!is_sound(&f));
 }
 END_TEST
 
@@ -266,8 +268,10 @@ START_TEST(token_rows_round_trip_and_no_part_of_them_is_accepted)
     struct wire_forward f = sample();
     f.outcome = ERR_CONDITION;
     f.current = (struct origin){.epoch = 2, .lsn = 3};
+    struct cn_update update;
+    cn_update_decode(&f, &update);
     struct kv_batch *batch = kv_batch_new();
-    cn_token_rows_put(batch, &f);
+    cn_token_rows_put(batch, &update);
     ck_assert_uint_eq(batch->count, 2);
     struct buf *row = value_of(&batch->ops[0]);
     struct cn_outcome_row outcome;

@@ -126,7 +126,7 @@ END_TEST
 /* At a joiner, whose rows may be ahead of what it has applied (R25). */
 START_TEST(an_upload_that_is_open_and_named_counts_once)
 {
-    struct cn_entry first_chunk = {.f = {.kind = WIRE_ENTRY_STAGE, .upload.low = 7}};
+    struct cn_entry first_chunk = {.update = {.kind = WIRE_ENTRY_STAGE, .stage.upload.low = 7}};
     struct kv_batch *batch = kv_batch_new();
     cn_upload_row_put(batch, &first_chunk);
     ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
