@@ -115,7 +115,10 @@ struct cn_key cn_key_session(uint32_t chain, uint64_t session)
 
 struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq)
 {
-    struct cn_key key = cn_key_session(chain, session);
+    struct cn_key key;
+    key.length = 0;
+    key_u32(&key, chain);
+    key_u64(&key, session);
     key_u64(&key, seq);
     return key;
 }
