@@ -68,7 +68,7 @@ for command in $("$bin/catena" --help | awk '/^  [a-z]+ +[A-Z]/ { print $1 }'); 
     # up makes masters; elsewhere --masters says where they are.
     [ "$command" = up ] && own=$(grep -vE -- '--(certificate|timeout|json|quiet|help)$' <<<"$options") ||
         own=$(grep -vE -- "$common\$" <<<"$options")
-    section=$(awk -v start="^[*][*]\`catena $command[ \`]" '/^[*][*]`catena |^## / { inside = 0 } $0 ~ start { inside = 1 } inside' docs/cli.md)
+    section=$(awk -v start="### catena $command" '/^###? / { inside = $0 == start } inside' docs/cli.md)
     [ -n "$section" ] || complain "docs/cli.md lacks catena $command"
     compare "docs/cli.md, catena $command," "$options" "$section $(grep -vxF -- "$own" <<<"$options")" "$(long_options <<<"$section")"
     section=$(awk -v start="^[.]It Cm $command( |\$)" '/^[.]It Cm |^[.]Sh/ { inside = 0 } $0 ~ start { inside = 1 } inside' docs/man/catena.1)

@@ -98,7 +98,7 @@ options() {
     chmod +x "$tree"/bin/*
     printf '.It Fl -%s\n' $1 >"$tree/docs/man/catena-node.1"
     printf '%s\n' '.It Cm mb Fl f' >"$tree/docs/man/catena.1"
-    printf '%s\n' '**`catena mb`**' "$2" >"$tree/docs/cli.md"
+    printf '%s\n' '### catena mb' "$2" >"$tree/docs/cli.md"
     (cd "$tree" && tests/style/options.sh bin >/dev/null 2>&1)
 }
 options id '`--force`' || { echo "options.sh refuses a manual that is right" && bad=1; }
