@@ -1,6 +1,11 @@
 /* Appends (R58). A record travels like the value of a put; the head puts it behind what is there.
  */
 #include "client/io/client.h"
+#include "client/io/object.h"
+#include "client/io/rights.h"
+#include "client/io/status.h"
+#include "client/io/stream.h"
+#include "client/io/target.h"
 #include "wire/manifest.h"
 
 enum catena_status catena_append(struct catena_client *client, const char *bucket, const void *key,

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "client/io/client.h"
+#include "client/io/status.h"
 
 _Static_assert((int)CATENA_META_MAX == GW_META_BYTES_MAX && CATENA_META_MAX == BOUND_META_BYTES,
                "the header tells the limit");

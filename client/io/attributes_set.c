@@ -2,7 +2,11 @@
  * it on the condition that nobody has changed it in between. */
 #include "base/sealed.h"
 #include "client/io/attributes.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 struct change {
     struct catena_client *client;

@@ -1,9 +1,16 @@
 /* Buckets: rows in the master. */
+#include "client/io/bucket.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/rights.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 static enum catena_status run_bucket(struct catena_client *client, enum cl_op_kind kind,
                                      const char *bucket)

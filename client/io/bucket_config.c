@@ -3,7 +3,11 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 static void take_version(struct wait *wait, const struct call_end *end)
 {

@@ -1,10 +1,15 @@
 /* Calls: from any thread to the engine, and blocking waits for their end. */
+#include "client/io/call.h"
+
 #include <string.h>
 
 #include "base/contract.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/info.h"
+#include "client/io/status.h"
 
 enum { CANCEL_LOOK_US = 50000 };
 

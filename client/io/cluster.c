@@ -5,7 +5,12 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "base/tls/tls.h"
+#include "client/io/admin/quota.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "placement/placement.h"
 #include "wire/transport/forks.h"
 

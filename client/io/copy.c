@@ -3,6 +3,8 @@
 #include "base/sealed.h"
 #include "client/io/attributes.h"
 #include "client/io/client.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 /* The copy has the same bytes in one piece. Digests of the bytes stay true for it; digests over
  * parts, which S3 writes with a "-" and the number of parts, do not. */

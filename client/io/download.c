@@ -13,13 +13,19 @@
  * one before, while its last bytes are lent), and 56 bytes for each piece. If many transfers run it
  * is less (memory.h); a reader that stands still gives all of it back, and the chunk that it was in
  * is asked for again. */
+#include "client/io/download.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/system/condition.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/manifest.h"
 
 enum {

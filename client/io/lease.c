@@ -2,6 +2,8 @@
 
 #include "base/contract.h"
 #include "base/system/clock.h"
+#include "client/io/call.h"
+#include "client/io/engine.h"
 
 enum {
     DRIFT_PARTS = 50,      /* one of them is given away */

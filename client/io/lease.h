@@ -8,6 +8,7 @@
 #define CATENA_CLIENT_IO_LEASE_H
 
 #include "client/io/client.h"
+#include "client/io/engine.h"
 
 struct lease {
     struct catena_client *client;

@@ -9,7 +9,10 @@
 #include <unistd.h>
 
 #include "base/system/clock.h"
+#include "client/io/call.h"
 #include "client/io/lease.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/claims.h"
 
 enum {

@@ -1,11 +1,17 @@
 /* Multipart uploads: begun, completed, dropped (D18). Their parts are streams (stream.c, upload.c);
  * lists of parts and of uploads are in parts.c and uploads.c. */
+#include "client/io/multipart.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/rights.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/manifest.h"
 
 char *catena_upload_format(struct catena_upload_id upload, char *text)

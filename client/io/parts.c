@@ -3,7 +3,12 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/multipart.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/manifest.h"
 
 static struct catena_part *add_part(struct catena_parts *all, uint32_t number, struct slice meta)

@@ -3,6 +3,8 @@
 #include "base/tls/plain.h"
 #include "base/features.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
 #include "wire/admin.h"
 #include "wire/transport/thread_room.h"
 

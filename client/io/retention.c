@@ -1,46 +1,12 @@
 /* Object lock (R54): of buckets, and of single versions. Whether a date has passed, or a change
  * weakens a retention, is for the chain to judge: this host's clock counts for nothing. */
+#include "client/io/bucket.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
-
-enum catena_status protection_check(const char *bucket, const struct catena_protection *protection)
-{
-    if ((unsigned)protection->mode > CATENA_RETENTION_COMPLIANCE)
-        return fail_text(CATENA_INVALID, "%s: unknown mode of retention %d", bucket,
-                         (int)protection->mode);
-    if ((protection->mode == CATENA_RETENTION_NONE) != (protection->until_ms == 0))
-        return fail_text(CATENA_INVALID, "%s: a retention has both a mode and a date", bucket);
-    return CATENA_OK;
-}
-
-static uint8_t flag_of_mode(enum catena_retention mode)
-{
-    if (mode == CATENA_RETENTION_NONE)
-        return 0;
-    return mode == CATENA_RETENTION_GOVERNANCE ? WIRE_PROTECT_GOVERNANCE : WIRE_PROTECT_COMPLIANCE;
-}
-
-static enum catena_retention mode_of_flags(uint8_t flags)
-{
-    if ((flags & WIRE_PROTECT_COMPLIANCE) != 0)
-        return CATENA_RETENTION_COMPLIANCE;
-    return (flags & WIRE_PROTECT_GOVERNANCE) != 0 ? CATENA_RETENTION_GOVERNANCE
-                                                  : CATENA_RETENTION_NONE;
-}
-
-uint8_t protection_flags(const struct catena_protection *protection)
-{
-    return (uint8_t)(flag_of_mode(protection->mode) |
-                     (protection->legal_hold ? WIRE_PROTECT_HOLD : 0));
-}
-
-struct catena_protection protection_of(uint8_t flags, uint64_t retain_ms)
-{
-    return (struct catena_protection){
-        .mode = mode_of_flags(flags),
-        .until_ms = retain_ms,
-        .legal_hold = (flags & WIRE_PROTECT_HOLD) != 0,
-    };
-}
+#include "client/io/protection.h"
+#include "client/io/rights.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 enum catena_status catena_bucket_object_lock_set(struct catena_client *client, const char *bucket,
                                                  const struct catena_object_lock *lock)
@@ -57,7 +23,7 @@ enum catena_status catena_bucket_object_lock_set(struct catena_client *client, c
                          "%s: a default retention has a mode, and either days or years", bucket);
     struct cl_submit submit = {
         .admin_op = WIRE_ADMIN_BUCKET_OBJECT_LOCK,
-        .a = flag_of_mode(lock->mode),
+        .a = protection_flag_of_mode(lock->mode),
         .b = lock->years != 0 ? lock->years : lock->days,
         .text = slice_of_text(lock->years != 0 ? "years" : "days"),
     };
@@ -75,7 +41,7 @@ enum catena_status catena_bucket_object_lock_get(struct catena_client *client, c
     if (status == CATENA_OK)
         *ret_lock = (struct catena_object_lock){
             .is_on = info.object_lock,
-            .mode = mode_of_flags(info.retention),
+            .mode = protection_mode_of_flags(info.retention),
             .days = info.retention_days,
             .years = info.retention_years,
         };

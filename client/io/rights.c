@@ -1,8 +1,11 @@
 /* What this program's own certificate grants. The servers decide (D42); asked here first, nothing
  * is sent in vain. */
-#include "base/grants.h"
+#include "client/io/rights.h"
+
 #include "base/tls/tls.h"
 #include "client/io/client.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/transport/forks.h"
 
 enum catena_status check_granted(struct catena_client *client, const char *bucket,

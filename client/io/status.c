@@ -1,11 +1,13 @@
 /* Status codes, their words, and the error text of each thread. The only place where an enum err
  * becomes an enum catena_status. */
+#include "client/io/status.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/contract.h"
-#include "client/io/client.h"
+#include "base/text.h"
 
 /* X(name, text) */
 #define STATUS_LIST(X)                                                                             \

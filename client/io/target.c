@@ -1,12 +1,15 @@
-/* What the public calls share: the checked and copied arguments of an operation, and the info that
- * it returns. */
+/* What the public calls share: the checked and copied arguments of an operation. */
+#include "client/io/target.h"
+
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
-#include "wire/version_id.h"
+#include "client/io/engine.h"
+#include "client/io/protection.h"
+#include "client/io/status.h"
 
 /* The struct grows at its end. */
 enum {
@@ -20,88 +23,6 @@ enum catena_status check_may_block(const struct catena_client *client)
         return fail_text(CATENA_INVALID,
                          "a callback made a blocking call; use the asynchronous form");
     return check_not_inherited(client);
-}
-
-/* Behind the metadata, where programs that were built before there were versions do not look: their
- * struct catena_info has no room for it. */
-struct told {
-    struct origin id;
-    struct catena_protection protection;
-};
-
-static size_t told_offset(size_t meta_length)
-{
-    size_t align = _Alignof(struct told);
-    return (meta_length + 1 + align - 1) / align * align;
-}
-
-static void keep_meta(struct catena_info *info, const struct cl_result *result)
-{
-    struct slice meta = result->meta;
-    if (meta.length == 0 && origin_is_none(result->id) &&
-        (result->err != ERR_OK || result->protection == 0))
-        return;
-    size_t offset = told_offset(meta.length);
-    info->meta = mem_calloc(1, offset + sizeof(struct told));
-    if (meta.length > 0)
-        memcpy(info->meta, meta.data, meta.length);
-    struct told told = {.id = result->id,
-                        .protection = protection_of(result->protection, result->retain_ms)};
-    memcpy((char *)info->meta + offset, &told, sizeof told);
-    info->meta_length = meta.length;
-}
-
-static struct told told_of(const struct catena_info *info)
-{
-    struct told told = {0};
-    if (info != NULL && info->meta != NULL)
-        memcpy(&told, (const char *)info->meta + told_offset(info->meta_length), sizeof told);
-    return told;
-}
-
-struct catena_protection catena_info_protection(const struct catena_info *info)
-{
-    return told_of(info).protection;
-}
-
-struct catena_version catena_info_id(const struct catena_info *info, bool *ret_marker)
-{
-    struct told told = told_of(info);
-    if (ret_marker != NULL)
-        *ret_marker = wire_id_is_marker(told.id);
-    struct origin id = wire_id_of(told.id);
-    return (struct catena_version){.epoch = id.epoch, .lsn = id.lsn};
-}
-
-void info_fill(struct catena_info *info, const struct cl_result *result)
-{
-    struct origin version = result->err == ERR_CONDITION ? result->current : result->version;
-    *info = (struct catena_info){
-        .version = {.epoch = version.epoch, .lsn = version.lsn},
-        .size = result->size,
-        .checksum = result->checksum,
-        .mtime_ms = result->mtime_ms,
-        .replicas_durable = result->replicas_durable,
-        .part_count = result->part_count,
-        .upload = upload_of_id(result->multi),
-    };
-    keep_meta(info, result);
-}
-
-void catena_info_copy(const struct catena_info *info, struct catena_info *ret_copy)
-{
-    *ret_copy = *info;
-    if (info->meta != NULL)
-        ret_copy->meta =
-            bytes_copy(info->meta, told_offset(info->meta_length) + sizeof(struct told));
-}
-
-void catena_info_release(struct catena_info *info)
-{
-    if (info == NULL)
-        return;
-    free(info->meta);
-    *info = (struct catena_info){0};
 }
 
 static enum catena_status check_guards(const char *bucket, const struct catena_op_options *options)
@@ -149,15 +70,6 @@ enum catena_status target_check(const char *bucket, const void *key, size_t key_
     if (options != NULL && options->struct_size > OPTIONS_BEFORE_LOCKS)
         return check_guards(bucket, options);
     return CATENA_OK;
-}
-
-void *bytes_copy(const void *bytes, size_t length)
-{
-    void *copy = mem_alloc(length + 1);
-    if (length > 0)
-        memcpy(copy, bytes, length);
-    ((char *)copy)[length] = '\0';
-    return copy;
 }
 
 struct catena_op_options options_whole(const struct catena_op_options *options)
@@ -299,12 +211,4 @@ enum catena_status check_no_token(const char *bucket, const struct catena_op_opt
         return CATENA_OK;
     return fail_text(CATENA_INVALID, "%s: a deletion takes no token; repeat it under a condition",
                      bucket == NULL ? "" : bucket);
-}
-
-uint64_t random_u64(void)
-{
-    uint64_t number = 0;
-    while (getrandom(&number, sizeof number, 0) != (ssize_t)sizeof number)
-        continue;
-    return number;
 }

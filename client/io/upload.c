@@ -5,12 +5,19 @@
  *
  * Memory: at most window_bytes of chunks under way plus the one being filled, and less if many
  * transfers run (memory.h). */
+#include "client/io/upload.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/info.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 enum { ABORT_US = 1000000 };
 

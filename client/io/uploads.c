@@ -3,8 +3,12 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
 #include "client/io/fold.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 static void add_item(struct catena_upload_list *all, const struct wire_list_item *from)
 {

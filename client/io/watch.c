@@ -9,7 +9,12 @@
 #include "base/contract.h"
 #include "base/system/condition.h"
 #include "client/core/cl_feed.h"
+#include "client/io/bucket.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/version_id.h"
 
 enum { POLL_MS = 10000 };

@@ -6,7 +6,11 @@
 #include <sys/random.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/access_key.h"
 
 enum { SECRET_CHARACTERS = 40, LIST_RESTARTS = 16 };

@@ -1,5 +1,9 @@
 /* Orders of operators to the masters. */
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 /* *ret_err: why, more exactly than the status says. */
 static enum catena_status run_order(struct catena_client *client, uint32_t op, const char *name,

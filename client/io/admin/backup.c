@@ -5,7 +5,11 @@
 
 #include "base/backup.h"
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 
 enum { RESTARTS = 16 };
 

@@ -4,7 +4,11 @@
 
 #include "base/contract.h"
 #include "base/tls/tls.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/transport/forks.h"
 
 _Static_assert(sizeof((struct catena_revoked *)0)->serial == CERTIFICATE_SERIAL_SIZE, "the same");

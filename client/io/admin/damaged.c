@@ -6,6 +6,7 @@
 #include "base/features.h"
 #include "base/system/clock.h"
 #include "client/io/own_transport.h"
+#include "client/io/status.h"
 
 enum { ANSWER_MS = 5000, EVENTS_MAX = 64 };
 

@@ -5,6 +5,7 @@
 
 #include "base/features.h"
 #include "client/io/own_transport.h"
+#include "client/io/status.h"
 
 /* A process on a host that is gone does not answer: so long is waited for one. */
 enum { ANSWER_MS = 3000, EVENTS_MAX = 64 };

@@ -1,9 +1,15 @@
 /* Quotas of buckets and access keys. */
+#include "client/io/admin/quota.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
+#include "client/io/target.h"
 #include "wire/access_key.h"
 
 _Static_assert(CATENA_QUOTA_KEEP == WIRE_QUOTA_KEEP, "the header says what the masters take");

@@ -1,6 +1,8 @@
 /* Recovers or discards a set-aside copy (R62). Both walk over its objects, the versions of a key
  * oldest first, and look for each in its own bucket and in the one that it is recovered to. */
+#include "client/io/protection.h"
 #include "client/io/rescue/rescue_bucket.h"
+#include "client/io/status.h"
 #include "wire/version_id.h"
 
 struct walk {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "client/io/status.h"
 #include "wire/version_id.h"
 
 void rescue_bucket_release(struct rescue_bucket *bucket)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "client/io/rescue/rescue_link.h"
+#include "client/io/status.h"
 
 _Static_assert((int)CATENA_COPY_DISCARDING == (int)WIRE_COPY_DISCARDING, "the states are the same");
 

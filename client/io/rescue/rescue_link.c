@@ -1,6 +1,9 @@
 #include "client/io/rescue/rescue_link.h"
 
 #include "base/features.h"
+#include "client/io/call.h"
+#include "client/io/engine.h"
+#include "client/io/status.h"
 #include "wire/transport/thread_room.h"
 
 enum { DIAL_MS = 3000 };

@@ -1,6 +1,7 @@
 #include "client/io/rescue/rescue_value.h"
 
 #include "base/hash.h"
+#include "client/io/status.h"
 #include "wire/manifest.h"
 
 /* Where bytes go: into a checksum, and into a stream if there is one. */

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/io/call.h"
 #include "client/io/client.h"
 #include "tests/integration/library/harness.h"
 

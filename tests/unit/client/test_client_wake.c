@@ -6,7 +6,9 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
+#include "client/io/call.h"
 #include "client/io/client.h"
+#include "client/io/engine.h"
 #include "fake_cluster.h"
 #include "tests/unit/base/suite.h"
 #include "wire/transport/transport.h"

@@ -1,0 +1,16 @@
+/* From the core's errors to public status codes, and the error text of the calling thread. */
+#ifndef CATENA_CLIENT_IO_STATUS_H
+#define CATENA_CLIENT_IO_STATUS_H
+
+#include "client/core/cl_core.h"
+#include "client/include/catena.h"
+
+enum catena_status status_of_err(enum err err);
+/* The same for the end of a given call: UPLOAD_GONE of a multipart upload is the user's matter. */
+enum catena_status status_of_call(const struct cl_submit *submit, enum err err);
+/* Sets this thread's error text and returns the status. */
+enum catena_status fail_text(enum catena_status status, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+enum catena_status succeed(void);
+
+#endif
