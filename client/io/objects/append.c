@@ -1,10 +1,10 @@
 /* Appends (R58). A record travels like the value of a put; the head puts it behind what is there.
  */
 #include "client/io/client.h"
-#include "client/io/object.h"
+#include "client/io/objects/object.h"
+#include "client/io/objects/stream.h"
 #include "client/io/rights.h"
 #include "client/io/status.h"
-#include "client/io/stream.h"
 #include "client/io/target.h"
 #include "wire/manifest.h"
 

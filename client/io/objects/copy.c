@@ -1,8 +1,8 @@
 /* catena_object_copy: a get stream into a put stream. What the copy keeps follows S3's CopyObject.
  */
 #include "base/sealed.h"
-#include "client/io/attributes.h"
 #include "client/io/client.h"
+#include "client/io/objects/attributes.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 

@@ -1,4 +1,4 @@
-#include "client/io/fold.h"
+#include "client/io/buckets/fold.h"
 
 #include <string.h>
 

@@ -10,7 +10,7 @@
 
 #include "base/system/clock.h"
 #include "client/io/call.h"
-#include "client/io/lease.h"
+#include "client/io/locks/lease.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 #include "wire/claims.h"

@@ -1,10 +1,10 @@
 /* Changes the attributes of a stored object: read its metadata, replace some records, and restamp
  * it on the condition that nobody has changed it in between. */
 #include "base/sealed.h"
-#include "client/io/attributes.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
+#include "client/io/objects/attributes.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 

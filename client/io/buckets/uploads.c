@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/buckets/fold.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
-#include "client/io/fold.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 

@@ -6,7 +6,7 @@
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
-#include "client/io/multipart.h"
+#include "client/io/objects/multipart.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 #include "wire/manifest.h"

@@ -5,7 +5,7 @@
  *
  * Memory: at most window_bytes of chunks under way plus the one being filled, and less if many
  * transfers run (memory.h). */
-#include "client/io/upload.h"
+#include "client/io/objects/upload.h"
 
 #include <stdlib.h>
 #include <string.h>

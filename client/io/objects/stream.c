@@ -1,19 +1,19 @@
 /* Streaming puts and gets, and the streams of parts. */
-#include "client/io/stream.h"
+#include "client/io/objects/stream.h"
 
 #include <string.h>
 
 #include "base/contract.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
-#include "client/io/download.h"
 #include "client/io/engine.h"
 #include "client/io/info.h"
-#include "client/io/multipart.h"
+#include "client/io/objects/download.h"
+#include "client/io/objects/multipart.h"
+#include "client/io/objects/upload.h"
 #include "client/io/rights.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
-#include "client/io/upload.h"
 
 struct catena_put_stream {
     struct upload *upload;

@@ -1,4 +1,4 @@
-#include "client/io/lease.h"
+#include "client/io/locks/lease.h"
 
 #include "base/contract.h"
 #include "base/system/clock.h"

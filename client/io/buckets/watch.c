@@ -9,7 +9,7 @@
 #include "base/contract.h"
 #include "base/system/condition.h"
 #include "client/core/cl_feed.h"
-#include "client/io/bucket.h"
+#include "client/io/buckets/bucket.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"

@@ -1,5 +1,5 @@
 /* put, get, stat, delete of whole objects: blocking and asynchronous. */
-#include "client/io/object.h"
+#include "client/io/objects/object.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,13 +8,13 @@
 #include "base/hash.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
-#include "client/io/download.h"
 #include "client/io/engine.h"
 #include "client/io/info.h"
+#include "client/io/objects/download.h"
+#include "client/io/objects/upload.h"
 #include "client/io/rights.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
-#include "client/io/upload.h"
 
 enum { REPLACED_TRIES = 4 };
 

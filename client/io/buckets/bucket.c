@@ -1,5 +1,5 @@
 /* Buckets: rows in the master. */
-#include "client/io/bucket.h"
+#include "client/io/buckets/bucket.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Object lock (R54): of buckets, and of single versions. Whether a date has passed, or a change
  * weakens a retention, is for the chain to judge: this host's clock counts for nothing. */
-#include "client/io/bucket.h"
+#include "client/io/buckets/bucket.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/protection.h"

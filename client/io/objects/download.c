@@ -13,7 +13,7 @@
  * one before, while its last bytes are lent), and 56 bytes for each piece. If many transfers run it
  * is less (memory.h); a reader that stands still gives all of it back, and the chunk that it was in
  * is asked for again. */
-#include "client/io/download.h"
+#include "client/io/objects/download.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Multipart uploads: begun, completed, dropped (D18). Their parts are streams (stream.c, upload.c);
  * lists of parts and of uploads are in parts.c and uploads.c. */
-#include "client/io/multipart.h"
+#include "client/io/objects/multipart.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "client/io/attributes.h"
+#include "client/io/objects/attributes.h"
 
 #include <strings.h>
 
