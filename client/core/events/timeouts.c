@@ -35,6 +35,13 @@ static bool waits_for_server(const struct op *op)
     return op->state == OP_WAIT_PEER || op->state == OP_WAIT_BUCKET || op->state == OP_WAIT_SESSION;
 }
 
+/* Nothing was ever sent, or the replicas that can be reached do not have the chunk. */
+static bool lacks_server(const struct cl_core *core, const struct op *op)
+{
+    return (op->attempts == 0 && (waits_for_server(op) || !core->map.is_installed)) ||
+           (op->in.kind == CL_OP_CHUNK && op->state == OP_WAIT_PEER);
+}
+
 static void reach_deadline(struct cl_core *core, struct op *op)
 {
     enum err err = ERR_TIMEOUT;
@@ -42,10 +49,8 @@ static void reach_deadline(struct cl_core *core, struct op *op)
         err = ERR_OK;
     else if (may_have_happened(op))
         err = ERR_OUTCOME_UNKNOWN;
-    else if (op->attempts == 0 && (waits_for_server(op) || !core->map.is_installed))
+    else if (lacks_server(core, op))
         err = ERR_UNREACHABLE;
-    else if (op->in.kind == CL_OP_CHUNK && op->state == OP_WAIT_PEER)
-        err = ERR_UNREACHABLE; /* whoever can be reached could not help */
     else if (op->last_err == ERR_BUSY)
         err = ERR_BUSY;
     if (op->in.kind == CL_OP_BUCKET_DELETE && bucket_delete_give_up(core, op))
