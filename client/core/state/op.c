@@ -3,31 +3,6 @@
 #include "base/text.h"
 #include "client/core/state/effects.h"
 
-bool op_is_update(const struct op *op)
-{
-    return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE || op->in.kind == CL_OP_STAGE ||
-           op->in.kind == CL_OP_ABORT || op->in.kind == CL_OP_LOCK;
-}
-
-/* STAGE and ABORT are idempotent by (upload, index) and carry none (D4). Nor does a RENEW,
- * which may wait, and would hold up the window of all other updates of its chain. */
-bool op_has_session(const struct op *op)
-{
-    return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE ||
-           (op->in.kind == CL_OP_LOCK && op->in.lock_step != WIRE_LOCK_RENEW);
-}
-
-bool op_is_keyed(const struct op *op)
-{
-    return op_is_update(op) || op_is_read(op);
-}
-
-/* Answered by the tail alone (R13, R19). */
-bool op_is_read(const struct op *op)
-{
-    return op->in.kind == CL_OP_GET || op->in.kind == CL_OP_STAT || op->in.kind == CL_OP_PARTS_LIST;
-}
-
 uint64_t op_map_version(const struct cl_core *core, const struct op *op)
 {
     return op->bucket_version > core->map.version ? op->bucket_version : core->map.version;
@@ -45,17 +20,6 @@ uint32_t op_wait_ms(const struct cl_core *core, const struct op *op)
     uint32_t most_ms = op->in.wait_ms < BOUND_POLL_MS ? op->in.wait_ms : BOUND_POLL_MS;
     uint64_t passed_ms = (core->now_us - op->submitted_us) / 1000u;
     return passed_ms < most_ms ? most_ms - (uint32_t)passed_ms : 0;
-}
-
-bool op_asks_list(const struct op *op)
-{
-    return op->in.kind == CL_OP_LIST || op->phase == PHASE_LOOK;
-}
-
-bool op_asks_leader(const struct op *op)
-{
-    return op->in.kind == CL_OP_ADMIN || op->in.kind == CL_OP_BUCKET_CREATE ||
-           (op->in.kind == CL_OP_BUCKET_DELETE && op->phase != PHASE_LOOK);
 }
 
 static struct slice keep(char **cursor, struct slice from)

@@ -101,19 +101,48 @@ struct op {
 };
 
 /* It is sent to the head of its chain. */
-bool op_is_update(const struct op *op);
-/* It carries a session and a sequence number, so that it runs at most once. */
-bool op_has_session(const struct op *op);
+static inline bool op_is_update(const struct op *op)
+{
+    return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE || op->in.kind == CL_OP_STAGE ||
+           op->in.kind == CL_OP_ABORT || op->in.kind == CL_OP_LOCK;
+}
+
+/* It carries a session and a sequence number, so that it runs at most once. STAGE and ABORT are
+ * idempotent by (upload, index) and carry none (D4). Nor does a RENEW, which may wait, and would
+ * hold up the window of all other updates of its chain. */
+static inline bool op_has_session(const struct op *op)
+{
+    return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE ||
+           (op->in.kind == CL_OP_LOCK && op->in.lock_step != WIRE_LOCK_RENEW);
+}
+
+/* A read of one key or of the parts of one upload (R13, R19). */
+static inline bool op_is_read(const struct op *op)
+{
+    return op->in.kind == CL_OP_GET || op->in.kind == CL_OP_STAT || op->in.kind == CL_OP_PARTS_LIST;
+}
+
 /* An update or a read of one key. */
-bool op_is_keyed(const struct op *op);
-/* A read of one key or of the parts of one upload. */
-bool op_is_read(const struct op *op);
+static inline bool op_is_keyed(const struct op *op)
+{
+    return op_is_update(op) || op_is_read(op);
+}
+
+/* Its next requests are LISTs to the tails of all chains. */
+static inline bool op_asks_list(const struct op *op)
+{
+    return op->in.kind == CL_OP_LIST || op->phase == PHASE_LOOK;
+}
+
+/* Its next request goes to the leading master. */
+static inline bool op_asks_leader(const struct op *op)
+{
+    return op->in.kind == CL_OP_ADMIN || op->in.kind == CL_OP_BUCKET_CREATE ||
+           (op->in.kind == CL_OP_BUCKET_DELETE && op->phase != PHASE_LOOK);
+}
+
 /* Parts, completing, and what drops or lists an upload: UPLOAD_GONE is about that one. */
 bool op_names_multi(const struct op *op);
-/* Its next requests are LISTs to the tails of all chains. */
-bool op_asks_list(const struct op *op);
-/* Its next request goes to the leading master. */
-bool op_asks_leader(const struct op *op);
 /* The oldest map with which a server knows the bucket as this operation does. */
 uint64_t op_map_version(const struct cl_core *core, const struct op *op);
 /* How much longer the server may hold back its answer to a long poll. */
