@@ -1,4 +1,4 @@
-/* Shared by the files of base/store/journal*; nobody else includes it. */
+/* Record headers and file names of the journal. Only for base/store/journal. */
 #ifndef CATENA_BASE_STORE_JOURNAL_FORMAT_H
 #define CATENA_BASE_STORE_JOURNAL_FORMAT_H
 

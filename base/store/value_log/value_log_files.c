@@ -4,6 +4,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/file.h"
 
@@ -73,5 +74,20 @@ void files_keep_spare(struct value_log *log)
     (void)pthread_mutex_lock(&log->mutex);
     if (log->spare_fd < 0)
         log->spare_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    (void)pthread_mutex_unlock(&log->mutex);
+}
+
+void files_forget(struct value_log *log, uint64_t id)
+{
+    (void)pthread_mutex_lock(&log->mutex);
+    for (unsigned i = 0; i < log->file_count; i++) {
+        struct segment_file *file = &log->files[i];
+        if (file->fd < 0 || file->segment != id)
+            continue;
+        INVARIANT(file->users == 0); /* readers that entered before it died have left */
+        close(file->fd);
+        file->fd = -1;
+        file->used_at = 0;
+    }
     (void)pthread_mutex_unlock(&log->mutex);
 }

@@ -132,6 +132,8 @@ int files_open(struct value_log *log, const char *path, int flags);
 int files_open_patiently(struct value_log *log, const char *path, int flags);
 /* Takes the spare descriptor back, if there is one. */
 void files_keep_spare(struct value_log *log);
+/* Closes the file of a segment that is about to be unlinked. */
+void files_forget(struct value_log *log, uint64_t id);
 /* After ERR_SHORTAGE: sleeps a little; false: that was long enough. *attempt begins at 0. */
 bool files_wait(unsigned *attempt);
 
@@ -143,6 +145,5 @@ enum err segment_read(struct value_log *log, uint64_t id, uint64_t offset, uint8
 /* Readers with this ticket or an older one are inside? */
 bool readers_are_inside(struct value_log *log, uint64_t ticket);
 uint64_t readers_last_ticket(struct value_log *log);
-void files_forget(struct value_log *log, uint64_t id);
 
 #endif

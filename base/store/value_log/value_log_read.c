@@ -112,21 +112,6 @@ static void file_return(struct value_log *log, int fd, struct segment_file *plac
     (void)pthread_mutex_unlock(&log->mutex);
 }
 
-void files_forget(struct value_log *log, uint64_t id)
-{
-    (void)pthread_mutex_lock(&log->mutex);
-    for (unsigned i = 0; i < log->file_count; i++) {
-        struct segment_file *file = &log->files[i];
-        if (file->fd < 0 || file->segment != id)
-            continue;
-        INVARIANT(file->users == 0); /* readers that entered before it died have left */
-        close(file->fd);
-        file->fd = -1;
-        file->used_at = 0;
-    }
-    (void)pthread_mutex_unlock(&log->mutex);
-}
-
 static enum err read_all(int fd, uint64_t offset, uint8_t *into, size_t length)
 {
     while (length > 0) {
