@@ -1,15 +1,11 @@
-/* Ranges are deleted row by row, and RocksDB's own range deletions are cleared away.
- *
- * As long as RocksDB 7.8 reads range tombstones, an iterator over several levels drops the rest of
- * a level whose next table cannot be read, and reports no error: the rows behind a rotten byte are
- * "not there". Without tombstones it need not read them (ignore_range_deletions), and then it
- * reports every error. So none is written, and those of a store that an older version wrote are
- * compacted away when it is opened. */
+#include "base/store/kv_ranges.h"
+
 #include <stdlib.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/kv_store_internal.h"
+#include "base/store/journal_layer/kv_walk.h"
+#include "base/store/reclaim/kv_reclaim.h"
 #include "base/text.h"
 
 /* ---- deleting ---- */
@@ -88,7 +84,7 @@ static void sort_points(struct earlier *earlier)
     earlier->count = kept;
 }
 
-static void find_earlier(const struct kv_store_group *group, const struct kv_op *range,
+static void find_earlier(const struct kv_group *group, const struct kv_op *range,
                          struct earlier *earlier)
 {
     for (size_t i = 0; i <= group->batch; i++) {
@@ -118,37 +114,26 @@ static bool is_handled(const struct earlier *earlier, struct slice key)
     return false;
 }
 
-/* The family's kind of deletion, once for each row that is there: single deletes must neither be
- * mixed with others nor be more than the puts. */
-static void delete_row(struct kv_store *store, unsigned family, struct slice key)
-{
-    const char *bytes = (const char *)key.data;
-    if (store->has_single_deletes[family])
-        rocksdb_writebatch_singledelete_cf(store->batch, store->families[family], bytes,
-                                           key.length);
-    else
-        rocksdb_writebatch_delete_cf(store->batch, store->families[family], bytes, key.length);
-    store->batch_bytes += key.length;
-}
-
-enum err kv_ranges_delete(struct kv_store *store, const struct kv_op *range)
+enum err kv_ranges_delete(struct kv_store *store, const struct kv_group *group,
+                          const struct kv_op *range)
 {
     if (slice_compare(range->key, range->value) >= 0)
         return ERR_OK;
+    struct kv_rocksdb_batch *batch = kv_journal_staged_batch(store->journal);
     struct earlier earlier = {0};
-    find_earlier(&store->group, range, &earlier);
+    find_earlier(group, range, &earlier);
     for (size_t i = 0; i < earlier.count; i++)
         if (earlier.points[i].is_put)
-            delete_row(store, range->family, earlier.points[i].key);
+            kv_rocksdb_batch_delete_existing(batch, range->family, earlier.points[i].key);
     struct kv_walk walk;
-    kv_walk_open(&walk, store, range->family, range->key, range->value);
+    kv_walk_open(&walk, store->journal, range->family, range->key, range->value);
     struct slice key;
     struct slice row;
     while (kv_walk_next(&walk, &key, &row)) {
         if (is_handled(&earlier, key))
             continue;
-        kv_reclaim_note(store, range->family, key, row.length);
-        delete_row(store, range->family, key);
+        kv_reclaim_note(store->reclaim, range->family, key, row.length);
+        kv_rocksdb_batch_delete_existing(batch, range->family, key);
     }
     enum err err = kv_walk_close(&walk, ERR_DISK_LOST, NULL, 0);
     mem_free(earlier.points);
@@ -158,24 +143,10 @@ enum err kv_ranges_delete(struct kv_store *store, const struct kv_op *range)
 
 /* ---- opening ---- */
 
-bool kv_store_table_property(struct kv_store *store, unsigned family, const char *name,
-                             uint64_t *ret_value)
-{
-    char label[64];
-    text_format(label, sizeof label, "%s=", name);
-    char *properties = rocksdb_property_value_cf(store->db, store->families[family],
-                                                 "rocksdb.aggregated-table-properties");
-    const char *found = properties == NULL ? NULL : strstr(properties, label);
-    if (found != NULL)
-        *ret_value = strtoull(found + strlen(label), NULL, 10);
-    rocksdb_free(properties);
-    return found != NULL;
-}
-
 /* What the log held is in a table since the recovery. */
 static bool count_tombstones(struct kv_store *store, unsigned family, uint64_t *ret_count)
 {
-    return kv_store_table_property(store, family, "# range deletions", ret_count);
+    return kv_rocksdb_table_property(store->db, family, "# range deletions", ret_count);
 }
 
 /* Every row, tombstones ignored: an error is met here and not by the compaction, after which
@@ -186,7 +157,7 @@ static enum err read_rows(struct kv_store *store, unsigned family, char *ret_tex
     struct slice none = slice_of(NULL, 0);
     struct slice key;
     struct slice row;
-    kv_walk_open(&walk, store, family, none, none);
+    kv_walk_open(&walk, store->journal, family, none, none);
     while (kv_walk_next(&walk, &key, &row)) {
     }
     return kv_walk_close(&walk, ERR_IO, ret_text, text_size);
@@ -202,10 +173,12 @@ static enum err clear_family(struct kv_store *store, unsigned family, char *ret_
     enum err err = read_rows(store, family, ret_text, text_size);
     if (err != ERR_OK)
         return err;
+    struct slice none = slice_of(NULL, 0);
     if (is_known)
-        kv_store_compact_all(store, family);
+        kv_journal_compact(store->journal, family, none, none, KV_ROCKSDB_COMPACT_ALL_LEVELS);
     /* The compaction says nothing of its errors. What is left is respected by reads. */
-    store->has_tombstones[family] = !count_tombstones(store, family, &count) || count > 0;
+    kv_rocksdb_set_has_range_tombstones(store->db, family,
+                                        !count_tombstones(store, family, &count) || count > 0);
     return ERR_OK;
 }
 
@@ -214,17 +187,16 @@ static bool may_have_tombstones(struct kv_store *store, unsigned family)
 {
     uint64_t count = 0;
     return !count_tombstones(store, family, &count) || count > 0 ||
-           kv_store_property(store, family, "rocksdb.num-entries-active-mem-table") > 0 ||
-           kv_store_property(store, family, "rocksdb.num-entries-imm-mem-tables") > 0;
+           kv_rocksdb_property(store->db, family, "rocksdb.num-entries-active-mem-table") > 0 ||
+           kv_rocksdb_property(store->db, family, "rocksdb.num-entries-imm-mem-tables") > 0;
 }
 
-enum err kv_ranges_open(struct kv_store *store, const struct kv_store_options *options,
-                        char *ret_text, size_t text_size)
+enum err kv_ranges_open(struct kv_store *store, bool may_compact, char *ret_text, size_t text_size)
 {
     for (unsigned i = 0; i < store->family_count; i++) {
         char text[256] = "";
-        if (options->read_only || options->is_clone) {
-            store->has_tombstones[i] = may_have_tombstones(store, i);
+        if (!may_compact) {
+            kv_rocksdb_set_has_range_tombstones(store->db, i, may_have_tombstones(store, i));
             continue;
         }
         enum err err = clear_family(store, i, text, sizeof text);
@@ -232,7 +204,7 @@ enum err kv_ranges_open(struct kv_store *store, const struct kv_store_options *o
             continue;
         if (ret_text != NULL)
             text_format(ret_text, text_size, "the rows of family %s cannot be read: %s",
-                        options->families[i].name, text);
+                        kv_rocksdb_family_name(store->db, i), text);
         return err;
     }
     return ERR_OK;

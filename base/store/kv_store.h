@@ -175,8 +175,4 @@ uint64_t kv_store_property(struct kv_store *store, unsigned family, const char *
 /* What the store has, about: its tables and the large values that are named. For any thread. */
 uint64_t kv_store_bytes(struct kv_store *store);
 
-/* The translation of RocksDB's error strings: the one place. `fallback` is what an input or output
- * error means for the caller (ERR_DISK_LOST for writes, ERR_IO for reads). */
-enum err kv_rocksdb_err(const char *message, enum err fallback);
-
 #endif

@@ -1,133 +1,113 @@
-/* What the files of base/store/kv_journal* share; nobody else includes it.
+/* The journal layer: records in RocksDB, made durable by the store's own write-ahead log
+ * (base/store/journal/journal.h) instead of RocksDB's. Only for base/store.
  *
- * The body of a record: operations on rows that live in memory, then a batch of RocksDB.
+ * Every store has this layer, because a store can get its journal while it is being read
+ * (kv_journal_begin). Until then the layer is inactive: it passes reads and writes on to RocksDB,
+ * which keeps its own log. The layers above do not ask which is the case.
  *
- *   count u32, then each: kind u8, family u8, lengths of key, value and payload u32, their bytes
- *   length of the batch u64, count u32 of payloads that lie elsewhere, then each: where in the
- *   batch u64, length u32, where in the segment u64
- *   the batch as RocksDB has it, without those payloads
+ * Once it is active, RocksDB's memtables come back from the journal after a crash. A record may
+ * reach an SST file only when the journal has it on stable storage, or a power cut would leave half
+ * of an update. So RocksDB never flushes by itself: a checkpoint syncs the journal and then has it
+ * flush, and whoever else may cause a flush holds a guard.
  *
- * So the value of an update is written once: its pending row has it, and the row of the object
- * that follows says where. */
+ * Some records are in this layer's memory and not, or not yet, in RocksDB (kv_journal_policy). So
+ * they are read through kv_journal_get and kv_walk.h, not from the driver.
+ *
+ * Reads, views, syncs and guards are for any thread. The rest is for the one writing thread. */
 #ifndef CATENA_BASE_STORE_KV_JOURNAL_H
 #define CATENA_BASE_STORE_KV_JOURNAL_H
 
-#include <pthread.h>
+#include "base/store/rocksdb/kv_rocksdb.h"
+#include "base/store/rocksdb/kv_rocksdb_batch.h"
 
-#include "base/store/journal/journal.h"
-#include "base/store/kv_store_internal.h"
-#include "base/store/memtable/kv_held.h"
-#include "base/text.h"
+struct journal_system;
+struct kv_headroom;
+struct kv_journal;
 
-/* ---- bodies (kv_journal_body.c) ---- */
+/* ---- opening ---- */
 
-/* A payload that store->batch has and that lies in the segment already. */
-struct kv_journal_copy {
-    uint64_t at; /* in the batch */
-    uint32_t length;
-    uint64_t place;
+/* Where an active layer keeps the records of a family; see kv_store_family. */
+enum kv_journal_policy {
+    KV_JOURNAL_PLAIN,          /* in RocksDB */
+    KV_JOURNAL_READ_SOON,      /* in RocksDB; the newest ones are cached (kv_recent.h) */
+    KV_JOURNAL_OFTEN_REPLACED, /* held back in memory for a while (kv_held.h), then in RocksDB */
+    KV_JOURNAL_SHORT_LIVED,    /* in memory (kv_rows.h), never in RocksDB */
 };
 
-struct kv_journal_body {
-    uint8_t *bytes; /* reused */
-    size_t length;
-    size_t capacity;
+struct kv_journal_options {
+    enum kv_journal_policy policies[KV_FAMILIES_MAX];
+    const struct journal_system *system; /* NULL = the kernel */
 };
 
-void kv_journal_body_begin(struct kv_journal_body *body, size_t operations);
-/* Returns where in the body the payload lies. */
-uint64_t kv_journal_body_add(struct kv_journal_body *body, enum kv_op_kind kind, unsigned family,
-                             struct slice key, struct slice value, struct slice payload);
-void kv_journal_body_end(struct kv_journal_body *body, struct slice batch,
-                         const struct kv_journal_copy *copies, size_t count);
+/* Before the database is opened. Adapts `db_options` if the store has a journal, and takes this
+ * layer's cache out of their cache_bytes. */
+struct kv_journal *kv_journal_new(const struct kv_journal_options *options,
+                                  struct kv_rocksdb_options *db_options);
+/* The database is open. If the store has a journal, replays it and activates the layer. Errors as
+ * kv_rocksdb_open; after one, only kv_journal_free may be called. */
+enum err kv_journal_open(struct kv_journal *journal, struct kv_rocksdb *db,
+                         struct kv_headroom *headroom, char *ret_text, size_t text_size);
+/* Syncs nothing, and does not use the database. NULL is allowed. */
+void kv_journal_free(struct kv_journal *journal);
+/* As kv_store_begin_journal. */
+enum err kv_journal_begin(struct kv_journal *journal, char *ret_text, size_t text_size);
+bool kv_journal_is_active(const struct kv_journal *journal);
 
-struct kv_journal_op {
-    enum kv_op_kind kind;
-    unsigned family;
-    struct slice key;
-    struct slice value; /* KV_OP_DELETE_RANGE: the end */
-    struct slice payload;
+/* As kv_store_journal; zeros while the layer is inactive. Never waits for the disk. */
+struct kv_journal_stats {
+    uint64_t segments;
+    uint64_t written_bytes;
+    uint64_t replayed_bytes;
+    uint64_t replay_us;
+};
+struct kv_journal_stats kv_journal_stats(const struct kv_journal *journal);
+
+/* ---- reading ---- */
+
+/* The records of all families as of one moment. */
+struct kv_journal_view {
+    struct kv_rocksdb_snapshot snapshot;
+    struct kv_rows_list *rows; /* those in memory; NULL: the layer was inactive */
 };
 
-struct kv_journal_reader {
-    struct slice rest;
-    struct slice segment;
-    uint32_t operations; /* that are left */
-    bool is_broken;
-};
+void kv_journal_view_open(struct kv_journal *journal, struct kv_journal_view *ret_view);
+void kv_journal_view_close(struct kv_journal *journal, struct kv_journal_view *view);
+/* As kv_get. `view` NULL reads the newest state. */
+enum err kv_journal_get(struct kv_journal *journal, const struct kv_journal_view *view,
+                        unsigned family, struct slice key, struct buf **ret_value);
+/* The family is short-lived and the layer is active: RocksDB has none of its records. */
+bool kv_journal_keeps(const struct kv_journal *journal, unsigned family);
 
-struct kv_journal_reader kv_journal_reader_of(struct slice body, struct slice segment);
-bool kv_journal_reader_next(struct kv_journal_reader *reader, struct kv_journal_op *ret_op);
-/* After the last operation: the batch, in a buffer of the caller's. ERR_CORRUPT. */
-enum err kv_journal_reader_batch(struct kv_journal_reader *reader, struct buf **ret_batch);
+/* ---- writing: operations are staged, then committed as one or discarded ---- */
 
-/* One operation of a batch of RocksDB's after the other; *at begins at 0. False: the end, or with
- * *ret_is_broken something else. The family is RocksDB's number. */
-bool kv_journal_batch_next(struct slice batch, size_t *at, struct kv_journal_op *ret_op,
-                           bool *ret_is_broken);
+/* Stages an operation, which stays valid until the commit. A range only where kv_journal_keeps. */
+void kv_journal_stage(struct kv_journal *journal, const struct kv_op *op);
+/* Operations on families that the layer does not keep may also be staged by adding them to this
+ * batch. Valid as long as the layer. */
+struct kv_rocksdb_batch *kv_journal_staged_batch(struct kv_journal *journal);
+/* Writes what is staged; with `sync` it is on stable storage after ERR_OK. Nothing is staged
+ * afterwards. Errors as kv_rocksdb_batch_write. */
+enum err kv_journal_commit(struct kv_journal *journal, bool sync, char *ret_text, size_t text_size);
+void kv_journal_discard(struct kv_journal *journal);
+/* Writes another batch, without a sync, ahead of what is staged. */
+enum err kv_journal_write_ahead(struct kv_journal *journal, const struct kv_rocksdb_batch *batch);
+/* Puts everything that was written on stable storage. */
+enum err kv_journal_sync(struct kv_journal *journal, char *ret_text, size_t text_size);
+/* One step of the work for idle times. *ret_more: call it again. */
+enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more);
 
-/* ---- the journal of a store ---- */
+/* ---- flushes and compactions ---- */
 
-struct kv_journal {
-    struct journal *log; /* NULL: the store is only read */
-    /* Held while something is written. Taken before `mutex`. */
-    pthread_mutex_t writing;
-    unsigned small_buffers; /* families whose buffers are still those from before the journal */
-    bool is_flushing;       /* tables are being written, or have failed to be */
-    uint64_t table_bytes;   /* about what RocksDB has in memory since the segment began */
-    uint64_t turn_at;       /* with so much written the next segment begins */
-    uint64_t needed;        /* the oldest segment with rows that no table has */
-    struct kv_journal_body body;
-    struct kv_journal_op *ops; /* of the batch that is applied; reused, as is `passed` */
-    size_t op_capacity;
-    rocksdb_writebatch_t *passed; /* what RocksDB gets of it */
-
-    pthread_mutex_t mutex; /* of the rows, and that they are as new as RocksDB's */
-    struct kv_rows *rows;  /* of short life; in a store that is only read, all that tables lack */
-    struct kv_held *held;
-
-    /* As of kv_store_journal, for threads that never wait for the disk. */
-    struct {
-        atomic_uint_fast64_t segments;
-        atomic_uint_fast64_t written_bytes;
-        uint64_t replayed_bytes;
-        uint64_t replay_us;
-    } figures;
-
-    /* The group that is being filled. */
-    const struct kv_op **added;
-    size_t added_count;
-    size_t added_capacity;
-    struct kv_journal_copy *copies;
-    size_t copy_count;
-    size_t copy_capacity;
-    int *news; /* which operations of store->batch put a new key, counted from 0 */
-    size_t new_count;
-    size_t new_capacity;
-};
-
-struct kv_journal *kv_journal_new(void);
-void kv_journal_free(struct kv_journal *journal); /* NULL is allowed */
-/* What a segment should hold. */
-uint64_t kv_journal_segment_bytes(const struct kv_store *store);
-/* A new segment that begins with the rows in memory; see journal_begin. */
-enum err kv_journal_begin_segment(struct kv_store *store, struct kv_journal *journal,
-                                  uint64_t oldest);
-/* RocksDB writes out all that it has. */
-enum err kv_journal_flush(struct kv_store *store, bool wait, char *ret_text, size_t text_size);
-const char *kv_journal_directory(const struct kv_store *store, struct text *path);
-
-/* ---- rows that are held back from RocksDB (kv_journal_held.c); all with `writing` ---- */
-
-/* RocksDB's number of the family becomes ours. False: there is no such family. */
-bool kv_journal_find_family(const struct kv_store *store, struct kv_journal_op *op);
-/* With the mutex. Each operation of a batch of RocksDB's goes there, or is held back. The first
- * new_count of journal->news are of this batch. */
-enum err kv_journal_apply(struct kv_store *store, struct slice batch, size_t new_count,
-                          char *ret_text, size_t text_size);
-bool kv_journal_holds_much(const struct kv_journal *journal);
-/* RocksDB gets all that was held back. It must before it writes the tables that make a segment
- * needless: else those rows would be in neither. */
-enum err kv_journal_hand_over(struct kv_store *store, char *ret_text, size_t text_size);
+/* After a commit. If a checkpoint is due, RocksDB begins to flush and the next segment begins. */
+enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text, size_t text_size);
+/* As kv_store_flush: a start then has nothing to replay. */
+enum err kv_journal_flush(struct kv_journal *journal, char *ret_text, size_t text_size);
+/* Between the two calls RocksDB may flush, because every write is synced. False: the journal cannot
+ * be synced, so it must not flush; the next write reports why. Unguard in either case. */
+bool kv_journal_guard(struct kv_journal *journal);
+void kv_journal_unguard(struct kv_journal *journal);
+/* kv_rocksdb_compact under a guard. For any thread. */
+void kv_journal_compact(struct kv_journal *journal, unsigned family, struct slice first,
+                        struct slice last, enum kv_rocksdb_compaction kind);
 
 #endif

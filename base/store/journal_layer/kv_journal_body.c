@@ -1,15 +1,9 @@
+#include "base/store/journal_layer/kv_journal_body.h"
+
 #include "base/bytes.h"
 #include "base/contract.h"
-#include "base/store/journal_layer/kv_journal.h"
 
 enum { OP_BYTES = 14, COPY_BYTES = 20, BODY_BYTES_KEPT = 8 << 20 };
-/* Of rocksdb::ValueType and the header of a batch (db/write_batch.cc). */
-enum {
-    BATCH_HEADER_BYTES = 12,
-    TAG_DELETE = 0x4,
-    TAG_PUT = 0x5,
-    TAG_SINGLE_DELETE = 0x8,
-};
 
 /* ---- writing ---- */
 
@@ -169,55 +163,4 @@ enum err kv_journal_reader_batch(struct kv_journal_reader *reader, struct buf **
     }
     *ret_batch = batch;
     return ERR_OK;
-}
-
-/* ---- batches of RocksDB ---- */
-
-static bool take_varint(struct slice *rest, uint32_t *ret_value)
-{
-    uint64_t value = 0;
-    for (unsigned shift = 0; shift < 35; shift += 7) {
-        const uint8_t *at = take(rest, 1);
-        if (at == NULL)
-            return false;
-        value |= (uint64_t)(*at & 127) << shift;
-        if (*at < 128) {
-            *ret_value = (uint32_t)value;
-            return value <= UINT32_MAX;
-        }
-    }
-    return false;
-}
-
-static bool take_string(struct slice *rest, struct slice *ret_bytes)
-{
-    uint32_t length = 0;
-    if (!take_varint(rest, &length))
-        return false;
-    const uint8_t *at = take(rest, length);
-    *ret_bytes = slice_of(at, length);
-    return at != NULL;
-}
-
-bool kv_journal_batch_next(struct slice batch, size_t *at, struct kv_journal_op *ret_op,
-                           bool *ret_is_broken)
-{
-    size_t begin = *at == 0 ? BATCH_HEADER_BYTES : *at;
-    *ret_is_broken = begin > batch.length;
-    if (begin >= batch.length)
-        return false;
-    struct slice rest = slice_of(batch.data + begin, batch.length - begin);
-    const uint8_t *tag = take(&rest, 1);
-    uint32_t family = 0;
-    *ret_is_broken = true;
-    enum kv_op_kind deletion = *tag == TAG_SINGLE_DELETE ? KV_OP_SINGLE_DELETE : KV_OP_DELETE;
-    *ret_op = (struct kv_journal_op){.kind = *tag == TAG_PUT ? KV_OP_PUT : deletion};
-    if ((*tag != TAG_PUT && *tag != TAG_DELETE && *tag != TAG_SINGLE_DELETE) ||
-        !take_varint(&rest, &family) || !take_string(&rest, &ret_op->key) ||
-        (*tag == TAG_PUT && !take_string(&rest, &ret_op->value)))
-        return false;
-    *ret_is_broken = false;
-    ret_op->family = family;
-    *at = batch.length - rest.length;
-    return true;
 }

@@ -9,6 +9,8 @@
 
 #include "base/contract.h"
 #include "base/store/journal/journal.h"
+#include "base/store/journal_layer/kv_walk.h"
+#include "base/store/kv_store_internal.h"
 #include "base/store/rebuild/kv_clone.h"
 #include "base/store/rocksdb/kv_tables.h"
 #include "base/store/space/kv_ballast.h"
@@ -53,11 +55,7 @@ static void destroy(const char *path)
 {
     if (!exists(path))
         return;
-    rocksdb_options_t *options = rocksdb_options_create();
-    char *message = NULL;
-    rocksdb_destroy_db(options, path, &message);
-    rocksdb_free(message); /* what is left is in the way of the next step, which tells */
-    rocksdb_options_destroy(options);
+    kv_rocksdb_destroy(path); /* what is left is in the way of the next step, which tells */
     char journal[PATH_BYTES];
     (void)journal_remove(beside(path, "/journal", journal));
     (void)rmdir(journal);
@@ -89,7 +87,8 @@ static enum err drop_table(struct kv_rebuild *rebuild, const struct kv_table *ta
     rebuild->holes = mem_realloc(rebuild->holes, (rebuild->hole_count + 1) * sizeof hole);
     rebuild->holes[rebuild->hole_count++] = hole;
     qsort(rebuild->holes, rebuild->hole_count, sizeof hole, compare_holes);
-    return kv_clone_drop_table(rebuild->new->directory, rebuild->new->family_ids[table->family],
+    const struct kv_rocksdb *db = rebuild->new->db;
+    return kv_clone_drop_table(kv_rocksdb_directory(db), kv_rocksdb_family_id(db, table->family),
                                table->level, strtoull(table->name + 1, NULL, 10));
 }
 
@@ -100,7 +99,7 @@ static enum err drop_suspects(struct kv_rebuild *rebuild, unsigned family, struc
                               const char *message)
 {
     struct kv_tables all;
-    kv_tables_list(rebuild->new, &all);
+    kv_tables_list(rebuild->new->db, &all);
     struct kv_tables tables = kv_tables_of(&all, family);
     bool is_named = false;
     for (size_t i = 0; i < tables.count; i++)
@@ -113,7 +112,7 @@ static enum err drop_suspects(struct kv_rebuild *rebuild, unsigned family, struc
         bool is_next = (table->level == 0 || table->level > passed_level) &&
                        slice_compare(table->last, next) >= 0;
         passed_level = is_next ? table->level : passed_level;
-        if (rebuild->new->has_single_deletes[family] ||
+        if (kv_rocksdb_has_single_deletes(rebuild->new->db, family) ||
             (is_named ? strstr(message, table->name) != NULL : is_next))
             err = drop_table(rebuild, table);
     }
@@ -128,7 +127,7 @@ static enum err read_family(struct kv_store *store, unsigned family, struct kv_g
     struct kv_walk walk;
     struct slice key;
     struct slice row;
-    kv_walk_open(&walk, store, family, kv_gap_key_slice(next), slice_of(NULL, 0));
+    kv_walk_open(&walk, store->journal, family, kv_gap_key_slice(next), slice_of(NULL, 0));
     while (kv_walk_next(&walk, &key, &row))
         kv_gap_key_after(key, next);
     return kv_walk_close(&walk, ERR_IO, ret_text, text_size);
@@ -237,13 +236,13 @@ static void patch_step(struct patch *patch)
 static void patch_begin(struct patch *patch, struct slice from, struct slice to)
 {
     patch->batch = kv_batch_new();
-    kv_walk_open(&patch->walk, patch->rebuild->new, patch->family, from, to);
+    kv_walk_open(&patch->walk, patch->rebuild->new->journal, patch->family, from, to);
     patch_step(patch);
 }
 
 static void patch_delete(struct patch *patch)
 {
-    if (patch->rebuild->new->has_single_deletes[patch->family])
+    if (kv_rocksdb_has_single_deletes(patch->rebuild->new->db, patch->family))
         kv_batch_single_delete(patch->batch, patch->family, patch->key);
     else
         kv_batch_delete(patch->batch, patch->family, patch->key);
@@ -292,7 +291,7 @@ static enum err copy_range(struct kv_rebuild *rebuild, unsigned family, struct s
     if (next->length > 0)
         memcpy(next->bytes, from.data, next->length);
     patch_begin(&patch, from, to);
-    kv_walk_open(&old, rebuild->old, family, from, to);
+    kv_walk_open(&old, rebuild->old->journal, family, from, to);
     while (patch.err == ERR_OK && kv_walk_next(&old, &key, &row)) {
         patch_put(&patch, key, row);
         kv_gap_key_after(key, next);

@@ -1,9 +1,10 @@
-/* Files of RocksDB whose loss it does not notice, or takes for something else. */
+#include "base/store/rocksdb/kv_files.h"
+
 #include <dirent.h>
 #include <errno.h>
+#include <string.h>
 #include <sys/stat.h>
 
-#include "base/store/kv_store_internal.h"
 #include "base/system/file.h"
 #include "base/text.h"
 
@@ -59,7 +60,7 @@ static enum err missing(const char *what, char *ret_text, size_t text_size)
     return ERR_CORRUPT;
 }
 
-enum err kv_files_lost_log(char *ret_text, size_t text_size)
+enum err kv_files_lost_wal(char *ret_text, size_t text_size)
 {
     return missing("the file NUMBER.log, which holds its newest updates and is no log for people,",
                    ret_text, text_size);
@@ -67,15 +68,15 @@ enum err kv_files_lost_log(char *ret_text, size_t text_size)
 
 /* Without CURRENT RocksDB would begin anew and delete the tables. Without its write-ahead log it
  * opens as of the last tables, and a master would forget how it has voted. */
-enum err kv_files_check(struct kv_store *store, char *ret_text, size_t text_size)
+enum err kv_files_check(const char *directory, bool *ret_has_lost_wal, char *ret_text,
+                        size_t text_size)
 {
     struct files files = {0};
-    if (look(store->directory, &files) != ERR_OK || !files.has_options)
+    *ret_has_lost_wal = false;
+    if (look(directory, &files) != ERR_OK || !files.has_options)
         return ERR_OK; /* it is new, or RocksDB tells what is wrong */
     if (!files.has_current)
         return missing("the file CURRENT", ret_text, text_size);
-    store->has_lost_log = !files.has_log;
-    /* With a journal the log stays empty: kv_values.c notices if it had not been emptied yet. */
-    return files.has_log || store->journal_family_is_there ? ERR_OK
-                                                           : kv_files_lost_log(ret_text, text_size);
+    *ret_has_lost_wal = !files.has_log;
+    return ERR_OK;
 }

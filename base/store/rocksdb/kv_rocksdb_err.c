@@ -1,6 +1,9 @@
+#include "base/store/rocksdb/kv_rocksdb_err.h"
+
+#include <rocksdb/c.h>
 #include <string.h>
 
-#include "base/store/kv_store_internal.h"
+#include "base/text.h"
 
 static bool has(const char *message, const char *part)
 {
@@ -31,6 +34,17 @@ enum err kv_rocksdb_err(const char *message, enum err fallback)
     if (strncmp(message, "Invalid argument", strlen("Invalid argument")) == 0)
         return has(message, "Column family not found") ? ERR_NOT_OURS : fallback;
     return fallback;
+}
+
+enum err kv_rocksdb_take_err(char *message, enum err fallback, char *ret_text, size_t text_size)
+{
+    if (message == NULL)
+        return ERR_OK;
+    enum err err = kv_rocksdb_err(message, fallback);
+    if (ret_text != NULL && text_size > 0)
+        text_format(ret_text, text_size, "%s", message);
+    rocksdb_free(message);
+    return err;
 }
 
 /* A disk that works has lost a file that the store names: the operator has something to do. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
+#include "base/store/rocksdb/kv_rocksdb_internal.h"
 
 static int compare_tables(const void *a, const void *b)
 {
@@ -16,17 +17,17 @@ static int compare_tables(const void *a, const void *b)
 }
 
 /* family_count for RocksDB's default family. */
-static unsigned family_named(const struct kv_store *store, const char *name)
+static unsigned family_named(const struct kv_rocksdb *db, const char *name)
 {
     unsigned family = 0;
-    while (family < store->family_count && strcmp(store->family_names[family], name) != 0)
+    while (family < db->family_count && strcmp(db->family_names[family], name) != 0)
         family++;
     return family;
 }
 
-void kv_tables_list(struct kv_store *store, struct kv_tables *ret_tables)
+void kv_tables_list(struct kv_rocksdb *db, struct kv_tables *ret_tables)
 {
-    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(db->handle);
     int count = rocksdb_livefiles_count(files);
     struct kv_table *items = mem_calloc((size_t)count + 1, sizeof *items);
     for (int i = 0; i < count; i++) {
@@ -35,7 +36,7 @@ void kv_tables_list(struct kv_store *store, struct kv_tables *ret_tables)
         const char *first = rocksdb_livefiles_smallestkey(files, i, &first_length);
         const char *last = rocksdb_livefiles_largestkey(files, i, &last_length);
         items[i] = (struct kv_table){
-            .family = family_named(store, rocksdb_livefiles_column_family_name(files, i)),
+            .family = family_named(db, rocksdb_livefiles_column_family_name(files, i)),
             .level = rocksdb_livefiles_level(files, i),
             .bytes = rocksdb_livefiles_size(files, i),
             .name = rocksdb_livefiles_name(files, i),
@@ -78,6 +79,11 @@ struct buf *kv_table_end(const struct kv_table *table)
     memcpy(end->data, table->last.data, table->last.length);
     end->data[table->last.length] = 0;
     return end;
+}
+
+void kv_table_delete(struct kv_rocksdb *db, const struct kv_table *table)
+{
+    rocksdb_delete_file(db->handle, table->name);
 }
 
 /* `below` lies at the next level, or deeper, and does not end before `table` begins. */

@@ -3,7 +3,7 @@
 #ifndef CATENA_BASE_STORE_KV_TABLES_H
 #define CATENA_BASE_STORE_KV_TABLES_H
 
-#include "base/store/kv_store_internal.h"
+#include "base/store/rocksdb/kv_rocksdb.h"
 
 enum { KV_TABLES_LISTING_US = 2 }; /* what listing one file takes, about */
 
@@ -20,17 +20,20 @@ struct kv_table {
 struct kv_tables {
     struct kv_table *items;
     size_t count;
-    const rocksdb_livefiles_t *files; /* owns the names and keys */
+    const struct rocksdb_livefiles_t *files; /* owns the names and keys */
 };
 
 /* Holds RocksDB's mutex for a time that grows with the number of files: callers limit how often. */
-void kv_tables_list(struct kv_store *store, struct kv_tables *ret_tables);
+void kv_tables_list(struct kv_rocksdb *db, struct kv_tables *ret_tables);
 void kv_tables_release(struct kv_tables *tables);
 /* The part that belongs to one family. It owns nothing and is not released. */
 struct kv_tables kv_tables_of(const struct kv_tables *tables, unsigned family);
 uint64_t kv_tables_bytes(const struct kv_tables *tables);
 /* The key after the file's last one. The caller unrefs it. */
 struct buf *kv_table_end(const struct kv_table *table);
+/* Deletes the file with all its records. RocksDB does nothing unless the file is in the last level
+ * and is not being compacted (DBImpl::DeleteFile). */
+void kv_table_delete(struct kv_rocksdb *db, const struct kv_table *table);
 
 /* The input sizes of the compactions that RocksDB could start in one family. A compaction deletes
  * its input only when its output is complete, so it needs up to that much free space. */

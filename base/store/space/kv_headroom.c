@@ -1,12 +1,12 @@
 #include "base/store/space/kv_headroom.h"
 
-#include <limits.h>
 #include <pthread.h>
-#include <stdlib.h>
+#include <stdatomic.h>
 #include <time.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/store/rocksdb/kv_files.h"
 #include "base/store/rocksdb/kv_tables.h"
 #include "base/store/space/kv_ballast.h"
 #include "base/system/clock.h"
@@ -44,16 +44,18 @@ enum {
     LEVEL0_TABLES_MAX = 20,
     POLL_US = 2000,
     STALLED_US = 100000, /* no compaction has run this long: none will */
-    YIELD_US = 200000,   /* well below the time after which a replica counts as hung */
 };
 
 #define BACKLOG_BYTES_MAX (64ull << 30) /* where RocksDB would slow writes down */
 
 struct kv_headroom {
+    struct kv_rocksdb *db;
+    unsigned family_count;
+    uint64_t (*other_work_bytes)(void *context); /* may be NULL */
+    void *other_work_context;
     uint64_t table_bytes; /* the size of the files that compactions write */
     uint64_t compaction_bytes_max;
     uint64_t margin_bytes; /* for the journal and small files; work never gets it */
-    bool opens_paused;
     bool stays_paused;
     uint64_t unchecked_bytes; /* written since the writing thread last checked; its own */
 
@@ -95,18 +97,33 @@ static void disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret
         *ret_total = *ret_free = UINT64_MAX / 2;
 }
 
-static uint64_t free_bytes(const struct kv_store *store)
+static uint64_t free_bytes(const struct kv_headroom *headroom)
 {
     uint64_t total = 0;
     uint64_t available = 0;
-    disk_space(store->directory, &total, &available);
+    disk_space(kv_rocksdb_directory(headroom->db), &total, &available);
     return available;
 }
 
 /* ---- opening ---- */
 
-struct kv_headroom *kv_headroom_new(const char *directory, bool stays_paused)
+static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint64_t wal_bytes_max)
 {
+    uint64_t table_bytes = headroom->table_bytes;
+    return (struct kv_rocksdb_sizes){
+        .table_bytes = table_bytes,
+        .base_level_bytes = BASE_LEVEL_TABLES * table_bytes,
+        .compaction_bytes_max = headroom->compaction_bytes_max,
+        .wal_bytes_max = smaller(wal_bytes_max, WAL_TABLES * table_bytes),
+        .manifest_bytes_max = MANIFEST_TABLES * table_bytes,
+        .manifest_preallocation_bytes = STEP_BYTES / 4,
+    };
+}
+
+struct kv_headroom *kv_headroom_new(struct kv_rocksdb_options *options, uint64_t wal_bytes_max,
+                                    bool stays_paused)
+{
+    const char *directory = options->directory;
     struct kv_headroom *headroom = mem_calloc(1, sizeof *headroom);
     uint64_t total = 0;
     uint64_t available = 0;
@@ -118,15 +135,16 @@ struct kv_headroom *kv_headroom_new(const char *directory, bool stays_paused)
     headroom->margin_bytes =
         larger(MARGIN_BYTES_MIN, smaller(total / MARGINS_PER_DISK, MARGIN_BYTES_MAX));
     headroom->ballast_bytes = kv_ballast_bytes(directory);
+    options->sizes = sizes_of(headroom, wal_bytes_max);
     /* RocksDB starts compactions before its files can be listed. Not always paused, because
      * resuming costs several syncs for each family. */
     uint64_t largest_bytes = 2ull * COMPACTION_BYTES_MAX;
     headroom->stays_paused = stays_paused;
-    headroom->opens_paused =
+    options->compactions_paused =
         stays_paused || (available < largest_bytes &&
                          available < kv_files_table_bytes(directory) + headroom->margin_bytes);
     for (unsigned i = 0; i < KV_FAMILIES_MAX; i++)
-        headroom->is_paused[i] = headroom->opens_paused;
+        headroom->is_paused[i] = options->compactions_paused;
     int failed = pthread_mutex_init(&headroom->mutex, NULL);
     PRE(failed == 0);
     return headroom;
@@ -140,27 +158,17 @@ void kv_headroom_free(struct kv_headroom *headroom)
     mem_free(headroom);
 }
 
-void kv_headroom_set_options(const struct kv_headroom *headroom, rocksdb_options_t *options)
+void kv_headroom_attach(struct kv_headroom *headroom, struct kv_rocksdb *db)
 {
-    uint64_t table_bytes = headroom->table_bytes;
-    rocksdb_options_set_target_file_size_base(options, table_bytes);
-    rocksdb_options_set_max_bytes_for_level_base(options, BASE_LEVEL_TABLES * table_bytes);
-    rocksdb_options_set_max_compaction_bytes(options, headroom->compaction_bytes_max);
-    rocksdb_options_set_disable_auto_compactions(options, headroom->opens_paused);
-    rocksdb_options_set_level0_slowdown_writes_trigger(options, INT_MAX / 4);
-    rocksdb_options_set_level0_stop_writes_trigger(options, INT_MAX / 2);
-    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, SIZE_MAX / 4);
-    rocksdb_options_set_hard_pending_compaction_bytes_limit(options, SIZE_MAX / 2);
+    headroom->db = db;
+    headroom->family_count = kv_rocksdb_family_count(db);
 }
 
-void kv_headroom_set_database_options(const struct kv_headroom *headroom,
-                                      rocksdb_options_t *options, uint64_t wal_bytes_max)
+void kv_headroom_include(struct kv_headroom *headroom, uint64_t (*bytes)(void *context),
+                         void *context)
 {
-    /* RocksDB preallocates up to this much for each write-ahead log. */
-    rocksdb_options_set_max_total_wal_size(
-        options, smaller(wal_bytes_max, WAL_TABLES * headroom->table_bytes));
-    rocksdb_options_set_max_manifest_file_size(options, MANIFEST_TABLES * headroom->table_bytes);
-    rocksdb_options_set_manifest_preallocation_size(options, STEP_BYTES / 4);
+    headroom->other_work_bytes = bytes;
+    headroom->other_work_context = context;
 }
 
 /* ---- the ballast; all with the mutex ---- */
@@ -171,17 +179,16 @@ static void publish(struct kv_headroom *headroom)
     atomic_store(&headroom->reserve_bytes, less(bytes, headroom->ballast_bytes));
 }
 
-static void resize_ballast(struct kv_store *store, uint64_t bytes)
+static void resize_ballast(struct kv_headroom *headroom, uint64_t bytes)
 {
-    struct kv_headroom *headroom = store->headroom;
     if (bytes != headroom->ballast_bytes)
-        headroom->ballast_bytes = kv_ballast_resize(store->directory, bytes);
+        headroom->ballast_bytes = kv_ballast_resize(kv_rocksdb_directory(headroom->db), bytes);
     publish(headroom);
 }
 
-static uint64_t usable_bytes(const struct kv_store *store)
+static uint64_t usable_bytes(const struct kv_headroom *headroom)
 {
-    return less(free_bytes(store) + store->headroom->ballast_bytes, store->headroom->margin_bytes);
+    return less(free_bytes(headroom) + headroom->ballast_bytes, headroom->margin_bytes);
 }
 
 /* While space is falling, another program may be taking whatever is released. One headroom then
@@ -203,63 +210,53 @@ static void note_usable(struct kv_headroom *headroom, uint64_t usable)
 }
 
 /* All of the headroom and not only `bytes`, for other work may run at the same time. */
-static void release_for_work(struct kv_store *store, uint64_t bytes)
+static void release_for_work(struct kv_headroom *headroom, uint64_t bytes)
 {
-    struct kv_headroom *headroom = store->headroom;
-    uint64_t available = free_bytes(store);
+    uint64_t available = free_bytes(headroom);
     uint64_t for_others = smaller(less(headroom->needed_bytes, headroom->margin_bytes + available),
                                   less(headroom->ballast_bytes, withheld_bytes(headroom)));
     uint64_t missing = larger(less(bytes, available), for_others);
     uint64_t spare = less(headroom->ballast_bytes, headroom->margin_bytes);
-    resize_ballast(store, headroom->ballast_bytes - smaller(missing, spare));
+    resize_ballast(headroom, headroom->ballast_bytes - smaller(missing, spare));
     headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;
 }
 
-static void fit_ballast(struct kv_store *store)
+static void fit_ballast(struct kv_headroom *headroom)
 {
-    struct kv_headroom *headroom = store->headroom;
     uint64_t now_us = clock_monotonic_us();
     uint64_t needed = headroom->needed_bytes;
-    uint64_t held = headroom->ballast_bytes = kv_ballast_bytes(store->directory);
+    uint64_t held = headroom->ballast_bytes = kv_ballast_bytes(kv_rocksdb_directory(headroom->db));
     uint64_t wanted = BALLAST_HEADROOMS * needed;
     bool is_working = now_us < headroom->claimed_until_us;
     if (is_working || held <= wanted + wanted / 8)
         headroom->shrink_at_us = now_us + SHRINK_US;
     if (now_us >= headroom->shrink_at_us) {
-        resize_ballast(store, wanted);
+        resize_ballast(headroom, wanted);
     } else if (held < wanted) {
         uint64_t left_free = is_working ? needed : STEP_BYTES;
         uint64_t growth = smaller(larger(wanted - held, STEP_BYTES),
                                   is_working ? BUSY_GROWTH_BYTES_MAX : GROWTH_BYTES_MAX);
-        resize_ballast(store, held + smaller(growth, less(free_bytes(store), left_free)));
+        resize_ballast(headroom, held + smaller(growth, less(free_bytes(headroom), left_free)));
     }
     publish(headroom);
 }
 
 /* ---- measuring; all with the mutex ---- */
 
-static uint64_t sum_of(struct kv_store *store, const char *property)
+static void list_tables(struct kv_headroom *headroom)
 {
-    uint64_t sum = 0;
-    for (unsigned i = 0; i < store->family_count; i++)
-        sum += kv_store_property(store, i, property);
-    return sum;
-}
-
-static void list_tables(struct kv_store *store)
-{
-    struct kv_headroom *headroom = store->headroom;
     uint64_t begun_us = clock_monotonic_us();
-    uint64_t version = sum_of(store, "rocksdb.current-super-version-number");
+    uint64_t version =
+        kv_rocksdb_property_sum(headroom->db, "rocksdb.current-super-version-number");
     if (version == headroom->listed_version || begun_us < headroom->list_again_us)
         return;
     struct kv_tables all;
-    kv_tables_list(store, &all);
-    for (unsigned i = 0; i < store->family_count; i++) {
+    kv_tables_list(headroom->db, &all);
+    for (unsigned i = 0; i < headroom->family_count; i++) {
         struct kv_tables tables = kv_tables_of(&all, i);
         struct kv_compactions *found = &headroom->compactions[i];
-        *found =
-            kv_tables_compactions(&tables, (int)kv_store_property(store, i, "rocksdb.base-level"));
+        *found = kv_tables_compactions(
+            &tables, (int)kv_rocksdb_property(headroom->db, i, "rocksdb.base-level"));
         /* Files that do not exist yet are cut so that their compactions stay about this small. */
         uint64_t later_bytes = headroom->compaction_bytes_max + 2 * headroom->table_bytes;
         found->deeper_bytes =
@@ -271,175 +268,160 @@ static void list_tables(struct kv_store *store)
     kv_tables_release(&all);
 }
 
-static void measure(struct kv_store *store)
+static void measure(struct kv_headroom *headroom)
 {
-    struct kv_headroom *headroom = store->headroom;
     uint64_t flush_bytes = 0;
     uint64_t compaction_bytes = 0; /* RocksDB runs one at a time */
-    for (unsigned i = 0; i < store->family_count; i++) {
+    for (unsigned i = 0; i < headroom->family_count; i++) {
         const struct kv_compactions *found = &headroom->compactions[i];
-        uint64_t memory = kv_store_property(store, i, "rocksdb.cur-size-all-mem-tables");
+        uint64_t memory = kv_rocksdb_property(headroom->db, i, "rocksdb.cur-size-all-mem-tables");
         uint64_t bytes = larger(found->level0_bytes + memory, found->deeper_bytes);
         bytes += bytes / 10; /* RocksDB preallocates that much more */
         flush_bytes += memory;
         compaction_bytes = larger(compaction_bytes, bytes);
         headroom->compaction_bytes[i] = bytes + memory;
     }
-    uint64_t collection_bytes = store->values == NULL
-                                    ? 0
-                                    : smaller(value_log_segment_bytes(store->values->log),
-                                              value_log_live_bytes(store->values->log));
+    uint64_t other_bytes = headroom->other_work_bytes == NULL
+                               ? 0
+                               : headroom->other_work_bytes(headroom->other_work_context);
     headroom->needed_bytes =
-        2 * headroom->margin_bytes + flush_bytes + compaction_bytes + collection_bytes;
+        2 * headroom->margin_bytes + flush_bytes + compaction_bytes + other_bytes;
     publish(headroom);
 }
 
 /* RocksDB gives up if it cannot write to its manifest. */
-static bool release_for_manifest(struct kv_store *store, uint64_t kept_bytes)
+static bool release_for_manifest(struct kv_headroom *headroom, uint64_t kept_bytes)
 {
-    struct kv_headroom *headroom = store->headroom;
-    uint64_t missing = less(STEP_BYTES, free_bytes(store));
+    uint64_t missing = less(STEP_BYTES, free_bytes(headroom));
     if (missing > less(headroom->ballast_bytes, kept_bytes))
         return false;
-    resize_ballast(store, headroom->ballast_bytes - missing);
+    resize_ballast(headroom, headroom->ballast_bytes - missing);
     return true;
 }
 
-static void set_paused(struct kv_store *store, unsigned family, bool is_paused)
+static void set_paused(struct kv_headroom *headroom, unsigned family, bool is_paused)
 {
-    struct kv_headroom *headroom = store->headroom;
-    if (!release_for_manifest(store, 0))
+    if (!release_for_manifest(headroom, 0))
         return;
-    const char *const name = "disable_auto_compactions";
-    const char *const value = is_paused ? "true" : "false";
-    char *message = NULL;
-    rocksdb_set_options_cf(store->db, store->families[family], 1, &name, &value, &message);
-    if (message == NULL)
+    if (kv_rocksdb_pause_compactions(headroom->db, family, is_paused))
         headroom->is_paused[family] = is_paused;
-    rocksdb_free(message);
 }
 
-static void check(struct kv_store *store, bool may_list)
+static void check(struct kv_headroom *headroom, bool may_list)
 {
-    struct kv_headroom *headroom = store->headroom;
-    uint64_t usable = usable_bytes(store);
+    uint64_t usable = usable_bytes(headroom);
     if (may_list || usable / AMPLE_HEADROOMS < headroom->needed_bytes)
-        list_tables(store);
-    measure(store);
+        list_tables(headroom);
+    measure(headroom);
     note_usable(headroom, usable);
     usable = less(usable, withheld_bytes(headroom));
-    bool is_due = kv_headroom_is_busy(store);
-    for (unsigned i = 0; i < store->family_count && !headroom->stays_paused; i++) {
+    bool is_due = kv_rocksdb_is_busy(headroom->db);
+    for (unsigned i = 0; i < headroom->family_count && !headroom->stays_paused; i++) {
         bool was_paused = headroom->is_paused[i];
         bool fits = headroom->compaction_bytes[i] + (was_paused ? STEP_BYTES : 0) <= usable;
-        if (fits && (is_due || kv_store_property(store, i, "rocksdb.compaction-pending") > 0))
-            release_for_work(store, 0);
+        if (fits &&
+            (is_due || kv_rocksdb_property(headroom->db, i, "rocksdb.compaction-pending") > 0))
+            release_for_work(headroom, 0);
         if (fits == was_paused)
-            set_paused(store, i, !fits);
+            set_paused(headroom, i, !fits);
     }
 }
 
 /* ---- for the rest of the store ---- */
 
-static void lock(struct kv_store *store)
+static void lock(struct kv_headroom *headroom)
 {
-    (void)pthread_mutex_lock(&store->headroom->mutex);
+    (void)pthread_mutex_lock(&headroom->mutex);
 }
 
-static void unlock(struct kv_store *store)
+static void unlock(struct kv_headroom *headroom)
 {
-    (void)pthread_mutex_unlock(&store->headroom->mutex);
+    (void)pthread_mutex_unlock(&headroom->mutex);
 }
 
-bool kv_headroom_is_busy(struct kv_store *store)
+void kv_headroom_check(struct kv_headroom *headroom)
 {
-    return kv_store_property(store, 0, "rocksdb.num-running-compactions") > 0 ||
-           kv_store_property(store, 0, "rocksdb.num-running-flushes") > 0;
+    lock(headroom);
+    check(headroom, true);
+    unlock(headroom);
 }
 
-void kv_headroom_check(struct kv_store *store)
+void kv_headroom_tend(struct kv_headroom *headroom)
 {
-    lock(store);
-    check(store, true);
-    unlock(store);
+    lock(headroom);
+    check(headroom, true);
+    fit_ballast(headroom);
+    unlock(headroom);
 }
 
-void kv_headroom_tend(struct kv_store *store)
+bool kv_headroom_claim(struct kv_headroom *headroom, uint64_t bytes)
 {
-    lock(store);
-    check(store, true);
-    fit_ballast(store);
-    unlock(store);
-}
-
-bool kv_headroom_claim(struct kv_store *store, uint64_t bytes)
-{
-    lock(store);
-    check(store, false);
-    bool fits = bytes <= usable_bytes(store);
+    lock(headroom);
+    check(headroom, false);
+    bool fits = bytes <= usable_bytes(headroom);
     if (fits)
-        release_for_work(store, bytes);
-    unlock(store);
+        release_for_work(headroom, bytes);
+    unlock(headroom);
     return fits;
 }
 
-bool kv_headroom_claim_flush(struct kv_store *store)
+bool kv_headroom_claim_flush(struct kv_headroom *headroom)
 {
-    return kv_headroom_claim(store, sum_of(store, "rocksdb.cur-size-all-mem-tables"));
+    return kv_headroom_claim(
+        headroom, kv_rocksdb_property_sum(headroom->db, "rocksdb.cur-size-all-mem-tables"));
 }
 
-bool kv_headroom_claim_manifest(struct kv_store *store)
+bool kv_headroom_claim_manifest(struct kv_headroom *headroom)
 {
-    lock(store);
-    bool fits = release_for_manifest(store, withheld_bytes(store->headroom));
-    unlock(store);
+    lock(headroom);
+    bool fits = release_for_manifest(headroom, withheld_bytes(headroom));
+    unlock(headroom);
     return fits;
 }
 
-uint64_t kv_headroom_usable_bytes(struct kv_store *store)
+uint64_t kv_headroom_usable_bytes(struct kv_headroom *headroom)
 {
-    lock(store);
-    uint64_t bytes = usable_bytes(store);
-    unlock(store);
+    lock(headroom);
+    uint64_t bytes = usable_bytes(headroom);
+    unlock(headroom);
     return bytes;
 }
 
-bool kv_headroom_is_draining(struct kv_store *store)
+bool kv_headroom_is_draining(struct kv_headroom *headroom)
 {
-    lock(store);
-    uint64_t usable = usable_bytes(store);
-    note_usable(store->headroom, usable);
-    uint64_t withheld = withheld_bytes(store->headroom);
-    bool is_draining = withheld > 0 && less(usable, withheld) < store->headroom->needed_bytes;
-    unlock(store);
+    lock(headroom);
+    uint64_t usable = usable_bytes(headroom);
+    note_usable(headroom, usable);
+    uint64_t withheld = withheld_bytes(headroom);
+    bool is_draining = withheld > 0 && less(usable, withheld) < headroom->needed_bytes;
+    unlock(headroom);
     return is_draining;
 }
 
-uint64_t kv_headroom_compaction_bytes(struct kv_store *store, unsigned family)
+uint64_t kv_headroom_compaction_bytes(struct kv_headroom *headroom, unsigned family)
 {
-    lock(store);
-    check(store, false);
-    uint64_t bytes = store->headroom->compaction_bytes[family];
-    unlock(store);
+    lock(headroom);
+    check(headroom, false);
+    uint64_t bytes = headroom->compaction_bytes[family];
+    unlock(headroom);
     return bytes;
 }
 
 bool kv_headroom_release(void *context, uint64_t bytes)
 {
-    struct kv_store *store = context;
-    struct kv_headroom *headroom = store->headroom;
-    lock(store);
+    struct kv_headroom *headroom = context;
+    lock(headroom);
     uint64_t before = headroom->ballast_bytes;
-    resize_ballast(store, less(before, bytes + STEP_BYTES));
+    resize_ballast(headroom, less(before, bytes + STEP_BYTES));
     headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;
     bool has_released = headroom->ballast_bytes < before;
-    unlock(store);
+    unlock(headroom);
     return has_released;
 }
 
-uint64_t kv_store_reserve_bytes(const struct kv_store *store)
+uint64_t kv_headroom_reserve_bytes(const struct kv_headroom *headroom)
 {
-    return atomic_load(&store->headroom->reserve_bytes);
+    return atomic_load(&headroom->reserve_bytes);
 }
 
 /* ---- backpressure ---- */
@@ -450,72 +432,48 @@ static void pause_briefly(void)
     (void)nanosleep(&period, NULL);
 }
 
-static bool is_behind(struct kv_store *store, unsigned family)
+static bool is_behind(struct kv_headroom *headroom, unsigned family)
 {
-    char *text = rocksdb_property_value_cf(store->db, store->families[family],
-                                           "rocksdb.num-files-at-level0");
-    uint64_t tables = text == NULL ? 0 : strtoull(text, NULL, 10);
-    rocksdb_free(text);
-    return tables >= LEVEL0_TABLES_MAX ||
-           kv_store_property(store, family, "rocksdb.estimate-pending-compaction-bytes") >=
+    return kv_rocksdb_level0_tables(headroom->db, family) >= LEVEL0_TABLES_MAX ||
+           kv_rocksdb_property(headroom->db, family, "rocksdb.estimate-pending-compaction-bytes") >=
                BACKLOG_BYTES_MAX;
 }
 
-/* RocksDB counts its background errors in the default family. */
-uint64_t kv_headroom_background_errors(struct kv_store *store)
+static bool is_paused(struct kv_headroom *headroom, unsigned family)
 {
-    uint64_t count = 0;
-    (void)rocksdb_property_int(store->db, "rocksdb.background-errors", &count);
-    return count;
-}
-
-static bool is_paused(struct kv_store *store, unsigned family)
-{
-    lock(store);
-    bool result = store->headroom->is_paused[family];
-    unlock(store);
+    lock(headroom);
+    bool result = headroom->is_paused[family];
+    unlock(headroom);
     return result;
 }
 
 /* A compaction that RocksDB refuses for lack of space counts as running, and as an error. */
-static void wait_for_compactions(struct kv_store *store, unsigned family)
+static void wait_for_compactions(struct kv_headroom *headroom, unsigned family)
 {
-    if (!is_behind(store, family))
+    if (!is_behind(headroom, family))
         return;
-    uint64_t errors = kv_headroom_background_errors(store);
+    uint64_t errors = kv_rocksdb_background_errors(headroom->db);
     uint64_t running_us = clock_monotonic_us();
-    while (!is_paused(store, family) && is_behind(store, family) &&
-           kv_headroom_background_errors(store) == errors &&
+    while (!is_paused(headroom, family) && is_behind(headroom, family) &&
+           kv_rocksdb_background_errors(headroom->db) == errors &&
            clock_monotonic_us() - running_us < STALLED_US) {
         pause_briefly();
-        if (kv_headroom_is_busy(store))
+        if (kv_rocksdb_is_busy(headroom->db))
             running_us = clock_monotonic_us();
     }
 }
 
-/* Deletions can write as much as they free: a delete marker moves the version that it hides. On
- * the last of the space they must not outrun the work that frees the old copies. */
-static void yield_to_reclaiming(struct kv_store *store)
+bool kv_headroom_admit(struct kv_headroom *headroom, uint64_t bytes)
 {
-    uint64_t until_us = clock_monotonic_us() + YIELD_US;
-    while ((kv_headroom_is_busy(store) || kv_reclaim_is_due(store)) &&
-           clock_monotonic_us() < until_us)
-        pause_briefly();
-}
-
-void kv_headroom_admit(struct kv_store *store, uint64_t bytes)
-{
-    struct kv_headroom *headroom = store->headroom;
     headroom->unchecked_bytes += bytes;
     if (headroom->unchecked_bytes < ADMIT_BYTES)
-        return;
-    lock(store);
-    check(store, false);
-    bool is_tight = usable_bytes(store) / TIGHT_HEADROOMS < headroom->needed_bytes;
-    unlock(store);
-    for (unsigned i = 0; i < store->family_count; i++)
-        wait_for_compactions(store, i);
-    if (is_tight)
-        yield_to_reclaiming(store);
+        return false;
+    lock(headroom);
+    check(headroom, false);
+    bool is_tight = usable_bytes(headroom) / TIGHT_HEADROOMS < headroom->needed_bytes;
+    unlock(headroom);
+    for (unsigned i = 0; i < headroom->family_count; i++)
+        wait_for_compactions(headroom, i);
     headroom->unchecked_bytes = 0;
+    return is_tight;
 }

@@ -2,12 +2,15 @@
  * rows are moved in one synced write, and then the segment has no live bytes. */
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/store/kv_store_internal.h"
+#include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/space/kv_headroom.h"
+#include "base/store/value_layer/kv_values_internal.h"
 #include "base/text.h"
 
 /* Looking at the row behind a record that turns out to be garbage costs about this much. */
 enum { GARBAGE_BYTES_COST = 4096 };
+/* Of the collection after one write, so that the writes behind it do not wait long. */
+enum { COLLECT_BYTES_MAX = 4 << 20 };
 
 /* The records that a step has moved. */
 struct step {
@@ -33,23 +36,24 @@ static struct move *add_move(struct step *step)
 }
 
 /* Does the row of this record's key still name it? */
-static enum err is_named(struct kv_store *store, const struct value_log_record *record,
+static enum err is_named(struct kv_values *values, const struct value_log_record *record,
                          bool *ret_is_named)
 {
     *ret_is_named = false;
-    if (record->family >= store->family_count || !kv_values_has(store, record->family))
+    if (record->family >= kv_rocksdb_family_count(values->db) ||
+        !kv_values_has(values, record->family))
         return ERR_OK;
     struct value_pointer pointer;
-    enum err err = kv_values_look_up(store, record->family, record->key, ret_is_named, &pointer);
+    enum err err = kv_values_look_up(values, record->family, record->key, ret_is_named, &pointer);
     *ret_is_named = err == ERR_OK && *ret_is_named && pointer.segment == record->pointer.segment &&
                     pointer.offset == record->pointer.offset;
     return err;
 }
 
-static enum err move(struct kv_store *store, struct step *step,
+static enum err move(struct kv_values *values, struct step *step,
                      const struct value_log_record *record)
 {
-    struct value_log *log = store->values->log;
+    struct value_log *log = values->log;
     struct buf *value = buf_new(record->pointer.length);
     enum err err = value_log_read(log, &record->pointer, record->key.length, value->data);
     if (err != ERR_OK) {
@@ -64,11 +68,7 @@ static enum err move(struct kv_store *store, struct step *step,
     buf_unref(value);
     if (err != ERR_OK)
         return err;
-    uint8_t row[KV_VALUES_ROW_BYTES];
-    kv_values_row_encode(&pointer, row);
-    rocksdb_writebatch_put_cf(store->batch, store->families[record->family],
-                              (const char *)record->key.data, record->key.length, (const char *)row,
-                              sizeof row);
+    kv_values_stage_pointer(values, record->family, record->key, &pointer);
     uint64_t bytes = value_log_record_bytes(record->key.length, pointer.length);
     *add_move(step) =
         (struct move){.from = record->pointer.segment, .to = pointer.segment, .bytes = bytes};
@@ -79,15 +79,15 @@ static enum err move(struct kv_store *store, struct step *step,
     return ERR_OK;
 }
 
-static enum err fill(struct kv_store *store, struct step *step, uint64_t bytes_max)
+static enum err fill(struct kv_values *values, struct step *step, uint64_t bytes_max)
 {
-    struct value_log *log = store->values->log;
+    struct value_log *log = values->log;
     struct value_log_record record;
     while (step->cost < bytes_max && value_log_collect_next(log, &record)) {
         bool named = false;
-        enum err err = is_named(store, &record, &named);
+        enum err err = is_named(values, &record, &named);
         if (err == ERR_OK && named)
-            err = move(store, step, &record);
+            err = move(values, step, &record);
         if (err != ERR_OK) {
             value_log_collect_back(log, step->count > 0 ? &step->first : &record);
             return err;
@@ -100,13 +100,13 @@ static enum err fill(struct kv_store *store, struct step *step, uint64_t bytes_m
     return err;
 }
 
-static enum err move_rows(struct kv_store *store, const struct step *step, char *ret_text,
+static enum err move_rows(struct kv_values *values, const struct step *step, char *ret_text,
                           size_t text_size)
 {
-    struct value_log *log = store->values->log;
-    enum err err = kv_store_write_batch(store, true, ret_text, text_size);
+    struct value_log *log = values->log;
+    enum err err = kv_journal_commit(values->journal, true, ret_text, text_size);
     if (err != ERR_OK) {
-        store->values->is_frozen = true;
+        values->is_frozen = true;
         return err == ERR_NO_SPACE ? ERR_OK : err;
     }
     for (size_t i = 0; i < step->count; i++) {
@@ -119,91 +119,90 @@ static enum err move_rows(struct kv_store *store, const struct step *step, char 
     return ERR_OK;
 }
 
-static enum err sync_rows(struct kv_store *store, char *ret_text, size_t text_size)
+static enum err sync_rows(struct kv_values *values, char *ret_text, size_t text_size)
 {
-    char *message = NULL;
-    if (kv_journal_of(store) != NULL) {
-        enum err err = kv_journal_sync(store);
-        if (err != ERR_OK)
-            return err;
-    } else {
-        rocksdb_flush_wal(store->db, 1, &message);
-    }
-    if (message != NULL)
-        return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
-    value_log_rows_durable(store->values->log);
-    return ERR_OK;
+    enum err err = kv_journal_sync(values->journal, ret_text, text_size);
+    if (err == ERR_OK)
+        value_log_rows_durable(values->log);
+    return err;
 }
 
-static enum err collect_step(struct kv_store *store, struct step *step, uint64_t bytes_max,
+static enum err collect_step(struct kv_values *values, struct step *step, uint64_t bytes_max,
                              char *ret_text, size_t text_size)
 {
-    struct value_log *log = store->values->log;
-    enum err err = fill(store, step, bytes_max);
+    struct value_log *log = values->log;
+    enum err err = fill(values, step, bytes_max);
     if (err != ERR_OK) {
-        rocksdb_writebatch_clear(store->batch);
+        kv_journal_discard(values->journal);
         value_log_counted(log);
         if (ret_text != NULL)
             text_format(ret_text, text_size, "collecting large values: %s", err_text(err));
         return err;
     }
     if (step->count > 0)
-        return move_rows(store, step, ret_text, text_size);
+        return move_rows(values, step, ret_text, text_size);
     return ERR_OK;
 }
 
 /* As the disk fills up, segments with less and less garbage are worth collecting. */
-static void offer_more(struct kv_store *store)
+static void offer_more(struct kv_values *values)
 {
-    unsigned share = kv_reclaim_share(store);
-    if (share > KV_STORE_RECLAIM_SHARE)
-        value_log_offer(store->values->log, share);
+    unsigned share = kv_reclaim_share(values->reclaim);
+    if (share > KV_RECLAIM_SHARE_DEFAULT)
+        value_log_offer(values->log, share);
 }
 
-enum err kv_values_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
-                           char *ret_text, size_t text_size)
+static enum err collect(struct kv_values *values, uint64_t bytes_max, bool *ret_more,
+                        char *ret_text, size_t text_size)
 {
     *ret_more = false;
-    if (store->values->is_frozen)
+    if (values->is_frozen)
         return ERR_OK;
-    struct value_log *log = store->values->log;
+    struct value_log *log = values->log;
     struct step step = {0};
     enum err err = ERR_OK;
-    offer_more(store);
+    offer_more(values);
     /* Without room for the live values of a segment, only what is garbage as a whole goes. */
-    bool is_full =
-        value_log_can_collect(log) && !kv_headroom_claim(store, value_log_collect_bytes(log));
+    bool is_full = value_log_can_collect(log) &&
+                   !kv_headroom_claim(values->headroom, value_log_collect_bytes(log));
     if (!is_full && value_log_can_collect(log))
-        err = collect_step(store, &step, bytes_max, ret_text, text_size);
+        err = collect_step(values, &step, bytes_max, ret_text, text_size);
     mem_free(step.moves);
     if (err == ERR_NO_SPACE || err == ERR_SHORTAGE) { /* later */
         is_full = true;
         err = ERR_OK;
     }
     if (err == ERR_OK && value_log_waits_for_rows(log))
-        err = sync_rows(store, ret_text, text_size);
+        err = sync_rows(values, ret_text, text_size);
     if (err != ERR_OK)
         return err;
     value_log_unlink(log);
-    offer_more(store);
+    offer_more(values);
     *ret_more = value_log_waits(log) || (!is_full && value_log_can_collect(log));
     return ERR_OK;
 }
 
-enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
-                          char *ret_text, size_t text_size)
+/* Whoever writes pays for the space, with at most half of what it wrote: writes go on at more than
+ * half of their rate, and moving so much usually frees three times as much. */
+enum err kv_values_collect_after(struct kv_values *values, uint64_t appended, char *ret_text,
+                                 size_t text_size)
 {
+    if (appended == 0 || !value_log_must_collect(values->log))
+        return ERR_OK;
     bool has_more = false;
-    enum err err = kv_journal_rest(store, ret_more);
-    if (err != ERR_OK || store->values == NULL)
-        return err;
-    err = value_log_rest(store->values->log);
-    if (err != ERR_OK) {
-        if (ret_text != NULL)
-            text_format(ret_text, text_size, "large values: %s", err_text(err));
-        return err;
-    }
-    err = kv_values_collect(store, bytes_max, &has_more, ret_text, text_size);
-    *ret_more = *ret_more || has_more;
+    uint64_t bytes_max = appended / 2;
+    return collect(values, bytes_max < COLLECT_BYTES_MAX ? bytes_max : COLLECT_BYTES_MAX, &has_more,
+                   ret_text, text_size);
+}
+
+enum err kv_values_idle(struct kv_values *values, uint64_t bytes_max, bool *ret_more,
+                        char *ret_text, size_t text_size)
+{
+    *ret_more = false;
+    enum err err = value_log_rest(values->log);
+    if (err == ERR_OK)
+        return collect(values, bytes_max, ret_more, ret_text, text_size);
+    if (ret_text != NULL)
+        text_format(ret_text, text_size, "large values: %s", err_text(err));
     return err;
 }

@@ -7,7 +7,9 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/map.h"
-#include "base/store/kv_store_internal.h"
+#include "base/store/journal_layer/kv_walk.h"
+#include "base/store/reclaim/kv_reclaim.h"
+#include "base/store/value_layer/kv_values_internal.h"
 
 /* A key that the group puts or deletes. */
 struct touched {
@@ -122,28 +124,6 @@ static bool is_deleted(const struct kv_values_group *group, unsigned family, str
 
 /* ---- keys ---- */
 
-enum err kv_values_look_up(struct kv_store *store, unsigned family, struct slice key,
-                           bool *ret_is_pointer, struct value_pointer *ret_pointer)
-{
-    char *message = NULL;
-    rocksdb_pinnableslice_t *pinned =
-        rocksdb_get_pinned_cf(store->db, store->read_options, store->families[family],
-                              (const char *)key.data, key.length, &message);
-    if (message != NULL)
-        return kv_rocksdb_take_err(message, ERR_DISK_LOST, NULL, 0);
-    *ret_is_pointer = false;
-    if (pinned == NULL)
-        return ERR_OK;
-    size_t length = 0;
-    const char *row = rocksdb_pinnableslice_value(pinned, &length);
-    enum kv_values_tag tag = KV_VALUES_PLAIN;
-    struct slice plain;
-    enum err err = kv_values_row_decode(slice_of(row, length), &tag, &plain, ret_pointer);
-    *ret_is_pointer = err == ERR_OK && tag == KV_VALUES_POINTER;
-    rocksdb_pinnableslice_destroy(pinned);
-    return err;
-}
-
 static struct touched *find_touched(const struct kv_values_group *group, unsigned family,
                                     struct slice key, uint64_t hash)
 {
@@ -161,17 +141,17 @@ static void drop(struct kv_values_group *group, struct touched *touched)
     touched->is_pointer = false;
 }
 
-static enum err touch(struct kv_store *store, unsigned family, struct slice key,
+static enum err touch(struct kv_values *values, unsigned family, struct slice key,
                       struct touched **ret_touched)
 {
-    struct kv_values_group *group = store->values->group;
+    struct kv_values_group *group = values->group;
     uint64_t hash = hash_bytes(key, family);
     struct touched *touched = find_touched(group, family, key, hash);
     if (touched == NULL) {
         bool is_pointer = false;
         struct value_pointer pointer = {0};
         if (!is_deleted(group, family, key)) {
-            enum err err = kv_values_look_up(store, family, key, &is_pointer, &pointer);
+            enum err err = kv_values_look_up(values, family, key, &is_pointer, &pointer);
             if (err != ERR_OK)
                 return err;
         }
@@ -194,54 +174,51 @@ static enum err touch(struct kv_store *store, unsigned family, struct slice key,
 /* Deletions of one range. With the group go as many as make a write of bounded size; the rows
  * behind them are deleted at once, in writes of their own (base/kv.h allows it). */
 struct deletion {
-    struct kv_store *store;
-    rocksdb_column_family_handle_t *family;
-    rocksdb_writebatch_t *ahead; /* NULL: none yet */
+    struct kv_values *values;
+    unsigned family;
+    struct kv_rocksdb_batch ahead; /* all zeros until it is needed */
     size_t count;
 };
 
 static enum err write_ahead(struct deletion *deletion)
 {
-    enum err err = kv_store_write_ahead(deletion->store, deletion->ahead);
-    rocksdb_writebatch_clear(deletion->ahead);
+    enum err err = kv_journal_write_ahead(deletion->values->journal, &deletion->ahead);
+    kv_rocksdb_batch_clear(&deletion->ahead, SIZE_MAX);
     return err;
 }
 
 static enum err delete_row(struct deletion *deletion, struct slice key)
 {
-    struct kv_store *store = deletion->store;
-    const char *bytes = (const char *)key.data;
     if (deletion->count++ < KV_RANGE_ROWS_MAX) {
-        rocksdb_writebatch_delete_cf(store->batch, deletion->family, bytes, key.length);
-        store->batch_bytes += key.length;
+        kv_rocksdb_batch_delete(deletion->values->batch, deletion->family, key);
         return ERR_OK;
     }
-    if (deletion->ahead == NULL)
-        deletion->ahead = rocksdb_writebatch_create();
-    rocksdb_writebatch_delete_cf(deletion->ahead, deletion->family, bytes, key.length);
+    if (deletion->ahead.handle == NULL)
+        kv_rocksdb_batch_init(&deletion->ahead, deletion->values->db);
+    kv_rocksdb_batch_delete(&deletion->ahead, deletion->family, key);
     return deletion->count % KV_RANGE_ROWS_MAX == 0 ? write_ahead(deletion) : ERR_OK;
 }
 
 static enum err finish_deletion(struct deletion *deletion, enum err err)
 {
-    if (deletion->ahead == NULL)
+    if (deletion->ahead.handle == NULL)
         return err;
     if (err == ERR_OK)
         err = write_ahead(deletion);
-    rocksdb_writebatch_destroy(deletion->ahead);
+    kv_rocksdb_batch_release(&deletion->ahead);
     return err;
 }
 
 /* Rows that RocksDB has in the range and the group did not touch before. */
-static enum err drop_rows(struct kv_store *store, unsigned family, struct slice from,
+static enum err drop_rows(struct kv_values *values, unsigned family, struct slice from,
                           struct slice to)
 {
-    struct kv_values_group *group = store->values->group;
-    struct deletion deletion = {.store = store, .family = store->families[family]};
+    struct kv_values_group *group = values->group;
+    struct deletion deletion = {.values = values, .family = family};
     struct kv_walk walk;
     struct slice key;
     struct slice row;
-    kv_walk_open(&walk, store, family, from, to);
+    kv_walk_open(&walk, values->journal, family, from, to);
     enum err err = ERR_OK;
     while (err == ERR_OK && kv_walk_next(&walk, &key, &row)) {
         if (find_touched(group, family, key, hash_bytes(key, family)) != NULL ||
@@ -254,7 +231,7 @@ static enum err drop_rows(struct kv_store *store, unsigned family, struct slice 
         if (err == ERR_OK && tag == KV_VALUES_POINTER)
             add_change(group, pointer.segment,
                        -(int64_t)value_log_record_bytes(key.length, pointer.length));
-        kv_reclaim_note(store, family, key, row.length);
+        kv_reclaim_note(values->reclaim, family, key, row.length);
         if (err == ERR_OK)
             err = delete_row(&deletion, key);
     }
@@ -262,13 +239,13 @@ static enum err drop_rows(struct kv_store *store, unsigned family, struct slice 
     return finish_deletion(&deletion, read_err != ERR_OK ? read_err : err);
 }
 
-static enum err delete_range(struct kv_store *store, unsigned family, struct slice from,
+static enum err delete_range(struct kv_values *values, unsigned family, struct slice from,
                              struct slice to)
 {
-    struct kv_values_group *group = store->values->group;
+    struct kv_values_group *group = values->group;
     if (slice_compare(from, to) >= 0)
         return ERR_OK;
-    enum err err = drop_rows(store, family, from, to);
+    enum err err = drop_rows(values, family, from, to);
     if (err != ERR_OK)
         return err;
     size_t cursor = 0;
@@ -278,9 +255,7 @@ static enum err delete_range(struct kv_store *store, unsigned family, struct sli
             if (t->family != family || !is_within(t->key, from, to))
                 continue;
             drop(group, t);
-            rocksdb_writebatch_delete_cf(store->batch, store->families[family],
-                                         (const char *)t->key.data, t->key.length);
-            store->batch_bytes += t->key.length;
+            kv_rocksdb_batch_delete(values->batch, family, t->key);
         }
     }
     add_range(group, family, from, to);
@@ -289,88 +264,75 @@ static enum err delete_range(struct kv_store *store, unsigned family, struct sli
 
 /* ---- operations ---- */
 
-static const char *chars(struct slice bytes)
+void kv_values_stage_pointer(struct kv_values *values, unsigned family, struct slice key,
+                             const struct value_pointer *pointer)
 {
-    return bytes.length == 0 ? "" : (const char *)bytes.data;
+    uint8_t row[KV_VALUES_ROW_BYTES];
+    kv_values_row_encode(pointer, row);
+    kv_rocksdb_batch_put(values->batch, family, key, slice_of(row, sizeof row));
 }
 
-static enum err put_external(struct kv_store *store, const struct kv_op *op,
+static enum err put_external(struct kv_values *values, const struct kv_op *op,
                              struct touched *touched)
 {
-    struct kv_values_group *group = store->values->group;
+    struct kv_values_group *group = values->group;
     const struct slice pieces[] = {op->value, buf_slice(op->payload)};
     struct value_pointer pointer;
-    enum err err = value_log_append(store->values->log, op->family, op->key, pieces, 2, &pointer);
+    enum err err = value_log_append(values->log, op->family, op->key, pieces, 2, &pointer);
     if (err != ERR_OK)
         return err;
     if (op->is_cold)
-        value_log_note_cold(store->values->log, &pointer);
+        value_log_note_cold(values->log, &pointer);
     uint64_t bytes = value_log_record_bytes(op->key.length, pointer.length);
     touched->is_pointer = true;
     touched->segment = pointer.segment;
     touched->bytes = bytes;
     add_change(group, pointer.segment, (int64_t)bytes);
     group->appended += bytes;
-    uint8_t row[KV_VALUES_ROW_BYTES];
-    kv_values_row_encode(&pointer, row);
-    rocksdb_writebatch_put_cf(store->batch, store->families[op->family], chars(op->key),
-                              op->key.length, (const char *)row, sizeof row);
-    store->batch_bytes += op->key.length + sizeof row;
+    kv_values_stage_pointer(values, op->family, op->key, &pointer);
     return ERR_OK;
 }
 
-static void put_plain(struct kv_store *store, const struct kv_op *op)
+static void put_plain(struct kv_values *values, const struct kv_op *op)
 {
-    const char tag = KV_VALUES_PLAIN;
-    struct slice payload = buf_slice(op->payload);
-    const char *key = chars(op->key);
-    const char *parts[] = {&tag, chars(op->value), chars(payload)};
-    const size_t lengths[] = {1, op->value.length, payload.length};
-    rocksdb_writebatch_putv_cf(store->batch, store->families[op->family], 1, &key, &op->key.length,
-                               3, parts, lengths);
-    store->batch_bytes += op->key.length + 1 + op->value.length + payload.length;
+    const uint8_t tag = KV_VALUES_PLAIN;
+    const struct slice parts[] = {slice_of(&tag, 1), op->value, buf_slice(op->payload)};
+    kv_rocksdb_batch_put_parts(values->batch, op->family, op->key, parts, 3);
 }
 
-static enum err add_put(struct kv_store *store, const struct kv_op *op, struct touched *touched)
+static enum err add_put(struct kv_values *values, const struct kv_op *op, struct touched *touched)
 {
-    if (op->payload != NULL && op->payload->length >= store->values->external_min_bytes[op->family])
-        return put_external(store, op, touched);
-    put_plain(store, op);
+    if (op->payload != NULL && op->payload->length >= values->external_min_bytes[op->family])
+        return put_external(values, op, touched);
+    put_plain(values, op);
     return ERR_OK;
 }
 
-enum err kv_values_add(struct kv_store *store, const struct kv_op *op)
+enum err kv_values_stage(struct kv_values *values, const struct kv_op *op)
 {
-    rocksdb_column_family_handle_t *family = store->families[op->family];
     if (op->kind == KV_OP_DELETE_RANGE)
-        return delete_range(store, op->family, op->key, op->value);
+        return delete_range(values, op->family, op->key, op->value);
     struct touched *touched = NULL;
-    enum err err = touch(store, op->family, op->key, &touched);
+    enum err err = touch(values, op->family, op->key, &touched);
     if (err != ERR_OK)
         return err;
     if (op->kind == KV_OP_PUT)
-        return add_put(store, op, touched);
+        return add_put(values, op, touched);
     /* Collection puts a row again when it moves its value: a key is never put only once, so there
      * are no single deletes here. */
-    rocksdb_writebatch_delete_cf(store->batch, family, chars(op->key), op->key.length);
-    store->batch_bytes += op->key.length;
+    kv_rocksdb_batch_delete(values->batch, op->family, op->key);
     return ERR_OK;
 }
 
-enum err kv_values_sync(struct kv_store *store)
+enum err kv_values_sync(struct kv_values *values)
 {
-    return value_log_sync(store->values->log);
+    return value_log_sync(values->log);
 }
 
-uint64_t kv_values_appended(const struct kv_store *store)
+uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_written, bool was_synced)
 {
-    return store->values->group->appended;
-}
-
-void kv_values_finish(struct kv_store *store, enum err err, bool has_written, bool was_synced)
-{
-    struct kv_values *values = store->values;
     struct kv_values_group *group = values->group;
+    uint64_t appended = group->appended;
     /* After a failed write of the rows it is not known which of them a restart will find. */
     if (err != ERR_OK && has_written)
         values->is_frozen = true;
@@ -378,10 +340,11 @@ void kv_values_finish(struct kv_store *store, enum err err, bool has_written, bo
         value_log_live(values->log, group->changes[i].segment, group->changes[i].bytes);
     group_clear(group);
     if (values->is_frozen)
-        return;
+        return appended;
     value_log_counted(values->log);
     if (err != ERR_OK || !was_synced)
-        return;
+        return appended;
     value_log_rows_durable(values->log);
     value_log_unlink(values->log);
+    return appended;
 }

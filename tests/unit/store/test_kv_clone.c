@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/store/journal_layer/kv_journal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/store/rebuild/kv_clone.h"
 #include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/rocksdb/kv_tables.h"
@@ -93,7 +95,7 @@ static void make_store(bool with_journal)
     struct kv_store *store = open_store(directory, false);
     change(store, 0, 1, 'a');
     flush(store);
-    kv_store_compact_all(store, RECORDS);
+    kv_journal_compact(store->journal, RECORDS, none, none, KV_ROCKSDB_COMPACT_ALL_LEVELS);
     change(store, 0, 2, 'b');
     change(store, 1, 6, 0);
     flush(store);
@@ -145,11 +147,11 @@ static struct found find_table(const char *path, size_t index)
 {
     struct kv_store *store = open_store(path, true);
     struct kv_tables all;
-    kv_tables_list(store, &all);
+    kv_tables_list(store->db, &all);
     struct kv_tables tables = kv_tables_of(&all, RECORDS);
     const struct kv_table *table = &tables.items[index];
     struct found found = {.count = tables.count,
-                          .family_id = store->family_ids[RECORDS],
+                          .family_id = kv_rocksdb_family_id(store->db, RECORDS),
                           .level = table->level,
                           .number = strtoull(table->name + 1, NULL, 10),
                           .bytes = table->bytes};
@@ -173,7 +175,7 @@ START_TEST(writing_to_a_clone_leaves_the_original_as_it_was)
         change(store, 0, 1, version);
         flush(store);
     }
-    kv_store_compact_all(store, RECORDS);
+    kv_journal_compact(store->journal, RECORDS, none, none, KV_ROCKSDB_COMPACT_ALL_LEVELS);
     kv_store_close(store);
     expect_versions(copy, versions);
     expect_versions(directory, original);

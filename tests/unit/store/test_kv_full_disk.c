@@ -16,6 +16,8 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/store/journal_layer/kv_journal.h"
+#include "base/store/kv_store_internal.h"
 #include "base/store/rebuild/kv_rebuild.h"
 #include "base/store/rocksdb/kv_tables.h"
 #include "base/store/space/kv_ballast.h"
@@ -145,7 +147,8 @@ static void store_mib(unsigned mib)
     reopen();
     change(RECORDS, 0, mib * PER_MIB, 1, true);
     ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
-    kv_store_compact_all(store, RECORDS);
+    kv_journal_compact(store->journal, RECORDS, slice_of(NULL, 0), slice_of(NULL, 0),
+                       KV_ROCKSDB_COMPACT_ALL_LEVELS);
     reopen();
     ck_assert_uint_lt(kv_store_journal(store).replayed_bytes, VALUE_BYTES);
 }
@@ -158,7 +161,7 @@ static uint64_t table_bytes(void)
 static unsigned level0_tables(void)
 {
     struct kv_tables tables;
-    kv_tables_list(store, &tables);
+    kv_tables_list(store->db, &tables);
     unsigned count = 0;
     for (size_t i = 0; i < tables.count; i++)
         count += tables.items[i].family == RECORDS && tables.items[i].level == 0 ? 1 : 0;
@@ -242,7 +245,7 @@ START_TEST(a_program_that_takes_all_that_is_released_leaves_room_for_deletions)
     for (unsigned i = 0; i < 4; i++) {
         if (free_bytes() > 0)
             leave_free(0);
-        ck_assert(kv_headroom_claim(store, 0));
+        ck_assert(kv_headroom_claim(store->headroom, 0));
     }
     ck_assert_uint_gt(kv_ballast_bytes(directory), held / 3);
 }
@@ -339,7 +342,7 @@ static void corrupt_table(void)
 {
     char path[200];
     struct kv_tables tables;
-    kv_tables_list(store, &tables);
+    kv_tables_list(store->db, &tables);
     text_format(path, sizeof path, "%s%s", directory, kv_tables_of(&tables, RECORDS).items[0].name);
     kv_tables_release(&tables);
     int fd = open(path, O_WRONLY | O_CLOEXEC);

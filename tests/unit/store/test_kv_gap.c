@@ -1,5 +1,6 @@
 /* A walk that goes on behind each gap finds every record that a real store can still read. */
 #include "base/kv_gap.h"
+#include "base/store/rocksdb/kv_rocksdb_internal.h"
 
 #include <string.h>
 
@@ -44,7 +45,7 @@ static void make_table(char path[256])
     }
     must_write(store, batch, true);
     ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
-    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db->handle);
     for (int i = 0; i < rocksdb_livefiles_count(files); i++)
         if (strcmp(rocksdb_livefiles_column_family_name(files, i), in_tables[PLAIN].name) == 0)
             text_format(path, 256, "%s%s", directory, rocksdb_livefiles_name(files, i));

@@ -14,7 +14,10 @@
 
 #include "base/prng.h"
 #include "base/store/journal/journal.h"
+#include "base/store/journal_layer/kv_journal.h"
 #include "base/store/kv_store_internal.h"
+#include "base/store/rocksdb/kv_rocksdb_err.h"
+#include "base/store/rocksdb/kv_rocksdb_internal.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
@@ -657,7 +660,7 @@ START_TEST(after_a_sync_that_failed_no_table_is_written)
     calls_left = 1;
     kv_store_compact(store, ROWS, none, none);
     ck_assert_uint_gt(kv_store_property(store, ROWS, rows_in_memory), 0);
-    kv_store_compact_all(store, ROWS);
+    kv_journal_compact(store->journal, ROWS, none, none, KV_ROCKSDB_COMPACT_ALL_LEVELS);
     ck_assert_uint_gt(kv_store_property(store, ROWS, rows_in_memory), 0);
     enum err err = ERR_OK;
     ck_assert_uint_eq(write_until_error(store, 1, &err), 0);
@@ -710,17 +713,17 @@ START_TEST(everything_is_synced_while_rocksdb_may_write_tables)
 {
     fake_system = &counting_syncs;
     struct kv_store *store = must_open(false, false);
-    ck_assert(kv_journal_guard(store));
+    ck_assert(kv_journal_guard(store->journal));
     ck_assert_int_eq(kv_store_begin_journal(store, NULL, 0), ERR_OK);
     bool has_more = true;
     while (has_more)
         ck_assert_int_eq(kv_store_collect(store, 0, &has_more, NULL, 0), ERR_OK);
     ck_assert_uint_eq(syncs_of_steps(store, 1), 3);
-    kv_journal_unguard(store);
+    kv_journal_unguard(store->journal);
     ck_assert_uint_eq(syncs_of_steps(store, 5), 0);
-    ck_assert(kv_journal_guard(store));
+    ck_assert(kv_journal_guard(store->journal));
     ck_assert_uint_eq(syncs_of_steps(store, 9), 3);
-    kv_journal_unguard(store);
+    kv_journal_unguard(store->journal);
     kv_store_close(store);
 }
 END_TEST

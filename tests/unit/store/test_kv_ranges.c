@@ -3,6 +3,7 @@
 
 #include "base/prng.h"
 #include "base/store/kv_store_internal.h"
+#include "base/store/rocksdb/kv_rocksdb_internal.h"
 #include "base/text.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/unit/store/values_store.h"
@@ -214,7 +215,7 @@ START_TEST(range_tombstones_of_an_older_version_are_cleared_away)
         expect_rows_read_only(40);
         store = must_open();
         for (unsigned family = 0; family < KV_CONFORMANCE_FAMILIES; family++) {
-            char *text = rocksdb_property_value_cf(store->db, store->families[family],
+            char *text = rocksdb_property_value_cf(store->db->handle, store->db->families[family],
                                                    "rocksdb.aggregated-table-properties");
             ck_assert_ptr_nonnull(strstr(text, "# range deletions=0;"));
             rocksdb_free(text);

@@ -11,6 +11,7 @@
 
 #include "base/prng.h"
 #include "base/store/kv_store.h"
+#include "base/store/rocksdb/kv_rocksdb_err.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/kv_conformance.h"

@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include "base/prng.h"
+#include "base/store/journal_layer/kv_journal.h"
 #include "base/store/kv_store_internal.h"
+#include "base/store/rocksdb/kv_rocksdb_internal.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "tests/lib/temp_directory.h"
@@ -52,7 +54,7 @@ static void put_rows(struct kv_store *store, unsigned from, unsigned step)
 
 static void note_tables(const struct kv_store *store)
 {
-    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db);
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->db->handle);
     unsigned deep[2] = {0};
     for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
         const char *family = rocksdb_livefiles_column_family_name(files, i);
@@ -76,12 +78,14 @@ static void make_store(void)
     const char *const values[] = {"30000", "10"};
     for (unsigned kind = 0; kind < 2; kind++) {
         char *message = NULL;
-        rocksdb_set_options_cf(store->db, store->families[kinds[kind]], 2, names, values, &message);
+        rocksdb_set_options_cf(store->db->handle, store->db->families[kinds[kind]], 2, names,
+                               values, &message);
         ck_assert_ptr_null(message);
     }
     put_rows(store, 0, 2);
     for (unsigned kind = 0; kind < 2; kind++)
-        kv_store_compact_all(store, kinds[kind]);
+        kv_journal_compact(store->journal, kinds[kind], slice_of(NULL, 0), slice_of(NULL, 0),
+                           KV_ROCKSDB_COMPACT_ALL_LEVELS);
     put_rows(store, 1, 2);
     note_tables(store);
     kv_store_close(store);
@@ -228,7 +232,7 @@ static bool is_honest(const char *name, unsigned kind, unsigned level, enum spot
         absent = count_absent(store, kinds[kind]);
         /* The same when there may be range tombstones. */
         unsigned with_tombstones = 0;
-        store->has_tombstones[kinds[kind]] = true;
+        kv_rocksdb_set_has_range_tombstones(store->db, kinds[kind], true);
         is_right = list(store, kinds[kind], &with_tombstones) == err && with_tombstones == count;
         kv_store_close(store);
     }

@@ -1,0 +1,131 @@
+/* Checkpoints: RocksDB flushes what the journal has, and a new segment begins. */
+#include "base/contract.h"
+#include "base/store/journal_layer/kv_journal_internal.h"
+#include "base/store/space/kv_headroom.h"
+#include "base/system/host.h"
+#include "base/text.h"
+
+enum {
+    SEGMENTS_PER_DISK = 64, /* at least */
+    SEGMENT_BYTES_MIN = 1 << 20,
+    AGAIN_SHARE = 8, /* of a segment, until the next one is tried again */
+};
+
+uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
+{
+    uint64_t total = 0;
+    uint64_t available = 0;
+    uint64_t bytes = kv_rocksdb_write_buffer_bytes(journal->db);
+    if (host_disk_space(kv_rocksdb_directory(journal->db), &total, &available) == ERR_OK &&
+        bytes > total / SEGMENTS_PER_DISK)
+        bytes = total / SEGMENTS_PER_DISK;
+    return bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : bytes;
+}
+
+enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
+{
+    PRE(kv_held_bytes(journal->held) == 0);
+    struct kv_rows_list *list = kv_rows_list_all(journal->rows);
+    uint64_t *places = mem_calloc(list->count + 1, sizeof *places);
+    kv_journal_body_begin(&journal->body, list->count);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct kv_row *row = list->rows[i];
+        places[i] = kv_journal_body_add(&journal->body, KV_OP_PUT, row->family, kv_row_key(row),
+                                        slice_of(row->bytes + row->key_length, row->value_length),
+                                        buf_slice(row->payload));
+    }
+    kv_journal_body_end(&journal->body, slice_of(NULL, 0), NULL, 0);
+    uint64_t place = 0;
+    enum err err = journal_begin(journal->log, oldest,
+                                 slice_of(journal->body.bytes, journal->body.length), &place);
+    for (size_t i = 0; i < list->count && err == ERR_OK; i++)
+        list->rows[i]->place = place + places[i];
+    mem_free(places);
+    kv_rows_list_free(list);
+    publish_stats(journal);
+    uint64_t segment_bytes = kv_journal_segment_bytes(journal);
+    journal->checkpoint_at = journal_written_bytes(journal->log) +
+                             (err == ERR_OK ? segment_bytes : segment_bytes / AGAIN_SHARE);
+    return err;
+}
+
+/* All that the journal has goes to tables. */
+static enum err write_out(struct kv_journal *journal, bool wait, char *ret_text, size_t text_size)
+{
+    enum err err = journal_sync(journal->log);
+    journal->is_flushing = true;
+    if (err == ERR_OK)
+        err = kv_journal_hand_over(journal, ret_text, text_size);
+    return err == ERR_OK ? kv_rocksdb_flush_all(journal->db, wait, ret_text, text_size) : err;
+}
+
+static enum err checkpoint(struct kv_journal *journal, char *ret_text, size_t text_size)
+{
+    if (!kv_headroom_claim_flush(journal->headroom)) {
+        /* The segment goes on until the tables fit. */
+        journal->table_bytes = 0;
+        journal->checkpoint_at =
+            journal_written_bytes(journal->log) + kv_journal_segment_bytes(journal) / AGAIN_SHARE;
+        return ERR_OK;
+    }
+    if (!kv_rocksdb_is_flushing(journal->db))
+        journal->needed = journal_segment(journal->log);
+    enum err err = write_out(journal, false, ret_text, text_size);
+    if (err != ERR_OK)
+        return err == ERR_BUSY ? ERR_OK : err; /* it has too many tables: with a later group */
+    journal->table_bytes = 0;
+    err = kv_journal_begin_segment(journal, journal->needed);
+    /* The last segment goes on meanwhile. */
+    if (err == ERR_NO_SPACE || err == ERR_SHORTAGE)
+        return ERR_OK;
+    if (err != ERR_OK && ret_text != NULL)
+        text_format(ret_text, text_size, "the journal cannot go on: %s", err_text(err));
+    return err;
+}
+
+enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text, size_t text_size)
+{
+    if (!is_active(journal) || journal->is_read_only)
+        return ERR_OK;
+    (void)pthread_mutex_lock(&journal->writing);
+    enum err err = ERR_OK;
+    if (journal->table_bytes >= kv_rocksdb_write_buffer_bytes(journal->db) ||
+        journal_written_bytes(journal->log) >= journal->checkpoint_at)
+        err = checkpoint(journal, ret_text, text_size);
+    (void)pthread_mutex_unlock(&journal->writing);
+    return err;
+}
+
+/* A checkpoint that waits for the flush, so that only the new segment is needed. */
+static enum err full_checkpoint(struct kv_journal *journal, char *ret_text, size_t text_size)
+{
+    (void)pthread_mutex_lock(&journal->writing);
+    enum err err = journal_sync(journal->log);
+    if (err == ERR_OK && !kv_headroom_claim_flush(journal->headroom)) {
+        err = ERR_NO_SPACE;
+        if (ret_text != NULL)
+            text_format(ret_text, text_size,
+                        "there is no space for SST files; the journal keeps the newest updates");
+    }
+    if (err == ERR_OK)
+        err = write_out(journal, true, ret_text, text_size);
+    if (err == ERR_OK) {
+        journal->table_bytes = 0;
+        journal->needed = journal_segment(journal->log);
+        /* Without room for the next one, a start does again what the last one says. */
+        err = kv_journal_begin_segment(journal, 0);
+        err = err == ERR_NO_SPACE || err == ERR_SHORTAGE ? ERR_OK : err;
+    }
+    (void)pthread_mutex_unlock(&journal->writing);
+    return err;
+}
+
+enum err kv_journal_flush(struct kv_journal *journal, char *ret_text, size_t text_size)
+{
+    if (is_active(journal))
+        return full_checkpoint(journal, ret_text, text_size);
+    enum err err = ERR_OK;
+    for (unsigned i = 0; i < kv_rocksdb_family_count(journal->db) && err == ERR_OK; i++)
+        err = kv_rocksdb_flush(journal->db, i, ret_text, text_size);
+    return err;
+}

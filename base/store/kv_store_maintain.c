@@ -1,0 +1,114 @@
+/* Maintenance and statistics of a store: each call goes to the layers that it concerns. */
+#include "base/store/journal_layer/kv_journal.h"
+#include "base/store/kv_store_internal.h"
+#include "base/store/reclaim/kv_reclaim.h"
+#include "base/store/space/kv_headroom.h"
+#include "base/store/value_layer/kv_values.h"
+
+_Static_assert((int)KV_STORE_RECLAIM_SHARE == (int)KV_RECLAIM_SHARE_DEFAULT, "one default");
+
+/* ---- for the writing thread ---- */
+
+enum err kv_store_begin_journal(struct kv_store *store, char *ret_text, size_t text_size)
+{
+    return kv_journal_begin(store->journal, ret_text, text_size);
+}
+
+enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
+                          char *ret_text, size_t text_size)
+{
+    enum err err = kv_journal_idle(store->journal, ret_more);
+    if (err != ERR_OK || store->values == NULL)
+        return err;
+    bool has_more = false;
+    err = kv_values_idle(store->values, bytes_max, &has_more, ret_text, text_size);
+    *ret_more = *ret_more || has_more;
+    return err;
+}
+
+enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size)
+{
+    return kv_journal_flush(store->journal, ret_text, text_size);
+}
+
+/* ---- disk space and the cache ---- */
+
+void kv_store_compact(struct kv_store *store, unsigned family, struct slice from, struct slice to)
+{
+    kv_journal_compact(store->journal, family, from, to, KV_ROCKSDB_COMPACT_UPPER_LEVELS);
+}
+
+uint64_t kv_store_reserve_bytes(const struct kv_store *store)
+{
+    return kv_headroom_reserve_bytes(store->headroom);
+}
+
+void kv_store_set_reclaim_share(struct kv_store *store, unsigned share)
+{
+    kv_reclaim_set_share(store->reclaim, share);
+}
+
+void kv_store_reclaim(struct kv_store *store)
+{
+    kv_reclaim_pass(store->reclaim);
+}
+
+void kv_store_tend(struct kv_store *store)
+{
+    kv_headroom_tend(store->headroom);
+    if (kv_reclaim_is_pass_due(store->reclaim))
+        kv_reclaim_pass(store->reclaim);
+}
+
+void kv_store_stop_tending(struct kv_store *store)
+{
+    kv_reclaim_stop(store->reclaim);
+}
+
+void kv_store_drop_cache(struct kv_store *store)
+{
+    kv_rocksdb_drop_cache(store->db);
+}
+
+/* ---- statistics ---- */
+
+bool kv_store_has_journal(const struct kv_store *store)
+{
+    return kv_journal_is_active(store->journal);
+}
+
+struct kv_store_journal kv_store_journal(const struct kv_store *store)
+{
+    struct kv_journal_stats stats = kv_journal_stats(store->journal);
+    return (struct kv_store_journal){
+        .segments = stats.segments,
+        .written_bytes = stats.written_bytes,
+        .replayed_bytes = stats.replayed_bytes,
+        .replay_us = stats.replay_us,
+    };
+}
+
+struct kv_store_values kv_store_values(const struct kv_store *store)
+{
+    if (store->values == NULL)
+        return (struct kv_store_values){0};
+    struct value_log_stats stats = kv_values_stats(store->values);
+    return (struct kv_store_values){
+        .segments = stats.segments,
+        .bytes = stats.bytes,
+        .live_bytes = stats.live_bytes,
+        .collected_bytes = stats.collected_bytes,
+    };
+}
+
+uint64_t kv_store_property(struct kv_store *store, unsigned family, const char *name)
+{
+    return kv_rocksdb_property(store->db, family, name);
+}
+
+uint64_t kv_store_bytes(struct kv_store *store)
+{
+    return (store->values == NULL ? 0 : kv_values_live_bytes(store->values)) +
+           kv_rocksdb_property_sum(store->db, "rocksdb.live-sst-files-size") +
+           kv_rocksdb_property_sum(store->db, "rocksdb.cur-size-all-mem-tables");
+}

@@ -1,0 +1,20 @@
+/* Files of RocksDB whose loss it does not notice, or takes for something else. */
+#ifndef CATENA_BASE_STORE_KV_FILES_H
+#define CATENA_BASE_STORE_KV_FILES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* Before RocksDB opens the database. ERR_CORRUPT: it cannot be opened safely. *ret_has_lost_wal:
+ * its write-ahead log is missing, which is for the caller to judge. */
+enum err kv_files_check(const char *directory, bool *ret_has_lost_wal, char *ret_text,
+                        size_t text_size);
+/* Returns ERR_CORRUPT, with the message for a missing write-ahead log. */
+enum err kv_files_lost_wal(char *ret_text, size_t text_size);
+/* The size of all SST files in the directory; 0 if it cannot be read. */
+uint64_t kv_files_table_bytes(const char *directory);
+
+#endif

@@ -1,0 +1,96 @@
+/* The value layer: in families that ask for it, large values go to the value log
+ * (base/store/value_log/value_log.h), and the record holds a pointer. Such a value is written once,
+ * and compactions never copy it. Only for base/store.
+ *
+ * The layer writes its records through the journal layer. Its families have the policy
+ * KV_JOURNAL_PLAIN there, so it reads single records straight from RocksDB.
+ *
+ * A write is kv_values_stage for each operation, kv_values_sync, kv_journal_commit and
+ * kv_values_finish, in this order: a pointer that survives a crash has its data.
+ *
+ * Reads are for any thread. The rest is for the one writing thread. */
+#ifndef CATENA_BASE_STORE_KV_VALUES_H
+#define CATENA_BASE_STORE_KV_VALUES_H
+
+#include "base/store/journal_layer/kv_journal.h"
+#include "base/store/value_log/value_log.h"
+
+struct kv_reclaim;
+struct kv_values;
+
+/* ---- opening ---- */
+
+struct kv_values_options {
+    /* Payloads from this size go to the value log. 0: the family is not one of this layer's. */
+    uint64_t external_min_bytes[KV_FAMILIES_MAX];
+    uint64_t segment_bytes;                /* as in value_log_options */
+    const struct value_log_system *system; /* as in value_log_options */
+
+    struct kv_rocksdb *db;
+    struct kv_headroom *headroom;
+    struct kv_journal *journal;
+    struct kv_reclaim *reclaim;
+};
+
+/* Checks the record format of every family, and counts what the records point to. *ret_values is
+ * NULL if no family is one of this layer's. Errors as kv_store_open. */
+enum err kv_values_open(const struct kv_values_options *options, struct kv_values **ret_values,
+                        char *ret_text, size_t text_size);
+/* Does not use the layers below. NULL is allowed. */
+void kv_values_close(struct kv_values *values);
+/* As value_log_tell_lost, value_log_stats and value_log_live_bytes. */
+void kv_values_report_lost(const struct kv_values *values, char *ret_text, size_t text_size);
+struct value_log_stats kv_values_stats(const struct kv_values *values);
+uint64_t kv_values_live_bytes(const struct kv_values *values);
+
+/* The family is one of this layer's. `values` may be NULL: none is. */
+bool kv_values_has(const struct kv_values *values, unsigned family);
+
+/* ---- reading ---- */
+
+/* While a reader is open, the values that records pointed to at any time since stay on disk. So it
+ * is opened before those records are read. */
+struct kv_values_reader {
+    struct kv_values *values;
+    struct value_reader registration;
+    uint8_t *value; /* the value that was read last */
+    size_t value_capacity;
+    bool is_value_corrupt; /* the last ERR_CORRUPT was of a value, and its record is intact */
+};
+
+void kv_values_reader_open(struct kv_values_reader *reader, struct kv_values *values);
+void kv_values_reader_close(struct kv_values_reader *reader);
+/* The value that a stored record stands for. Valid until the next call, and as long as `row`.
+ * Errors as value_log_read. */
+enum err kv_values_resolve(struct kv_values_reader *reader, struct slice key, struct slice row,
+                           struct slice *ret_value);
+/* As kv_get. `view` NULL reads the newest state; else the caller has had a reader open since before
+ * the view. */
+enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *view,
+                       unsigned family, struct slice key, struct buf **ret_value);
+/* As kv_store_place. */
+bool kv_values_place(struct kv_values *values, unsigned family, struct slice key,
+                     struct value_place *ret_place);
+
+/* ---- writing ---- */
+
+/* Appends a large value to the log, and stages the record in the journal layer. The operation stays
+ * valid until kv_values_finish. Errors as value_log_append, or of reading the old records. */
+enum err kv_values_stage(struct kv_values *values, const struct kv_op *op);
+/* Puts what the staged records point to on stable storage. Errors as value_log_sync. */
+enum err kv_values_sync(struct kv_values *values);
+/* Ends every write, also a failed or discarded one: counts its changes or forgets them. `err` is
+ * its result; has_written: the commit was attempted. Returns the bytes that it had appended. */
+uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_written,
+                          bool was_synced);
+
+/* ---- garbage collection; nothing is staged ---- */
+
+/* After a write that has appended so many bytes: collects in proportion, if that cannot wait. */
+enum err kv_values_collect_after(struct kv_values *values, uint64_t appended, char *ret_text,
+                                 size_t text_size);
+/* One step of the work for idle times, as kv_store_collect. */
+enum err kv_values_idle(struct kv_values *values, uint64_t bytes_max, bool *ret_more,
+                        char *ret_text, size_t text_size);
+
+#endif

@@ -1,0 +1,37 @@
+/* The state of the value layer. Only for this folder. */
+#ifndef CATENA_BASE_STORE_KV_VALUES_INTERNAL_H
+#define CATENA_BASE_STORE_KV_VALUES_INTERNAL_H
+
+#include "base/store/value_layer/kv_values.h"
+#include "base/store/value_layer/kv_values_row.h"
+
+struct kv_values {
+    struct kv_rocksdb *db;
+    struct kv_headroom *headroom;
+    struct kv_journal *journal;
+    struct kv_rocksdb_batch *batch; /* the journal layer's staged batch */
+    struct kv_reclaim *reclaim;
+
+    struct value_log *log;
+    uint64_t external_min_bytes[KV_FAMILIES_MAX];
+    struct kv_values_group *group; /* what the staged write changes */
+    /* A write has failed, so it is not known what the records on disk point to: no segment is
+     * removed any more. */
+    bool is_frozen;
+};
+
+/* ---- kv_values_read.c ---- */
+
+/* Whether the key's record is there and a pointer. Errors as for writing. */
+enum err kv_values_look_up(struct kv_values *values, unsigned family, struct slice key,
+                           bool *ret_is_pointer, struct value_pointer *ret_pointer);
+
+/* ---- kv_values_group.c ---- */
+
+struct kv_values_group *kv_values_group_new(void);
+void kv_values_group_free(struct kv_values_group *group);
+/* Stages a record that holds this pointer. */
+void kv_values_stage_pointer(struct kv_values *values, unsigned family, struct slice key,
+                             const struct value_pointer *pointer);
+
+#endif
