@@ -1,14 +1,13 @@
 #include "base/store/store_writer.h"
 
-#include <errno.h>
 #include <pthread.h>
-#include <time.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/metrics.h"
 #include "base/list.h"
 #include "base/system/clock.h"
+#include "base/system/condition.h"
 
 /* With batches coming closer together than idle_us, a step is made this many times as seldom: one
  * of a node moves up to 4 MiB and syncs twice, and most of the thread's time is the batches'. */
@@ -123,16 +122,6 @@ static void group_finish(struct group *group, enum err err)
     }
 }
 
-static struct timespec after(uint64_t period_us)
-{
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    uint64_t nanoseconds = (uint64_t)until.tv_nsec + period_us % 1000000 * 1000;
-    until.tv_sec += (time_t)(period_us / 1000000 + nanoseconds / 1000000000);
-    until.tv_nsec = (long)(nanoseconds % 1000000000);
-    return until;
-}
-
 /* Called with the mutex held; waits until something is queued or it is time to stop. */
 static void wait_for_jobs(struct store_writer *writer)
 {
@@ -144,11 +133,11 @@ static void wait_for_jobs(struct store_writer *writer)
             (void)pthread_cond_wait(&writer->changed, &writer->mutex);
             continue;
         }
-        struct timespec until = after(writer->options.idle_us);
-        int timed_out = 0;
-        while (list_is_empty(&writer->queued) && !writer->is_stopping && timed_out != ETIMEDOUT)
-            timed_out = pthread_cond_timedwait(&writer->changed, &writer->mutex, &until);
-        if (timed_out != ETIMEDOUT)
+        uint64_t deadline_us = clock_deadline_us(writer->options.idle_us);
+        bool is_woken = true;
+        while (list_is_empty(&writer->queued) && !writer->is_stopping && is_woken)
+            is_woken = condition_wait_until(&writer->changed, &writer->mutex, deadline_us);
+        if (is_woken)
             continue;
         (void)pthread_mutex_unlock(&writer->mutex);
         idle_step(writer);
@@ -207,12 +196,8 @@ struct store_writer *store_writer_new(const struct store_writer_options *options
     /* There may be something left from before the start. */
     if (options->idle != NULL)
         expect_idle_work(writer);
-    pthread_condattr_t attributes;
     int failed = pthread_mutex_init(&writer->mutex, NULL);
-    failed |= pthread_condattr_init(&attributes);
-    failed |= pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    failed |= pthread_cond_init(&writer->changed, &attributes);
-    failed |= pthread_condattr_destroy(&attributes);
+    failed |= pthread_cond_init(&writer->changed, NULL);
     failed |= pthread_create(&writer->thread, NULL, writer_run, writer);
     PRE(failed == 0);
     return writer;

@@ -30,6 +30,8 @@ ban "$all" 'signal|setjmp|longjmp' 'sigaction(); forward goto for cleanup'
 ban "$all" 'assert' 'PRE, POST, INVARIANT, IMPOSSIBLE of base/contract.h, which stay on in release builds'
 ban '^(base|wire|placement|config_master|chainnode|client)/(?!buf\.c)' 'malloc|calloc|realloc|strdup|strndup' \
     'mem_alloc() and its kin (base/buf.h)'
+ban '^(?!tests/|tools/chaos/layer/|base/system/condition\.c)' 'pthread_cond_timedwait|pthread_cond_clockwait' \
+    'condition_wait_until() (base/system/condition.h)'
 ban '^tests/(unit|scenario|sim|fuzz|lib)/' 'sleep|usleep|nanosleep|nng_msleep' 'wait for a condition with a deadline'
 
 # A -q that ends early kills the command before it, which is a failure under pipefail.
