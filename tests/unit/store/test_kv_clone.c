@@ -171,8 +171,8 @@ START_TEST(writing_to_a_clone_leaves_the_original_as_it_was)
     ck_assert_int_eq(kv_clone_make(directory, copy), ERR_OK);
     expect_versions(copy, original);
     struct kv_store *store = open_store(copy, false);
-    for (char version = 'e'; version < 'h'; version++) { /* the journal reuses its files */
-        change(store, 0, 1, version);
+    for (int version = 'e'; version < 'h'; version++) { /* the journal reuses its files */
+        change(store, 0, 1, (char)version);
         flush(store);
     }
     kv_journal_compact(store->journal, RECORDS, none, none, KV_ROCKSDB_COMPACT_ALL_LEVELS);

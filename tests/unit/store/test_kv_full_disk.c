@@ -44,7 +44,7 @@ static sem_t writes_are_done;
 
 /* Holds one compaction until level 0 is long, and then long enough for writes that do not wait to
  * make it too long. RocksDB compacts on its threads of low priority. */
-int fdatasync(int fd)
+int fdatasync(int fildes)
 {
     char name[16] = "";
     (void)pthread_getname_np(pthread_self(), name, sizeof name);
@@ -60,7 +60,7 @@ int fdatasync(int fd)
         until.tv_sec++;
         (void)sem_timedwait(&writes_are_done, &until);
     }
-    return (int)syscall(SYS_fdatasync, fd);
+    return (int)syscall(SYS_fdatasync, fildes);
 }
 
 static bool enter_namespace(void)
