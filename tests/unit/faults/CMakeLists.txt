@@ -10,3 +10,13 @@ catena_unit_test(fault_writer LIBS catena_store catena_test_lib)
 catena_unit_test(fault_files LIBS catena_store catena_test_files)
 target_link_options(fault_files PRIVATE
   -Wl,--wrap=open,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=close)
+
+# The store with a system call that fails.
+add_library(catena_failing_calls STATIC failing_calls.c)
+target_link_libraries(catena_failing_calls PUBLIC catena_store catena_test_files PkgConfig::CHECK)
+foreach(call open opendir mkdir link rename unlink ftruncate fallocate pread pwrite pwritev fsync fdatasync)
+  target_link_options(catena_failing_calls INTERFACE -Wl,--wrap=${call})
+endforeach()
+foreach(part logs)
+  catena_unit_test(fault_store_${part} LIBS catena_failing_calls)
+endforeach()

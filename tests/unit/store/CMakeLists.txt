@@ -19,6 +19,8 @@ catena_unit_test(test_kv_rotten LIBS catena_test_values)
 catena_unit_test(test_kv_gap LIBS catena_test_values)
 catena_unit_test(test_kv_recent LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_garbage LIBS catena_store)
+catena_unit_test(test_kv_reclaim LIBS catena_store catena_test_files)
+target_link_options(test_kv_reclaim PRIVATE -Wl,--wrap=kv_rocksdb_pin)
 catena_unit_test(test_kv_tables LIBS catena_store)
 catena_unit_test(test_kv_full_disk LIBS catena_store catena_test_files)
 # RocksDB finds its fdatasync.
@@ -31,6 +33,7 @@ catena_unit_test(test_store_writer LIBS catena_store)
 catena_unit_test(test_journal LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_journal LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_journal_held LIBS catena_store catena_test_files)
+catena_unit_test(test_kv_journal_body LIBS catena_store)
 
 # The same tests on stores with a journal.
 if(CATENA_TESTS)

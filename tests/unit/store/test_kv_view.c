@@ -4,7 +4,7 @@
 
 #include "tests/unit/store/values_store.h"
 
-enum { PLAIN = 0, ROWS = 60 };
+enum { PLAIN = 0, SHORT_LIVED = 2, ROWS = 60 };
 
 /* One batch: the same version in both families, so a view that mixes moments shows it. */
 static void write_version(struct kv_store *store, unsigned version)
@@ -97,6 +97,32 @@ START_TEST(view_without_values_reads_none)
 }
 END_TEST
 
+/* With a journal such records are in memory, and not in RocksDB's snapshot. */
+START_TEST(view_gets_short_lived_records_as_they_were)
+{
+    struct slice first = slice_of_text("first");
+    struct slice second = slice_of_text("second");
+    struct kv_store *store = must_open();
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, SHORT_LIVED, second, second, NULL);
+    must_write(store, batch, false);
+    struct kv_store_view *view = kv_store_view_open(store, true);
+    batch = kv_batch_new();
+    kv_batch_single_delete(batch, SHORT_LIVED, second);
+    kv_batch_put(batch, SHORT_LIVED, first, first, NULL);
+    must_write(store, batch, false);
+    struct kv kv = kv_store_view_interface(view);
+    struct buf *value = NULL;
+    ck_assert_int_eq(kv_get(&kv, SHORT_LIVED, first, &value), ERR_OK);
+    ck_assert_ptr_null(value);
+    ck_assert_int_eq(kv_get(&kv, SHORT_LIVED, second, &value), ERR_OK);
+    ck_assert(slice_equal(buf_slice(value), second));
+    buf_unref(value);
+    kv_store_view_close(view);
+    kv_store_close(store);
+}
+END_TEST
+
 static void *look_through(void *store)
 {
     for (unsigned round = 0; round < 20; round++) {
@@ -135,6 +161,7 @@ int main(void)
     tcase_add_checked_fixture(tcase, new_directory, remove_directory);
     tcase_add_test(tcase, view_shows_one_moment_of_all_families);
     tcase_add_test(tcase, view_without_values_reads_none);
+    tcase_add_test(tcase, view_gets_short_lived_records_as_they_were);
     tcase_add_test(tcase, views_are_whole_beside_the_writing_thread);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
