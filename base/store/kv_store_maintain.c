@@ -17,7 +17,7 @@ enum err kv_store_begin_journal(struct kv_store *store, char *ret_text, size_t t
 enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
                           char *ret_text, size_t text_size)
 {
-    enum err err = kv_journal_idle(store->journal, ret_more);
+    enum err err = kv_journal_idle(store->journal, ret_more, ret_text, text_size);
     if (err != ERR_OK || store->values == NULL)
         return err;
     bool has_more = false;

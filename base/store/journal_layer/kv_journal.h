@@ -94,7 +94,8 @@ enum err kv_journal_write_ahead(struct kv_journal *journal, const struct kv_rock
 /* Puts everything that was written on stable storage. */
 enum err kv_journal_sync(struct kv_journal *journal, char *ret_text, size_t text_size);
 /* One step of the work for idle times. *ret_more: call it again. */
-enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more);
+enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more, char *ret_text,
+                         size_t text_size);
 
 /* ---- flushes and compactions ---- */
 

@@ -49,10 +49,20 @@ enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
     return err;
 }
 
+/* Without space or a descriptor for it, the last segment goes on, and a start replays more. */
+static enum err next_segment(struct kv_journal *journal, uint64_t oldest, char *ret_text,
+                             size_t text_size)
+{
+    enum err err = kv_journal_begin_segment(journal, oldest);
+    if (err == ERR_NO_SPACE || err == ERR_SHORTAGE)
+        return ERR_OK;
+    return explain(err, "cannot go on", ret_text, text_size);
+}
+
 /* All that the journal has goes to tables. */
 static enum err write_out(struct kv_journal *journal, bool wait, char *ret_text, size_t text_size)
 {
-    enum err err = journal_sync(journal->log);
+    enum err err = explain(journal_sync(journal->log), "cannot be synced", ret_text, text_size);
     journal->is_flushing = true;
     if (err == ERR_OK)
         err = kv_journal_hand_over(journal, ret_text, text_size);
@@ -74,13 +84,7 @@ static enum err checkpoint(struct kv_journal *journal, char *ret_text, size_t te
     if (err != ERR_OK)
         return err == ERR_BUSY ? ERR_OK : err; /* it has too many tables: with a later group */
     journal->table_bytes = 0;
-    err = kv_journal_begin_segment(journal, journal->needed);
-    /* The last segment goes on meanwhile. */
-    if (err == ERR_NO_SPACE || err == ERR_SHORTAGE)
-        return ERR_OK;
-    if (err != ERR_OK && ret_text != NULL)
-        text_format(ret_text, text_size, "the journal cannot go on: %s", err_text(err));
-    return err;
+    return next_segment(journal, journal->needed, ret_text, text_size);
 }
 
 enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text, size_t text_size)
@@ -100,7 +104,7 @@ enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text
 static enum err full_checkpoint(struct kv_journal *journal, char *ret_text, size_t text_size)
 {
     (void)pthread_mutex_lock(&journal->writing);
-    enum err err = journal_sync(journal->log);
+    enum err err = explain(journal_sync(journal->log), "cannot be synced", ret_text, text_size);
     if (err == ERR_OK && !kv_headroom_claim_flush(journal->headroom)) {
         err = ERR_NO_SPACE;
         if (ret_text != NULL)
@@ -112,9 +116,7 @@ static enum err full_checkpoint(struct kv_journal *journal, char *ret_text, size
     if (err == ERR_OK) {
         journal->table_bytes = 0;
         journal->needed = journal_segment(journal->log);
-        /* Without room for the next one, a start does again what the last one says. */
-        err = kv_journal_begin_segment(journal, 0);
-        err = err == ERR_NO_SPACE || err == ERR_SHORTAGE ? ERR_OK : err;
+        err = next_segment(journal, 0, ret_text, text_size);
     }
     (void)pthread_mutex_unlock(&journal->writing);
     return err;

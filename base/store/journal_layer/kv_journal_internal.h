@@ -10,6 +10,7 @@
 #include "base/store/journal_layer/kv_journal_body.h"
 #include "base/store/memtable/kv_held.h"
 #include "base/store/memtable/kv_recent.h"
+#include "base/text.h"
 
 struct kv_journal {
     /* These do not change after the opening. */
@@ -74,6 +75,14 @@ static inline bool has_policy(const struct kv_journal *journal, unsigned family,
                               enum kv_journal_policy policy)
 {
     return journal->options.policies[family] == policy;
+}
+
+/* Returns `err`. If that is an error, ret_text gets what has failed and why. */
+static inline enum err explain(enum err err, const char *what, char *ret_text, size_t text_size)
+{
+    if (err != ERR_OK && ret_text != NULL)
+        text_format(ret_text, text_size, "the journal %s: %s", what, err_text(err));
+    return err;
 }
 
 /* With `writing`, after the log has changed. */

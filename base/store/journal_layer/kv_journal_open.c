@@ -174,7 +174,7 @@ static enum err begin(struct kv_journal *journal, const char *directory, char *r
 {
     const struct journal_end nothing = {0};
     if (!has_room(journal))
-        return ERR_NO_SPACE;
+        return explain(ERR_NO_SPACE, "cannot begin yet", ret_text, text_size);
     enum err err = kv_rocksdb_sync_wal(journal->db, ret_text, text_size);
     if (err == ERR_OK)
         err = take_rows(journal, ret_text, text_size);

@@ -1,7 +1,6 @@
 /* Staging, committing and syncing writes, and the guards that make every write a synced one. */
 #include "base/contract.h"
 #include "base/store/journal_layer/kv_journal_internal.h"
-#include "base/text.h"
 
 enum {
     ROW_BYTES = 32,             /* that a row takes in memory beside its bytes, about */
@@ -178,8 +177,8 @@ static enum err write_record(struct kv_journal *journal, const struct kv_rocksdb
         (void)pthread_mutex_unlock(&journal->mutex);
         if (err == ERR_OK && kv_journal_holds_much(journal))
             err = kv_journal_hand_over(journal, ret_text, text_size);
-    } else if (ret_text != NULL) {
-        text_format(ret_text, text_size, "the journal cannot be written: %s", err_text(err));
+    } else {
+        (void)explain(err, "cannot be written", ret_text, text_size);
     }
     for (size_t i = 0; i < added_count; i++)
         kv_row_unref(rows[i]);
@@ -225,7 +224,7 @@ static enum err sync_log(struct kv_journal *journal)
 
 enum err kv_journal_sync(struct kv_journal *journal, char *ret_text, size_t text_size)
 {
-    return is_active(journal) ? sync_log(journal)
+    return is_active(journal) ? explain(sync_log(journal), "cannot be synced", ret_text, text_size)
                               : kv_rocksdb_sync_wal(journal->db, ret_text, text_size);
 }
 
@@ -238,7 +237,8 @@ static void enlarge_buffer(struct kv_journal *journal)
         journal->is_flushing = true; /* perhaps */
 }
 
-enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more)
+enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more, char *ret_text,
+                         size_t text_size)
 {
     *ret_more = false;
     if (!is_active(journal) || journal->is_read_only)
@@ -249,7 +249,8 @@ enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more)
         enlarge_buffer(journal);
     *ret_more = journal->small_buffers > 0;
     (void)pthread_mutex_unlock(&journal->writing);
-    return err == ERR_NO_SPACE ? ERR_OK : err; /* it is latched: the next write tells */
+    /* A full disk is latched: the next write reports it. */
+    return explain(err == ERR_NO_SPACE ? ERR_OK : err, "cannot be written", ret_text, text_size);
 }
 
 /* ---- guards ---- */

@@ -450,5 +450,8 @@ enum err kv_rebuild_swap(const char *directory, char *ret_text, size_t text_size
     if (err != ERR_OK)
         return err;
     destroy(old);
-    return unlink(whole) == 0 ? file_sync_directory_of(whole) : err_of_errno(errno);
+    err = unlink(whole) == 0 ? file_sync_directory_of(whole) : err_of_errno(errno);
+    if (err != ERR_OK && ret_text != NULL)
+        text_format(ret_text, text_size, "cannot remove %.200s: %s", whole, err_text(err));
+    return err;
 }

@@ -12,11 +12,12 @@ target_link_options(fault_files PRIVATE
   -Wl,--wrap=open,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=close)
 
 # The store with a system call that fails.
-add_library(catena_failing_calls STATIC failing_calls.c)
+add_library(catena_failing_calls STATIC failing_calls.c small_store.c)
 target_link_libraries(catena_failing_calls PUBLIC catena_store catena_test_files PkgConfig::CHECK)
 foreach(call open opendir mkdir link rename unlink ftruncate fallocate pread pwrite pwritev fsync fdatasync)
   target_link_options(catena_failing_calls INTERFACE -Wl,--wrap=${call})
 endforeach()
-foreach(part logs)
+foreach(part logs journal values clone)
   catena_unit_test(fault_store_${part} LIBS catena_failing_calls)
 endforeach()
+target_link_options(fault_store_journal PRIVATE -Wl,--wrap=host_disk_space)
