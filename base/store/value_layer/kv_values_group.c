@@ -32,14 +32,19 @@ struct change {
     int64_t bytes;
 };
 
+/* How the live bytes of segments change with one write. */
+struct changes {
+    struct change *items;
+    size_t count;
+    size_t capacity;
+};
+
 struct kv_values_group {
     struct map touched; /* hash of family and key -> struct touched */
     struct deleted_range *ranges;
     size_t range_count;
     size_t range_capacity;
-    struct change *changes;
-    size_t change_count;
-    size_t change_capacity;
+    struct changes changes;
     uint64_t appended;
 };
 
@@ -64,7 +69,7 @@ static void group_clear(struct kv_values_group *group)
     map_release(&group->touched);
     map_init(&group->touched);
     group->range_count = 0;
-    group->change_count = 0;
+    group->changes.count = 0;
     group->appended = 0;
 }
 
@@ -75,25 +80,30 @@ void kv_values_group_free(struct kv_values_group *group)
     group_clear(group);
     map_release(&group->touched);
     mem_free(group->ranges);
-    mem_free(group->changes);
+    mem_free(group->changes.items);
     mem_free(group);
 }
 
-static void add_change(struct kv_values_group *group, uint64_t segment, int64_t bytes)
+static void add_change(struct changes *changes, uint64_t segment, int64_t bytes)
 {
     /* The values of an upload lie together: one change for many rows. */
-    struct change *last =
-        group->change_count == 0 ? NULL : &group->changes[group->change_count - 1];
+    struct change *last = changes->count == 0 ? NULL : &changes->items[changes->count - 1];
     if (last != NULL && last->segment == segment && (last->bytes < 0) == (bytes < 0)) {
         last->bytes += bytes;
         return;
     }
-    if (group->change_count == group->change_capacity) {
-        group->change_capacity = group->change_capacity == 0 ? 64 : group->change_capacity * 2;
-        group->changes =
-            mem_realloc(group->changes, group->change_capacity * sizeof *group->changes);
+    if (changes->count == changes->capacity) {
+        changes->capacity = changes->capacity == 0 ? 64 : changes->capacity * 2;
+        changes->items = mem_realloc(changes->items, changes->capacity * sizeof *changes->items);
     }
-    group->changes[group->change_count++] = (struct change){.segment = segment, .bytes = bytes};
+    changes->items[changes->count++] = (struct change){.segment = segment, .bytes = bytes};
+}
+
+/* The write has succeeded. */
+static void count_changes(struct value_log *log, const struct changes *changes)
+{
+    for (size_t i = 0; i < changes->count; i++)
+        value_log_live(log, changes->items[i].segment, changes->items[i].bytes);
 }
 
 static void add_range(struct kv_values_group *group, unsigned family, struct slice from,
@@ -137,7 +147,7 @@ static struct touched *find_touched(const struct kv_values_group *group, unsigne
 static void drop(struct kv_values_group *group, struct touched *touched)
 {
     if (touched->is_pointer)
-        add_change(group, touched->segment, -(int64_t)touched->bytes);
+        add_change(&group->changes, touched->segment, -(int64_t)touched->bytes);
     touched->is_pointer = false;
 }
 
@@ -172,24 +182,35 @@ static enum err touch(struct kv_values *values, unsigned family, struct slice ke
 }
 
 /* Deletions of one range. With the group go as many as make a write of bounded size; the rows
- * behind them are deleted at once, in writes of their own (base/kv.h allows it). */
+ * behind them are deleted at once, in writes of their own (base/kv.h allows it). Those stay deleted
+ * if the group fails, so their changes are counted apart from the group's. */
 struct deletion {
     struct kv_values *values;
     unsigned family;
     struct kv_rocksdb_batch ahead; /* all zeros until it is needed */
+    struct changes ahead_changes;
     size_t count;
 };
 
 static enum err write_ahead(struct deletion *deletion)
 {
     enum err err = kv_journal_write_ahead(deletion->values->journal, &deletion->ahead);
+    if (err == ERR_OK)
+        count_changes(deletion->values->log, &deletion->ahead_changes);
     kv_rocksdb_batch_clear(&deletion->ahead, SIZE_MAX);
+    deletion->ahead_changes.count = 0;
     return err;
 }
 
-static enum err delete_row(struct deletion *deletion, struct slice key)
+/* `pointer` is what the row holds, or NULL. */
+static enum err delete_row(struct deletion *deletion, struct slice key,
+                           const struct value_pointer *pointer)
 {
-    if (deletion->count++ < KV_RANGE_ROWS_MAX) {
+    bool is_ahead = deletion->count++ >= KV_RANGE_ROWS_MAX;
+    if (pointer != NULL)
+        add_change(is_ahead ? &deletion->ahead_changes : &deletion->values->group->changes,
+                   pointer->segment, -(int64_t)value_log_record_bytes(key.length, pointer->length));
+    if (!is_ahead) {
         kv_rocksdb_batch_delete(deletion->values->batch, deletion->family, key);
         return ERR_OK;
     }
@@ -206,6 +227,7 @@ static enum err finish_deletion(struct deletion *deletion, enum err err)
     if (err == ERR_OK)
         err = write_ahead(deletion);
     kv_rocksdb_batch_release(&deletion->ahead);
+    mem_free(deletion->ahead_changes.items);
     return err;
 }
 
@@ -228,12 +250,9 @@ static enum err drop_rows(struct kv_values *values, unsigned family, struct slic
         struct slice plain;
         struct value_pointer pointer;
         err = kv_values_row_decode(row, &tag, &plain, &pointer);
-        if (err == ERR_OK && tag == KV_VALUES_POINTER)
-            add_change(group, pointer.segment,
-                       -(int64_t)value_log_record_bytes(key.length, pointer.length));
         kv_reclaim_note(values->reclaim, family, key, row.length);
         if (err == ERR_OK)
-            err = delete_row(&deletion, key);
+            err = delete_row(&deletion, key, tag == KV_VALUES_POINTER ? &pointer : NULL);
     }
     enum err read_err = kv_walk_close(&walk, ERR_DISK_LOST, NULL, 0);
     return finish_deletion(&deletion, read_err != ERR_OK ? read_err : err);
@@ -287,7 +306,7 @@ static enum err put_external(struct kv_values *values, const struct kv_op *op,
     touched->is_pointer = true;
     touched->segment = pointer.segment;
     touched->bytes = bytes;
-    add_change(group, pointer.segment, (int64_t)bytes);
+    add_change(&group->changes, pointer.segment, (int64_t)bytes);
     group->appended += bytes;
     kv_values_stage_pointer(values, op->family, op->key, &pointer);
     return ERR_OK;
@@ -336,8 +355,8 @@ uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_writt
     /* After a failed write of the rows it is not known which of them a restart will find. */
     if (err != ERR_OK && has_written)
         values->is_frozen = true;
-    for (size_t i = 0; err == ERR_OK && i < group->change_count; i++)
-        value_log_live(values->log, group->changes[i].segment, group->changes[i].bytes);
+    if (err == ERR_OK)
+        count_changes(values->log, &group->changes);
     group_clear(group);
     if (values->is_frozen)
         return appended;

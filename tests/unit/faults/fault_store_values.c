@@ -45,6 +45,32 @@ START_TEST(a_write_that_finds_the_disk_full_goes_on_with_the_ballast)
 }
 END_TEST
 
+/* The end of a long range is deleted ahead of its batch, and stays deleted when that fails. */
+START_TEST(values_that_a_failed_write_has_deleted_count_as_garbage)
+{
+    char key[16];
+    char end[16];
+    store_setup(false);
+    struct kv_batch *batch = kv_batch_new();
+    for (unsigned i = 0; i < KV_RANGE_ROWS_MAX; i++)
+        kv_batch_put(batch, VALUES, key_of(i, key), slice_of(NULL, 0), NULL);
+    ck_assert_int_eq(write_batch(batch), ERR_OK);
+    const unsigned last = KV_RANGE_ROWS_MAX + SEGMENT_VALUES;
+    ck_assert_int_eq(put_records(VALUES, KV_RANGE_ROWS_MAX, last), ERR_OK);
+    kv_store_tend(store);
+    batch = kv_batch_new();
+    kv_batch_delete_range(batch, VALUES, key_of(0, key), key_of(last, end));
+    batch_put(batch, VALUES, last);
+    fail_call("pwritev", ".seg", ENOSPC);
+    ck_assert_int_eq(write_batch(batch), ERR_OK);
+    ck_assert(stop_failing());
+    expect_records(VALUES, last, last + 1);
+    expect_live_values(1);
+    ck_assert_uint_eq(kv_store_values(store).segments, 1);
+    store_teardown();
+}
+END_TEST
+
 /* ---- garbage collection ---- */
 
 /* The first segment is sealed, and its last two values are live. */
@@ -150,6 +176,7 @@ START_TEST(a_collection_leaves_a_corrupt_value_where_it_is)
 END_TEST
 
 SUITE_MAIN("fault_store_values", a_write_that_finds_the_disk_full_goes_on_with_the_ballast,
+           values_that_a_failed_write_has_deleted_count_as_garbage,
            a_collection_that_finds_the_disk_full_is_done_later,
            a_collection_that_cannot_make_its_copies_durable_removes_nothing,
            a_segment_stays_until_the_deletion_of_its_records_is_durable,
