@@ -1,4 +1,4 @@
-/* The store interface of base/kv.h over RocksDB.
+/* The store interface of base/kv.h over RocksDB and the layers above it (README.md).
  *
  * Reads (the interface, iterators) from any thread; kv_store_write from one thread at a time.
  * Memory is bounded by the options: cache_bytes for blocks, twice the sum of the families' write
@@ -118,7 +118,8 @@ enum err kv_store_write(struct kv_store *store, const struct kv_batch *batch, bo
 /* Gives space of the value log back, in steps: removes segments that nobody needs, and moves at
  * most about bytes_max bytes of live values out of segments that are mostly garbage. For the
  * writing thread when it has nothing to write (a write that appends to the value log makes a step
- * itself). *ret_more: call again, now or later. Errors as for writing, but never ERR_NO_SPACE. */
+ * itself). *ret_more: call again, now or later. Errors as for writing; values that find no
+ * space are no error, they are moved later. */
 enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
                           char *ret_text, size_t text_size);
 struct kv_store_values {

@@ -98,8 +98,6 @@ enum err journal_mark(struct journal *journal);
 enum err journal_sync(struct journal *journal);
 
 uint64_t journal_segment(const struct journal *journal);
-/* The current segment has what it should hold. */
-bool journal_is_full(const struct journal *journal);
 /* Written since the start, headers included. */
 uint64_t journal_written_bytes(const struct journal *journal);
 /* Files with segments that are needed. */

@@ -338,11 +338,6 @@ uint64_t journal_segment(const struct journal *journal)
     return journal->segment;
 }
 
-bool journal_is_full(const struct journal *journal)
-{
-    return journal->end >= journal->segment_bytes;
-}
-
 uint64_t journal_written_bytes(const struct journal *journal)
 {
     return journal->written_bytes;

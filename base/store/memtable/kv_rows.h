@@ -1,8 +1,8 @@
 /* Rows in memory, ordered by family and key, beside those that RocksDB has.
  *
- * Not for two threads at once: whoever shares them has a mutex (kv_journal.c). A row itself never
- * changes once it is there, but for its place in the journal, which is the writing thread's; it
- * lives as long as somebody has a reference. */
+ * Not for two threads at once: whoever shares them has a mutex (the journal layer). A row itself
+ * never changes once it is there, but for its place in the journal, which is the writing thread's;
+ * it lives as long as somebody has a reference. */
 #ifndef CATENA_BASE_STORE_KV_ROWS_H
 #define CATENA_BASE_STORE_KV_ROWS_H
 
