@@ -51,14 +51,14 @@ static void set_table_options(rocksdb_options_t *options, const struct kv_rocksd
 }
 
 /* For what the C interface has no call for; takes the options and returns others. */
-static rocksdb_options_t *with_text(rocksdb_options_t *options, const char *text)
+static rocksdb_options_t *with_text(rocksdb_options_t *base_options, const char *text)
 {
-    rocksdb_options_t *result = rocksdb_options_create();
+    rocksdb_options_t *new_options = rocksdb_options_create();
     char *message = NULL;
-    rocksdb_get_options_from_string(options, text, result, &message);
+    rocksdb_get_options_from_string(base_options, text, new_options, &message);
     PRE(message == NULL);
-    rocksdb_options_destroy(options);
-    return result;
+    rocksdb_options_destroy(base_options);
+    return new_options;
 }
 
 /* RocksDB remembers the place of the last row for each beginning of keys, and searches from there.
