@@ -1,12 +1,12 @@
 /* The interface: one step for each event, and which operation each message is. */
 #include "chainnode/core/chain.h"
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/heartbeat.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/usage.h"
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/load.h"
-#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"

@@ -1,6 +1,6 @@
 #include "chainnode/core/jobs.h"
 
-#include "chainnode/core/objects/purge.h"
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/objects/recount.h"
 #include "chainnode/core/repair/chunk_repair.h"
 #include "chainnode/core/repair/record_repair.h"

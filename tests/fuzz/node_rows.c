@@ -2,11 +2,11 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_token.h"
 #include "chainnode/core/integrity/sync_rows.h"
-#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/types/cn_internal.h"

@@ -1,11 +1,11 @@
 #include "chainnode/core/objects/apply.h"
 
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/objects/apply_version.h"
-#include "chainnode/core/objects/give_away.h"
 #include "chainnode/core/objects/history.h"
 #include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/objects/object.h"

@@ -1,9 +1,9 @@
 #include "chainnode/core/objects/apply_version.h"
 
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/content.h"
-#include "chainnode/core/objects/give_away.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/state/effects.h"

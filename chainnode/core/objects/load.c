@@ -1,10 +1,10 @@
 #include "chainnode/core/objects/load.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
-#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/stored_map.h"

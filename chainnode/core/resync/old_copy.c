@@ -1,10 +1,10 @@
 #include "chainnode/core/resync/old_copy.h"
 
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/sync_rows.h"
-#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"

@@ -1,6 +1,7 @@
 #include "chainnode/core/resync/sync_target.h"
 
 #include "base/hash.h"
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
@@ -8,7 +9,6 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
-#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/replica/commit.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/resync/sync_difference.h"

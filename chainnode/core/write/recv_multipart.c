@@ -1,9 +1,9 @@
 #include "chainnode/core/write/recv_multipart.h"
 
 #include "base/hash.h"
+#include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/objects/object.h"
-#include "chainnode/core/objects/upload_state.h"
 #include "chainnode/core/state/effects.h"
 
 /* OK: the upload is open. */

@@ -2,11 +2,11 @@
 
 #include "base/features.h"
 #include "base/hash.h"
+#include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/objects/session.h"
 #include "chainnode/core/objects/token.h"
-#include "chainnode/core/objects/upload_state.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"

@@ -1,9 +1,9 @@
 #include "chainnode/core/write/recv_stage.h"
 
 #include "base/hash.h"
+#include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/objects/object.h"
-#include "chainnode/core/objects/upload_state.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"

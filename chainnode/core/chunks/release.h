@@ -1,6 +1,6 @@
 /* Chunks that nobody names any more, when an entry is applied: they go after a grace (purge.h). */
-#ifndef CATENA_CHAINNODE_CORE_GIVE_AWAY_H
-#define CATENA_CHAINNODE_CORE_GIVE_AWAY_H
+#ifndef CATENA_CHAINNODE_CORE_RELEASE_H
+#define CATENA_CHAINNODE_CORE_RELEASE_H
 
 #include "chainnode/core/types/cn_internal.h"
 

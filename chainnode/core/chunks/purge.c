@@ -1,8 +1,8 @@
-#include "chainnode/core/objects/purge.h"
+#include "chainnode/core/chunks/purge.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
-#include "chainnode/core/objects/upload_state.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 

@@ -1,4 +1,4 @@
-#include "chainnode/core/objects/upload_state.h"
+#include "chainnode/core/chunks/upload_state.h"
 
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"

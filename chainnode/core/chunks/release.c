@@ -1,7 +1,7 @@
-#include "chainnode/core/objects/give_away.h"
+#include "chainnode/core/chunks/release.h"
 
+#include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/format/rows_codec.h"
-#include "chainnode/core/objects/purge.h"
 #include "chainnode/core/state/effects.h"
 
 void cn_give_away_upload(struct cn_core *core, const struct cn_update *update, struct id128 id,
