@@ -55,7 +55,10 @@ static const struct job jobs[] = {
      .progress = cn_purge_progress},
 };
 
-#define FOR_EACH_JOB(job) for (const struct job *job = jobs; job < jobs + ARRAY_COUNT(jobs); job++)
+/* These loops run several times for each update. Unrolled, they compile to direct calls. */
+#define FOR_EACH_JOB(job)                                                                          \
+    _Pragma("GCC unroll 16") for (const struct job *job = jobs; job != jobs + ARRAY_COUNT(jobs);   \
+                                  job++)
 
 static bool is_due_to_write(const struct job *job)
 {

@@ -18,6 +18,23 @@ void cn_purge_add(struct cn_core *core, uint32_t chain, struct id128 id, uint64_
     list_append(&core->purges, &purge->node);
 }
 
+bool cn_purge_adopt(struct cn_core *core, struct slice key, struct slice value)
+{
+    struct id128 upload;
+    uint64_t lsn;
+    if (!cn_purge_key(key, &upload) || !cn_purge_row_decode(value, &lsn))
+        return false;
+    cn_purge_add(core, bytes_get_u32(key.data), upload, lsn);
+    return true;
+}
+
+void cn_purge_now(uint32_t chain, struct id128 upload, struct kv_batch *batch)
+{
+    struct cn_key from = cn_key_upload(chain, upload);
+    struct cn_key to = cn_key_chunk(chain, upload, UINT32_MAX);
+    kv_batch_delete_range(batch, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to));
+}
+
 void cn_purges_forget(struct cn_core *core, uint32_t chain)
 {
     LIST_FOREACH_SAFE (node, &core->purges) {
@@ -92,11 +109,10 @@ void cn_purge_write(struct cn_core *core, struct cn_job_batch *out)
             list_append(&core->purges, &purge->node);
             continue;
         }
-        struct cn_key from = cn_key_upload(purge->chain, purge->upload);
-        struct cn_key to = cn_key_chunk(purge->chain, purge->upload, UINT32_MAX);
         if (!is_open_again(core, purge))
-            kv_batch_delete_range(batch, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to));
-        kv_batch_delete(batch, CN_FAMILY_PURGE, cn_key_slice(&from));
+            cn_purge_now(purge->chain, purge->upload, batch);
+        struct cn_key key = cn_key_upload(purge->chain, purge->upload);
+        kv_batch_delete(batch, CN_FAMILY_PURGE, cn_key_slice(&key));
         mem_free(purge);
     }
 }

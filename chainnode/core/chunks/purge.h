@@ -1,11 +1,17 @@
-/* Chunks that nobody names any more go after a grace: readers of the old version may still want
- * them. */
+/* The background job that deletes released chunks after their grace period (release.h). Its queue
+ * in memory has one item for each PURGE record. */
 #ifndef CATENA_CHAINNODE_CORE_PURGE_H
 #define CATENA_CHAINNODE_CORE_PURGE_H
 
 #include "chainnode/core/types/cn_internal.h"
 
+/* `lsn` is that of the entry that released the upload. */
 void cn_purge_add(struct cn_core *core, uint32_t chain, struct id128 id, uint64_t lsn);
+/* Queues a PURGE record that came from the disk, a resync or a split. Its grace period starts
+ * again, because a reader may have come since. False: the record cannot be decoded. */
+bool cn_purge_adopt(struct cn_core *core, struct slice key, struct slice value);
+/* Deletes the chunks of an upload that was never published, and so has no readers. */
+void cn_purge_now(uint32_t chain, struct id128 upload, struct kv_batch *batch);
 /* Drops the orders of a chain whose records are deleted or replaced as a whole. */
 void cn_purges_forget(struct cn_core *core, uint32_t chain);
 void cn_purges_free(struct cn_core *core);

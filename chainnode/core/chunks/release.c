@@ -1,62 +1,50 @@
 #include "chainnode/core/chunks/release.h"
 
+#include "base/bytes.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"
 
-void cn_give_away_upload(struct cn_core *core, const struct cn_update *update, struct id128 id,
-                         struct kv_batch *batch)
+void cn_release_upload(struct cn_core *core, const struct cn_update *update, struct id128 upload,
+                       struct kv_batch *batch)
 {
-    if (id128_is_none(id))
+    if (id128_is_none(upload))
         return;
-    cn_purge_row_put(batch, update->chain, id, update->origin.lsn);
-    cn_purge_add(core, update->chain, id, update->origin.lsn);
+    cn_purge_row_put(batch, update->chain, upload, update->origin.lsn);
+    cn_purge_add(core, update->chain, upload, update->origin.lsn);
 }
 
-void cn_give_away_value(struct cn_core *core, const struct cn_update *update,
-                        const struct cn_object_state *value, struct kv_batch *batch)
+void cn_release_value(struct cn_core *core, const struct cn_update *update,
+                      const struct cn_object_state *value, struct kv_batch *batch)
 {
-    cn_give_away_upload(core, update, value->upload, batch);
-    if (value->part_count == 0)
-        return;
-    struct wire_manifest manifest = wire_manifest_of(buf_slice(value->payload));
-    struct wire_part part;
-    enum err err;
-    while ((err = wire_manifest_next(&manifest, &part)) == ERR_OK)
-        cn_give_away_upload(core, update, part.upload, batch);
-    if (err != ERR_NOT_FOUND)
+    struct cn_references references = cn_references_of_value(value);
+    struct cn_reference reference;
+    while (cn_references_next(&references, &reference))
+        cn_release_upload(core, update, reference.upload, batch);
+    if (references.is_corrupt)
         cn_disk_failed(core, ERR_CORRUPT);
 }
 
-static struct id128 first_upload(const struct cn_object_state *value)
+bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upload)
 {
-    struct wire_manifest manifest = wire_manifest_of(buf_slice(value->payload));
-    struct wire_part part;
-    while (value->part_count != 0 && wire_manifest_next(&manifest, &part) == ERR_OK)
-        if (!id128_is_none(part.upload))
-            return part.upload;
-    return value->upload;
+    struct cn_key key = cn_key_upload(chain, upload);
+    struct buf *record;
+    (void)kv_get(&core->kv, CN_FAMILY_PURGE, cn_key_slice(&key), &record);
+    buf_unref(record);
+    return record != NULL;
 }
 
-bool cn_is_same_value(const struct cn_object_state *a, const struct cn_object_state *b)
+bool cn_op_ends_chunks(const struct kv_op *op, struct cn_key *buffer, struct slice *ret_end)
 {
-    if (PLANTED(D18_RESTAMP_PURGES) || !a->exists || !b->exists)
+    struct id128 upload;
+    if (op->family == CN_FAMILY_CHUNKS && op->kind == KV_OP_DELETE_RANGE) {
+        *ret_end = op->value;
+        return true;
+    }
+    if (op->family != CN_FAMILY_PURGE || op->kind != KV_OP_PUT || !cn_purge_key(op->key, &upload))
         return false;
-    if ((wire_is_appended(a->multi) || wire_is_appended(b->multi)) &&
-        !PLANTED(R58_CHUNKS_GIVEN_AWAY))
-        return id128_equal(first_upload(a), first_upload(b));
-    if (!id128_equal(a->upload, b->upload) || a->part_count != b->part_count)
-        return false;
-    return a->part_count == 0 || slice_equal(buf_slice(a->payload), buf_slice(b->payload));
-}
-
-bool cn_may_be_newer(const struct cn_chain *chain, const struct cn_update *update)
-{
-    return update->origin.lsn <= chain->content.copied_lsn && !PLANTED(D18_NEWER_PURGED);
-}
-
-struct cn_row_facts cn_facts_of(const struct cn_object_state *state)
-{
-    bool is_shown = (state->kind & CN_VERSION_SHOWN) != 0;
-    return (struct cn_row_facts){state->version, state->checksum, is_shown ? 0 : state->size};
+    *buffer = cn_key_chunk(bytes_get_u32(op->key.data), upload, UINT32_MAX);
+    *ret_end = cn_key_slice(buffer);
+    return true;
 }

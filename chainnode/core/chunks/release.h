@@ -1,20 +1,26 @@
-/* Chunks that nobody names any more, when an entry is applied: they go after a grace (purge.h). */
-#ifndef CATENA_CHAINNODE_CORE_RELEASE_H
-#define CATENA_CHAINNODE_CORE_RELEASE_H
+/* When chunks may go. Nothing outside this folder deletes the chunks of a chain that stays, except
+ * that a resync replaces whole ranges with those of its source.
+ *
+ * The entry that drops the last reference to an upload (references.h) releases it: its batch also
+ * stores a PURGE record. Readers of the old value can still fetch the chunks for a grace period;
+ * then purge.h deletes them together with the record. PURGE records are resynced and split like
+ * other records, so every replica deletes the same chunks, each in its own time. */
+#ifndef CATENA_CHAINNODE_CORE_CHUNKS_RELEASE_H
+#define CATENA_CHAINNODE_CORE_CHUNKS_RELEASE_H
 
 #include "chainnode/core/types/cn_internal.h"
 
-void cn_give_away_upload(struct cn_core *core, const struct cn_update *update, struct id128 id,
-                         struct kv_batch *batch);
-/* All chunks of a value that is not there any more. */
-void cn_give_away_value(struct cn_core *core, const struct cn_update *update,
-                        const struct cn_object_state *value, struct kv_batch *batch);
-/* Chunks belong to one value of one key, and move on only with all of them: to other metadata, or
- * to the value that an append makes (R58). True: the newer one names all chunks of the older. */
-bool cn_is_same_value(const struct cn_object_state *a, const struct cn_object_state *b);
-/* R25: at a joiner a row may have been copied that is newer than the entry. Such a row stays. */
-bool cn_may_be_newer(const struct cn_chain *chain, const struct cn_update *update);
-/* What the content sum and the counts take in of an object's or a version's row. */
-struct cn_row_facts cn_facts_of(const struct cn_object_state *state);
+/* `update` is being applied in `batch`, and drops the last reference. `upload` may be none. */
+void cn_release_upload(struct cn_core *core, const struct cn_update *update, struct id128 upload,
+                       struct kv_batch *batch);
+/* Releases every upload of a value that `update` drops. */
+void cn_release_value(struct cn_core *core, const struct cn_update *update,
+                      const struct cn_object_state *value, struct kv_batch *batch);
+
+/* Whether the store has a PURGE record for the upload. Its chunks then need no repair. */
+bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upload);
+/* Whether this operation of a batch releases or deletes a range of chunks; if so, from `op->key` up
+ * to *ret_end, which points into `op` or `buffer`. */
+bool cn_op_ends_chunks(const struct kv_op *op, struct cn_key *buffer, struct slice *ret_end);
 
 #endif

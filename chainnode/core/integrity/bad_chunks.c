@@ -1,6 +1,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 
 #include "base/features.h"
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/state/state.h"
@@ -289,18 +290,12 @@ static void follow_chunk(struct cn_core *core, const struct kv_op *op)
 
 static void follow(struct cn_core *core, const struct kv_op *op)
 {
-    struct id128 upload;
-    if (op->family == CN_FAMILY_CHUNKS && op->kind != KV_OP_DELETE_RANGE) {
+    struct cn_key buffer;
+    struct slice end;
+    if (op->family == CN_FAMILY_CHUNKS && op->kind != KV_OP_DELETE_RANGE)
         follow_chunk(core, op);
-    } else if (core->repair.count == 0) {
-        return;
-    } else if (op->family == CN_FAMILY_CHUNKS) {
-        remove_range(core, op->key, op->value);
-    } else if (op->family == CN_FAMILY_PURGE && op->kind == KV_OP_PUT &&
-               cn_purge_key(op->key, &upload)) {
-        struct cn_key end = cn_key_chunk(bytes_get_u32(op->key.data), upload, UINT32_MAX);
-        remove_range(core, op->key, cn_key_slice(&end));
-    }
+    else if (core->repair.count > 0 && cn_op_ends_chunks(op, &buffer, &end))
+        remove_range(core, op->key, end);
 }
 
 void cn_bad_chunks_write(struct cn_core *core, struct kv_batch *batch)

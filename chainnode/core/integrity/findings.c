@@ -4,6 +4,7 @@
 
 #include "base/contract.h"
 #include "base/map.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
@@ -134,68 +135,53 @@ static void name(struct cn_findings *findings, struct id128 id, uint32_t chunks,
         memcpy(upload->owner->data + sizeof *owner, key.data, key.length);
 }
 
-static void look_at_object(struct cn_findings *findings, struct slice key, struct slice value)
+/* Under which bucket, key and version an operator knows a record. False: it cannot be decoded. */
+static bool owner_of(unsigned family, struct slice key, struct slice value,
+                     struct cn_owner *ret_owner, struct slice *ret_name)
 {
     struct cn_object_key object;
     struct cn_object_row row;
-    if (!cn_object_key_decode(key, &object) || !cn_object_row_decode(value, &row) ||
-        (row.kind & CN_VERSION_SHOWN) != 0)
-        return;
-    const struct cn_owner owner = {.kind = WIRE_DAMAGED_OBJECT,
-                                   .bucket = object.bucket,
-                                   .version = row.version,
-                                   .id = object.is_version ? object.id : (struct origin){0}};
-    name(findings, row.upload, row.chunk_count, &owner, object.name);
-    struct wire_manifest manifest =
-        wire_manifest_of(slice_of(value.data + row.value_offset, value.length - row.value_offset));
-    struct wire_part part;
-    while (row.part_count != 0 && wire_manifest_next(&manifest, &part) == ERR_OK)
-        name(findings, part.upload, part.chunk_count, &owner, object.name);
-}
-
-static void look_at_part(struct cn_findings *findings, struct slice key, struct slice value)
-{
     struct cn_multi_key multi;
     struct cn_part part;
-    if (!cn_multi_key_decode(key, &multi) || multi.number == 0 || !cn_part_row_decode(value, &part))
-        return;
-    const struct cn_owner owner = {
-        .kind = WIRE_DAMAGED_UPLOAD, .bucket = multi.bucket, .version = part.version};
-    name(findings, part.part.upload, part.part.chunk_count, &owner, multi.name);
-}
-
-static void look_at_upload(struct cn_findings *findings, struct slice key, struct slice value)
-{
-    struct cn_upload_row row;
-    struct id128 id;
-    if (!cn_upload_row_decode(value, &row) || !cn_purge_key(key, &id))
-        return;
-    const struct cn_owner owner = {.kind = WIRE_DAMAGED_UPLOAD, .bucket = row.bucket};
-    name(findings, id, row.count, &owner, row.key);
-}
-
-static void look_at_pending(struct cn_findings *findings, struct slice key, struct slice value)
-{
-    struct cn_pending_row row;
-    if (!cn_pending_row_decode(key, value, &row))
-        return;
-    struct cn_chunk_span chunks = cn_update_refs_of(&row.update).chunks;
-    const struct cn_owner owner = {.kind = WIRE_DAMAGED_UPLOAD, .bucket = row.update.bucket};
-    if (chunks.first < chunks.end)
-        name(findings, chunks.upload, chunks.end, &owner, row.update.key);
+    struct cn_upload_row upload;
+    struct cn_pending_row pending;
+    *ret_owner = (struct cn_owner){.kind = WIRE_DAMAGED_UPLOAD};
+    if (family == CN_FAMILY_OBJECTS && cn_object_key_decode(key, &object) &&
+        cn_object_row_decode(value, &row)) {
+        *ret_owner = (struct cn_owner){.kind = WIRE_DAMAGED_OBJECT,
+                                       .bucket = object.bucket,
+                                       .version = row.version,
+                                       .id = object.is_version ? object.id : (struct origin){0}};
+        *ret_name = object.name;
+    } else if (family == CN_FAMILY_MULTI && cn_multi_key_decode(key, &multi) &&
+               cn_part_row_decode(value, &part)) {
+        ret_owner->bucket = multi.bucket;
+        ret_owner->version = part.version;
+        *ret_name = multi.name;
+    } else if (family == CN_FAMILY_UPLOADS && cn_upload_row_decode(value, &upload)) {
+        ret_owner->bucket = upload.bucket;
+        *ret_name = upload.key;
+    } else if (family == CN_FAMILY_PENDING && cn_pending_row_decode(key, value, &pending)) {
+        ret_owner->bucket = pending.update.bucket;
+        *ret_name = pending.update.key;
+    } else {
+        return false;
+    }
+    return true;
 }
 
 void cn_findings_look(struct cn_findings *findings, unsigned family, struct slice key,
                       struct slice value)
 {
-    if (family == CN_FAMILY_OBJECTS)
-        look_at_object(findings, key, value);
-    else if (family == CN_FAMILY_MULTI)
-        look_at_part(findings, key, value);
-    else if (family == CN_FAMILY_UPLOADS)
-        look_at_upload(findings, key, value);
-    else if (family == CN_FAMILY_PENDING)
-        look_at_pending(findings, key, value);
+    struct cn_references references;
+    struct cn_reference reference;
+    struct cn_owner owner;
+    struct slice owner_name;
+    if (!cn_references_of_record(family, key, value, &references) ||
+        !owner_of(family, key, value, &owner, &owner_name))
+        return;
+    while (cn_references_next(&references, &reference))
+        name(findings, reference.upload, reference.count, &owner, owner_name);
 }
 
 /* ---- the result ---- */

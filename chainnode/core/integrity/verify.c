@@ -4,15 +4,14 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/kv_gap.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
-#include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/census.h"
 #include "chainnode/core/integrity/findings.h"
 #include "chainnode/core/integrity/record_links.h"
-#include "chainnode/core/state/rows_log.h"
 #include "chainnode/core/types/ranges.h"
 
 _Static_assert((int)CN_VERIFIED_KEY_BYTES >= (int)CN_KEY_BYTES_MAX, "a result can name every row");
@@ -85,76 +84,40 @@ static void damaged(struct cn_verifier *verifier, unsigned family, struct slice 
 
 /* ---- what rows name ---- */
 
-static void name_parts(struct cn_verifier *verifier, struct slice bytes)
-{
-    struct wire_manifest manifest = wire_manifest_of(bytes);
-    struct wire_part part;
-    while (wire_manifest_next(&manifest, &part) == ERR_OK)
-        cn_census_name(verifier->census, part.upload, part.chunk_count);
-}
-
 /* An inline value and a manifest lie in the row; its checksum is the client's, or the head's. */
-static bool decode_object(struct slice value, struct cn_object_row *ret_row,
-                          struct slice *ret_bytes)
+static bool is_object_intact(struct slice value)
 {
-    *ret_bytes = slice_of(NULL, 0);
-    if (!cn_object_row_decode(value, ret_row))
+    struct cn_object_row row;
+    if (!cn_object_row_decode(value, &row))
         return false;
-    if ((ret_row->kind & CN_VERSION_MARKER) != 0 || !id128_is_none(ret_row->upload))
+    if ((row.kind & CN_VERSION_MARKER) != 0 || !id128_is_none(row.upload))
         return true;
-    *ret_bytes = slice_of(value.data + ret_row->value_offset, value.length - ret_row->value_offset);
-    return checksum_bytes(*ret_bytes) == ret_row->checksum &&
-           (ret_row->part_count == 0 ||
-            wire_manifest_check(*ret_bytes, ret_row->part_count, ret_row->size) == ERR_OK);
+    struct slice bytes = slice_of(value.data + row.value_offset, value.length - row.value_offset);
+    return checksum_bytes(bytes) == row.checksum &&
+           (row.part_count == 0 || wire_manifest_check(bytes, row.part_count, row.size) == ERR_OK);
 }
 
 bool cn_record_is_intact(unsigned family, struct slice key, struct slice value)
 {
-    struct cn_object_row row;
-    struct slice bytes;
     struct cn_row_facts facts;
     struct content_sum sum;
-    return family == CN_FAMILY_OBJECTS ? decode_object(value, &row, &bytes)
+    return family == CN_FAMILY_OBJECTS ? is_object_intact(value)
                                        : cn_row_sum(0, family, key, value, &facts, &sum);
 }
 
-static bool look_at_object(struct cn_verifier *verifier, struct slice value)
+static bool look_at_references(struct cn_verifier *verifier, unsigned family, struct slice key,
+                               struct slice value)
 {
-    struct cn_object_row row;
-    struct slice bytes;
-    if (!decode_object(value, &row, &bytes))
+    struct cn_references references;
+    struct cn_reference reference;
+    if (!cn_references_of_record(family, key, value, &references))
         return false;
-    if ((row.kind & (CN_VERSION_SHOWN | CN_VERSION_MARKER)) != 0)
-        return true; /* the version's own row names its chunks */
-    if (!id128_is_none(row.upload))
-        cn_census_name(verifier->census, row.upload, row.chunk_count);
-    else if (row.part_count != 0)
-        name_parts(verifier, bytes);
-    return true;
-}
-
-static bool look_at_multi(struct cn_verifier *verifier, struct slice key, struct slice value)
-{
-    struct cn_multi_key name;
-    struct cn_part part;
-    if (!cn_multi_key_decode(key, &name))
-        return false;
-    if (name.number == 0)
-        return true;
-    if (!cn_part_row_decode(value, &part))
-        return false;
-    cn_census_name(verifier->census, part.part.upload, part.part.chunk_count);
-    return true;
-}
-
-static bool look_at_pending(struct cn_verifier *verifier, struct slice key, struct slice value)
-{
-    struct cn_pending_row row;
-    if (!cn_pending_row_decode(key, value, &row))
-        return false;
-    struct cn_chunk_span chunks = cn_update_refs_of(&row.update).chunks;
-    if (chunks.first < chunks.end)
-        cn_census_open(verifier->census, chunks.upload, chunks.end);
+    while (cn_references_next(&references, &reference)) {
+        if (references.is_open)
+            cn_census_open(verifier->census, reference.upload, reference.count);
+        else
+            cn_census_name(verifier->census, reference.upload, reference.count);
+    }
     return true;
 }
 
@@ -179,16 +142,6 @@ static bool look_at_chunk(struct cn_verifier *verifier, struct slice key, struct
     return true;
 }
 
-static bool look_at_upload(struct cn_verifier *verifier, struct slice key, struct slice value)
-{
-    struct cn_upload_row row;
-    struct id128 id;
-    if (!cn_upload_row_decode(value, &row) || !cn_purge_key(key, &id))
-        return false;
-    cn_census_open(verifier->census, id, row.count);
-    return true;
-}
-
 static bool look_at_purge(struct cn_verifier *verifier, struct slice key, struct slice value)
 {
     struct id128 id;
@@ -203,26 +156,13 @@ static bool look_at_purge(struct cn_verifier *verifier, struct slice key, struct
 static bool look(struct cn_verifier *verifier, unsigned family, struct slice key,
                  struct slice value)
 {
-    switch ((enum cn_family)family) {
-    case CN_FAMILY_OBJECTS:
-        return look_at_object(verifier, value);
-    case CN_FAMILY_CHUNKS:
+    if (family == CN_FAMILY_CHUNKS)
         return look_at_chunk(verifier, key, value);
-    case CN_FAMILY_UPLOADS:
-        return look_at_upload(verifier, key, value);
-    case CN_FAMILY_PENDING:
-        return look_at_pending(verifier, key, value);
-    case CN_FAMILY_PURGE:
+    if (family == CN_FAMILY_PURGE)
         return look_at_purge(verifier, key, value);
-    case CN_FAMILY_MULTI:
-        return look_at_multi(verifier, key, value);
-    case CN_FAMILY_META:
-    case CN_FAMILY_SESSIONS:
-    case CN_FAMILY_TOKENS:
-    case CN_FAMILY_COUNT:
-        break;
-    }
-    return true;
+    if (family == CN_FAMILY_OBJECTS && !is_object_intact(value))
+        return false;
+    return look_at_references(verifier, family, key, value);
 }
 
 /* ---- sums ---- */

@@ -1,5 +1,7 @@
 #include "chainnode/core/objects/apply.h"
 
+#include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
@@ -15,6 +17,12 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/rows_log.h"
 #include "wire/version_id.h"
+
+/* R25: at a joiner a row may have been copied that is newer than the entry. Such a row stays. */
+static bool may_be_newer(const struct cn_chain *chain, const struct cn_update *update)
+{
+    return update->origin.lsn <= chain->content.copied_lsn && !PLANTED(D18_NEWER_PURGED);
+}
 
 /* The staged upload that the entry publishes, if any, is not open any more. Its chunks stay. */
 static void delete_upload_record(const struct cn_entry *entry, struct kv_batch *batch)
@@ -34,7 +42,7 @@ static void delete_part(struct cn_core *core, struct cn_chain *chain,
     const struct cn_multi_name name = cn_update_multi_name(update);
     uint32_t number = part->part.number;
     struct cn_part row;
-    if (cn_may_be_newer(chain, update) &&
+    if (may_be_newer(chain, update) &&
         cn_part_state(core, chain, &name, number, 0, &row) == ERR_OK &&
         origin_compare(row.version, update->origin) > 0)
         return;
@@ -50,8 +58,7 @@ static void delete_upload(struct cn_core *core, struct cn_chain *chain,
 {
     const struct cn_multi_name name = cn_update_multi_name(update);
     struct origin version;
-    if (cn_may_be_newer(chain, update) &&
-        cn_multi_opened(core, chain, &name, 0, &version) == ERR_OK &&
+    if (may_be_newer(chain, update) && cn_multi_opened(core, chain, &name, 0, &version) == ERR_OK &&
         origin_compare(version, update->origin) > 0)
         return;
     enum err err = cn_multi_opened(core, chain, &name, update->origin.lsn - 1, &version);
@@ -72,7 +79,7 @@ static void apply_open(struct cn_core *core, struct cn_chain *chain, const struc
     const struct cn_multi_name name = cn_update_multi_name(update);
     struct origin version;
     enum err err = ERR_NOT_FOUND;
-    if (cn_may_be_newer(chain, update))
+    if (may_be_newer(chain, update))
         err = cn_multi_opened(core, chain, &name, 0, &version);
     if (err != ERR_OK && err != ERR_NOT_FOUND)
         cn_disk_failed(core, err);
@@ -107,7 +114,7 @@ static void end_multi(struct cn_core *core, struct cn_chain *chain, const struct
         bool is_chosen = err == ERR_OK && chosen.number == number &&
                          id128_equal(chosen.upload, part->part.upload);
         if (!is_chosen && !PLANTED(D18_UNCHOSEN_KEPT))
-            cn_give_away_upload(core, update, part->part.upload, batch);
+            cn_release_upload(core, update, part->part.upload, batch);
         delete_part(core, chain, update, part, batch);
     }
     delete_upload(core, chain, update, batch);
@@ -140,7 +147,7 @@ static void apply_part(struct cn_core *core, struct cn_chain *chain, const struc
     delete_upload_record(entry, batch);
     struct cn_part before;
     enum err err = ERR_NOT_FOUND;
-    if (cn_may_be_newer(chain, update))
+    if (may_be_newer(chain, update))
         err = cn_part_state(core, chain, &name, item->number, 0, &before);
     bool is_newer = err == ERR_OK && origin_compare(before.version, update->origin) >= 0;
     if (!is_newer && (err == ERR_OK || err == ERR_NOT_FOUND))
@@ -159,9 +166,9 @@ static void apply_part(struct cn_core *core, struct cn_chain *chain, const struc
     if (is_same)
         return;
     if (is_newer)
-        cn_give_away_upload(core, update, item->upload, batch);
+        cn_release_upload(core, update, item->upload, batch);
     else if (!PLANTED(D18_REPLACED_PART_KEPT))
-        cn_give_away_upload(core, update, before.part.upload, batch);
+        cn_release_upload(core, update, before.part.upload, batch);
 }
 
 /* ---- objects ---- */
@@ -199,7 +206,7 @@ static bool lives_on(struct cn_core *core, const struct cn_chain *chain,
         cn_version_state(core, chain, update->bucket, update->key, WIRE_ID_NULL, 0, &version);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    bool is_same = err == ERR_OK && cn_is_same_value(&version, value);
+    bool is_same = err == ERR_OK && cn_values_share_chunks(&version, value);
     cn_object_state_release(&version);
     return is_same;
 }
@@ -219,10 +226,10 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
     }
     struct cn_object_state after;
     cn_object_state_of(entry, &after);
-    bool is_same = cn_is_same_value(&before, &after);
+    bool is_same = cn_values_share_chunks(&before, &after);
     if (is_newer) {
         if (!is_same && after.exists && !lives_on(core, chain, update, &before, &after))
-            cn_give_away_value(core, update, &after, batch);
+            cn_release_value(core, update, &after, batch);
     } else {
         struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
         struct cn_row_facts facts = cn_facts_of(&before);
@@ -237,7 +244,7 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
             kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
         }
         if (!is_same && before.exists && (before.kind & CN_VERSION_SHOWN) == 0)
-            cn_give_away_value(core, update, &before, batch);
+            cn_release_value(core, update, &before, batch);
     }
     cn_object_state_release(&before);
     cn_object_state_release(&after);
@@ -290,9 +297,8 @@ static void apply_abort(struct cn_core *core, struct cn_chain *chain, const stru
 {
     (void)core;
     struct cn_key key = cn_key_upload(chain->id, entry->update.abort.upload);
-    struct cn_key end = cn_key_chunk(chain->id, entry->update.abort.upload, UINT32_MAX);
     kv_batch_delete(batch, CN_FAMILY_UPLOADS, cn_key_slice(&key));
-    kv_batch_delete_range(batch, CN_FAMILY_CHUNKS, cn_key_slice(&key), cn_key_slice(&end));
+    cn_purge_now(chain->id, entry->update.abort.upload, batch);
 }
 
 /* ---- the chain itself ---- */

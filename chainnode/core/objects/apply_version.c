@@ -1,5 +1,6 @@
 #include "chainnode/core/objects/apply_version.h"
 
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
@@ -77,10 +78,10 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct cn
         cn_disk_failed(core, err);
         return;
     }
-    bool is_kept = place->is_shown || cn_is_same_value(&before, after);
+    bool is_kept = place->is_shown || cn_values_share_chunks(&before, after);
     if (is_newer) {
         if (!is_kept && after->exists)
-            cn_give_away_value(core, update, after, batch);
+            cn_release_value(core, update, after, batch);
         cn_object_state_release(&before);
         return;
     }
@@ -95,7 +96,7 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct cn
         kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&place->key));
     }
     if (!is_kept && before.exists && !PLANTED(D47_REMOVED_CHUNKS_KEPT))
-        cn_give_away_value(core, update, &before, batch);
+        cn_release_value(core, update, &before, batch);
     cn_object_state_release(&before);
 }
 

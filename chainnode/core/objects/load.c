@@ -174,18 +174,15 @@ static enum err load_chains(struct cn_core *core)
     return kv_scan_end(&rows);
 }
 
-/* Every purge is due a full grace from now: who reads the old version may have come after us. */
 static enum err load_purges(struct cn_core *core)
 {
     struct slice none = slice_of(NULL, 0);
     struct kv_scan rows = kv_scan_begin(&core->kv, CN_FAMILY_PURGE, none, none);
     while (kv_scan_next(&rows)) {
-        uint64_t lsn;
-        if (rows.key.length != 20 || !cn_purge_row_decode(rows.value, &lsn)) {
+        if (!cn_purge_adopt(core, rows.key, rows.value)) {
             rows.err = ERR_CORRUPT;
             break;
         }
-        cn_purge_add(core, bytes_get_u32(rows.key.data), id128_get(rows.key.data + 4), lsn);
     }
     return kv_scan_end(&rows);
 }

@@ -139,3 +139,9 @@ enum err cn_condition(const struct cn_admission *admission, const struct cn_obje
     }
     return ERR_INVALID;
 }
+
+struct cn_row_facts cn_facts_of(const struct cn_object_state *state)
+{
+    bool is_shown = (state->kind & CN_VERSION_SHOWN) != 0;
+    return (struct cn_row_facts){state->version, state->checksum, is_shown ? 0 : state->size};
+}

@@ -17,5 +17,7 @@ enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uin
 /* Whether the bytes that lie in the record fail their checksum. */
 bool cn_object_state_is_corrupt(const struct cn_object_state *state);
 enum err cn_condition(const struct cn_admission *admission, const struct cn_object_state *newest);
+/* What the content sum and the counts take in of an object's or a version's row. */
+struct cn_row_facts cn_facts_of(const struct cn_object_state *state);
 
 #endif

@@ -1,6 +1,7 @@
 #include "chainnode/core/repair/chunk_repair.h"
 
 #include "base/text.h"
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/donor.h"
@@ -191,15 +192,6 @@ static struct cn_fetch *free_slot(struct cn_core *core)
     return NULL;
 }
 
-static bool is_purged(struct cn_core *core, const struct cn_chain *chain, struct id128 upload)
-{
-    struct cn_key key = cn_key_upload(chain->id, upload);
-    struct buf *record;
-    (void)kv_get(&core->kv, CN_FAMILY_PURGE, cn_key_slice(&key), &record);
-    buf_unref(record);
-    return record != NULL;
-}
-
 /* All batches from before the chunk was listed are stored, and the list has followed all later
  * ones. So what the store shows of the chunk is current. False: the entry is gone. */
 static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_bad_chunk *chunk,
@@ -208,7 +200,7 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
     struct buf *record = NULL;
     enum err err = cn_chunk_read(&core->kv, name_of(chain, chunk), &record);
     buf_unref(record);
-    if (err == ERR_OK || is_purged(core, chain, chunk->upload)) {
+    if (err == ERR_OK || cn_is_released(core, chain->id, chunk->upload)) {
         cn_bad_remove(core, chain, chunk);
         return false;
     }

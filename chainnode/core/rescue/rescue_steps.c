@@ -1,6 +1,7 @@
 #include "chainnode/core/rescue/rescue_steps.h"
 
 #include "base/kv_gap.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -204,24 +205,23 @@ static bool take_chunks(struct cn_core *core, struct slice key, struct slice val
 {
     struct work *work = context;
     struct cn_rescue_job *job = &core->rescue.job;
-    struct cn_names names;
-    struct id128 upload;
-    uint32_t count;
+    struct cn_references references;
+    struct cn_reference reference;
     if (!has_room(work->batch, work->records))
         return false;
-    enum err err = cn_names_of(work->family, key, value, &names) ? ERR_OK : ERR_CORRUPT;
-    for (uint32_t i = 0; err == ERR_OK && cn_names_next(&names, &upload, &count, &err); i++) {
+    bool is_decoded = cn_references_of_record(work->family, key, value, &references);
+    for (uint32_t i = 0; is_decoded && cn_references_next(&references, &reference); i++) {
         if (i < job->upload)
             continue;
-        for (; job->chunk < count; job->chunk++) {
+        for (; job->chunk < reference.count; job->chunk++) {
             if (!has_room(work->batch, work->records++))
                 return false;
-            take_chunk(core, upload, job->chunk, work->batch);
+            take_chunk(core, reference.upload, job->chunk, work->batch);
         }
         job->upload++;
         job->chunk = 0;
     }
-    note_error(core, err);
+    note_error(core, is_decoded && !references.is_corrupt ? ERR_OK : ERR_CORRUPT);
     work->records++;
     job->upload = 0;
     return true;

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
@@ -355,30 +356,6 @@ uint64_t cn_target_apply_limit(const struct cn_chain *chain)
     return is_free ? UINT64_MAX : chain->target.as_of;
 }
 
-/* A chunk that came live after the range was read is not in it, and stays. Finds the first one from
- * `from` on. */
-static bool find_live_chunk(const struct cn_chain *chain, struct slice from, struct slice to,
-                            uint8_t ret_key[CN_CHUNK_KEY_BYTES])
-{
-    bool is_found = false;
-    for (uint64_t lsn = chain->settled.lsn + 1; lsn <= chain->applied.lsn; lsn++) {
-        struct cn_chunk_span chunks = cn_entry_at(chain, lsn)->refs.chunks;
-        if (PLANTED(R58_LIVE_SPILL_DROPPED) && chunks.bytes.length > 0)
-            continue;
-        for (uint32_t index = chunks.first; index < chunks.end; index++) {
-            uint8_t live[CN_CHUNK_KEY_BYTES];
-            cn_chunk_key(chain->id, chunks.upload, index, live);
-            struct slice key = slice_of(live, sizeof live);
-            if (slice_compare(key, from) < 0 || slice_compare(key, to) >= 0)
-                continue;
-            to = slice_of(ret_key, CN_CHUNK_KEY_BYTES);
-            memcpy(ret_key, live, sizeof live);
-            is_found = true;
-        }
-    }
-    return is_found;
-}
-
 struct writer {
     struct cn_core *core;
     struct cn_chain *chain;
@@ -412,7 +389,7 @@ static void drop_rest(struct writer *writer)
     struct slice from = slice_of(writer->rest, writer->rest_length);
     struct slice to = writer->range->items.to;
     uint8_t live[CN_CHUNK_KEY_BYTES];
-    while (family == CN_FAMILY_CHUNKS && find_live_chunk(writer->chain, from, to, live)) {
+    while (family == CN_FAMILY_CHUNKS && cn_first_chunk_in_log(writer->chain, from, to, live)) {
         struct slice stays = slice_of(live, sizeof live);
         kv_batch_delete_range(writer->batch, family, from, stays);
         from = slice_of(writer->rest, key_after(stays, writer->rest));
@@ -443,7 +420,7 @@ static bool is_live_chunk(const struct writer *writer)
     uint8_t live[CN_CHUNK_KEY_BYTES];
     struct slice end = slice_of(writer->rest, writer->rest_length);
     return writer->range->items.family == CN_FAMILY_CHUNKS &&
-           find_live_chunk(writer->chain, writer->local_key, end, live);
+           cn_first_chunk_in_log(writer->chain, writer->local_key, end, live);
 }
 
 /* Rows here below `key` (all, when NULL) are not at the source. */
@@ -506,12 +483,8 @@ static void note_purges(struct cn_core *core, const struct cn_sync_message *rang
     struct cn_sync_cursor cursor = {.rest = buf_slice(range->payload)};
     struct slice key;
     struct slice value;
-    while (cn_sync_next(&cursor, &key, &value)) {
-        struct id128 id;
-        uint64_t lsn;
-        if (cn_purge_key(key, &id) && cn_purge_row_decode(value, &lsn))
-            cn_purge_add(core, range->items.chain, id, lsn);
-    }
+    while (cn_sync_next(&cursor, &key, &value))
+        (void)cn_purge_adopt(core, key, value);
 }
 
 /* A range must replace what is here, and nobody knows what that is. The rest of the node goes on,

@@ -4,6 +4,7 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -160,8 +161,8 @@ static bool is_followed(const struct cn_twin *twin, const struct cn_update *upda
            op->family == CN_FAMILY_PURGE || cn_twin_has(twin, op->family, op->key);
 }
 
-static void follow(struct cn_core *core, const struct cn_twin *twin, const struct cn_update *update,
-                   struct kv_batch *batch, const struct kv_op *op)
+static void follow(struct cn_core *core, const struct cn_twin *twin, struct kv_batch *batch,
+                   const struct kv_op *op)
 {
     struct cn_key key = cn_twin_key(twin, op->key);
     if (op->kind == KV_OP_DELETE_RANGE) {
@@ -175,7 +176,7 @@ static void follow(struct cn_core *core, const struct cn_twin *twin, const struc
     }
     kv_batch_put(batch, op->family, cn_key_slice(&key), op->value, op->payload);
     if (op->family == CN_FAMILY_PURGE)
-        cn_purge_add(core, twin->half->id, id128_get(op->key.data + 4), update->origin.lsn);
+        (void)cn_purge_adopt(core, cn_key_slice(&key), op->value);
 }
 
 void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
@@ -189,7 +190,7 @@ void cn_twin_follow(struct cn_core *core, struct cn_chain *chain, const struct c
     for (size_t i = from; i < end && !is_left; i++) {
         struct kv_op op = batch->ops[i]; /* the array may move */
         if (is_followed(twin, update, &op))
-            follow(core, twin, update, batch, &op);
+            follow(core, twin, batch, &op);
     }
     twin->is_following = false;
 }
@@ -334,21 +335,23 @@ static enum err copy_chunks(struct cn_core *core, const struct cn_chain *chain,
     struct cn_twin *twin = chain->twin;
     unsigned family = cn_twin_family(twin->step);
     struct buf *value = NULL;
-    struct cn_names names;
+    struct cn_references references = {0};
     enum err err = kv_get(&core->kv, family, cn_key_slice(&twin->cursor), &value);
     if (err == ERR_OK && value != NULL &&
-        !cn_names_of(family, cn_key_slice(&twin->cursor), buf_slice(value), &names))
+        !cn_references_of_record(family, cn_key_slice(&twin->cursor), buf_slice(value),
+                                 &references))
         err = ERR_CORRUPT;
-    struct id128 id;
-    uint32_t count;
+    struct cn_reference reference;
     bool has_more = err == ERR_OK && value != NULL;
     for (uint32_t i = 0; has_more && i < twin->value; i++)
-        has_more = cn_names_next(&names, &id, &count, &err);
+        has_more = cn_references_next(&references, &reference);
     while (has_more && err == ERR_OK && !is_spent(budget)) {
-        has_more = cn_names_next(&names, &id, &count, &err);
+        has_more = cn_references_next(&references, &reference);
         if (has_more)
-            err = copy_upload(core, chain, id, count, batch, budget);
+            err = copy_upload(core, chain, reference.upload, reference.count, batch, budget);
     }
+    if (references.is_corrupt)
+        err = ERR_CORRUPT;
     twin->has_value = has_more;
     buf_unref(value);
     return err;
