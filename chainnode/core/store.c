@@ -30,6 +30,8 @@
 
 static uint64_t apply_limit(const struct cn_core *core, const struct cn_chain *chain)
 {
+    if (chain->committed == chain->apply_emitted)
+        return chain->apply_emitted;
     if (cn_source_is_reading(chain) && chain->apply_emitted != chain->settled.lsn)
         return chain->apply_emitted;
     if (cn_jobs_pause(core, chain))
