@@ -1,5 +1,6 @@
 #include "chainnode/core/state/entry.h"
 
+#include "base/hash.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/update/update_wire.h"
@@ -25,6 +26,7 @@ static struct cn_entry *entry_of(struct wire_forward *flat, struct buf *payload)
     (void)move_bytes(&flat->spill, at);
     cn_update_decode(flat, &entry->update);
     entry->refs = cn_update_refs_of(&entry->update);
+    cn_update_digest_input(flat, &entry->digest_input);
     entry->payload = buf_ref(payload);
     entry->bytes = (uint32_t)(ENTRY_OVERHEAD_BYTES + copied + buf_slice(payload).length);
     return entry;
@@ -67,9 +69,7 @@ void cn_entry_encode(const struct cn_entry *entry, struct wire_forward *ret_flat
 
 uint64_t cn_entry_digest(uint64_t before, const struct cn_entry *entry)
 {
-    struct wire_forward flat;
-    cn_entry_encode(entry, &flat);
-    return cn_update_digest(before, &flat);
+    return hash_bytes(slice_of(entry->digest_input.bytes, entry->digest_input.length), before);
 }
 
 void cn_entry_free(struct cn_entry *entry)

@@ -3,7 +3,7 @@
 #define CATENA_CHAINNODE_CORE_STATE_STRUCTS_H
 
 #include "chainnode/core/cn_core.h"
-#include "chainnode/core/update/update.h"
+#include "chainnode/core/update/update_wire.h"
 
 /* A copy of a wire row that owns its arrays. */
 struct cn_row {
@@ -54,6 +54,7 @@ struct cn_entry {
     /* Owned, and usually NULL: the flat form, if it has fields that `update` has no place for. Only
      * cn_entry_encode reads it. */
     struct wire_forward *verbatim;
+    struct cn_digest_input digest_input;    /* made once, while the flat form is at hand */
     struct buf *payload;                    /* inline value or chunk */
     uint32_t bytes;                         /* counted against the bounds */
     uint64_t digest;                        /* of the history up to here; set when committed */

@@ -302,9 +302,9 @@ bool cn_update_encodes_to(const struct cn_update *update, const struct wire_forw
 #undef AND_SAME
 }
 
-uint64_t cn_update_digest(uint64_t before, const struct wire_forward *flat)
+void cn_update_digest_input(const struct wire_forward *flat, struct cn_digest_input *ret_input)
 {
-    uint8_t image[8 * 14];
+    uint8_t *image = ret_input->bytes;
     size_t length = 8 * 7;
     bytes_put_u64(image, flat->origin.epoch);
     bytes_put_u64(image + 8, flat->origin.lsn);
@@ -325,5 +325,5 @@ uint64_t cn_update_digest(uint64_t before, const struct wire_forward *flat)
         bytes_put_u64(image + length + 24, flat->made.lsn);
         length += 32;
     }
-    return hash_bytes(slice_of(image, length), before);
+    ret_input->length = (uint8_t)length;
 }

@@ -24,7 +24,13 @@ bool cn_update_encodes_to(const struct cn_update *update, const struct wire_forw
 /* The field `current` of an UPDATED message and of a stored outcome. It holds the update's version
  * id if there is one, and otherwise its answer. */
 struct origin cn_update_current(const struct cn_update *update);
-/* The digest of a log after this update, given the digest before it (R34). */
-uint64_t cn_update_digest(uint64_t before, const struct wire_forward *flat);
+
+/* What the digest of a log (R34) hashes of one update. */
+struct cn_digest_input {
+    uint8_t bytes[8 * 14];
+    uint8_t length;
+};
+
+void cn_update_digest_input(const struct wire_forward *flat, struct cn_digest_input *ret_input);
 
 #endif

@@ -230,7 +230,10 @@ static void assert_entry_is(const struct cn_entry *entry, const struct wire_forw
     struct wire_forward flat;
     cn_entry_encode(entry, &flat);
     assert_same(&flat, expected);
-    ck_assert_uint_eq(cn_entry_digest(5, entry), cn_update_digest(5, expected));
+    struct cn_digest_input input;
+    cn_update_digest_input(expected, &input);
+    ck_assert_uint_eq(cn_entry_digest(5, entry),
+                      hash_bytes(slice_of(input.bytes, input.length), 5));
 }
 
 /* The entry as a node has it after a restart. */
