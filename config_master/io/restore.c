@@ -302,8 +302,9 @@ enum err restore_run(const struct master_settings *settings, const struct identi
         err = wait_for_nodes(&work, stop_asked, ret_text, text_size);
     if (err == ERR_OK) {
         *ret_state = cm_restore_state(work.restore, made_ms(backup), ret_index);
-        tell_result(work.restore, backup);
-        if (*ret_state == NULL) {
+        if (*ret_state != NULL) {
+            tell_result(work.restore, backup);
+        } else {
             err = ERR_CORRUPT;
             text_format(ret_text, text_size,
                         "what the nodes tell and the backup make no whole: is it of this cluster?");
