@@ -30,3 +30,7 @@ catena_unit_test(chain_random LIBS catena_chain_world SOURCES lib/random_check.c
 catena_unit_test(chain_golden LIBS catena_chain_world)
 target_compile_definitions(chain_golden PRIVATE
   CHAIN_GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/golden")
+catena_unit_test(chain_repair_errors LIBS catena_chain_fixture)
+add_library(catena_chain_set_aside STATIC lib/set_aside_copy.c)
+target_link_libraries(catena_chain_set_aside PUBLIC catena_chain_fixture)
+catena_unit_test(chain_rescue_errors LIBS catena_chain_set_aside)

@@ -1,0 +1,191 @@
+/* What a node refuses of an operator who reads, recovers or discards a set-aside copy (R62). */
+#include "tests/scenario/chain/lib/set_aside_copy.h"
+
+enum { SETTLE_US = 1000000, STEP_US = 1000 };
+
+static void store_record(unsigned family, struct cn_key key, const char *value)
+{
+    struct kv_batch *batch = kv_batch_new();
+    kv_batch_put(batch, family, cn_key_slice(&key), slice_of_text(value), NULL);
+    ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
+    kv_memory_sync(world->nodes[1].store);
+    kv_batch_free(batch);
+}
+
+static void assert_first_object(struct wire_copy copy, const char *key)
+{
+    uint64_t request = aside_ask(aside_order(copy, WIRE_RESCUE_NEXT));
+    ck_assert(
+        slice_equal(expect_reply(request, WIRE_RESCUED)->u.rescued.object.key, slice_of_text(key)));
+}
+
+static void restart_node(void)
+{
+    world_advance(world, SETTLE_US);
+    world_crash(world, 1, SIZE_MAX);
+    world_restart(world, 1);
+    world_advance(world, SETTLE_US);
+}
+
+START_TEST(a_node_without_a_map_does_not_say_that_it_has_no_copies)
+{
+    (void)aside_return();
+    world_crash(world, 1, SIZE_MAX);
+    world_start(world, 1);
+    assert_refused(world, aside_ask((struct wire_rescue){0}), ERR_NOT_READY);
+    world_push(world, 1);
+    ck_assert_uint_eq(aside_listed().objects, ASIDE_OBJECTS);
+}
+END_TEST
+
+START_TEST(a_step_of_a_later_release_is_not_taken_for_a_discard)
+{
+    struct wire_rescue order = aside_order(aside_return(), WIRE_RESCUE_DISCARD);
+    order.step++;
+    assert_refused(world, aside_ask(order), ERR_UNSUPPORTED);
+    world_advance(world, SETTLE_US);
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_SET_ASIDE);
+}
+END_TEST
+
+START_TEST(a_listing_cannot_go_on_from_a_key_that_is_not_utf8)
+{
+    struct wire_rescue next = aside_order(aside_return(), WIRE_RESCUE_NEXT);
+    next.bucket = WORLD_BUCKET;
+    next.key = slice_of_text("lost-\xff");
+    assert_refused(world, aside_ask(next), ERR_INVALID);
+}
+END_TEST
+
+/* A listing of half a copy would pass for a complete one. */
+START_TEST(a_copy_is_neither_read_nor_discarded_while_it_is_being_set_aside)
+{
+    world_restart(world, 1);
+    for (uint64_t us = 0; us < SETTLE_US && aside_listed().number == 0; us += STEP_US)
+        world_advance(world, STEP_US);
+    struct wire_copy copy = aside_listed();
+    ck_assert_int_eq(copy.state, WIRE_COPY_MOVING);
+    for (unsigned step = WIRE_RESCUE_NEXT; step <= WIRE_RESCUE_DISCARD; step++)
+        assert_refused(world, aside_ask(aside_order(copy, (enum wire_rescue_step)step)), ERR_BUSY);
+
+    world_event(world, 1, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
+    ck_assert_uint_eq(aside_listed().flags & WIRE_COPY_NO_SPACE, WIRE_COPY_NO_SPACE);
+    world_event(world, 1, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = false});
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(aside_listed().objects, ASIDE_OBJECTS);
+    assert_first_object(copy, "lost-a");
+}
+END_TEST
+
+START_TEST(a_chunk_that_is_missing_unreadable_or_too_short_is_refused)
+{
+    struct wire_copy copy = aside_return();
+    struct wire_rescue chunk = aside_order(copy, WIRE_RESCUE_CHUNK);
+    struct cn_key key = aside_key(copy, CN_FAMILY_CHUNKS, 0);
+    struct kv_memory *store = world->nodes[1].store;
+    chunk.upload = (struct id128){0, ASIDE_UPLOAD};
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    assert_refused(world, aside_ask(chunk), ERR_CORRUPT);
+    store_record(CN_FAMILY_CHUNKS, key, "short");
+    assert_refused(world, aside_ask(chunk), ERR_CORRUPT);
+    ck_assert(kv_memory_lose(store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    assert_refused(world, aside_ask(chunk), ERR_CORRUPT);
+    chunk.index = 1;
+    ck_assert(slice_equal(buf_slice(expect_reply(aside_ask(chunk), WIRE_RESCUED)->payload),
+                          slice_of_text("rest")));
+}
+END_TEST
+
+START_TEST(a_read_error_fails_the_listing_and_does_not_shorten_it)
+{
+    struct wire_copy copy = aside_return();
+    struct cn_key key = aside_key(copy, CN_FAMILY_OBJECTS, 0);
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_IO);
+    assert_refused(world, aside_ask(aside_order(copy, WIRE_RESCUE_NEXT)), ERR_CORRUPT);
+    kv_memory_mend(world->nodes[1].store);
+    assert_first_object(copy, "lost-a");
+    ck_assert_uint_eq(aside_listed().flags, 0);
+}
+END_TEST
+
+START_TEST(a_disk_that_fails_while_a_copy_is_set_aside_halts_the_node_and_loses_nothing)
+{
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("lost-b"));
+    world->are_disks_broken = true;
+    world_restart(world, 1);
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_IO);
+    world_advance(world, SETTLE_US);
+    ck_assert_int_eq(world->nodes[1].halted, ERR_DISK_LOST);
+    world_crash(world, 1, SIZE_MAX);
+    kv_memory_mend(world->nodes[1].store);
+    ck_assert_uint_eq(aside_return().flags, 0);
+}
+END_TEST
+
+static struct wire_copy copy_with_a_skipped_record(void)
+{
+    struct wire_copy copy = aside_return();
+    world->are_disks_broken = true;
+    store_record(CN_FAMILY_OBJECTS, aside_key(copy, CN_FAMILY_OBJECTS, 0), "?");
+    assert_first_object(copy, "lost-b");
+    return copy;
+}
+
+START_TEST(a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered)
+{
+    struct wire_copy copy = copy_with_a_skipped_record();
+    ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
+    assert_refused(world, aside_ask(aside_order(copy, WIRE_RESCUE_RECOVERED)), ERR_CORRUPT);
+    /* Only INCOMPLETE is stored. The listing that precedes each order finds the record again. */
+    restart_node();
+    ck_assert_uint_eq(aside_listed().flags, WIRE_COPY_INCOMPLETE);
+    assert_first_object(copy, "lost-b");
+    assert_refused(world, aside_ask(aside_order(copy, WIRE_RESCUE_RECOVERED)), ERR_CORRUPT);
+}
+END_TEST
+
+START_TEST(an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock)
+{
+    struct wire_copy copy = copy_with_a_skipped_record();
+    world->versioning = WIRE_VERSIONING_ON;
+    world->object_lock = true;
+    world->time_ms = world->clock_ms = 1000;
+    push_map();
+    assert_refused(world, aside_ask(aside_order(copy, WIRE_RESCUE_DISCARD)), ERR_PROTECTED);
+    world_advance(world, SETTLE_US);
+    assert_first_object(copy, "lost-b");
+}
+END_TEST
+
+START_TEST(a_recovered_copy_stays_readable_until_it_is_discarded)
+{
+    struct wire_copy copy = aside_return();
+    (void)expect_reply(aside_ask(aside_order(copy, WIRE_RESCUE_RECOVERED)), WIRE_RESCUED);
+    restart_node();
+    ck_assert_int_eq(aside_listed().state, WIRE_COPY_RECOVERED);
+    assert_first_object(copy, "lost-a");
+    (void)expect_reply(aside_ask(aside_order(copy, WIRE_RESCUE_DISCARD)), WIRE_RESCUED);
+    assert_refused(world, aside_ask(aside_order(copy, WIRE_RESCUE_NEXT)), ERR_NOT_FOUND);
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_eq(aside_listed().number, 0);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {
+        a_node_without_a_map_does_not_say_that_it_has_no_copies,
+        a_step_of_a_later_release_is_not_taken_for_a_discard,
+        a_listing_cannot_go_on_from_a_key_that_is_not_utf8,
+        a_copy_is_neither_read_nor_discarded_while_it_is_being_set_aside,
+        a_chunk_that_is_missing_unreadable_or_too_short_is_refused,
+        a_read_error_fails_the_listing_and_does_not_shorten_it,
+        a_disk_that_fails_while_a_copy_is_set_aside_halts_the_node_and_loses_nothing,
+        a_copy_with_a_record_that_cannot_be_decoded_is_never_recovered,
+        an_unreadable_copy_is_not_discarded_while_any_bucket_has_object_lock,
+        a_recovered_copy_stays_readable_until_it_is_discarded,
+    };
+    return fixture_run("chain_rescue_errors", tests, ARRAY_COUNT(tests), aside_lose_objects);
+}
