@@ -7,13 +7,13 @@
 
 enum { UPLOAD = 100, CLIENT = 7, SETTLE_US = 1000000 };
 
-static struct node node;
+static struct node driver;
 static struct verifier_options options;
 static char directory[256];
 
-void node_step(struct node *stepped, struct cn_event *event)
+void node_step(struct node *node, struct cn_event *event)
 {
-    ck_assert_ptr_eq(stepped, &node);
+    ck_assert_ptr_eq(node, &driver);
     world_event(world, 1, event);
 }
 
@@ -47,17 +47,17 @@ static void start_driver(void)
                                         .open = open_no_view,
                                         .users_bytes = no_bytes,
                                         .wake = wake_nobody};
-    node.core = world->nodes[1].core;
-    node.kv = &world->nodes[1].kv;
-    node.transport = transport_new(&network);
-    node.verifier = verifier_new(&options);
-    corruption_init(&node.corruption);
+    driver.core = world->nodes[1].core;
+    driver.kv = &world->nodes[1].kv;
+    driver.transport = transport_new(&network);
+    driver.verifier = verifier_new(&options);
+    corruption_init(&driver.corruption);
 }
 
 static void stop_driver(void)
 {
-    verifier_free(node.verifier);
-    transport_free(node.transport);
+    verifier_free(driver.verifier);
+    transport_free(driver.transport);
     temp_directory_remove(directory);
 }
 
@@ -82,14 +82,14 @@ static void store_and_damage_chunk(void)
 static bool post_corrupt_read(void)
 {
     const struct wire_chunk_get get = {.request = ++world->next_request, .upload = {0, UPLOAD}};
-    return corruption_post(&node, CLIENT, &get);
+    return corruption_post(&driver, CLIENT, &get);
 }
 
 static struct wire_damage reported_damage(void)
 {
     struct wire_scrub status;
-    corruption_report(&node);
-    verifier_tell(node.verifier, &status);
+    corruption_report(&driver);
+    verifier_tell(driver.verifier, &status);
     ck_assert_uint_eq(status.damages_count, 1);
     return status.damages[0];
 }
@@ -101,7 +101,7 @@ START_TEST(every_reader_that_finds_room_in_the_queue_is_answered_by_the_core)
     for (unsigned i = 0; i < CORRUPTION_QUEUE; i++)
         ck_assert(post_corrupt_read());
     ck_assert(!post_corrupt_read());
-    corruption_step(&node);
+    corruption_step(&driver);
     for (unsigned i = 0; i < CORRUPTION_QUEUE; i++)
         assert_refused(world, first + i, ERR_NOT_READY);
     assert_no_reply(world, first + CORRUPTION_QUEUE);
@@ -114,12 +114,12 @@ START_TEST(a_repair_that_ends_before_the_next_report_is_shown_all_the_same)
 {
     store_and_damage_chunk();
     ck_assert(post_corrupt_read());
-    corruption_step(&node);
+    corruption_step(&driver);
     world_advance(world, SETTLE_US);
     ck_assert(!world_view(world, 1, 0).has_bad_chunks);
     ck_assert_uint_ne(reported_damage().repaired_ms, 0);
-    corruption_report(&node);
-    ck_assert(!node.has_damage);
+    corruption_report(&driver);
+    ck_assert(!driver.has_damage);
     stop_driver();
 }
 END_TEST
@@ -129,13 +129,13 @@ START_TEST(a_chunk_that_is_corrupt_everywhere_is_shown_in_repair_and_then_as_los
     store_and_damage_chunk();
     damage_chunk(2);
     ck_assert(post_corrupt_read());
-    corruption_step(&node);
+    corruption_step(&driver);
     ck_assert_int_eq(reported_damage().repair, WIRE_REPAIR_IN_PLACE);
     world_advance(world, SETTLE_US);
     struct wire_damage damage = reported_damage();
     ck_assert_int_eq(damage.repair, WIRE_REPAIR_LOST);
     ck_assert_uint_eq(damage.repaired_ms, 0);
-    ck_assert(node.has_damage);
+    ck_assert(driver.has_damage);
     stop_driver();
 }
 END_TEST
