@@ -51,7 +51,7 @@ START_TEST(only_deletions_and_puts_on_a_full_disk_look_for_garbage)
     struct kv_store *store = NULL;
     ck_assert_int_eq(kv_store_open(&options, &store, NULL, 0), ERR_OK);
     for (unsigned is_full = 0; is_full < 2; is_full++) {
-        kv_store_set_reclaim_share(store, KV_STORE_RECLAIM_SHARE << is_full);
+        kv_store_set_reclaim_share(store, KV_STORE_RECLAIM_SHARE + is_full);
         ck_assert_uint_eq(reads_of(store, RECLAIMED, PUT_NEW), 0);
         ck_assert_uint_eq(reads_of(store, RECLAIMED, PUT), is_full);
         ck_assert_uint_eq(reads_of(store, RECLAIMED, DELETE), 1);
