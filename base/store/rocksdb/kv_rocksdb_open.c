@@ -318,7 +318,8 @@ enum err kv_rocksdb_add_marker(struct kv_rocksdb *db, const char *name, char *re
     rocksdb_options_destroy(options);
     if (message == NULL)
         return ERR_OK;
-    db->marker = NULL; /* RocksDB returns a handle that must not be destroyed */
+    rocksdb_column_family_handle_destroy(db->marker); /* RocksDB returns one even so */
+    db->marker = NULL;
     (void)kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
     return ERR_DISK_LOST;
 }
