@@ -71,6 +71,46 @@ START_TEST(values_that_a_failed_write_has_deleted_count_as_garbage)
 }
 END_TEST
 
+/* Without the old record it is not known which value a write drops. */
+START_TEST(a_write_over_a_corrupt_record_is_refused_as_a_whole)
+{
+    store_setup(false);
+    ck_assert_int_eq(put_records(VALUES, 0, 3), ERR_OK);
+    ck_assert_int_eq(kv_store_flush(store, NULL, 0), ERR_OK);
+    ck_assert_uint_gt(temp_directory_damage(options.directory, ".sst", 20), 0);
+    kv_store_drop_cache(store);
+    struct kv_batch *batch = kv_batch_new();
+    batch_put(batch, PENDING, 0);
+    batch_put(batch, VALUES, 1);
+    ck_assert_int_eq(write_batch(batch), ERR_CORRUPT);
+    expect_message(ERR_CORRUPT);
+    ck_assert_int_eq(delete_records(VALUES, 0, 3), ERR_CORRUPT);
+    ck_assert_int_eq(put_records(PENDING, 1, 2), ERR_OK);
+    expect_records(PENDING, 1, 2);
+    expect_live_values(3);
+    store_teardown();
+}
+END_TEST
+
+/* Or the records that point into the lost one would be counted against its successor. */
+START_TEST(the_number_of_a_lost_segment_is_not_used_again)
+{
+    char path[PATH_BYTES];
+    store_setup(false);
+    ck_assert_int_eq(put_records(VALUES, 0, 3), ERR_OK);
+    store_close();
+    ck_assert_int_eq(unlink(store_path("/values/0000000001.seg", path)), 0);
+    ck_assert_int_eq(store_open(), ERR_OK);
+    ck_assert_ptr_nonnull(strstr(text, "0000000001.seg is missing"));
+    ck_assert_int_eq(put_records(VALUES, 3, 4), ERR_OK);
+    ck_assert_int_eq(delete_records(VALUES, 0, 3), ERR_OK);
+    expect_live_values(1);
+    store_reopen();
+    expect_records(VALUES, 3, 4);
+    store_teardown();
+}
+END_TEST
+
 /* ---- garbage collection ---- */
 
 /* The first segment is sealed, and its last two values are live. */
@@ -175,8 +215,24 @@ START_TEST(a_collection_leaves_a_corrupt_value_where_it_is)
 }
 END_TEST
 
+START_TEST(a_segment_with_a_corrupt_header_keeps_its_values)
+{
+    char path[PATH_BYTES];
+    make_garbage(false);
+    ck_assert_uint_eq(temp_directory_damage(store_path("/values", path), "01.seg", 0), 1);
+    ck_assert_int_eq(collect(), ERR_OK);
+    expect_records(VALUES, FIRST_KEPT, END);
+    ck_assert_int_eq(delete_records(VALUES, FIRST_KEPT, SEGMENT_VALUES), ERR_OK);
+    ck_assert(!has_first_segment());
+    store_teardown();
+}
+END_TEST
+
 SUITE_MAIN("fault_store_values", a_write_that_finds_the_disk_full_goes_on_with_the_ballast,
            values_that_a_failed_write_has_deleted_count_as_garbage,
+           a_write_over_a_corrupt_record_is_refused_as_a_whole,
+           the_number_of_a_lost_segment_is_not_used_again,
+           a_segment_with_a_corrupt_header_keeps_its_values,
            a_collection_that_finds_the_disk_full_is_done_later,
            a_collection_that_cannot_make_its_copies_durable_removes_nothing,
            a_segment_stays_until_the_deletion_of_its_records_is_durable,
