@@ -26,7 +26,7 @@ struct cn_session_state {
 struct cn_key {
     /* gcc aligns a local of this size to 16 bytes. Unless the type is aligned as strictly, a
      * function cannot build a key in the place of its result, and copies a kilobyte on return. */
-    _Alignas(16) uint8_t bytes[CN_KEY_BYTES_MAX];
+    _Alignas(max_align_t) uint8_t bytes[CN_KEY_BYTES_MAX];
     size_t length;
 };
 
