@@ -49,10 +49,10 @@ void metrics_process(struct text *out)
     (void)getrlimit(RLIMIT_NOFILE, &files);
     metrics_one_us(out, "process_cpu_seconds_total", "counter",
                    microseconds(used.ru_utime) + microseconds(used.ru_stime),
-                   "Processor time of the process.");
+                   "CPU time that the process has used, in seconds.");
     metrics_one(out, "process_resident_memory_bytes", "gauge", status_bytes("VmRSS:"),
-                "Memory that the process occupies.");
+                "Resident memory of the process.");
     metrics_one(out, "process_open_fds", "gauge", count_files(), "Open file descriptors.");
     metrics_one(out, "process_max_fds", "gauge", files.rlim_cur,
-                "File descriptors that it may have.");
+                "Limit on the open file descriptors of the process.");
 }

@@ -182,5 +182,5 @@ void service_print(const struct service *service, struct text *out)
         return;
     tls_holder(service->tls, &name, &ends_s);
     metrics_one(out, "catena_certificate_end_timestamp_seconds", "gauge", (uint64_t)ends_s,
-                "Nobody connects after that, unless there is a new certificate.");
+                "Unix time at which this server's certificate expires.");
 }

@@ -294,14 +294,15 @@ void store_writer_print(struct store_writer *writer, const char *prefix, struct 
     char name[80];
     struct store_writer_stats stats = store_writer_stats(writer);
     text_format(name, sizeof name, "%s_store_queue_seconds", prefix);
-    metrics_begin(out, name, "histogram", "Time that a batch of updates waits to be written.");
+    metrics_begin(out, name, "histogram",
+                  "Time that a write batch waits in the queue of the store.");
     metrics_add_times(out, name, &writer->waits, "");
     text_format(name, sizeof name, "%s_store_sync_seconds", prefix);
-    metrics_begin(out, name, "histogram",
-                  "Time to write batches until they are on stable storage.");
+    metrics_begin(out, name, "histogram", "Time to write a group of batches and sync it to disk.");
     metrics_add_times(out, name, &writer->writes, "");
     text_format(name, sizeof name, "%s_store_batches_total", prefix);
-    metrics_one(out, name, "counter", stats.batches, "Batches of updates written.");
+    metrics_one(out, name, "counter", stats.batches, "Write batches that the store has written.");
     text_format(name, sizeof name, "%s_store_written_bytes_total", prefix);
-    metrics_one(out, name, "counter", stats.bytes, "Bytes of the batches written.");
+    metrics_one(out, name, "counter", stats.bytes,
+                "Bytes of write batches that the store has written.");
 }

@@ -56,41 +56,42 @@ static void print_chains(const struct figures_chains *chains, struct text *out)
         [CN_ROLE_TAIL] = "tail", [CN_ROLE_SINGLE] = "single", [CN_ROLE_JOINER] = "joiner",
     };
     const char *name = "catena_node_chains";
-    metrics_begin(out, name, "gauge",
-                  "Chains on the disk by the node's role; none: left, joiner: being copied.");
+    metrics_begin(
+        out, name, "gauge",
+        "Replicas on this node by role; none is a stale replica, joiner the target of a resync.");
     for (unsigned i = 0; i < FIGURES_ROLES; i++)
         metrics_add(out, name, chains->by_role[i], "role=\"%s\"", roles[i]);
     metrics_one(out, "catena_node_chains_halted", "gauge", chains->halted,
-                "Chains whose members contradict each other.");
+                "Chains that this node has halted because their replicas contradict each other.");
     metrics_one(out, "catena_node_chains_damaged", "gauge", chains->damaged,
-                "Chains of which rows are missing or cannot be read.");
+                "Replicas on this node with missing or unreadable records.");
     metrics_one(out, "catena_node_updates_pending", "gauge", chains->pending,
-                "Updates that are not committed yet.");
+                "Uncommitted writes on this node.");
 }
 
 static void print_space(const struct figures_copy *copy, struct text *out)
 {
     metrics_one(out, "catena_node_data_bytes", "gauge", copy->space.data_bytes,
-                "What the node stores, about.");
+                "Approximate bytes that this node stores.");
     metrics_one(out, "catena_node_objects", "gauge", copy->objects,
-                "Replicas of objects that the node stores, about.");
+                "Approximate number of objects in this node's replicas.");
     metrics_one(out, "catena_node_disk_size_bytes", "gauge", copy->space.total_bytes,
-                "Size of the file system.");
+                "Size of the file system that holds the data directory.");
     metrics_one(out, "catena_node_disk_free_bytes", "gauge", copy->space.free_bytes,
-                "Free space of the file system.");
+                "Free space of the file system that holds the data directory.");
     metrics_one(out, "catena_node_disk_reserve_bytes", "gauge", space_reserve_bytes(&copy->space),
-                "With less free space puts are refused.");
+                "Free space below which this node refuses puts.");
 }
 
 static void print_scrub(const struct figures_copy *copy, struct text *out)
 {
     const struct wire_scrub *scrub = &copy->scrub;
     metrics_one(out, "catena_node_sums_compared_total", "counter", copy->counters.sums_compared,
-                "Chains read whole and compared with the sum that is kept of them.");
+                "Scans that compared a replica's records with its replica checksum.");
     metrics_one(out, "catena_node_sums_wrong_total", "counter", copy->counters.sums_wrong,
-                "Such readings that found damage.");
+                "Scans of a replica that found corruption.");
     metrics_one(out, "catena_node_scrub_damaged_chains", "gauge", scrub->damaged,
-                "Chains with damage that is not repaired.");
+                "Chains in which this node has found corruption that is not repaired yet.");
     metrics_one(out, "catena_node_chunks_corrupt", "gauge", copy->corruption.chunks,
                 "Chunks that are known to be corrupt and are not repaired yet.");
     metrics_one(out, "catena_node_chunks_lost", "gauge", copy->corruption.chunks_lost,
@@ -102,58 +103,60 @@ static void print_scrub(const struct figures_copy *copy, struct text *out)
                 copy->corruption.records_repaired,
                 "Lost records that were restored from other nodes.");
     metrics_one(out, "catena_node_scrub_running", "gauge", scrub->state == WIRE_SCRUB_RUNNING,
-                "1 while all data is read again.");
+                "1 while this node runs a scrub.");
     metrics_one(out, "catena_node_scrub_read_bytes", "gauge", scrub->bytes_done,
-                "Read by the pass that runs.");
+                "Bytes that the running scrub has read.");
     metrics_one_us(out, "catena_node_scrub_last_end_timestamp_seconds", "gauge",
-                   scrub->last_ended_ms * 1000, "End of the last whole pass; 0: there was none.");
+                   scrub->last_ended_ms * 1000,
+                   "Unix time at which the last complete scrub ended; 0 if there was none.");
 }
 
 static void print_traffic(const struct figures_copy *copy, struct text *out)
 {
     const char *name = "catena_node_requests_total";
-    metrics_begin(out, name, "counter", "Requests of clients by type.");
+    metrics_begin(out, name, "counter", "Client requests by message type.");
     for (unsigned i = 0; i < NODE_REQUEST_TYPES; i++)
         if (copy->counters.requests[i] > 0)
             metrics_add(out, name, copy->counters.requests[i], "type=\"%s\"", wire_type_name(i));
     name = "catena_node_copied_bytes_total";
-    metrics_begin(out, name, "counter", "Bytes of chains copied from and to other nodes.");
+    metrics_begin(out, name, "counter",
+                  "Resync bytes received from (in) and sent to (out) other nodes.");
     metrics_add(out, name, copy->counters.copied_in_bytes, "direction=\"in\"");
     metrics_add(out, name, copy->counters.copied_out_bytes, "direction=\"out\"");
     name = "catena_node_connections";
-    metrics_begin(out, name, "gauge", "Accepted connections by who dialed.");
+    metrics_begin(out, name, "gauge", "Accepted connections by kind of peer: client or node.");
     metrics_add(out, name, copy->clients, "peer=\"client\"");
     metrics_add(out, name, copy->nodes, "peer=\"node\"");
     metrics_one(out, "catena_node_links", "gauge", copy->links,
-                "Other nodes that this one is connected to.");
+                "Other nodes that this node is connected to.");
 }
 
 static void print_journal(const struct kv_store_journal *journal, struct text *out)
 {
     metrics_one(out, "catena_node_journal_segments", "gauge", journal->segments,
-                "Files of the journal that a start would read; 0: the store has none yet.");
+                "WAL segments that a restart would replay; 0 if the store has no WAL yet.");
     metrics_one(out, "catena_node_journal_written_bytes_total", "counter", journal->written_bytes,
-                "Bytes written to the journal.");
+                "Bytes written to the WAL.");
     metrics_one(out, "catena_node_journal_replayed_bytes", "gauge", journal->replayed_bytes,
-                "What the last start has applied again.");
+                "Bytes of WAL replayed at the last start.");
     metrics_one_us(out, "catena_node_journal_replay_seconds", "gauge", journal->replay_us,
-                   "How long that took.");
+                   "Duration of the WAL replay at the last start.");
 }
 
 static void print_parts(const struct node *node, struct text *out)
 {
     struct chunk_reader_stats chunks = chunk_reader_stats(node->reader);
     metrics_one(out, "catena_node_chunks_read_total", "counter", chunks.served,
-                "Pieces of large values served.");
+                "Chunks of large values that this node has served.");
     metrics_one(out, "catena_node_chunks_read_bytes_total", "counter", chunks.bytes,
-                "Their bytes.");
+                "Bytes of the chunks that this node has served.");
     uint64_t now_us = clock_boot_us();
     uint64_t lease_us = atomic_load((atomic_uint_fast64_t *)(uintptr_t)&node->lease_until_us);
     metrics_one_us(out, "catena_node_lease_seconds", "gauge",
                    lease_us > now_us ? lease_us - now_us : 0,
-                   "So long the node may answer reads without hearing from a master, about.");
+                   "Approximate time left on this node's lease to serve reads.");
     metrics_one_us(out, "catena_node_disk_wait_seconds", "gauge", disk_waited_us(node),
-                   "Since when the oldest read or write waits for the disk.");
+                   "How long the oldest pending read or write has waited for the disk.");
     store_writer_print(node->writer, "catena_node", out);
     const struct kv_store_journal journal = kv_store_journal(node->store);
     print_journal(&journal, out);
@@ -167,12 +170,13 @@ void node_figures_print(void *context, struct text *out)
     struct text why;
     bool has_begun = take_copy(figures, &copy);
     const char *name = "catena_node_info";
-    metrics_begin(out, name, "gauge", "1; what runs here.");
+    metrics_begin(out, name, "gauge",
+                  "Always 1; the labels give the node's id, release and highest feature level.");
     metrics_add(out, name, 1, "node=\"%u\",version=\"%s\",features=\"%d\"", node->settings->own.id,
                 CATENA_RELEASE, FEATURES_KNOWN);
     text_init(&why);
     metrics_one(out, "catena_node_ready", "gauge", node_figures_is_ready(figures, &why),
-                "1 if /health/ready says so: the node has a lease and its disk answers.");
+                "1 if the node is ready: it holds a lease and its disk responds.");
     text_release(&why);
     service_print(&node->settings->own, out);
     if (!has_begun)

@@ -52,9 +52,9 @@ static void print_disk(const struct master *master, struct text *out)
     if (host_disk_space(master->settings->own.directory, &total_bytes, &free_bytes) != ERR_OK)
         return;
     metrics_one(out, "catena_master_disk_size_bytes", "gauge", total_bytes,
-                "Size of the file system.");
+                "Size of the file system that holds the data directory.");
     metrics_one(out, "catena_master_disk_free_bytes", "gauge", free_bytes,
-                "Free space of the file system.");
+                "Free space of the file system that holds the data directory.");
 }
 
 static void print_master(const struct figures_copy *copy, struct text *out)
@@ -62,24 +62,26 @@ static void print_master(const struct figures_copy *copy, struct text *out)
     const struct server_status *server = &copy->server;
     uint64_t lease_us = server->lease_until_us;
     metrics_one(out, "catena_master_leading", "gauge", server->role == RAFT_LEADER,
-                "1: this is the leading master.");
+                "1 if this master is the leader.");
     metrics_one(out, "catena_master_has_leader", "gauge", server->leader != 0,
-                "1: it knows which master leads.");
+                "1 if this master knows a leader.");
     metrics_one(out, "catena_master_leader_changes_total", "counter", copy->leader_changes,
-                "Elections won by any master, as seen by this one since its start.");
-    metrics_one(out, "catena_master_term", "gauge", server->term, "Number of the newest election.");
+                "Leader changes that this master has seen since it started.");
+    metrics_one(out, "catena_master_term", "gauge", server->term, "Current Raft term.");
     metrics_one(out, "catena_master_log_index", "gauge", server->last_index,
-                "Newest entry of the log.");
+                "Index of the last entry in this master's Raft log.");
     metrics_one(out, "catena_master_applied_index", "gauge", server->applied_index,
-                "Newest entry that is applied.");
-    metrics_one_us(out, "catena_master_lease_seconds", "gauge",
-                   lease_us > copy->made_us ? lease_us - copy->made_us : 0,
-                   "So long the leading master may grant leases without hearing from the others.");
+                "Index of the last Raft log entry that this master has applied.");
+    metrics_one_us(
+        out, "catena_master_lease_seconds", "gauge",
+        lease_us > copy->made_us ? lease_us - copy->made_us : 0,
+        "Time for which the leader may still grant leases without hearing from a quorum.");
     metrics_one(out, "catena_master_links", "gauge", copy->links,
-                "Other masters that this one is connected to.");
-    metrics_one(out, "catena_master_refused_messages_total", "counter",
-                server->refused_messages + server->refused_disks,
-                "Messages of masters that were malformed, or of another disk.");
+                "Other masters that this master is connected to.");
+    metrics_one(
+        out, "catena_master_refused_messages_total", "counter",
+        server->refused_messages + server->refused_disks,
+        "Messages from other masters refused as malformed or as coming from the wrong disk.");
 }
 
 /* ---- the cluster ---- */
@@ -87,19 +89,21 @@ static void print_master(const struct figures_copy *copy, struct text *out)
 static void print_nodes(const struct figures_cluster *cluster, struct text *out)
 {
     const char *name = "catena_cluster_node_up";
-    metrics_begin(out, name, "gauge", "1: the masters hear from the node.");
+    metrics_begin(out, name, "gauge", "1 if the leader considers the node alive.");
     for (uint32_t i = 0; i < cluster->node_count; i++)
         metrics_add(out, name, cluster->nodes[i].is_alive, "node=\"%u\"", cluster->nodes[i].id);
     name = "catena_cluster_node_chains";
-    metrics_begin(out, name, "gauge", "Chains that the node is a member of.");
+    metrics_begin(out, name, "gauge", "Chains that have a replica on the node.");
     for (uint32_t i = 0; i < cluster->node_count; i++)
         metrics_add(out, name, cluster->nodes[i].chains, "node=\"%u\"", cluster->nodes[i].id);
     name = "catena_cluster_node_disk_size_bytes";
-    metrics_begin(out, name, "gauge", "Size of the node's file system, about.");
+    metrics_begin(out, name, "gauge",
+                  "Approximate size of the node's file system, as reported to the leader.");
     for (uint32_t i = 0; i < cluster->node_count; i++)
         metrics_add(out, name, cluster->nodes[i].space_total, "node=\"%u\"", cluster->nodes[i].id);
     name = "catena_cluster_node_disk_free_bytes";
-    metrics_begin(out, name, "gauge", "Its free space, about.");
+    metrics_begin(out, name, "gauge",
+                  "Approximate free space of the node's file system, as reported to the leader.");
     for (uint32_t i = 0; i < cluster->node_count; i++)
         metrics_add(out, name, cluster->nodes[i].space_free, "node=\"%u\"", cluster->nodes[i].id);
 }
@@ -136,19 +140,21 @@ static void print_cluster(const struct figures_copy *copy, struct text *out)
 {
     const struct figures_chains *chains = &copy->cluster.chains;
     const char *name = "catena_cluster_chains";
-    metrics_begin(out, name, "gauge",
-                  "Chains; down: a member is gone and not replaced, short: too few replicas.");
+    metrics_begin(
+        out, name, "gauge",
+        "Chains by state: whole (healthy), short (under-replicated) or down (not serving).");
     metrics_add(out, name, chains->whole, "state=\"whole\"");
     metrics_add(out, name, chains->is_short, "state=\"short\"");
     metrics_add(out, name, chains->down, "state=\"down\"");
     metrics_one(out, "catena_cluster_chains_frozen", "gauge", chains->frozen,
-                "Chains that take no updates: they change roles, or the cluster is stopped.");
+                "Chains that are quiesced, for role balancing, a split or a planned stop.");
     metrics_one(out, "catena_cluster_copies_running", "gauge", chains->copies,
-                "Replicas that are being copied.");
+                "Resyncs in progress.");
     metrics_one(out, "catena_cluster_buckets", "gauge", copy->cluster.buckets, "Buckets.");
-    metrics_one(out, "catena_cluster_access_keys", "gauge", copy->cluster.keys, "Access keys.");
+    metrics_one(out, "catena_cluster_access_keys", "gauge", copy->cluster.keys,
+                "Access keys that the masters store.");
     name = "catena_cluster_master_up";
-    metrics_begin(out, name, "gauge", "1: the leading master reaches it.");
+    metrics_begin(out, name, "gauge", "1 if the leader can reach the master.");
     for (uint32_t i = 0; i < copy->server.masters_count; i++)
         metrics_add(out, name, copy->server.masters[i].reachable, "master=\"%u\"",
                     copy->server.masters[i].master);
@@ -159,28 +165,29 @@ static void print_cluster(const struct figures_copy *copy, struct text *out)
 static void print_status(const struct figures_status *status, struct text *out)
 {
     metrics_one(out, "catena_cluster_alarm", "gauge", status->has_alarms,
-                "1: catena status names something that needs a person.");
+                "1 if the cluster has an alarm; catena status describes it.");
     metrics_one(
         out, "catena_cluster_notice", "gauge", status->has_notices,
         "1 if catena status has a notice, such as a node that started on an empty directory.");
     metrics_one(out, "catena_cluster_copies_damaged", "gauge", status->damaged,
-                "Replicas with damage that is not repaired.");
+                "Replicas with corruption that is not repaired yet.");
     metrics_one(out, "catena_cluster_moves", "gauge", status->moves,
-                "Chains that move to another node, now or later.");
+                "Replica moves that are running or planned for rebalancing or a drain.");
     metrics_one(out, "catena_cluster_moves_left_bytes", "gauge", status->moves_left_bytes,
-                "What they have, about.");
+                "Approximate bytes left to rebalance.");
     metrics_one(out, "catena_cluster_old_copies", "gauge", status->old_copies,
-                "Copies of chains on nodes that left these; they are deleted.");
+                "Stale replicas that are waiting to be deleted.");
     metrics_one(out, "catena_cluster_features", "gauge", status->features,
-                "Feature level that is switched on.");
+                "Feature level that the cluster uses.");
     metrics_one(out, "catena_cluster_quotas", "gauge", status->quotas,
                 "Buckets and access keys that have a quota.");
     metrics_one(out, "catena_cluster_quotas_reached", "gauge", status->quotas_reached,
-                "Quotas of which nothing is left.");
+                "Quotas that are used up.");
     metrics_one(out, "catena_cluster_stopped", "gauge", status->is_stopped,
-                "1: the cluster is stopped as a whole, or on the way there or back.");
+                "1 from the start of a planned stop until the cluster has started again.");
     metrics_one(out, "catena_cluster_time_seconds", "gauge", status->time_ms / 1000,
-                "The time by which retention is judged, since 1970; 0: no bucket has object lock.");
+                "Committed time that decides when retentions end, as Unix time; 0 if no bucket has "
+                "object lock.");
 }
 
 void master_figures_print(void *context, struct text *out)
@@ -188,12 +195,13 @@ void master_figures_print(void *context, struct text *out)
     struct figures *figures = context;
     struct text why;
     const char *name = "catena_master_info";
-    metrics_begin(out, name, "gauge", "1; what runs here.");
+    metrics_begin(out, name, "gauge",
+                  "Always 1; the labels give the master's id, release and highest feature level.");
     metrics_add(out, name, 1, "master=\"%u\",version=\"%s\",features=\"%d\"",
                 figures->master->settings->own.id, CATENA_RELEASE, FEATURES_KNOWN);
     text_init(&why);
     metrics_one(out, "catena_master_ready", "gauge", master_figures_is_ready(figures, &why),
-                "1 if /health/ready says so: the master has a leader and has applied the log.");
+                "1 if the master is ready: it knows the leader and has applied the Raft log.");
     text_release(&why);
     service_print(&figures->master->settings->own, out);
     const struct figures_copy *copy = take_copy(figures);

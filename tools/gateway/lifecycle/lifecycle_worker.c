@@ -441,17 +441,18 @@ static void print_counter(struct text *out, const char *name, const char *help,
 
 void gw_lifecycle_worker_print(const struct gw_lifecycle_worker *worker, struct text *out)
 {
-    print_counter(out, "catena_gateway_lifecycle_passes_total", "Passes over all buckets.",
-                  &worker->passes);
-    print_counter(out, "catena_gateway_lifecycle_expired_total", "Objects deleted by a rule.",
-                  &worker->expired);
+    print_counter(out, "catena_gateway_lifecycle_passes_total",
+                  "Lifecycle passes over all buckets.", &worker->passes);
+    print_counter(out, "catena_gateway_lifecycle_expired_total",
+                  "Objects expired by a lifecycle rule.", &worker->expired);
     print_counter(out, "catena_gateway_lifecycle_removed_total",
-                  "Noncurrent versions and delete markers removed by a rule.", &worker->removed);
+                  "Noncurrent versions and delete markers removed by a lifecycle rule.",
+                  &worker->removed);
     print_counter(out, "catena_gateway_lifecycle_protected_total",
-                  "Times that a rule left a version to its retention or legal hold.",
+                  "Times that a lifecycle rule skipped a version under retention or legal hold.",
                   &worker->spared);
-    print_counter(out, "catena_gateway_lifecycle_aborted_total", "Uploads aborted by a rule.",
-                  &worker->aborted);
+    print_counter(out, "catena_gateway_lifecycle_aborted_total",
+                  "Multipart uploads aborted by a lifecycle rule.", &worker->aborted);
     print_counter(out, "catena_gateway_lifecycle_failures_total",
-                  "What a pass could not do; the next tries again.", &worker->failures);
+                  "Lifecycle actions that failed; the next pass retries them.", &worker->failures);
 }

@@ -244,15 +244,17 @@ void gw_notifier_print(struct gw_notifier *notifier, struct text *out)
         const char *help;
     } figures[] = {
         [COURIER_DELIVERED] = {"catena_gateway_notify_delivered_total", "counter",
-                               "Messages that the target has taken."},
+                               "Notifications that the target has accepted."},
         [COURIER_FAILURES] = {"catena_gateway_notify_failures_total", "counter",
-                              "Attempts that failed, and are made again."},
-        [COURIER_GAPS] = {"catena_gateway_notify_gaps_total", "counter",
-                          "Times that changes left the history before they were delivered."},
+                              "Failed attempts to deliver notifications; they are retried."},
+        [COURIER_GAPS] =
+            {"catena_gateway_notify_gaps_total", "counter",
+             "Times that changes expired from the change feed before they were delivered."},
         [COURIER_ACTIVE] = {"catena_gateway_notify_active_buckets", "gauge",
-                            "Buckets for which this gateway is the one that delivers."},
-        [FIGURE_LAG] = {"catena_gateway_notify_lag_seconds", "gauge",
-                        "Age of the oldest change that this gateway knows to be undelivered."},
+                            "Buckets whose notifications this gateway delivers to the target."},
+        [FIGURE_LAG] =
+            {"catena_gateway_notify_lag_seconds", "gauge",
+             "Age of the oldest change that this gateway has yet to deliver to the target."},
     };
     if (notifier == NULL)
         return;
@@ -268,5 +270,5 @@ void gw_notifier_print(struct gw_notifier *notifier, struct text *out)
     pthread_mutex_unlock(&notifier->mutex);
     metrics_one(out, "catena_gateway_notify_unserved_rules", "gauge",
                 atomic_load(&notifier->unserved),
-                "Rules of buckets that this gateway cannot deliver for.");
+                "Notification rules that this gateway cannot serve.");
 }

@@ -233,9 +233,9 @@ void gw_audit_print(struct gw_audit *audit, struct text *out)
         return;
     (void)pthread_mutex_lock(&audit->mutex);
     metrics_one(out, "catena_gateway_audit_waiting_bytes", "gauge", audit->waiting.length,
-                "Lines of the audit log that its file did not take yet.");
+                "Bytes of audit log lines buffered in memory because the file cannot be written.");
     metrics_one(out, "catena_gateway_audit_lost_total", "counter", audit->lost_total,
-                "Lines that the audit log lacks.");
+                "Audit log lines that were lost.");
     (void)pthread_mutex_unlock(&audit->mutex);
 }
 

@@ -54,7 +54,9 @@ static void print_requests(const struct gw_metrics *metrics, struct text *out)
 {
     static const char *const classes[CLASSES] = {"none", "1xx", "2xx", "3xx", "4xx", "5xx"};
     const char *name = "catena_gateway_requests_total";
-    metrics_begin(out, name, "counter", "Requests by operation and status.");
+    metrics_begin(
+        out, name, "counter",
+        "S3 requests by operation and status class; none means that no response was sent.");
     for (unsigned i = 0; i < GW_OPERATION_COUNT; i++) {
         for (unsigned j = 0; j < CLASSES; j++) {
             uint64_t count = value(&metrics->operations[i].by_class[j]);
@@ -68,7 +70,8 @@ static void print_requests(const struct gw_metrics *metrics, struct text *out)
 static void print_times(const struct gw_metrics *metrics, struct text *out)
 {
     const char *name = "catena_gateway_request_seconds";
-    metrics_begin(out, name, "histogram", "Time from the request line to the end of the answer.");
+    metrics_begin(out, name, "histogram",
+                  "Latency of S3 requests, from the request line to the end of the response.");
     for (unsigned i = 0; i < GW_OPERATION_COUNT; i++) {
         char labels[80];
         const struct metrics_times *times = &metrics->operations[i].times;
@@ -84,9 +87,9 @@ void gw_metrics_print(const struct gw_metrics *metrics, uint32_t in_flight, stru
     print_requests(metrics, out);
     print_times(metrics, out);
     metrics_one(out, "catena_gateway_received_bytes_total", "counter", value(&metrics->bytes_in),
-                "Bytes of request bodies.");
+                "Bytes of S3 request bodies received.");
     metrics_one(out, "catena_gateway_sent_bytes_total", "counter", value(&metrics->bytes_out),
-                "Bytes of response bodies.");
+                "Bytes of S3 response bodies sent.");
     metrics_one(out, "catena_gateway_requests_in_flight", "gauge", in_flight,
-                "Requests under way.");
+                "S3 requests in flight.");
 }
