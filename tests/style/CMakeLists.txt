@@ -11,6 +11,9 @@ add_test(NAME style_options
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(style_options PROPERTIES LABELS style TIMEOUT 300)
 
+add_test(NAME style_reference COMMAND ${CMAKE_SOURCE_DIR}/tools/reference/generate.py --check)
+set_tests_properties(style_reference PROPERTIES LABELS style TIMEOUT 300)
+
 # The linters, on the files that lint_exempt.txt does not list.
 foreach(linter exempt clang-tidy shellcheck ruff mypy analyzer)
   string(REPLACE - _ name style_lint_${linter})

@@ -66,6 +66,7 @@ for i in 1 2 3; do
     page "node-$i" /metrics >"$work/node-$i.txt"
 done
 python3 "$here/metrics_named.py" "$monitoring/alerts.yml" "$monitoring/dashboard.json" "$work"/*.txt || complain "metrics"
+python3 "$here/metrics_documented.py" "$repository/docs/metrics.md" "$work"/*.txt || complain "docs/metrics.md"
 if command -v promtool >/dev/null; then
     promtool check rules "$monitoring/alerts.yml" >"$work/promtool.log" || complain "$(cat "$work/promtool.log")"
     for file in "$work"/*.txt; do promtool check metrics <"$file" || complain "promtool on $file"; done
