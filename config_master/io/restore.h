@@ -1,5 +1,5 @@
-/* --restore: the first start of a master that begins with a backup (docs/operations.md, "All
- * masters are lost"). The decisions are those of config_master/core/restore/restore.h; this is its
+/* --restore: the first start of a master that begins with a backup (docs/backup.md, "Restore the
+ * masters"). The decisions are those of config_master/core/restore/restore.h; this is its
  * network.
  */
 #ifndef CATENA_CONFIG_MASTER_IO_RESTORE_H

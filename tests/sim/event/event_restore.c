@@ -1,5 +1,5 @@
 /* All masters lose their disks, and an operator restores them from a backup by the manual
- * (docs/operations.md). The backup is of any age, and is often the one that was restored before.
+ * (docs/backup.md). The backup is of any age, and is often the one that was restored before.
  * No acknowledged update of an object may be lost by that. */
 #include <string.h>
 
