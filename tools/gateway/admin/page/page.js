@@ -58,14 +58,14 @@ function time(milliseconds) {
 function plainReasons(state, hasTroubles) {
   const degraded = state.degraded;
   const reasons = [];
-  if (!degraded.has_leader) reasons.push('No master leads: the cluster cannot change its chains, or take new buckets.');
+  if (!degraded.has_leader) reasons.push('The masters have no leader: no failover is possible, and no bucket can be created.');
   if (degraded.masters_unreachable > 0) reasons.push(`${many(degraded.masters_unreachable, 'master')} cannot be reached.`);
   if (degraded.nodes_not_alive > 0) reasons.push(`${many(degraded.nodes_not_alive, 'node')} not alive.`);
   if (degraded.chains_down > 0 && !hasTroubles)
-    reasons.push(`${many(degraded.chains_down, 'chain')} take no writes until a member is back or replaced.`);
+    reasons.push(`${many(degraded.chains_down, 'chain')} down until a replica is back or failover has finished.`);
   if (degraded.chains_short > 0 && !hasTroubles)
-    reasons.push(`${many(degraded.chains_short, 'chain')} with fewer replicas than wanted; ${degraded.chains_joining} get a copy now.`);
-  if (degraded.copies_damaged > 0) reasons.push(`${many(degraded.copies_damaged, 'copy', 'copies')} damaged.`);
+    reasons.push(`${many(degraded.chains_short, 'chain')} under-replicated; ${degraded.chains_joining} resyncing.`);
+  if (degraded.copies_damaged > 0) reasons.push(`${many(degraded.copies_damaged, 'replica')} corrupt.`);
   return reasons;
 }
 
@@ -89,7 +89,7 @@ function endingCertificates(state) {
   return state.certificates.filter((certificate) => certificate.until_s < now + 30 * 86400).map(({role, number, until_s}) => {
     const name = number ? `${role}-${number}` : role;
     const when = new Date(until_s * 1000).toISOString().slice(0, 10);
-    return `The certificate of ${name} ${until_s <= now ? 'ended' : 'ends'} on ${when}: catena cert renew ${name}.pem, then SIGHUP.`;
+    return `The certificate of ${name} ${until_s <= now ? 'expired' : 'expires'} on ${when}: catena cert renew ${name}.pem, then SIGHUP.`;
   });
 }
 
@@ -119,10 +119,10 @@ function showHealth(state) {
   } else if (!state.degraded.has_chains && state.degraded.has_leader) {
     grade = 'bad';
     verdict = 'Nothing can be stored yet: there are no chains.';
-    reasons.append(element('li', 'Start the nodes, then make the chains: catena admin init'));
+    reasons.append(element('li', 'Start the nodes, then create the chains: catena admin init'));
   } else if (!state.is_healthy) {
     grade = state.degraded.chains_down > 0 || !state.degraded.has_leader || state.alarms ? 'bad' : 'warn';
-    verdict = grade === 'bad' ? 'Something needs attention.' : 'Everything is served, with less in reserve.';
+    verdict = grade === 'bad' ? 'Something needs attention.' : 'Degraded: all data is available, with less redundancy.';
   } else if (disks.length > 0 || certificates.length > 0) {
     grade = 'warn';
     verdict = `${disks.length > 0 ? 'Disk space is running out' : 'A certificate needs renewal'}, though every chain has all its replicas.`;
@@ -154,8 +154,8 @@ function showHealth(state) {
 function describe(chain) {
   const serving = chain.members.filter((member) => member.role !== 'joiner').map((member) => `node ${member.node}`);
   const joiner = chain.members.find((member) => member.role === 'joiner');
-  return `Chain ${chain.chain}: ${serving.join(' → ')}${joiner ? `, node ${joiner.node} gets a copy` : ''}` +
-    `${chain.is_frozen ? ', takes no writes for a moment' : ''}.`;
+  return `Chain ${chain.chain}: ${serving.join(' → ')}${joiner ? `, node ${joiner.node} is resyncing` : ''}` +
+    `${chain.is_frozen ? ', quiesced' : ''}.`;
 }
 
 function isOdd(chain) {
@@ -220,7 +220,7 @@ function showChains(state) {
     }
     matrix.append(band);
   }
-  byId('pointed').textContent = note || 'Point at a chain to see its members.';
+  byId('pointed').textContent = note || 'Point at a chain to see its replicas.';
 }
 
 /* ---- what moves ---- */
@@ -230,23 +230,23 @@ function showMoves(state) {
   const items = [];
   const moves = state.moves;
   const left = moves.chains_under_way + moves.chains_left;
-  if (state.degraded.chains_joining > 0) items.push(`${many(state.degraded.chains_joining, 'chain')} copied to another node now.`);
+  if (state.degraded.chains_joining > 0) items.push(`${many(state.degraded.chains_joining, 'resync')} in progress.`);
   if (left > 0) {
-    items.push(`Moving chains to where there is room: ${moves.chains_done} done, ${left} to go` +
+    items.push(`Rebalancing: ${moves.chains_done} done, ${left} to go` +
       `${moves.bytes_left > 0 ? `, about ${bytes(moves.bytes_left)}` : ''}` +
       `${moves.seconds_left > 0 ? `, ${duration(moves.seconds_left)} left` : ''}.`);
-    if (!moves.is_on) items.push('Only drains go on: catena admin set rebalance on');
-    else if (moves.waits_for) items.push(`No more begin while ${moves.waits_for}.`);
+    if (!moves.is_on) items.push('Rebalancing is off, only drains continue: catena admin set rebalance on');
+    else if (moves.waits_for) items.push(`No more moves start while ${moves.waits_for}.`);
   }
-  if (moves.old_copies > 0) items.push(`${many(moves.old_copies, 'old copy', 'old copies')} of chains will be deleted.`);
+  if (moves.old_copies > 0) items.push(`${many(moves.old_copies, 'stale replica')} will be deleted.`);
   for (const scrub of state.scrubs) {
     if (scrub.is_running)
-      items.push(`Node ${scrub.node} verifies what it has: ${scrub.chains_done} of ${many(scrub.chains, 'chain')}` +
+      items.push(`Node ${scrub.node} is scrubbing: ${scrub.chains_done} of ${many(scrub.chains, 'chain')}` +
         `${scrub.seconds_left > 0 ? `, ${duration(scrub.seconds_left)} left` : ''}.`);
     for (const damage of scrub.damages)
-      if (damage.repair !== 'repaired') items.push(`Damage on node ${scrub.node} in chain ${damage.chain}: ${damage.what}`);
+      if (damage.repair !== 'repaired') items.push(`Corruption on node ${scrub.node} in chain ${damage.chain}: ${damage.what}`);
   }
-  if (items.length === 0) items.push('Nothing is copied or repaired.');
+  if (items.length === 0) items.push('Nothing is in progress.');
   list.replaceChildren(...items.map((item) => element('li', item)));
 }
 
@@ -290,7 +290,7 @@ function showTables(state) {
       scrub && scrub.last_ended_ms > 0 ? time(scrub.last_ended_ms) : '–');
   }));
   byId('masters').tBodies[0].replaceChildren(...state.masters.map((master) => row(`${master.id}`, master.address,
-    element('td', master.is_leader ? 'leads' : master.is_reachable ? 'follows' : 'cannot be reached', master.is_reachable ? '' : 'bad'))));
+    element('td', master.is_leader ? 'leader' : master.is_reachable ? 'follower' : 'unreachable', master.is_reachable ? '' : 'bad'))));
 }
 
 function showBuckets(buckets) {
@@ -419,7 +419,7 @@ async function refreshStatus() {
     byId('verdict').textContent = 'The state of the cluster is not known.';
     byId('reasons').replaceChildren(element('li', error.message));
     document.title = 'Catena: not known';
-    say(told ? `Nothing new since ${told.toLocaleTimeString()}` : 'No answer', true);
+    say(told ? `No update since ${told.toLocaleTimeString()}` : 'No answer', true);
   }
   setTimeout(refreshStatus, STATUS_EVERY_MS);
 }
