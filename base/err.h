@@ -32,7 +32,7 @@
     X(NO_LEASE, "the node holds no valid lease")                                                   \
     X(NOT_READY, "not ready yet, try again")                                                       \
     X(BUSY, "too many requests in flight, try again")                                              \
-    X(WRITE_FLOOR, "the chain has fewer members than its write floor")                             \
+    X(WRITE_FLOOR, "the chain has fewer replicas than its write floor")                            \
     X(SESSION_EXPIRED, "the session has expired")                                                  \
     X(UPLOAD_GONE, "the upload is unknown or was aborted")                                         \
     X(UPLOAD_ORDER, "a chunk of the upload is missing")                                            \

@@ -297,7 +297,7 @@ struct admin_port *admin_port_open(const struct admin_port_options *options, cha
         log_info("admin_listening", "address=%s", port->address);
         return port;
     }
-    text_format(ret_text, text_size, "--admin-listen: no descriptor or no thread is left for it");
+    text_format(ret_text, text_size, "--admin-listen: out of file descriptors or threads");
     (void)close(fd);
     mem_free(port);
     return NULL;

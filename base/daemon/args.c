@@ -306,7 +306,7 @@ static bool file_line(const struct args_spec *spec, struct args *args, char *lin
         return false;
     }
     if (seen[index] != 0) {
-        text_append(text, "the key \"%s\" stands here a second time", key);
+        text_append(text, "the key \"%s\" appears twice", key);
         return false;
     }
     seen[index] = 1;
@@ -585,10 +585,11 @@ void args_print_usage(const struct args_spec *spec, struct text *text)
                      option->kind == ARGS_BOOL ? NULL : option->initial);
     }
     if (spec->has_config)
-        usage_option(
-            text, "config", "FILE",
-            "read `key = value` lines; a key is an option's name;\nflags win over the file", NULL);
-    usage_option(text, "help", NULL, "print this and exit", NULL);
+        usage_option(text, "config", "FILE",
+                     "read options from `name = value` lines in this file;\n"
+                     "command-line flags override it",
+                     NULL);
+    usage_option(text, "help", NULL, "print this help and exit", NULL);
     usage_option(text, "version", NULL, "print the version and exit", NULL);
     if (spec->footer != NULL)
         text_append(text, "\n%s\n", spec->footer);

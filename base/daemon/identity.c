@@ -136,11 +136,10 @@ static enum err fields_check(const struct identity *identity, const struct field
         return ERR_NOT_OURS;
     }
     if (fields->found != 63u || uuid_is_zero(&fields->cluster)) {
-        text_format(
-            ret_text, text_size,
-            "%s/identity is damaged; if the data is in doubt, start with an empty directory "
-            "and let the cluster copy it",
-            directory);
+        text_format(ret_text, text_size,
+                    "%s/identity is corrupt; if the data is in doubt, start with an empty "
+                    "directory and let the cluster resync it",
+                    directory);
         return ERR_CORRUPT;
     }
     if (fields->format != FORMAT) {
@@ -217,7 +216,8 @@ enum err identity_open(const char *directory, const char *role, uint32_t id,
     enum err err = directory_make(directory);
     if (err != ERR_OK)
         text_format(ret_text, text_size, "cannot make the directory %s: %s", directory,
-                    err == ERR_EXISTS ? "what has that name is not a directory" : err_text(err));
+                    err == ERR_EXISTS ? "a file of that name exists and is not a directory"
+                                      : err_text(err));
     if (err == ERR_OK)
         err = identity_read(identity, cluster, false, ret_text, text_size);
     if (err == ERR_OK)

@@ -8,8 +8,8 @@ uint32_t places_bound(uint32_t wanted, uint32_t kept)
     uint32_t bound = daemon_connections_bound(wanted, kept);
     if (bound < wanted)
         log_warning("connections_lowered",
-                    "from=%u to=%u text=\"the limit of open files leaves room for no more: raise "
-                    "it (LimitNOFILE, ulimit -Hn)\"",
+                    "from=%u to=%u text=\"the limit of open files is too low for more: raise it "
+                    "(LimitNOFILE, ulimit -Hn)\"",
                     wanted, bound);
     return bound;
 }

@@ -20,15 +20,16 @@ void service_options(const struct service_kind *kind, struct service *service,
          .value_name = "HOST:PORT", .help = kind->listen_help},
         {.name = "advertise", .kind = ARGS_STRING, .value = &service->advertise, .initial = "",
          .maximum = BOUND_ADDRESS_BYTES, .value_name = "HOST:PORT",
-         .help = "address that others use; default: the address bound"},
+         .help = "address at which others reach this server; default: the bound one"},
         {.name = "admin-listen", .kind = ARGS_STRING, .value = &service->admin_listen,
          .initial = "", .maximum = BOUND_ADDRESS_BYTES, .value_name = "HOST:PORT",
-         .help = "health and metrics, without keys; port 0 takes any; default: none"},
+         .help = "admin port for health checks and metrics, without authentication;\n"
+                 "port 0 picks a free one; default: none"},
         {.name = "cluster", .kind = ARGS_STRING, .value = &service->cluster_text, .initial = "",
          .maximum = UUID_TEXT_SIZE - 1, .value_name = "UUID", .help = kind->cluster_help},
         {.name = "connections", .kind = ARGS_U32, .value = &service->connections_max,
          .initial = "4096", .minimum = 8, .maximum = kind->connections_max,
-         .help = "accepted connections at most"},
+         .help = "maximum number of accepted connections"},
         {.name = "ready-fd", .kind = ARGS_U32, .value = &service->ready_fd, .initial = "0",
          .maximum = 1048576, .value_name = "FD", .help = kind->ready_help},
         {.name = "log-level", .kind = ARGS_STRING, .value = &service->log_level, .initial = "info",
@@ -39,8 +40,9 @@ void service_options(const struct service_kind *kind, struct service *service,
          .help = "this server's certificate and key (catena cert issue); default: no TLS"},
         {.name = "tls", .kind = ARGS_STRING, .value = &service->tls_text, .initial = "only",
          .minimum = 1, .maximum = 16, .value_name = "USE",
-         .help = "with a certificate: only; while a cluster goes over to TLS accept (takes both,\n"
-                 "dials plain), then dial (takes both, dials TLS)"},
+         .help = "with a certificate: only (TLS only); while migrating to TLS, first\n"
+                 "accept (accepts both, connects in plaintext), then dial (accepts\n"
+                 "both, connects with TLS)"},
     };
     /* clang-format on */
     memcpy(options, table, sizeof table);
@@ -91,7 +93,7 @@ static void log_certificate(const struct service *service)
     log_info("certificate", "holder=\"%s\" until=\"%s\" tls=%s", who, when, service->tls_text);
     if (ends_s - (int64_t)(clock_wall_ms() / 1000) < WARN_S)
         log_warning("certificate_ends",
-                    "until=\"%s\" text=\"without a new one nobody connects after that: "
+                    "until=\"%s\" text=\"connections fail once the certificate has expired: run "
                     "catena cert renew\"",
                     when);
 }
@@ -118,7 +120,8 @@ bool service_certify(const struct service_kind *kind, enum certificate_role role
     if (uuid_is_zero(&service->cluster))
         service->cluster = name.cluster;
     if (!uuid_equal(&service->cluster, &name.cluster)) {
-        text_append(text, "%s is for %s, and --cluster names another", service->certificate, who);
+        text_append(text, "%s is for %s, but --cluster names another cluster", service->certificate,
+                    who);
         return false;
     }
     text_clear(text);

@@ -41,8 +41,8 @@ bool tls_only_check(const struct service *service, char *error, size_t size)
         return true;
     }
     text_format(error, size,
-                "the cluster refuses plain connections (catena admin set tls-only): start this "
-                "server with --certificate FILE (catena cert issue). If that was switched off "
+                "the cluster refuses plaintext connections (catena admin set tls-only): start this "
+                "server with --certificate FILE (catena cert issue). If tls-only was turned off "
                 "while it was down, remove %.300s",
                 path);
     return false;
@@ -51,8 +51,9 @@ bool tls_only_check(const struct service *service, char *error, size_t size)
 void tls_only_warn(const struct service *service, const char *address)
 {
     log_warning("open_to_all",
-                "address=%s text=\"%s: whoever reaches this port may read and write everything; "
-                "see TLS in the operations manual\"",
+                "address=%s text=\"%s: anyone who reaches this port can read and write everything; "
+                "see TLS in docs/security.md\"",
                 address,
-                service->tls == NULL ? "it has no certificate" : "it takes plain connections too");
+                service->tls == NULL ? "it has no certificate"
+                                     : "it also accepts plaintext connections");
 }

@@ -203,7 +203,7 @@ enum err kv_ranges_open(struct kv_store *store, bool may_compact, char *ret_text
         if (err == ERR_OK)
             continue;
         if (ret_text != NULL)
-            text_format(ret_text, text_size, "the rows of family %s cannot be read: %s",
+            text_format(ret_text, text_size, "the records of column family %s cannot be read: %s",
                         kv_rocksdb_family_name(store->db, i), text);
         return err;
     }

@@ -205,7 +205,7 @@ static const char *fill(struct certificate *certificate, const char *pem)
     bool is_read = bio != NULL && read_certificates(certificate, bio);
     BIO_free(bio);
     if (!is_read)
-        return "does not hold a certificate and that of its authority: is it written whole?";
+        return "does not hold both a certificate and its authority's: is the file complete?";
     bio = BIO_new_mem_buf(pem, -1);
     certificate->key = PEM_read_bio_PrivateKey(bio, NULL, refuse_password, NULL);
     BIO_free(bio);
@@ -216,7 +216,7 @@ static const char *fill(struct certificate *certificate, const char *pem)
     if (!read_name(certificate->own, &certificate->name))
         return "holds a certificate that names no cluster and role: make it with catena cert";
     if (!is_issued_by(certificate->trusted, certificate->own))
-        return "holds a certificate that was not issued by the authority beside it";
+        return "holds a certificate that was not issued by the authority in the same file";
     if (!limits_read(certificate->own, &certificate->grants))
         return "holds a certificate with limits that this release does not know: use the newer one";
     certificate->begins_s = seconds_of(X509_get0_notBefore(certificate->own));
@@ -253,13 +253,13 @@ static bool is_private(int fd, struct text *error)
 {
     struct stat facts;
     if (fstat(fd, &facts) != 0 || !S_ISREG(facts.st_mode)) {
-        text_append(error, "is not an ordinary file");
+        text_append(error, "is not a regular file");
         return false;
     }
     if ((facts.st_mode & 077) != 0) {
         text_append(error,
-                    "may be used by others than its owner (mode %04o) and holds a private key: "
-                    "chmod 600 it, and renew it if others may have read it",
+                    "is accessible to other users (mode %04o) and holds a private key: chmod 600 "
+                    "it, and renew it if others may have read it",
                     (unsigned)(facts.st_mode & 07777));
         return false;
     }

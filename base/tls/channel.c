@@ -153,7 +153,7 @@ static void judge_result(struct channel *channel, int result)
         break_off(channel, "the peer closed the connection");
     else if (kind != SSL_ERROR_WANT_READ)
         break_off(channel, text_format(text, sizeof text, "TLS failed: %s",
-                                       reason == NULL ? "the peer broke its rules" : reason));
+                                       reason == NULL ? "the peer violated the protocol" : reason));
     ERR_clear_error(); /* the queue is the thread's: the next session must not see it */
 }
 

@@ -206,13 +206,14 @@ bool issue_certificate(const struct certificate *authority, const struct certifi
         .begins_s = now_s - EARLIER_S, .ends_s = now_s + valid_s, .grants = grants};
     if (authority->name.role != CERTIFICATE_AUTHORITY) {
         char who[CERTIFICATE_NAME_SIZE];
-        text_append(error, "the file of %s issues no certificates: the authority's does",
+        text_append(error, "the file of %s cannot issue certificates: use the authority's file",
                     certificate_name_format(&authority->name, who));
         return false;
     }
     const char *problem = grants.length == 0 ? NULL : grants_problem(grants);
     if (problem == NULL && grants.length > 0 && name->role != CERTIFICATE_CLIENT)
-        problem = "only clients have grants: the others may what their role may";
+        problem =
+            "only client certificates have grants; the others get their rights from their role";
     if (problem != NULL) {
         text_append(error, "%s", problem);
         return false;

@@ -40,7 +40,7 @@ void damage_text(const struct cn_verified *verified, char *ret_text, size_t size
     struct text text;
     text_init(&text);
     if (verified->has_bad_table) {
-        text_append(&text, "a table file of the store cannot be read");
+        text_append(&text, "an SST file of the store cannot be read");
     } else if (verified->damaged > 0) {
         append_row(verified, &text);
         if (verified->damaged == 1)
@@ -54,7 +54,7 @@ void damage_text(const struct cn_verified *verified, char *ret_text, size_t size
                     (unsigned long long)verified->missing.high,
                     (unsigned long long)verified->missing.low);
     } else {
-        text_append(&text, "the rows are not those that were written");
+        text_append(&text, "the records do not match the replica checksum");
     }
     text_format(ret_text, size, "%s", text_cstr(&text));
     text_release(&text);

@@ -28,7 +28,7 @@ bool node_figures_is_ready(void *context, struct text *why)
     struct figures *figures = context;
     struct figures_copy copy;
     if (!take_copy(figures, &copy)) {
-        text_append(why, "it is starting: its log says what it does");
+        text_append(why, "it is starting; see its log for progress");
         return false;
     }
     uint64_t waited_us = disk_waited_us(figures->node);
@@ -38,13 +38,13 @@ bool node_figures_is_ready(void *context, struct text *why)
         text_append(why, "its disk has not answered for %llu s",
                     (unsigned long long)(waited_us / 1000000));
     else if (copy.made_us != 0 && now_us > copy.made_us + LOOP_LATE_US)
-        text_append(why, "it has been held up for %llu s, most likely by its disk",
+        text_append(why, "it has been stalled for %llu s, most likely by its disk",
                     (unsigned long long)((now_us - copy.made_us) / 1000000));
     else if (lease_us == 0)
-        text_append(why, "no master has given it a lease yet: are the masters of --masters up, do "
-                         "they have a leader, and is its --id its own?");
+        text_append(why, "no master has given it a lease yet: check that the masters in --masters "
+                         "are up and have a leader, and that no other node uses its --id");
     else if (now_us >= lease_us)
-        text_append(why, "it has had no lease for %llu s: no leading master answers it",
+        text_append(why, "it has had no lease for %llu s: no leader answers it",
                     (unsigned long long)((now_us - lease_us) / 1000000));
     return why->length == 0;
 }

@@ -128,7 +128,7 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         log_warning("message_refused", "type=%s role=%d id=%u", wire_type_name(message->type),
                     (int)inbound->role, inbound->id);
         refuse(node, inbound->conn, wire_message_request(message), ERR_PROTOCOL,
-               "a storage node does not take this message from this kind of peer");
+               "a storage node does not accept this message from this kind of peer");
         return;
     }
 }
@@ -316,11 +316,10 @@ static void on_wrong_cluster(struct node *node, const struct transport_event *ev
     char text[400];
     char quoted[QUOTED_BYTES];
     char ours[UUID_TEXT_SIZE];
-    text_format(text, sizeof text,
-                "the directory %s belongs to cluster %s and a master of --masters to another one "
-                "(%s)",
-                node->settings->own.directory, uuid_format(&node->identity->cluster, ours),
-                event->text);
+    text_format(
+        text, sizeof text,
+        "the directory %s belongs to cluster %s, but a master in --masters belongs to another (%s)",
+        node->settings->own.directory, uuid_format(&node->identity->cluster, ours), event->text);
     if (node->is_ready)
         log_error("wrong_cluster", "text=%s",
                   log_quote(slice_of_text(text), quoted, sizeof quoted));

@@ -121,7 +121,7 @@ static void node_rebuild(struct node *node)
     enum err why = node->is_halted ? node->halt_err : ERR_CORRUPT;
     node->is_halted = false; /* this is the better reason */
     node_halt(node, why,
-              "a table of the store cannot be read: the node starts again and writes it anew");
+              "an SST file of the store cannot be read: the node restarts and rebuilds the store");
 }
 
 /* A compaction has met a corrupt block, and does not say of which chains: the next start does. */
@@ -134,7 +134,7 @@ static void node_look_for_bad_tables(struct node *node)
     node->wants_again = true;
     node->is_halted = false; /* this is the better reason */
     node_halt(node, ERR_DISK_LOST,
-              "a table of the store is corrupt: the node restarts to repair it");
+              "an SST file of the store is corrupt: the node restarts to repair it");
 }
 
 static void step_verified(struct node *node)

@@ -203,8 +203,8 @@ static bool is_of_former_masters(struct masters *masters, uint32_t from,
         return false;
     if (!place->is_former)
         log_warning("former_master",
-                    "address=%s text=\"not obeyed: this node obeys masters that were restored "
-                    "later; stop this one\"",
+                    "address=%s text=\"ignored: this node follows masters that were restored "
+                    "later; stop this master\"",
                     place->address);
     place->is_former = true;
     return true;
@@ -257,7 +257,7 @@ static bool is_no_master(const struct masters *masters, const struct transport_e
     if (!event->is_proven || event->role == CERTIFICATE_MASTER)
         return false;
     if (event->kind == TRANSPORT_OPENED)
-        log_warning("no_master", "address=%s text=\"not obeyed: its certificate is for a %s\"",
+        log_warning("no_master", "address=%s text=\"ignored: its certificate is for a %s\"",
                     masters->places[index].address,
                     certificate_role_name((enum certificate_role)event->role));
     return true;

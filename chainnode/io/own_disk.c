@@ -17,12 +17,12 @@ void own_disk_log_if_empty(const struct identity *identity)
 {
     if (!uuid_is_zero(&identity->disk))
         return;
-    log_warning(
-        "empty_directory",
-        "dir=%s on_root_file_system=%s text=\"the node starts without data. That is right "
-        "for a new node or a replaced disk. If its disk is not mounted: stop the node, mount "
-        "the disk, start the node\"",
-        identity->directory, is_on_root_file_system(identity->directory) ? "true" : "false");
+    log_warning("empty_directory",
+                "dir=%s on_root_file_system=%s text=\"the node starts without data. That is "
+                "expected for a new node or a replaced disk. If its disk is not mounted: stop the "
+                "node, mount the disk, start the node\"",
+                identity->directory,
+                is_on_root_file_system(identity->directory) ? "true" : "false");
 }
 
 void own_disk_on_reply(struct node *node, const struct wire_beat_reply *reply)
@@ -37,8 +37,8 @@ void own_disk_on_reply(struct node *node, const struct wire_beat_reply *reply)
     node->is_renumbered = err == ERR_OK;
     if (err == ERR_OK)
         log_warning("former_disk",
-                    "dir=%s text=\"this node ran on another disk meanwhile; it restarts and takes "
-                    "its place again\"",
+                    "dir=%s text=\"this node ran on another disk meanwhile; it restarts and "
+                    "rejoins with this one\"",
                     identity->directory);
     node_halt(node, err == ERR_OK ? ERR_WRONG_DISK : err, text);
 }

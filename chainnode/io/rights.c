@@ -89,11 +89,11 @@ bool rights_allow(const struct rights_holder *holder, const struct wire_message 
     char who[CERTIFICATE_HOLDER_SIZE];
     const struct certificate_name name = {.role = holder->role, .number = holder->number};
     int length = (int)bucket.length;
-    text_format(why, why_size,
-                "the certificate of %s does not grant this: it takes %.*s:%s (catena cert issue "
-                "--grant)",
-                certificate_holder_format(&name, who), length, (const char *)bucket.data,
-                grant_right_name(needed));
+    text_format(
+        why, why_size,
+        "the certificate of %s does not grant this: it needs %.*s:%s (catena cert issue --grant)",
+        certificate_holder_format(&name, who), length, (const char *)bucket.data,
+        grant_right_name(needed));
     return false;
 }
 

@@ -9,20 +9,20 @@
 
 /* clang-format off */
 static const char footer[] =
-    "The directory belongs to one node of one cluster for ever; it is created on the first start.\n"
-    "A supervisor process watches the worker and tells the masters when it dies, so that chains\n"
-    "are repaired at once. Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reads log-level,\n"
-    "certificate and tls again and goes on in a new log file.\n"
+    "The directory is created on the first start and then belongs to one node of one cluster.\n"
+    "A supervisor process reports the death of the worker to the masters, so that failover is\n"
+    "immediate. Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reloads log-level,\n"
+    "certificate and tls, and reopens the log file.\n"
     "Exit status: 0 stopped cleanly, 1 failed, 2 bad options, 128+N killed by signal N.";
 /* clang-format on */
 
 static const struct service_kind kind = {
     .program = "catena-node",
-    .id_help = "number of this node, unique in the cluster",
+    .id_help = "id of this node, unique in the cluster",
     .listen_initial = "127.0.0.1:0",
-    .listen_help = "address to listen on; port 0 takes any",
-    .cluster_help = "refuse every other cluster; default: what the directory says,\n"
-                    "on the first start what the masters say",
+    .listen_help = "address to listen on; port 0 picks a free one",
+    .cluster_help = "refuse to join any other cluster; default: the directory's\n"
+                    "cluster, or on the first start the masters'",
     .ready_help = "write one line to this descriptor when registered\n"
                   "(also written to the file DIR/ready)",
     .connections_max = 1000000,
@@ -39,49 +39,51 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
          .value_name = "HOST:PORT,...", .help = "addresses of the configuration masters"},
         {.name = "zone", .kind = ARGS_STRING, .value = &s->zone, .initial = "",
          .maximum = BOUND_NAME_BYTES, .value_name = "NAME",
-         .help = "failure domain: replicas of a chain are put in different zones"},
+         .help = "failure domain: replicas of a chain are placed in different zones"},
         {.name = "weight", .kind = ARGS_U32, .value = &s->weight, .initial = "100", .minimum = 1,
          .maximum = 1000000, .help = "share of the data, relative to other nodes"},
         {.name = "cache", .kind = ARGS_SIZE, .value = &s->cache_bytes, .initial = "64MiB",
-         .minimum = 1 << 20, .maximum = 1ull << 40, .help = "memory for cached blocks and new rows"},
+         .minimum = 1 << 20, .maximum = 1ull << 40, .help = "memory for the block cache and "
+                                                            "recently written records"},
         {.name = "write-buffers", .kind = ARGS_SIZE, .value = &s->write_buffer_bytes,
          .initial = "96MiB", .minimum = 4 << 20, .maximum = 1ull << 40,
-         .help = "memory for rows not yet written to tables, all families"},
+         .help = "memory for write buffers (memtables) of all column families"},
         {.name = "pending", .kind = ARGS_SIZE, .value = &s->pending_bytes, .initial = "64MiB",
          .minimum = 4 << 20, .maximum = 1ull << 40,
-         .help = "memory for updates that are not yet committed, all chains"},
+         .help = "memory for uncommitted writes of all chains"},
         {.name = "reserve", .kind = ARGS_SIZE, .value = &s->reserve_bytes, .initial = "0",
          .maximum = 1ull << 50,
-         .help = "below this much free space puts are refused and deletes still work;\n"
+         .help = "free space below which puts are refused (deletes still work);\n"
                  "0: the smaller of 256 MiB and 2 % of the file system;\n"
                  "the node raises it to what its next compaction needs"},
         {.name = "heartbeat", .kind = ARGS_DURATION, .value = &s->heartbeat_us, .initial = "100ms",
          .minimum = 1000, .maximum = 60000000,
-         .help = "period of heartbeats to the leading master"},
+         .help = "interval of heartbeats to the leader"},
         {.name = "idle", .kind = ARGS_DURATION, .value = &s->idle_us, .initial = "100ms",
          .minimum = 1000, .maximum = 60000000,
-         .help = "period of positions sent to chain neighbours when nothing happens"},
+         .help = "keepalive interval between the replicas of an idle chain"},
         {.name = "neighbour", .kind = ARGS_DURATION, .value = &s->neighbour_us, .initial = "400ms",
          .minimum = 10000, .maximum = 60000000,
-         .help = "a neighbour that owes an answer for this long is reported"},
+         .help = "how long a neighbouring replica may fail to answer before it is\n"
+                 "reported to the masters"},
         {.name = "upload-idle", .kind = ARGS_DURATION, .value = &s->upload_idle_us,
          .initial = "24h", .minimum = 100000, .maximum = 8760 * HOUR_US,
-         .help = "an upload without a new chunk for this long is dropped"},
+         .help = "how long an upload may send no chunk before it is dropped"},
         {.name = "purge-grace", .kind = ARGS_DURATION, .value = &s->purge_grace_us,
          .initial = "60s", .maximum = 8760 * HOUR_US,
-         .help = "chunks of replaced objects stay readable this long"},
+         .help = "how long the chunks of replaced objects stay readable"},
         {.name = "readers", .kind = ARGS_U32, .value = &s->readers, .initial = "2", .minimum = 1,
          .maximum = 64, .help = "threads that read chunks"},
         {.name = "scrub-rate", .kind = ARGS_SIZE, .value = &s->scrub_rate, .initial = "10MiB",
          .maximum = 1ull << 40,
-         .help = "read all data again in the background, at most so much each second,\n"
-                 "less beside clients; 0: only when an operator wants it"},
+         .help = "rate limit of the background scrub in bytes per second, reduced\n"
+                 "under client load; 0: scrub only on request (catena admin scrub)"},
         {.name = "scrub-every", .kind = ARGS_DURATION, .value = &s->scrub_every_us,
          .initial = "168h", .minimum = 1000000, .maximum = 8760 * HOUR_US,
-         .help = "time from one such reading to the next"},
+         .help = "interval between the starts of two background scrubs"},
         {.name = "foreground-single", .kind = ARGS_BOOL, .value = &s->foreground_single,
          .initial = "false",
-         .help = "one process without supervisor: after a crash the chains wait for the lease"},
+         .help = "run without a supervisor; after a crash, failover waits for the lease"},
     };
     /* clang-format on */
     _Static_assert(SERVICE_OPTIONS + ARRAY_COUNT(table) <= OPTIONS_MAX, "there is room for all");

@@ -246,7 +246,7 @@ static enum err start_rebuild(struct worker *worker)
                                settings->write_buffer_bytes, result, text, sizeof text);
     if (err != ERR_OK)
         text_format(worker->text, TEXT_BYTES,
-                    "the store in %.200s was written anew and cannot be put in its place: %.200s",
+                    "the store in %.200s was rebuilt, but cannot be moved into place: %.200s",
                     settings->own.directory, text);
     if (result->is_done)
         log_info("store_written_anew", "dir=%s", settings->own.directory);
@@ -285,11 +285,11 @@ static enum err start_store(struct worker *worker)
         start_rebuild(worker) == ERR_OK)
         err = open_store(worker, text);
     if (err != ERR_OK) {
-        const char *advice = err != ERR_CORRUPT
-                                 ? ""
-                                 : "; if other nodes have replicas of its chains, start it with an "
-                                   "empty directory: it gets copies. Keep this one until catena "
-                                   "status --check passes";
+        const char *advice =
+            err != ERR_CORRUPT
+                ? ""
+                : "; if other nodes have replicas of its chains, start it with an empty directory "
+                  "to resync them. Keep this one until catena status --check passes";
         text_format(worker->text, TEXT_BYTES, "cannot open the store in %.200s: %s (%.200s)%s",
                     settings->own.directory, err_text(err), text, advice);
         return err;
@@ -423,7 +423,7 @@ static enum err start_core(struct worker *worker)
     if (err != ERR_OK)
         text_format(worker->text, TEXT_BYTES,
                     "the store in %.300s cannot be read: %s; start with an empty directory and let "
-                    "the cluster copy the data",
+                    "the cluster resync it",
                     settings->own.directory, err_text(err));
     return err;
 }

@@ -490,7 +490,7 @@ void verifier_judge(struct verifier *verifier, const struct verifier_done *done,
 
 void verifier_bad_table(struct verifier *verifier, uint32_t chain)
 {
-    static const char text[] = "rows of a table cannot be read";
+    static const char text[] = "records of an SST file cannot be read";
     log_error("damage_found", "chain=%u text=\"%s\"", chain, text);
     lock(verifier);
     scrub_judged(&verifier->scrub, chain, text, true, clock_wall_ms());

@@ -21,7 +21,7 @@ bool master_figures_is_ready(void *context, struct text *why)
     struct figures *figures = context;
     const struct figures_copy *copy = take_copy(figures);
     if (copy == NULL) {
-        text_append(why, "it is starting: its log says what it does");
+        text_append(why, "it is starting; see its log for progress");
         return false;
     }
     uint64_t now_us = clock_boot_us();
@@ -30,15 +30,16 @@ bool master_figures_is_ready(void *context, struct text *why)
         text_append(why, "its disk has not answered for %llu s",
                     (unsigned long long)(waited_us / 1000000));
     else if (now_us > copy->made_us + LOOP_LATE_US)
-        text_append(why, "it has been held up for %llu s",
+        text_append(why, "it has been stalled for %llu s",
                     (unsigned long long)((now_us - copy->made_us) / 1000000));
     else if (copy->configured == 0)
         text_append(why, "it waits to be added: catena admin master-add %u HOST:PORT",
                     figures->master->settings->own.id);
     else if (copy->server.leader == 0)
-        text_append(why, "it knows no leading master: are most of the masters up, and reached?");
+        text_append(why,
+                    "it knows no leader: check that a majority of the masters is up and reachable");
     else if (copy->to_apply > 0)
-        text_append(why, "it has yet to apply %llu entries of the log",
+        text_append(why, "it has yet to apply %llu entries of the Raft log",
                     (unsigned long long)copy->to_apply);
     return why->length == 0;
 }

@@ -62,11 +62,11 @@ static const char *why_not_granted(struct master *master, const struct transport
                                           .number = event->number};
     int length =
         (int)(bucket.length < BOUND_BUCKET_NAME_MAX ? bucket.length : BOUND_BUCKET_NAME_MAX);
-    return text_format(text, size,
-                       "the certificate of %s does not grant this: it takes %.*s:%s (catena cert "
-                       "issue --grant)",
-                       certificate_holder_format(&name, who), length, (const char *)bucket.data,
-                       grant_right_name(needed));
+    return text_format(
+        text, size,
+        "the certificate of %s does not grant this: it needs %.*s:%s (catena cert issue --grant)",
+        certificate_holder_format(&name, who), length, (const char *)bucket.data,
+        grant_right_name(needed));
 }
 
 /* Plain connections end with this. */
@@ -83,7 +83,7 @@ static const char *why_refused(struct master *master, const struct transport_eve
     enum certificate_role role = (enum certificate_role)event->role;
     if (!event->is_proven)
         return locks_itself_out(&event->message)
-                   ? "you ask over a plain connection, and could not take it back: use an "
+                   ? "this connection is plaintext, so you would lock yourself out: use an "
                      "operator's certificate (CATENA_CERTIFICATE)"
                    : NULL;
     const char *missing = rights_missing(role, event->number, &event->message);

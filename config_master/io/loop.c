@@ -22,9 +22,9 @@ static void step_stored(struct master *master, const struct store_done *done, ui
             master_halt(master, done[i].err,
                         done[i].err == ERR_SHORTAGE ? err_text(ERR_SHORTAGE)
                         : done[i].err == ERR_NO_SPACE
-                            ? "no space left for the log; free some and start again"
-                            : "writing to the store failed: the disk is not trusted any more; "
-                              "remove this master and add it again on another disk");
+                            ? "no space left for the log; free disk space and restart this master"
+                            : "writing to the store failed: the disk is no longer trusted; remove "
+                              "this master and add it again on another disk");
             return;
         }
         struct server_event event = {.kind = SERVER_EVENT_STORED, .token = done[i].token};

@@ -49,11 +49,11 @@ enum err restore_read(const struct master_settings *settings, struct buf **ret_f
     err = backup_open(buf_slice(*ret_file), ret_backup);
     const char *why = NULL;
     if (err == ERR_INVALID)
-        why = "is no backup of masters; `catena admin backup` makes one";
+        why = "is not a backup of the masters; `catena admin backup` makes one";
     else if (err == ERR_UNSUPPORTED)
-        why = "was made by a newer release: start that one";
+        why = "was made by a newer release: restore with that release";
     else if (err != ERR_OK)
-        why = "is damaged or incomplete; use another copy of it, or an older backup";
+        why = "is corrupt or incomplete; use another copy of it, or an older backup";
     char theirs[UUID_TEXT_SIZE];
     if (why != NULL) {
         text_format(ret_text, text_size, "%.300s %s", path, why);
@@ -229,8 +229,8 @@ static void tell_result(const struct cm_restore *restore, const struct backup *b
     for (uint32_t i = 0; i < state->node_count; i++)
         if (state->nodes[i]->is_draining)
             log_warning("drain_restored",
-                        "node=%u text=\"drained as in the backup: catena admin node-undrain ends "
-                        "that\"",
+                        "node=%u text=\"drained as in the backup: catena admin node-undrain "
+                        "cancels the drain\"",
                         state->nodes[i]->id);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         tell_bucket(state->buckets[i]);
@@ -307,7 +307,8 @@ enum err restore_run(const struct master_settings *settings, const struct identi
         } else {
             err = ERR_CORRUPT;
             text_format(ret_text, text_size,
-                        "what the nodes tell and the backup make no whole: is it of this cluster?");
+                        "the nodes' state and the backup do not match: check that the backup is of "
+                        "this cluster");
         }
     }
     release(&work);

@@ -14,21 +14,23 @@ _Static_assert(FEATURES_KNOWN == 6, "the default of --features-max is what this 
 
 /* clang-format off */
 static const char footer[] =
-    "A new cluster: start every founding master once with --bootstrap, the same --cluster UUID\n"
-    "and the same --masters. A further master: start it with --join and --cluster on an empty\n"
-    "directory, then add it with `catena admin`. After the first start the directory knows this.\n"
-    "Most masters are lost: start one with --restore on an empty directory, then add others.\n"
-    "Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reads log-level, certificate\n"
-    "and tls again and goes on in a new log file.\n"
+    "New cluster: start each initial master once with --bootstrap, the same --cluster UUID\n"
+    "and the same --masters. Additional master: start it with --join and --cluster on an empty\n"
+    "directory, then run `catena admin master-add`. Later starts need none of these options.\n"
+    "If a majority of the masters is lost, start one with --restore on an empty directory,\n"
+    "then add others.\n"
+    "Signals: SIGTERM and SIGINT stop cleanly; SIGHUP reloads log-level, certificate\n"
+    "and tls, and reopens the log file.\n"
     "Exit status: 0 stopped cleanly, 1 failed, 2 bad options.";
 /* clang-format on */
 
 static const struct service_kind kind = {
     .program = "catena-master",
-    .id_help = "number of this master, unique in the cluster",
+    .id_help = "id of this master, unique in the cluster",
     .listen_initial = "127.0.0.1:7000",
     .listen_help = "address to listen on",
-    .cluster_help = "the cluster; needed on the first start, a directory of another one is refused",
+    .cluster_help = "UUID of the cluster, required on the first start; a directory of\n"
+                    "another cluster is refused",
     .ready_help = "write one line to this descriptor when listening\n"
                   "(also written to the file DIR/ready)",
     .connections_max = 16000,
@@ -40,19 +42,19 @@ static size_t fill_founding(struct master_settings *s, struct args_option *optio
     const struct args_option table[] = {
         {.name = "masters", .kind = ARGS_STRING, .value = &s->masters_text, .initial = "",
          .maximum = BOUND_MASTERS * (BOUND_ADDRESS_BYTES + 12), .value_name = "ID=HOST:PORT,...",
-         .help = "the founding masters, this one included (with --bootstrap);\n"
-                 "later: where masters are that have moved"},
+         .help = "with --bootstrap: the initial masters, including this one;\n"
+                 "later: the new addresses of masters that have moved"},
         {.name = "bootstrap", .kind = ARGS_BOOL, .value = &s->bootstrap, .initial = "false",
-         .help = "found the cluster if the directory is empty"},
+         .help = "create a new cluster if the directory is empty"},
         {.name = "join", .kind = ARGS_BOOL, .value = &s->join, .initial = "false",
          .help = "wait to be added to the cluster if the directory is empty"},
         {.name = "restore", .kind = ARGS_STRING, .value = &s->restore, .initial = "",
          .maximum = 4096, .value_name = "FILE",
-         .help = "the masters are lost: found new ones from a backup (catena admin\n"
-                 "backup) and from what the nodes know, if the directory is empty"},
+         .help = "if the directory is empty, replace lost masters from this backup\n"
+                 "(catena admin backup) and the state of the nodes"},
         {.name = "without", .kind = ARGS_STRING, .value = &s->without_text, .initial = "",
          .maximum = 8192, .value_name = "NODE,...",
-         .help = "with --restore: nodes that are lost, too, and not waited for"},
+         .help = "with --restore: nodes that are lost too; do not wait for them"},
     };
     /* clang-format on */
     memcpy(options, table, sizeof table);
@@ -74,32 +76,35 @@ static struct args_option duration(const char *name, uint64_t *value, const char
 static size_t fill_times(struct master_settings *s, struct args_option *options)
 {
     size_t count = 0;
-    options[count++] = duration("heartbeat", &s->heartbeat_us, "100ms",
-                                "period of the nodes' heartbeats (theirs is set at the node)");
+    options[count++] =
+        duration("heartbeat", &s->heartbeat_us, "100ms",
+                 "expected heartbeat interval of the nodes (set it on each node too)");
     options[count++] = duration("silence", &s->silence_us, "400ms",
-                                "a node that is silent for this long is taken out of its chains;\n"
-                                "up to five times that for one whose heartbeats came late lately");
+                                "heartbeat timeout, after which a node's chains fail over; up to\n"
+                                "five times longer for a node whose recent heartbeats were late");
     options[count++] = duration("last-copies", &s->last_copies_us, "5s",
-                                "mere silence leaves a chain with one copy only after this long");
+                                "how long missed heartbeats are tolerated before a chain is\n"
+                                "reduced to one replica");
     options[count++] = duration("lease", &s->lease_us, "1s",
                                 "how long a node may serve reads without hearing from a master");
     options[count++] = duration("election-min", &s->election_min_us, "300ms",
-                                "smallest election time-out; shorter than the lease");
+                                "minimum Raft election timeout; must be shorter than the lease");
     options[count++] =
-        duration("election-max", &s->election_max_us, "600ms", "largest election time-out");
+        duration("election-max", &s->election_max_us, "600ms", "maximum Raft election timeout");
     options[count++] = duration("raft-heartbeat", &s->raft_heartbeat_us, "60ms",
-                                "period of the leading master's heartbeats to the others");
+                                "interval of the leader's heartbeats to the other masters");
     options[count++] = duration("restart-grace", &s->restart_grace_us, "500ms",
-                                "gathering members before a chain is started again");
+                                "how long to wait for more replicas before a chain that is down\n"
+                                "starts again");
     options[count++] = duration("readmit-min", &s->readmit_min_us, "500ms",
-                                "a failed node that came back gets copies after this delay;\n"
+                                "delay before a failed node that has returned is resynced;\n"
                                 "it doubles with each failure");
-    options[count++] = duration("readmit-max", &s->readmit_max_us, "60s", "the longest such delay");
+    options[count++] = duration("readmit-max", &s->readmit_max_us, "60s",
+                                "maximum delay before a returning node is resynced");
     options[count++] =
         duration("settle", &s->settle_us, "5s",
-                 "a cluster that was whole and quiet for this long has data moved to\n"
-                 "nodes with less than their share (admin set rebalance off), and\n"
-                 "heads and tails evened out (admin set rebalance-roles 0)");
+                 "how long the cluster must be healthy and quiet before rebalancing\n"
+                 "(admin set rebalance) and role balancing (admin set rebalance-roles)");
     options[count++] = (struct args_option){
         .name = "features-settle",
         .kind = ARGS_DURATION,
@@ -107,8 +112,8 @@ static size_t fill_times(struct master_settings *s, struct args_option *options)
         .initial = "1h",
         .minimum = 0,
         .maximum = 30 * 24 * HOUR_US,
-        .help = "after an upgrade of every process, new forms of data are used this\n"
-                "much later; until then each can go back to the release before"};
+        .help = "delay between the upgrade of the last server and the new feature\n"
+                "level; until then each server can be rolled back"};
     options[count++] = (struct args_option){
         .name = "features-max",
         .kind = ARGS_U32,
@@ -116,28 +121,30 @@ static size_t fill_times(struct master_settings *s, struct args_option *options)
         .initial = "6",
         .maximum = 1000,
         .value_name = "LEVEL",
-        .help = "highest feature level that the cluster may switch on; the lowest\n"
-                "of all masters counts (0: nothing that the first release lacks)"};
-    options[count++] = (struct args_option){.name = "drift-ppm",
-                                            .kind = ARGS_U32,
-                                            .value = &s->drift_ppm,
-                                            .initial = "1000",
-                                            .maximum = 100000,
-                                            .help = "error of clock rates allowed for"};
-    options[count++] = (struct args_option){.name = "joins-per-node",
-                                            .kind = ARGS_U32,
-                                            .value = &s->joins_per_node,
-                                            .initial = "4",
-                                            .minimum = 1,
-                                            .maximum = 65536,
-                                            .help = "copies under way with one node at either end"};
+        .help = "highest feature level that the cluster may enable; the lowest value\n"
+                "among the masters applies (0: the formats of the first release)"};
+    options[count++] =
+        (struct args_option){.name = "drift-ppm",
+                             .kind = ARGS_U32,
+                             .value = &s->drift_ppm,
+                             .initial = "1000",
+                             .maximum = 100000,
+                             .help = "clock drift that leases allow for, in parts per million"};
+    options[count++] =
+        (struct args_option){.name = "joins-per-node",
+                             .kind = ARGS_U32,
+                             .value = &s->joins_per_node,
+                             .initial = "4",
+                             .minimum = 1,
+                             .maximum = 65536,
+                             .help = "maximum concurrent resyncs to or from one node"};
     options[count++] = (struct args_option){.name = "snapshot-entries",
                                             .kind = ARGS_U32,
                                             .value = &s->snapshot_entries,
                                             .initial = "10000",
                                             .minimum = 16,
                                             .maximum = 10000000,
-                                            .help = "log entries between two snapshots"};
+                                            .help = "Raft log entries between two snapshots"};
     return count;
 }
 
@@ -209,8 +216,7 @@ static bool split_masters(struct master_settings *s, struct text *text)
         entry[fits ? length : 0] = '\0';
         if (!fits || !add_founder(&s->founders, entry)) {
             text_append(text,
-                        "catena-master: --masters: \"%.*s\" is not ID=HOST:PORT with an id of its "
-                        "own",
+                        "catena-master: --masters: \"%.*s\" is not ID=HOST:PORT with a unique id",
                         (int)length, at);
             return false;
         }
@@ -253,17 +259,17 @@ static bool check_founding(const struct master_settings *s, struct text *text)
     if (s->bootstrap + s->join + restores > 1)
         why = "--bootstrap, --join and --restore exclude each other";
     else if (s->without_count > 0 && !restores)
-        why = "--without belongs to --restore";
+        why = "--without needs --restore";
     else if (restores && s->founders.count > 0 && !has_self)
         why = "--masters does not name this master's --id";
     else if (restores && s->founders.count == 0 && s->own.advertise[0] == '\0' &&
              address_is_any(s->own.listen))
-        why = "--restore needs the address that others reach this master at: --advertise";
+        why = "--restore needs --advertise: the address at which others reach this master";
     else if ((s->bootstrap || s->join) && s->own.cluster_text[0] == '\0' &&
              s->own.certificate[0] == '\0')
         why = "--bootstrap and --join need --cluster UUID";
     else if (s->bootstrap && s->founders.count == 0)
-        why = "--bootstrap needs --masters with the founding masters";
+        why = "--bootstrap needs --masters with the initial masters";
     else if (s->bootstrap && !has_self)
         why = "--masters does not name this master's --id";
     if (why != NULL)
@@ -281,8 +287,8 @@ static bool check_times(const struct master_settings *s, struct text *text)
     if (why == NULL && s->election_max_us < s->election_min_us)
         why = "--election-max is below --election-min";
     if (why == NULL && s->election_max_us >= s->lease_us)
-        why = "--election-max must be shorter than --lease, or a change of the leading master "
-              "stops the data path";
+        why = "--election-max must be shorter than --lease, or a leader change stops reads and "
+              "writes";
     if (why == NULL && s->raft_heartbeat_us * 3 > s->election_min_us)
         why = "--election-min must be at least three times --raft-heartbeat";
     if (why != NULL)

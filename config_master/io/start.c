@@ -139,8 +139,8 @@ static enum err read_backup(struct process *process)
     if (err == ERR_OK && !slice_equal(buf_slice(mark), slice_of_text(RESTORED))) {
         err = ERR_EXISTS;
         text_format(process->text, TEXT_BYTES,
-                    "%.200s holds a master of before: --restore needs an empty directory. Keep the "
-                    "old one aside until everything works again",
+                    "%.200s already holds a master: --restore needs an empty directory. Keep the "
+                    "old directory until the cluster works again",
                     settings->own.directory);
     } else if (err != ERR_OK) {
         text_format(process->text, TEXT_BYTES, "%.200s cannot be read: %s", path, err_text(err));
@@ -307,7 +307,7 @@ static enum err found_store(struct process *process)
         return restore_store(process, marker);
     if (!settings->bootstrap && !settings->join) {
         text_format(process->text, TEXT_BYTES,
-                    "the store in %.200s was never founded: start with --bootstrap or --join",
+                    "the store in %.200s was never initialized: start with --bootstrap or --join",
                     settings->own.directory);
         return ERR_INVALID;
     }

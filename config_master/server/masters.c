@@ -101,8 +101,8 @@ static bool is_too_old(const struct server *server, uint32_t features)
 }
 
 static const char TOO_OLD[] =
-    "this master is of an older release than the cluster uses; start the newer one. Going back "
-    "takes a new cluster of the older release and a copy of the objects";
+    "this master is of an older release than the cluster uses; start the newer one. To go back, "
+    "copy the objects to a new cluster of the older release";
 
 void server_master_connected(struct server *server, uint64_t conn, const struct wire_hello *hello)
 {

@@ -104,16 +104,16 @@ void bench_plot(const struct bench_result *results, uint32_t count, struct text 
     for (uint32_t i = 0; i < count; i++)
         number += has_curve(&results[i]) ? 1u : 0u;
     int height = TOP + (int)number * 2 * LINE > HEIGHT ? TOP + (int)number * 2 * LINE : HEIGHT;
-    text_append(svg,
-                "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' width='%d' "
-                "height='%d'>\n"
-                "<style>text{font:13px sans-serif;fill:#222}.small{font-size:11px;fill:#555}"
-                ".grid{stroke:#ddd}</style>\n"
-                "<rect width='100%%' height='100%%' fill='#fff'/>\n"
-                "<text x='%d' y='28' style='font-size:17px'>Latency of operations</text>\n"
-                "<text class='small' x='%d' y='46'>so many took no longer than this; both scales "
-                "are logarithmic</text>\n",
-                WIDTH, height, WIDTH, height, LEFT, LEFT);
+    text_append(
+        svg,
+        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' width='%d' height='%d'>\n"
+        "<style>text{font:13px "
+        "sans-serif;fill:#222}.small{font-size:11px;fill:#555}.grid{stroke:#ddd}</style>\n"
+        "<rect width='100%%' height='100%%' fill='#fff'/>\n"
+        "<text x='%d' y='28' style='font-size:17px'>Latency of operations</text>\n"
+        "<text class='small' x='%d' y='46'>share of operations at or below each latency; both "
+        "scales are logarithmic</text>\n",
+        WIDTH, height, WIDTH, height, LEFT, LEFT);
     draw_grid(&scale, svg);
     number = 0;
     for (uint32_t i = 0; i < count; i++)

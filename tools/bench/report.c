@@ -20,12 +20,12 @@ void bench_report_text(const struct bench_result *results, uint32_t count, struc
                     r->megabytes_per_second, r->p50_us, r->p99_us, r->maximum_us,
                     (unsigned long long)r->errors, r->what);
         if (r->not_begun > 0)
-            text_append(text, "  %llu were due and not begun: %u/s are more than it does\n",
+            text_append(text, "  %llu were due and not started: the cluster cannot sustain %u/s\n",
                         (unsigned long long)r->not_begun, r->rate);
         if (r->errors > 0)
             text_append(text, "  first error: %s\n", r->first_error);
     }
-    text_append(text, "client memory at most: %llu MiB\n",
+    text_append(text, "peak client memory: %llu MiB\n",
                 (unsigned long long)(resident_maximum_bytes() >> 20));
 }
 

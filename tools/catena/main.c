@@ -32,13 +32,13 @@ enum {
 };
 
 static const struct cli_option common[] = {
-    {"masters", 0, "HOST:PORT,...", "where the masters are; otherwise CATENA_MASTERS"},
+    {"masters", 0, "HOST:PORT,...", "addresses of the masters; default: CATENA_MASTERS"},
     {"certificate", 0, "FILE",
-     "connect with TLS and this certificate; otherwise CATENA_CERTIFICATE"},
+     "connect with TLS and this certificate; default: CATENA_CERTIFICATE"},
     {"timeout", 0, "TIME", "deadline of each operation: 30, 2.5, 500ms, 1m (default 30 s)"},
     {"json", 0, NULL, "print JSON; errors too, on standard error"},
-    {"quiet", 'q', NULL, "print results and errors only: no bar, no remarks"},
-    {"help", 'h', NULL, "show this"},
+    {"quiet", 'q', NULL, "print only results and errors: no progress bar, no remarks"},
+    {"help", 'h', NULL, "show this help"},
 };
 enum { COMMON_COUNT = sizeof common / sizeof common[0] };
 
@@ -56,21 +56,22 @@ static void print_option(FILE *out, const struct cli_option *option)
 static void print_help(FILE *out)
 {
     (void)fputs("usage: catena COMMAND [OPTION...] [ARGUMENT...]\n\n"
-                "Stores objects in a Catena cluster and looks after the cluster.\n\n",
+                "Stores objects in a Catena cluster and administers the cluster.\n\n",
                 out);
     for (size_t i = 0; i < COMMAND_COUNT; i++)
         (void)fprintf(out, "  %-10s %s\n", commands[i]->name, commands[i]->summary);
     (void)fputs("\nOptions of every command:\n", out);
     for (size_t i = 0; i < COMMON_COUNT; i++)
         print_option(out, &common[i]);
-    (void)fputs(
-        "\nObjects are written BUCKET/KEY. `catena COMMAND --help` says more, `catena --version` "
-        "the version.\n"
-        "Exit status: 0 done, 1 failed, 2 usage, 3 not found, 4 condition did not hold,\n"
-        "5 outcome unknown, 6 unreachable or timed out, 7 no space, 8 corrupt, 9 degraded "
-        "(status --check),\n10 under retention or legal hold, 11 lock is held, 12 lock was lost, "
-        "13 history is gone, 130 interrupted.\n",
-        out);
+    (void)fputs("\n"
+                "Objects are written BUCKET/KEY. `catena COMMAND --help` describes a command; "
+                "`catena --version` prints the version.\n"
+                "Exit status: 0 done, 1 failed, 2 usage, 3 not found, 4 condition did not hold,\n"
+                "5 outcome unknown, 6 unreachable or timed out, 7 no space, 8 corrupt, 9 degraded "
+                "(status --check),\n"
+                "10 under retention or legal hold, 11 lock is held, 12 lock was lost, 13 changes "
+                "have expired, 130 interrupted.\n",
+                out);
 }
 
 static const struct cli_command *find_command(const char *name)

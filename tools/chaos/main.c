@@ -33,7 +33,7 @@ static void find_bin(char *bin, size_t size)
      .value = &(options).workloads,                                                                \
      .initial = "",                                                                                \
      .value_name = "NAME,...",                                                                     \
-     .help = "only these, beside the registers; s3: all that go through a gateway"},               \
+     .help = "run only these workloads besides the registers; s3: all that use a gateway"},        \
         {.name = "pace",                                                                           \
          .kind = ARGS_U32,                                                                         \
          .value = &(options).pace,                                                                 \
@@ -41,18 +41,19 @@ static void find_bin(char *bin, size_t size)
          .minimum = 1,                                                                             \
          .maximum = 100,                                                                           \
          .value_name = "PERCENT",                                                                  \
-         .help = "of the clients' usual rate: less leaves the machine to others"},                 \
+         .help = "client load as a percentage of the usual rate"},                                 \
         {.name = "tls",                                                                            \
          .kind = ARGS_BOOL,                                                                        \
          .value = &(options).with_tls,                                                             \
-         .help = "all processes of the cluster have certificates"},                                \
+         .help = "use TLS between all processes of the cluster"},                                  \
         {.name = "older",                                                                          \
          .kind = ARGS_STRING,                                                                      \
          .value = &(options).older,                                                                \
          .initial = "",                                                                            \
          .value_name = "DIR",                                                                      \
-         .help = "programs of an older release: servers begin with them, and change-release "      \
-                 "replaces them by today's"},                                                      \
+         .help = "directory with the programs of an older release: servers start with them, and "  \
+                 "change-release "                                                                 \
+                 "replaces them with the current ones"},                                           \
     {                                                                                              \
         .name = "network", .kind = ARGS_STRING, .value = &(options).network, .initial = "auto",    \
         .value_name = "KIND",                                                                      \
@@ -79,33 +80,34 @@ static int command_run_cluster(int argc, char *const *argv)
          .kind = ARGS_STRING,
          .value = &options.dir,
          .initial = "",
-         .help = "for disks, history and report; empty or new. Default: one below TMPDIR"},
+         .help = "empty or new directory for disks, history and report; default: under TMPDIR"},
         {.name = "seconds",
          .kind = ARGS_U32,
          .value = &seconds,
          .initial = "0",
          .maximum = 30 * 86400,
-         .help = "faults begin for so long; default: 120, or each of --only once"},
+         .help = "how long to inject faults; default: 120, or each of --only once"},
         {.name = "seed",
          .kind = ARGS_U64,
          .value = &options.seed,
          .initial = "0",
-         .help = "of the choice of faults and victims; 0: a new one, which is printed"},
+         .help = "seed for the choice of faults and victims; 0: pick one and print it"},
         {.name = "only",
          .kind = ARGS_STRING,
          .value = &options.only,
          .initial = "",
          .value_name = "NAME,...",
-         .help = "these nemeses, in this order; NAME+NAME: both at once"},
+         .help = "run only these nemeses, in this order; NAME+NAME: both at once"},
         {.name = "pairs",
          .kind = ARGS_BOOL,
          .value = &options.with_pairs,
-         .help = "most faults come two at once"},
+         .help = "inject most faults in pairs"},
         CLUSTER_OPTIONS(options),
     };
     const struct args_spec spec = {
         .program = "catena-chaos run",
-        .summary = "breaks a cluster of its own on this machine and judges what its clients saw",
+        .summary =
+            "injects faults into its own cluster on this machine and checks what the clients saw",
         .footer =
             "Exit status: 0 all promises held, 1 one was broken, 2 the run could not be made.",
         .options = table,
@@ -135,7 +137,7 @@ static int command_campaign(int argc, char *const *argv)
          .kind = ARGS_STRING,
          .value = &options.dir,
          .initial = "",
-         .help = "for the rounds and the report; empty or new. Default: one below TMPDIR"},
+         .help = "empty or new directory for the rounds and the report; default: under TMPDIR"},
         {.name = "seconds",
          .kind = ARGS_U32,
          .value = &seconds,
@@ -146,7 +148,7 @@ static int command_campaign(int argc, char *const *argv)
          .kind = ARGS_U64,
          .value = &options.seed,
          .initial = "0",
-         .help = "of the choice of faults and victims; 0: a new one, which is printed"},
+         .help = "seed for the choice of faults and victims; 0: pick one and print it"},
         {.name = "events",
          .kind = ARGS_STRING,
          .value = &events,
@@ -164,8 +166,8 @@ static int command_campaign(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos campaign",
-        .summary = "tries every event twice in a row and during every other, on one new cluster "
-                   "after the other",
+        .summary = "tries every event twice in a row and during every other event, on a series of "
+                   "new clusters",
         .footer = "Exit status: 0 no promise was broken, 1 one was, 2 a round could not be made.",
         .options = table,
         .option_count = ARRAY_COUNT(table),
@@ -202,25 +204,25 @@ static int command_load(int argc, char *const *argv)
          .value = &options.masters,
          .is_required = true,
          .value_name = "HOST:PORT,...",
-         .help = "where the cluster's masters are"},
+         .help = "addresses of the masters; default: CATENA_MASTERS"},
         {.name = "history",
          .kind = ARGS_STRING,
          .value = &options.history,
          .is_required = true,
          .value_name = "FILE",
-         .help = "what was seen is appended here, for catena-chaos check"},
+         .help = "file to append the history to, for catena-chaos check"},
         {.name = "progress",
          .kind = ARGS_STRING,
          .value = &options.progress,
          .initial = "",
          .value_name = "FILE",
-         .help = "when each worker was last answered, for whoever watches"},
+         .help = "file that records when each worker last got an answer"},
         {.name = "workloads",
          .kind = ARGS_STRING,
          .value = &options.workloads,
          .initial = "",
          .value_name = "NAME,...",
-         .help = "only these, beside the registers; s3: all that go through a gateway"},
+         .help = "run only these workloads besides the registers; s3: all that use a gateway"},
         {.name = "pace",
          .kind = ARGS_U32,
          .value = &options.pace,
@@ -228,25 +230,25 @@ static int command_load(int argc, char *const *argv)
          .minimum = 1,
          .maximum = 100,
          .value_name = "PERCENT",
-         .help = "of the clients' usual rate: less leaves the machine to others"},
+         .help = "client load as a percentage of the usual rate"},
         {.name = "gateway",
          .kind = ARGS_STRING,
          .value = &options.gateway,
          .initial = "",
          .value_name = "URL",
-         .help = "for the workloads of S3, with the access key of the environment"},
+         .help = "gateway for the S3 workloads; the access key comes from the environment"},
         {.name = "client",
          .kind = ARGS_U32,
          .value = &options.number,
          .initial = "1",
          .minimum = 1,
          .maximum = CREW_CLIENTS_MAX - 1,
-         .help = "number of this one among those of the history"},
+         .help = "id of this client in the history"},
         {.name = "seed",
          .kind = ARGS_U64,
          .value = &options.seed,
          .initial = "1",
-         .help = "of keys, values and their order"},
+         .help = "seed for keys, values and their order"},
         {.name = "seconds",
          .kind = ARGS_U32,
          .value = &seconds,
@@ -255,7 +257,7 @@ static int command_load(int argc, char *const *argv)
     };
     const struct args_spec spec = {
         .program = "catena-chaos load",
-        .summary = "uses a cluster as the clients of a run do, in the bucket \"chaos\"",
+        .summary = "runs the workloads against any cluster, in the bucket \"chaos\"",
         .options = table,
         .option_count = ARRAY_COUNT(table),
     };
@@ -315,17 +317,17 @@ static int command_explain(const char *name)
 
 static const char usage[] =
     "usage: catena-chaos run [--dir DIR] [--seconds N] [--seed N] [--only NAME,...]\n"
-    "                        breaks a cluster of its own, judges what its clients saw\n"
+    "                        inject faults into a new cluster, and check what its clients saw\n"
     "       catena-chaos campaign [--seconds N] [--events NAME,...]\n"
     "                        many runs, with pairs of events; a failure does not end it\n"
-    "       catena-chaos replay SEED     what run --pairs has done with that seed\n"
-    "       catena-chaos list            what it can do to a cluster\n"
-    "       catena-chaos explain NAME    what has to be survived, and within what time\n"
+    "       catena-chaos replay SEED     repeat run --pairs with that seed\n"
+    "       catena-chaos list            list the faults, workloads and events\n"
+    "       catena-chaos explain NAME    describe a fault and its time limits\n"
     "       catena-chaos check HISTORY [--html FILE] [--json FILE]\n"
-    "                        judges a history, also one that others wrote (docs/chaos.md)\n"
+    "                        check a history, also another program's (docs/chaos.md)\n"
     "       catena-chaos s3 --endpoint URL [--hook PROGRAM --faults NAME,...]\n"
-    "                        judges any server of S3; the faults are yours\n"
-    "       catena-chaos load            clients alone, on any cluster\n"
+    "                        check any S3 server, under faults that you supply\n"
+    "       catena-chaos load            run only the clients, on any cluster\n"
     "run, campaign, check, s3 and load have options: see their --help.\n"
     "Exit status: 0 all promises held, 1 one was broken, 2 neither is known.\n";
 

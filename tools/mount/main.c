@@ -105,7 +105,7 @@ static void check_directory(struct mount *mount)
     if (!S_ISDIR(status.st_mode))
         fail(EXIT_FAILURE, "cannot mount on %s: it is not a directory", name);
     if (has_mount(mount->directory))
-        fail(EXIT_FAILURE, "a bucket is mounted on %s already: fusermount3 -u %s ends that", name,
+        fail(EXIT_FAILURE, "a bucket is mounted on %s already: fusermount3 -u %s unmounts it", name,
              name);
 }
 
@@ -292,8 +292,8 @@ static void open_fs(struct mount *mount)
     }
     if (!session_mount(fs, options, mount->directory))
         fail(EXIT_FAILURE,
-             "cannot mount on %s: that takes access to /dev/fuse and the package fuse3, and for "
-             "users other than root the right to write to the directory%s",
+             "cannot mount on %s: mounting needs access to /dev/fuse and the package fuse3, and "
+             "for users other than root the right to write to the directory%s",
              options->directory,
              options->allows_others ? " and user_allow_other in /etc/fuse.conf" : "");
 }

@@ -215,7 +215,7 @@ char *attributes_to_meta(const struct attributes *attributes, uint8_t *out, size
     gw_records_begin(&packing.writer, out);
     for (size_t i = 0; i < attributes->count; i++) {
         const struct attribute *attribute = &attributes->items[i];
-        const char *problem = is_twice(attributes, i)                  ? "it is there twice"
+        const char *problem = is_twice(attributes, i)                  ? "it appears twice"
                               : strcmp(attribute->name, raw_name) == 0 ? "others exclude it"
                                                                        : pack(&packing, attribute);
         if (problem != NULL)

@@ -50,7 +50,7 @@ const char *endpoint_parse(const char *url, struct endpoint *ret_endpoint)
     const char *host = url + strlen(schemes[i].prefix);
     size_t length = strcspn(host, "/?#");
     if (host[length + strspn(host + length, "/")] != '\0')
-        return "a gateway serves at the top of its address: nothing may follow HOST:PORT";
+        return "nothing may follow HOST:PORT in a gateway's address";
     if (length >= sizeof ret_endpoint->host)
         return "the host's name is too long";
     char text[ENDPOINT_HOST_SIZE];

@@ -69,7 +69,7 @@ static const char *take_line(struct slice line, struct key_ring *ring)
         return "not a key of 32 bytes: 64 hexadecimal digits (openssl rand -hex 32) or 44 "
                "characters of base64";
     seal_key_id(key->key, key->id);
-    return key_ring_find(ring, key->id) == key->key ? NULL : "the key stands twice";
+    return key_ring_find(ring, key->id) == key->key ? NULL : "the key appears twice";
 }
 
 bool key_ring_parse(struct slice content, struct key_ring **ret_ring, struct text *error)

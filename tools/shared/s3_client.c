@@ -194,7 +194,7 @@ void s3_describe(const struct s3 *s3, enum http_outcome outcome, struct text *ou
         return;
     }
     if (outcome == HTTP_LOST) {
-        text_append(out, "no answer, or none of HTTP");
+        text_append(out, "no answer, or not an HTTP answer");
         return;
     }
     text_init(&code);

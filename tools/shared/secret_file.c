@@ -26,7 +26,7 @@ static ssize_t read_all(int fd, uint8_t *content, size_t size)
 
 bool secret_file_read(const char *path, struct secret_file *ret_file, struct text *error)
 {
-    static const char advice[] = "others than its owner may read or write it; run chmod 600";
+    static const char advice[] = "other users can read or write it; run chmod 600";
     struct secret_file file = {.bytes = malloc(SECRET_FILE_MAX + 1)};
     struct stat status;
     ssize_t length = -1;
@@ -42,7 +42,7 @@ bool secret_file_read(const char *path, struct secret_file *ret_file, struct tex
     else if ((length = read_all(fd, file.bytes, SECRET_FILE_MAX + 1)) < 0)
         text_append(error, "%s: %s", path, strerror(errno));
     else if (length > SECRET_FILE_MAX)
-        text_append(error, "%s: more than 64 KiB: this is no file of keys", path);
+        text_append(error, "%s: more than 64 KiB: too large for a key file", path);
     if (fd >= 0)
         (void)close(fd);
     file.length = length < 0 ? 0 : (size_t)length;

@@ -95,9 +95,8 @@ enum err advertise_choose(const char *bound, const char *const *peers, uint32_t 
         return ERR_OK;
     }
     text_format(ret_text, text_size,
-                "listening on %s, and there is no way to %.100s that would tell which address of "
-                "this host others can dial: check the network and that address, or say it with "
-                "--advertise HOST:PORT",
+                "listening on %s, but there is no route to %.100s from which to learn this host's "
+                "address: check the network and that address, or set --advertise HOST:PORT",
                 bound, elsewhere == NULL ? "any master" : elsewhere);
     return ERR_NOT_READY;
 }

@@ -281,7 +281,7 @@ void conn_look(struct conn *conn, uint64_t now_us)
             conn_end(conn, ERR_TIMEOUT, "no hello from the peer in time");
             break;
         case PATIENCE_SILENT:
-            conn_end(conn, ERR_TIMEOUT, "the peer has fallen silent");
+            conn_end(conn, ERR_TIMEOUT, "the peer has stopped responding");
             break;
         case PATIENCE_STUCK:
             conn_end(conn, ERR_TIMEOUT, "the peer does not read");

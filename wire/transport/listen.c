@@ -132,7 +132,7 @@ bool troubles_tell(struct transport *transport, uint64_t now_us, char *ret_text,
                     troubles->untrusted, troubles->untrusted_text);
     else
         text_format(ret_text, size,
-                    "%u connections were refused: all %u places are taken (--connections)",
+                    "%u connections were refused: all %u slots are in use (--connections)",
                     troubles->no_place, transport->connections_max);
     *troubles = (struct troubles){.told_us = now_us};
     return true;

@@ -99,7 +99,7 @@ static bool may_stay(struct conn *conn, const struct wire_hello *hello)
                     "too many files are open there: its limit of descriptors is reached");
     else
         conn_refuse(conn, ERR_BUSY,
-                    text_format(text, sizeof text, "all %u places for connections are taken there",
+                    text_format(text, sizeof text, "all %u connection slots are in use there",
                                 transport->connections_max));
     return false;
 }

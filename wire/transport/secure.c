@@ -199,7 +199,7 @@ enum err conn_secure_judge(struct conn *conn, const struct wire_hello *hello, ch
         text_format(ret_text, size,
                     "only TLS is spoken there: give this program a certificate "
                     "(--certificate, CATENA_CERTIFICATE)");
-        note_untrusted(conn, "it was plain: its program needs a certificate");
+        note_untrusted(conn, "it used plaintext: its program needs a certificate");
         return ERR_ACCESS;
     }
     const struct certificate_name *peer = channel_peer(conn->channel);
@@ -257,7 +257,7 @@ static void look_at_plain(struct conn *conn, uint64_t now_us)
     enum tls_use use = tls_use_of(conn->transport->tls);
     bool needs_tls = use == TLS_ONLY || (conn->is_dialed && use == TLS_DIAL);
     if (needs_tls && (!conn->is_of_server || is_turn_of_server(conn->transport, now_us)))
-        conn_end(conn, ERR_ACCESS, "the connection was plain, and only TLS goes on");
+        conn_end(conn, ERR_ACCESS, "the connection was plaintext, and TLS is now required");
 }
 
 /* After a renewal, connections move to the new certificate a few at a time. Otherwise all of them

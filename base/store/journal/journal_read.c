@@ -32,8 +32,8 @@ __attribute__((format(printf, 3, 4))) static enum err tell(const struct reading 
     va_start(arguments, format);
     (void)vsnprintf(what, sizeof what, format, arguments);
     va_end(arguments);
-    text_format(reading->text, reading->text_size, "the journal in %.200s: %s", reading->directory,
-                what);
+    text_format(reading->text, reading->text_size, "the WAL (journal) in %.200s: %s",
+                reading->directory, what);
     return err;
 }
 

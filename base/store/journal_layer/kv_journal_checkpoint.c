@@ -109,7 +109,7 @@ static enum err full_checkpoint(struct kv_journal *journal, char *ret_text, size
         err = ERR_NO_SPACE;
         if (ret_text != NULL)
             text_format(ret_text, text_size,
-                        "there is no space for SST files; the journal keeps the newest updates");
+                        "there is no space for SST files; the WAL keeps the newest writes");
     }
     if (err == ERR_OK)
         err = write_out(journal, true, ret_text, text_size);

@@ -81,7 +81,7 @@ static inline bool has_policy(const struct kv_journal *journal, unsigned family,
 static inline enum err explain(enum err err, const char *what, char *ret_text, size_t text_size)
 {
     if (err != ERR_OK && ret_text != NULL)
-        text_format(ret_text, text_size, "the journal %s: %s", what, err_text(err));
+        text_format(ret_text, text_size, "the WAL %s: %s", what, err_text(err));
     return err;
 }
 

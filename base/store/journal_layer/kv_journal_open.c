@@ -114,7 +114,7 @@ static enum err go_on(struct kv_journal *journal, const char *directory,
     err = kv_journal_begin_segment(journal, 0);
     journal->needed = journal_segment(journal->log);
     if (err != ERR_OK && ret_text != NULL)
-        text_format(ret_text, text_size, "cannot write the journal in %.200s: %s", directory,
+        text_format(ret_text, text_size, "cannot write the WAL in %.200s: %s", directory,
                     err_text(err));
     return err;
 }
@@ -192,7 +192,7 @@ static enum err begin(struct kv_journal *journal, const char *directory, char *r
     if (err == ERR_OK)
         return kv_rocksdb_add_marker(journal->db, MARKER, ret_text, text_size);
     if (ret_text != NULL)
-        text_format(ret_text, text_size, "cannot make a journal in %.200s: %s", directory,
+        text_format(ret_text, text_size, "cannot create a WAL in %.200s: %s", directory,
                     err_text(err));
     return err;
 }

@@ -87,7 +87,7 @@ enum err kv_journal_replay(struct kv_journal *journal, const char *directory,
     if (err == ERR_OK)
         return journal_read(directory, visit, &replay, ret_end, ret_text, text_size);
     if (ret_text != NULL)
-        text_format(ret_text, text_size, "cannot sync the journal in %.200s: %s", directory,
+        text_format(ret_text, text_size, "cannot sync the WAL in %.200s: %s", directory,
                     err_text(err));
     return err;
 }

@@ -62,7 +62,7 @@ static enum err missing(const char *what, char *ret_text, size_t text_size)
 
 enum err kv_files_lost_wal(char *ret_text, size_t text_size)
 {
-    return missing("the file NUMBER.log, which holds its newest updates and is no log for people,",
+    return missing("the file NUMBER.log, which is its write-ahead log and not a text log,",
                    ret_text, text_size);
 }
 

@@ -92,7 +92,7 @@ MEDDLE_PLAN=1 MEDDLE_FILE=restored/sub/b refused 0 'sub/b was changed meanwhile'
     "$meddled" sync --delete catena:box/backup restored
 is 'a lost+found new sub sub/b' files_in restored
 ok put data/a box/backup/no//file
-refused 1 'no file name' "$catena" sync --delete catena:box/backup restored
+refused 1 'not a valid relative path' "$catena" sync --delete catena:box/backup restored
 grep -q 'may have left old files' "$work/stderr" || complain "the failure does not mention --delete"
 [ -e restored/sub/b ] || complain "a file was removed after a failure"
 ok rm box/backup/no//file
@@ -284,7 +284,7 @@ refused 2 'both called six' "$catena" cp six many/six catena:box/many
 refused 2 'both called six' "$catena" cp -r six many/. catena:box/many
 would 'store many/six store many/text/e.txt' cp -r --exclude /e.txt many/. site/text/. catena:box/many
 refused 2 'a name is empty' "$catena" sync -n catena:box/many ''
-refused 2 'no directory' "$catena" cp catena:box/many/six catena:box/many/a.jpg six
+refused 2 'not a directory' "$catena" cp catena:box/many/six catena:box/many/a.jpg six
 refused 1 'cannot make directory six' "$catena" cp -r catena:box/many six
 is 1 grep -c 'cannot make' "$work/stderr"
 echo changed >many/six && cp part1 many/large && cp part1 many/a.jpg && fill many new empty/

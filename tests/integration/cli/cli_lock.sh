@@ -92,7 +92,7 @@ mirror --once --to-masters $CATENA_MASTERS other jobs
 COMMANDS
 refused 12 'cannot remove' "$catena" mv --fence "${stale%,*}" catena:jobs/dir/a catena:other/a
 gives "$before" ls -r --versions jobs
-refused 2 'guards nothing' "$catena" put --fence "${stale%,*}" file other/a
+refused 2 'does not cover this write' "$catena" put --fence "${stale%,*}" file other/a
 refused 2 'not a token' "$catena" put --fence '' file jobs/a
 CATENA_FENCE=$stale ok put --fence none file jobs/a
 CATENA_FENCE=$stale ok lock jobs/a -- "$catena" cp -r tree catena:jobs/new

@@ -128,7 +128,7 @@ compares_and_follows
 [ -z "${2:-}" ] || outlasts far-gateway far_gateway
 
 say "what is refused"
-refused 2 'where the target is' "$catena" mirror data s3://cloud
+refused 2 'no target given' "$catena" mirror data s3://cloud
 refused 2 'inside the other' "$catena" mirror --to-masters "$CATENA_MASTERS" data data/copy
 refused 2 'inside the other' "$catena" mirror --endpoint "$own_url" data data
 refused 3 'NoSuchBucket' "$catena" mirror "${s3[@]}" data nowhere

@@ -521,11 +521,11 @@ expect 4 admin master-add 1 127.0.0.1:1
 expect 3 admin chain-restart-from 99 1 --yes
 expect 3 admin chain-restart-from 0 99 --yes
 expect 2 admin chain-restart-from 0,x 1 --yes
-expect_err 'not "all"'
+expect_err 'not a chain number.* or "all"'
 expect 3 admin chain-restart-from 99,0 1 --yes
 expect_err 'no chain 99'
 expect 0 admin chain-restart-from all 1 --yes
-expect_err 'every chain has a living member'
+expect_err 'every chain has a live replica'
 
 section "results that cannot be printed"
 # unprinted PATTERN ARGUMENT...: with a full disk or a closed pipe behind standard output it fails, and says what was done.
@@ -587,9 +587,9 @@ expect_json '(.chains | length > 0) and (.nodes[0].address | length > 0) and .se
 ! grep -qF "$secret" "$work/out" || complain "a secret is shown"
 head -c -1 "$work/backup" >"$work/backup.cut"
 expect 8 admin backup-show "$work/backup.cut"
-expect_err 'damaged or cut off'
+expect_err 'corrupt or truncated'
 expect 1 admin backup-show "$work/hello"
-expect_err 'no backup of masters'
+expect_err 'not a backup of the masters'
 expect 3 admin backup-show "$work/no-backup"
 expect 2 admin backup
 export CATENA_MASTERS=$masters

@@ -47,7 +47,7 @@ HOME=$work/stranger CATENA_CERTIFICATE=given/client-5.pem CATENA_MASTERS=$only "
 CATENA_MASTERS=$only refused 4 'has an authority' "$catena" cert authority
 rm only/tls/authority.pem only/tls/node-1.pem # the home has the authority too
 up --dir only # what runs is left alone, and asked with its certificate
-grep '(0 processes started)' up.log >/dev/null || complain "up started something again"
+grep '(processes started: 0)' up.log >/dev/null || complain "up started something again"
 "$catena" cert show only/tls/node-1.pem >/dev/null || complain "up does not make a certificate that is missing"
 
 say "an operator whose certificate was revoked"
@@ -95,7 +95,7 @@ both=$(jq -r .masters both/cluster.json)
 knows "$both" mb -q photos || complain "no bucket"
 HOME=$work/stranger CATENA_MASTERS=$both "$catena" ls --timeout 10 >/dev/null || complain "a stranger is kept out"
 CATENA_CERTIFICATE=both/tls/operator.pem CATENA_MASTERS=$both "$catena" ls --timeout 10 >/dev/null || complain "it takes no TLS"
-refused 2 'runs, and takes plain connections: catena down' "$catena" up --dir both --tls-only
+refused 2 'runs, and accepts plaintext connections: catena down' "$catena" up --dir both --tls-only
 down both
 HOME=/dev/null up --dir both --no-gateway --tls-only
 grep "export CATENA_CERTIFICATE=$work/both/tls/operator.pem" up.err >/dev/null || complain "no word of the home: $(cat up.err)"

@@ -93,9 +93,9 @@ mkdir "$work/foreign"
 echo mine >"$work/foreign/thesis.txt"
 refused 1 'something else' "$bin/catena-node" --id 9 --dir "$work/foreign" --masters "$CATENA_MASTERS"
 [ "$(ls -A "$work/foreign")" = thesis.txt ]
-refused 1 "$work/kept: what has that name is not a directory" \
+refused 1 "$work/kept: a file of that name exists and is not a directory" \
     "$bin/catena-node" --id 9 --dir "$work/kept" --masters "$CATENA_MASTERS"
-refused 1 "$work/kept: what has that name is not a directory" \
+refused 1 "$work/kept: a file of that name exists and is not a directory" \
     "$bin/catena-master" --id 9 --dir "$work/kept" --listen 127.0.0.1:0 --join \
     --cluster 11111111-1111-1111-1111-111111111111
 refused 1 "$work/kept: not a directory" "$catena" up --dir "$work/kept"

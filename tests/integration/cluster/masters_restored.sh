@@ -46,8 +46,8 @@ mv "$work"/master-[23] "$work/old" # two of them come back
 kill_9 node-2 # its process is none that a row names
 
 head -c 3000 "$work/backup" >"$work/short"
-refused 1 'damaged or incomplete' "${restore[@]}" "$work/short"
-refused 1 'no backup' "${restore[@]}" "$work/secret"
+refused 1 'corrupt or incomplete' "${restore[@]}" "$work/short"
+refused 1 'not a backup' "${restore[@]}" "$work/secret"
 refused 1 'names another one' "${restore[@]}" "$work/backup" --cluster "$(cat /proc/sys/kernel/random/uuid)"
 
 start_restored() {

@@ -34,7 +34,7 @@ export CATENA_MASTERS
 say "a process alone says what it lacks"
 (cd "$work" && "$catena" cert authority --cluster "$cluster_uuid" && "$catena" cert issue master 1) >/dev/null 2>&1 || die "cert"
 start_master 1 --bootstrap --masters "$list" --admin-listen 127.0.0.1:0 --certificate "$work/master-1.pem" --tls accept
-until_true 10 "a master alone is not ready" is_not_ready master-1 'knows no leading master'
+until_true 10 "a master alone is not ready" is_not_ready master-1 'knows no leader'
 [ "$(page master-1 /health/live)" = live ] || complain "a master alone does not live"
 refused 1 'admin-listen: cannot listen on .*in use' "$bin/catena-node" --id 9 --dir "$work/none" --masters "$CATENA_MASTERS" \
     --admin-listen "$(admin_of master-1)"
@@ -87,7 +87,7 @@ say "no majority"
 all_alive
 kill_9 master-2
 kill_9 master-3
-until_true 20 "the last master is not ready" is_not_ready master-1 'knows no leading master'
+until_true 20 "the last master is not ready" is_not_ready master-1 'knows no leader'
 until_true 20 "a node without a lease is not ready" is_not_ready node-1 'has had no lease for [0-9]+ s'
 [ "$(page node-1 /health/live)" = live ] || complain "a node without a lease does not live"
 [ "$failures" -eq 0 ] && say "ok: metrics"

@@ -72,7 +72,7 @@ kill_9 node-2
 start_node 3
 until_true 30 "node 3 shows all 41 objects" sh -c "'$catena' admin chain-restart-from all --dry-run --json |
     jq -e '[.copies[].objects] | length == 2 and add == 41'"
-refused 2 'say --yes' "$catena" admin chain-restart-from all 3
+refused 2 'add --yes' "$catena" admin chain-restart-from all 3
 same "copies shown" "$(grep -c ' stale$' "$work/stdout")" 2
 must "$catena" admin chain-restart-from all 3 --yes
 same "objects after the restart" "$("$catena" ls -r data | wc -l)" 40
@@ -96,7 +96,7 @@ until_true 20 "status names the copies" sh -c "'$catena' status | grep 'node 1, 
 "$catena" status --check -q >/dev/null 2>&1 && complain "status --check passes while copies are undecided"
 set_aside_is '[.copies[] | select(.node == 1)] | ([.[].objects] | add) == 13 and ([.[].locked] | add) == 3' >/dev/null ||
     complain "set aside: $("$catena" admin set-aside)"
-refused 2 'say --yes' "$catena" admin discard all
+refused 2 'add --yes' "$catena" admin discard all
 refused 2 'suffix' "$catena" admin recover --suffix /
 refused 3 'no set-aside copy matches' "$catena" admin recover 9
 refused 3 'no set-aside copy matches' "$catena" admin recover 0 7

@@ -67,7 +67,7 @@ for id in 1 2 3; do disk "$id" 1; done
 put_one &
 waiting=$!
 until_true 20 "status names all disks" eval '[ "$("$catena" status | grep -o "disk of node" | wc -l)" -eq 3 ]'
-disk_is_missed() { page node-1 /health/ready | grep -E 'its disk has not answered for [0-9]+ s|held up'; }
+disk_is_missed() { page node-1 /health/ready | grep -E 'its disk has not answered for [0-9]+ s|stalled'; }
 until_true 20 "a node says that its disk hangs" disk_is_missed
 page node-1 /metrics | grep -x 'catena_node_ready 0' >/dev/null || complain "its figures do not come, or say that it is ready"
 for id in 1 2 3; do disk "$id" 0; done

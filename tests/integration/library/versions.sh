@@ -14,7 +14,7 @@ healthy
 say "an object of before, and what users do"
 echo old | "$catena" put - keep/a >/dev/null || die "put"
 [ "$("$catena" versioning keep)" = "keep: versioning is off" ] || complain "a bucket begins with versions"
-refused 2 'never off again' "$catena" versioning keep off
+refused 2 'not turned off again' "$catena" versioning keep off
 "$catena" versioning keep on >/dev/null || die "versioning on"
 ids() { "$catena" ls -r --versions --json "keep/$1" | jq -r "[.items[] | select(${2:-true})] | .[].id"; }
 echo new | "$catena" put - keep/a >/dev/null || complain "put"

@@ -25,8 +25,8 @@ known() {
 
 section "bad input is refused with the reason"
 is 3 'no such bucket' "$catena" admin bucket-quota nothing 10M
-is 2 'no number of bytes' "$catena" admin bucket-quota nothing 10Q
-is 2 'a number is wanted' "$catena" admin bucket-quota nothing --objects many
+is 2 'is not a size' "$catena" admin bucket-quota nothing 10Q
+is 2 'a number is required' "$catena" admin bucket-quota nothing --objects many
 is 2 'bucket is missing' "$catena" admin bucket-quota --objects 3
 is 2 'too many' "$catena" admin bucket-quota a 1 2
 is 3 'no such access key' "$catena" admin key quota NOBODY 10M

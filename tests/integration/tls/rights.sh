@@ -53,7 +53,7 @@ as client-7 "$catena" ls photos/ | grep large >/dev/null || complain "photos:rea
 echo more | as client-7 "$catena" put -q - logs-1/b || complain "logs-*:write does not write"
 as client-7 "$catena" put -q large logs-1/large || complain "logs-*:write writes no large object"
 as client-7 "$catena" rm -q logs-1/b || complain "logs-*:write does not remove"
-missing='does not grant this: it takes'
+missing='does not grant this: it needs'
 as client-7 refused 2 "$missing photos:write" "$catena" put large photos/b
 as client-7 refused 2 "client 7 $missing photos:write" "$catena" rm photos/a
 as client-7 refused 2 "client 7 $missing other:read" "$catena" get other/a -

@@ -50,8 +50,8 @@ refused 2 'only a gateway or an operator' "$catena" admin key list
 
 say "certificates that end"
 "$catena" status >status.txt || complain "no status"
-grep 'node-2 .*ends on .*catena cert renew node-2.pem' status.txt >/dev/null || complain "status does not tell of node 2: $(cat status.txt)"
-! grep 'node-1 .*ends on\|master-1 .*ends on' status.txt || complain "status tells of one that lasts"
+grep 'node-2 .*expires on .*catena cert renew node-2.pem' status.txt >/dev/null || complain "status does not tell of node 2: $(cat status.txt)"
+! grep 'node-1 .*expires on\|master-1 .*expires on' status.txt || complain "status tells of one that lasts"
 "$catena" status --json | jq -e '[.certificates[] | "\(.role)-\(.number)"] == ["master-1", "node-1", "node-2", "client-0"]' >/dev/null ||
     complain "whose certificates are there? $("$catena" status --json | jq -c .certificates)"
 check_is() { [ "$("$catena" status --check >/dev/null 2>&1; echo $?)" -eq "$1" ]; }
@@ -71,7 +71,7 @@ CATENA_CERTIFICATE='' refused 6 'only TLS is spoken there.*certificate' "$catena
 CATENA_CERTIFICATE=other/client.pem refused 6 "is for master 1 of cluster .*, not for cluster" "$catena" ls --timeout 1
 CATENA_CERTIFICATE=other/client-9.pem refused 6 "another authority" "$catena" ls --timeout 1
 chmod 640 client-7.pem
-CATENA_CERTIFICATE=client-7.pem refused 2 "used by others.*chmod 600" "$catena" ls --timeout 1
+CATENA_CERTIFICATE=client-7.pem refused 2 "accessible to other users.*chmod 600" "$catena" ls --timeout 1
 CATENA_CERTIFICATE=nowhere.pem refused 2 "nowhere.pem cannot be opened" "$catena" ls --timeout 1
 refused 2 "is for node 2 .*this is node 4" "$bin/catena-node" --id 4 --dir node-4 --masters "$CATENA_MASTERS" \
     --certificate node-2.pem

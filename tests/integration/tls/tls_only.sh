@@ -30,8 +30,8 @@ healthy
 say "a process without a certificate"
 grep 'event=open_to_all .*0.0.0.0.*no certificate' node-2.log >/dev/null || complain "its log does not say that all may come"
 status_is '.tls_only == false and .plain_text == "node 2"' >/dev/null || complain "status does not name node 2"
-"$catena" status | grep 'plain connections from other hosts are taken by node 2' >/dev/null || complain "status does not say so"
-refused 2 'over a plain connection' "$catena" admin set tls-only 1
+"$catena" status | grep 'plaintext connections from other hosts are accepted by node 2' >/dev/null || complain "status does not say so"
+refused 2 'this connection is plaintext' "$catena" admin set tls-only 1
 secured refused 2 'shut out: node 2 has no certificate' "$catena" admin set tls-only 1
 stop node-2
 secured refused 2 'shut out: node 2 is down' "$catena" admin set tls-only 1
@@ -46,9 +46,9 @@ say "a gateway without a certificate"
 pid_of[gateway]=$!
 names_gateway() { secured status_is '.plain_clients == "catena-gateway at 127.0.0.1"' >/dev/null; }
 until_true 20 "status names the gateway" names_gateway
-secured "$catena" status | grep 'connected without it.*: catena-gateway at 127.0.0.1$' >/dev/null || complain "status does not show the gateway"
+secured "$catena" status | grep 'plaintext clients, which tls-only would cut off.*: catena-gateway at 127.0.0.1$' >/dev/null || complain "status does not show the gateway"
 "$catena" status --json | jq -e '.plain_clients == ""' >/dev/null || complain "others than operators are told"
-secured refused 2 'cut off who connects without TLS: catena-gateway at 127.0.0.1. ' "$catena" admin set tls-only 1
+secured refused 2 'cut off clients that connect without TLS: catena-gateway at 127.0.0.1. ' "$catena" admin set tls-only 1
 "$catena" ls --timeout 5 >/dev/null || complain "it was switched on all the same"
 kill_9 gateway
 is_alone() { secured status_is '.plain_clients == ""' >/dev/null; }
@@ -62,12 +62,12 @@ is_only() { secured status_is '.tls_only and .plain_text == ""'; }
 until_true 10 "all processes refuse them" is_only
 say "... $((($(date +%s%N) - switched) / 1000000)) ms after the order"
 stop node-2
-refused 1 'refuses plain connections.*--certificate' timeout 20 "$bin/catena-node" --id 2 --dir node-2 --cluster "$cluster_uuid" \
+refused 1 'refuses plaintext connections.*--certificate' timeout 20 "$bin/catena-node" --id 2 --dir node-2 --cluster "$cluster_uuid" \
     --masters "$CATENA_MASTERS" --listen "0.0.0.0:$port" --advertise "127.0.0.1:$port"
 node_2 --certificate node-2.pem --tls accept # as if its file had been forgotten
 secured healthy
 stop master-1
-refused 1 'refuses plain connections.*--certificate' timeout 20 "$bin/catena-master" --id 1 --dir master-1 --listen "$CATENA_MASTERS"
+refused 1 'refuses plaintext connections.*--certificate' timeout 20 "$bin/catena-master" --id 1 --dir master-1 --listen "$CATENA_MASTERS"
 start_master 1 --certificate master-1.pem --tls dial
 secured healthy
 refused 6 'only TLS is spoken there' "$catena" ls --timeout 1

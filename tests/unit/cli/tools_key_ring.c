@@ -47,7 +47,7 @@ START_TEST(bad_files_are_refused_without_telling_the_key)
     assert_refused("\n" HEX "00\n", "line 2: not a key of 32 bytes");
     assert_refused("password\n", "line 1: not a key of 32 bytes");
     assert_refused("x" SAME, "line 1: not a key");
-    assert_refused(HEX "\n" SAME "\n", "line 2: the key stands twice");
+    assert_refused(HEX "\n" SAME "\n", "line 2: the key appears twice");
     ck_assert_ptr_null(strstr(text_cstr(&error), "AAEC"));
 }
 END_TEST

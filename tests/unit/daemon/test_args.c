@@ -179,7 +179,7 @@ START_TEST(file_errors_name_file_and_line)
         {"id = x\n", ":1: id: \"x\" is not a number"},
         {"\n\nid = 5000\n", ":3: id: must be between 1 and 1000"},
         {"id 5\n", ":1: expected \"key = value\""},
-        {"id = 1\nid = 2\n", ":2: the key \"id\" stands here a second time"},
+        {"id = 1\nid = 2\n", ":2: the key \"id\" appears twice"},
         {"heartbeat = 5x\n", ":1: heartbeat: \"5x\" is not a duration"},
         {"single = maybe\n", ":1: single: \"maybe\" is not true or false"},
     };

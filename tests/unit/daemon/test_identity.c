@@ -185,7 +185,7 @@ START_TEST(a_damaged_identity_is_refused)
     ck_assert_int_eq(mkdir(directory, 0755), 0);
     for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
         write_file("identity", damaged[i]);
-        assert_refused(3, &any, ERR_CORRUPT, "is damaged");
+        assert_refused(3, &any, ERR_CORRUPT, "is corrupt");
     }
 }
 END_TEST

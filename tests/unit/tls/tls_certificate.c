@@ -193,8 +193,8 @@ START_TEST(parts_that_do_not_belong_together_are_refused)
     const char *last = strstr(one.data, "-----END PRIVATE KEY");
     text_append(&mixed, "%.*s%s", (int)(last - one.data), one.data,
                 strstr(two.data, "-----END PRIVATE KEY"));
-    expect_unusable(mixed.data, "not issued by the authority beside it");
-    expect_unusable("", "does not hold a certificate");
+    expect_unusable(mixed.data, "not issued by the authority in the same file");
+    expect_unusable("", "does not hold both a certificate");
     text_release(&one);
     text_release(&two);
     text_release(&mixed);

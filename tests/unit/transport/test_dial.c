@@ -203,7 +203,7 @@ START_TEST(silent_peer_is_given_up_and_an_idle_one_is_not)
     struct transport_event event = harness_expect(client, TRANSPORT_CLOSED);
     ck_assert_uint_eq(event.tag, 2);
     ck_assert_int_eq(event.err, ERR_TIMEOUT);
-    ck_assert_ptr_nonnull(strstr(event.text, "silent"));
+    ck_assert_ptr_nonnull(strstr(event.text, "stopped responding"));
     ck_assert(harness_seconds() - began > 2.5);
     harness_expect_nothing(client);
     close(fd);

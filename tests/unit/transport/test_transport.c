@@ -340,7 +340,7 @@ START_TEST(clients_beyond_the_limit_are_told_why)
     ck_assert_uint_eq(event.tag, 3);
     ck_assert_int_eq(event.err, ERR_BUSY);
     ck_assert(!event.refused);
-    ck_assert_ptr_nonnull(strstr(event.text, "all 2 places"));
+    ck_assert_ptr_nonnull(strstr(event.text, "all 2 connection slots"));
     options.hello.role = WIRE_ROLE_NODE;
     struct transport *node = transport_new(&options);
     uint64_t node_conn; /* nodes are not shut out by clients */

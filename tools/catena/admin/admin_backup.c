@@ -125,10 +125,10 @@ static bool read_all(int fd, char **ret_bytes, size_t *ret_length)
 static const char *problem_of(enum err err)
 {
     if (err == ERR_INVALID)
-        return "this is no backup of masters";
+        return "this is not a backup of the masters";
     if (err == ERR_UNSUPPORTED)
-        return "a newer release wrote it; use the catena command of that one";
-    return "the backup is damaged or cut off, and of no use";
+        return "a newer release wrote it; use that release's catena command";
+    return "the backup is corrupt or truncated, and cannot be used";
 }
 
 static const char *text_of(const cJSON *object, const char *key)
@@ -211,7 +211,7 @@ static enum cli_exit show(struct cli *cli, const char *path, struct slice file)
     } else {
         cJSON *all = json_parse(text);
         if (all == NULL)
-            exit = cli_error(cli, CLI_FAILED, "%s: the description makes no sense; --json shows it",
+            exit = cli_error(cli, CLI_FAILED, "%s: the description is malformed; --json shows it",
                              path);
         else
             print_all(all);

@@ -143,7 +143,7 @@ static const char *advice_for(const struct catena_damaged *records, char *text, 
         return "store these objects again or delete them";
     (void)snprintf(text, size,
                    "give the records up: catena admin chain-restart-from %" PRIu32 " %" PRIu32
-                   " (see \"Lost records\" in the operations manual)",
+                   " (see \"Lost records\" in docs/troubleshooting.md)",
                    records->chain, records->nodes[0]);
     return text;
 }
@@ -167,7 +167,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
     (void)fflush(stdout);
     if (out_of_service > 0 && !cli->is_json)
         cli_note(cli,
-                 "corrupt copies that are out of service and not listed here: %zu; catena status "
+                 "corrupt replicas that are out of service and not listed here: %zu; catena status "
                  "shows them under scrub",
                  out_of_service);
     if (!list->is_complete)

@@ -44,9 +44,9 @@ static void print_plan(const struct cli *cli, uint32_t node, uint32_t chains, ui
     (void)printf("%" PRIu32 " chains %s away from node %" PRIu32, chains,
                  is_done ? "move" : "would move", node);
     if (bytes > 0)
-        (void)printf(": about %s, %s or so", show_bytes(bytes, amount),
+        (void)printf(": about %s, roughly %s", show_bytes(bytes, amount),
                      show_duration(seconds_for(bytes), time));
-    (void)printf("%s\n", is_done ? "; catena status shows how far it is" : "");
+    (void)printf("%s\n", is_done ? "; catena status shows the progress" : "");
 }
 
 static enum catena_status wait_until_empty(struct cli *cli, uint32_t node)

@@ -28,8 +28,9 @@ static enum cli_exit parse_grant(const struct cli *cli, const char *text, size_t
     size_t name = colon == NULL ? 0 : (size_t)(colon - text);
     struct catena_grant grant = {.right = CATENA_RIGHT_OWNER};
     if (name == 0 || name >= sizeof grant.bucket)
-        return cli_error(cli, CLI_USAGE, "\"%.*s\": BUCKET:read, :write, :owner or :none is wanted",
-                         (int)length, text);
+        return cli_error(cli, CLI_USAGE,
+                         "\"%.*s\": BUCKET:read, :write, :owner or :none is required", (int)length,
+                         text);
     memcpy(grant.bucket, text, name);
     for (unsigned right = 0; right < sizeof right_names / sizeof right_names[0]; right++) {
         size_t size = strlen(right_names[right]);
@@ -72,7 +73,8 @@ static enum cli_exit read_secret(const struct cli *cli, char *secret, size_t siz
         length += got == 1 ? 1 : 0;
     }
     if (length == size || length == 0)
-        return cli_error(cli, CLI_USAGE, "--secret-stdin: a line of 8 to 128 characters is wanted");
+        return cli_error(cli, CLI_USAGE,
+                         "--secret-stdin: a line of 8 to 128 characters is required");
     secret[length] = '\0';
     return CLI_OK;
 }
@@ -333,5 +335,5 @@ enum cli_exit admin_key_run(struct cli *cli, const struct admin_key_options *opt
         return operations[i].run(cli, options);
     }
     return cli_error(cli, CLI_USAGE,
-                     "admin key: create, list, rotate, grant, revoke or quota is wanted");
+                     "admin key: create, list, rotate, grant, revoke or quota is required");
 }

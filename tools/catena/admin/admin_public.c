@@ -32,7 +32,7 @@ enum cli_exit admin_bucket_public_run(struct cli *cli)
     const char *wanted = cli->operand_count < 3 ? "" : cli->operands[2];
     bool is_public = strcmp(wanted, "on") == 0;
     if (!is_public && strcmp(wanted, "off") != 0)
-        return cli_error(cli, CLI_USAGE, "admin bucket-public: BUCKET and on or off are wanted");
+        return cli_error(cli, CLI_USAGE, "admin bucket-public: BUCKET and on or off are required");
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;

@@ -87,7 +87,8 @@ static enum cli_exit show(struct cli *cli, bool is_key, const char *name)
         json_end(&json);
         json_finish(&json);
     } else if (shown == 0) {
-        cli_note(cli, name == NULL ? "no %s has a quota" : "this %s has no quota, or is not there",
+        cli_note(cli,
+                 name == NULL ? "no %s has a quota" : "this %s has no quota, or does not exist",
                  is_key ? "access key" : "bucket");
     }
     free(quotas);
@@ -109,13 +110,13 @@ static enum cli_exit parse(const struct cli *cli, const char *size, const char *
     *ret_objects = objects == NULL && (size == NULL || !is_none(size)) ? CATENA_QUOTA_KEEP : 0;
     if (size != NULL && !is_none(size) &&
         (!args_parse_size(size, ret_bytes) || *ret_bytes > INT64_MAX))
-        return cli_error(cli, CLI_USAGE,
-                         "\"%s\" is no number of bytes: 500M, 10GB and 2TiB are, 0 or none for no "
-                         "limit",
-                         size);
+        return cli_error(
+            cli, CLI_USAGE,
+            "\"%s\" is not a size: use for example 500M, 10GB or 2TiB, or 0 or none for no limit",
+            size);
     if (objects != NULL && !is_none(objects) && !cli_parse_u64(objects, INT64_MAX, ret_objects))
-        return cli_error(cli, CLI_USAGE, "--objects %s: a number is wanted, 0 or none for no limit",
-                         objects);
+        return cli_error(cli, CLI_USAGE,
+                         "--objects %s: a number is required, 0 or none for no limit", objects);
     return CLI_OK;
 }
 
@@ -151,8 +152,9 @@ static void warn(struct cli *cli, bool is_key, const char *name)
                      quota->uncounted_chains);
         if ((quota->bytes != 0 && quota->used_bytes > quota->bytes) ||
             (quota->objects != 0 && quota->used_objects > quota->objects))
-            cli_note(cli, "there is more than that already: nothing can be added until enough is "
-                          "deleted");
+            cli_note(
+                cli,
+                "usage already exceeds the quota: nothing can be added until enough is deleted");
         if (quota->is_key && quota->buckets == 0)
             cli_note(cli, "%s owns no bucket yet: catena admin bucket-owner BUCKET %s", name, name);
     }
@@ -208,7 +210,7 @@ enum cli_exit admin_bucket_owner_run(struct cli *cli)
 {
     if (cli->operand_count < 3)
         return cli_error(cli, CLI_USAGE,
-                         "admin bucket-owner: BUCKET and an access key, or none, are wanted");
+                         "admin bucket-owner: BUCKET and an access key, or none, are required");
     const char *bucket = cli->operands[1];
     const char *owner = is_none(cli->operands[2]) ? NULL : cli->operands[2];
     enum cli_exit exit = cli_open(cli);

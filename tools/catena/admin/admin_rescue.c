@@ -314,7 +314,7 @@ enum cli_exit admin_discard_run(struct cli *cli)
         print_copies(cli, &copies, has_others);
     if (!is_meant && !is_dry_run)
         exit =
-            cli_error(cli, CLI_USAGE, "admin discard deletes these copies permanently; say --yes");
+            cli_error(cli, CLI_USAGE, "admin discard deletes these copies permanently; add --yes");
     catena_copies_release(&copies);
     return exit;
 }

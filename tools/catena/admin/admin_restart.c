@@ -236,12 +236,13 @@ static enum cli_exit restart_chains(struct restart *restart)
                              catena_error_text());
         if (status != CATENA_OK)
             return cli_status_error(cli, status, NULL, "admin chain-restart-from");
-        cli_done(cli, "chain %" PRIu32 " goes on from node %" PRIu32, chain, restart->node);
+        cli_done(cli, "chain %" PRIu32 " restarts from node %" PRIu32, chain, restart->node);
     }
     if (gives_up_records(restart) && !cli->is_json)
-        cli_note(cli, "the unreadable records are given up. Next run catena admin recover and "
-                      "discard, and check buckets with versions: see \"Lost records\" in the "
-                      "operations manual");
+        cli_note(
+            cli,
+            "the unreadable records are given up. Next run catena admin recover and discard, and "
+            "check buckets with versions: see \"Lost records\" in docs/troubleshooting.md");
     if (cli->is_json)
         print_json(restart, "done");
     else if (!cli->is_quiet)
@@ -254,7 +255,7 @@ static enum cli_exit run(struct restart *restart)
     struct cli *cli = restart->cli;
     enum cli_exit exit = choose_chains(restart);
     if (exit == CLI_OK && restart->chosen_count == 0)
-        cli_note(cli, "every chain has a living member: nothing to restart. To give up lost "
+        cli_note(cli, "every chain has a live replica: nothing to restart. To give up lost "
                       "records, name their chain");
     else if (exit == CLI_OK)
         exit = get_candidates(restart);
@@ -273,14 +274,14 @@ static enum cli_exit run(struct restart *restart)
                          "admin chain-restart-from gives up the records that node %" PRIu32
                          " cannot read; OBJECTS still counts them, and catena admin damaged lists "
                          "them. The other nodes set their copies aside. Start every node that is "
-                         "down first; if that does not help, say --yes",
+                         "down first; if that does not help, add --yes",
                          restart->node);
     if (cli_value(cli, "yes") == NULL)
-        return cli_error(cli, CLI_USAGE,
-                         "admin chain-restart-from gives up the lost replicas, and the writes that "
-                         "only they had. %s. Wait for one of them if there is any hope; otherwise "
-                         "say --yes",
-                         consequence(restart));
+        return cli_error(
+            cli, CLI_USAGE,
+            "admin chain-restart-from gives up the lost replicas, and the writes that only they "
+            "had. %s. Wait for one of them if it may still return; otherwise add --yes",
+            consequence(restart));
     return restart_chains(restart);
 }
 

@@ -12,7 +12,7 @@ enum { TRIES = 32 };
 static const char *const effects[PAUSED_KINDS] = {
     [PAUSED_LIFECYCLE] = "these rules delete objects, also those written after the backup",
     [PAUSED_POLICY] = "this policy applies; until then S3 requests to the bucket are denied",
-    [PAUSED_PUBLIC] = "everybody may read or list the bucket",
+    [PAUSED_PUBLIC] = "anyone may read or list the bucket",
     [PAUSED_ACLS] = "this decides whether ACLs may make objects public",
 };
 

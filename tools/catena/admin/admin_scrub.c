@@ -63,7 +63,7 @@ static enum cli_exit check_node(const struct waiting *waiting, uint32_t node)
                          node);
     if (!view_node_is_alive(found))
         return cli_error(waiting->cli, CLI_UNREACHABLE,
-                         "admin scrub: node %" PRIu32 " is %s; nothing was begun", node,
+                         "admin scrub: node %" PRIu32 " is %s; no scrub was started", node,
                          found->state);
     return CLI_OK;
 }
@@ -161,7 +161,7 @@ static enum cli_exit wait_for_end(struct waiting *waiting)
             (void)poll(NULL, 0, POLL_MS);
         if (interrupt_seen())
             exit = cli_error(waiting->cli, CLI_INTERRUPTED,
-                             "interrupted: the scrub goes on; catena admin scrub --stop ends it");
+                             "interrupted: the scrub continues; catena admin scrub --stop ends it");
     }
     progress_clear(&progress);
     return exit;
@@ -190,15 +190,16 @@ static enum cli_exit report(const struct waiting *waiting)
     (void)fflush(stdout);
     if (exit == CLI_NO_SPACE)
         return cli_error(waiting->cli, exit,
-                         "admin scrub: the disk of node %" PRIu32 " is full, so its scrub waits. "
-                         "Delete objects or free space there, and it goes on by itself",
+                         "admin scrub: the disk of node %" PRIu32
+                         " is full, so its scrub waits. Delete objects or free space there, and it "
+                         "resumes automatically",
                          waiting->full_node);
     if (exit == CLI_CORRUPT)
         return cli_error(waiting->cli, exit,
-                         "%zu damaged copies of chains are not repaired: see above what to do",
+                         "%zu corrupt replicas are not repaired: see above for what to do",
                          waiting->open);
     if (exit == CLI_DEGRADED)
-        cli_note(waiting->cli, "damage was found and repaired: look at the disks of these nodes");
+        cli_note(waiting->cli, "corruption was found and repaired: check the disks of these nodes");
     return exit;
 }
 
@@ -212,7 +213,7 @@ static enum cli_exit finish(struct cli *cli, bool stops)
         json_text(&json, "result", stops ? "stopped" : "begun");
         json_finish(&json);
     } else if (!cli->is_quiet) {
-        (void)printf(stops ? "stopped\n" : "begun; catena status shows how far it is\n");
+        (void)printf(stops ? "stopped\n" : "begun; catena status shows the progress\n");
     }
     return CLI_OK;
 }
@@ -243,10 +244,10 @@ enum cli_exit admin_scrub_run(struct cli *cli, const struct admin_scrub_options 
     uint64_t rate = 0;
     if (cli->operand_count > 1 &&
         (!cli_parse_u64(cli->operands[1], UINT32_MAX, &node) || node == 0))
-        return cli_error(cli, CLI_USAGE, "admin scrub: %s is no node's id", cli->operands[1]);
+        return cli_error(cli, CLI_USAGE, "admin scrub: %s is not a node id", cli->operands[1]);
     if (options->rate != NULL && (!args_parse_size(options->rate, &rate) || rate == 0))
         return cli_error(cli, CLI_USAGE,
-                         "admin scrub: --rate %s: bytes per second are wanted, such as 50MiB",
+                         "admin scrub: --rate %s: bytes per second are required, such as 50MiB",
                          options->rate);
     if (options->stops && (options->waits || options->rate != NULL))
         return cli_error(cli, CLI_USAGE, "admin scrub: --stop goes with neither --wait nor --rate");

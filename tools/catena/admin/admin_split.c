@@ -16,8 +16,7 @@ void view_print_split(const struct catena_cluster *cluster)
     char left[SHOW_DURATION_SIZE];
     if (split->wanted == 0)
         return;
-    (void)printf("split    %zu of %" PRIu32 " chains are there", cluster->chain_count,
-                 split->wanted);
+    (void)printf("split    %zu of %" PRIu32 " chains exist", cluster->chain_count, split->wanted);
     if (split->done > 0)
         (void)printf("; about %s left", show_duration(view_split_seconds_left(cluster), left));
     (void)printf("%s%s\n", split->text[0] == '\0' ? "" : "; ", split->text);
@@ -61,7 +60,7 @@ enum catena_status admin_split_run(struct cli *cli, bool waits)
     } else if (!cli->is_quiet && waits) {
         (void)printf("there are %" PRIu32 " chains\n", wanted);
     } else if (!cli->is_quiet) {
-        (void)printf("there will be %" PRIu32 " chains; catena status shows how far it is\n",
+        (void)printf("there will be %" PRIu32 " chains; catena status shows the progress\n",
                      wanted);
     }
     return CATENA_OK;

@@ -34,8 +34,9 @@ static enum cli_exit read_target(const struct cli *cli, const char *operand, con
     text_init(&error);
     struct certificate *certificate = certificate_read(operand, &error);
     if (certificate == NULL) {
-        enum cli_exit exit = cli_error(
-            cli, CLI_FAILED, "%s (a file, or a serial number of 32 digits is wanted)", error.data);
+        enum cli_exit exit =
+            cli_error(cli, CLI_FAILED, "%s (a file, or a serial number of 32 digits is required)",
+                      error.data);
         text_release(&error);
         return exit;
     }
@@ -43,8 +44,8 @@ static enum cli_exit read_target(const struct cli *cli, const char *operand, con
     enum cli_exit exit = CLI_OK;
     if (name->role == CERTIFICATE_AUTHORITY)
         exit = cli_error(cli, CLI_USAGE,
-                         "%s is the authority's: if others have it, make a new authority and new "
-                         "certificates",
+                         "%s is the authority's certificate: if it is compromised, make a new "
+                         "authority and new certificates",
                          operand);
     else if (strcmp(uuid_format(&name->cluster, theirs), cluster) != 0)
         exit = cli_error(cli, CLI_USAGE, "%s is for another cluster", operand);
@@ -173,7 +174,7 @@ static enum cli_exit revoke_one(struct cli *cli, const char *operand,
 enum cli_exit cert_revoke(struct cli *cli)
 {
     if (cli->operand_count < 2)
-        return cli_error(cli, CLI_USAGE, "cert revoke: files or serial numbers are wanted");
+        return cli_error(cli, CLI_USAGE, "cert revoke: files or serial numbers are required");
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;

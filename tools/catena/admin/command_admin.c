@@ -38,24 +38,23 @@ enum {
 };
 
 static const struct cli_option options[] = {
-    {"chains", 0, "NUMBER", "init: how many chains (default 64)"},
-    {"replicas", 0, "NUMBER", "init: members of each chain (default 3)"},
+    {"chains", 0, "NUMBER", "init: number of chains (default 64)"},
+    {"replicas", 0, "NUMBER", "init: replicas per chain (default 3)"},
     {"yes", 'y', NULL,
-     "chain-restart-from, discard: yes, writes may be lost; set tls-only on: yes, who connects "
-     "plain is cut "
-     "off; restore-confirm, restore-discard: do it"},
-    {"grant", 0, "BUCKET:RIGHT", "key: read, write, owner or none; any number of times"},
-    {"secret-stdin", 0, NULL, "key create: the secret is the first line of standard input"},
+     "confirm chain-restart-from and discard (writes may be lost), set tls-only on (plaintext "
+     "clients are cut off), restore-confirm and restore-discard"},
+    {"grant", 0, "BUCKET:RIGHT", "key: grant read, write, owner or none; may be repeated"},
+    {"secret-stdin", 0, NULL, "key create: read the secret from the first line of standard input"},
     {"keep-old", 0, NULL, "key rotate: the old secret stays valid until the next rotation"},
     {"wait", 'w', NULL,
-     "node-drain: until the node is empty; split-chains: until all are there; scrub: until all is "
-     "read and repaired (exit status 9, "
-     "or 8: not repaired)"},
-    {"stop", 0, NULL, "scrub: end it"},
-    {"rate", 0, "BYTES", "scrub: at most so much each second and node, such as 50MiB"},
+     "node-drain: wait until the node is empty; split-chains: until the split is done; scrub: "
+     "until all data is verified (exit status 9: repaired, 8: not repaired)"},
+    {"stop", 0, NULL, "scrub: stop the running scrub"},
+    {"rate", 0, "BYTES", "scrub: rate limit per node, in bytes per second, such as 50MiB"},
     {"dry-run", 'n', NULL,
      "node-drain, chain-restart-from, recover, discard: only show what would be done"},
-    {"objects", 0, "NUMBER", "bucket-quota, key quota: so many objects at most; 0 or none: any"},
+    {"objects", 0, "NUMBER",
+     "bucket-quota, key quota: maximum number of objects; 0 or none: no limit"},
     {"suffix", 0, "TEXT",
      "recover, discard: lost objects of BUCKET go to BUCKET + TEXT (default -recovered)"},
     {"force", 0, NULL, "discard: also delete copies that are corrupt or were not recovered"},
@@ -67,7 +66,7 @@ static enum cli_exit number_option(const struct cli *cli, int index, uint64_t in
     uint64_t value = initial;
     if (cli->values[index] != NULL &&
         (!cli_parse_u64(cli->values[index], maximum, &value) || value == 0))
-        return cli_error(cli, CLI_USAGE, "--%s %s: a number from 1 to %" PRIu64 " is wanted",
+        return cli_error(cli, CLI_USAGE, "--%s %s: a number from 1 to %" PRIu64 " is required",
                          options[index].name, cli->values[index], maximum);
     *ret_value = (uint32_t)value;
     return CLI_OK;
@@ -80,7 +79,7 @@ static enum cli_exit number_operand(const struct cli *cli, int index, const char
     if (index >= cli->operand_count)
         return cli_error(cli, CLI_USAGE, "admin %s: the %s is missing", cli->operands[0], what);
     if (!cli_parse_u64(cli->operands[index], UINT32_MAX, &value) || value < minimum)
-        return cli_error(cli, CLI_USAGE, "admin %s: %s is no %s", cli->operands[0],
+        return cli_error(cli, CLI_USAGE, "admin %s: %s is not a valid %s", cli->operands[0],
                          cli->operands[index], what);
     *ret_value = (uint32_t)value;
     return CLI_OK;
@@ -221,10 +220,11 @@ static enum cli_exit run_node_remove(struct cli *cli)
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit == CLI_OK && is_in_use(cli, node))
-        exit = cli_error(cli, CLI_UNREACHABLE,
-                         "admin node-remove: node %" PRIu32 " is alive; stop its process first, or "
-                         "let its data move away: catena admin node-drain %" PRIu32,
-                         node, node);
+        exit = cli_error(
+            cli, CLI_UNREACHABLE,
+            "admin node-remove: node %" PRIu32
+            " is alive; stop its process first, or drain it: catena admin node-drain %" PRIu32,
+            node, node);
     if (exit != CLI_OK)
         return exit;
     return finish(cli, catena_admin_node_remove(cli->client, node), (struct named){.node = node});
@@ -267,13 +267,14 @@ static enum cli_exit run_maintenance(struct cli *cli)
     const char *time = cli->operand_count < 3 ? NULL : cli->operands[2];
     if (exit == CLI_OK && time == NULL)
         exit = cli_error(cli, CLI_USAGE,
-                         "admin maintenance: for how long? 2h, 30m, or 0 when it is over");
+                         "admin maintenance: the duration is missing: for example 2h or 30m, or 0 "
+                         "to end maintenance");
     else if (exit == CLI_OK && strcmp(time, "0") != 0 &&
              (!cli_parse_duration_ms(time, &time_ms) || time_ms < 1000 ||
               time_ms > CLI_AWAY_MAX * UINT64_C(1000)))
         exit = cli_error(cli, CLI_USAGE,
-                         "admin maintenance: %s: a time of 1s to 168h is wanted, such as 2h or "
-                         "30m; 0: it is over",
+                         "admin maintenance: %s: a time of 1s to 168h is required, such as 2h or "
+                         "30m; 0 ends maintenance",
                          time);
     if (exit == CLI_OK)
         exit = cli_open(cli);
@@ -323,14 +324,14 @@ static enum cli_exit check_plain_clients(struct cli *cli)
     char *names = NULL;
     enum catena_status status = catena_plain_clients_get(cli->client, &names);
     if (status != CATENA_OK)
-        return cli_status_error(cli, status, NULL, "cannot ask who connects without TLS");
+        return cli_status_error(cli, status, NULL,
+                                "cannot list the clients that connect without TLS");
     enum cli_exit exit = CLI_OK;
     if (names[0] != '\0')
-        exit =
-            cli_error(cli, CLI_USAGE,
-                      "admin set tls-only: this would cut off who connects without TLS: %s. Give "
-                      "each a certificate first (catena cert issue), or say --yes",
-                      names);
+        exit = cli_error(cli, CLI_USAGE,
+                         "admin set tls-only: this would cut off clients that connect without TLS: "
+                         "%s. Give each a certificate first (catena cert issue), or add --yes",
+                         names);
     free(names);
     return exit;
 }
@@ -339,7 +340,7 @@ static enum cli_exit run_set(struct cli *cli)
 {
     uint64_t value = 0;
     if (cli->operand_count < 3 || !parse_setting(cli->operands[2], &value))
-        return cli_error(cli, CLI_USAGE, "admin set: a setting and a number are wanted");
+        return cli_error(cli, CLI_USAGE, "admin set: a setting and a number are required");
     enum cli_exit exit = cli_open(cli);
     if (exit == CLI_OK && value == 1 && strcmp(cli->operands[1], "tls-only") == 0 &&
         cli->values[ADMIN_YES] == NULL)
@@ -448,16 +449,16 @@ const struct cli_command command_admin = {
         "  master-add ID HOST:PORT            add a master (started with --join on an empty "
         "directory)\n"
         "  master-remove ID                   remove a master\n"
-        "  transfer-leader ID                 let another master lead (0 = any)\n"
-        "  node-drain ID [--wait]             move its chains to other nodes; --dry-run: what that "
-        "takes\n"
-        "  node-undrain ID                    it holds data again\n"
-        "  node-remove ID                     forget a node that is down or drained\n"
-        "  maintenance NODE TIME              it will be away: its chains wait so long for it (2h, "
-        "30m),\n                                     before others get copies; 0: it is over\n"
-        "  stop                               drain every chain, before all processes are switched "
-        "off\n"
-        "  start                              go on, with the nodes that are there\n"
+        "  transfer-leader ID                 make another master the leader (0: any)\n"
+        "  node-drain ID [--wait]             move all its replicas to other nodes; --dry-run: "
+        "estimate\n"
+        "  node-undrain ID                    let a drained node hold replicas again\n"
+        "  node-remove ID                     remove a node that is down or drained\n"
+        "  maintenance NODE TIME              plan an absence: delay re-replication of its chains\n"
+        "                                     for TIME (2h, 30m); 0 ends maintenance\n"
+        "  stop                               quiesce every chain before a shutdown of the "
+        "cluster\n"
+        "  start                              resume after a stop, with the nodes that are up\n"
         "  chain-restart-from CHAIN NODE      all replicas are lost: show each live node's copy,\n"
         "                                     and with --yes restart the chain from NODE's.\n"
         "                                     CHAIN: a number, several (0,4,17), or all: every\n"
@@ -466,29 +467,27 @@ const struct cli_command command_admin = {
         "  set-aside [CHAIN [NODE]]           list what returning replicas have set aside\n"
         "  recover [CHAIN [NODE]]             write those objects to BUCKET-recovered\n"
         "  discard CHAIN [NODE] --yes         delete set-aside copies that were recovered\n"
-        "  split-chains [--wait]              twice as many chains, so that more nodes can share "
-        "the data\n"
-        "  scrub [NODE] [--wait]              read and verify all that nodes have, and repair it\n"
+        "  split-chains [--wait]              double the number of chains, to spread data over "
+        "more nodes\n"
+        "  scrub [NODE] [--wait]              verify all data on the nodes, and repair corruption\n"
         "  damaged                            list corrupt objects by bucket, key and version\n"
-        "  set NAME NUMBER                    a setting: replicas (1 to 7), write-floor (1 to 7), "
-        "rebalance,\n                                     rebalance-roles, any-replica, tls-only "
-        "(on or off), "
-        "delete-after "
-        "and\n                                     replace-after (seconds), features (a level that "
-        "everybody knows, "
-        "for "
-        "good)\n"
-        "  key create ID [--grant BUCKET:RIGHT]...  an access key for the S3 gateway; prints its "
-        "secret\n"
+        "  set NAME NUMBER                    change a setting: replicas (1 to 7), write-floor (1 "
+        "to 7), rebalance,\n"
+        "                                     rebalance-roles, any-replica, tls-only (on or off), "
+        "delete-after and\n"
+        "                                     replace-after (seconds), features (a feature level; "
+        "cannot be undone)\n"
+        "  key create ID [--grant BUCKET:RIGHT]...  create an S3 access key and print its secret\n"
         "  key list | rotate ID | grant ID BUCKET:RIGHT... | revoke ID\n"
-        "  bucket-public BUCKET on|off        whether everybody may read the bucket over S3\n"
-        "  bucket-quota [BUCKET [SIZE]] [--objects N]  what the bucket may have at most (10GiB; "
-        "none);\n                                     without a number: what it has\n"
-        "  key quota [ID [SIZE]] [--objects N]  the same of all buckets that the access key owns\n"
-        "  bucket-owner BUCKET ID|none        the access key that the bucket counts for\n"
-        "  backup FILE                        save what only the masters know, with secrets (- = "
+        "  bucket-public BUCKET on|off        allow or forbid anonymous reads over S3\n"
+        "  bucket-quota [BUCKET [SIZE]] [--objects N]  set a bucket's quota (10GiB; none);\n"
+        "                                     without a limit: show its usage\n"
+        "  key quota [ID [SIZE]] [--objects N]  the same for all buckets that the access key owns\n"
+        "  bucket-owner BUCKET ID|none        set the access key whose quota the bucket counts "
+        "toward\n"
+        "  backup FILE                        back up the masters' state, including secrets (- = "
         "standard output)\n"
-        "  backup-show FILE                   say what is in such a file, without secrets\n"
+        "  backup-show FILE                   describe a backup file, without secrets\n"
         "  restore-confirm [KIND [BUCKET]]    show what a restore of the masters has paused;\n"
         "                                     --yes: put it in force\n"
         "  restore-discard [KIND [BUCKET]]    the same, but --yes removes it.\n"

@@ -23,13 +23,12 @@ static const struct cli_option options[] = {
     {"authority", 0, "FILE",
      "issue, renew: the authority's file (default: authority.pem, or that of catena up)"},
     {"cluster", 0, "UUID",
-     "authority: of that cluster; default: the one that CATENA_MASTERS leads "
-     "to, else a new one"},
-    {"days", 0, "NUMBER", "issue, renew: valid for so many days (default 1825)"},
-    {"dir", 0, "DIR", "issue: where the files go (default: here)"},
+     "authority: UUID of the cluster; default: the cluster at CATENA_MASTERS, or a new UUID"},
+    {"days", 0, "NUMBER", "issue, renew: validity in days (default 1825)"},
+    {"dir", 0, "DIR", "issue: output directory (default: the current one)"},
     {"grant", 0, "BUCKET:RIGHT[,...]",
-     "issue, renew a client's: it may read, write or own these buckets, as an access key would; "
-     "default: all may be read and written"},
+     "issue, renew: restrict a client to reading, writing or owning these buckets, like an access "
+     "key; default: read and write all"},
     {"yes", 0, NULL, "revoke: do not ask before revoking a certificate that a server uses"},
 };
 
@@ -68,7 +67,8 @@ static enum cli_exit must_be_new(const struct cli *cli, const char *path, const 
     struct stat there;
     if (lstat(path, &there) != 0)
         return CLI_OK;
-    return cli_error(cli, CLI_CONDITION, "%s exists already: it stays as it is (%s)", path, advice);
+    return cli_error(cli, CLI_CONDITION, "%s exists already and was not changed (%s)", path,
+                     advice);
 }
 
 /* Of the cluster that this user's `catena up` made, if the masters are its; else NULL. */
@@ -91,7 +91,7 @@ static void print_certificate(struct json *json, const char *path,
     if (json == NULL) {
         (void)printf("%s: %s, ", path, certificate_name_format(&certificate->name, who));
         if (is_authority) {
-            (void)printf("without end\n");
+            (void)printf("no expiry\n");
             return;
         }
         (void)printf("%s %s, serial %s",
@@ -155,7 +155,7 @@ static enum cli_exit choose_cluster(struct cli *cli, struct uuid *ret_cluster, b
     if (wanted != NULL)
         return uuid_parse(wanted, ret_cluster) && !uuid_is_zero(ret_cluster)
                    ? CLI_OK
-                   : cli_error(cli, CLI_USAGE, "--cluster %s: a UUID is wanted", wanted);
+                   : cli_error(cli, CLI_USAGE, "--cluster %s: a UUID is required", wanted);
     if (cli->masters == NULL || cli->masters[0] == '\0') {
         *ret_cluster = uuid_random();
         *ret_is_new = true;
@@ -182,14 +182,14 @@ static enum cli_exit run_authority(struct cli *cli)
     bool is_new;
     char known[HOME_PATH_SIZE];
     if (cli->operand_count > 2)
-        return cli_error(cli, CLI_USAGE, "cert authority: one file is wanted");
+        return cli_error(cli, CLI_USAGE, "cert authority: one file is required");
     if (cli->values[CERT_CLUSTER] == NULL && known_authority(cli, known) != NULL)
         return cli_error(cli, CLI_CONDITION,
                          "the cluster of these masters has an authority, which catena cert issue "
                          "finds: %s (for another one: --cluster UUID)",
                          known);
     enum cli_exit exit =
-        must_be_new(cli, path, "another authority would need other certificates everywhere");
+        must_be_new(cli, path, "a new authority would require new certificates everywhere");
     if (exit == CLI_OK)
         exit = choose_cluster(cli, &cluster, &is_new);
     if (exit != CLI_OK)
@@ -202,10 +202,13 @@ static enum cli_exit run_authority(struct cli *cli)
     if (exit == CLI_OK)
         exit = tell(cli, path);
     if (exit == CLI_OK && is_new)
-        cli_note(cli, "next: catena cert issue master 1 2 3, and so for nodes; they name the "
-                      "cluster, so servers need no --cluster");
+        cli_note(cli, "next: catena cert issue master 1 2 3, and likewise for nodes; certificates "
+                      "name the cluster, so servers need no --cluster");
     if (exit == CLI_OK)
-        cli_note(cli, "who has %s can be anybody in the cluster: keep it on no server", path);
+        cli_note(cli,
+                 "anyone who has %s can impersonate any process of the cluster: do not keep it on "
+                 "a server",
+                 path);
     return exit;
 }
 
@@ -219,7 +222,7 @@ static enum cli_exit open_authority(const struct cli *cli, int64_t *ret_valid_s,
     struct text error;
     if (cli->values[CERT_DAYS] != NULL &&
         (!cli_parse_u64(cli->values[CERT_DAYS], DAYS_MAX, &days) || days == 0))
-        return cli_error(cli, CLI_USAGE, "--days %s: a number from 1 to %d is wanted",
+        return cli_error(cli, CLI_USAGE, "--days %s: a number from 1 to %d is required",
                          cli->values[CERT_DAYS], DAYS_MAX);
     *ret_valid_s = (int64_t)days * DAY_S;
     char known[HOME_PATH_SIZE];
@@ -246,7 +249,8 @@ static enum cli_exit issue(const struct cli *cli, const struct certificate *auth
         if (problem != NULL)
             return cli_error(cli, CLI_USAGE, "--grant %s: %s", cli->values[CERT_GRANT], problem);
         if (name->role != CERTIFICATE_CLIENT)
-            return cli_error(cli, CLI_USAGE, "--grant is for clients: a %s may what its role may",
+            return cli_error(cli, CLI_USAGE,
+                             "--grant is for clients: a %s gets its rights from its role",
                              certificate_role_name(name->role));
         grants = slice_of_text(cli->values[CERT_GRANT]);
     }
@@ -275,7 +279,7 @@ static enum cli_exit issue_number(const struct cli *cli, const struct certificat
     text_format(path, sizeof path, number == NULL ? "%s%s%s%.0s.pem" : "%s%s%s-%s.pem",
                 is_here ? "" : directory, is_here ? "" : "/", certificate_role_name(role),
                 number == NULL ? "" : number);
-    enum cli_exit exit = must_be_new(cli, path, "catena cert renew makes it anew");
+    enum cli_exit exit = must_be_new(cli, path, "catena cert renew replaces it");
     return exit == CLI_OK ? issue(cli, authority, &name, slice_of(NULL, 0), valid_s, path) : exit;
 }
 
@@ -287,9 +291,9 @@ static enum cli_exit run_issue(struct cli *cli)
     if (cli->operand_count < 2 || !certificate_role_parse(cli->operands[1], &role) ||
         role == CERTIFICATE_AUTHORITY)
         return cli_error(cli, CLI_USAGE,
-                         "cert issue: master, node, gateway, operator or client is wanted");
+                         "cert issue: master, node, gateway, operator or client is required");
     if (cli->operand_count == 2 && (role == CERTIFICATE_MASTER || role == CERTIFICATE_NODE))
-        return cli_error(cli, CLI_USAGE, "cert issue %s: its number (--id) is wanted",
+        return cli_error(cli, CLI_USAGE, "cert issue %s: its number (--id) is required",
                          cli->operands[1]);
     enum cli_exit exit = open_authority(cli, &valid_s, &authority);
     if (exit == CLI_OK && cli->operand_count == 2)
@@ -320,16 +324,17 @@ static enum cli_exit renew(const struct cli *cli, const struct certificate *auth
     const struct certificate_name *name = &former->name;
     enum cli_exit exit;
     if (name->role == CERTIFICATE_AUTHORITY)
-        exit = cli_error(cli, CLI_USAGE, "%s is an authority's: it has no end", path);
+        exit = cli_error(cli, CLI_USAGE, "%s is an authority's file and does not expire", path);
     else if (!uuid_equal(&name->cluster, &authority->name.cluster))
-        exit = cli_error(cli, CLI_FAILED, "%s is for cluster %s, and the authority is not its own",
-                         path, uuid_format(&name->cluster, cluster));
+        exit = cli_error(cli, CLI_FAILED,
+                         "%s is for cluster %s, but the authority is another cluster's", path,
+                         uuid_format(&name->cluster, cluster));
     else
         exit = issue(cli, authority, name, buf_slice(former->grants), valid_s, path);
     if (exit == CLI_OK && former->ends_s > now_s()) /* no file tells its number any more */
         cli_note(cli,
-                 "the former one still counts unless it was revoked; if others may have it: catena "
-                 "cert revoke %s",
+                 "the old certificate stays valid unless it is revoked; if it may be compromised: "
+                 "catena cert revoke %s",
                  certificate_serial_format(name->serial, serial));
     certificate_free(former);
     return exit;
@@ -340,7 +345,7 @@ static enum cli_exit run_renew(struct cli *cli)
     struct certificate *authority = NULL;
     int64_t valid_s;
     if (cli->operand_count < 2)
-        return cli_error(cli, CLI_USAGE, "cert renew: the files are wanted");
+        return cli_error(cli, CLI_USAGE, "cert renew: the files are required");
     enum cli_exit exit = open_authority(cli, &valid_s, &authority);
     for (int i = 1; exit == CLI_OK && i < cli->operand_count; i++)
         exit = renew(cli, authority, valid_s, cli->operands[i]);
@@ -388,30 +393,30 @@ static enum cli_exit run(struct cli *cli)
     if (strcmp(action, "revoked") == 0)
         return cert_revoked(cli);
     if (strcmp(action, "show") != 0)
-        return cli_error(cli, CLI_USAGE,
-                         "unknown action \"%s\": authority, issue, renew, show, revoke or revoked "
-                         "is wanted",
-                         action);
+        return cli_error(
+            cli, CLI_USAGE,
+            "unknown action \"%s\": authority, issue, renew, show, revoke or revoked is required",
+            action);
     if (cli->operand_count < 2)
-        return cli_error(cli, CLI_USAGE, "cert show: the files are wanted");
+        return cli_error(cli, CLI_USAGE, "cert show: the files are required");
     return show(cli, cli->operands + 1, cli->operand_count - 1);
 }
 
 const struct cli_command command_cert = {
     .name = "cert",
     .operands = "ACTION [ARGUMENT...]",
-    .summary = "Make the certificates of a cluster",
+    .summary = "Create, renew and revoke the certificates of a cluster",
     .details =
         "  authority [FILE]          make the cluster's authority (authority.pem)\n"
         "  issue ROLE [NUMBER...]    make ROLE-NUMBER.pem: certificate, key and authority's\n"
         "                            certificate in one file; ROLE is master, node, gateway,\n"
         "                            operator or client, NUMBER the --id of a master or node\n"
-        "  renew FILE...             the same names, new keys; processes notice by themselves\n"
-        "  show FILE...              who each is for, and until when; exit status 1: expired\n"
-        "  revoke FILE|SERIAL...     nobody is let in with it any more, within two seconds;\n"
+        "  renew FILE...             reissue with new keys; processes reload them automatically\n"
+        "  show FILE...              show holder and expiry; exit status 1: expired\n"
+        "  revoke FILE|SERIAL...     revoke; takes effect within two seconds;\n"
         "                            warns if a server uses it, and asks first on a terminal\n"
-        "  revoked                   which certificates are revoked\n\n"
-        "Files that exist are only replaced by renew. Others than the owner may not read them.\n",
+        "  revoked                   list the revoked certificates\n\n"
+        "Only renew replaces existing files. The files must be readable only by their owner.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,

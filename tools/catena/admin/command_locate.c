@@ -34,7 +34,7 @@ static enum cli_exit run(struct cli *cli)
     } else {
         (void)printf("chain %" PRIu32 ", epoch %" PRIu64 ", %zu of %" PRIu32 " replicas%s\n",
                      chain->chain, chain->epoch, view_serving_count(chain), chain->replicas,
-                     view_chain_serves(cluster, chain) ? "" : ", waits: a member is not alive");
+                     view_chain_serves(cluster, chain) ? "" : ", down: a replica is not alive");
         for (size_t i = 0; i < chain->member_count; i++) {
             const struct catena_member *member = &chain->members[i];
             (void)printf("  %-7s  node %-5" PRIu32 "  %-21s  pid %" PRIu32 "\n", member->role,
@@ -49,7 +49,7 @@ const struct cli_command command_locate = {
     .name = "locate",
     .operands = "BUCKET/KEY",
     .summary = "Show the chain that holds an object, and its processes",
-    .details = "The object need not exist: its place follows from its bucket and key.\n",
+    .details = "The object need not exist: its chain follows from its bucket and key.\n",
     .operands_min = 1,
     .operands_max = 1,
     .run = run,

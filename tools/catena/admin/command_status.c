@@ -21,7 +21,7 @@ static const struct cli_option options[] = {
     {"chains", 'c', NULL, "list every chain, not only those that are degraded"},
     {"check", 0, NULL,
      "exit status 9 when anything is degraded, a job is stuck, a scrub is overdue, there are no "
-     "chains yet, or a certificate ends within a week"},
+     "chains yet, or a certificate expires within a week"},
 };
 
 static void print_chain(const struct catena_cluster *cluster, const struct catena_chain *chain)
@@ -32,12 +32,12 @@ static void print_chain(const struct catena_cluster *cluster, const struct caten
         (void)printf("  %s %" PRIu32, member->role, member->node);
     }
     if (!view_chain_serves(cluster, chain))
-        (void)printf("  -- waits: a member is not alive");
+        (void)printf("  -- down: a replica is not alive");
     else if (view_serving_count(chain) < chain->replicas)
         (void)printf("  -- %zu of %" PRIu32 " replicas", view_serving_count(chain),
                      chain->replicas);
     if (chain->is_frozen)
-        (void)printf(cluster->stop == CATENA_STOP_NONE ? "  -- frozen for a swap" : "  -- stopped");
+        (void)printf(cluster->stop == CATENA_STOP_NONE ? "  -- quiesced" : "  -- stopped");
     (void)printf("\n");
 }
 
@@ -48,12 +48,13 @@ static void print_degraded(const struct catena_cluster *cluster, const struct vi
         (void)printf("cluster  %s: %s\n", stops[cluster->stop], cluster->stop_text);
     uint32_t to_move = cluster->moves.under_way + cluster->moves.left;
     if (view_is_healthy(health) && to_move > 0) {
-        (void)printf("health   uneven: every chain at full length, %" PRIu32 " are still to move\n",
+        (void)printf("health   uneven: every chain is fully replicated, %" PRIu32
+                     " are still to move\n",
                      to_move);
         return;
     }
     if (view_is_healthy(health)) {
-        (void)printf("health   good: every chain at full length\n");
+        (void)printf("health   good: every chain is fully replicated\n");
         return;
     }
     /* Without a leader the master that answered may not know of them. */
@@ -64,22 +65,23 @@ static void print_degraded(const struct catena_cluster *cluster, const struct vi
                      "then create them\n"
                      "         with catena admin init [--chains N] [--replicas N]\n");
     if (!health->has_leader)
-        (void)printf("         no master leads: the map cannot change\n");
+        (void)printf("         the masters have no leader: no failover or change of configuration "
+                     "is possible\n");
     if (health->masters_unreachable > 0)
         (void)printf("         %zu master(s) unreachable\n", health->masters_unreachable);
     if (health->nodes_not_alive > 0)
         (void)printf("         %zu node(s) not alive\n", health->nodes_not_alive);
     if (health->chains_down > 0)
-        (void)printf("         %zu chain(s) wait for a member or its replacement\n",
+        (void)printf("         %zu chain(s) down, waiting for a replica or for failover\n",
                      health->chains_down);
     if (health->chains_short > 0)
-        (void)printf("         %zu chain(s) have fewer replicas than wanted, %zu are copying\n",
+        (void)printf("         %zu chain(s) under-replicated, %zu resyncing\n",
                      health->chains_short, health->chains_joining);
     if (health->chains_frozen > 0 && cluster->stop == CATENA_STOP_NONE)
-        (void)printf("         %zu chain(s) frozen for a swap\n", health->chains_frozen);
+        (void)printf("         %zu chain(s) quiesced for role balancing or a split\n",
+                     health->chains_frozen);
     if (health->copies_damaged > 0)
-        (void)printf("         %zu copies of chains are damaged: see under scrub\n",
-                     health->copies_damaged);
+        (void)printf("         %zu replica(s) corrupt: see under scrub\n", health->copies_damaged);
 }
 
 /* With the command that helps: a process that finds a new file uses it. */
@@ -88,7 +90,7 @@ static void print_certificates(const struct catena_cluster *cluster)
     uint64_t now_s = (uint64_t)time(NULL);
     if (view_certificates_ending(cluster, now_s, VIEW_CERTIFICATE_DAYS) == 0)
         return;
-    (void)printf("certificates that end\n");
+    (void)printf("certificates that expire\n");
     for (size_t i = 0; i < cluster->certificate_count; i++) {
         const struct catena_certificate *certificate = &cluster->certificates[i];
         char when[32];
@@ -101,7 +103,7 @@ static void print_certificates(const struct catena_cluster *cluster)
             (void)snprintf(name, sizeof name, "%s-%" PRIu32, certificate->role,
                            certificate->number);
         (void)printf("  %-11s  %s %s%s: catena cert renew %s.pem, then SIGHUP\n", name,
-                     certificate->until_s <= now_s ? "ENDED on" : "ends on",
+                     certificate->until_s <= now_s ? "ENDED on" : "expires on",
                      certificate_time_format((int64_t)certificate->until_s, when),
                      certificate->is_own ? " (this program's own)" : "", name);
     }
@@ -125,12 +127,13 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
                  has_text ? cluster->features_text : "");
     protection_print_time(cluster->time_ms);
     if (cluster->tls_only)
-        (void)printf("tls      only: plain connections are refused\n");
+        (void)printf("tls      only: plaintext connections are refused\n");
     else if (cluster->plain_text != NULL && cluster->plain_text[0] != '\0')
-        (void)printf("tls      plain connections from other hosts are taken by %s\n",
+        (void)printf("tls      plaintext connections from other hosts are accepted by %s\n",
                      cluster->plain_text);
     if (plain_clients[0] != '\0')
-        (void)printf("tls      connected without it, and cut off by tls-only: %s\n", plain_clients);
+        (void)printf("tls      plaintext clients, which tls-only would cut off: %s\n",
+                     plain_clients);
     view_print_moves(cluster);
     view_print_split(cluster);
     (void)printf("masters\n");
@@ -185,7 +188,8 @@ static enum cli_exit run(struct cli *cli)
     status = catena_plain_clients_get(cli->client, &plain_clients);
     if (status != CATENA_OK) {
         catena_cluster_free(cluster);
-        return cli_status_error(cli, status, NULL, "cannot ask who connects without TLS");
+        return cli_status_error(cli, status, NULL,
+                                "cannot list the clients that connect without TLS");
     }
     struct view_health health = view_health(cluster);
     if (cli->is_json)
@@ -205,7 +209,7 @@ const struct cli_command command_status = {
     .name = "status",
     .operands = "",
     .summary = "Show masters, nodes, chains, and what is degraded",
-    .details = "Chains that are not at full length are listed; --chains lists all.\n",
+    .details = "Only chains that are not healthy are listed; --chains lists all.\n",
     .operands_min = 0,
     .operands_max = 0,
     .options = options,

@@ -126,7 +126,8 @@ const struct cli_command command_version = {
     .name = "version",
     .operands = "",
     .summary = "Show the version of this command and of each master and node",
-    .details = "Those of another release or feature level are marked. Without --masters and "
-               "CATENA_MASTERS it shows its own\nversion only.\n",
+    .details = "Servers of another release or feature level are marked. Without --masters or "
+               "CATENA_MASTERS, only the\n"
+               "version of this command is shown.\n",
     .run = run,
 };

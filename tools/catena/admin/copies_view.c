@@ -41,10 +41,10 @@ enum cli_exit copies_operands(const struct cli *cli, const char **ret_list, uint
     uint64_t node = 0;
     for (const char *list = chains; list != NULL && strcmp(chains, "all") != 0;)
         if (!chain_list_next(&list, &chain))
-            return cli_error(cli, CLI_USAGE,
-                             "admin %s: %s is not a chain's number, not a list of them (0,4,17) "
-                             "and not \"all\"",
-                             cli->operands[0], chains);
+            return cli_error(
+                cli, CLI_USAGE,
+                "admin %s: %s is not a chain number, a list of them (0,4,17) or \"all\"",
+                cli->operands[0], chains);
     if (cli->operand_count > 2 &&
         (!cli_parse_u64(cli->operands[2], UINT32_MAX, &node) || node == 0))
         return cli_error(cli, CLI_USAGE, "admin %s: %s is not a node's id", cli->operands[0],

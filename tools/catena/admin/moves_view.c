@@ -35,9 +35,10 @@ const char *show_clock_in(uint64_t ms, char out[SHOW_CLOCK_SIZE])
 static void print_old_copies(const struct catena_moves *moves)
 {
     if (moves->old_copies > 0)
-        (void)printf("old data %" PRIu32 " copies of chains that nodes have left; they are deleted "
-                     "when the chains were whole for a while\n",
-                     moves->old_copies);
+        (void)printf(
+            "old data %" PRIu32
+            " stale replicas; they are deleted once their chains have been healthy for a while\n",
+            moves->old_copies);
 }
 
 void view_print_moves(const struct catena_cluster *cluster)
@@ -61,9 +62,9 @@ void view_print_moves(const struct catena_cluster *cluster)
                          (double)(moves->elapsed_ms > 0 ? moves->elapsed_ms : 1),
                      show_duration(view_moves_seconds_left(moves), left));
     if (!moves->is_on)
-        (void)printf("; only drains go on: catena admin set rebalance on");
+        (void)printf("; rebalancing is off, only drains continue: catena admin set rebalance on");
     else if (moves->waits_for[0] != '\0')
-        (void)printf("; no more begin while %s", moves->waits_for);
+        (void)printf("; no more start while %s", moves->waits_for);
     (void)printf("\n");
 }
 

@@ -15,9 +15,9 @@ static const char *view_repair_text(enum view_repair repair)
     case VIEW_REPAIRED:
         return "repaired";
     case VIEW_COPYING:
-        return "being repaired from another member";
+        return "being repaired from another replica";
     case VIEW_WAITING:
-        return "not repaired yet: another member has to be verified first";
+        return "not repaired yet: another replica has to be verified first";
     case VIEW_FETCHING:
         return "being repaired in place from other nodes";
     case VIEW_LOST:
@@ -26,8 +26,8 @@ static const char *view_repair_text(enum view_repair repair)
         return "NOT REPAIRED: run catena admin recover, which also uses the other nodes' copies, "
                "then catena admin discard";
     case VIEW_ALONE:
-        return "NOT REPAIRED: no other member has this chain; bring one back, or save what can be "
-               "read (catena cp -r) and put or delete the rest";
+        return "NOT REPAIRED: this is the chain's only replica; bring another back, or save what "
+               "can be read (catena cp -r) and put or delete the rest";
     }
     return "";
 }
@@ -69,8 +69,8 @@ static void print_one(const struct catena_cluster *cluster, const struct catena_
                      view_repair_text(view_repair(cluster, scrub->node, damage)));
     }
     if (scrub->damaged > scrub->damage_count)
-        (void)printf("         %" PRIu32 " chains with damage in all: see the log of node %" PRIu32
-                     "\n",
+        (void)printf("         %" PRIu32
+                     " chains with corruption in total: see the log of node %" PRIu32 "\n",
                      scrub->damaged, scrub->node);
 }
 

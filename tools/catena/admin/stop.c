@@ -83,10 +83,8 @@ enum stop_result stop_cluster(struct cli *cli, uint32_t wait_ms, struct stop_end
     if (ret_end->status == CATENA_UNREACHABLE || ret_end->status == CATENA_TIMEOUT ||
         ret_end->status == CATENA_OUTCOME_UNKNOWN) {
         ret_end->status = CATENA_UNREACHABLE;
-        ret_end->why =
-            cli_format("no majority of masters answers, so no chain can change. To switch "
-                       "everything off as it is, stop the masters that are left, then the "
-                       "nodes");
+        ret_end->why = cli_format("no majority of masters answers, so no chain can be quiesced. To "
+                                  "shut down anyway, stop the remaining masters, then the nodes");
         return STOP_REFUSED;
     }
     while (ret_end->status == CATENA_OK) {
@@ -136,15 +134,14 @@ static void print_stopped(const struct cli *cli, const struct stop_end *end)
     }
     if (cli->is_quiet)
         return;
-    (void)printf(
-        "%zu chains are drained and take no writes. Stop the processes in any order, or the "
-        "power.\nWhen they are started, the cluster goes on by itself; without a stop, by "
-        "catena admin start.\n",
-        end->chains);
+    (void)printf("%zu chains are quiesced and accept no writes. Stop the processes in any order, "
+                 "or cut the power.\n"
+                 "The cluster resumes when they are started again. To resume without a restart: "
+                 "catena admin start.\n",
+                 end->chains);
     if (end->chains_short > 0)
         (void)printf(
-            "%zu chains have fewer replicas than wanted: catena status says which nodes have "
-            "to come back.\n",
+            "%zu chains are under-replicated: catena status says which nodes have to come back.\n",
             end->chains_short);
 }
 
@@ -166,11 +163,11 @@ enum cli_exit stop_run(struct cli *cli)
         exit = cli_status_error(cli, end.status, end.why, "admin stop");
         break;
     case STOP_CALLED_OFF:
-        exit = cli_error(cli, CLI_FAILED, "admin stop: called off, the cluster goes on: %s",
+        exit = cli_error(cli, CLI_FAILED, "admin stop: cancelled, the cluster keeps running: %s",
                          end.why == NULL ? "somebody started it again" : end.why);
         break;
     case STOP_INTERRUPTED:
-        exit = cli_error(cli, CLI_INTERRUPTED, "interrupted: the cluster goes on");
+        exit = cli_error(cli, CLI_INTERRUPTED, "interrupted: the cluster keeps running");
         break;
     }
     free(end.why);
@@ -185,7 +182,7 @@ enum cli_exit stop_run_start(struct cli *cli)
     enum catena_status status = catena_admin_start(cli->client);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "admin start");
-    cli_done(cli, "the cluster goes on");
+    cli_done(cli, "the cluster resumes");
     if (cli->is_json) {
         struct json json;
         json_begin(&json, stdout);
@@ -193,7 +190,7 @@ enum cli_exit stop_run_start(struct cli *cli)
         json_text(&json, "result", "done");
         json_finish(&json);
     } else if (!cli->is_quiet) {
-        (void)printf("the cluster goes on with the nodes that are there\n");
+        (void)printf("the cluster resumes with the nodes that are up\n");
     }
     return CLI_OK;
 }

@@ -16,7 +16,7 @@ enum { APPEND_LINES, APPEND_IF_NONE_MATCH, APPEND_IF_MATCH };
 enum { GATHER_BYTES = 65536, APPEND_LINE_BYTES_MAX = 16777216 };
 
 static const struct cli_option options[] = {
-    {"lines", 'l', NULL, "append each line when it comes, not everything at the end"},
+    {"lines", 'l', NULL, "append each line as it arrives, not everything at the end"},
     CONDITION_IF_NONE_MATCH,
     CONDITION_IF_MATCH,
     UPDATE_FENCE,
@@ -183,7 +183,8 @@ static enum cli_exit run(struct cli *cli)
     if (exit != CLI_OK)
         return exit;
     if (cli->values[APPEND_LINES] != NULL && appender.op.condition != CATENA_ALWAYS)
-        return cli_error(cli, CLI_USAGE, "a condition is for one record, without --lines");
+        return cli_error(cli, CLI_USAGE,
+                         "a condition applies to one record and cannot be used with --lines");
     int fd = is_standard_input ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return cli_error(cli, errno == ENOENT ? CLI_NOT_FOUND : CLI_FAILED, "cannot read %s: %s",
@@ -201,13 +202,13 @@ const struct cli_command command_append = {
     .operands = "FILE BUCKET/KEY",
     .summary = "Add a record to the end of an object",
     .details =
-        "The file (- is standard input) is added once and in one piece, whoever else appends, and "
-        "its offset\n"
-        "is printed. The object is made if there is none; it keeps its content type, metadata and "
-        "tags.\n"
+        "The file (- is standard input) is appended atomically and exactly once, even with "
+        "concurrent appends, and its offset\n"
+        "is printed. The object is created if it does not exist; it keeps its content type, "
+        "metadata and tags.\n"
         "  server | catena append --lines - logs/server.log\n"
-        "Buckets with versions and encrypted objects take no appends.\n"
-        "Exit status 4: the condition did not hold; 5: the outcome is unknown (look with tail).\n",
+        "Buckets with versions and encrypted objects do not support appends.\n"
+        "Exit status 4: the condition did not hold; 5: the outcome is unknown (check with tail).\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

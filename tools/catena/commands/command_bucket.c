@@ -16,7 +16,7 @@ static enum cli_exit parse_bucket(const struct cli *cli, const char *text, struc
 {
     enum cli_exit exit = name_parse(cli, text, false, name);
     if (exit == CLI_OK && name->key_length > 0)
-        return cli_error(cli, CLI_USAGE, "\"%s\" names a key: a bucket is wanted", text);
+        return cli_error(cli, CLI_USAGE, "\"%s\" names a key: a bucket is required", text);
     return exit;
 }
 
@@ -141,7 +141,7 @@ static enum cli_exit run_rb(struct cli *cli)
     if (status == CATENA_BUCKET_NOT_EMPTY)
         return cli_status_error(cli, status,
                                 "it is not empty; if it keeps versions, `catena rm -r --versions "
-                                "BUCKET` removes them for good",
+                                "BUCKET` removes them permanently",
                                 "cannot remove bucket %s", name.bucket);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot remove bucket %s", name.bucket);
@@ -150,7 +150,7 @@ static enum cli_exit run_rb(struct cli *cli)
 }
 
 static const struct cli_option mb_options[] = {
-    {"object-lock", 0, NULL, "with versions that can be locked (see retention); for good"},
+    {"object-lock", 0, NULL, "enable versioning and object lock (see retention); cannot be undone"},
 };
 
 const struct cli_command command_mb = {
@@ -175,7 +175,7 @@ const struct cli_command command_rb = {
     .name = "rb",
     .operands = "BUCKET",
     .summary = "Remove a bucket",
-    .details = "Exit status 4: it still holds objects (see --force); 3: there is none; 10: object "
+    .details = "Exit status 4: it still holds objects (see --force); 3: no such bucket; 10: object "
                "lock keeps versions.\n",
     .operands_min = 1,
     .operands_max = 1,

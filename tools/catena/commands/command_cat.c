@@ -20,7 +20,7 @@ const struct cli_command command_cat = {
     .name = "cat",
     .operands = "BUCKET/KEY...",
     .summary = "Write objects to standard output",
-    .details = "One after the other; it stops at the first that cannot be read.\n"
+    .details = "Objects are written in order; the command stops at the first that cannot be read.\n"
                "Exit status 3: no such object.\n",
     .operands_min = 1,
     .operands_max = -1,

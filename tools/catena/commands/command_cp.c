@@ -15,9 +15,9 @@
 enum { CP_RECURSIVE, CP_IF_NONE_MATCH, CP_SIDECAR, CP_KEY_FILE, CP_CIPHERTEXT };
 
 static const struct cli_option options[] = {
-    {"recursive", 'r', NULL, "a directory and everything below it"},
+    {"recursive", 'r', NULL, "copy a directory and everything below it"},
     CONDITION_IF_NONE_MATCH,
-    {"sidecar", 0, NULL, "content type, metadata and tags are in FILE" KEEP_SUFFIX},
+    {"sidecar", 0, NULL, "keep content type, metadata and tags in FILE" KEEP_SUFFIX},
     UNSEAL_KEY_FILE,
     UNSEAL_CIPHERTEXT,
     PREVIEW_OPTION,
@@ -52,8 +52,8 @@ static enum cli_exit check_source(const struct command *command, const char *sou
     if ((cli->values[CP_KEY_FILE] != NULL || cli->values[CP_CIPHERTEXT] != NULL) &&
         (!is_remote || is_to_remote))
         return cli_error(cli, CLI_USAGE,
-                         "--key-file and --ciphertext are for copies out of the cluster; what "
-                         "--ciphertext brought out goes in again without them");
+                         "--key-file and --ciphertext are for copies out of the cluster; a file "
+                         "fetched with --ciphertext is uploaded again without them");
     if (!is_remote && !is_to_remote)
         return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
     if (is_remote && is_to_remote && command->options.is_sidecar)
@@ -151,7 +151,7 @@ static enum cli_exit check(struct command *command)
     if (exit != CLI_OK || command->source_count == 1)
         return exit;
     if (!name_is_marked(command->target) && !local_is_directory(command->target))
-        return cli_error(cli, CLI_USAGE, "%s is no directory, which several sources need",
+        return cli_error(cli, CLI_USAGE, "%s is not a directory, which several sources need",
                          command->target);
     return check_names_differ(command);
 }
@@ -377,21 +377,23 @@ const struct cli_command command_cp = {
         "  catena cp a.txt b.txt " NAME_MARK
         "backup/notes  each of several sources keeps its name\n"
         "A directory in the cluster is what keys have before a '/': " NAME_MARK
-        "backup/photos, like " NAME_MARK "backup/photos/,\nmeans the keys that begin with photos/ "
-        "and no others (not photos-old/a).\n"
+        "backup/photos, like " NAME_MARK "backup/photos/,\n"
+        "means the keys that begin with photos/ and no others (not photos-old/a).\n"
         "Without --preserve, modes, owners and times are not kept, and symbolic links, pipes and "
-        "sockets are not\nstored. An empty directory is kept as an empty object whose key ends "
-        "with "
-        "'/'. Names that are not UTF-8\nare errors (the rest is copied). Every file that comes "
-        "down "
-        "is complete and on disk before it gets its\nname, and no link inside TO is followed.\n"
+        "sockets are not\n"
+        "stored. An empty directory is kept as an empty object whose key ends with '/'. Names that "
+        "are not UTF-8\n"
+        "are errors (the rest is copied). Every downloaded file is complete and on disk before it "
+        "gets its\n"
+        "name, and no link inside TO is followed.\n"
         "A pattern such as '*.tmp', 'cache/' or '/logs/**/*.gz' matches a path and all below it. "
-        "The "
-        "first rule\nthat matches decides, but a later one can make an exception: --exclude '*' "
-        "--include '*.jpg'.\n"
+        "The first rule\n"
+        "that matches decides, but a later one can make an exception: --exclude '*' --include "
+        "'*.jpg'.\n"
         "Content type, metadata and tags are kept in extended attributes of the files, "
-        "user.catena.*. Where the\nfile system does not take them, --sidecar keeps them in files; "
-        "give it both ways.\n",
+        "user.catena.*. Where the\n"
+        "file system does not support them, --sidecar keeps them in files; use it for both "
+        "directions.\n",
     .operands_min = 2,
     .operands_max = -1,
     .options = options,

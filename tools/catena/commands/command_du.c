@@ -140,9 +140,9 @@ const struct cli_command command_du = {
     .name = "du",
     .operands = "[BUCKET[/PREFIX]...]",
     .summary = "Count objects and their bytes",
-    .details = "Of each bucket, or of the keys that begin with PREFIX (BUCKET/photos/ for what is "
-               "inside photos). Bytes\nare those of the objects; disks hold them once per "
-               "replica.\n",
+    .details = "Counts each bucket, or the keys that begin with PREFIX (BUCKET/photos/ for what is "
+               "inside photos). Sizes\n"
+               "are those of the objects; on disk each replica takes that much.\n",
     .operands_min = 0,
     .operands_max = -1,
     .run = run,

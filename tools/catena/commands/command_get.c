@@ -7,8 +7,9 @@
 enum { GET_OFFSET, GET_LENGTH, GET_KEY_FILE, GET_CIPHERTEXT, GET_VERSION, GET_DRY_RUN };
 
 static const struct cli_option get_options[] = {
-    {"offset", 0, "BYTES", "begin there; at or past the end of the object is an error"},
-    {"length", 0, "BYTES", "that many bytes at most"},
+    {"offset", 0, "BYTES",
+     "start at this byte; an offset at or past the end of the object is an error"},
+    {"length", 0, "BYTES", "fetch at most this many bytes"},
     UNSEAL_KEY_FILE,
     UNSEAL_CIPHERTEXT,
     VERSIONS_OPTION,

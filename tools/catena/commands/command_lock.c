@@ -24,14 +24,14 @@ enum {
 enum { LOCK_COMMAND_TTL_MS = 10000, GRACE_MAX_MS = 2000, LOOK_MS = 50 };
 
 static const struct cli_option options[] = {
-    {"ttl", 0, "TIME", "how long the lock outlasts a holder that is silent (default 10 s)"},
-    {"wait", 'w', "TIME", "give up after that time; otherwise never"},
+    {"ttl", 0, "TIME", "lease: how long the lock outlives an unresponsive holder (default 10 s)"},
+    {"wait", 'w', "TIME", "give up after this time; default: wait indefinitely"},
     {"nonblock", 'n', NULL, "give up at once, as with --wait 0"},
     {"conflict-exit-code", 0, "N", "the exit status after giving up (default 11)"},
-    {"shared", 's', NULL, "together with others that say so; there is no token"},
-    {"ephemeral", 0, NULL, "the object BUCKET/NAME is deleted when the lock ends"},
-    {"key-only", 0, NULL, "the token guards the object BUCKET/NAME alone; that is faster"},
-    {"note", 0, "TEXT", "what others see of the holder; otherwise HOST:PID"},
+    {"shared", 's', NULL, "take a shared lock, which has no fencing token"},
+    {"ephemeral", 0, NULL, "delete the object BUCKET/NAME when the lock ends"},
+    {"key-only", 0, NULL, "the fencing token guards only the object BUCKET/NAME, which is faster"},
+    {"note", 0, "TEXT", "description of the holder that others see; default: HOST:PID"},
 };
 
 /* ---- who holds and who waits ---- */
@@ -84,7 +84,7 @@ static enum cli_exit show(struct cli *cli, const struct name *name)
     enum catena_status status =
         catena_lock_claims(cli->client, name->bucket, name->key, name->key_length, &claims, &count);
     if (status != CATENA_OK)
-        return cli_status_error(cli, status, NULL, "cannot look at the lock %s/%s", name->bucket,
+        return cli_status_error(cli, status, NULL, "cannot inspect the lock %s/%s", name->bucket,
                                 name->key);
     if (cli->is_json) {
         struct json json;
@@ -163,14 +163,14 @@ static enum cli_exit parse_options(const struct cli *cli, struct catena_lock_opt
     if (ttl != NULL &&
         (!cli_parse_duration_ms(ttl, &wanted->ttl_ms) || wanted->ttl_ms < BOUND_LOCK_TTL_MS_MIN ||
          wanted->ttl_ms > BOUND_LOCK_TTL_MS_MAX))
-        return cli_error(cli, CLI_USAGE, "--ttl %s: a time from 100ms to 1d is wanted", ttl);
+        return cli_error(cli, CLI_USAGE, "--ttl %s: a time from 100ms to 1d is required", ttl);
     if (wait != NULL && cli->values[LOCK_NONBLOCK] != NULL)
         return cli_error(cli, CLI_USAGE, "--wait and --nonblock exclude each other");
     if (wait != NULL && strcmp(wait, "0") != 0 && !cli_parse_duration_ms(wait, &wanted->wait_ms))
         return cli_error(cli, CLI_USAGE, "--wait %s: not a time (0, 2.5, 500ms, 1m; 49d at most)",
                          wait);
     if (conflict != NULL && !cli_parse_u64(conflict, UINT8_MAX, conflict_exit))
-        return cli_error(cli, CLI_USAGE, "--conflict-exit-code %s: 0 to 255 is wanted", conflict);
+        return cli_error(cli, CLI_USAGE, "--conflict-exit-code %s: 0 to 255 is required", conflict);
     if (wanted->is_shared && wanted->is_ephemeral)
         return cli_error(cli, CLI_USAGE, "--shared and --ephemeral exclude each other");
     if (wanted->note != NULL && strlen(wanted->note) > CATENA_LOCK_NOTE_MAX)
@@ -278,15 +278,16 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_lock = {
     .name = "lock",
     .operands = "BUCKET/NAME [-- COMMAND [ARGUMENT...]]",
-    .summary = "Run a command while nobody else has that lock",
-    .details = "Waits its turn, runs the command and releases the lock. Without a command: who "
-               "holds and who waits.\n"
-               "Signals are passed on. If the lock is lost or catena is killed, the command and "
-               "all that it has\n"
-               "started are ended. The command has a token in CATENA_FENCE: what it changes in the "
-               "bucket with\n"
-               "catena is refused once somebody else has the lock.\n"
-               "Exit status: the command's; 11: somebody else has the lock; 12: it was lost.\n",
+    .summary = "Run a command while holding a lock",
+    .details =
+        "Waits for the lock, runs the command and releases the lock. Without a command, shows "
+        "holders and waiters.\n"
+        "Signals are passed on. If the lock is lost or catena is killed, the command and all its "
+        "children are\n"
+        "terminated. The command gets a fencing token in CATENA_FENCE: its writes to the bucket "
+        "through\n"
+        "catena are refused once somebody else has the lock.\n"
+        "Exit status: the command's; 11: somebody else has the lock; 12: the lock was lost.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,

@@ -12,13 +12,13 @@ enum { LS_RECURSIVE, LS_LONG, LS_LIMIT, LS_START_AFTER, LS_DELIMITER, LS_ALL, LS
 enum { PAGE_ITEMS = 1000 };
 
 static const struct cli_option options[] = {
-    {"recursive", 'r', NULL, "every key, not folded at the delimiter"},
-    {"long", 'l', NULL, "size, time and version too"},
-    {"limit", 0, "NUMBER", "stop after that many lines"},
-    {"start-after", 0, "KEY", "begin with the first key after that one"},
-    {"delimiter", 0, "TEXT", "fold keys at that (default /)"},
-    {"all", 'a', NULL, "accepted out of habit: nothing is hidden"},
-    {"versions", 0, NULL, "every version that the bucket keeps, newest first: id, size, time"},
+    {"recursive", 'r', NULL, "list every key, without grouping at the delimiter"},
+    {"long", 'l', NULL, "also show size, time and version"},
+    {"limit", 0, "NUMBER", "stop after this many lines"},
+    {"start-after", 0, "KEY", "start with the first key after this one"},
+    {"delimiter", 0, "TEXT", "group keys at this delimiter (default /)"},
+    {"all", 'a', NULL, "accepted and ignored: nothing is hidden"},
+    {"versions", 0, NULL, "list every version, newest first, with id, size and time"},
 };
 
 struct listing {
@@ -139,7 +139,8 @@ static enum cli_exit run(struct cli *cli)
     bool is_bucket_list = cli->operand_count == 0;
     bool has_versions = cli->values[LS_VERSIONS] != NULL;
     if (has_versions && (is_bucket_list || start_after != NULL))
-        return cli_error(cli, CLI_USAGE, "--versions wants a bucket and takes no --start-after");
+        return cli_error(cli, CLI_USAGE,
+                         "--versions needs a bucket and cannot be used with --start-after");
     if (!is_bucket_list)
         exit = name_parse(cli, cli->operands[0], false, &listing.name);
     if (exit == CLI_OK)
@@ -180,13 +181,14 @@ const struct cli_command command_ls = {
     .name = "ls",
     .operands = "[BUCKET[/PREFIX]]",
     .summary = "List buckets or objects",
-    .details =
-        "Without an argument: the buckets. BUCKET: its keys, folded at '/' like directories. "
-        "BUCKET/PREFIX: those\nthat begin with PREFIX (BUCKET/photos/ for what is inside photos). "
-        "Keys come in byte order, all of\nthem or an error. Control characters and backslashes in "
-        "keys are shown as \\xNN; --json is exact.\n"
-        "--versions marks the newest version of a key with *; the size \"deleted\" is a delete "
-        "marker.\n",
+    .details = "Without an argument: the buckets. BUCKET: its keys, grouped at '/' like "
+               "directories. BUCKET/PREFIX: those\n"
+               "that begin with PREFIX (BUCKET/photos/ for what is inside photos). Keys are in "
+               "byte order; an\n"
+               "incomplete listing is an error. Control characters and backslashes in keys are "
+               "shown as \\xNN; --json is exact.\n"
+               "--versions marks the newest version of a key with *; the size \"deleted\" is a "
+               "delete marker.\n",
     .operands_min = 0,
     .operands_max = 1,
     .options = options,

@@ -13,20 +13,21 @@
 enum { OPTION_LIST };
 static const struct cli_option options[] = {
     {"options", 'o', "NAME[=VALUE],...", "any option of " PROGRAM ", as in fstab"},
-    {"foreground", 'f', NULL, "stay until it is unmounted, and log to standard error"},
+    {"foreground", 'f', NULL, "stay in the foreground, and log to standard error"},
     {"read-only", 0, NULL, "refuse all changes"},
-    {"allow-other", 0, NULL, "let other users in, as far as modes and owners allow"},
+    {"allow-other", 0, NULL, "let other users access the mount, subject to modes and owners"},
     {"cache-dir", 0, "DIR", "where files are cached (default ~/.cache/catena)"},
-    {"cache-size", 0, "SIZE", "beyond it, files that are not open leave the cache (default 1GiB)"},
-    {"uid", 0, "N", "owner of objects that name none (default: the user who mounts)"},
-    {"gid", 0, "N", "group of objects that name none (default: that user's group)"},
-    {"umask", 0, "OCTAL", "bits to clear in the mode of objects that name none (default 022)"},
+    {"cache-size", 0, "SIZE",
+     "cache size above which files that are not open are evicted (default 1GiB)"},
+    {"uid", 0, "N", "owner of objects that have none (default: the user who mounts)"},
+    {"gid", 0, "N", "group of objects that have none (default: that user's group)"},
+    {"umask", 0, "OCTAL", "bits to clear in the mode of objects that have none (default 022)"},
     {"noexec", 0, NULL, "refuse to run programs"},
     {"write-behind", 0, NULL, "for bulk loads from one host: close does not wait, `sync DIR` does"},
     {"local-mmap", 0, NULL, "allow shared writable mappings, which other hosts do not see"},
-    {"no-watch", 0, NULL, "do not follow the bucket's changes, so it needs no history"},
+    {"no-watch", 0, NULL, "do not watch the bucket, so that it needs no change feed"},
     {"no-guess-content-type", 0, NULL, "do not set a file's content type from its extension"},
-    {"lock-ttl", 0, "TIME", "how long the locks of a dead mount last (default 10s)"},
+    {"lock-ttl", 0, "TIME", "how long this mount's locks outlive it if it dies (default 10s)"},
     {"log", 0, "FILE", "where to log (default BUCKET.log in the cache directory)"},
 };
 enum { OPTION_COUNT = sizeof options / sizeof options[0] };
@@ -73,7 +74,7 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_mount = {
     .name = "mount",
     .operands = "BUCKET[/PREFIX] DIR",
-    .summary = "Make a bucket a directory of this machine",
+    .summary = "Mount a bucket as a directory",
     .details =
         "Returns when it is mounted; `fusermount3 -u DIR` unmounts. What one host has closed,\n"
         "another sees at its next open. `" PROGRAM " --help` lists all options.\n"

@@ -14,7 +14,7 @@
 enum { MV_RECURSIVE };
 
 static const struct cli_option options[] = {
-    {"recursive", 'r', NULL, "a directory of the cluster and everything below it"},
+    {"recursive", 'r', NULL, "move a directory in the cluster and everything below it"},
     UPDATE_FENCE,
     PREVIEW_OPTION,
     COPY_NO_GUESS,
@@ -40,7 +40,8 @@ static enum cli_exit move_up(struct cli *cli, const char *path, const char *remo
         return cli_error(cli, errno == ENOENT ? CLI_NOT_FOUND : CLI_FAILED, "cannot read %s: %s",
                          path, strerror(errno));
     if (!S_ISREG(before.st_mode))
-        return cli_error(cli, CLI_USAGE, "%s is no file (catena cp -r copies directories)", path);
+        return cli_error(cli, CLI_USAGE, "%s is not a file (catena cp -r copies directories)",
+                         path);
     char *full = name_of_target(remote, path);
     enum cli_exit exit = name_parse(cli, full, true, &name);
     keep_init(&keep, false);
@@ -51,10 +52,11 @@ static enum cli_exit move_up(struct cli *cli, const char *path, const char *remo
     if (exit != CLI_OK || preview_is_on(cli))
         return exit;
     if (stat(path, &after) != 0 || !is_same_file(&before, &after))
-        return cli_error(cli, CLI_FAILED, "%s was changed meanwhile and stays; the copy is there",
+        return cli_error(cli, CLI_FAILED,
+                         "%s was changed during the move and was not removed; the copy exists",
                          path);
     if (unlink(path) != 0)
-        return cli_error(cli, CLI_FAILED, "cannot remove %s: %s; the copy is there", path,
+        return cli_error(cli, CLI_FAILED, "cannot remove %s: %s; the copy exists", path,
                          strerror(errno));
     return CLI_OK;
 }
@@ -74,7 +76,8 @@ static enum cli_exit move_down(struct cli *cli, const char *remote, const char *
     struct catena_info info = {0};
     struct catena_op_options unchanged = CATENA_OP_OPTIONS_INIT;
     if (!keeps_bytes(path))
-        return cli_error(cli, CLI_USAGE, "an object moves to a file, and %s is none (see cat)",
+        return cli_error(cli, CLI_USAGE,
+                         "an object can only be moved to a file, and %s is not one (see cat)",
                          strcmp(path, "-") == 0 ? "standard output" : path);
     enum cli_exit exit = name_parse(cli, remote, true, &name);
     if (exit == CLI_OK)
@@ -96,13 +99,14 @@ static enum cli_exit move_down(struct cli *cli, const char *remote, const char *
     if (exit != CLI_OK)
         return exit;
     if (keep.lost > 0)
-        return cli_error(cli, CLI_FAILED,
-                         "%s/%s stays: the file has its bytes alone (cp --sidecar keeps the rest)",
-                         name.bucket, name.key);
+        return cli_error(
+            cli, CLI_FAILED,
+            "%s/%s was not removed: the file has only its bytes (cp --sidecar keeps the metadata)",
+            name.bucket, name.key);
     unchanged = update_options(cli, name.bucket, slice_of(name.key, name.key_length), &unchanged);
     status = catena_delete(cli->client, name.bucket, name.key, name.key_length, &unchanged, NULL);
     if (status == CATENA_CONDITION_FAILED)
-        return cli_status_error(cli, status, "it was changed meanwhile and stays",
+        return cli_status_error(cli, status, "it was changed during the move and was not removed",
                                 "cannot remove %s/%s", name.bucket, name.key);
     return status == CATENA_OK
                ? CLI_OK
@@ -123,8 +127,8 @@ static enum cli_exit run(struct cli *cli)
         return across_run(cli, from, to, is_tree, &always, true);
     if (is_tree)
         return cli_error(cli, CLI_USAGE,
-                         "--recursive moves inside the cluster; otherwise copy with cp -r, look, "
-                         "and remove the source");
+                         "--recursive moves inside the cluster; otherwise copy with cp -r, check "
+                         "the copy, and remove the source");
     return name_is_marked(to) ? move_up(cli, from, to) : move_down(cli, from, to);
 }
 
@@ -132,10 +136,10 @@ const struct cli_command command_mv = {
     .name = "mv",
     .operands = "FROM TO",
     .summary = "Move an object or, with -r, a tree inside the cluster; a file in or out",
-    .details =
-        "Sides are written as for cp. The copy is on disk before its source goes, object by "
-        "object; a source that\nis changed meanwhile stays, with a message. Whoever looks in "
-        "between sees both.\n",
+    .details = "FROM and TO are written as for cp. Each object's copy is durable before its source "
+               "is removed; a source that\n"
+               "changes meanwhile is kept, with a message. The move is not atomic: a reader may "
+               "see both.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

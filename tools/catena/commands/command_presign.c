@@ -15,9 +15,9 @@ enum { PRESIGN_PUT, PRESIGN_EXPIRES };
 enum { EXPIRES_DEFAULT_S = 3600 };
 
 static const struct cli_option options[] = {
-    {"put", 0, NULL, "to store the object, not to fetch it"},
-    {"expires", 0, "TIME", "how long it is valid: 30m, 12h, 7d at most (default 1h)"},
-    {"endpoint", 0, "URL", "the gateway; otherwise AWS_ENDPOINT_URL"},
+    {"put", 0, NULL, "make a URL for storing the object instead of fetching it"},
+    {"expires", 0, "TIME", "validity: 30m, 12h, at most 7d (default 1h)"},
+    {"endpoint", 0, "URL", "URL of the gateway; default: AWS_ENDPOINT_URL"},
     S3_OPTION_REGION,
     S3_OPTION_ACCESS_KEY,
     S3_OPTION_CREDENTIALS,
@@ -33,7 +33,7 @@ static enum cli_exit find_expires(const struct cli *cli, uint32_t *ret_seconds)
     *ret_seconds = ms / 1000 + (ms % 1000 != 0);
     if (*ret_seconds > SIGV4_EXPIRES_MAX)
         return cli_error(cli, CLI_USAGE,
-                         "--expires %s: such an address is valid for 7 days at most, as S3 has it",
+                         "--expires %s: a presigned URL is valid for 7 days at most, as in S3",
                          text);
     return CLI_OK;
 }
@@ -91,9 +91,8 @@ static enum cli_exit run(struct cli *cli)
         text_release(&url);
         free(path);
         if (name_has_dots(name.key))
-            cli_note(cli,
-                     "the key has a part \".\" or \"..\", which browsers take out of an address "
-                     "(curl leaves it with --path-as-is)");
+            cli_note(cli, "the key has a part \".\" or \"..\", which browsers remove from a URL "
+                          "(curl leaves it with --path-as-is)");
     }
     credentials_release(&credentials);
     return exit;
@@ -102,16 +101,17 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_presign = {
     .name = "presign",
     .operands = "BUCKET/KEY",
-    .summary = "Make an address that lets others fetch or store an object",
+    .summary = "Make a presigned URL that lets others fetch or store an object",
     .details =
-        "Whoever has the address can use it until it expires, without a key; the rights are those "
-        "of the access key\nthat signed it, and end with it. Nothing is asked of the cluster: the "
-        "object need not exist.\n"
+        "Anyone who has the URL can use it until it expires, without a key; the rights are those "
+        "of the access key\n"
+        "that signed it, and end with it. The cluster is not contacted: the object need not "
+        "exist.\n"
         "  catena presign photos/cat.jpg                      curl -o cat.jpg 'URL'\n"
         "  catena presign --put --expires 10m photos/new.jpg  curl -T new.jpg 'URL'\n"
-        "FILE is one of the AWS programs (~/.aws/credentials; AWS_PROFILE counts), or has what "
-        "catena admin key create\nprinted. Secrets are no options: others on this machine can read "
-        "those.\n",
+        "FILE is an AWS credentials file (~/.aws/credentials; AWS_PROFILE applies), or the output "
+        "of catena admin key\n"
+        "create. There is no option for the secret, because other users can read command lines.\n",
     .operands_min = 1,
     .operands_max = 1,
     .options = options,

@@ -74,13 +74,14 @@ const struct cli_command command_put = {
     .operands = "FILE BUCKET/KEY",
     .summary = "Store a file as an object",
     .details =
-        "FILE - is standard input, of any length. BUCKET/KEY may stand first, as in get. "
-        "BUCKET/dir/ takes the\nfile's name, unless the file is empty. When the "
-        "command succeeds the object is on disk "
-        "at every\nreplica; until then nothing of it is visible, and Ctrl-C leaves nothing.\n"
-        "A file that changes while it is read is read again; if it goes on changing, nothing is "
+        "FILE - is standard input, of any length. BUCKET/KEY may come first, as in get. "
+        "BUCKET/dir/ takes the\n"
+        "file's name, unless the file is empty. When the command succeeds the object is on disk at "
+        "every\n"
+        "replica; until then nothing of it is visible, and Ctrl-C leaves nothing.\n"
+        "A file that changes while it is read is read again; if it keeps changing, nothing is "
         "stored.\n"
-        "Exit status 4: the condition did not hold; 5: the outcome is unknown (look with stat).\n",
+        "Exit status 4: the condition did not hold; 5: the outcome is unknown (check with stat).\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = put_options,

@@ -12,7 +12,7 @@ static const struct cli_option options[] = {
     VERSIONS_OPTION,
     UPDATE_FENCE,
     UPDATE_BYPASS,
-    {"object-lock", 0, NULL, "switch it on for a bucket with versions; for good"},
+    {"object-lock", 0, NULL, "enable object lock on a versioned bucket; cannot be undone"},
 };
 
 static const char *wanted_of(const struct cli *cli)
@@ -55,11 +55,11 @@ static enum cli_exit run_bucket(struct cli *cli, const char *bucket)
         return exit;
     enum catena_status status = protection_of_bucket(cli, bucket, &lock);
     if (status != CATENA_OK)
-        return cli_status_error(cli, status, NULL, "cannot tell the object lock of bucket %s",
+        return cli_status_error(cli, status, NULL, "cannot read the object lock of bucket %s",
                                 bucket);
     if (wanted != NULL && !lock.is_on && !switches_on)
         return cli_error(cli, CLI_CONDITION,
-                         "bucket %s has no object lock: --object-lock switches it on, for good",
+                         "bucket %s has no object lock: --object-lock switches it on, permanently",
                          bucket);
     if (wanted != NULL || (switches_on && !lock.is_on)) {
         lock = next;
@@ -188,13 +188,13 @@ static enum cli_exit run_hold(struct cli *cli)
 const struct cli_command command_retention = {
     .name = "retention",
     .operands = "BUCKET[/KEY] [MODE:UNTIL|none]",
-    .summary = "Keep versions from being removed, for a time",
+    .summary = "Protect versions from deletion until a date",
     .details = "Shows or sets the retention of a version, or the one that a bucket gives to new "
                "versions.\n"
                "  catena retention backups governance:30d\n"
                "  catena retention backups/db.tar compliance:2040-01-31\n"
-               "governance yields to --bypass-governance. compliance yields to nobody and can only "
-               "be extended.\n"
+               "--bypass-governance overrides governance mode. A compliance retention can only be "
+               "extended.\n"
                "UNTIL is a period (12h, 30d, 7y) or a time in UTC; for a bucket, days or years.\n"
                "Exit status 10: that would weaken the retention.\n",
     .operands_min = 1,
@@ -207,7 +207,7 @@ const struct cli_command command_retention = {
 const struct cli_command command_hold = {
     .name = "hold",
     .operands = "BUCKET/KEY [on|off]",
-    .summary = "Keep a version from being removed, until further notice",
+    .summary = "Protect a version from deletion until the hold is released",
     .details = "Shows or sets the legal hold of a version, in a bucket with object lock.\n"
                "It is independent of the retention, and nothing bypasses it.\n",
     .operands_min = 1,

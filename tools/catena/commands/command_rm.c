@@ -15,11 +15,11 @@
 enum { RM_RECURSIVE, RM_FORCE, RM_IF_MATCH, RM_VERSION, RM_VERSIONS, RM_BYPASS };
 
 static const struct cli_option options[] = {
-    {"recursive", 'r', NULL, "KEY is a directory: remove everything below it too"},
-    {"force", 'f', NULL, "an object that does not exist is no error"},
+    {"recursive", 'r', NULL, "treat KEY as a directory: also remove everything below it"},
+    {"force", 'f', NULL, "ignore objects that do not exist"},
     CONDITION_IF_MATCH,
-    {"version", 0, "ID", "that version only, for good (see ls --versions)"},
-    {"versions", 0, NULL, "all versions, for good"},
+    {"version", 0, "ID", "remove only this version, permanently (see ls --versions)"},
+    {"versions", 0, NULL, "remove all versions, permanently"},
     UPDATE_BYPASS,
     UPDATE_FENCE,
     PREVIEW_OPTION,
@@ -73,8 +73,8 @@ static void count_staying(struct cli *cli, const struct name *name, struct stayi
     enum catena_status status =
         staying_count(cli, name, cli->values[RM_RECURSIVE] != NULL, staying);
     if (status != CATENA_OK)
-        cli_note(cli, "cannot tell all that object lock keeps of %s/%s: %s", name->bucket,
-                 name->key, catena_status_text(status));
+        cli_note(cli, "cannot list all locked versions of %s/%s: %s", name->bucket, name->key,
+                 catena_status_text(status));
 }
 
 static void print_removed(struct cli *cli, const char *what, uint64_t removed,
@@ -123,7 +123,8 @@ static enum cli_exit run(struct cli *cli)
     if (exit == CLI_OK && is_one && (is_recursive || is_all || cli->operand_count > 1))
         exit = cli_error(cli, CLI_USAGE, "--version is for one object, without -r and --versions");
     if (exit == CLI_OK && (is_one || is_all) && cli->values[RM_IF_MATCH] != NULL)
-        exit = cli_error(cli, CLI_USAGE, "--if-match looks at objects: a version never changes");
+        exit = cli_error(cli, CLI_USAGE,
+                         "--if-match applies to objects, not to versions, which never change");
     if (exit == CLI_OK && !is_one && !is_all && cli->values[RM_BYPASS] != NULL)
         exit = cli_error(cli, CLI_USAGE,
                          "--bypass-governance is for --version and --versions: without them every "
@@ -160,13 +161,15 @@ const struct cli_command command_rm = {
     .name = "rm",
     .operands = "BUCKET/KEY...",
     .summary = "Remove objects",
-    .details =
-        "With --recursive BUCKET/dir removes the object dir, if there is one, and everything below "
-        "dir/, BUCKET/dir/ only\nwhat is below dir/, and BUCKET all of the bucket. A directory is "
-        "what it is for cp -r: dir-old/a and dir1\nare not in dir. It is no error if nothing is "
-        "there.\nA bucket that keeps versions hides what is removed and keeps it; --version and "
-        "--versions remove for good.\nExit status 3: an object does not exist; 4: the condition "
-        "did not hold; 10: object lock keeps a version.\n",
+    .details = "With --recursive BUCKET/dir removes the object dir, if there is one, and "
+               "everything below dir/, BUCKET/dir/ only\n"
+               "what is below dir/, and BUCKET all of the bucket. Directories work as in cp -r: "
+               "dir-old/a and dir1\n"
+               "are not in dir. It is not an error if nothing is there.\n"
+               "A bucket that keeps versions hides what is removed and keeps it; --version and "
+               "--versions remove permanently.\n"
+               "Exit status 3: an object does not exist; 4: the condition did not hold; 10: object "
+               "lock keeps a version.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,

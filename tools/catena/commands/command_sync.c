@@ -49,16 +49,15 @@ static enum cli_exit check_sides(const struct cli *cli, const struct side *from,
     if (!from->is_remote && !to->is_remote)
         return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
     if (to->is_remote && cli->values[SYNC_KEY_FILE] != NULL)
-        return cli_error(
-            cli, CLI_USAGE,
-            "--key-file opens what comes out of the cluster; what goes in is encrypted "
-            "by gateways only");
+        return cli_error(cli, CLI_USAGE,
+                         "--key-file decrypts objects that leave the cluster; only gateways "
+                         "encrypt objects that enter it");
     if (from->is_remote)
         return CLI_OK;
     bool exists = stat(from->text, &status) == 0;
     if (!exists || !S_ISDIR(status.st_mode))
         return cli_error(cli, !exists && errno == ENOENT ? CLI_NOT_FOUND : CLI_USAGE,
-                         "%s is no directory", from->text);
+                         "%s is not a directory", from->text);
     return CLI_OK;
 }
 
@@ -107,17 +106,19 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_sync = {
     .name = "sync",
     .operands = "FROM TO",
-    .summary = "Copy what differs of a tree: into the cluster, out of it or between buckets",
-    .details =
-        "  catena sync photos " NAME_MARK
-        "backup/photos               like cp -r, but only what has changed\n"
-        "  catena sync -p --delete " NAME_MARK
-        "backup/photos photos   an exact copy, with modes and times\n"
-        "Files are compared with objects by size and checksum, so they are read; their times never "
-        "decide.\nAn encrypted object is never replaced by a plain one. Content type, metadata and "
-        "tags go with what is\ncopied; a change of them alone is not seen.\n"
-        "--delete changes nothing if FROM has none of the files of TO, and removes nothing after a "
-        "failure. What\nis excluded is never removed. Patterns are as in cp.\n",
+    .summary = "Synchronize a tree: into the cluster, out of it or between buckets",
+    .details = "  catena sync photos " NAME_MARK
+               "backup/photos               like cp -r, but only what has changed\n"
+               "  catena sync -p --delete " NAME_MARK
+               "backup/photos photos   an exact copy, with modes and times\n"
+               "Files are compared with objects by size and checksum, so they are read; their "
+               "times never decide.\n"
+               "An encrypted object is never replaced by a plaintext one. Content type, metadata "
+               "and tags go with what is\n"
+               "copied; a change of them alone is not seen.\n"
+               "--delete changes nothing if FROM has none of the files of TO, and removes nothing "
+               "after a failure. What\n"
+               "is excluded is never removed. Patterns are as in cp.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

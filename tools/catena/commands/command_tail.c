@@ -14,8 +14,8 @@ enum { LINES_DEFAULT = 10, INTERVAL_DEFAULT_MS = 250, BLOCK_BYTES = 262144, END_
 static const struct cli_option options[] = {
     {"lines", 'n', "N", "the last N lines (default 10); +N: from line N on"},
     {"bytes", 'c', "N", "the last N bytes; +N: from byte N on, the first being 1"},
-    {"follow", 'f', NULL, "go on with what is appended"},
-    {"sleep-interval", 's', "TIME", "between two looks of --follow (default 250ms)"},
+    {"follow", 'f', NULL, "keep printing what is appended"},
+    {"sleep-interval", 's', "TIME", "polling interval of --follow (default 250ms)"},
 };
 
 /* An object as one read saw it. */
@@ -275,7 +275,7 @@ static enum cli_exit run(struct cli *cli)
         return CLI_OK;
     return cli_status_error(
         cli, status,
-        tail.seen.is_sealed ? "it is encrypted: get opens it with --key-file FILE" : NULL,
+        tail.seen.is_sealed ? "it is encrypted: get decrypts it with --key-file FILE" : NULL,
         "cannot fetch %s/%s", tail.name.bucket, tail.name.key);
 }
 
@@ -283,9 +283,9 @@ const struct cli_command command_tail = {
     .name = "tail",
     .operands = "BUCKET/KEY",
     .summary = "Write the end of an object to standard output, and follow it",
-    .details = "With --follow it waits for an object that is not there, begins anew when the "
+    .details = "With --follow it waits for an object that does not exist yet, starts over when the "
                "object is replaced,\n"
-               "and outlasts outages of the cluster; each of these is told on standard error.\n",
+               "and survives outages of the cluster; it reports each of these on standard error.\n",
     .operands_min = 1,
     .operands_max = 1,
     .options = options,

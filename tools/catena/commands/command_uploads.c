@@ -13,8 +13,8 @@ enum { UPLOADS_ABORT, UPLOADS_LIMIT };
 enum { PAGE_ITEMS = 1000 };
 
 static const struct cli_option options[] = {
-    {"abort", 0, NULL, "drop the uploads ID... of BUCKET/KEY and their parts"},
-    {"limit", 0, "NUMBER", "stop after that many lines"},
+    {"abort", 0, NULL, "abort the uploads ID... of BUCKET/KEY and delete their parts"},
+    {"limit", 0, "NUMBER", "stop after this many lines"},
     PREVIEW_OPTION,
 };
 
@@ -165,9 +165,9 @@ static enum cli_exit run_abort(struct cli *cli, const struct name *name)
 static enum cli_exit check_ids(struct cli *cli)
 {
     if (cli->operand_count < 2)
-        return cli_error(cli, CLI_USAGE,
-                         "--abort wants BUCKET/KEY and at least one ID (see catena "
-                         "uploads BUCKET)");
+        return cli_error(
+            cli, CLI_USAGE,
+            "--abort needs BUCKET/KEY and at least one ID (see catena uploads BUCKET)");
     for (int i = 1; i < cli->operand_count; i++) {
         struct catena_upload_id upload;
         if (!catena_upload_parse(cli->operands[i], &upload))
@@ -199,7 +199,7 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_uploads = {
     .name = "uploads",
     .operands = "BUCKET[/PREFIX] | --abort BUCKET/KEY ID...",
-    .summary = "List multipart uploads, or drop them",
+    .summary = "List or abort multipart uploads",
     .details =
         "An upload that was begun (by an S3 client, say) stays until it is completed or aborted, "
         "and its parts\ntake space although no object shows them. Each line: id, age, key. "

@@ -23,7 +23,7 @@ static enum cli_exit run_versioning(struct cli *cli)
     enum cli_exit exit = name_parse(cli, cli->operands[0], false, &name);
     if (exit == CLI_OK && name.key_length > 0)
         exit =
-            cli_error(cli, CLI_USAGE, "\"%s\" names a key: a bucket is wanted", cli->operands[0]);
+            cli_error(cli, CLI_USAGE, "\"%s\" names a key: a bucket is required", cli->operands[0]);
     if (exit == CLI_OK && wanted != NULL) {
         if (strcmp(wanted, "on") == 0)
             versioning = CATENA_VERSIONING_ON;
@@ -31,7 +31,7 @@ static enum cli_exit run_versioning(struct cli *cli)
             versioning = CATENA_VERSIONING_SUSPENDED;
         else
             exit = cli_error(cli, CLI_USAGE,
-                             "%s: versioning is switched on or suspended; it is never off again",
+                             "%s: versioning can be enabled or suspended, but not turned off again",
                              wanted);
     }
     if (exit == CLI_OK)
@@ -59,10 +59,10 @@ static enum cli_exit run_versioning(struct cli *cli)
 const struct cli_command command_versioning = {
     .name = "versioning",
     .operands = "BUCKET [on|suspended]",
-    .summary = "Keep what is overwritten and deleted",
-    .details = "Without a state: shows it. on: every put and deletion makes a version, which stays "
-               "until it is removed by\nits id. suspended: versions stay, and puts replace the one "
-               "without an id.\n",
+    .summary = "Show or set the versioning of a bucket",
+    .details = "Without a state, shows it. on: every put and delete creates a version, which stays "
+               "until it is removed by\n"
+               "its id. suspended: versions stay, and puts replace the version without an id.\n",
     .operands_min = 1,
     .operands_max = 2,
     .run = run_versioning,
@@ -91,8 +91,9 @@ const struct cli_command command_restore = {
     .name = "restore",
     .operands = "BUCKET/KEY ID",
     .summary = "Make an older version the newest again",
-    .details = "Its value and metadata are stored once more (see ls --versions for the ids); all "
-               "versions stay.\nExit status 3: there is no such version.\n",
+    .details = "Its value and metadata are stored again (see ls --versions for the ids); all "
+               "versions stay.\n"
+               "Exit status 3: there is no such version.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = restore_options,

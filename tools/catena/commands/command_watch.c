@@ -17,9 +17,9 @@ enum { FRESH_ROUNDS_MAX = 100 };
 enum { WAIT_MS = 100 }; /* so long Ctrl-C may take */
 
 static const struct cli_option options[] = {
-    {"state", 0, "FILE", "keeps the position: the next start goes on from there"},
-    {"once", 0, NULL, "end when all changes since that position are told"},
-    {"history", 0, "on|off|show", "only switch or show whether the bucket's changes are kept"},
+    {"state", 0, "FILE", "file that stores the position, so that the next run resumes there"},
+    {"once", 0, NULL, "exit after printing all changes since the stored position"},
+    {"history", 0, "on|off|show", "only enable, disable or show the bucket's change feed"},
 };
 
 static const char *kind_name(enum catena_change_kind kind)
@@ -96,8 +96,8 @@ static enum cli_exit failed(const struct cli *cli, const struct name *name,
 {
     const char *path = cli->values[WATCH_STATE];
     if (status == CATENA_HISTORY_GONE && path != NULL)
-        return cli_status_error(cli, status, NULL, "cannot go on from %s (remove it to begin anew)",
-                                path);
+        return cli_status_error(cli, status, NULL,
+                                "cannot resume from %s (remove it to start over)", path);
     return cli_status_error(cli, status, NULL, "cannot watch %s/%s", name->bucket, name->key);
 }
 
@@ -143,7 +143,7 @@ static enum cli_exit run_history(struct cli *cli, const struct name *name, const
     bool is_on = strcmp(wanted, "on") == 0;
     bool only_shows = strcmp(wanted, "show") == 0;
     if (!is_on && !only_shows && strcmp(wanted, "off") != 0)
-        return cli_error(cli, CLI_USAGE, "--history %s: on, off or show is wanted", wanted);
+        return cli_error(cli, CLI_USAGE, "--history %s: on, off or show is required", wanted);
     if (name->key_length > 0 || cli->values[WATCH_STATE] != NULL || cli->values[WATCH_ONCE] != NULL)
         return cli_error(cli, CLI_USAGE,
                          "--history is for a whole bucket, without --state and --once");
@@ -181,8 +181,9 @@ static enum cli_exit run(struct cli *cli)
     if (cli->values[WATCH_HISTORY] != NULL)
         return run_history(cli, &name, cli->values[WATCH_HISTORY]);
     if (cli->values[WATCH_ONCE] != NULL && cli->values[WATCH_STATE] == NULL)
-        return cli_error(cli, CLI_USAGE,
-                         "--once tells what has changed since the last run: it needs --state FILE");
+        return cli_error(
+            cli, CLI_USAGE,
+            "--once prints what has changed since the last run: it needs --state FILE");
     char *subject = cli_format("watch %s/%s", name.bucket, name.key);
     exit = position_file_open(&file, cli, cli->values[WATCH_STATE], subject);
     free(subject);
@@ -202,14 +203,14 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_watch = {
     .name = "watch",
     .operands = "BUCKET[/PREFIX]",
-    .summary = "Tell each change of the objects in a bucket",
+    .summary = "Print each change to the objects in a bucket",
     .details =
-        "A line for each: time, kind, version, id in a bucket with versions, size, key. Changes of "
-        "one key\n"
-        "come in their order. After a crash some may come again, with the same key and version.\n"
-        "The cluster keeps a bucket's changes from its first watch on, for a day, until --history "
-        "off.\n"
-        "Exit status 13: the changes since the position are not kept any more.\n",
+        "One line per change: time, kind, version, id (in a versioned bucket), size, key. Changes "
+        "to one key\n"
+        "arrive in order. After a crash some may be repeated, with the same key and version.\n"
+        "The first watch enables the bucket's change feed, which keeps changes for a day, until "
+        "--history off.\n"
+        "Exit status 13: the changes since the position have expired.\n",
     .operands_min = 1,
     .operands_max = 1,
     .options = options,

@@ -141,7 +141,7 @@ static enum cli_exit finish(struct cli *cli, const struct name *name, struct rem
         continue;
     *ret_removed = removal->removed;
     if (removal->changed > 0)
-        cli_note(cli, "what was written meanwhile stays: %llu of the %s",
+        cli_note(cli, "objects written meanwhile were kept: %llu of the %s",
                  (unsigned long long)removal->changed, what);
     if (removal->status == CATENA_OK && removal->refusal != NULL) {
         removal->status = CATENA_PROTECTED;

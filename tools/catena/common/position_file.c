@@ -36,7 +36,7 @@ static enum cli_exit parse(struct position_file *file, const struct cli *cli, st
     if (!slice_starts_with(text, slice_of_text(format_line)) ||
         text.data[text.length - 1] != '\n' || slice_equal(text, head))
         return cli_error(cli, CLI_USAGE,
-                         "%s holds no position, or is damaged: name another file, or remove it",
+                         "%s holds no position, or is corrupt: name another file, or remove it",
                          file->path);
     if (!slice_starts_with(text, head))
         return cli_error(cli, CLI_USAGE,
@@ -60,7 +60,7 @@ enum cli_exit position_file_open(struct position_file *file, const struct cli *c
         return CLI_OK;
     /* It is replaced by renaming, which no device must suffer. */
     if (path[0] == '\0' || (stat(path, &status) == 0 && !S_ISREG(status.st_mode)))
-        return cli_error(cli, CLI_USAGE, "\"%s\" is no regular file: it cannot keep a position",
+        return cli_error(cli, CLI_USAGE, "\"%s\" is not a regular file: it cannot keep a position",
                          path);
     text_append(&file->head, "%s", format_line);
     text_append_escaped(&file->head, slice_of_text(subject));

@@ -165,7 +165,8 @@ void protection_print_time(uint64_t time_ms)
     uint64_t here_ms = clock_wall_ms();
     if (time_ms == 0)
         return;
-    (void)printf("time     %s, by which retention is judged", show_time(time_ms, time));
+    (void)printf("time     %s (committed time, which decides when retentions end)",
+                 show_time(time_ms, time));
     if (here_ms > time_ms + DRIFT_TOLD_MS || time_ms > here_ms + DRIFT_TOLD_MS)
         (void)printf("; this machine has %s", show_time(here_ms, time));
     (void)printf("\n");

@@ -41,7 +41,8 @@ enum cli_exit s3_options_region(const struct cli *cli, const char **ret_region)
         strspn(region, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
     if (good == 0 || good > 64 || region[good] != '\0')
         return cli_error(cli, CLI_USAGE,
-                         "the region \"%s\": 1 to 64 letters, digits, - and _ are wanted", region);
+                         "the region \"%s\": 1 to 64 letters, digits, - and _ are required",
+                         region);
     return CLI_OK;
 }
 

@@ -8,15 +8,16 @@
 
 #define S3_OPTION_REGION                                                                           \
     {                                                                                              \
-        "region", 0, "NAME", "otherwise AWS_REGION, or us-east-1"                                  \
+        "region", 0, "NAME", "signing region; default: AWS_REGION, or us-east-1"                   \
     }
 #define S3_OPTION_ACCESS_KEY                                                                       \
     {                                                                                              \
-        "access-key", 0, "ID", "otherwise that of the file, or AWS_ACCESS_KEY_ID"                  \
+        "access-key", 0, "ID",                                                                     \
+            "access key id; default: the one in --credentials, or AWS_ACCESS_KEY_ID"               \
     }
 #define S3_OPTION_CREDENTIALS                                                                      \
     {                                                                                              \
-        "credentials", 0, "FILE", "has the secret; otherwise AWS_SECRET_ACCESS_KEY"                \
+        "credentials", 0, "FILE", "file with the secret; default: AWS_SECRET_ACCESS_KEY"           \
     }
 
 /* Each prints the error. */

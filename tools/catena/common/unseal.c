@@ -79,9 +79,9 @@ static const char *why_not(const struct unseal *unseal, const struct sealed *sea
 {
     bool is_customers = sealed->by == SEALED_BY_CUSTOMER;
     if (unseal == NULL || unseal->ring == NULL)
-        return is_customers ? "it is encrypted with a client's key: get and cp open it with "
+        return is_customers ? "it is encrypted with a client's key: get and cp decrypt it with "
                               "--key-file FILE, or take it as it is stored with --ciphertext"
-                            : "it is encrypted: get and cp open it with --key-file FILE (the "
+                            : "it is encrypted: get and cp decrypt it with --key-file FILE (the "
                               "gateways' keys), or take it as it is stored with --ciphertext";
     return find_key(unseal->ring, sealed, key) ? NULL
                                                : "it is encrypted with a key that is not in the "
@@ -106,7 +106,7 @@ char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *buck
     uint8_t data_key[SEAL_KEY_BYTES];
     struct seal_run *found = NULL;
     const struct seal_run *runs = sealed.runs;
-    const char *why = "its metadata does not say how it is encrypted: it is damaged";
+    const char *why = "its metadata does not say how it is encrypted: it is corrupt";
     if (sealed_find(slice_of(info->meta, info->meta_length), &sealed))
         why = why_not(unseal, &sealed, data_key);
     if (why == NULL && sealed.run_count == 0) {
@@ -115,7 +115,7 @@ char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *buck
         why = found == NULL ? "its parts cannot be looked up; try again" : NULL;
     }
     if (why == NULL && !seal_runs_fit(runs, sealed.run_count, sealed.size, info->size))
-        why = "it is not as long as its metadata says: it is damaged";
+        why = "it is not as long as its metadata says: it is corrupt";
     if (why == NULL) {
         *ret_reader =
             seal_reader_new(data_key, runs, sealed.run_count, cut(wanted, sealed.size), ret_stored);
@@ -152,7 +152,7 @@ char *unseal_value(struct cli *cli, const struct unseal *unseal, const char *buc
     seal_reader_free(reader);
     if (!is_good || done != size) {
         free(out);
-        return cli_format("cannot fetch %s/%.*s: it is damaged, or not encrypted as it says",
+        return cli_format("cannot fetch %s/%.*s: it is corrupt, or not encrypted as it says",
                           bucket, (int)key.length, (const char *)key.data);
     }
     free(*bytes);

@@ -8,11 +8,12 @@
 
 #define UNSEAL_KEY_FILE                                                                            \
     {                                                                                              \
-        "key-file", 0, "FILE", "opens objects that gateways encrypted with these keys"             \
+        "key-file", 0, "FILE", "decrypt objects with the gateways' encryption keys in this file"   \
     }
 #define UNSEAL_CIPHERTEXT                                                                          \
     {                                                                                              \
-        "ciphertext", 0, NULL, "takes encrypted objects as they are stored; cp brings them back"   \
+        "ciphertext", 0, NULL,                                                                     \
+            "fetch encrypted objects without decrypting them; cp can upload them again"            \
     }
 
 struct unseal {

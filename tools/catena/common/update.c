@@ -46,8 +46,8 @@ static enum cli_exit read_fences(const struct cli *cli, struct fences *fences)
                          given != NULL ? "--fence" : FENCE_VARIABLE, text);
     if (given != NULL && !guards_an_operand(cli, fences))
         return cli_error(cli, CLI_USAGE,
-                         "--fence %s guards nothing of this: a token is for the bucket of its "
-                         "lock, or for its key",
+                         "--fence %s does not cover this write: a token applies to the bucket of "
+                         "its lock, or to its key",
                          given);
     return CLI_OK;
 }

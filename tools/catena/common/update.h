@@ -9,19 +9,21 @@
 
 #define UPDATE_FENCE                                                                               \
     {                                                                                              \
-        "fence", 0, "TOKEN", "only while that lock is held; otherwise CATENA_FENCE (see lock)"     \
+        "fence", 0, "TOKEN",                                                                       \
+            "write only while this fencing token is valid; default: CATENA_FENCE (see lock)"       \
     }
 #define UPDATE_RETAIN                                                                              \
     {                                                                                              \
-        "retain", 0, "MODE:UNTIL", "object lock: governance:30d, compliance:2040-01-31"            \
+        "retain", 0, "MODE:UNTIL",                                                                 \
+            "object lock: set a retention, such as governance:30d or compliance:2040-01-31"        \
     }
 #define UPDATE_LEGAL_HOLD                                                                          \
     {                                                                                              \
-        "legal-hold", 0, NULL, "object lock: it stays until the hold is taken away"                \
+        "legal-hold", 0, NULL, "object lock: set a legal hold, which lasts until it is released"   \
     }
 #define UPDATE_BYPASS                                                                              \
     {                                                                                              \
-        "bypass-governance", 0, NULL, "retention in governance mode is no obstacle"                \
+        "bypass-governance", 0, NULL, "override a retention in governance mode"                    \
     }
 
 /* Reads these options and the environment, before the command runs. Prints the error. */

@@ -15,7 +15,7 @@ enum cli_exit versions_parse(const struct cli *cli, const char *text, struct cat
     if (text == NULL || catena_id_parse(text, ret_id))
         return CLI_OK;
     return cli_error(cli, CLI_USAGE,
-                     "%s is no version's id: 32 hex digits, or null (see ls --versions)", text);
+                     "%s is not a version id: 32 hex digits, or null (see ls --versions)", text);
 }
 
 /* ---- all versions, page by page ---- */

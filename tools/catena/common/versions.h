@@ -6,7 +6,7 @@
 
 #define VERSIONS_OPTION                                                                            \
     {                                                                                              \
-        "version", 0, "ID", "that version instead of the newest (see ls --versions)"               \
+        "version", 0, "ID", "use this version instead of the newest (see ls --versions)"           \
     }
 
 static inline bool versions_equal(struct catena_version a, struct catena_version b)

@@ -288,11 +288,10 @@ static void copy_if_different(const struct job *job)
     else if (!copy_goes_on(copy) || copy_keeps_existing(copy, to.bucket, to.key))
         return;
     else if (job->target != NULL && job->target->content.is_sealed && !job->content.is_sealed)
-        copy_failed(
-            copy, CLI_FAILED,
-            cli_format("cannot store %s/%s: it is encrypted, and its source is not: copy it "
-                       "through a gateway (catena cp makes it a plain object)",
-                       to.bucket, to.key));
+        copy_failed(copy, CLI_FAILED,
+                    cli_format("cannot store %s/%s: it is encrypted, and its source is not: copy "
+                               "it through a gateway (catena cp makes it a plaintext object)",
+                               to.bucket, to.key));
     else if (!copy_only_tells(copy, "store", to.bucket, to.key))
         copy_counted(copy, &from, &to, &op, tree->is_move);
 }

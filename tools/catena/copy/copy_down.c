@@ -429,10 +429,10 @@ static void fetch(struct tree *tree, const struct catena_list_item *item)
     uint64_t size = content_size(&content);
     if (!(length == 0 ? size == 0 : sync_can_be_file(path, length, size)) ||
         (copy->keep.is_sidecar && keep_is_sidecar(path))) {
-        copy_failed(copy, CLI_FAILED,
-                    cli_format("cannot fetch %s/%s: the key is no file name below a directory (use "
-                               "catena get)",
-                               copy->name->bucket, item->key));
+        copy_failed(
+            copy, CLI_FAILED,
+            cli_format("cannot fetch %s/%s: the key is not a valid relative path (use catena get)",
+                       copy->name->bucket, item->key));
         return;
     }
     if (!make_top(tree))

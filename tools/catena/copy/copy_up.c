@@ -255,14 +255,13 @@ static void refuse_decryption(struct copy *copy, const struct sync_entry *object
 {
     if (interrupt_seen()) /* it may be the same */
         return;
-    copy_failed(
-        copy, CLI_FAILED,
-        cli_format("cannot store %s/%s: it is encrypted%s, and what sync stores is not: copy "
-                   "it through a gateway (catena cp makes it a plain object)",
-                   copy->name->bucket, object->name,
-                   object->content.has_plain_etag
-                       ? ""
-                       : " in a way that does not show whether the file differs"));
+    copy_failed(copy, CLI_FAILED,
+                cli_format("cannot store %s/%s: it is encrypted%s, and what sync stores is not: "
+                           "copy it through a gateway (catena cp makes it a plaintext object)",
+                           copy->name->bucket, object->name,
+                           object->content.has_plain_etag
+                               ? ""
+                               : " in a way that does not show whether the file differs"));
 }
 
 /* may_stay: an object with the same bytes is left in place. */

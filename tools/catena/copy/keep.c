@@ -207,11 +207,12 @@ bool keep_write(struct keep *keep, int fd, const struct local_place *place, stru
 void keep_report(const struct keep *keep, const struct cli *cli)
 {
     if (keep->lost > 0)
-        cli_note(cli,
-                 "%" PRIu64 " files are whole but lost content type, metadata or tags, because the "
-                 "file system does not take them as extended attributes (%s); cp --sidecar writes "
-                 "them to files",
-                 keep->lost, keep->first);
+        cli_note(
+            cli,
+            "%" PRIu64
+            " files are complete but lost content type, metadata or tags, because the file system "
+            "does not support them as extended attributes (%s); cp --sidecar writes them to files",
+            keep->lost, keep->first);
 }
 
 /* ---- up ---- */

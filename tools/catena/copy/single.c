@@ -134,8 +134,8 @@ static enum cli_exit store(struct cli *cli, struct upload *upload, const struct 
         cli_done(cli, "%s/%s was stored", name->bucket, name->key);
         print_stored(cli, name, bar.done, &info);
         if (was_encrypted)
-            cli_note(cli, "it was encrypted, and is plain now: what goes through a gateway is "
-                          "encrypted");
+            cli_note(cli, "it was encrypted and is now plaintext: only objects stored through a "
+                          "gateway are encrypted");
     }
     catena_info_release(&info);
     return exit;

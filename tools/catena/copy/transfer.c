@@ -255,9 +255,9 @@ static bool write_opened(const struct transfer *transfer, struct source *source,
         struct slice plain;
         if (!seal_read(source->reader, &stored, &plain)) {
             *ret_exit = local_error(
-                transfer, cli_format("cannot fetch %s/%s: it is damaged, or not encrypted as it "
-                                     "says",
-                                     transfer->name->bucket, transfer->name->key));
+                transfer,
+                cli_format("cannot fetch %s/%s: it is corrupt, or not encrypted as it says",
+                           transfer->name->bucket, transfer->name->key));
             return false;
         }
         if (plain.length > 0 && !write_piece(transfer, source, file, plain, ret_exit))

@@ -16,8 +16,9 @@ enum { DOWN_DIR, DOWN_WAIT };
 enum { ASK_MS = 2000 }; /* for an answer of the masters */
 
 static const struct cli_option options[] = {
-    {"dir", 'd', "DIR", "where the cluster lives"},
-    {"wait", 0, "TIME", "how long they may take before they are killed (default 20 s)"},
+    {"dir", 'd', "DIR", "directory of the local cluster"},
+    {"wait", 0, "TIME",
+     "how long processes may take to stop before they are killed (default 20 s)"},
 };
 
 enum outcome { WAS_NOT_RUNNING, STOPPED, KILLED, STILL_RUNS };
@@ -130,14 +131,13 @@ static enum cli_exit drain(struct cli *cli, const struct local_cluster *cluster,
     cli->client = NULL;
     *ret_is_drained = result == STOP_DONE;
     if (!*ret_is_drained && end.why != NULL && result != STOP_INTERRUPTED)
-        cli_note(cli, "stopped without draining the chains: %s", end.why);
+        cli_note(cli, "stopped without quiescing the chains: %s", end.why);
     free(end.why);
-    return result == STOP_INTERRUPTED
-               ? cli_error(cli, CLI_INTERRUPTED,
-                           "interrupted: masters and nodes go on; catena up --dir %s starts the "
-                           "gateway again",
-                           cluster->dir)
-               : CLI_OK;
+    return result == STOP_INTERRUPTED ? cli_error(cli, CLI_INTERRUPTED,
+                                                  "interrupted: masters and nodes keep running; "
+                                                  "catena up --dir %s starts the gateway again",
+                                                  cluster->dir)
+                                      : CLI_OK;
 }
 
 static enum cli_exit bring_down(struct cli *cli, const char *dir, uint32_t wait_ms,
@@ -216,10 +216,10 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_down = {
     .name = "down",
     .operands = "--dir DIR",
-    .summary = "Stop the cluster of a directory",
-    .details =
-        "Drains every chain, as catena admin stop does, asks every process to stop (SIGTERM), "
-        "waits, and says\nwhat happened. Data, addresses and logs stay.\n",
+    .summary = "Stop a local cluster",
+    .details = "Quiesces every chain as catena admin stop does, sends SIGTERM to every process, "
+               "waits, and reports\n"
+               "the result. Data, addresses and logs are kept.\n",
     .operands_min = 0,
     .operands_max = 0,
     .options = options,

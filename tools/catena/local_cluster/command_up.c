@@ -27,18 +27,20 @@ enum {
 };
 
 static const struct cli_option options[] = {
-    {"dir", 'd', "DIR", "where the cluster lives: its data, logs and cluster.json"},
+    {"dir", 'd', "DIR", "directory of the local cluster: its data, logs and cluster.json"},
     {"masters", 0, "NUMBER", "masters of a new cluster: 1, 3 or 5 (default 3)"},
-    {"nodes", 0, "NUMBER", "storage nodes (default 3); more than there are: the cluster grows"},
+    {"nodes", 0, "NUMBER",
+     "storage nodes (default 3); a higher number than before grows the cluster"},
     {"chains", 0, "NUMBER", "chains of a new cluster (default 64)"},
     {"replicas", 0, "NUMBER", "replicas of a new cluster (default 3, at most the nodes)"},
     {"wait", 0, "TIME", "how long to wait until it serves (default 60 s)"},
     {"status", 0, NULL, "show what runs and start nothing"},
-    {"no-gateway", 0, NULL, "no S3 gateway: a new cluster gets none, an existing one stays down"},
+    {"no-gateway", 0, NULL, "no S3 gateway: do not create one, or leave the existing one stopped"},
     {"gateway-listen", 0, "HOST:PORT",
-     "where the S3 gateway serves (default 127.0.0.1, some port)"},
+     "address of the S3 gateway (default: a free port on 127.0.0.1)"},
     {"tls-only", 0, NULL,
-     "masters and nodes refuse plain connections from now on; a known cluster has to be down"},
+     "make masters and nodes refuse plaintext connections; an existing cluster must be stopped "
+     "first"},
 };
 
 /* Pids of node workers and the masters' own, as the cluster tells them. */
@@ -65,7 +67,7 @@ static enum cli_exit number_option(const struct cli *cli, int index, uint32_t in
     uint64_t value = initial;
     if (cli->values[index] != NULL &&
         (!cli_parse_u64(cli->values[index], maximum, &value) || value == 0))
-        return cli_error(cli, CLI_USAGE, "--%s %s: a number from 1 to %" PRIu64 " is wanted",
+        return cli_error(cli, CLI_USAGE, "--%s %s: a number from 1 to %" PRIu64 " is required",
                          options[index].name, cli->values[index], maximum);
     *ret_value = (uint32_t)value;
     return CLI_OK;
@@ -83,8 +85,8 @@ static enum cli_exit read_sizes(const struct cli *cli, struct local_cluster *wan
                              CLI_REPLICAS_MAX, &wanted->replicas);
     if (exit == CLI_OK && wanted->masters % 2 == 0)
         return cli_error(cli, CLI_USAGE,
-                         "--masters %" PRIu32 ": an odd number is wanted (an even one survives no "
-                         "more failures)",
+                         "--masters %" PRIu32
+                         ": an odd number is required (an even one survives no more failures)",
                          wanted->masters);
     if (exit == CLI_OK && wanted->replicas > wanted->nodes)
         return cli_error(cli, CLI_USAGE,
@@ -104,8 +106,7 @@ static enum cli_exit check_same(const struct cli *cli, const struct local_cluste
     if (cli->values[UP_NODES] != NULL && wanted->nodes < is->nodes)
         return cli_error(cli, CLI_USAGE,
                          "the cluster in %s has %" PRIu32
-                         " nodes. To have fewer, let the data of one "
-                         "move away and remove it:\n"
+                         " nodes. To have fewer, drain one and remove it:\n"
                          "    catena admin node-drain ID --wait && catena admin node-remove ID",
                          is->dir, is->nodes);
     if (differs(cli, UP_MASTERS, wanted->masters, is->masters) ||
@@ -153,7 +154,7 @@ static enum cli_exit check_gateway_options(const struct cli *cli)
         return cli_error(cli, CLI_USAGE, "--no-gateway and --gateway-listen exclude each other");
     if (colon == NULL || colon == listen || strlen(listen) >= 64 ||
         !cli_parse_u64(colon + 1, 65535, &port) || port == 0)
-        return cli_error(cli, CLI_USAGE, "--gateway-listen %s: HOST:PORT is wanted", listen);
+        return cli_error(cli, CLI_USAGE, "--gateway-listen %s: HOST:PORT is required", listen);
     return CLI_OK;
 }
 
@@ -179,8 +180,8 @@ static enum cli_exit turn_to_tls(const struct cli *cli, struct local_cluster *cl
     for (size_t i = 0; i < cluster->count; i++)
         if (local_process_is_alive(&cluster->processes[i]))
             return cli_error(cli, CLI_USAGE,
-                             "the cluster in %s runs, and takes plain connections: catena down "
-                             "--dir %s, before it can come back with --tls-only",
+                             "the cluster in %s runs, and accepts plaintext connections: catena "
+                             "down --dir %s, before it can come back with --tls-only",
                              cluster->dir, cluster->dir);
     cluster->tls = LOCAL_TLS_ONLY;
     return local_cluster_write(cli, cluster);
@@ -347,16 +348,17 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_up = {
     .name = "up",
     .operands = "--dir DIR",
-    .summary = "Start a cluster on this machine, or what is not running of it",
-    .details =
-        "Starts masters, nodes and an S3 gateway on 127.0.0.1 with their data in DIR, waits until "
-        "every chain serves\n(and up to 10 s more for all replicas), prints the addresses and an "
-        "access key for S3 and leaves the processes\nrunning. DIR/cluster.json lists "
-        "them; DIR/log holds what they say.\nRun it again to start what was stopped or killed, on "
-        "the same data and addresses, or with\nmore --nodes to let the cluster grow. A cluster "
-        "that is stopped may be copied\nor moved with its DIR: what counts is where that is now. "
-        "Of "
-        "two copies, which have the same addresses,\none can run at a time.\n",
+    .summary = "Start a local cluster, or those of its processes that are not running",
+    .details = "Starts masters, nodes and an S3 gateway on 127.0.0.1 with their data in DIR, waits "
+               "until every chain serves\n"
+               "(and up to 10 s more for all replicas), prints the addresses and an S3 access key, "
+               "and leaves the processes\n"
+               "running. DIR/cluster.json lists them; their logs are in DIR/log.\n"
+               "Run it again to restart stopped or killed processes with the same data and "
+               "addresses, or with\n"
+               "more --nodes to grow the cluster. You can copy or move the DIR of a stopped "
+               "cluster. Copies have\n"
+               "the same addresses, so only one can run at a time.\n",
     .operands_min = 0,
     .operands_max = 0,
     .options = options,

@@ -297,7 +297,7 @@ void local_keep_operator(const struct cli *cli, const struct local_cluster *clus
         enum err err = home_keep(&entry);
         if (err != ERR_OK && entry.is_tls_only)
             cli_note(cli,
-                     "programs will not find their certificate by themselves, for %s cannot be "
+                     "programs will not find their certificate automatically, because %s cannot be "
                      "written (%s): export CATENA_CERTIFICATE=%s",
                      home_directory(home) == NULL ? "the home directory" : home, err_text(err),
                      operator_file);

@@ -102,7 +102,7 @@ enum cli_exit local_cluster_lock(const struct cli *cli, const char *dir)
     if (fd < 0)
         exit = cli_error(cli, CLI_FAILED, "cannot write %s: %s", path, strerror(errno));
     else if (flock(fd, LOCK_EX | LOCK_NB) != 0)
-        exit = cli_error(cli, CLI_FAILED, "another catena up or down is at work in %s", dir);
+        exit = cli_error(cli, CLI_FAILED, "another catena up or down is running in %s", dir);
     free(path);
     return exit;
 }
@@ -369,7 +369,7 @@ enum cli_exit local_cluster_read(const struct cli *cli, const char *dir,
     cJSON *root = json_parse(text);
     if (root == NULL || !decode(root, cluster))
         exit = cli_error(cli, CLI_FAILED,
-                         "%s is damaged or was not written by this version of catena", path);
+                         "%s is corrupt or was not written by this version of catena", path);
     cJSON_Delete(root);
     cluster->dir = realpath(dir, NULL);
     if (exit == CLI_OK && cluster->dir == NULL)

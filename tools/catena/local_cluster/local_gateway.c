@@ -87,7 +87,8 @@ static enum cli_exit await_ready(const struct cli *cli, const struct local_proce
         struct pollfd wait = {.fd = fd, .events = POLLIN};
         int ready = poll(&wait, 1, now < deadline_ms ? (int)(deadline_ms - now) : 0);
         if (interrupt_seen())
-            return cli_error(cli, CLI_INTERRUPTED, "interrupted: what was started goes on");
+            return cli_error(cli, CLI_INTERRUPTED,
+                             "interrupted: the processes that were started keep running");
         if (ready < 0 && errno == EINTR)
             continue;
         if (ready == 1 && read(fd, answer, sizeof answer) == 1)

@@ -103,19 +103,21 @@ void up_print_serving(struct up *up, const struct catena_cluster *view, size_t s
     }
     struct view_health health = view_health(view);
     (void)printf("The cluster serves: %" PRIu32 " masters, %" PRIu32
-                 " nodes, %zu chains of %" PRIu32 " (%zu processes started).\n",
+                 " nodes, %zu chains of %" PRIu32 " (processes started: %zu).\n",
                  cluster->masters, cluster->nodes, view->chain_count, cluster->replicas, started);
     print_processes(cluster, view);
     if (health.chains_short > 0)
-        (void)printf("%zu chains are still short of a replica: see catena status.\n",
+        (void)printf("%zu chains are still under-replicated: see catena status.\n",
                      health.chains_short);
     (void)printf("\nexport CATENA_MASTERS=%s\n", cluster->master_list);
     if (cluster->tls == LOCAL_TLS_ONLY)
-        (void)printf("Only TLS gets in: your programs find their certificate by that. Others need "
-                     "one of catena cert issue.\n");
+        (void)printf("Only TLS is accepted. Your programs find their certificate automatically; "
+                     "other users need one from catena cert issue.\n");
     if (gateway != NULL) {
         print_gateway(up, gateway);
-        (void)printf("\nLook at it: http://%s/\n", gateway->admin);
+        (void)printf("\n"
+                     "Admin page: http://%s/\n",
+                     gateway->admin);
     }
     (void)printf("\nStop it with: catena down --dir %s\n", cluster->dir);
 }

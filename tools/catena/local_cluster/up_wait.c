@@ -73,7 +73,8 @@ static enum cli_exit watch_children(struct up *up)
     }
     if (interrupt_seen())
         return cli_error(up->cli, CLI_INTERRUPTED,
-                         "interrupted: what was started goes on; catena down --dir %s stops it",
+                         "interrupted: the processes that were started keep running; catena down "
+                         "--dir %s stops them",
                          up->cluster.dir);
     if (clock_ms() < up->deadline_ms)
         return CLI_OK;

@@ -25,19 +25,20 @@ enum {
 enum { MIRROR_JOBS_DEFAULT = 16, MIRROR_JOBS_MAX = 256 };
 
 static const struct cli_option options[] = {
-    {"state", 0, "FILE", "keeps the position: the next start need not compare"},
-    {"once", 0, NULL, "end when the target has all that was there at the start"},
+    {"state", 0, "FILE",
+     "file that stores the position, so that the next run need not compare everything"},
+    {"once", 0, NULL, "exit when the target has everything that existed at the start"},
     {"delete", 0, NULL, "remove from the target what the source does not have"},
-    {"jobs", 'j', "N", "objects at a time (default 16)"},
+    {"jobs", 'j', "N", "objects copied concurrently (default 16)"},
     PREVIEW_OPTION,
-    {"to-masters", 0, "LIST", "the target is the cluster of these masters"},
-    {"to-certificate", 0, "FILE", "for TLS with that cluster"},
+    {"to-masters", 0, "LIST", "mirror to the cluster with these masters"},
+    {"to-certificate", 0, "FILE", "certificate for TLS with the target cluster"},
     UPDATE_FENCE,
-    {"endpoint", 0, "URL", "the target is this server of S3"},
+    {"endpoint", 0, "URL", "mirror to this S3 server"},
     S3_OPTION_REGION,
     S3_OPTION_ACCESS_KEY,
     S3_OPTION_CREDENTIALS,
-    {"ca-bundle", 0, "FILE", "authorities for HTTPS; otherwise AWS_CA_BUNDLE, or the machine's"},
+    {"ca-bundle", 0, "FILE", "CA certificates for HTTPS; default: AWS_CA_BUNDLE, or the system's"},
     UNSEAL_KEY_FILE,
 };
 
@@ -48,14 +49,14 @@ static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
     if (!is_s3 &&
         (cli->values[OPTION_TO_MASTERS] == NULL || cli->values[OPTION_TO_MASTERS][0] == '\0'))
         return cli_error(cli, CLI_USAGE,
-                         "say where the target is: --to-masters HOST:PORT,... or --endpoint URL");
+                         "no target given: use --to-masters HOST:PORT,... or --endpoint URL");
     for (size_t i = OPTION_TO_MASTERS; i < cli->command->option_count; i++)
         if (cli->values[i] != NULL && (i >= OPTION_ENDPOINT) != is_s3)
             return cli_error(cli, CLI_USAGE, "--%s and --%s exclude each other", options[i].name,
                              is_s3 ? "endpoint" : "to-masters");
     if (cli->values[OPTION_JOBS] != NULL &&
         (!cli_parse_u64(cli->values[OPTION_JOBS], MIRROR_JOBS_MAX, &jobs) || jobs == 0))
-        return cli_error(cli, CLI_USAGE, "--jobs %s: 1 to %d is wanted", cli->values[OPTION_JOBS],
+        return cli_error(cli, CLI_USAGE, "--jobs %s: 1 to %d is required", cli->values[OPTION_JOBS],
                          MIRROR_JOBS_MAX);
     plan->jobs = (unsigned)jobs;
     plan->is_once = cli->values[OPTION_ONCE] != NULL || cli->values[OPTION_DRY_RUN] != NULL;
@@ -163,11 +164,11 @@ static enum cli_exit run(struct cli *cli)
 const struct cli_command command_mirror = {
     .name = "mirror",
     .operands = "BUCKET[/DIR] TARGET-BUCKET[/DIR]",
-    .summary = "Keep a copy in another cluster or at a server of S3",
+    .summary = "Mirror a bucket to another cluster or to an S3 server",
     .details =
         "Copies what differs, with metadata and tags, then follows the changes until it is "
         "stopped. It\n"
-        "outlasts outages of either side. The target's bucket has to exist.\n"
+        "survives outages of either side. The target's bucket has to exist.\n"
         "  catena mirror --state photos.state --to-masters far:7000 photos photos\n"
         "  catena mirror --once --endpoint https://s3.example.com photos/2023 backup/photos/2023\n"
         "Only the newest version of each object is copied, without its retention.\n",

@@ -107,7 +107,7 @@ static bool succeeded(struct mirror *mirror, struct mirror_result result)
     bool is_first = mirror->failing_since_us == 0;
     if (result.outcome == MIRROR_DONE) {
         if (!is_first)
-            cli_note(mirror->cli, "the mirror goes on");
+            cli_note(mirror->cli, "the mirror resumes");
         mirror->failing_since_us = 0;
         return true;
     }
@@ -255,8 +255,8 @@ static struct mirror_result check_bucket(const struct mirror_plan *plan)
     if (result.outcome != MIRROR_DONE || created_ms == plan->created_ms)
         return result;
     return mirror_refusal(
-        "the bucket was removed and made anew. The target stays as it is; a start without the old "
-        "state file would remove what the new bucket lacks");
+        "the bucket was removed and created again. The target stays as it is; a start without the "
+        "old state file would remove what the new bucket lacks");
 }
 
 /* True: the workers have all keys. */
@@ -283,7 +283,7 @@ static bool compare(struct mirror *mirror)
 
 /* ---- following ---- */
 
-static const char history_is_gone[] = "the changes since the last position are not kept";
+static const char history_is_gone[] = "the changes since the last position have expired";
 
 /* True: there were none. */
 static bool take_changes(struct mirror *mirror)
@@ -318,8 +318,8 @@ static void resume(struct mirror *mirror)
     if (status == CATENA_HISTORY_GONE)
         drop_watch(mirror, history_is_gone);
     else if (status != CATENA_OK)
-        mirror->exit =
-            cli_status_error(mirror->cli, status, NULL, "cannot go on from %s", mirror->file->path);
+        mirror->exit = cli_status_error(mirror->cli, status, NULL, "cannot resume from %s",
+                                        mirror->file->path);
 }
 
 static void feed_workers(struct mirror *mirror)

@@ -74,7 +74,7 @@ static struct mirror_result ask(struct link *link, struct s3_request request)
 static struct mirror_result not_s3(void)
 {
     return (struct mirror_result){MIRROR_LATER, CLI_FAILED,
-                                  cli_format("the target: its answer is not one of S3")};
+                                  cli_format("the target: its answer is not an S3 response")};
 }
 
 /* Appends the text of an element of the answer, encoded for a query. */

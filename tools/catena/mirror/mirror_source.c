@@ -39,7 +39,7 @@ struct mirror_result mirror_source_open(struct mirror_source *source, const stru
                                             : mirror_refusal(unseal_problem(meta));
     if (unseal->ring == NULL)
         return mirror_refusal(
-            "it is encrypted: --key-file FILE opens it, for the target to encrypt");
+            "it is encrypted: --key-file FILE decrypts it, for the target to encrypt");
     struct seal_range stored;
     char *why = unseal_open(source->cli, unseal, source->bucket, source->key, info,
                             (struct seal_range){.length = UINT64_MAX}, &source->reader, &stored,
@@ -51,7 +51,7 @@ struct mirror_result mirror_source_open(struct mirror_source *source, const stru
 /* Makes more bytes ready, or gets nearer to that. */
 static struct mirror_result advance(struct mirror_source *source)
 {
-    static const char damaged[] = "it is damaged, or not encrypted as it says";
+    static const char damaged[] = "it is corrupt, or not encrypted as it says";
     const void *bytes = NULL;
     size_t length = 0;
     if (source->stored.length > 0)

@@ -69,8 +69,7 @@ static bool use_chain(SSL_CTX *context, const char *pem, struct text *error)
             X509_free(next);
     }
     if (!is_good)
-        text_append(error,
-                    "certificate %u of the chain is not usable (%s); is the file written whole?",
+        text_append(error, "certificate %u of the chain is not usable (%s); is the file complete?",
                     number, reason());
     BIO_free(bio);
     return is_good;
@@ -85,12 +84,11 @@ static bool use_key(SSL_CTX *context, const char *pem, struct text *error)
     bool is_good = key != NULL && SSL_CTX_use_PrivateKey(context, key) == 1 &&
                    SSL_CTX_check_private_key(context) == 1;
     if (was_asked)
-        text_append(error, "the private key is encrypted, and nobody is asked for its password: "
-                           "write it without one (openssl pkey -in KEY -out NEW) to a file that "
-                           "only the gateway's user may read");
+        text_append(error, "the private key is encrypted, and the gateway cannot ask for a "
+                           "password: write it without one (openssl pkey -in KEY -out NEW) to a "
+                           "file that only the gateway's user may read");
     else if (key == NULL)
-        text_append(error, "the private key is not usable (%s); is the file written whole?",
-                    reason());
+        text_append(error, "the private key is not usable (%s); is the file complete?", reason());
     else if (!is_good)
         text_append(error, "the private key is not the certificate's (%s)", reason());
     EVP_PKEY_free(key);

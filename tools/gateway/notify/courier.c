@@ -222,8 +222,8 @@ static enum catena_status pass_gap(struct shift *shift)
         return status;
     atomic_fetch_add(&courier->figures[COURIER_GAPS], 1);
     log_error("notifications_lost",
-              "bucket=%s target=%s text=\"changes left the history before they were delivered; the "
-              "target gets catena:EventsLost and has to list the bucket\"",
+              "bucket=%s target=%s text=\"changes expired from the change feed before they were "
+              "delivered; the target gets catena:EventsLost and has to list the bucket\"",
               courier->bucket, courier->target);
     catena_watch_close(shift->watch);
     shift->watch = NULL;

@@ -80,7 +80,7 @@ static const char *ensure_courier(struct gw_notifier *notifier, const char *buck
     if (has_courier(notifier, bucket, target))
         return NULL;
     if (notifier->count == GW_COURIERS_MAX)
-        return "this gateway serves as many pairs of bucket and target as it can";
+        return "this gateway has reached its limit of bucket and target pairs";
     struct courier *courier = gw_zalloc(sizeof *courier);
     courier->client = notifier->client;
     courier->targets = notifier->targets;

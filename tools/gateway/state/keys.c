@@ -116,7 +116,7 @@ static const char *parse_line(char *line, struct gw_keys *keys)
         return "an access key has at most 128 characters, a secret 8 to 128";
     for (size_t i = 0; i < keys->count; i++) {
         if (strcmp(keys->keys[i].name, name) == 0)
-            return "the access key stands twice";
+            return "the access key appears twice";
     }
     keys->keys = realloc(keys->keys, (keys->count + 1) * sizeof *keys->keys);
     if (keys->keys == NULL)
@@ -233,8 +233,7 @@ bool gw_keys_load(const char *path, struct gw_keys **ret_keys, struct text *erro
     } else if (!S_ISREG(status.st_mode) || status.st_size > FILE_MAX) {
         text_append(error, "%s: not a regular file of at most 4 MiB", path);
     } else if ((status.st_mode & 077) != 0) {
-        text_append(error, "%s: others than its owner may read or write it; run chmod 600 %s", path,
-                    path);
+        text_append(error, "%s: other users can read or write it; run chmod 600 %s", path, path);
     } else if (!read_all(fd, &status, &content, &length)) {
         text_append(error, "%s: %s", path, strerror(errno));
     } else {

@@ -120,9 +120,9 @@ static const struct refused_case {
     const char *says;
 } cases[] = {
     {ERR_NO_SPACE, false, "event=halted err=NO_SPACE"},
-    {ERR_NO_SPACE, false, "no space left for the log; free some and start again"},
+    {ERR_NO_SPACE, false, "no space left for the log; free disk space and restart this master"},
     {ERR_DISK_LOST, false, "event=halted err=DISK_LOST"},
-    {ERR_DISK_LOST, false, "the disk is not trusted any more"},
+    {ERR_DISK_LOST, false, "the disk is no longer trusted"},
     {ERR_NO_SPACE, true, "cannot write to"},
 };
 
