@@ -44,10 +44,10 @@ enum err cm_options_check(const struct cm_options *options, const char **ret_why
     else if (options->heartbeat_us < 1000)
         why = "the heartbeat must be at least 1 ms";
     else if (options->heartbeat_us * 3 > options->silence_us)
-        why = "silence must be at least three heartbeats, or one lost message is a failure";
+        why = "silence must be at least three heartbeats, or one lost message causes a failover";
     else if (options->election_min_us == 0 || options->election_min_us >= options->lease_us)
-        why = "the election time-out must be shorter than the lease, or a change of leader stops "
-              "the data path";
+        why = "the election timeout must be shorter than the lease, or a leader change stops reads "
+              "and writes";
     else if (options->lease_us < 3 * options->heartbeat_us)
         why = "the lease must last at least three heartbeats";
     else if (options->lease_us > 3600000000ull || options->silence_us > 3600000000ull)
@@ -57,7 +57,7 @@ enum err cm_options_check(const struct cm_options *options, const char **ret_why
     else if (options->readmit_min_us == 0 || options->readmit_min_us > options->readmit_max_us)
         why = "the re-admission delay must be positive and at most its maximum";
     else if (options->joins_per_node_max == 0)
-        why = "at least one copy per node must be allowed";
+        why = "at least one resync per node must be allowed";
     if (why != NULL && ret_why != NULL)
         *ret_why = why;
     return why == NULL ? ERR_OK : ERR_INVALID;
@@ -161,7 +161,7 @@ static void on_connected(struct cm_core *core, const struct cm_event *event)
         char mine[UUID_TEXT_SIZE];
         char theirs[UUID_TEXT_SIZE];
         message->u.refused.text =
-            is_foreign ? cm_message_format(message, "this master is of cluster %s, not of %s",
+            is_foreign ? cm_message_format(message, "this master belongs to cluster %s, not to %s",
                                            uuid_format(&core->options.cluster, mine),
                                            uuid_format(&hello->cluster, theirs))
                        : cm_message_format(message, "master %u has too many connections",

@@ -214,13 +214,12 @@ void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_messa
         return;
     }
     if (buf_slice(message->payload).length > payload_bytes_max(admin->op)) {
-        refuse(core, conn, admin->request, ERR_TOO_LARGE,
-               "more bytes came with the request than may");
+        refuse(core, conn, admin->request, ERR_TOO_LARGE, "the request carries too much data");
         return;
     }
     if (core->admin->request_count == CM_REQUESTS) {
         refuse(core, conn, admin->request, ERR_BUSY,
-               "too many administrative requests are under way; try again");
+               "too many administrative requests are in flight; try again");
         return;
     }
     struct cm_request *request = cm_request_new(core, conn, message);
@@ -240,8 +239,9 @@ bool cm_admin_proposed(struct cm_core *core, uint64_t id, enum err err)
         cm_request_reply(core, request, err, 0, 0, "%s; ask again with the same nonce to find it",
                          err_text(err));
     } else if (!answered_before(core, request)) {
-        cm_request_reply(core, request, ERR_OUTCOME_UNKNOWN, 0, 0,
-                         "the answer has been forgotten; look at the present state");
+        cm_request_reply(
+            core, request, ERR_OUTCOME_UNKNOWN, 0, 0,
+            "the masters no longer have the result of this request; check the current state");
     }
     return true;
 }
@@ -318,15 +318,16 @@ void cm_admin_tick(struct cm_core *core)
         if (core->now_us < request->deadline_us)
             continue;
         if (request->phase == CM_PHASE_QUOTA)
-            cm_request_reply(core, request, ERR_OK, 0, 0, "%s",
-                             "some nodes have not heard of it yet: it counts there when they do");
+            cm_request_reply(
+                core, request, ERR_OK, 0, 0, "%s",
+                "some nodes have not received the change yet; it applies there as soon as they do");
         else if (request->phase == CM_PHASE_TELLING)
             cm_request_reply(core, request, ERR_TIMEOUT, 0, 0,
                              "not every node has answered; `catena status` shows which scrubs run");
         else
             cm_request_reply(core, request, ERR_TIMEOUT, request->bucket, request->marked_version,
-                             "not every head of a chain has acknowledged the new map yet; is a "
-                             "chain without members? see `catena status`, then try again");
+                             "not every chain head has acknowledged the new map yet; a chain may "
+                             "be down: see `catena status`, then try again");
     }
 }
 

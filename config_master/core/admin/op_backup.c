@@ -28,7 +28,7 @@ static void answer_piece(struct cm_core *core, struct cm_request *request)
     uint64_t offset = request->a;
     if (backup->file == NULL || backup->id != request->b || offset >= backup->file->length) {
         cm_request_reply(core, request, ERR_CONDITION, 0, 0,
-                         "another master leads now, or the backup was not fetched for a while");
+                         "the leader has changed, or the backup has timed out; try again");
         return;
     }
     size_t rest = backup->file->length - offset;

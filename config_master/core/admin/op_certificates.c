@@ -14,14 +14,14 @@ void cm_op_certificate_revoke(struct cm_core *core, struct cm_request *request)
     struct slice serial = cm_request_name(request);
     if (core->state->features < FEATURES_TRUST) {
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "certificates are revoked from feature level %u on; `catena status` says "
-                         "what that waits for",
+                         "revoking a certificate needs feature level %u; see `catena status`",
                          FEATURES_TRUST);
         return;
     }
     if (serial.length != 16 || id128_is_none(id128_get(serial.data)) ||
         !cm_trust_is_holder(cm_request_text(request))) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0, "that is no certificate's number");
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "that is not the serial number of a certificate");
         return;
     }
     struct cm_item item = {.kind = CM_ITEM_CERTIFICATE_REVOKE};

@@ -34,7 +34,7 @@ void cm_op_chain_forget(struct cm_core *core, struct cm_request *request)
         if (known != NULL && known->incarnation == member.incarnation && !is_corrupt &&
             cm_is_alive(core, member.node)) {
             cm_request_reply(core, request, ERR_BUSY, 0, 0,
-                             "chain %llu has a living member, node %u; nothing needs forgetting",
+                             "chain %llu has a live replica on node %u and needs no restart",
                              (unsigned long long)request->a, member.node);
             return;
         }
@@ -70,7 +70,8 @@ void cm_apply_chain_forget(struct cm_apply *apply, const struct cm_item *item,
     const struct cm_change *change =
         is_remembered ? &item->u.chain_restart.change : &item->u.chain_forget;
     if (change->kind != CM_CHANGE_DECIDE || !cm_apply_change(apply, change)) {
-        cm_answer_refuse(answer, ERR_NOT_READY, "the chain has changed meanwhile; look again");
+        cm_answer_refuse(answer, ERR_NOT_READY,
+                         "the chain has changed meanwhile; check its state and try again");
         return;
     }
     /* What the lost members had committed is given up: it is nobody's rollback (R34). */
@@ -82,7 +83,7 @@ void cm_apply_chain_forget(struct cm_apply *apply, const struct cm_item *item,
         cm_restarts_add(&chain->decided, item->u.chain_restart.position);
     answer->value = change->row.epoch;
     text_format(answer->text, sizeof answer->text,
-                "chain %u goes on from node %u; updates that only its lost members had are %s",
+                "chain %u restarts from node %u; writes that only its lost replicas had are %s",
                 change->chain, change->row.members[0].node,
                 is_remembered ? "missing until one of them returns" : "gone");
 }

@@ -11,15 +11,15 @@ static bool may_begin(const struct cm_state *state, struct cm_answer *answer)
 {
     if (state->chain_count == 0)
         cm_answer_refuse(answer, ERR_INVALID,
-                         "there are no chains yet: catena admin init makes as many as are wanted");
+                         "there are no chains yet: choose their number with catena admin init");
     else if (state->chains_wanted != 0)
         cm_answer_refuse(answer, ERR_EXISTS,
-                         "chains are being split already: %u of %u are there. Wait until `catena "
+                         "a split is in progress: %u of %u chains exist. Wait until `catena "
                          "status` shows no split",
                          state->chain_count, state->chains_wanted);
     else if (cm_stop_state(state) != WIRE_STOP_NONE)
         cm_answer_refuse(answer, ERR_CONDITION,
-                         "the cluster is stopped: catena admin start, and split when it runs");
+                         "the cluster is stopped: run catena admin start before you split");
     else if (state->chain_count > BOUND_CHAINS / 2)
         cm_answer_refuse(answer, ERR_INVALID,
                          "there are %u chains; twice as many would be more than the limit of %u",
@@ -32,8 +32,7 @@ void cm_op_chains_split(struct cm_core *core, struct cm_request *request)
     struct cm_answer answer = {.err = ERR_OK};
     if (core->state->features < FEATURES_SPLITS) {
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "chains are split from feature level %u on; `catena status` says what "
-                         "that waits for",
+                         "splitting chains needs feature level %u; see `catena status`",
                          FEATURES_SPLITS);
         return;
     }

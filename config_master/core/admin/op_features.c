@@ -15,17 +15,16 @@ void cm_features_set(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
                          "this release knows feature levels up to %u", FEATURES_KNOWN);
     } else if (request->a < on) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "feature level %u is switched on and cannot be taken back: what is stored "
-                         "since then is unknown to the release before. To go back, copy the "
-                         "objects to a new cluster of that release",
-                         on);
+        cm_request_reply(
+            core, request, ERR_INVALID, 0, 0,
+            "feature level %u is enabled and cannot be lowered: older releases cannot read its "
+            "formats. To go back, copy the objects to a new cluster of the older release",
+            on);
     } else if (request->a == on) {
         cm_request_reply(core, request, ERR_OK, on, 0, "%s",
-                         on == FEATURES_KNOWN
-                             ? ""
-                             : "that is the level now; to stay there, start a master with "
-                               "--features-max");
+                         on == FEATURES_KNOWN ? ""
+                                              : "the cluster is at that level already; to keep it "
+                                                "there, start a master with --features-max");
     } else {
         struct text waits;
         text_init(&waits);
@@ -35,7 +34,7 @@ void cm_features_set(struct cm_core *core, struct cm_request *request)
             cm_request_propose(core, request, &item);
         } else {
             cm_request_reply(core, request, ERR_NOT_READY, 0, 0,
-                             "not everybody knows feature level %u yet: %.300s",
+                             "not every server supports feature level %u yet: %.300s",
                              (uint32_t)request->a, text_cstr(&waits));
         }
         text_release(&waits);

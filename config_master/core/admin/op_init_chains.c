@@ -98,7 +98,7 @@ void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
     uint64_t floor = cm_state_setting(core->state, "write-floor", 1);
     if (request->b < floor) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "write-floor is %u: with %u replicas no chain would take a write",
+                         "write-floor is %u: with %u replicas no chain would accept writes",
                          (unsigned)floor, (unsigned)request->b);
         return;
     }
@@ -176,7 +176,7 @@ void cm_apply_init_chains(struct cm_apply *apply, const struct cm_item *item,
     if (replicas == 0 || replicas >= BOUND_CHAIN_MEMBERS ||
         item->u.init_chains.write_floor > BOUND_CHAIN_MEMBERS ||
         item->u.init_chains.members_each > replicas || !orderings_are_sound(item)) {
-        cm_answer_refuse(answer, ERR_INVALID, "the orderings are not sound");
+        cm_answer_refuse(answer, ERR_INVALID, "the placement of the chains is invalid");
         return;
     }
     mem_free(state->chains);

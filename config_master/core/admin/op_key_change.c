@@ -20,8 +20,8 @@ static const char *item_problem(const struct cm_item *item, struct wire_access_k
     if (item->kind == CM_ITEM_KEY_REVOKE)
         return NULL;
     if (!wire_access_key_read(item->u.key.record, ret_record))
-        return "not a record of an access key: at most 100 grants to buckets (a name, or the "
-               "beginning of one with '*'), a secret of 8 to 128 printable characters";
+        return "invalid access key: it may have at most 100 grants (a bucket name, or a prefix and "
+               "'*'), and a secret of 8 to 128 printable characters";
     if (needs_secret(item->kind) && ret_record->secret.length == 0)
         return "a secret has 8 to 128 printable characters";
     return NULL;

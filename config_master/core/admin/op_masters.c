@@ -61,8 +61,9 @@ void cm_op_master_add(struct cm_core *core, struct cm_request *request)
     if (request->a == 0 || request->a > UINT32_MAX) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "a master's id is 1 to 4294967295");
     } else if (address.length == 0 || memchr(address.data, ':', address.length) == NULL) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "a master's address is HOST:PORT, as it is told to the other masters");
+        cm_request_reply(
+            core, request, ERR_INVALID, 0, 0,
+            "a master's address must be the HOST:PORT at which the other masters reach it");
     } else if (find_master(core, request->a) != NULL) {
         cm_request_reply(core, request, ERR_EXISTS, 0, 0,
                          "master %llu is a member already; remove it first if its disk is lost",
@@ -93,9 +94,10 @@ void cm_op_master_remove(struct cm_core *core, struct cm_request *request)
                          (unsigned long long)request->a);
     } else if (request->b != 0 && request->b != uuid_tag(&master->disk) &&
                !PLANTED(R32_LATE_ORDER_OBEYED)) {
-        cm_request_reply(core, request, ERR_CONDITION, 0, 0,
-                         "master %llu has another disk by now than the order means; look again",
-                         (unsigned long long)request->a);
+        cm_request_reply(
+            core, request, ERR_CONDITION, 0, 0,
+            "the disk of master %llu has changed since the request; check its state and try again",
+            (unsigned long long)request->a);
     } else if (core->masters_count == 1) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
                          "master %llu is the only one; add another first",
@@ -112,7 +114,8 @@ void cm_op_transfer_leader(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "master %llu is not a member",
                          (unsigned long long)request->a);
     } else if (request->a == core->options.id) {
-        cm_request_reply(core, request, ERR_OK, 0, 0, "master %u leads already", core->options.id);
+        cm_request_reply(core, request, ERR_OK, 0, 0, "master %u is the leader already",
+                         core->options.id);
     } else {
         start_change(core, request, CM_EFFECT_TRANSFER);
     }
@@ -121,11 +124,10 @@ void cm_op_transfer_leader(struct cm_core *core, struct cm_request *request)
 static void answer_change(struct cm_core *core, struct cm_request *request, enum err err)
 {
     if (request->op == WIRE_ADMIN_MASTER_REMOVE && err == ERR_UNREACHABLE)
-        cm_request_reply(
-            core, request, err, 0, 0,
-            "without master %llu too few of the masters that answer would be left to elect "
-            "a leader; bring the others back, or remove those that are gone first",
-            (unsigned long long)request->a);
+        cm_request_reply(core, request, err, 0, 0,
+                         "without master %llu the reachable masters would have no quorum; bring "
+                         "the others back, or first remove those that are gone",
+                         (unsigned long long)request->a);
     else if (request->op == WIRE_ADMIN_MASTER_ADD && err == ERR_TIMEOUT)
         cm_request_reply(core, request, err, 0, 0, "master %llu at %.*s did not catch up",
                          (unsigned long long)request->a, (int)request->text_length,

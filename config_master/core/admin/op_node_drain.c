@@ -34,7 +34,7 @@ static bool may_leave(const struct cm_state *state, uint32_t id, struct cm_answe
                          "node %u is the last one that may hold data: add others first", id);
     else if (left < state->replicas)
         cm_answer_refuse(answer, ERR_INVALID,
-                         "without node %u, %u would be left for chains of %u members: add a node, "
+                         "without node %u, %u would be left for chains of %u replicas: add a node, "
                          "or node-undrain another",
                          id, left, state->replicas);
     return answer->err == ERR_OK;
@@ -56,18 +56,17 @@ void cm_op_node_drain(struct cm_core *core, struct cm_request *request)
         request->a > UINT32_MAX ? NULL : cm_state_node(core->state, (uint32_t)request->a);
     if (core->state->features < FEATURES_MOVES) {
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "nodes are drained from feature level %u on; `catena status` says what "
-                         "that waits for",
+                         "draining a node needs feature level %u; see `catena status`",
                          FEATURES_MOVES);
         return;
     }
     if (node == NULL) {
-        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster knows no node %llu",
+        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster has no node %llu",
                          (unsigned long long)request->a);
         return;
     }
     if (request->b > WIRE_DRAIN_ASK) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0, "a node is drained or not");
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "the drain flag must be 0 or 1");
         return;
     }
     if (request->b == WIRE_DRAIN_ASK) {
@@ -98,7 +97,7 @@ void cm_apply_node_drain(struct cm_apply *apply, const struct cm_item *item,
 {
     struct cm_node *node = cm_state_node(apply->state, item->u.node_drain.node);
     if (node == NULL) {
-        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster knows no node %u",
+        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster has no node %u",
                          item->u.node_drain.node);
         return;
     }

@@ -13,20 +13,19 @@ void cm_op_node_maintenance(struct cm_core *core, struct cm_request *request)
         request->a > UINT32_MAX ? NULL : cm_state_node(core->state, (uint32_t)request->a);
     if (core->state->features < FEATURES_PATIENCE) {
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "nodes are waited for from feature level %u on; `catena status` says what "
-                         "that waits for",
+                         "maintenance needs feature level %u; see `catena status`",
                          FEATURES_PATIENCE);
         return;
     }
     if (node == NULL) {
-        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster knows no node %llu",
+        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster has no node %llu",
                          (unsigned long long)request->a);
         return;
     }
     if (request->b > MAINTENANCE_MAX_S) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "a maintenance lasts at most 7 days; whoever is away for longer should be "
-                         "drained");
+        cm_request_reply(
+            core, request, ERR_INVALID, 0, 0,
+            "maintenance lasts at most 7 days; drain a node that will be away for longer");
         return;
     }
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};
@@ -40,7 +39,7 @@ void cm_apply_node_maintenance(struct cm_apply *apply, const struct cm_item *ite
 {
     struct cm_node *node = cm_state_node(apply->state, item->u.node_maintenance.node);
     if (node == NULL) {
-        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster knows no node %u",
+        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster has no node %u",
                          item->u.node_maintenance.node);
         return;
     }

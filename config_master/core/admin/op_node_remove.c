@@ -17,8 +17,8 @@ static bool is_free(const struct cm_state *state, const struct cm_node *node,
                          node->id, count);
     else if (count > 0)
         cm_answer_refuse(answer, ERR_BUSY,
-                         "node %u holds a copy that chain %u (of %u) cannot do without yet",
-                         node->id, chain, count);
+                         "node %u holds a replica that chain %u (of %u) still needs", node->id,
+                         chain, count);
     return count == 0;
 }
 
@@ -27,15 +27,15 @@ void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
     const struct cm_node *node =
         request->a > UINT32_MAX ? NULL : cm_state_node(core->state, (uint32_t)request->a);
     if (node == NULL) {
-        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster knows no node %llu",
+        cm_request_reply(core, request, ERR_NOT_FOUND, 0, 0, "the cluster has no node %llu",
                          (unsigned long long)request->a);
         return;
     }
     if (cm_is_alive(core, node->id) && !node->is_draining) {
-        cm_request_reply(core, request, ERR_BUSY, 0, 0,
-                         "node %u is alive; stop its process first, or let its data move away: "
-                         "catena admin node-drain %u",
-                         node->id, node->id);
+        cm_request_reply(
+            core, request, ERR_BUSY, 0, 0,
+            "node %u is alive; stop its process first, or drain it: catena admin node-drain %u",
+            node->id, node->id);
         return;
     }
     const struct cm_live *live = cm_live(core, node->id);
@@ -64,7 +64,7 @@ void cm_apply_node_remove(struct cm_apply *apply, const struct cm_item *item,
 {
     struct cm_node *node = cm_state_node(apply->state, item->u.node_remove.node);
     if (node == NULL) {
-        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster knows no node %u",
+        cm_answer_refuse(answer, ERR_NOT_FOUND, "the cluster has no node %u",
                          item->u.node_remove.node);
     } else if (node->incarnation != item->u.node_remove.incarnation) {
         cm_answer_refuse(answer, ERR_BUSY, "node %u has been started again", node->id);

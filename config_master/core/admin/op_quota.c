@@ -27,9 +27,7 @@ void cm_op_quota_set(struct cm_core *core, struct cm_request *request)
     item.u.quota_set.objects = request->b;
     if (core->state->features < FEATURES_QUOTAS)
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "there are quotas from feature level %u on; `catena status` says what "
-                         "that waits for",
-                         FEATURES_QUOTAS);
+                         "quotas need feature level %u; see `catena status`", FEATURES_QUOTAS);
     else if (!read_kind(request, &item.u.quota_set.is_key) ||
              item.u.quota_set.name.length > BOUND_ACCESS_KEY_ID_MAX)
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
@@ -89,7 +87,7 @@ void cm_op_quota_list(struct cm_core *core, struct cm_request *request)
     bool is_key;
     if (!read_kind(request, &is_key)) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "quotas of buckets or of access keys are listed");
+                         "only quotas of buckets or of access keys can be listed");
         return;
     }
     uint8_t after[BOUND_NAME_BYTES + 1];

@@ -31,7 +31,7 @@ static const char *what_is_wrong(const struct cm_core *core, const struct cm_req
     *ret_node = (uint32_t)request->a;
     struct slice name = cm_request_name(request);
     if (name.length > 0 && !slice_equal(name, slice_of_text("stop")))
-        return "a scrub is begun or stopped, nothing else";
+        return "a scrub can only be started or stopped";
     if (request->a > UINT32_MAX ||
         (request->a != 0 && cm_state_node(core->state, (uint32_t)request->a) == NULL))
         return "there is no such node";
@@ -44,7 +44,7 @@ static const char *what_is_wrong(const struct cm_core *core, const struct cm_req
         *ret_err = live->is_reported ? ERR_UNSUPPORTED : ERR_BUSY; /* clients retry BUSY */
         *ret_node = live->node;
         return live->is_reported ? "it runs older software, which has no scrub: upgrade it first"
-                                 : "the leading master has not heard from it yet; try again";
+                                 : "the leader has not heard from it yet; try again";
     }
     *ret_err = ERR_NOT_READY;
     return count > 0 ? NULL : "it is not alive, or there are no nodes";

@@ -19,16 +19,16 @@ static const struct {
     uint64_t most;
     const char *what;
 } settings[] = {
-    {"replicas", 1, BOUND_CHAIN_MEMBERS - 1, "members that each chain should have"},
-    {"write-floor", 1, BOUND_CHAIN_MEMBERS - 1, "fewest members with which a chain takes writes"},
-    {"rebalance-roles", 0, 1, "whether heads and tails are evened out when the cluster is quiet"},
-    {"rebalance", 0, 1, "whether data moves to nodes with less than their share"},
+    {"replicas", 1, BOUND_CHAIN_MEMBERS - 1, "replicas that each chain should have"},
+    {"write-floor", 1, BOUND_CHAIN_MEMBERS - 1, "minimum replicas for writes"},
+    {"rebalance-roles", 0, 1, "whether heads and tails are balanced when the cluster is quiet"},
+    {"rebalance", 0, 1, "whether replicas are rebalanced between nodes"},
     {"delete-after", 0, DELETE_AFTER_MAX_S,
-     "seconds until nodes delete what they have of chains that they left, at most 30 days"},
+     "seconds until stale replicas are deleted, at most 30 days"},
     {"replace-after", 0, REPLACE_AFTER_MAX_S,
-     "seconds for which a chain waits for a member that is away, at most 7 days"},
+     "seconds that a chain waits for an absent node, at most 7 days"},
     {"any-replica", 0, 1, "whether every replica answers reads"},
-    {CM_TLS_ONLY_SETTING, 0, 1, "whether every process refuses plain connections"},
+    {CM_TLS_ONLY_SETTING, 0, 1, "whether every server refuses plaintext connections"},
 };
 
 /* Masters below that level refuse it when they apply it, and would differ. */
@@ -90,14 +90,13 @@ void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
     }
     if (core->state->features < level_of(cm_request_name(request))) {
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "that setting counts from feature level %u on; `catena status` says what "
-                         "that waits for",
+                         "that setting needs feature level %u; see `catena status`",
                          level_of(cm_request_name(request)));
         return;
     }
     if (!has_reachable_floor(core, cm_request_name(request), request->a)) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "write-floor would be above replicas: no chain would take a write");
+                         "write-floor would be above replicas: no chain would accept writes");
         return;
     }
     if (slice_equal(cm_request_name(request), slice_of_text(CM_TLS_ONLY_SETTING)) &&

@@ -10,19 +10,18 @@ void cm_stop_set(struct cm_core *core, struct cm_request *request)
 {
     struct cm_item item = {.kind = CM_ITEM_SETTING_SET};
     if (request->a > 1) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0, "stop is on (1) or off (0)");
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "stop must be on (1) or off (0)");
         return;
     }
     if (core->state->features < FEATURES_STOPS) {
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "a planned stop needs feature level %u; `catena status` says what that "
-                         "waits for",
+                         "a planned stop needs feature level %u; see `catena status`",
                          FEATURES_STOPS);
         return;
     }
     if (request->a == 1 && !cm_stop_end_former(core)) {
         cm_request_reply(core, request, ERR_BUSY, 0, 0,
-                         "the cluster is being started; stop it when it takes writes, or see "
+                         "the cluster is being started; stop it once it accepts writes, or see "
                          "`catena status` for what it waits for");
         return;
     }

@@ -121,7 +121,7 @@ void cm_request_propose(struct cm_core *core, struct cm_request *request, struct
     if (writer.length > CM_COMMAND_BYTES_MAX) {
         cm_writer_release(&writer);
         cm_request_reply(core, request, ERR_TOO_LARGE, 0, 0,
-                         "the request is larger than one log entry may be");
+                         "the request is too large for one Raft log entry");
         return;
     }
     request->phase = CM_PHASE_PROPOSED;

@@ -15,7 +15,7 @@ static const char *why_shut_out(uint8_t tls)
         return "is down, or of an older release";
     if ((tls & WIRE_TLS_HAS_CERTIFICATE) == 0)
         return "has no certificate";
-    return (tls & WIRE_TLS_DIALS) == 0 ? "connects to others plain (tls = accept)" : NULL;
+    return (tls & WIRE_TLS_DIALS) == 0 ? "connects to others in plaintext (tls = accept)" : NULL;
 }
 
 static const char *why_open(uint8_t tls)
@@ -59,8 +59,8 @@ bool cm_tls_only_may(struct cm_core *core, struct cm_request *request)
     bool may = names.length == 0;
     if (!may)
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "who would be shut out: %.400s. Start each with its certificate and tls = "
-                         "dial, and remove those that are gone for good",
+                         "these servers would be locked out: %.400s. Start each with its "
+                         "certificate and tls = dial; remove those that are gone permanently",
                          text_cstr(&names));
     text_release(&names);
     return may;

@@ -100,21 +100,20 @@ static enum admission decide(struct cm_core *core, const struct wire_heartbeat *
             former->pretender.incarnation = beat->incarnation;
         }
         *ret_err = ERR_WRONG_CLUSTER;
-        *ret_why = "it obeys masters that were restored later than these";
+        *ret_why = "it follows masters that were restored later than these";
         return ADMISSION_REFUSE;
     }
     if (beat->features < core->state->features) {
         /* The first release stops for this error, and says why. */
         *ret_err = ERR_WRONG_DISK;
-        *ret_why =
-            "this process is of an older release than the cluster uses; start the newer one. "
-            "Going back takes a new cluster of the older release and a copy of the objects";
+        *ret_why = "this process is of an older release than the cluster uses; start the newer "
+                   "one. To go back, copy the objects to a new cluster of the older release";
         return ADMISSION_REFUSE;
     }
     *ret_err = ERR_DUPLICATE_ID;
     if (known == NULL && cm_state_is_retired(core->state, &beat->disk)) {
         *ret_err = ERR_WRONG_DISK;
-        *ret_why = "it was drained and removed, and nothing here is needed any more; to use this "
+        *ret_why = "it was drained and removed, and its data is no longer needed; to use this "
                    "machine again, start it with an empty directory";
         return ADMISSION_REFUSE;
     }
@@ -208,7 +207,8 @@ bool cm_admit(struct cm_core *core, const struct cm_conn *conn, const struct wir
     case ADMISSION_HOLD: {
         struct wire_message *message = cm_emit_beat_reply(core, conn, beat, ERR_NOT_READY);
         message->u.beat_reply.text = cm_message_format(
-            message, "node %u: waiting for the process that is known under this id to fall silent",
+            message,
+            "node %u: waiting for the heartbeat timeout of the previous process with this id",
             beat->node);
         break;
     }

@@ -88,19 +88,19 @@ void cm_time_print(const struct cm_core *core, struct text *text)
     if (time_ms == 0)
         return;
     if (clock_ms > time_ms + FAR_MS) {
-        text_append(text, "The time by which retention is judged is ");
+        text_append(text, "The committed time, which decides when retentions end, is ");
         print_span(clock_ms - time_ms, text);
-        text_append(text, " behind the masters' clocks, and runs at twice their pace until it has "
-                          "caught up: if they are wrong, set them now. ");
+        text_append(text, " behind the masters' clocks, and runs at double speed until it has "
+                          "caught up: if the clocks are wrong, set them now. ");
     } else if (time_ms > clock_ms + FAR_MS) {
-        text_append(text, "The time by which retention is judged is ");
+        text_append(text, "The committed time, which decides when retentions end, is ");
         print_span(time_ms - clock_ms, text);
-        text_append(text, " ahead of the masters' clocks, and stands still until they reach it: if "
-                          "they are wrong, set them. ");
+        text_append(text, " ahead of the masters' clocks, and is paused until they reach it: if "
+                          "the clocks are wrong, set them. ");
     } else if (clocks_disagree(core)) {
         text_append(text, "The masters' clocks differ by ");
         print_span(core->time.clocks.high_ms - core->time.clocks.low_ms, text);
-        text_append(text, ", and retention is judged without them: set them. ");
+        text_append(text, ", so the committed time for retentions ignores them: set the clocks. ");
     }
 }
 
@@ -118,6 +118,6 @@ void cm_clock_error_print(struct cm_clock_error error, const char *role, uint32_
         return;
     text_append(text, "The clock of %s %u is ", role, id);
     print_span(error.off_ms, text);
-    text_append(text, " %s those of most masters: set what is wrong. ",
+    text_append(text, " %s the clocks of a majority of the masters: set the wrong clock. ",
                 error.is_ahead ? "ahead of" : "behind");
 }

@@ -68,17 +68,17 @@ void cm_corruption_print(const struct cm_core *core, uint32_t chain, struct text
                     "any node that is down; `catena admin damaged` lists it. ",
                     chain);
     else if (rotten != 0 && rotten == row->joiner.node)
-        text_append(text, "node %u has a corrupt copy of chain %u and does not serve it. ", rotten,
-                    chain);
+        text_append(text, "node %u has a corrupt replica of chain %u and does not serve it. ",
+                    rotten, chain);
     else if (rotten != 0 && row->members_count > 1)
         text_append(text,
-                    "node %u found damage in its replica of chain %u, which is repaired from the "
-                    "other replicas: do not restart them until then. ",
+                    "node %u found corruption in its replica of chain %u, which is being repaired "
+                    "from the other replicas: do not restart them until then. ",
                     rotten, chain);
     else if (rotten != 0)
         text_append(text,
-                    "node %u found damage in chain %u and has the only copy: start any node that "
-                    "is down. See \"Corruption\" in the operations manual. ",
+                    "node %u found corruption in chain %u and has the only replica: start any node "
+                    "that is down. See \"Corruption\" in docs/troubleshooting.md. ",
                     rotten, chain);
     else if (corrupt != 0)
         text_append(text, "node %u is repairing corrupt chunks of chain %u from other nodes. ",

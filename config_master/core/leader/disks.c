@@ -141,16 +141,14 @@ void cm_disks_tick(struct cm_core *core)
 void cm_disk_print(const struct cm_core *core, const struct cm_live *live, struct text *text)
 {
     if (hangs(live))
-        text_append(
-            text,
-            "the disk of node %u has not answered for %llu s: see to that disk. Chains with "
-            "another member whose disk works go on without it, and it comes back by "
-            "itself. ",
-            live->node, (unsigned long long)(live->disk.wait_us / 1000000));
+        text_append(text,
+                    "the disk of node %u has not answered for %llu s: check that disk. Chains that "
+                    "have another working replica fail over, and the node rejoins automatically. ",
+                    live->node, (unsigned long long)(live->disk.wait_us / 1000000));
     else if (is_slow(core, live))
         text_append(text,
-                    "the disk of node %u takes %llu ms for a write, the others %llu ms: it is so "
-                    "much slower that chains go on without it. See to that disk. ",
+                    "the disk of node %u takes %llu ms for a write, the others %llu ms, so its "
+                    "chains fail over. Check that disk. ",
                     live->node, (unsigned long long)(live->disk.batch_us / 1000),
                     (unsigned long long)(core->disk_usual_us / 1000));
 }

@@ -84,11 +84,11 @@ void cm_features_print(const struct cm_core *core, struct text *text)
     text_init(&waits);
     uint32_t level = cm_features_level_of_all(core, &waits);
     if (core->state->chain_count == 0)
-        text_append(text, "level %u comes with the chains", FEATURES_KNOWN);
+        text_append(text, "level %u is enabled when the chains are created", FEATURES_KNOWN);
     else if (level > core->state->features && core->features_since_us != 0)
         text_append(text,
-                    "everybody knows level %u: it is switched on in %llu s; until then each "
-                    "process can go back to the release before",
+                    "every server supports level %u: it is enabled in %llu s; until then each can "
+                    "be rolled back to the previous release",
                     level,
                     (unsigned long long)(due_us(core) <= core->now_us
                                              ? 0

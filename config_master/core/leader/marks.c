@@ -37,7 +37,7 @@ void cm_marks_told(struct cm_core *core, struct wire_member sender,
         return;
     uint64_t known = told(core, report->chain);
     if (report->committed == known && report->digest != book->told_digest && book->alarm[0] == 0) {
-        text_format(book->alarm, sizeof book->alarm, "node %u committed another history",
+        text_format(book->alarm, sizeof book->alarm, "node %u committed a different log",
                     sender.node);
         TRACE(&core->options.trace, "histories-differ chain=%u node=%u committed=%llu",
               report->chain, sender.node, (unsigned long long)known);

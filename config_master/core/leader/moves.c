@@ -105,7 +105,7 @@ static const char *speaks_against(struct cm_core *core)
         /* One that is known to be down and holds nothing is nobody's concern. */
         if (!is_heard && (node->state == WIRE_NODE_ALIVE ||
                           cm_state_memberships(core->state, node->id, NULL) > 0))
-            return "a node is silent";
+            return "a node is missing heartbeats";
     }
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         const struct cm_chain *chain = &core->state->chains[i];
@@ -113,7 +113,7 @@ static const char *speaks_against(struct cm_core *core)
         if (row->members_count < core->state->replicas || row->replicas != core->state->replicas)
             return "chains are being repaired";
         if (row->frozen && !cm_split_is_of(core, i))
-            return "chains are frozen for a swap";
+            return "chains are quiesced for role balancing";
         if (chain->leaver == 0 && (chain->has_decided || row->joiner.node != 0 ||
                                    row->members_count > core->state->replicas))
             return "chains are being changed";
@@ -217,7 +217,7 @@ static void make_plan(struct cm_core *core)
     plan_anew(core, nodes, nodes_count, has_settled && !is_away);
     if (moves->plan_count > 0 || !is_away)
         return;
-    moves->waits_for = "a node is away; start it, or remove it if it is gone for good";
+    moves->waits_for = "a node is away; start it, or remove it if it is gone permanently";
     uint64_t look_us = moves->calm_since_us + (has_settled ? CM_MOVES_AWAY_US : settle_us);
     moves->look_us = look_us > core->now_us ? look_us : core->now_us + core->options.lease_us;
 }

@@ -78,19 +78,19 @@ static bool is_held(const struct cm_core *core, struct text *text)
     else if (cm_chain_is_halted(core, number))
         why = "it is halted";
     else if (chain->has_decided)
-        why = "a member is being removed";
+        why = "a replica is being removed";
     else if (chain->active.joiner.node != 0 || chain->leaver != 0)
-        why = "it is being copied to another node";
+        why = "a resync is in progress";
     else if (cm_corruption_holds_split(core, number))
         why = "it has corrupt chunks; start or remove any node that is down, or delete what "
               "`catena admin damaged` lists";
     else if (core->now_us < core->split.again_us)
-        why = "its members were not ready in time; it is tried again soon";
+        why = "its replicas were not ready in time; it will be retried soon";
     if (text != NULL && why != NULL)
         text_append(text, "chain %u waits: %s", number, why);
     else if (text != NULL && wait.count > 0)
         text_append(text, "chain %u waits for node %u, which is %s", number, wait.nodes[0],
-                    wait.is_anybody_back ? "back and gets its copy again" : "away");
+                    wait.is_anybody_back ? "back and awaits its resync" : "away");
     return why != NULL || wait.count > 0;
 }
 

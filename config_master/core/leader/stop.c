@@ -289,16 +289,16 @@ static void print_frozen(const struct cm_core *core, struct text *text)
     for (uint32_t i = 0; i < core->state->node_count; i++)
         if (!cm_is_alive(core, core->state->nodes[i]->id))
             text_append(&nodes, " %u", core->state->nodes[i]->id);
-    text_append(text, "%u of %u chains stand still and take no writes. ", frozen,
+    text_append(text, "%u of %u chains are quiesced and accept no writes. ", frozen,
                 core->state->chain_count);
     if (nodes.length > 0)
         text_append(text,
-                    "Not there: node%.120s. They go on when the nodes that were switched off are "
-                    "back, or now with those that are there: catena admin start",
+                    "Missing: node%.120s. The chains resume when those nodes are back. To resume "
+                    "now without them: catena admin start",
                     text_cstr(&nodes));
     else
-        text_append(text, "All nodes are there. Where none was switched off, nothing but an order "
-                          "lets a chain go on: catena admin start");
+        text_append(text, "All nodes are up. A chain none of whose nodes was restarted resumes "
+                          "only with: catena admin start");
     text_release(&nodes);
 }
 
@@ -314,7 +314,7 @@ void cm_stop_status(struct cm_core *core, struct wire_message *message)
         uint32_t node = 0;
         uint32_t count = count_awaited(core, &chain, &node);
         if (count > 0)
-            text_append(&text, "%u chains are not drained yet; chain %u waits for node %u", count,
+            text_append(&text, "%u chains are not quiesced yet; chain %u waits for node %u", count,
                         chain, node);
     } else if (stop != WIRE_STOP_NONE) {
         print_frozen(core, &text);

@@ -303,13 +303,14 @@ static const char *what_is_missing(const struct cm_restore *restore, uint32_t no
     const struct witness *witness = map_get(&restore->witnesses, node);
     if (witness == NULL || !witness->is_connected || witness->beat_us == 0 ||
         now_us > witness->beat_us + SILENCE_US)
-        return "is not here";
+        return "is not connected";
     if (witness->features < FEATURES_RESTORE)
-        return "runs an older release: start the one of this master there";
+        return "runs an older release: upgrade it to this master's";
     if (witness->has_no_map)
-        return "has no map on its disk, for that is new, or never met masters of this release";
+        return "has no map on its disk: the disk is new, or the node never met masters of this "
+               "release";
     if (!has_told(restore, witness))
-        return "has not told what it knows yet";
+        return "has not reported its state yet";
     return NULL;
 }
 
@@ -345,14 +346,14 @@ static bool append_rivals(struct cm_restore *restore, uint64_t now_us, struct te
             witness->beat_us > witness->since_us ? witness->beat_us : witness->since_us;
         if (restore->claim != 0 && witness->founding > restore->claim) {
             text_append(text,
-                        "node %u obeys masters that are being restored elsewhere; let one of "
-                        "the two go on, and give the other an empty directory",
+                        "node %u follows masters that are being restored elsewhere; let one of the "
+                        "two restores continue, and give the other an empty directory",
                         witness->node);
             return true;
         }
         if (restore->claim == 0 && witness->is_connected && now_us > heard_us + OBEYS_US) {
             text_append(text,
-                        "node %u is connected, but obeys other masters: this cluster has masters "
+                        "node %u is connected, but follows other masters: this cluster has masters "
                         "that work, and nothing was changed. Add this one to them (--join, catena "
                         "admin master-add), or stop them first",
                         witness->node);
@@ -403,15 +404,15 @@ enum cm_restore_phase cm_restore_step(struct cm_restore *restore, uint64_t now_u
     if (append_missing(restore, now_us, ret_text))
         return phase;
     if (restore->newest.count == 0) {
-        text_append(ret_text, "no node has told a map: the backup alone does not say who has the "
-                              "newest data. Start the nodes, and give up fewer of them");
+        text_append(ret_text, "no node has reported a map, and the backup alone does not say which "
+                              "have the newest data. Start the nodes, and name fewer in --without");
         return phase;
     }
     if (phase == CM_RESTORE_CLAIMING)
         return CM_RESTORE_READY;
     if (is_quiet(restore, now_us))
         restore->claim = new_founding(restore);
-    text_append(ret_text, "all nodes are here");
+    text_append(ret_text, "all nodes are connected");
     return phase;
 }
 

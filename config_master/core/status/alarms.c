@@ -40,21 +40,23 @@ static void print_chain(const struct cm_core *core, uint32_t chain, struct text 
                         book->alarm);
         if ((seen->flags & WIRE_REPORT_DAMAGED) != 0 && cm_seen_is_member(core, chain, seen))
             text_append(text,
-                        "node %u cannot read something of chain %u, so the copy to its new member "
-                        "waits: see the log of node %u. ",
+                        "node %u cannot read a record of chain %u, so the resync of its joining "
+                        "replica is blocked: see the log of node %u. ",
                         seen->member.node, chain, seen->member.node);
         if (seen->member.node == 0 || !cm_marks_is_rolled_back(core, chain, seen))
             continue;
-        text_append(text, "The disk of node %u went back in time in chain %u and is not believed. ",
+        text_append(text,
+                    "The disk of node %u was rolled back to an older state of chain %u and is not "
+                    "trusted. ",
                     seen->member.node, chain);
         rolled_back++;
     }
     if (book->alarm[0] != 0 && !cm_chain_is_halted(core, chain))
-        text_append(text, "Members of chain %u differ: %s. ", chain, book->alarm);
+        text_append(text, "The replicas of chain %u differ: %s. ", chain, book->alarm);
     if (rolled_back > 0 && !has_living_member(core, &core->state->chains[chain].active))
         text_append(text,
-                    "Chain %u waits for a member of its last serving set that still has "
-                    "everything; if there is none, chain-restart-from gives it up. ",
+                    "Chain %u waits for an in-sync replica that has every acknowledged write; if "
+                    "there is none, see catena admin chain-restart-from. ",
                     chain);
 }
 
@@ -69,8 +71,8 @@ static void print_node(const struct cm_core *core, const struct cm_live *live, s
 {
     if (live->obeys_others)
         text_append(text,
-                    "node %u obeys masters that were restored from a backup, and not these: stop "
-                    "these. If no others work, restore once more. ",
+                    "node %u follows other masters, which were restored from a backup: stop the "
+                    "masters that report this. If no others work, restore again. ",
                     live->node);
     if (!cm_is_alive(core, live->node) || is_drained(core, live->node))
         return;
@@ -102,11 +104,10 @@ static void print_joining(const struct cm_core *core, struct text *text)
 {
     const struct cm_joining *joining = &core->joining;
     if (joining->id != 0 && core->now_us >= joining->since_us + JOINING_US)
-        text_append(
-            text,
-            "master %u is to be added and has not caught up: is it started with --join, and "
-            "reached at %s? ",
-            joining->master, joining->address);
+        text_append(text,
+                    "master %u is being added and has not caught up: check that it was started "
+                    "with --join and can be reached at %s. ",
+                    joining->master, joining->address);
 }
 
 /* A source of alarms sets one of the three functions. Each appends whole sentences that end in

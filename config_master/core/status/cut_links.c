@@ -56,7 +56,7 @@ static void tell(const struct failure *failure, struct wire_message *message,
         return;
     trouble->why = why;
     if (trouble->advice.length == 0)
-        trouble->advice = cm_message_format(message, "look at the network between nodes %u and %u",
+        trouble->advice = cm_message_format(message, "check the network between nodes %u and %u",
                                             failure->low, failure->high);
 }
 

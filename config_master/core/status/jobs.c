@@ -219,7 +219,8 @@ static void advise_copy(const struct cm_core *core, uint32_t chain, struct text 
     const struct plan_row *row = &core->state->chains[chain].active;
     text_append(text, "see the log of node %u", row->members[row->members_count - 1].node);
     if (row->joiner.node != 0)
-        text_append(text, ", the source, and of node %u; restarting node %u starts the copy again",
+        text_append(text,
+                    ", the source, and of node %u; restarting node %u starts the resync again",
                     row->joiner.node, row->joiner.node);
 }
 
@@ -236,13 +237,13 @@ static void advise_split(const struct cm_core *core, uint32_t subject, struct te
     (void)subject;
     if (cm_split_is_running(core))
         cm_split_print(core, text);
-    text_append(text, "; see the free space and the logs of that chain's nodes");
+    text_append(text, "; check the free space and the logs of that chain's nodes");
 }
 
 static void advise_node(const struct cm_core *core, uint32_t node, struct text *text)
 {
     (void)core;
-    text_append(text, "see the disk and the log of node %u, then restart it", node);
+    text_append(text, "check the disk and the log of node %u, then restart it", node);
 }
 
 static void advise_stop(const struct cm_core *core, uint32_t subject, struct text *text)

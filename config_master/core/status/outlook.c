@@ -45,7 +45,7 @@ static void fill_moves(struct cm_core *core, struct wire_moves *moves)
     moves->left = book->left > expected ? book->left : expected;
     moves->bytes_left = moves->chain_bytes * (book->under_way + moves->left);
     moves->waits_for = slice_of_text(book->waits_for != NULL ? book->waits_for
-                                     : expected > 0          ? "nodes have just come or gone"
+                                     : expected > 0          ? "nodes have just joined or left"
                                                              : "");
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_live *live = map_get(&core->lives, core->state->nodes[i]->id);
@@ -175,19 +175,19 @@ static void explain_dead(const struct cm_core *core, const struct plan_row *row,
         text_format(rescue, sizeof rescue, "catena admin chain-restart-from 0 NODE");
     text_init(&found.down);
     find_starters(core, row, &found);
-    trouble->why = slice_of_text("none of its members is alive");
-    trouble->next = slice_of_text("it serves again when a member of its last serving set is back");
+    trouble->why = slice_of_text("none of its replicas is alive");
+    trouble->next = slice_of_text("it serves again when an in-sync replica is back");
     if (found.down_count > 0)
         trouble->advice = cm_message_format(
-            message, "start node %.64s%s; if %s lost for good: %s", text_cstr(&found.down),
-            row->serving_count == 1 ? ", which alone has everything" : "",
+            message, "start node %.64s%s; if %s lost permanently: %s", text_cstr(&found.down),
+            row->serving_count == 1 ? ", the only in-sync replica" : "",
             found.down_count == 1 ? "its disk is" : "their disks are", rescue);
     else if (found.refused != 0)
         trouble->advice = advise_refused(core, message, found.refused);
     else if (found.other_disk != 0)
         trouble->advice = cm_message_format(message,
                                             "node %u runs on another disk: stop it, mount its own "
-                                            "and start it; if that is lost for good: %s",
+                                            "and start it; if that is lost permanently: %s",
                                             found.other_disk, rescue);
     else
         trouble->advice = cm_message_format(
@@ -225,16 +225,17 @@ static void explain_wait(struct cm_core *core, const struct plan_row *row,
         cm_message_format(message, "it has %u of %u copies: %s %s %s", row->members_count,
                           row->replicas, who, are, wait->is_anybody_back ? "back" : "away");
     if (wait->is_anybody_back) {
-        trouble->next = cm_message_format(message, "%s gets its copy again in turn", who);
+        trouble->next = cm_message_format(message, "the resync to %s is queued", who);
     } else if (next == 0) {
-        trouble->next = cm_message_format(message, "it is whole again when %s %s back", who, are);
+        trouble->next =
+            cm_message_format(message, "it is fully replicated again when %s %s back", who, are);
         trouble->advice = cm_message_format(message, "start %s, or add a node", who);
     } else {
         trouble->until_ms = (wait->until_us - core->now_us) / 1000 + 1;
-        trouble->next = cm_message_format(message, "%s %s waited for; then node %u gets a copy",
-                                          who, are, next);
+        trouble->next = cm_message_format(
+            message, "%s %s awaited; then the chain re-replicates to node %u", who, are, next);
         trouble->advice = cm_message_format(
-            message, "start %s; if it is gone for good: catena admin node-remove %u", who,
+            message, "start %s; if it is gone permanently: catena admin node-remove %u", who,
             wait->nodes[0]);
     }
     for (uint32_t i = 0; i < wait->count; i++)
@@ -252,17 +253,19 @@ static void explain_short(struct cm_core *core, const struct plan_row *row,
         row->members_count > 1
             ? cm_message_format(message, "it has %u of %u copies", row->members_count,
                                 row->replicas)
-            : cm_message_format(message, "it has 1 of %u copies: only node %u can start it",
+            : cm_message_format(message, "it has 1 of %u copies: only node %u has all its data",
                                 row->replicas, row->members[0].node);
     if (joiner != NULL) {
-        trouble->next = cm_message_format(message, "it is being copied to node %u", joiner->node);
+        trouble->next =
+            cm_message_format(message, "a resync to node %u is in progress", joiner->node);
         if (joiner->is_full)
             trouble->advice =
                 cm_message_format(message, "free space on the disk of node %u", joiner->node);
     } else if (reserves.ready != 0) {
-        trouble->next = slice_of_text("a copy begins as soon as a node has a place for it");
+        trouble->next = slice_of_text("a resync starts as soon as a node has capacity for it");
     } else {
-        trouble->next = slice_of_text("it stays so: no other node can take a copy");
+        trouble->next =
+            slice_of_text("it stays under-replicated: no other node can take a replica");
         trouble->advice =
             is_refused(core, reserves.down) ? advise_refused(core, message, reserves.down)
             : reserves.down != 0
@@ -293,8 +296,8 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
     if (alive == 0) {
         explain_dead(core, row, message, trouble);
     } else if (silent != 0) {
-        trouble->why = cm_message_format(message, "node %u is gone", silent);
-        trouble->next = slice_of_text("the chain goes on without it when its lease is over");
+        trouble->why = cm_message_format(message, "node %u is down", silent);
+        trouble->next = slice_of_text("the chain fails over when that node's lease has expired");
     } else if (row->members_count < row->replicas) {
         struct cm_wait wait = cm_patience(core, number);
         if (wait.count > 0 && row->joiner.node == 0)

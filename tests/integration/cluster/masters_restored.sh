@@ -55,7 +55,7 @@ start_restored() {
     pid_of[master-1]=$!
 }
 start_restored
-until_true 20 "it waits for node 2" grep -q 'node 2 is not here' "$work/master-1.log"
+until_true 20 "it waits for node 2" grep -q 'node 2 is not connected' "$work/master-1.log"
 refused 6 'being restored' "$catena" status --timeout 2
 start "node-2" "$work/node-2" "$bin/catena-node" --id 2 --dir "$work/node-2" --masters "$CATENA_MASTERS"
 export CATENA_MASTERS=${address_of[master-1]}
@@ -89,7 +89,7 @@ kill -CONT "${pid_of[master-1]}"
 healthy
 has later/1
 put later/1
-refused 0 'obeys masters that were restored' bash -c "'$catena' status --masters '${address_of[master-2]},${address_of[master-3]}' >&2"
+refused 0 'follows other masters, which were restored' bash -c "'$catena' status --masters '${address_of[master-2]},${address_of[master-3]}' >&2"
 for id in 2 3; do stop "old-$id"; done
 say "old masters came and went"
 

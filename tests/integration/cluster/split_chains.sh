@@ -37,7 +37,7 @@ list() {
 
 split_began=$(date +%s%N)
 "$catena" admin split-chains --json | jq -e '.chains == 128 and .result == "begun"' >/dev/null || die "split-chains"
-refused 4 'being split already' "$catena" admin split-chains
+refused 4 'a split is in progress' "$catena" admin split-chains
 until_true 30 "the first chains are split" has_chains 70
 "$catena" status | grep '^split .* of 128 chains' >/dev/null || complain "status does not show the split"
 kill -KILL "$("$catena" status --json | jq -r '.nodes[] | select(.id == 2) | .pid')"

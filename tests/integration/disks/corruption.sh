@@ -289,7 +289,7 @@ advice() {
     until_true 20 "status names the way out" status_says 'NOT REPAIRED.*catena admin discard'
     exits 9 status --check
     says 'then catena admin discard --force'
-    ! grep 'has the only copy' "$work/stdout" || complain "a joiner is said to have the only copy"
+    ! grep 'has the only replica' "$work/stdout" || complain "a joiner is said to have the only copy"
     exits 8 admin scrub 2 --wait
     exits 0 admin discard all --yes --force
     healthy 120

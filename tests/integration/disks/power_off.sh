@@ -63,7 +63,7 @@ healthy 20
 "$catena" admin stop >/dev/null || complain "stop"
 switch_off node-1 node-3
 is_stopped stopped >/dev/null || complain "nodes that end are taken for failures"
-"$catena" status | grep 'Not there: node 1 3' >/dev/null || complain "status does not say who is missing"
+"$catena" status | grep 'Missing: node 1 3' >/dev/null || complain "status does not say who is missing"
 start_node 3
 start_node 1
 healthy 20

@@ -32,11 +32,11 @@ grep 'event=open_to_all .*0.0.0.0.*no certificate' node-2.log >/dev/null || comp
 status_is '.tls_only == false and .plain_text == "node 2"' >/dev/null || complain "status does not name node 2"
 "$catena" status | grep 'plaintext connections from other hosts are accepted by node 2' >/dev/null || complain "status does not say so"
 refused 2 'this connection is plaintext' "$catena" admin set tls-only 1
-secured refused 2 'shut out: node 2 has no certificate' "$catena" admin set tls-only 1
+secured refused 2 'locked out: node 2 has no certificate' "$catena" admin set tls-only 1
 stop node-2
-secured refused 2 'shut out: node 2 is down' "$catena" admin set tls-only 1
+secured refused 2 'locked out: node 2 is down' "$catena" admin set tls-only 1
 node_2 --certificate node-2.pem --tls accept
-secured refused 2 'shut out: node 2 connects to others plain' "$catena" admin set tls-only 1
+secured refused 2 'locked out: node 2 connects to others in plaintext' "$catena" admin set tls-only 1
 stop node-2
 node_2 --certificate node-2.pem --tls dial
 healthy

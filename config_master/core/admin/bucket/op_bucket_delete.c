@@ -96,10 +96,9 @@ void cm_op_bucket_delete(struct cm_core *core, struct cm_request *request)
     }
     if (request->a == 0 && request->b == 0 && bucket != NULL &&
         bucket->versioning != WIRE_VERSIONING_OFF) {
-        cm_request_reply(
-            core, request, ERR_UNSUPPORTED, bucket->id, 0,
-            "the bucket keeps versions, which this program does not know and would not "
-            "find: delete it with a newer one");
+        cm_request_reply(core, request, ERR_UNSUPPORTED, bucket->id, 0,
+                         "the bucket has versioning, which this program does not support: delete "
+                         "it with a newer release");
         return;
     }
     if (request->a == 0) {
@@ -113,11 +112,10 @@ void cm_op_bucket_delete(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_NO_BUCKET, 0, 0, "no such bucket");
     } else if (deletion == NULL) {
         cm_request_reply(core, request, ERR_NOT_READY, bucket->id, 0,
-                         "the deletion has been reverted; begin again");
+                         "the deletion has been reverted; try again");
     } else if (request->a == 1 && deletion->agreed_version == 0) {
-        cm_request_reply(
-            core, request, ERR_NOT_READY, bucket->id, 0,
-            "the heads have not agreed, or the master has changed meanwhile; begin again");
+        cm_request_reply(core, request, ERR_NOT_READY, bucket->id, 0,
+                         "the chain heads did not all agree, or the leader has changed; try again");
     } else {
         propose_end(core, request, deletion,
                     request->a == 1 ? CM_ITEM_BUCKET_FINISH : CM_ITEM_BUCKET_REVERT);
@@ -130,7 +128,7 @@ void cm_op_bucket_marked(struct cm_core *core, struct cm_request *request,
     struct cm_deletion *deletion = deletion_find(core, answer->value);
     if (deletion == NULL || deletion->marked_version != answer->version) {
         cm_request_reply(core, request, ERR_NOT_READY, answer->value, 0,
-                         "that deletion has ended meanwhile; begin again");
+                         "that deletion has ended meanwhile; try again");
         return;
     }
     deletion->revert_us = core->now_us + REVERT_AFTER_US;
@@ -208,7 +206,7 @@ void cm_op_bucket_delete_heads(struct cm_core *core, struct cm_request *request,
                              "markers; remove them first");
         else
             cm_request_reply(core, request, ERR_NOT_READY, request->bucket, 0,
-                             "that deletion has ended meanwhile; begin again");
+                             "that deletion has ended meanwhile; try again");
         return;
     }
     if (known_version < request->marked_version || request->is_occupied)
@@ -293,7 +291,7 @@ static struct cm_bucket *marked_bucket(struct cm_apply *apply, const struct cm_i
         cm_answer_refuse(answer, ERR_NO_BUCKET, "no such bucket");
     } else if (bucket->state != WIRE_BUCKET_DELETING ||
                bucket->version != item->u.bucket_end.marked_version) {
-        cm_answer_refuse(answer, ERR_NOT_READY, "the deletion has been reverted; begin again");
+        cm_answer_refuse(answer, ERR_NOT_READY, "the deletion has been reverted; try again");
         bucket = NULL;
     }
     return bucket;
@@ -308,7 +306,7 @@ void cm_apply_bucket_finish(struct cm_apply *apply, const struct cm_item *item,
     if (apply->state->head_version > item->u.bucket_end.agreed_version &&
         !PLANTED(R37_NEW_HEAD_NOT_ASKED)) {
         cm_answer_refuse(answer, ERR_NOT_READY,
-                         "a chain has changed its head meanwhile; begin again");
+                         "a chain has changed its head meanwhile; try again");
         return;
     }
     cm_state_remove_bucket(apply->state, bucket, apply->index);

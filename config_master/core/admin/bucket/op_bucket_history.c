@@ -14,11 +14,10 @@ void cm_op_bucket_history(struct cm_core *core, struct cm_request *request)
     if (!bucket_name_is_possible(item.u.bucket_history.name))
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "not a bucket name");
     else if (request->a > 1)
-        cm_request_reply(core, request, ERR_INVALID, 0, 0, "a history is switched on or off");
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "the change feed must be on or off");
     else if (core->state->features < FEATURES_HISTORY)
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "buckets can be watched from feature level %u on; `catena status` says "
-                         "what that waits for",
+                         "watching a bucket needs feature level %u; see `catena status`",
                          FEATURES_HISTORY);
     else
         cm_request_propose(core, request, &item);

@@ -37,13 +37,12 @@ void cm_op_bucket_object_lock(struct cm_core *core, struct cm_request *request)
                          BOUND_RETENTION_DAYS, CM_RETENTION_YEARS);
     else if (core->state->features < FEATURES_OBJECT_LOCK)
         cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
-                         "buckets have object lock from feature level %u on; `catena status` says "
-                         "what that waits for",
+                         "object lock needs feature level %u; see `catena status`",
                          FEATURES_OBJECT_LOCK);
     else if (item.u.bucket_object_lock.time_ms == 0)
         cm_request_reply(core, request, ERR_NOT_READY, 0, 0,
-                         "object lock needs the time, and the masters that answer do not agree on "
-                         "it: set their clocks, then try again");
+                         "object lock needs the time, and the clocks of the reachable masters "
+                         "disagree: set them, then try again");
     else
         cm_request_propose(core, request, &item);
 }

@@ -15,13 +15,11 @@ void cm_op_bucket_versioning(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "not a bucket name");
     else if (request->a != WIRE_VERSIONING_ON && request->a != WIRE_VERSIONING_SUSPENDED)
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "versioning is switched on or suspended; it is never off again");
+                         "versioning can be enabled or suspended, but not turned off again");
     else if (core->state->features < FEATURES_VERSIONS)
-        cm_request_reply(
-            core, request, ERR_UNSUPPORTED, 0, 0,
-            "buckets keep versions from feature level %u on; `catena status` says what "
-            "that waits for",
-            FEATURES_VERSIONS);
+        cm_request_reply(core, request, ERR_UNSUPPORTED, 0, 0,
+                         "versioning needs feature level %u; see `catena status`",
+                         FEATURES_VERSIONS);
     else
         cm_request_propose(core, request, &item);
 }

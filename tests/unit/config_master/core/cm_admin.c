@@ -347,7 +347,7 @@ START_TEST(settings_are_checked_and_change_the_rows)
     /* Neither way round may a chain be asked for more members than it will have. */
     world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 4, 0, "write-floor", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_INVALID);
-    ck_assert(text_has("no chain would take a write"));
+    ck_assert(text_has("no chain would accept writes"));
     world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 1, 0, "replicas", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_INVALID);
     world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 2, 0, "replicas", 0);
@@ -444,7 +444,7 @@ START_TEST(a_master_that_does_not_come_is_told_in_status)
     world_run(&world, 1000000);
     ck_assert(!status_says("master 2"));
     world_run(&world, 2000000);
-    ck_assert(status_says("master 2 is to be added"));
+    ck_assert(status_says("master 2 is being added"));
     ck_assert(status_says("two:1"));
     world_step(&world, &(struct cm_event){
                            .kind = CM_EVENT_CHANGED, .id = world.change_id, .err = ERR_TIMEOUT});

@@ -53,7 +53,7 @@ START_TEST(who_obeys_other_masters_does_not_count_as_alive)
     uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
     world_admin(&world, conn, WIRE_ADMIN_STATUS, 0, 0, "", 0);
     struct slice text = world.last_reply.u.admin_reply.text;
-    static const char words[] = "node 1 obeys masters that were restored";
+    static const char words[] = "node 1 follows other masters, which were restored";
     ck_assert_ptr_nonnull(memmem(text.data, text.length, words, strlen(words)));
     for (uint32_t i = 0; i < 3; i++)
         ck_assert_uint_eq(world_row(&world, i)->members_count, 3);

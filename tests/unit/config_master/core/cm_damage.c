@@ -52,7 +52,7 @@ START_TEST(it_leaves_on_proof_and_comes_back_whole)
     bad->is_rotten[CHAIN] = true;
     world_run(&world, 3000000);
     ck_assert(is_member(bad));
-    ck_assert_ptr_nonnull(strstr(alarms(), "found damage"));
+    ck_assert_ptr_nonnull(strstr(alarms(), "found corruption"));
     good->proven[CHAIN] = good->epochs[CHAIN];
     uint64_t begun_us = world.now_us;
     while (is_member(bad) && world.now_us < begun_us + 1000000)
@@ -110,7 +110,7 @@ START_TEST(the_last_copy_stays_and_is_no_source)
     ck_assert_uint_eq(world_row(&world, CHAIN)->members_count, 1);
     ck_assert_uint_eq(world_row(&world, CHAIN)->joiner.node, 0);
     ck_assert(is_member(last));
-    ck_assert_ptr_nonnull(strstr(alarms(), "the only copy"));
+    ck_assert_ptr_nonnull(strstr(alarms(), "the only replica"));
 }
 END_TEST
 

@@ -176,7 +176,7 @@ START_TEST(a_disk_that_is_a_hundred_times_slower_leaves)
     world_run(&world, 2000000);
     ck_assert(is_member(bad)); /* a busy moment */
     ck_assert_uint_lt(until_it_leaves(bad, 5000000), 2000000);
-    ck_assert_msg(strstr(alarms(), "slower") != NULL, "%s", alarms());
+    ck_assert_msg(strstr(alarms(), "100 ms for a write") != NULL, "%s", alarms());
     bad->disk_us = 0; /* nothing is stored there now */
     world_run(&world, 5000000);
     ck_assert(is_member(bad));

@@ -103,7 +103,7 @@ START_TEST(an_upgrade_gets_time_to_go_back)
     upgrade_node(3);
     world_run(&world, SETTLE_US - 1500000);
     ck_assert_uint_eq(level(), FEATURES_NONE);
-    ck_assert_ptr_nonnull(strstr(status_text(), "everybody knows level 6"));
+    ck_assert_ptr_nonnull(strstr(status_text(), "every server supports level 6"));
     world_run(&world, 2000000);
     ck_assert_uint_eq(level(), FEATURES_KNOWN);
     ck_assert_uint_eq(world_node(&world, 3)->level, FEATURES_KNOWN);

@@ -72,7 +72,7 @@ START_TEST(a_removed_node_takes_its_alarms_along)
     lose(3);
     world_node(&world, 3)->founding = 7;
     world_restart(&world, 3);
-    expect(alarms(), "node 3 obeys masters that were restored");
+    expect(alarms(), "node 3 follows other masters, which were restored");
     lose(3);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 3, 0, ""), ERR_OK);
     world_node(&world, 3)->founding = 0;
@@ -274,7 +274,7 @@ START_TEST(chains_that_wait_for_the_same_nodes_get_the_same_advice)
         world_kill(&world, id);
     run_s(5);
     for (uint32_t i = 0; i < CHAINS; i++)
-        ck_assert_str_eq(advice(i), "start node 1 or 2 or 3; if their disks are lost for good: "
+        ck_assert_str_eq(advice(i), "start node 1 or 2 or 3; if their disks are lost permanently: "
                                     "catena admin chain-restart-from CHAIN NODE");
     world_release(&world);
 }

@@ -104,8 +104,8 @@ START_TEST(rolled_back_disk_does_not_start_and_a_good_one_does_later)
     world_run(&world, 3000000);
     ck_assert_uint_eq(world_row(&world, 0)->members_count, 3); /* nothing started */
     ck_assert(tells("disk-rolled-back chain=0 node=1"));
-    ck_assert(status_says("node 1 went back in time in chain 0"));
-    ck_assert(status_says("waits for a member"));
+    ck_assert(status_says("node 1 was rolled back to an older state of chain 0"));
+    ck_assert(status_says("waits for an in-sync replica"));
     world_restart(&world, 2);
     world_run(&world, 1000000);
     ck_assert_uint_eq(world_row(&world, 0)->members[0].node, 2);
@@ -265,7 +265,7 @@ START_TEST(damage_and_full_disks_are_shown)
     tail->is_damaged[0] = true;
     head->has_no_space = true;
     world_run(&world, 200000);
-    ck_assert(status_says("cannot read something of chain 0"));
+    ck_assert(status_says("cannot read a record of chain 0"));
     ck_assert(status_says("refuses puts"));
     world_kill(&world, head->id); /* a dead node refuses nothing */
     world_run(&world, 3000000);
@@ -302,7 +302,7 @@ START_TEST(members_that_commit_different_histories_are_told_of)
     world_node(&world, 3)->digests[0] = 1;
     world_run(&world, 300000);
     ck_assert(tells("histories-differ chain=0"));
-    ck_assert(status_says("Members of chain 0 differ"));
+    ck_assert(status_says("The replicas of chain 0 differ"));
 }
 END_TEST
 

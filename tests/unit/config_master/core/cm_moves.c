@@ -198,7 +198,7 @@ START_TEST(a_drain_that_leaves_too_few_is_refused)
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 1, WIRE_DRAIN_BEGIN, ""), ERR_OK);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 1, WIRE_DRAIN_BEGIN, ""), ERR_OK);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 2, WIRE_DRAIN_BEGIN, ""), ERR_INVALID);
-    expect_reply("without node 2, 2 would be left for chains of 3 members");
+    expect_reply("without node 2, 2 would be left for chains of 3 replicas");
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 1, WIRE_DRAIN_END, ""), ERR_OK);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 2, WIRE_DRAIN_BEGIN, ""), ERR_OK);
     run_whole(30000000);
@@ -410,9 +410,10 @@ START_TEST(status_says_what_becomes_of_chains_that_are_not_whole)
     ck_assert_str_eq(trouble(&since_s), "");
     die(2);
     world_run(&world, 5000000);
-    ck_assert_str_eq(trouble(&since_s),
-                     "it has 2 of 3 copies | it stays so: no other node can take a copy | "
-                     "start node 2, or add a node");
+    ck_assert_str_eq(
+        trouble(&since_s),
+        "it has 2 of 3 copies | it stays under-replicated: no other node can take a replica | "
+        "start node 2, or add a node");
     ck_assert_uint_ge(since_s, 4);
     ck_assert_uint_le(since_s, 5);
     die(1);
@@ -420,10 +421,10 @@ START_TEST(status_says_what_becomes_of_chains_that_are_not_whole)
     die(3);
     world_run(&world, 1000000);
     const char *text = trouble(&since_s);
-    ck_assert_msg(strncmp(text, "none of its members is alive | ", 31) == 0, "%s", text);
+    ck_assert_msg(strncmp(text, "none of its replicas is alive | ", 32) == 0, "%s", text);
     ck_assert_ptr_nonnull(strstr(text,
-                                 "| start node 3, which alone has everything; if its disk is "
-                                 "lost for good: catena admin chain-restart-from CHAIN NODE"));
+                                 "| start node 3, the only in-sync replica; if its disk is "
+                                 "lost permanently: catena admin chain-restart-from CHAIN NODE"));
     for (uint32_t node = 1; node <= 3; node++)
         world_restart(&world, node);
     world_run(&world, 60000000);

@@ -399,7 +399,8 @@ START_TEST(status_says_who_is_waited_for_and_what_comes_then)
     ck_assert_msg(strstr(trouble(text, sizeof text), "it has 2 of 3 copies: node 2 is away; 29") ==
                       text,
                   "%s", text);
-    ck_assert_ptr_nonnull(strstr(text, " s: node 2 is waited for; then node "));
+    ck_assert_ptr_nonnull(
+        strstr(text, " s: node 2 is awaited; then the chain re-replicates to node "));
     world_release(&world);
 }
 END_TEST

@@ -207,7 +207,7 @@ START_TEST(two_of_three_go_on_without_the_third)
             world_restart(&world, id);
     world_run(&world, 2000000);
     ck_assert_uint_eq(status()->stop, WIRE_STOP_DONE); /* it is waited for */
-    expect_status_says("Not there: node");
+    expect_status_says("Missing: node");
     world_run(&world, 4000000);
     expect_started(2);
 }
@@ -301,7 +301,7 @@ START_TEST(a_stop_can_be_taken_back)
     stop_all();
     order("stop", 1); /* twice is once */
     ck_assert_uint_eq(status()->stop, WIRE_STOP_DONE);
-    expect_status_says("All nodes are there. Where none was switched off");
+    expect_status_says("All nodes are up. A chain none of whose nodes was restarted");
     order("stop", 0);
     world_run(&world, 1000000);
     expect_started(3);

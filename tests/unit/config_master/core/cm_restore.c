@@ -291,7 +291,7 @@ START_TEST(waits_for_a_node_that_only_another_node_names)
     keep_map();
     connect_all();
     ck_assert_int_eq(run(20000000), CM_RESTORE_GATHERING);
-    ck_assert(says("node 4 is not here"));
+    ck_assert(says("node 4 is not connected"));
     nodes[4] = (struct node){.id = 4,
                              .incarnation = world_node(&world, 4)->incarnation,
                              .stored_map = map.u.config.version};
@@ -325,7 +325,7 @@ START_TEST(masters_that_work_are_not_replaced)
     connect_all();
     cm_restore_connected(restore, 3, now_us);
     ck_assert_int_eq(run(9000000), CM_RESTORE_REFUSED);
-    ck_assert(says("node 3 is connected, but obeys other masters"));
+    ck_assert(says("node 3 is connected, but follows other masters"));
     ck_assert_uint_eq(nodes[1].founding, 0); /* nothing was changed */
 }
 END_TEST
@@ -348,7 +348,7 @@ START_TEST(a_map_counts_only_from_a_node_that_remembers_the_claim)
         ck_assert_int_lt(run(BEAT_US), CM_RESTORE_READY);
     nodes[2].is_slow = true;
     ck_assert_int_eq(run(9000000), CM_RESTORE_CLAIMING);
-    ck_assert(says("node 2 has not told"));
+    ck_assert(says("node 2 has not reported"));
     nodes[2].is_slow = false;
     /* What the old masters did until it heard of the claim. */
     bucket(WIRE_ADMIN_BUCKET_CREATE, "last");

@@ -292,7 +292,7 @@ START_TEST(what_cannot_be_split_now_is_refused)
     start(FEATURES_KNOWN, 3, CHAINS);
     prepare(0);
     order_split();
-    expect_refusal(ERR_EXISTS, "split already: 4 of 8");
+    expect_refusal(ERR_EXISTS, "split is in progress: 4 of 8");
     prepare(CHAINS);
     world_run(&world, 3000000);
     ck_assert_int_eq(ask(WIRE_ADMIN_SETTING_SET, 1, "stop"), ERR_OK);

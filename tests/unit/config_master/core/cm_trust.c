@@ -119,9 +119,10 @@ START_TEST(nobody_is_shut_out_by_tls_only)
     static const struct {
         uint8_t tls;
         const char *text;
-    } cases[] = {{0, "node 2 is down"},
-                 {WIRE_TLS_IS_TOLD, "node 2 has no certificate"},
-                 {WIRE_TLS_IS_TOLD | WIRE_TLS_HAS_CERTIFICATE, "node 2 connects to others plain"}};
+    } cases[] = {
+        {0, "node 2 is down"},
+        {WIRE_TLS_IS_TOLD, "node 2 has no certificate"},
+        {WIRE_TLS_IS_TOLD | WIRE_TLS_HAS_CERTIFICATE, "node 2 connects to others in plaintext"}};
     start(FEATURES_KNOWN);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         for (uint32_t id = 1; id <= 3; id++)
