@@ -65,19 +65,18 @@ static void refuse(struct known *known, const struct uuid *cluster)
     char ours[UUID_TEXT_SIZE];
     char who[64];
     bool is_other = !uuid_is_zero(cluster) && !uuid_equal(cluster, &known->home.cluster);
-    text_format(who, sizeof who, "%s%s", is_other ? "cluster " : "a plain process",
+    text_format(who, sizeof who, "%s%s", is_other ? "cluster " : "a plaintext process",
                 is_other ? uuid_format(cluster, theirs) : "");
     text_format(known->remark, sizeof known->remark,
                 "cluster %s takes TLS only, and %s is there in its place",
                 uuid_format(&known->home.cluster, ours), who);
     text_format(known->refusal, sizeof known->refusal,
-                "%s, which takes plain connections: nothing was sent to it. To start the one that "
-                "belongs there: catena up --dir %.300s%s",
+                "%s, which accepts plaintext connections: nothing was sent to it. To start the one "
+                "that belongs there: catena up --dir %.300s%s",
                 known->remark, known->home.directory,
-                is_other
-                    ? ". If you mean the other one: export CATENA_CERTIFICATE= (nothing behind "
-                      "it), and the same command goes there"
-                    : "");
+                is_other ? ". If you mean the other one: export CATENA_CERTIFICATE= (empty), and "
+                           "repeat the command"
+                         : "");
 }
 
 static bool judge_stranger(struct known *known, struct transport_event *event)
@@ -89,7 +88,7 @@ static bool judge_stranger(struct known *known, struct transport_event *event)
         !uuid_equal(cluster, &known->home.cluster)) {
         text_format(known->remark, sizeof known->remark,
                     "these masters' addresses belonged to cluster %s, which took TLS only and is "
-                    "gone; now cluster %s is there, and takes plain connections",
+                    "gone; now cluster %s is there, and accepts plaintext connections",
                     uuid_format(&known->home.cluster, ours), uuid_format(cluster, theirs));
         known->state = KNOWN_OTHER;
         return false;

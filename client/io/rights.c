@@ -24,7 +24,7 @@ enum catena_status check_granted(struct catena_client *client, const char *bucke
     if (right >= needed)
         return CATENA_OK;
     return fail_text(CATENA_INVALID,
-                     "%s: this program's certificate does not grant this: it takes %s:%s (catena "
+                     "%s: this program's certificate does not grant this: it needs %s:%s (catena "
                      "cert issue --grant)",
                      bucket, bucket, grant_right_name(needed));
 }

@@ -21,12 +21,12 @@
     X(TOO_LARGE, "larger than the limit")                                                          \
     X(NO_SPACE, "no space is left on a storage node; nothing was changed")                         \
     X(TIMEOUT, "the deadline passed; nothing was changed")                                         \
-    X(OUTCOME_UNKNOWN, "the outcome is unknown: the update may or may not have happened")          \
+    X(OUTCOME_UNKNOWN, "the outcome is unknown: the write may or may not have happened")           \
     X(UNREACHABLE, "no server could be reached; nothing was changed")                              \
     X(CORRUPT, "the stored data does not match its checksum on any replica")                       \
     X(CANCELLED, "cancelled; nothing was changed")                                                 \
     X(WRONG_CLUSTER, "the server belongs to another cluster")                                      \
-    X(BUSY, "refused for load after all retries; nothing was changed")                             \
+    X(BUSY, "the cluster is overloaded and refused every retry; nothing was changed")              \
     X(IO, "the caller's reader or writer failed")                                                  \
     X(UNSUPPORTED, "not supported")                                                                \
     X(INTERNAL, "internal error")                                                                  \

@@ -39,7 +39,7 @@ static void wait_for_map(struct cl_core *core, struct op *op)
         op->next_us = op->submitted_us + CL_CHAINS_GRACE_US;
     op_note_reason(op, ERR_NOT_READY, "%s",
                    is_bare                  ? "the cluster has no chains yet"
-                   : core->map.is_installed ? "the map does not name the chain's members yet"
+                   : core->map.is_installed ? "the map does not name the chain's replicas yet"
                                             : "no map was received yet");
 }
 
@@ -130,7 +130,7 @@ static void advance_chunk(struct cl_core *core, struct op *op)
     struct peer *peer = chunk_choose(core, op, row);
     if (peer == NULL) {
         wait_for_peer(core, op, 0);
-        op_note_reason(op, ERR_UNREACHABLE, "no member of chain %u that may have it is connected",
+        op_note_reason(op, ERR_UNREACHABLE, "no replica of chain %u that may have it is connected",
                        op->chain);
         return;
     }

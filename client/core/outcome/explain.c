@@ -171,7 +171,7 @@ static const char *advice_for_masters(const struct op *op, enum err err)
         if (op->in.admin_op == WIRE_ADMIN_BUCKET_OBJECT_LOCK ||
             op->in.admin_op == WIRE_ADMIN_BUCKET_VERSIONING)
             return NULL; /* the masters say which rule it is; nobody has raced */
-        return "look again and decide anew";
+        return "check the current state before you try again";
     case ERR_TIMEOUT:
         return has_no_leader ? "nothing was changed; check that a majority of the masters runs"
                              : "nothing was changed; try again";
@@ -209,7 +209,7 @@ static const char *advice(const struct op *op, enum err err)
     case ERR_BUCKET_NOT_EMPTY:
         return op->has_words ? NULL : "delete its objects first"; /* the masters say what to do */
     case ERR_CONDITION:
-        return "read the object again and decide anew";
+        return "read the object again before you retry";
     case ERR_QUOTA:
         return "delete objects, or have an operator raise the quota";
     case ERR_NO_SPACE:
@@ -217,11 +217,11 @@ static const char *advice(const struct op *op, enum err err)
     case ERR_TIMEOUT:
         return "nothing was changed; try again";
     case ERR_HISTORY_GONE:
-        return "the position is too old, or the bucket or its history was dropped; watch anew, "
-               "then list the bucket again";
+        return "the position is too old, or the bucket or its change feed was deleted; start a new "
+               "watch, then list the bucket again";
     case ERR_OUTCOME_UNKNOWN:
         if (op->in.kind == CL_OP_LOCK || op->in.kind == CL_OP_FENCE)
-            return "a claim that is left behind ends with its lease";
+            return "a claim that is left behind expires with its lease";
         return is_multi ? "list the parts of the upload, or read the object, to see"
                         : "read the object to see whether it was changed";
     case ERR_UNREACHABLE:
@@ -320,7 +320,7 @@ static void explain_failure(const struct cl_core *core, const struct op *op, enu
                     cl_core_masters_text(core, masters, sizeof masters, &all_failed));
     }
     if (is_cluster_new(core, err) && core->map_refusal[0] != '\0') {
-        text_append(text, "; they say: ");
+        text_append(text, "; they report: ");
         text_append_escaped(text, slice_of_text(core->map_refusal));
     } else if (is_cluster_new(core, err)) {
         text_append(text,

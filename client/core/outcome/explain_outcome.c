@@ -33,7 +33,7 @@ static void explain_protected(const struct cl_result *result, struct text *text)
     bool is_held = (result->protection & WIRE_PROTECT_HOLD) != 0;
     bool is_compliance = (result->protection & WIRE_PROTECT_COMPLIANCE) != 0;
     if ((result->protection & WIRE_PROTECT_MODES) == 0) {
-        text_append(text, "the version is under legal hold; take the hold off first");
+        text_append(text, "the version is under legal hold; release the hold first");
         return;
     }
     text_append(text, "the version is %sretained in %s mode until ",
@@ -80,8 +80,8 @@ bool explain_outcome(const struct op *op, const struct cl_result *result, struct
         return false;
     else if (err == ERR_TOO_LARGE && is_append)
         text_append(text,
-                    "the object has %u parts, which is the limit (each record of more than "
-                    "%u bytes takes up to two); go on under another key",
+                    "the object has %u parts, which is the limit (each record of more than %u "
+                    "bytes takes up to two); continue under another key",
                     BOUND_PARTS, BOUND_INLINE_BYTES);
     else if (err == ERR_UNSUPPORTED && is_append)
         text_append(text, "nothing can be appended to an encrypted object; use another key");

@@ -136,7 +136,7 @@ bool window_excuses(struct cl_core *core, struct op *op)
     const struct peer *peer = peer_find(core, target);
     uint64_t until_us = peer == NULL ? 0 : peer->window_moved_us + op->patience_us;
     if (until_us <= core->now_us) {
-        op_note_reason(op, ERR_TIMEOUT, "%s has answered nothing for that long",
+        op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
                        peer_describe(core, target, name, sizeof name));
         return false;
     }

@@ -297,7 +297,7 @@ static enum catena_status read_page(struct catena_client *client, bool with_secr
     enum catena_status status = key_status(&wait);
     buf_keep_secret(wait.payload);
     if (status == CATENA_OK && !take_records(buf_slice(wait.payload), keys))
-        status = fail_text(CATENA_INTERNAL, "a master's list of access keys makes no sense");
+        status = fail_text(CATENA_INTERNAL, "a master's list of access keys is malformed");
     wait_release(&wait);
     return status;
 }
@@ -323,7 +323,7 @@ enum catena_status catena_access_keys_get(struct catena_client *client, bool wit
         } else if (page.version != keys.version) { /* the pages are of two tables: once more */
             catena_access_keys_release(&keys);
             if (++restarts > LIST_RESTARTS)
-                status = fail_text(CATENA_BUSY, "the access keys change all the time; try again");
+                status = fail_text(CATENA_BUSY, "the access keys keep changing; try again");
             continue;
         }
         is_whole = !page.is_truncated;

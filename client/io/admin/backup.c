@@ -67,7 +67,7 @@ static enum catena_status fetch_piece(struct catena_client *client, struct fetch
     enum catena_status status = wait_status(&wait);
     buf_keep_secret(wait.payload);
     if (status == CATENA_OK && !take_piece(fetching, total, buf_slice(wait.payload)))
-        status = fail_text(CATENA_INTERNAL, "a master's backup makes no sense");
+        status = fail_text(CATENA_INTERNAL, "a master's backup is malformed");
     wait_release(&wait);
     return status;
 }
@@ -92,7 +92,7 @@ enum catena_status catena_admin_backup(struct catena_client *client, void **ret_
     struct backup backup;
     if (status == CATENA_OK &&
         backup_open(slice_of(fetching.bytes, fetching.total), &backup) != ERR_OK)
-        status = fail_text(CATENA_CORRUPT, "the backup was damaged on its way; try again");
+        status = fail_text(CATENA_CORRUPT, "the backup was corrupted in transit; try again");
     if (status != CATENA_OK) {
         drop(&fetching);
         return status;

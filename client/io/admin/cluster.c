@@ -214,8 +214,8 @@ static const char *alarms_of(struct box *box, const struct wire_admin_reply *rep
     if (reply->value == reply->leader)
         return keep_text(box, reply->text);
     text_format(text, sizeof text,
-                "the leader, master %u, cannot be reached from here, so alarms and damage are not "
-                "known: check that it runs, and the network to it. ",
+                "the leader, master %u, cannot be reached from here, so alarms and corruption are "
+                "not known: check that it runs, and the network to it. ",
                 reply->leader);
     return keep_text(box, slice_of_text(text));
 }

@@ -83,7 +83,7 @@ enum catena_status catena_bucket_versioning_set(struct catena_client *client, co
         return fail_text(CATENA_INVALID, "client and bucket must not be NULL");
     if (versioning != CATENA_VERSIONING_ON && versioning != CATENA_VERSIONING_SUSPENDED)
         return fail_text(CATENA_INVALID,
-                         "%s: versioning is switched on or suspended; it is never off again",
+                         "%s: versioning can be enabled or suspended, but not turned off again",
                          bucket);
     struct cl_submit submit = {
         .admin_op = WIRE_ADMIN_BUCKET_VERSIONING,

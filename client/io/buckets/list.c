@@ -129,7 +129,7 @@ static enum catena_status list_pages(struct catena_client *client, const char *b
         if (!all->truncated || rest == 0)
             return CATENA_OK;
         if (all->count == before)
-            return fail_text(CATENA_INTERNAL, "list %s: a page brought nothing", bucket);
+            return fail_text(CATENA_INTERNAL, "list %s: a node returned an empty page", bucket);
         was_short = was_short || all->count - before < page;
         const struct catena_list_item *last = &all->items[all->count - 1];
         after = slice_of(last->key, last->key_length);

@@ -95,7 +95,7 @@ static enum catena_status list_pages(struct catena_client *client, struct cl_sub
         if (status != CATENA_OK || !all->truncated || rest == 0)
             return status;
         if (all->count == before)
-            return fail_text(CATENA_INTERNAL, "list uploads: a page brought nothing");
+            return fail_text(CATENA_INTERNAL, "list uploads: a node returned an empty page");
         const struct catena_upload_item *last = &all->items[all->count - 1];
         submit.start_after = slice_of(last->key, last->key_length);
         submit.after_multi = id_of_upload(last->upload);

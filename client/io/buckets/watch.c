@@ -288,10 +288,10 @@ static enum catena_status begin_at(struct catena_client *client, const char *buc
                                    uint64_t cluster, const char *position, struct cl_position *from)
 {
     if (!cl_position_parse(slice_of_text(position), from))
-        return fail_text(CATENA_INVALID,
-                         "watch %s: that is no position, or it is cut or damaged; give one that a "
-                         "watch has told",
-                         bucket);
+        return fail_text(
+            CATENA_INVALID,
+            "watch %s: the position is invalid or truncated; use one that a watch returned",
+            bucket);
     if (from->cluster != cluster || from->name != cl_position_name(slice_of_text(bucket)))
         return fail_text(CATENA_INVALID,
                          "watch %s: the position is of another %s; begin without one", bucket,
@@ -304,8 +304,10 @@ static enum catena_status begin_at(struct catena_client *client, const char *buc
     if (info.bucket != from->bucket || info.history != from->history)
         return fail_text(
             CATENA_HISTORY_GONE,
-            "watch %s: %s since that position; watch anew, then list the bucket again", bucket,
-            info.bucket != from->bucket ? "the bucket was deleted" : "its history was dropped");
+            "watch %s: %s since that position; start a new watch, then list the bucket again",
+            bucket,
+            info.bucket != from->bucket ? "the bucket was deleted"
+                                        : "its change feed was turned off");
     return CATENA_OK;
 }
 

@@ -14,8 +14,8 @@ enum catena_status catena_bucket_object_lock_set(struct catena_client *client, c
     if (bucket == NULL || lock == NULL)
         return fail_text(CATENA_INVALID, "bucket and lock must not be NULL");
     if (!lock->is_on)
-        return fail_text(CATENA_INVALID, "%s: object lock is switched on; it is never off again",
-                         bucket);
+        return fail_text(CATENA_INVALID,
+                         "%s: object lock is enabled and cannot be turned off again", bucket);
     int periods = (lock->days != 0) + (lock->years != 0);
     if ((unsigned)lock->mode > CATENA_RETENTION_COMPLIANCE ||
         periods != (lock->mode == CATENA_RETENTION_NONE ? 0 : 1))

@@ -222,7 +222,7 @@ static enum catena_status take_object(struct walk *walk, const struct wire_messa
         .error = has_failed ? catena_error_text() : NULL,
     };
     if (walk->options.on_object != NULL && !walk->options.on_object(walk->options.context, &told))
-        return fail_text(CATENA_CANCELLED, "the recovery was stopped; run it again to go on");
+        return fail_text(CATENA_CANCELLED, "the recovery was stopped; run it again to continue");
     return CATENA_OK;
 }
 

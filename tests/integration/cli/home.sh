@@ -82,7 +82,7 @@ grep "belonged to cluster $uuid.* now cluster $cluster_uuid is there" ls.err >/d
 kill_9 guest
 kill_9 place
 imitate "$uuid"
-CATENA_MASTERS=$only refused 6 "cluster $uuid takes TLS only, and a plain process is there" "$catena" ls --timeout 1
+CATENA_MASTERS=$only refused 6 "cluster $uuid takes TLS only, and a plaintext process is there" "$catena" ls --timeout 1
 kill_9 place
 up --dir only
 [ "$(knows "$only" get photos/a -)" = kept ] || complain "it does not come back"

@@ -64,7 +64,7 @@ static void a_position_is_good_for_its_history_only(struct scene *scene)
     OK(catena_bucket_history_get(scene->client, scene->bucket, &is_on));
     CHECK(is_on);
     char *position = catena_watch_position(watch);
-    FAILS(CATENA_INVALID, "no position", catena_watch_open(AT(scene, ""), "", &other));
+    FAILS(CATENA_INVALID, "position is invalid", catena_watch_open(AT(scene, ""), "", &other));
     FAILS(CATENA_INVALID, "another bucket",
           catena_watch_open(scene->client, "nowhere", NULL, 0, position, &other));
     expect_none(watch, 20);
@@ -72,7 +72,7 @@ static void a_position_is_good_for_its_history_only(struct scene *scene)
     FAILS(CATENA_HISTORY_GONE, "list", catena_watch_next(watch, PATIENCE_MS, &changes, &count));
     catena_watch_close(watch);
     OK(catena_watch_open(AT(scene, ""), NULL, &watch));
-    FAILS(CATENA_HISTORY_GONE, "dropped", catena_watch_open(AT(scene, ""), position, &other));
+    FAILS(CATENA_HISTORY_GONE, "turned off", catena_watch_open(AT(scene, ""), position, &other));
     OK(catena_bucket_delete(scene->client, scene->bucket));
     OK(catena_bucket_create(scene->client, scene->bucket));
     FAILS(CATENA_HISTORY_GONE, "list", catena_watch_next(watch, PATIENCE_MS, &changes, &count));

@@ -74,7 +74,7 @@ START_TEST(a_protected_version_says_why_and_until_when)
         struct origin current;
         const char *words;
     } cases[] = {
-        {{WIRE_PROTECT_HOLD, 5}, "under legal hold; take"},
+        {{WIRE_PROTECT_HOLD, 5}, "under legal hold; release"},
         {{WIRE_PROTECT_GOVERNANCE, 1835481599999}, "governance mode until 2028-02-29T23:59:59Z"},
         {{WIRE_PROTECT_COMPLIANCE, 4107542400000}, "compliance mode until 2100-03-01T00:00:00Z"},
         {{WIRE_PROTECT_COMPLIANCE | WIRE_PROTECT_HOLD, 253402300799000},

@@ -138,7 +138,7 @@ START_TEST(a_silent_server_is_told_in_the_usual_time)
     expect_not_done(b, (WINDOW + 1) * 100);
     bench_advance(b, 2 * SECOND);
     struct bench_done *done = expect_done(b, (WINDOW + 1) * 100, ERR_TIMEOUT);
-    ck_assert_msg(strstr(done->text, "has answered nothing") != NULL, "%s", done->text);
+    ck_assert_msg(strstr(done->text, "has not answered within") != NULL, "%s", done->text);
     bench_free(b);
 }
 END_TEST

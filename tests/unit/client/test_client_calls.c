@@ -496,7 +496,7 @@ START_TEST(an_order_to_remove_a_master_names_its_disk)
     struct catena_client *client = open_client(0);
     ck_assert_int_eq(catena_admin_master_remove(client, 1), CATENA_OK);
     ck_assert_int_eq(catena_admin_master_remove(client, 2), CATENA_CONDITION_FAILED);
-    ck_assert(strstr(catena_error_text(), "look again") != NULL);
+    ck_assert(strstr(catena_error_text(), "check the current state") != NULL);
     ck_assert_int_eq(catena_admin_master_remove(NULL, 1), CATENA_INVALID);
     catena_close(client);
 }
