@@ -148,7 +148,7 @@ static bool take_log_from_disk(struct cn_core *core, struct cn_chain *chain)
     }
     /* A half-copied disk is taken only alone, on the operator's word (CHAIN_FORGET). */
     if ((chain->is_syncing || !chain->is_complete) && chain->row.members_count != 1) {
-        cn_chain_halt(core, chain, "named as a member, but its copy is not complete");
+        cn_chain_halt(core, chain, "named as a replica, but its resync is not complete");
         return false;
     }
     enum err err = cn_load_log(core, chain);
@@ -162,7 +162,7 @@ static bool take_log(struct cn_core *core, struct cn_chain *chain)
     if (chain->role == CN_ROLE_NONE && !chain->is_log_kept)
         return take_log_from_disk(core, chain);
     if (chain->role == CN_ROLE_JOINER && chain->target.state != CN_TARGET_DONE) {
-        cn_chain_halt(core, chain, "appended before its copy was complete");
+        cn_chain_halt(core, chain, "appended before its resync was complete");
         return false;
     }
     return true;

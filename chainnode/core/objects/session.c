@@ -119,7 +119,7 @@ bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_a
     uint64_t floor = is_known ? session->accepted.floor : 0;
     if (update->seq < floor) {
         cn_refuse(core, conn, admission->request, ERR_OUTCOME_UNKNOWN, NULL,
-                  "the session has reported this update as answered");
+                  "the session has reported this write as answered");
         return false;
     }
     if (is_known && update->seq <= session->accepted.max_seq) {
@@ -144,7 +144,7 @@ bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_a
         floor = update->seq_floor;
     if (update->seq - floor >= BOUND_SESSION_WINDOW) {
         cn_refuse(core, conn, admission->request, ERR_BUSY, NULL,
-                  "the session has too many updates without an answer");
+                  "the session has too many unanswered writes");
         return false;
     }
     return true;

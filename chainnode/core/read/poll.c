@@ -238,7 +238,7 @@ void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
     /* Counted apart from reads that wait: watchers stay for long, and must not shut those out. */
     if (core->polls_count == BOUND_PARKED_READS) {
         cn_refuse(core, event->conn, request->request, ERR_BUSY, NULL,
-                  "too many watch this node's chains");
+                  "this node has too many watches");
         return;
     }
     struct poll *poll = mem_calloc(1, sizeof *poll);

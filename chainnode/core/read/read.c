@@ -41,15 +41,15 @@ static bool may_see(struct cn_core *core, uint64_t conn, const struct wire_get *
 {
     if (wire_is_appended(multi) && get->want_value && !get->knows_appended) {
         cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL,
-                  "records were appended to the object, which this program does not know: read it "
-                  "with a newer one");
+                  "the object was appended to, which this program does not support: read it with a "
+                  "newer release");
         return false;
     }
     if (get->knows_sealed || !meta_is_sealed(meta))
         return true;
     cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL,
-              "the object is stored encrypted, which this program does not know: read it through a "
-              "gateway that has the key");
+              "the object is stored encrypted, which this program does not support: read it "
+              "through a gateway that has the key");
     return false;
 }
 
@@ -125,7 +125,7 @@ static void answer_without(struct cn_core *core, const struct cn_chain *chain, u
 {
     if (chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
         cn_refuse(core, conn, request, ERR_CORRUPT, NULL,
-                  "rows of the only copy of this chain are lost, perhaps this one");
+                  "records of this chain's only replica are lost, possibly including this one");
     else
         cn_refuse(core, conn, request, ERR_NO_KEY, NULL, NULL);
 }
@@ -138,9 +138,9 @@ static void answer_damaged(struct cn_core *core, struct cn_chain *chain, uint64_
         cn_disk_failed(core, ERR_CORRUPT);
         return;
     }
-    cn_rotten(core, chain, true, "a row that was asked for cannot be read");
+    cn_rotten(core, chain, true, "a requested record cannot be read");
     cn_refuse(core, conn, request, cn_is_replaced(chain) ? ERR_NOT_READY : ERR_CORRUPT, NULL,
-              "its row cannot be read on the node that answers");
+              "its record cannot be read on the node that answers");
 }
 
 static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
@@ -296,7 +296,7 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
         answer(core, chain, event->conn, get);
     else if (!cn_is_tail(chain))
         cn_refuse(core, event->conn, get->request, ERR_WRONG_ROLE, NULL,
-                  "an update of the key is under way: its tail knows what is committed");
+                  "a write to the key is in flight: ask the tail");
     else if (is_undecided(core, chain, get))
         park(core, chain, event);
     else

@@ -47,7 +47,8 @@ void cn_read_refuse(struct cn_core *core, uint64_t conn, uint64_t request, enum 
     bool is_row_news = err == ERR_WRONG_EPOCH || err == ERR_WRONG_ROLE;
     bool is_rotten = err == ERR_NOT_READY && chain != NULL && cn_is_replaced(chain);
     cn_refuse(core, conn, request, err, is_row_news ? chain : NULL,
-              is_rotten ? "rows of this copy are damaged: another member takes its place" : NULL);
+              is_rotten ? "records of this replica are corrupt: another replica replaces it"
+                        : NULL);
 }
 
 void cn_read_unpark(struct cn_core *core, struct cn_read *read)

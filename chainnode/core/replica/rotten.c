@@ -47,6 +47,6 @@ void cn_unreadable(struct cn_core *core, struct cn_chain *chain, bool is_lossy, 
         cn_disk_failed(core, err);
         return;
     }
-    cn_rotten(core, chain, is_lossy, "rows of this chain cannot be read here");
+    cn_rotten(core, chain, is_lossy, "records of this chain cannot be read here");
     cn_proof_want(core, chain);
 }

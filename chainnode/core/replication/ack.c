@@ -26,7 +26,7 @@ static bool is_same_history(struct cn_core *core, struct cn_chain *chain,
     uint64_t mine = ack->digest == 0 ? 0 : cn_digest_at(chain, ack->committed);
     if (mine == 0 || mine == ack->digest || PLANTED(R27_DIGEST_NOT_COMPARED))
         return true;
-    cn_chain_halt(core, chain, "the successor committed another history");
+    cn_chain_halt(core, chain, "the successor committed a different log");
     return false;
 }
 
@@ -43,7 +43,7 @@ static bool take_position(struct cn_core *core, struct cn_chain *chain, const st
     }
     /* What was trimmed here was committed, so the successor had it: anything else contradicts. */
     if (!is_in_history(chain, ack->applied)) {
-        cn_chain_halt(core, chain, "the successor's history differs");
+        cn_chain_halt(core, chain, "the successor's log differs");
         return false;
     }
     if (!successor->is_known || ack->applied.lsn > successor->acked.lsn)

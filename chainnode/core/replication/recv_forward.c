@@ -37,7 +37,7 @@ static bool may_append(struct cn_core *core, struct cn_chain *chain, const struc
     const struct cn_update *update = &entry->update;
     if (update->origin.lsn <= chain->applied.lsn) {
         if (is_known_otherwise(chain, update->origin) || PLANTED(R8_REPEATED_IS_FATAL))
-            cn_chain_halt(core, chain, "the predecessor holds another update at this position");
+            cn_chain_halt(core, chain, "the predecessor holds a different entry at this position");
         return false;
     }
     if (update->previous.lsn > chain->applied.lsn && !PLANTED(R6_GAP_IGNORED)) {
@@ -45,7 +45,7 @@ static bool may_append(struct cn_core *core, struct cn_chain *chain, const struc
         return false;
     }
     if (origin_compare(update->previous, chain->applied) != 0) {
-        cn_chain_halt(core, chain, "the predecessor's history differs");
+        cn_chain_halt(core, chain, "the predecessor's log differs");
         return false;
     }
     if (!cn_update_is_intact(update, buf_slice(entry->payload))) {

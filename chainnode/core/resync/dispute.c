@@ -43,5 +43,6 @@ void cn_proof_heard(struct cn_core *core, struct cn_chain *chain, uint8_t proof)
     if ((proof & WIRE_PROOF_ASKED) != 0)
         cn_dispute(core, chain);
     if ((proof & WIRE_PROOF_GIVEN) != 0 && chain->successor.is_different && chain->proof.is_proven)
-        cn_chain_halt(core, chain, "the successor's rows differ, and both have what was written");
+        cn_chain_halt(core, chain,
+                      "the successor's records differ, and both replicas match their checksums");
 }

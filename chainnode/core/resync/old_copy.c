@@ -95,8 +95,7 @@ void cn_leave_behind(struct cn_core *core, struct cn_chain *chain)
 {
     chain->is_undeletable = true;
     cn_alarm(core, chain, "DAMAGED",
-             "rows that nobody needs here can be neither read nor deleted: the store is written "
-             "anew without them");
+             "stale records can be neither read nor deleted: the store is rebuilt without them");
     cn_effect_add(core, CN_EFFECT_LEAVE_BEHIND)->chain = chain->id;
 }
 

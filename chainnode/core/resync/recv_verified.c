@@ -47,16 +47,14 @@ static void begin_sum(struct cn_chain *chain, const struct cn_verified *verified
 static const char *fault_of(const struct cn_verified *verified)
 {
     if (verified->damaged > verified->damaged_chunks)
-        return "rows of this chain cannot be read here: another member replaces this copy; if "
-               "there "
-               "is none, delete or replace the objects whose reading fails";
+        return "records of this chain cannot be read here: another replica replaces this one; if "
+               "there is none, delete or replace the objects that cannot be read";
     if (verified->damaged_chunks > 0)
         return "chunks are corrupt: another replica replaces this one";
     if (verified->chunks_missing > 0)
-        return "chunks of objects are not there: another member replaces this copy";
-    return "the rows here are not those that were written: another member replaces this copy. "
-           "Check "
-           "the disk";
+        return "chunks of objects are missing: another replica replaces this one";
+    return "the records do not match the replica checksum: another replica replaces this one. "
+           "Check the disk";
 }
 
 /* Whether corrupt chunks are a reason to replace the whole replica. If there are more than the list

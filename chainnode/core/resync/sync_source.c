@@ -184,12 +184,12 @@ static void end_at_damage(struct cn_core *core, struct cn_chain *chain, const st
     source->step = step;
     set_cursor(source, cn_key_slice(key));
     cn_entries_trim(core, chain);
-    cn_sync_damage(core, chain, cn_sync_family(step), cn_key_slice(key),
-                   "the copy to the joiner waits. If the chain has other members, stop this "
-                   "node until they have copied, then start it again; else delete or replace "
-                   "the object whose reading fails");
+    cn_sync_damage(
+        core, chain, cn_sync_family(step), cn_key_slice(key),
+        "the resync is blocked. If the chain has other replicas, stop this node until they have "
+        "finished it, then start it again; else delete or replace the object that cannot be read");
     if (cn_sums_are_asked(core))
-        cn_rotten(core, chain, cn_is_summed(cn_sync_family(step)), "a row cannot be read here");
+        cn_rotten(core, chain, cn_is_summed(cn_sync_family(step)), "a record cannot be read here");
 }
 
 /* Deleted, replaced, or readable after all: the copy begins again. */
@@ -266,8 +266,7 @@ static enum reading check_range(struct cn_core *core, struct cn_chain *chain, st
     is_sound = is_sound && content_sum_equal(&sum, &ranges->items[source->probe].sum);
     if (!is_sound && !PLANTED(R40_RANGE_NOT_COMPARED)) {
         cn_rotten(core, chain, true,
-                  "rows that were there when they were counted are not read any more: "
-                  "the copy to the joiner ends");
+                  "records that were counted earlier can no longer be read: the resync is aborted");
         return READING_ENDED;
     }
     if (source->probe == source->range)
@@ -408,7 +407,7 @@ void cn_source_ack(struct cn_core *core, struct cn_chain *chain, const struct wi
                                  : origin_compare(ack->applied, chain->trimmed) == 0 ||
                                        origin_compare(ack->applied, source->acked) == 0;
     if (ack->applied.lsn > chain->applied.lsn || ack->durable > ack->applied.lsn || !is_ours) {
-        cn_chain_halt(core, chain, "the joiner's history differs");
+        cn_chain_halt(core, chain, "the joining replica's log differs");
         return;
     }
     if (ack->applied.lsn > source->acked.lsn || ack->durable > source->durable)

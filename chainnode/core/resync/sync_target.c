@@ -412,7 +412,7 @@ static void next_local(struct writer *writer)
         return;
     writer->has_local = true;
     cn_sync_damage(writer->core, writer->chain, writer->range->items.family, writer->local_key,
-                   "the copy replaces it; if this happens again, replace the disk");
+                   "the resync replaces it; if this happens again, replace the disk");
 }
 
 static bool is_live_chunk(const struct writer *writer)
@@ -493,7 +493,7 @@ static void leave_behind(struct cn_core *core, struct cn_chain *chain)
 {
     chain->target.is_unreadable = true;
     cn_alarm(core, chain, "DAMAGED",
-             "rows here can be neither read nor replaced: the store is written anew without them");
+             "records can be neither read nor replaced: the store is rebuilt without them");
     cn_effect_add(core, CN_EFFECT_LEAVE_BEHIND)->chain = chain->id;
 }
 
@@ -611,8 +611,7 @@ void cn_target_progress(struct cn_core *core, struct cn_chain *chain)
 {
     if (chain->target.is_different) {
         cn_alarm(core, chain, "DIFFERENT",
-                 "the rows copied here are not those of the tail: they "
-                 "are copied again");
+                 "the resynced records do not match the tail's: the resync starts over");
         give_up_copy(core, chain);
         chain->target.again_us = core->now_us + COPY_AGAIN_US;
         return;

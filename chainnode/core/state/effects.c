@@ -152,6 +152,6 @@ void cn_disk_failed(struct cn_core *core, enum err err)
     } else {
         cn_halt(core, ERR_DISK_LOST,
                 "reading the disk failed: replace it, and start again with an empty directory (the "
-                "cluster copies the data)");
+                "cluster resyncs the data)");
     }
 }

@@ -61,8 +61,8 @@ bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, 
         refuse(core, admission, ERR_NOT_READY, NULL, NULL);
     else
         refuse(core, admission, ERR_UNSUPPORTED, NULL,
-               "the cluster has not switched on the feature level that this takes; catena status "
-               "says what it waits for");
+               "the cluster has not enabled the feature level that this needs; catena status says "
+               "what it waits for");
     return false;
 }
 
@@ -105,7 +105,7 @@ struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission 
         return NULL;
     }
     if (chain->is_halted) {
-        refuse(core, admission, ERR_NOT_READY, NULL, "the chain is halted: histories differ");
+        refuse(core, admission, ERR_NOT_READY, NULL, "the chain is halted: its logs differ");
         return NULL;
     }
     if (!cn_has_key(core, chain, admission->update.bucket, admission->update.key)) {
@@ -188,8 +188,8 @@ bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
         core->is_beat_wanted = true;
     refuse(core, admission, err, NULL,
            err == ERR_NOT_READY && chain->row.frozen
-               ? "the chain is frozen; if that lasts, the cluster was stopped, and catena admin "
-                 "start lets it go on"
+               ? "the chain is quiesced; if that lasts, the cluster was stopped: catena admin "
+                 "start resumes it"
                : NULL);
     return false;
 }

@@ -237,8 +237,9 @@ static bool may_append(struct cn_core *core, const struct cn_admission *admissio
 {
     if (cn_bucket_versioning(core, admission->update.bucket) == WIRE_VERSIONING_OFF)
         return cn_admit_level(core, admission, FEATURES_APPEND);
-    cn_refuse(core, admission->conn, admission->request, ERR_UNSUPPORTED, NULL,
-              "the bucket keeps versions, and these never change: append in a bucket without");
+    cn_refuse(
+        core, admission->conn, admission->request, ERR_UNSUPPORTED, NULL,
+        "the bucket has versioning, and versions never change: append in an unversioned bucket");
     return false;
 }
 
@@ -291,7 +292,7 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
     if ((is_inline || put->step == WIRE_PUT_COMPLETE) &&
         checksum_bytes(buf_slice(admission.payload)) != put->checksum) {
         cn_refuse(core, event->conn, put->request, ERR_CORRUPT, NULL,
-                  "the value was damaged on its way");
+                  "the value was corrupted in transit");
         return;
     }
     order(core, chain, &admission, put);

@@ -130,7 +130,7 @@ void cn_recv_stage(struct cn_core *core, const struct cn_event *event)
         return;
     if (checksum_bytes(buf_slice(admission.payload)) != stage->checksum) {
         cn_refuse(core, event->conn, stage->request, ERR_CORRUPT, NULL,
-                  "the chunk was damaged on its way");
+                  "the chunk was corrupted in transit");
         return;
     }
     if (decide_stage(core, chain, &admission) && has_room(core, chain, &admission))

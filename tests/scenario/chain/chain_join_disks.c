@@ -228,7 +228,7 @@ START_TEST(a_returned_node_that_cannot_read_its_table_leaves_the_chain_behind)
     ck_assert(!world->rows[0].is_synced);
     ck_assert_int_eq(world->nodes[3].halted, ERR_OK);
     ck_assert_uint_ge(world->nodes[3].left_behind, 1);
-    ck_assert(has_alarmed("n3: chain 0 epoch 5: DAMAGED: rows here can be neither read"));
+    ck_assert(has_alarmed("n3: chain 0 epoch 5: DAMAGED: records can be neither read"));
 
     world_crash(world, 3, SIZE_MAX); /* the driver writes the store anew without it */
     kv_memory_wipe(store);
