@@ -244,23 +244,58 @@ static void explain_wait(struct cm_core *core, const struct plan_row *row,
     text_release(&nodes);
 }
 
-static void explain_short(struct cm_core *core, const struct plan_row *row,
-                          struct wire_message *message, struct wire_trouble *trouble)
+/* The replica that cannot read a record which the joining replica needs, or 0. */
+static uint32_t find_blocked_source(const struct cm_core *core, uint32_t chain)
 {
-    struct reserves reserves = find_reserves(core, row);
-    const struct cm_live *joiner = map_get(&core->lives, row->joiner.node);
-    trouble->why =
-        row->members_count > 1
-            ? cm_message_format(message, "it has %u of %u copies", row->members_count,
-                                row->replicas)
-            : cm_message_format(message, "it has 1 of %u copies: only node %u has all its data",
-                                row->replicas, row->members[0].node);
-    if (joiner != NULL) {
+    for (uint32_t i = 0; i < CM_SEEN; i++) {
+        const struct cm_seen *seen = &core->books[chain].seen[i];
+        if ((seen->flags & WIRE_REPORT_DAMAGED) != 0 && cm_seen_is_member(core, chain, seen))
+            return seen->member.node;
+    }
+    return 0;
+}
+
+static void explain_resync(const struct cm_core *core, uint32_t chain, const struct cm_live *joiner,
+                           struct wire_message *message, struct wire_trouble *trouble)
+{
+    uint32_t source = find_blocked_source(core, chain);
+    if (source != 0) {
+        trouble->next = cm_message_format(
+            message, "the resync to node %u is blocked: node %u cannot read a record", joiner->node,
+            source);
+        trouble->advice = cm_message_format(message, "see the log of node %u", source);
+    } else if (joiner->is_full) {
+        trouble->next =
+            cm_message_format(message, "the resync to node %u needs disk space", joiner->node);
+        trouble->advice =
+            cm_message_format(message, "free space on the disk of node %u", joiner->node);
+    } else {
         trouble->next =
             cm_message_format(message, "a resync to node %u is in progress", joiner->node);
-        if (joiner->is_full)
-            trouble->advice =
-                cm_message_format(message, "free space on the disk of node %u", joiner->node);
+    }
+}
+
+static struct slice describe_shortage(const struct plan_row *row, struct wire_message *message)
+{
+    if (row->members_count < row->write_floor)
+        return cm_message_format(message,
+                                 "it has %u of %u copies and refuses writes (write-floor %u)",
+                                 row->members_count, row->replicas, row->write_floor);
+    if (row->members_count == 1)
+        return cm_message_format(message, "it has 1 of %u copies: only node %u has all its data",
+                                 row->replicas, row->members[0].node);
+    return cm_message_format(message, "it has %u of %u copies", row->members_count, row->replicas);
+}
+
+static void explain_short(struct cm_core *core, uint32_t chain, struct wire_message *message,
+                          struct wire_trouble *trouble)
+{
+    const struct plan_row *row = &core->state->chains[chain].active;
+    struct reserves reserves = find_reserves(core, row);
+    const struct cm_live *joiner = map_get(&core->lives, row->joiner.node);
+    trouble->why = describe_shortage(row, message);
+    if (joiner != NULL) {
+        explain_resync(core, chain, joiner, message, trouble);
     } else if (reserves.ready != 0) {
         trouble->next = slice_of_text("a resync starts as soon as a node has capacity for it");
     } else {
@@ -303,7 +338,7 @@ static bool explain(struct cm_core *core, uint32_t number, struct wire_message *
         if (wait.count > 0 && row->joiner.node == 0)
             explain_wait(core, row, &wait, message, trouble);
         else
-            explain_short(core, row, message, trouble);
+            explain_short(core, number, message, trouble);
     } else {
         return false;
     }

@@ -403,6 +403,48 @@ static void die(uint32_t node)
     world_obituary(&world, node);
 }
 
+START_TEST(status_says_when_a_resync_is_blocked)
+{
+    uint64_t since_s;
+    start(3);
+    set_syncs(false);
+    die(2);
+    world_run(&world, 1000000);
+    world_restart(&world, 2);
+    world_run(&world, 5000000);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 2);
+    ck_assert_ptr_nonnull(strstr(trouble(&since_s), "| a resync to node 2 is in progress |"));
+
+    uint32_t source = world_row(&world, 0)->members[1].node;
+    char expected[128];
+    text_format(expected, sizeof expected,
+                "| the resync to node 2 is blocked: node %u cannot read a record | see the log",
+                source);
+    world_node(&world, source)->is_damaged[0] = true;
+    world_run(&world, 200000);
+    ck_assert_ptr_nonnull(strstr(trouble(&since_s), expected));
+    world_node(&world, source)->is_damaged[0] = false;
+    world_run(&world, 200000);
+    ck_assert_ptr_nonnull(strstr(trouble(&since_s), "is in progress"));
+}
+END_TEST
+
+START_TEST(status_says_when_the_write_floor_refuses_writes)
+{
+    uint64_t since_s;
+    start(3);
+    ck_assert_int_eq(admin(WIRE_ADMIN_SETTING_SET, 2, 0, "write-floor"), ERR_OK);
+    world_run(&world, 1000000);
+    die(2);
+    world_run(&world, 5000000);
+    ck_assert_ptr_null(strstr(trouble(&since_s), "refuses writes"));
+    die(1);
+    world_run(&world, 5000000);
+    ck_assert_ptr_nonnull(
+        strstr(trouble(&since_s), "it has 1 of 3 copies and refuses writes (write-floor 2) |"));
+}
+END_TEST
+
 START_TEST(status_says_what_becomes_of_chains_that_are_not_whole)
 {
     uint64_t since_s;
@@ -447,6 +489,8 @@ int main(void)
     tcase_add_test(tcase, repairs_go_first);
     tcase_add_test(tcase, a_node_that_is_away_moves_nothing);
     tcase_add_test(tcase, status_says_what_becomes_of_chains_that_are_not_whole);
+    tcase_add_test(tcase, status_says_when_a_resync_is_blocked);
+    tcase_add_test(tcase, status_says_when_the_write_floor_refuses_writes);
     tcase_add_test(tcase, the_setting_turns_all_but_drains_off_and_on);
     tcase_add_test(tcase, nothing_moves_before_all_masters_know_how);
     tcase_add_test(tcase, the_death_of_who_was_to_leave_ends_the_move_with_the_same_copy);
