@@ -55,6 +55,7 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
             chain->bad.count > chain->bad.lost ||
             ((chain->lost.has_deficit || chain->lost.is_outdated) && !chain->lost.is_lost),
         .has_lost = chain->bad.lost > 0 || chain->lost.is_lost,
+        .is_giving_up = chain->content.is_loss_accepted,
         .is_restorable = chain->lost.is_restorable,
         .is_tainted = chain->lost.is_tainted,
     };

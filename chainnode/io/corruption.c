@@ -67,6 +67,12 @@ void corruption_step(struct node *node)
         step_read(node, &reads[i]);
 }
 
+void corruption_note_given_up(struct node *node, uint32_t chain)
+{
+    if (view_of(node, chain).is_giving_up)
+        verifier_damage_given_up(node->verifier, chain);
+}
+
 static struct scrub_replica replica_of(const struct node *node, uint32_t chain, bool is_in_place)
 {
     if (chain >= CN_SET_ASIDE_FIRST)

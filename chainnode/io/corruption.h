@@ -30,6 +30,9 @@ void corruption_init(struct corruption *corruption);
 bool corruption_post(struct node *node, uint64_t conn, const struct wire_chunk_get *get);
 /* The rest is for the thread that has the turn. Steps the core with what was posted. */
 void corruption_step(struct node *node);
+/* Marks the chain's damage if its records were given up. Call it before the result of a scan is
+ * judged: a good result closes the damage, and the core then forgets that it was given up. */
+void corruption_note_given_up(struct node *node, uint32_t chain);
 /* Brings the damage that status shows up to date with the core. */
 void corruption_report(struct node *node);
 

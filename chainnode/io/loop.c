@@ -142,6 +142,7 @@ static void step_verified(struct node *node)
     struct verifier_done done;
     verifier_stored(node->verifier, node->batches_stored);
     while (verifier_take(node->verifier, &done)) {
+        corruption_note_given_up(node, done.chain);
         verifier_judge(node->verifier, &done, role_in(node, done.chain) != CN_ROLE_NONE);
         if (done.verified != NULL) {
             node->counters.sums_compared++;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/given_up.h"
 
 #define FIRST_PASS_MS 3600000ull
 #define SCRUB_GRACE_MIN_MS 86400000ull
@@ -237,6 +238,16 @@ void scrub_damage_known(struct scrub *scrub, uint32_t chain, const char *damage,
     struct scrub_damage *known = open_damage(scrub, chain);
     known->is_known = true;
     known->seen_ms = wall_ms;
+}
+
+void scrub_damage_given_up(struct scrub *scrub, uint32_t chain)
+{
+    struct scrub_damage *damage = open_damage(scrub, chain);
+    char text[sizeof damage->text];
+    if (damage == NULL || given_up_is_marked(damage->text))
+        return;
+    memcpy(text, damage->text, sizeof text);
+    text_format(damage->text, sizeof damage->text, GIVEN_UP_PREFIX "%s", text);
 }
 
 void scrub_ask(struct scrub *scrub, uint32_t chain)

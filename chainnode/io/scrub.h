@@ -105,6 +105,8 @@ void scrub_copy_judged(struct scrub *scrub, uint32_t number, uint32_t chain, con
                        uint64_t wall_ms);
 /* Records damage that the core knows of, unless the chain has some already. */
 void scrub_damage_known(struct scrub *scrub, uint32_t chain, const char *damage, uint64_t wall_ms);
+/* An operator has given up the records of the chain's unrepaired damage: marks its text. */
+void scrub_damage_given_up(struct scrub *scrub, uint32_t chain);
 
 /* Read that chain soon. */
 void scrub_ask(struct scrub *scrub, uint32_t chain);

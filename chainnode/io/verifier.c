@@ -559,6 +559,14 @@ void verifier_damage_known(struct verifier *verifier, uint32_t chain, const char
     unlock(verifier);
 }
 
+void verifier_damage_given_up(struct verifier *verifier, uint32_t chain)
+{
+    lock(verifier);
+    scrub_damage_given_up(&verifier->scrub, chain);
+    atomic_store(&verifier->is_unsaved, true);
+    unlock(verifier);
+}
+
 void verifier_replica(struct verifier *verifier, uint32_t chain,
                       const struct scrub_replica *replica)
 {

@@ -76,6 +76,8 @@ void verifier_set_corrupt_copy(struct verifier *verifier, bool has_corrupt_copy)
 uint32_t verifier_damaged(struct verifier *verifier, uint32_t chains[SCRUB_DAMAGES]);
 /* The same where a table of the store is bad; none while the extent is not known. */
 uint32_t verifier_bad_tables(struct verifier *verifier, uint32_t chains[SCRUB_DAMAGES]);
+/* See scrub_damage_given_up. */
+void verifier_damage_given_up(struct verifier *verifier, uint32_t chain);
 /* The core knows of damage in that chain. */
 void verifier_damage_known(struct verifier *verifier, uint32_t chain, const char *text);
 void verifier_replica(struct verifier *verifier, uint32_t chain,

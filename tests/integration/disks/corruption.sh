@@ -283,7 +283,8 @@ advice() {
     exits 8 admin recover --dry-run
     exits 8 admin recover
     says 'discard CHAIN --yes --force'
-    until_true 60 "node 1 has repaired its replica" status_says ' -- repaired$'
+    until_true 60 "node 1 has given up the records" status_says ': given up: .* -- lost; the replica is intact'
+    ! status_says ' -- repaired$' || complain "records that were given up are called repaired"
     exits 9 admin damaged
     says 'out of service'
     until_true 20 "status names the way out" status_says 'NOT REPAIRED.*catena admin discard'

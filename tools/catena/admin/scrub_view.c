@@ -4,16 +4,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/given_up.h"
 #include "tools/catena/admin/moves_view.h"
 #include "tools/catena/common/name.h"
 #include "tools/shared/cluster_view.h"
 
 /* Part of a sentence about it, with what a person has to do. */
-static const char *view_repair_text(enum view_repair repair)
+static const char *view_repair_text(enum view_repair repair, const struct catena_damage *damage)
 {
     switch (repair) {
     case VIEW_REPAIRED:
-        return "repaired";
+        return given_up_is_marked(damage->text)
+                   ? "lost; the replica is intact without these records"
+                   : "repaired";
     case VIEW_COPYING:
         return "being repaired from another replica";
     case VIEW_WAITING:
@@ -66,7 +69,7 @@ static void print_one(const struct catena_cluster *cluster, const struct catena_
         (void)printf("         %s chain %" PRIu32 ", found %s: %s -- %s\n",
                      damage->repaired_ms == 0 ? "DAMAGE in" : "damage in", damage->chain,
                      show_time(damage->found_ms, time), damage->text,
-                     view_repair_text(view_repair(cluster, scrub->node, damage)));
+                     view_repair_text(view_repair(cluster, scrub->node, damage), damage));
     }
     if (scrub->damaged > scrub->damage_count)
         (void)printf("         %" PRIu32

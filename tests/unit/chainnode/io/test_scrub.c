@@ -202,6 +202,24 @@ START_TEST(damage_is_told_until_the_new_copy_was_read)
 }
 END_TEST
 
+START_TEST(records_that_were_given_up_are_marked_once)
+{
+    start();
+    verified(2, "a record", true, 2000000);
+    verified(3, "a chunk", false, 2000000);
+    scrub_damage_given_up(&scrub, 2);
+    scrub_damage_given_up(&scrub, 2);
+    scrub_damage_given_up(&scrub, 4); /* it has no damage */
+    verified(2, NULL, true, 2000001);
+    verified(3, NULL, false, 2000001);
+    scrub_damage_given_up(&scrub, 3); /* it was really repaired before */
+    ck_assert_uint_eq(scrub.damage_count, 2);
+    ck_assert_str_eq(scrub.damages[0].text, "given up: a record");
+    ck_assert_uint_eq(scrub.damages[0].repaired_ms, 2000001);
+    ck_assert_str_eq(scrub.damages[1].text, "a chunk");
+}
+END_TEST
+
 START_TEST(damage_goes_with_its_chain)
 {
     start();
@@ -342,6 +360,6 @@ SUITE_MAIN("scrub", a_pass_is_overdue_one_period_after_it_was_due,
            an_order_begins_anew_and_can_be_stopped, a_clock_set_back_does_not_stop_it_for_ever,
            a_full_disk_waits, the_rate_is_kept_and_users_come_first, a_pause_is_not_made_up_for,
            damage_is_told_until_the_new_copy_was_read, damage_goes_with_its_chain,
-           many_damages_keep_what_is_not_repaired,
+           records_that_were_given_up_are_marked_once, many_damages_keep_what_is_not_repaired,
            damage_in_a_set_aside_copy_stays_until_the_copy_is_gone, a_pass_goes_on_after_a_restart,
            what_is_left_is_estimated)
