@@ -490,7 +490,7 @@ void verifier_judge(struct verifier *verifier, const struct verifier_done *done,
 
 void verifier_bad_table(struct verifier *verifier, uint32_t chain)
 {
-    static const char text[] = "rows of a table cannot be read";
+    static const char text[] = "records of an SST file cannot be read";
     log_error("damage_found", "chain=%u text=\"%s\"", chain, text);
     lock(verifier);
     scrub_judged(&verifier->scrub, chain, text, true, clock_wall_ms());
@@ -556,6 +556,14 @@ void verifier_damage_known(struct verifier *verifier, uint32_t chain, const char
 {
     lock(verifier);
     scrub_damage_known(&verifier->scrub, chain, text, clock_wall_ms());
+    unlock(verifier);
+}
+
+void verifier_damage_given_up(struct verifier *verifier, uint32_t chain)
+{
+    lock(verifier);
+    scrub_damage_given_up(&verifier->scrub, chain);
+    atomic_store(&verifier->is_unsaved, true);
     unlock(verifier);
 }
 

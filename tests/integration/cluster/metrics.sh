@@ -34,7 +34,7 @@ export CATENA_MASTERS
 say "a process alone says what it lacks"
 (cd "$work" && "$catena" cert authority --cluster "$cluster_uuid" && "$catena" cert issue master 1) >/dev/null 2>&1 || die "cert"
 start_master 1 --bootstrap --masters "$list" --admin-listen 127.0.0.1:0 --certificate "$work/master-1.pem" --tls accept
-until_true 10 "a master alone is not ready" is_not_ready master-1 'knows no leading master'
+until_true 10 "a master alone is not ready" is_not_ready master-1 'knows no leader'
 [ "$(page master-1 /health/live)" = live ] || complain "a master alone does not live"
 refused 1 'admin-listen: cannot listen on .*in use' "$bin/catena-node" --id 9 --dir "$work/none" --masters "$CATENA_MASTERS" \
     --admin-listen "$(admin_of master-1)"
@@ -66,6 +66,7 @@ for i in 1 2 3; do
     page "node-$i" /metrics >"$work/node-$i.txt"
 done
 python3 "$here/metrics_named.py" "$monitoring/alerts.yml" "$monitoring/dashboard.json" "$work"/*.txt || complain "metrics"
+python3 "$here/metrics_documented.py" "$repository/docs/metrics.md" "$work"/*.txt || complain "docs/metrics.md"
 if command -v promtool >/dev/null; then
     promtool check rules "$monitoring/alerts.yml" >"$work/promtool.log" || complain "$(cat "$work/promtool.log")"
     for file in "$work"/*.txt; do promtool check metrics <"$file" || complain "promtool on $file"; done
@@ -86,7 +87,7 @@ say "no majority"
 all_alive
 kill_9 master-2
 kill_9 master-3
-until_true 20 "the last master is not ready" is_not_ready master-1 'knows no leading master'
+until_true 20 "the last master is not ready" is_not_ready master-1 'knows no leader'
 until_true 20 "a node without a lease is not ready" is_not_ready node-1 'has had no lease for [0-9]+ s'
 [ "$(page node-1 /health/live)" = live ] || complain "a node without a lease does not live"
 [ "$failures" -eq 0 ] && say "ok: metrics"
