@@ -24,7 +24,7 @@ refused 3 'no such key' "$catena" get keep/a -
 second=$(ids a '.is_marker | not' | head -n 1)
 [ "$("$catena" get --version "$second" keep/a -)" = new ] || complain "the second version is not what was put"
 refused 3 'no such key' "$catena" get --version 00000000000000010000000000000fff keep/a -
-refused 2 'no version' "$catena" get --version 17 keep/a -
+refused 2 'not a version id' "$catena" get --version 17 keep/a -
 "$catena" restore keep/a null >/dev/null || complain "restore"
 [ "$("$catena" get keep/a -)" = old ] || complain "the restored object is not the old one"
 refused 4 'not empty' "$catena" rb keep
