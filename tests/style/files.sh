@@ -9,10 +9,9 @@ complain() {
     bad=1
 }
 
-while read -r file; do
-    lines=$(wc -l <"$file")
+while read -r lines file; do
     [ "$lines" -le 800 ] || complain "$file: $lines lines; the limit is 800: is there a second thing in it?"
-done < <(sources '*.c' '*.h' '*.sh' '*.py')
+done < <(sources '*.c' '*.h' '*.sh' '*.py' | xargs -r wc -l | grep -v ' total$')
 
 while read -r count folder; do
     [ "$count" -le 32 ] || complain "$folder: $count C files; the limit is 32: make subfolders by subject"
@@ -27,7 +26,9 @@ done < <(sources '*.c' '*.h' '*.sh' '*.txt' '*.md' | grep -v '^tests/style/' |
 guards=$(sources '*.h' | xargs -r grep -hE '^#ifndef CATENA_' | sort | uniq -d)
 [ -z "$guards" ] || complain "two headers have the same include guard: $guards"
 while read -r file; do
-    name=$(basename "$file" .h | tr 'a-z.-' 'A-Z__')_H
+    name=${file##*/}
+    name=${name//[.-]/_}
+    name=${name^^}
     grep -qE "^#define CATENA_([A-Z0-9_]*_)?$name\$" "$file" || [ "$file" = client/include/catena.h ] ||
         complain "$file: the include guard should be CATENA_..._$name"
 done < <(sources '*.h')

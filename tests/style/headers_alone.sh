@@ -2,16 +2,20 @@
 # Every header compiles alone, with both compilers: nobody has to know what to include before it.
 set -u
 . tests/style/sources.sh
+work=$(mktemp -d)
+trap 'rm -rf -- "$work"' EXIT
+# Unused static functions and macros are what headers are made of.
+flags="-std=c11 -D_GNU_SOURCE -I$PWD -Wall -Wextra -Wconversion -Wstrict-prototypes -Wundef -Werror -Wno-unused-function"
 
-check_header() {
-    local warnings="-std=c11 -D_GNU_SOURCE -I. -Wall -Wextra -Wconversion -Wstrict-prototypes -Wundef -Werror"
-    for compiler in gcc clang; do
-        # Unused static functions and macros are what headers are made of.
-        # shellcheck disable=SC2086
-        echo "#include \"$1\"" | "$compiler" $warnings -Wno-unused-function -fsyntax-only -x c - ||
-            { echo "$1: does not compile alone with $compiler" && return 1; }
-    done
+sources '*.h' | while read -r header; do echo "#include \"$header\"" >"$work/${header//\//-}.c"; done
+
+# check COMMAND: runs it on batches of those files. clang-check is clang's front end for many files in one process;
+# starting clang for each would take most of the time.
+check() {
+    find "$work" -name '*.c' | xargs -r -P "$(nproc)" -n 100 sh -c "$1" - ||
+        { echo "the headers above do not compile alone with ${1%% *}" && return 1; }
 }
-export -f check_header
-
-sources '*.h' | xargs -r -P "$(nproc)" -I{} bash -c 'check_header {}'
+bad=0
+check "gcc $flags -fsyntax-only \"\$@\"" || bad=1
+check "clang-check \"\$@\" -- $flags" || bad=1
+exit "$bad"
