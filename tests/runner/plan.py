@@ -47,18 +47,19 @@ def all_three(cores):
 
 # The slowest tests under each sanitizer. The default run has them in the release tree only.
 SLOW_ASAN = "^(test_kv_.+_journal|cm_(jobs|patience|walk)|chain_(jobs|multi_faults|multipart|random|split)|sim_seed_.+)$"
-SLOW_TSAN = "^(test_kv_.+)$"
+SLOW_TSAN = "^test_kv_(clone|full_disk|torn|(ranges|rocksdb|rotten|values|values_crash)_journal)$"
 
 QUICK = [Step("style and unit", "release", "-L ^(style|unit)$ -LE ^long$", compiles_everything=True)]
 
 # Three trees serve two compilers and three sanitizers. Fuzz targets run where the address sanitizer watches them. Models
-# do not: they allocate from their own heaps, of which it sees little.
+# do not: they allocate from their own heaps, of which it sees little. The last tree is the one whose tests wait least,
+# because nothing is left to build meanwhile.
 DEFAULT = [
     Step("style", "release", "-L ^style$ -LE ^long$", compiles_everything=True),
     Step("unit, scenario and simulation", "release", "-LE ^(style|integration|long|fuzz)$", few_wait),
     Step("integration", "release", "-L ^integration$ -LE ^long$", most_wait),
-    Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
     Step("thread sanitizer", "tsan", f"-L ^threaded$ -LE ^long$ -E {SLOW_TSAN}", lambda cores: cores * 4, compiles_everything=True),
+    Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]
 
 SOAKS = "^(chaos_(long|pairs|campaign)|mount_model_long)_"
@@ -96,7 +97,9 @@ PARTS = {
         Step("long unit tests under the address sanitizer", "asan", "-L ^unit$ -L ^long$"),
         Step("real processes under the address sanitizer", "asan", "-L ^integration$ -LE ^long$"),
     ]),
-    "tsan": Part(45, "the store and real processes under the thread sanitizer", [
+    "tsan": Part(45, "slow suites and real processes under the thread sanitizer", [
+        Step("slow suites under the thread sanitizer", "tsan", f"-R {SLOW_TSAN}"),
+        Step("long unit tests under the thread sanitizer", "tsan", "-L ^threaded$ -L ^long$"),
         Step("real processes under the thread sanitizer", "tsan", "-L ^integration$ -LE ^(long|threaded)$"),
     ]),
     "clang": Part(35, "unit tests as clang optimizes them; libFuzzer; the static analyzer", [

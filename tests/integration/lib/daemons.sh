@@ -101,7 +101,7 @@ choose_addresses() { # FIRST LAST: of masters
     local i
     for i in $(seq "$1" "$2"); do address_of[master-$i]=127.0.0.1:$(free_port); done
 }
-# found MASTERS: starts that many new ones and sets CATENA_MASTERS.
+# found MASTERS OPTION...: starts that many new ones and sets CATENA_MASTERS.
 found() {
     local i list="" clients=""
     choose_addresses 1 "$1"
@@ -110,7 +110,7 @@ found() {
         clients+="${clients:+,}${address_of[master-$i]}"
     done
     export CATENA_MASTERS=$clients
-    for i in $(seq 1 "$1"); do start_master "$i" --bootstrap --masters "$list"; done
+    for i in $(seq 1 "$1"); do start_master "$i" --bootstrap --masters "$list" "${@:2}"; done
 }
 is_gone() { # PID: no such process, or a zombie that has no other threads (they would still hold its files)
     local facts

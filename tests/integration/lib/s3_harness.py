@@ -20,14 +20,15 @@ def check(what, is_good, detail=""):
 
 
 def is_sanitized(pid):
-    """Then most of its resident memory is the address sanitizer's, which holds back what was freed."""
-    with open(f"/proc/{pid}/maps", "rb") as maps:
-        return b"/libasan.so" in maps.read()
+    """Then most of its resident memory is the sanitizer's: shadow memory, and freed memory that it holds back."""
+    with open(f"/proc/{pid}/exe", "rb") as program:
+        code = program.read()
+    return b"__asan_init" in code or b"__tsan_init" in code
 
 
 def check_memory(pid, what, is_good, detail):
     if is_sanitized(pid):
-        print(f"not judged under the address sanitizer: {what}, {detail}")
+        print(f"not judged under a sanitizer: {what}, {detail}")
     else:
         check(what, is_good, detail)
 

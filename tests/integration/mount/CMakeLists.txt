@@ -4,6 +4,11 @@ integration_script(mount_contents mount.sh 600 ${bin} 1 -m unittest -v mount_con
 integration_script(mount_renames mount.sh 600 ${bin} 1 -m unittest -v mount_renames.Quick mount_scans mount_command)
 integration_script(tree_model mount.sh 600 ${bin} 1 -m tree_model 1 1 3)
 
+# The only test of real processes that the default run repeats under the thread sanitizer.
+integration_script(threads mount.sh 300 ${bin} 2 -m threads)
+set_property(TEST threads APPEND PROPERTY LABELS threaded)
+set_tests_properties(threads PROPERTIES COST 1000)
+
 integration_script(mount_failures mount.sh 900 long ${bin} 1 -m unittest -v mount_failures.Slow)
 integration_script(mount_contents_load mount.sh 900 long ${bin} 1 -m unittest -v mount_contents_load)
 integration_script(mount_renames_slow mount.sh 900 long ${bin} 1 -m unittest -v mount_renames.Slow mount_renames.Corrupt)

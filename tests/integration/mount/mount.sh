@@ -5,6 +5,7 @@
 #   mount.sh BIN NODES PYTHON-ARGUMENT...       mount.sh build/bin 1 -m unittest -v mount_hosts.Locks
 #
 # A single node keeps its data in memory, where a test can fill it up. More are as `catena up` makes them.
+# The admin port of the master is 9100, that of node N is 9100 + N.
 set -uo pipefail
 . "$(dirname "$0")/../lib/skip.sh"
 if [ $$ -ne 1 ]; then
@@ -23,12 +24,12 @@ export HOME=$work
 unset XDG_CACHE_HOME CATENA_CERTIFICATE
 chmod 711 "$work"
 
-found 1
+found 1 --admin-listen 127.0.0.1:9100
 if [ "$nodes" -eq 1 ]; then
     mkdir "$work/node-1" && mount -t tmpfs -o size=1g catena-test "$work/node-1" || die "tmpfs"
     mounts+=("$work/node-1")
 fi
-for id in $(seq "$nodes"); do start_node "$id"; done
+for id in $(seq "$nodes"); do start_node "$id" --admin-listen "127.0.0.1:$((9100 + id))"; done
 "$catena" admin init --chains $((nodes == 1 ? 2 : 64)) --replicas "$nodes" >/dev/null || die "init"
 healthy
 (umask 077 && echo 'key AKIATEST secret-of-the-test *:owner' >"$work/keys" && head -c 32 /dev/urandom | base64 >"$work/master-key")

@@ -36,10 +36,11 @@ pkg-config --exists catena || die "pkg-config does not find catena below the pre
 flags=$(pkg-config --cflags catena)
 # The flags are words. $extra: sanitizers, when the build has them.
 extra=$(sed -nE 's/^CATENA_SANITIZE:[A-Z]+=(.+)$/-fsanitize=\1/p' "$build/CMakeCache.txt")
-cc -std=c11 -Wall -Wextra -Werror $extra $flags "$source/docs/example.c" -o "$work/shared" \
+compiler=$(sed -nE 's/^CMAKE_C_COMPILER:[A-Z]+=//p' "$build/CMakeCache.txt") # each has its own sanitizer runtime
+"$compiler" -std=c11 -Wall -Wextra -Werror $extra $flags "$source/docs/example.c" -o "$work/shared" \
     $(pkg-config --libs catena) 2>"$work/err" || complain "shared: $(cat "$work/err")"
 mkdir "$work/static-only" && cp "$library/libcatena.a" "$work/static-only/"
-cc -std=c11 $extra $flags "$source/docs/example.c" -o "$work/static" -L"$work/static-only" \
+"$compiler" -std=c11 $extra $flags "$source/docs/example.c" -o "$work/static" -L"$work/static-only" \
     $(pkg-config --static --libs catena | sed "s|-L$library||") 2>"$work/err" || complain "static: $(cat "$work/err")"
 readelf -d "$work/shared" | grep -E 'NEEDED.*libcatena\.so\.0\]' >/dev/null || complain "the soname is not libcatena.so.0"
 readelf -d "$work/static" | grep 'NEEDED.*libcatena' >/dev/null && complain "the static program needs the shared library"

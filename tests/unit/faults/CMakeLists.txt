@@ -7,6 +7,7 @@ catena_unit_test(fault_memory LIBS catena_chain_world)
 # Reads and allocations of the objects in these programs alone.
 target_link_options(fault_memory PRIVATE -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 catena_unit_test(fault_writer LIBS catena_store catena_test_lib)
+set_property(TEST fault_writer APPEND PROPERTY LABELS threaded)
 catena_unit_test(fault_files LIBS catena_store catena_test_files)
 target_link_options(fault_files PRIVATE
   -Wl,--wrap=open,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=close)

@@ -19,10 +19,12 @@ endforeach()
 catena_unit_test(service/gw_file_watch LIBS catena_gateway_tables)
 catena_unit_test(gw_policy_language LIBS catena_gateway_s3)
 catena_unit_test(http/gw_proxy LIBS catena_gateway_http)
-set(area_label threaded)
 catena_unit_test(service/gw_md5 LIBS catena_gateway_md5)
-unset(area_label)
 # The client library is in the test.
 catena_unit_test(service/gw_conditional LIBS catena_gateway_tables SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/object/conditional.c ${CMAKE_SOURCE_DIR}/tools/gateway/response/version.c)
 catena_unit_test(gw_bucket_terms LIBS catena_gateway_tables
                  SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/state/bucket_configs.c ${CMAKE_SOURCE_DIR}/tools/gateway/state/ticker.c)
+
+# The HTTP engine, and the state that its threads share.
+set_property(TEST gw_crowd gw_http_server gw_http_tls gw_pace gw_turns gw_audit gw_bucket_config gw_bucket_terms gw_conditional
+                  gw_file_watch gw_keys gw_log gw_md5 gw_metrics gw_signing_keys APPEND PROPERTY LABELS threaded)
