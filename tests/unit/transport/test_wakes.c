@@ -1,6 +1,5 @@
 /* Which thread does the work of sending: a thread that is woken for nothing costs more than the
  * message. The linker hands the accounting of what was sent to us (--wrap). */
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -9,7 +8,7 @@
 
 enum { MESSAGES = 100 };
 
-static pthread_t owner;
+static _Thread_local bool is_owner;
 static atomic_uint sent_by_owner;
 static atomic_uint sent_by_others;
 
@@ -18,7 +17,7 @@ void __wrap_frame_writer_sent(struct frame_writer *writer, size_t bytes);
 
 void __wrap_frame_writer_sent(struct frame_writer *writer, size_t bytes)
 {
-    if (pthread_equal(pthread_self(), owner))
+    if (is_owner)
         atomic_fetch_add(&sent_by_owner, 1u);
     else
         atomic_fetch_add(&sent_by_others, 1u);
@@ -50,7 +49,7 @@ START_TEST(a_small_message_leaves_without_another_thread)
     harness_connect(client, server, address, &near, &far);
     send_one(client, near, NULL); /* behind the hellos, which may still be on their way */
     take_one(server, 0);
-    owner = pthread_self();
+    is_owner = true;
     atomic_store(&sent_by_owner, 0u);
     atomic_store(&sent_by_others, 0u);
     for (unsigned i = 0; i < MESSAGES; i++) {
@@ -74,7 +73,7 @@ START_TEST(a_large_message_does_not_hold_its_sender)
     uint64_t near;
     uint64_t far;
     harness_connect(client, server, address, &near, &far);
-    owner = pthread_self();
+    is_owner = true;
     size_t bytes = options.frame_payload_bytes_max;
     struct buf *payload = buf_new(bytes);
     memset(payload->data, 7, bytes);
