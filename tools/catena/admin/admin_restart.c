@@ -268,7 +268,7 @@ static enum cli_exit run(struct restart *restart)
         return CLI_OK;
     }
     if (restart->node == 0)
-        return cli_error(cli, CLI_USAGE, "admin chain-restart-from: the node's id is missing");
+        return cli_error(cli, CLI_USAGE, "admin chain-restart-from: the node id is missing");
     if (cli_value(cli, "yes") == NULL && gives_up_records(restart))
         return cli_error(cli, CLI_USAGE,
                          "admin chain-restart-from gives up the records that node %" PRIu32

@@ -244,7 +244,8 @@ enum cli_exit admin_scrub_run(struct cli *cli, const struct admin_scrub_options 
     uint64_t rate = 0;
     if (cli->operand_count > 1 &&
         (!cli_parse_u64(cli->operands[1], UINT32_MAX, &node) || node == 0))
-        return cli_error(cli, CLI_USAGE, "admin scrub: %s is not a node id", cli->operands[1]);
+        return cli_error(cli, CLI_USAGE, "admin scrub: %s is not a valid node id",
+                         cli->operands[1]);
     if (options->rate != NULL && (!args_parse_size(options->rate, &rate) || rate == 0))
         return cli_error(cli, CLI_USAGE,
                          "admin scrub: --rate %s: bytes per second are required, such as 50MiB",

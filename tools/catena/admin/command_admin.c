@@ -164,7 +164,7 @@ static enum cli_exit run_init(struct cli *cli)
 static enum cli_exit run_master_add(struct cli *cli)
 {
     uint32_t id = 0;
-    enum cli_exit exit = number_operand(cli, 1, "master's id", 1, &id);
+    enum cli_exit exit = number_operand(cli, 1, "master id", 1, &id);
     if (exit == CLI_OK && cli->operand_count < 3)
         exit = cli_error(cli, CLI_USAGE, "admin master-add: the address (HOST:PORT) is missing");
     if (exit == CLI_OK)
@@ -187,12 +187,12 @@ static enum cli_exit run_on_master(struct cli *cli, const char *what, uint32_t m
 
 static enum cli_exit run_master_remove(struct cli *cli)
 {
-    return run_on_master(cli, "master's id", 1, catena_admin_master_remove);
+    return run_on_master(cli, "master id", 1, catena_admin_master_remove);
 }
 
 static enum cli_exit run_transfer_leader(struct cli *cli)
 {
-    return run_on_master(cli, "master's id (0 = any)", 0, catena_admin_transfer_leader);
+    return run_on_master(cli, "master id (0 = any)", 0, catena_admin_transfer_leader);
 }
 
 /* It lives and is no drained one. One that was just stopped is alive for its masters for up to two
@@ -216,7 +216,7 @@ static bool is_in_use(struct cli *cli, uint32_t id)
 static enum cli_exit run_node_remove(struct cli *cli)
 {
     uint32_t node = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit == CLI_OK && is_in_use(cli, node))
@@ -233,7 +233,7 @@ static enum cli_exit run_node_remove(struct cli *cli)
 static enum cli_exit run_node_drain(struct cli *cli)
 {
     uint32_t node = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit != CLI_OK)
@@ -249,7 +249,7 @@ static enum cli_exit run_node_drain(struct cli *cli)
 static enum cli_exit run_node_undrain(struct cli *cli)
 {
     uint32_t node = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit != CLI_OK)
@@ -263,7 +263,7 @@ static enum cli_exit run_maintenance(struct cli *cli)
 {
     uint32_t node = 0;
     uint32_t time_ms = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node's id", 1, &node);
+    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
     const char *time = cli->operand_count < 3 ? NULL : cli->operands[2];
     if (exit == CLI_OK && time == NULL)
         exit = cli_error(cli, CLI_USAGE,
@@ -339,8 +339,15 @@ static enum cli_exit check_plain_clients(struct cli *cli)
 static enum cli_exit run_set(struct cli *cli)
 {
     uint64_t value = 0;
-    if (cli->operand_count < 3 || !parse_setting(cli->operands[2], &value))
-        return cli_error(cli, CLI_USAGE, "admin set: a setting and a number are required");
+    if (cli->operand_count < 3)
+        return cli_error(
+            cli, CLI_USAGE,
+            "admin set: a setting and its value are required (see catena admin --help)");
+    if (!parse_setting(cli->operands[2], &value))
+        return cli_error(cli, CLI_USAGE,
+                         "admin set %s: \"%s\" is not a valid value; use on, off or a number "
+                         "without a unit (times are in seconds)",
+                         cli->operands[1], cli->operands[2]);
     enum cli_exit exit = cli_open(cli);
     if (exit == CLI_OK && value == 1 && strcmp(cli->operands[1], "tls-only") == 0 &&
         cli->values[ADMIN_YES] == NULL)

@@ -291,7 +291,7 @@ static enum cli_exit run_issue(struct cli *cli)
     if (cli->operand_count < 2 || !certificate_role_parse(cli->operands[1], &role) ||
         role == CERTIFICATE_AUTHORITY)
         return cli_error(cli, CLI_USAGE,
-                         "cert issue: master, node, gateway, operator or client is required");
+                         "cert issue: the role must be master, node, gateway, operator or client");
     if (cli->operand_count == 2 && (role == CERTIFICATE_MASTER || role == CERTIFICATE_NODE))
         return cli_error(cli, CLI_USAGE, "cert issue %s: its number (--id) is required",
                          cli->operands[1]);

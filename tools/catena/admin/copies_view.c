@@ -47,7 +47,7 @@ enum cli_exit copies_operands(const struct cli *cli, const char **ret_list, uint
                 cli->operands[0], chains);
     if (cli->operand_count > 2 &&
         (!cli_parse_u64(cli->operands[2], UINT32_MAX, &node) || node == 0))
-        return cli_error(cli, CLI_USAGE, "admin %s: %s is not a node's id", cli->operands[0],
+        return cli_error(cli, CLI_USAGE, "admin %s: %s is not a valid node id", cli->operands[0],
                          cli->operands[2]);
     *ret_list = chains;
     *ret_node = (uint32_t)node;

@@ -55,7 +55,7 @@ static enum cli_exit check_source(const struct command *command, const char *sou
                          "--key-file and --ciphertext are for copies out of the cluster; a file "
                          "fetched with --ciphertext is uploaded again without them");
     if (!is_remote && !is_to_remote)
-        return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
+        return cli_error(cli, CLI_USAGE, NAME_BOTH_LOCAL);
     if (is_remote && is_to_remote && command->options.is_sidecar)
         return cli_error(cli, CLI_USAGE, "--sidecar is for copies between here and the cluster");
     if (!is_to_remote && cli->values[CP_IF_NONE_MATCH] != NULL)

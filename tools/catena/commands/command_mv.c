@@ -120,7 +120,7 @@ static enum cli_exit run(struct cli *cli)
     bool is_tree = cli->values[MV_RECURSIVE] != NULL;
     static const struct catena_op_options always = CATENA_OP_OPTIONS_INIT;
     if (!name_is_marked(from) && !name_is_marked(to))
-        return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
+        return cli_error(cli, CLI_USAGE, NAME_BOTH_LOCAL);
     if (name_is_marked(from) && name_is_marked(to) && preview_is_on(cli))
         return preview_move_across(cli, from, to, is_tree);
     if (name_is_marked(from) && name_is_marked(to))

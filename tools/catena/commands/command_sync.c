@@ -47,7 +47,7 @@ static enum cli_exit check_sides(const struct cli *cli, const struct side *from,
 {
     struct stat status;
     if (!from->is_remote && !to->is_remote)
-        return cli_error(cli, CLI_USAGE, "mark the side in the cluster: " NAME_MARK "BUCKET/KEY");
+        return cli_error(cli, CLI_USAGE, NAME_BOTH_LOCAL);
     if (to->is_remote && cli->values[SYNC_KEY_FILE] != NULL)
         return cli_error(cli, CLI_USAGE,
                          "--key-file decrypts objects that leave the cluster; only gateways "

@@ -112,6 +112,33 @@ enum cli_exit cli_error(const struct cli *cli, enum cli_exit exit, const char *f
     return exit;
 }
 
+/* If `text` is "VERB NAME: REASON" for this name, returns REASON; otherwise NULL. */
+static const char *reason_after(const char *text, const char *name, size_t length)
+{
+    const char *verb_end = text + strspn(text, "abcdefghijklmnopqrstuvwxyz ");
+    for (const char *at = text; at <= verb_end; at++) {
+        bool starts_word = at == text || at[-1] == ' ';
+        if (starts_word && strncmp(at, name, length) == 0 && strncmp(at + length, ": ", 2) == 0)
+            return at + length + 2;
+    }
+    return NULL;
+}
+
+char *cli_failure_line(const char *what, const char *text)
+{
+    /* A key may contain spaces, so the name may start after any of them. */
+    for (const char *space = strchr(what, ' '); space != NULL; space = strchr(space + 1, ' ')) {
+        const char *name = space + 1;
+        size_t length = strlen(name);
+        const char *reason = length == 0 ? NULL : reason_after(text, name, length);
+        if (reason == NULL && length > 1 && name[length - 1] == '/') /* "BUCKET/" is the bucket */
+            reason = reason_after(text, name, length - 1);
+        if (reason != NULL)
+            return cli_format("%s: %s", what, reason);
+    }
+    return cli_format("%s: %s", what, text);
+}
+
 enum cli_exit cli_status_error(const struct cli *cli, enum catena_status status, const char *text,
                                const char *format, ...)
 {
@@ -123,7 +150,7 @@ enum cli_exit cli_status_error(const struct cli *cli, enum catena_status status,
         text = catena_error_text();
     if (text[0] == '\0')
         text = catena_status_text(status);
-    char *line = cli_format("%s: %s", what, text);
+    char *line = cli_failure_line(what, text);
     print_error(cli, catena_status_name(status), line);
     free(line);
     free(what);

@@ -87,6 +87,9 @@ enum cli_exit cli_error(const struct cli *cli, enum cli_exit exit, const char *f
  * call. Chooses the exit code. */
 enum cli_exit cli_status_error(const struct cli *cli, enum catena_status status, const char *text,
                                const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Joins what failed ("cannot store a/b") and the library's error text ("put a/b: REASON") so that
+ * the name appears once. The caller frees the result. */
+char *cli_failure_line(const char *what, const char *text);
 /* A remark for people, on standard error; nothing with --quiet. */
 void cli_note(const struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* A warning on standard error that --quiet does not suppress; JSON with --json. */

@@ -11,6 +11,10 @@
 #include "tools/catena/common/cli.h"
 #include "tools/shared/name_mark.h"
 
+/* The usage error of cp, mv and sync when neither name has the prefix. */
+#define NAME_BOTH_LOCAL                                                                            \
+    "source and target are both local paths; write an object as " NAME_MARK "BUCKET/KEY"
+
 enum { NAME_KEY_BYTES_MAX = 1024 };
 
 struct name {

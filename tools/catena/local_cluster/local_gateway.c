@@ -94,10 +94,10 @@ static enum cli_exit await_ready(const struct cli *cli, const struct local_proce
         if (ready == 1 && read(fd, answer, sizeof answer) == 1)
             return CLI_OK;
         enum cli_exit exit =
-            ready == 1
-                ? cli_error(cli, CLI_FAILED, "gateway 1 (%s) ended at once", gateway->address)
-                : cli_error(cli, CLI_UNREACHABLE, "gateway 1 (%s) does not serve yet",
-                            gateway->address);
+            ready == 1 ? cli_error(cli, CLI_FAILED, "gateway 1 (%s) exited right after it started",
+                                   gateway->address)
+                       : cli_error(cli, CLI_UNREACHABLE, "gateway 1 (%s) does not serve yet",
+                                   gateway->address);
         local_show_log(gateway);
         return exit;
     }

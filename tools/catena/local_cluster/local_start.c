@@ -30,7 +30,9 @@ enum cli_exit local_find_binaries(const struct cli *cli, bool with_gateway, char
         bool is_there = access(program, X_OK) == 0;
         free(program);
         if (!is_there)
-            return cli_error(cli, CLI_FAILED, "%s is missing beside catena in %s", needed[i], path);
+            return cli_error(cli, CLI_FAILED,
+                             "%s is missing; it must be in the same directory as catena, %s",
+                             needed[i], path);
     }
     *ret_directory = cli_format("%s", path);
     return CLI_OK;

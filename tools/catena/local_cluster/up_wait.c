@@ -18,7 +18,7 @@ static enum cli_exit ended_at_once(const struct up *up, const struct local_proce
     char name[24];
     int status = process->end_status;
     enum cli_exit exit =
-        cli_error(up->cli, CLI_FAILED, "%s ended at once (%s %d)",
+        cli_error(up->cli, CLI_FAILED, "%s exited right after it started (%s %d)",
                   local_process_name(process, name), WIFSIGNALED(status) ? "signal" : "exit status",
                   WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
     local_show_log(process);
