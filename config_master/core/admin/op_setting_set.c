@@ -46,17 +46,33 @@ static uint32_t level_of(struct slice name)
                : FEATURES_NONE;
 }
 
-static bool setting_is_valid(struct slice name, uint64_t value, const char **ret_what)
+/* The index in `settings`; their number if there is none of that name. */
+static size_t setting_find(struct slice name)
 {
-    *ret_what = "known settings: replicas, write-floor, rebalance, rebalance-roles, delete-after, "
-                "replace-after, any-replica, tls-only, features";
-    for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
-        if (!slice_equal(name, slice_of_text(settings[i].name)))
-            continue;
-        *ret_what = settings[i].what;
-        return value >= settings[i].least && value <= settings[i].most;
-    }
-    return false;
+    size_t i = 0;
+    while (i < ARRAY_COUNT(settings) && !slice_equal(name, slice_of_text(settings[i].name)))
+        i++;
+    return i;
+}
+
+static bool setting_is_valid(struct slice name, uint64_t value)
+{
+    size_t i = setting_find(name);
+    return i < ARRAY_COUNT(settings) && value >= settings[i].least && value <= settings[i].most;
+}
+
+static void refuse_setting(struct cm_core *core, struct cm_request *request)
+{
+    size_t i = setting_find(cm_request_name(request));
+    if (i == ARRAY_COUNT(settings))
+        cm_request_reply(
+            core, request, ERR_INVALID, 0, 0,
+            "no such setting; there are replicas, write-floor, rebalance, "
+            "rebalance-roles, delete-after, replace-after, any-replica, tls-only and features");
+    else
+        cm_request_reply(core, request, ERR_INVALID, 0, 0, "%s must be from %llu to %llu (%s)",
+                         settings[i].name, (unsigned long long)settings[i].least,
+                         (unsigned long long)settings[i].most, settings[i].what);
 }
 
 /* With more members asked for than a chain will ever have, it takes no write any more. */
@@ -73,7 +89,6 @@ static bool has_reachable_floor(const struct cm_core *core, struct slice name, u
 
 void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
 {
-    const char *what;
     if (slice_equal(cm_request_name(request), slice_of_text("features"))) {
         cm_features_set(core, request);
         return;
@@ -82,10 +97,8 @@ void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
         cm_stop_set(core, request);
         return;
     }
-    if (!setting_is_valid(cm_request_name(request), request->a, &what)) {
-        cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "no such setting, or a value out of its range of 0 or 1 to %u (%s)",
-                         BOUND_CHAIN_MEMBERS - 1, what);
+    if (!setting_is_valid(cm_request_name(request), request->a)) {
+        refuse_setting(core, request);
         return;
     }
     if (core->state->features < level_of(cm_request_name(request))) {
@@ -111,12 +124,11 @@ void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
 void cm_apply_setting_set(struct cm_apply *apply, const struct cm_item *item,
                           struct cm_answer *answer)
 {
-    const char *what;
     struct slice name = item->u.setting_set.name;
     bool is_stop = slice_equal(name, slice_of_text(CM_STOP_SETTING));
     if (is_stop) {
         cm_apply_stop(apply->state, item->u.setting_set.value, answer);
-    } else if (!setting_is_valid(name, item->u.setting_set.value, &what) ||
+    } else if (!setting_is_valid(name, item->u.setting_set.value) ||
                !cm_state_set_setting(apply->state, name, item->u.setting_set.value)) {
         cm_answer_refuse(answer, ERR_INVALID, "no such setting or value");
         return;

@@ -59,8 +59,8 @@ bool cm_tls_only_may(struct cm_core *core, struct cm_request *request)
     bool may = names.length == 0;
     if (!may)
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "these servers would be locked out: %.400s. Start each with its "
-                         "certificate and tls = dial; remove those that are gone permanently",
+                         "start every server with a certificate and tls = dial, or remove it; "
+                         "these would be locked out: %.400s",
                          text_cstr(&names));
     text_release(&names);
     return may;

@@ -338,8 +338,10 @@ START_TEST(settings_are_checked_and_change_the_rows)
 {
     world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 9, 0, "replicas", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_INVALID);
+    ck_assert(text_has("replicas must be from 1 to 7"));
     world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 1, 0, "colour", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_INVALID);
+    ck_assert(text_has("no such setting") && text_has("tls-only and features"));
     world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 2, 0, "write-floor", 0);
     ck_assert_int_eq(world_reply_err(&world), ERR_OK);
     world_run(&world, 100000);

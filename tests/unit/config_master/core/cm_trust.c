@@ -131,6 +131,8 @@ START_TEST(nobody_is_shut_out_by_tls_only)
         ck_assert_int_eq(ask(WIRE_ADMIN_SETTING_SET, 1, CM_TLS_ONLY_SETTING), ERR_INVALID);
         ck_assert_msg(says(cases[i].text), "%s", cases[i].text);
     }
+    /* Clients cut a long answer short, so the remedy comes before the list of servers. */
+    ck_assert(says("tls = dial, or remove it; these would be locked out: node 2"));
     world_node(&world, 2)->tls = GOOD | WIRE_TLS_IS_OPEN;
     world_run(&world, 200000);
     ck_assert_int_eq(ask(WIRE_ADMIN_STATUS, 0, ""), ERR_OK);
