@@ -16,8 +16,9 @@ done
 judges=()
 for one in "$@"; do
     fault=${one%%=*}
-    for _ in $(seq 200); do [ -s "$work/$fault.port" ] && break || sleep 0.05; done
-    "$bin/catena-chaos" s3 --endpoint "http://127.0.0.1:$(cat "$work/$fault.port")" --seconds 60 --requests 1500 --dir "$work/$fault" --seed 3 \
+    for _ in $(seq 1200); do [ -s "$work/$fault.port" ] && break || sleep 0.05; done
+    # The number of requests ends a run, so a slow machine gives a fault as many opportunities as a fast one.
+    "$bin/catena-chaos" s3 --endpoint "http://127.0.0.1:$(cat "$work/$fault.port")" --seconds 240 --requests 1500 --dir "$work/$fault" --seed 3 \
         >"$work/$fault.out" 2>&1 &
     judges+=("$!")
 done
