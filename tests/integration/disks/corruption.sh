@@ -20,7 +20,9 @@ if [[ $part == *full ]]; then
 fi
 
 start_small() { start_node "$1" --cache 1MiB; }
-found 1
+# A node that is slow to start or to send a heartbeat has to stay in the chain. Its resync would fill its block cache,
+# which hides corrupt blocks from everything but a scrub.
+found 1 --restart-grace 5s --silence 5s
 for id in 1 2 3; do start_small "$id"; done
 "$catena" admin init --chains 1 --replicas 3 >/dev/null || die "init"
 healthy
@@ -36,13 +38,16 @@ same() {
     rm -rf "$work/out"
     "$catena" cp -r --quiet catena:data/in "$work/out" >/dev/null && diff -r "$work/in" "$work/out" >/dev/null
 }
-corrupt() { # NODE OBJECT SUFFIX: in every file of that kind that has the object's first bytes
+overwrite_hits() { # one byte for each line FILE:OFFSET:... of $work/hits
     local file offset
-    grep -robUaF --include="*.$3" -- "object-$2-" "$work/node-$1/store" >"$work/hits" ||
-        die "no $3 file of node $1 has object $2"
     while IFS=: read -r file offset _; do
         printf 'X' | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
     done <"$work/hits"
+}
+corrupt() { # NODE OBJECT SUFFIX: in every file of that kind that has the object's first bytes
+    grep -robUaF --include="*.$3" -- "object-$2-" "$work/node-$1/store" >"$work/hits" ||
+        die "no $3 file of node $1 has object $2"
+    overwrite_hits
 }
 exits() { # STATUS ARGUMENT...
     local wanted=$1 status=0
@@ -98,12 +103,25 @@ chunks() {
     say "a chunk that is lost everywhere: listed, replicated past, replaced"
 }
 
-# What the nodes have goes to table files. After a planned stop they need no resync, so their caches stay empty.
-restart_all() {
+stop_all() {
     "$catena" admin stop >/dev/null || die "admin stop"
     for id in 1 2 3; do stop "node-$id"; done
+}
+start_all() {
     for id in 1 2 3; do start_small "$id"; done
     healthy
+}
+# What the nodes have goes to table files. After a planned stop they need no resync, so their caches stay empty.
+restart_all() {
+    stop_all
+    start_all
+}
+# The nodes are stopped meanwhile, so none can verify its records in the new epoch, not even from its cache. If one did,
+# the others would be evicted (R39).
+corrupt_everywhere() { # OBJECT
+    stop_all
+    for id in 1 2 3; do corrupt "$id" "$1" sst; done
+    start_all
 }
 
 was_rewritten() { # TIMES NODE...
@@ -192,7 +210,7 @@ lost() {
     say "the only running replica has lost records: restarted, replicated, recovered from the others"
 
     restart_all
-    for id in 1 2 3; do corrupt "$id" 120 sst; done
+    corrupt_everywhere 120
     exits 0 admin scrub
     restart_from_node_1
     until_true 120 "the chain lists its objects again" lists
@@ -226,16 +244,36 @@ compaction() {
     same || complain "the objects are not what went in"
 }
 
+# Corrupts one object in each table of a stopped node, and prints the number of intact objects in those tables. A rewrite
+# has to copy all of them, because the object is chosen between its two neighbours in key order. Otherwise the unreadable
+# range would reach to the next key of the same level, and could cover any number of objects in other tables.
+corrupt_tables() { # NODE
+    grep -robUaE --include='*.sst' 'object-[0-9]+-' "$work/node-$1/store" | awk -F: -v hits="$work/hits" '
+        {
+            split($3, name, "-")
+            consecutive = $1 == file && name[2] == number + 1 ? consecutive + 1 : 1
+            if (consecutive == 3 && !($1 in chosen)) chosen[$1] = previous
+            objects[$1]++
+            file = $1; number = name[2]; previous = $0
+        }
+        END {
+            for (file in chosen) { print chosen[file] >hits; intact += objects[file] - 1 }
+            print intact + 0
+        }'
+    overwrite_hits
+}
+
 # So many tables are corrupt that the disk has no room to replace them. Once it has, the node rewrites its store by itself.
 full() {
-    local disk=$work/node-2
-    store 300 50000
+    local disk=$work/node-2 object_bytes=50000 free_bytes=$((5 << 20)) needed_bytes
+    store 300 "$object_bytes"
     restart_all
-    "$catena" admin stop >/dev/null || die "admin stop"
-    for id in 1 2 3; do stop "node-$id"; done
-    for object in $(seq 105 10 399); do corrupt 2 "$object" sst; done
+    stop_all
+    needed_bytes=$(($(corrupt_tables 2) * object_bytes))
+    [ "$needed_bytes" -gt "$free_bytes" ] || die "the rewrite needs only $needed_bytes bytes, so it would not fail"
+    say "the rewrite needs $needed_bytes bytes, and $free_bytes are free"
     rm -f "$disk/store/ballast"
-    fallocate -l $(($(df -B1 --output=avail "$disk" | tail -n 1) - (5 << 20))) "$disk/foreign" || die "fallocate"
+    fallocate -l $(($(df -B1 --output=avail "$disk" | tail -n 1) - free_bytes)) "$disk/foreign" || die "fallocate"
     echo 0 >"$disk/rebuild" # as a node leaves it that has found the corrupt block in chain 0
     start_small 2
     until_true 60 "the rewrite fails" grep -q 'store_not_written_anew.*space' "$work/node-2.log"
@@ -264,7 +302,7 @@ advice() {
     exits 6 admin chain-restart-from 0 1 --yes
     says 'needs no restart; no chain was restarted'
 
-    for id in 1 2 3; do corrupt "$id" 120 sst; done
+    corrupt_everywhere 120
     exits 0 admin scrub
     until_true 120 "the records are lost on every replica" \
         status_is '[.scrubs[].damages[] | select(.repair == "lost")] | length == 3'
