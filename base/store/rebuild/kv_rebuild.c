@@ -24,13 +24,17 @@ struct hole {
     unsigned family;
     struct buf *from;
     struct buf *to;
+    uint32_t family_id; /* with the next two, how the manifest names the table */
+    int level;
+    uint64_t number;
 };
 
 struct kv_rebuild {
     struct kv_store *old;
     struct kv_store *new;
     char directory[PATH_BYTES]; /* of the old one */
-    struct hole *holes;         /* sorted by `from` */
+    struct kv_store_options clone_options;
+    struct hole *holes; /* sorted by `from` */
     size_t hole_count;
 };
 
@@ -82,14 +86,17 @@ static int compare_holes(const void *a, const void *b)
 
 static enum err drop_table(struct kv_rebuild *rebuild, const struct kv_table *table)
 {
-    struct hole hole = {
-        .family = table->family, .from = buf_copy(table->first), .to = kv_table_end(table)};
+    const struct kv_rocksdb *db = rebuild->new->db;
+    struct hole hole = {.family = table->family,
+                        .from = buf_copy(table->first),
+                        .to = kv_table_end(table),
+                        .family_id = kv_rocksdb_family_id(db, table->family),
+                        .level = table->level,
+                        .number = strtoull(table->name + 1, NULL, 10)};
     rebuild->holes = mem_realloc(rebuild->holes, (rebuild->hole_count + 1) * sizeof hole);
     rebuild->holes[rebuild->hole_count++] = hole;
     qsort(rebuild->holes, rebuild->hole_count, sizeof hole, compare_holes);
-    const struct kv_rocksdb *db = rebuild->new->db;
-    return kv_clone_drop_table(kv_rocksdb_directory(db), kv_rocksdb_family_id(db, table->family),
-                               table->level, strtoull(table->name + 1, NULL, 10));
+    return kv_clone_drop_table(kv_rocksdb_directory(db), hole.family_id, hole.level, hole.number);
 }
 
 /* A walk from `next` has failed with this message. Few messages name no file: then every file goes
@@ -169,6 +176,7 @@ enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebu
     char path[PATH_BYTES];
     struct kv_rebuild *rebuild = mem_calloc(1, sizeof *rebuild);
     text_format(rebuild->directory, sizeof rebuild->directory, "%s", options->directory);
+    destroy(beside(options->directory, ".view", path));
     destroy(beside(options->directory, ".new", path));
     struct kv_store_options one = *options;
     one.create = false;
@@ -184,6 +192,7 @@ enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebu
     one.read_only = false;
     one.is_clone = true;
     one.never_compacts = true; /* its input would not be freed while the original exists */
+    rebuild->clone_options = one;
     if (err == ERR_OK)
         err = drop_corrupt_tables(rebuild, one, ret_text, text_size);
     if (err == ERR_OK)
@@ -343,9 +352,12 @@ enum err kv_rebuild_erase(struct kv_rebuild *rebuild, unsigned family, struct sl
     return patch_end(&patch);
 }
 
-/* ERR_CORRUPT from the old store: the corrupt block may have a newer value, or a deletion. */
-enum err kv_rebuild_copy_gap(struct kv_rebuild *rebuild, unsigned family, struct slice from,
-                             struct slice to, char *ret_text, size_t text_size)
+/* ---- reading a gap by key ---- */
+
+/* Checks the records of the intact tables. ERR_CORRUPT from the old store means that the corrupt
+ * block may have a newer value, or a deletion. */
+static enum err check_kept_records(struct kv_rebuild *rebuild, unsigned family, struct slice from,
+                                   struct slice to, char *ret_text, size_t text_size)
 {
     struct kv old = kv_rebuild_source(rebuild);
     struct patch patch = {
@@ -363,6 +375,112 @@ enum err kv_rebuild_copy_gap(struct kv_rebuild *rebuild, unsigned family, struct
         buf_unref(row);
     }
     return patch_end(&patch);
+}
+
+static bool overlaps(const struct hole *hole, unsigned family, struct slice from, struct slice to)
+{
+    return hole->family == family && slice_compare(buf_slice(hole->from), to) < 0 &&
+           slice_compare(from, buf_slice(hole->to)) < 0;
+}
+
+/* A clone of the old store in which `kept` is the only corrupt table of its key range. */
+static enum err open_view(const struct kv_rebuild *rebuild, const struct hole *kept,
+                          const char *path, struct kv_store **ret_view, char *ret_text,
+                          size_t text_size)
+{
+    enum err err = kv_clone_make(rebuild->directory, path);
+    for (size_t i = 0; i < rebuild->hole_count && err == ERR_OK; i++) {
+        const struct hole *hole = &rebuild->holes[i];
+        if (hole != kept &&
+            overlaps(hole, kept->family, buf_slice(kept->from), buf_slice(kept->to)))
+            err = kv_clone_drop_table(path, hole->family_id, hole->level, hole->number);
+    }
+    if (err != ERR_OK && ret_text != NULL)
+        text_format(ret_text, text_size, "cannot make %.200s: %s", path, err_text(err));
+    struct kv_store_options options = rebuild->clone_options;
+    options.directory = path;
+    options.read_only = true;
+    return err == ERR_OK ? kv_store_open(&options, ret_view, ret_text, text_size) : err;
+}
+
+/* Copies the record of a key, if the new store lacks it and the old one returns it. */
+static void patch_add(struct patch *patch, struct slice key)
+{
+    while (patch->has_row && slice_compare(patch->key, key) < 0)
+        patch_step(patch);
+    if (patch->has_row && slice_equal(patch->key, key))
+        return;
+    struct kv old = kv_rebuild_source(patch->rebuild);
+    struct buf *row = NULL;
+    enum err err = kv_get(&old, patch->family, key, &row);
+    if (err != ERR_OK && err != ERR_CORRUPT)
+        patch->err = err;
+    else if (row != NULL)
+        patch_put(patch, key, buf_slice(row));
+    buf_unref(row);
+}
+
+/* The view only supplies keys: its values may be ones that another corrupt table has replaced. */
+static void patch_add_keys_of(struct patch *patch, struct kv_store *view, struct slice from,
+                              struct slice to)
+{
+    struct kv kv = kv_store_interface(view);
+    struct kv_gap_key next = {.length = from.length};
+    if (from.length > 0)
+        memcpy(next.bytes, from.data, from.length);
+    while (patch->err == ERR_OK && slice_compare(kv_gap_key_slice(&next), to) < 0) {
+        struct kv_walk walk;
+        struct slice key;
+        struct slice row;
+        struct kv_gap_key first = next;
+        kv_walk_open(&walk, view->journal, patch->family, kv_gap_key_slice(&first), to);
+        while (patch->err == ERR_OK && kv_walk_next(&walk, &key, &row)) {
+            patch_add(patch, key);
+            kv_gap_key_after(key, &next);
+        }
+        enum err err = kv_walk_close(&walk, ERR_IO, patch->text, patch->text_size);
+        if (err == ERR_OK || patch->err != ERR_OK)
+            return;
+        first = next;
+        patch->err = err == ERR_CORRUPT
+                         ? kv_gap_end(&kv, patch->family, kv_gap_key_slice(&first), to, &next)
+                         : err;
+    }
+}
+
+static enum err add_records_of(struct kv_rebuild *rebuild, const struct hole *hole,
+                               struct slice from, struct slice to, char *ret_text, size_t text_size)
+{
+    char path[PATH_BYTES];
+    struct kv_store *view = NULL;
+    enum err err = open_view(rebuild, hole, beside(rebuild->directory, ".view", path), &view,
+                             ret_text, text_size);
+    if (err == ERR_OK) {
+        struct patch patch = {
+            .rebuild = rebuild, .family = hole->family, .text = ret_text, .text_size = text_size};
+        patch_begin(&patch, from, to);
+        patch_add_keys_of(&patch, view, from, to);
+        err = patch_end(&patch);
+    }
+    kv_store_close(view);
+    destroy(path);
+    return err == ERR_CORRUPT ? ERR_DISK_LOST : err;
+}
+
+/* The new store shows the keys that intact tables have in the gap. If several corrupt tables
+ * overlap it, each may have intact records behind the corrupt block of another. */
+enum err kv_rebuild_copy_gap(struct kv_rebuild *rebuild, unsigned family, struct slice from,
+                             struct slice to, char *ret_text, size_t text_size)
+{
+    PRE(from.length <= KV_GAP_KEY_BYTES && to.length > 0 && to.length <= KV_GAP_KEY_BYTES);
+    size_t count = 0;
+    for (size_t i = 0; i < rebuild->hole_count; i++)
+        count += overlaps(&rebuild->holes[i], family, from, to) ? 1 : 0;
+    enum err err = check_kept_records(rebuild, family, from, to, ret_text, text_size);
+    for (size_t i = 0; i < rebuild->hole_count && count > 1 && err == ERR_OK; i++)
+        if (overlaps(&rebuild->holes[i], family, from, to))
+            err = add_records_of(rebuild, &rebuild->holes[i], from, to, ret_text, text_size);
+    return err;
 }
 
 struct kv kv_rebuild_source(struct kv_rebuild *rebuild)

@@ -19,7 +19,8 @@
 
 struct kv_rebuild;
 
-/* Reads all tables. Options as for kv_store_open. Errors too. */
+/* Reads all tables. Options and errors are those of kv_store_open; the families must outlive the
+ * rebuild. */
 enum err kv_rebuild_begin(const struct kv_store_options *options, struct kv_rebuild **ret_rebuild,
                           char *ret_text, size_t text_size);
 /* The old rows; in families with external values they are not what was put. */

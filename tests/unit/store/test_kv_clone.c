@@ -258,8 +258,9 @@ START_TEST(tables_are_dropped_at_the_end_of_a_block_of_the_manifest)
 }
 END_TEST
 
-/* As a node does: what cannot be copied is erased. Returns how many keys that were. */
-static unsigned salvage(void)
+/* As a node does: a range that no walk can pass is erased, or read by key. Returns the number of
+ * erased keys. */
+static unsigned salvage(bool reads_by_key)
 {
     struct kv_rebuild *rebuild = NULL;
     struct kv_store_options options = options_of(directory);
@@ -274,6 +275,10 @@ static unsigned salvage(void)
         struct slice from = kv_gap_key_slice(&gap);
         ck_assert_int_eq(kv_gap_end(&source, RECORDS, from, end, &next), ERR_OK);
         struct slice to = kv_gap_key_slice(&next);
+        if (reads_by_key) {
+            ck_assert_int_eq(kv_rebuild_copy_gap(rebuild, RECORDS, from, to, NULL, 0), ERR_OK);
+            continue;
+        }
         ck_assert_int_eq(kv_rebuild_erase(rebuild, RECORDS, from, to, NULL, 0), ERR_OK);
         for (unsigned i = 0; i < KEYS; i++) {
             char name[16];
@@ -304,11 +309,43 @@ START_TEST(what_a_corrupt_table_has_replaced_or_deleted_does_not_come_back)
             ck_assert_int_eq(pwrite(fd, "XXXX", 4, (off_t)tables[i].bytes / 2), 4);
         close(fd);
     }
-    unsigned lost = salvage();
+    unsigned lost = salvage(false);
     ck_assert(lost > 0 && lost < KEYS / 3);
     for (unsigned i = 0; i < TABLES; i++) /* the others are not written again */
         ck_assert((access(tables[i].path, F_OK) != 0) == ((corrupt >> i & 1) != 0));
     expect_versions(directory, versions);
+}
+END_TEST
+
+/* Each set of tables, with corrupt blocks that cover different keys. So the range of one corrupt
+ * block has intact records of another corrupt table. */
+START_TEST(every_record_that_can_be_read_by_key_is_kept)
+{
+    make_store(_i % 3 != 0);
+    for (unsigned i = 0; i < TABLES; i++) {
+        struct found table = find_table(directory, i);
+        int fd = open(table.path, O_WRONLY | O_CLOEXEC);
+        if (((unsigned)_i >> i & 1) != 0)
+            ck_assert_int_eq(pwrite(fd, "XXXX", 4, (off_t)table.bytes * (i + 1) / 4), 4);
+        close(fd);
+    }
+    struct kv_store *store = open_store(directory, true);
+    struct kv kv = kv_store_interface(store);
+    unsigned unreadable = 0;
+    for (unsigned i = 0; i < KEYS; i++) {
+        char name[16];
+        struct buf *value = NULL;
+        if (kv_get(&kv, RECORDS, key_of(i, name), &value) == ERR_CORRUPT) {
+            versions[i] = 0;
+            unreadable++;
+        }
+        buf_unref(value);
+    }
+    kv_store_close(store);
+    ck_assert(unreadable > 0 && unreadable < KEYS / 2);
+    (void)salvage(true);
+    expect_versions(directory, versions);
+    ck_assert_int_ne(access(text_format(text, sizeof text, "%s.view", directory), F_OK), 0);
 }
 END_TEST
 
@@ -323,6 +360,7 @@ int main(void)
     tcase_add_loop_test(tcase, tables_are_dropped_at_the_end_of_a_block_of_the_manifest, 0, 5);
     tcase_add_loop_test(tcase, what_a_corrupt_table_has_replaced_or_deleted_does_not_come_back, 1,
                         1 << TABLES);
+    tcase_add_loop_test(tcase, every_record_that_can_be_read_by_key_is_kept, 1, 1 << TABLES);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
