@@ -135,53 +135,48 @@ static void name(struct cn_findings *findings, struct id128 id, uint32_t chunks,
         memcpy(upload->owner->data + sizeof *owner, key.data, key.length);
 }
 
-/* Under which bucket, key and version an operator knows a record. False: it cannot be decoded. */
-static bool owner_of(unsigned family, struct slice key, struct slice value,
-                     struct cn_owner *ret_owner, struct slice *ret_name)
+static void name_all(struct cn_findings *findings, struct cn_references *references,
+                     const struct cn_owner *owner, struct slice key)
 {
+    struct cn_reference reference;
+    while (cn_references_next(references, &reference))
+        name(findings, reference.upload, reference.count, owner, key);
+}
+
+/* Each family says in its own way under which bucket, key and version an operator knows a record.
+ */
+void cn_findings_look(struct cn_findings *findings, unsigned family, struct slice key,
+                      struct slice value)
+{
+    struct cn_references references;
     struct cn_object_key object;
     struct cn_object_row row;
     struct cn_multi_key multi;
     struct cn_part part;
     struct cn_upload_row upload;
     struct cn_pending_row pending;
-    *ret_owner = (struct cn_owner){.kind = WIRE_DAMAGED_UPLOAD};
+    struct cn_owner owner = {.kind = WIRE_DAMAGED_UPLOAD};
+    if (!cn_references_of_record(family, key, value, &references))
+        return;
     if (family == CN_FAMILY_OBJECTS && cn_object_key_decode(key, &object) &&
         cn_object_row_decode(value, &row)) {
-        *ret_owner = (struct cn_owner){.kind = WIRE_DAMAGED_OBJECT,
-                                       .bucket = object.bucket,
-                                       .version = row.version,
-                                       .id = object.is_version ? object.id : (struct origin){0}};
-        *ret_name = object.name;
+        owner = (struct cn_owner){.kind = WIRE_DAMAGED_OBJECT,
+                                  .bucket = object.bucket,
+                                  .version = row.version,
+                                  .id = object.is_version ? object.id : (struct origin){0}};
+        name_all(findings, &references, &owner, object.name);
     } else if (family == CN_FAMILY_MULTI && cn_multi_key_decode(key, &multi) &&
                cn_part_row_decode(value, &part)) {
-        ret_owner->bucket = multi.bucket;
-        ret_owner->version = part.version;
-        *ret_name = multi.name;
+        owner.bucket = multi.bucket;
+        owner.version = part.version;
+        name_all(findings, &references, &owner, multi.name);
     } else if (family == CN_FAMILY_UPLOADS && cn_upload_row_decode(value, &upload)) {
-        ret_owner->bucket = upload.bucket;
-        *ret_name = upload.key;
+        owner.bucket = upload.bucket;
+        name_all(findings, &references, &owner, upload.key);
     } else if (family == CN_FAMILY_PENDING && cn_pending_row_decode(key, value, &pending)) {
-        ret_owner->bucket = pending.update.bucket;
-        *ret_name = pending.update.key;
-    } else {
-        return false;
+        owner.bucket = pending.update.bucket;
+        name_all(findings, &references, &owner, pending.update.key);
     }
-    return true;
-}
-
-void cn_findings_look(struct cn_findings *findings, unsigned family, struct slice key,
-                      struct slice value)
-{
-    struct cn_references references;
-    struct cn_reference reference;
-    struct cn_owner owner;
-    struct slice owner_name;
-    if (!cn_references_of_record(family, key, value, &references) ||
-        !owner_of(family, key, value, &owner, &owner_name))
-        return;
-    while (cn_references_next(&references, &reference))
-        name(findings, reference.upload, reference.count, &owner, owner_name);
 }
 
 /* ---- the result ---- */
