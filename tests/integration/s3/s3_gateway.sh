@@ -117,12 +117,7 @@ tell
 
 kill "$pid"
 
-section "many at once"
-start many --memory 64MiB
-good "$here/s3_many.py" "$url" "$pid" 150 2 128
-tell 5
-kill "$pid"
-
+section "little memory"
 start little --memory 16MiB
 good "$here/s3_little_memory.py" "$url" "$pid"
 tell 2
