@@ -46,8 +46,11 @@ def all_three(cores):
 
 
 # The slowest tests under each sanitizer. The default run has them in the release tree only.
-SLOW_ASAN = "^(test_kv_.+_journal|cm_(jobs|patience|walk)|chain_(jobs|multi_faults|multipart|random|split)|sim_seed_.+)$"
-SLOW_TSAN = "^test_kv_(clone|full_disk|torn|(ranges|rocksdb|rotten|values|values_crash)_journal)$"
+SLOW_ASAN = (
+    "^(test_kv_(.*journal|clone|full_disk|torn)|test_raft_random|cm_(jobs|patience|walk)"
+    "|chain_(jobs|join_disks|multi_faults|multipart|random|split|sums)|sim_seed_.+)$"
+)
+SLOW_TSAN = "^test_kv_(clone|full_disk|torn|journal|(ranges|rebuild|rocksdb|rotten|values|values_crash)_journal)$"
 
 QUICK = [Step("style and unit", "release", "-L ^(style|unit)$ -LE ^long$", compiles_everything=True)]
 
