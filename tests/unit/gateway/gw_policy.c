@@ -550,7 +550,11 @@ START_TEST(no_policy_takes_long_to_judge)
     clock_t begin = clock();
     ck_assert_int_eq(judge(policy, &(struct asked){.header = "referer", .value = header}),
                      GW_VERDICT_NONE);
+#ifdef CATENA_SANITIZED
+    (void)begin; /* instrumented code is several times slower: the release build checks the time */
+#else
     ck_assert_int_lt((clock() - begin) / (CLOCKS_PER_SEC / 1000), 500);
+#endif
     gw_policy_free(policy);
     text_release(&document);
     free(header);
