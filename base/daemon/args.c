@@ -7,7 +7,6 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
-#include "base/features.h"
 
 enum { LINE_BYTES_MAX = 4096 };
 
@@ -614,5 +613,5 @@ bool args_is_same(const struct args_option *one, const struct args_option *other
 
 void args_print_version(const char *program, struct text *text)
 {
-    text_append(text, "%s %s  feature level %u\n", program, CATENA_RELEASE, FEATURES_KNOWN);
+    text_append(text, "%s %s\n", program, CATENA_RELEASE);
 }

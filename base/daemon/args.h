@@ -77,8 +77,7 @@ enum args_outcome args_parse(const struct args_spec *spec, int argc, char *const
                              struct args *ret_args, struct text *text);
 void args_release(struct args *args);
 void args_print_usage(const struct args_spec *spec, struct text *text);
-/* The line that --version prints: "catena-node 0.2.0  feature level 6\n". Scripts rely on the
- * release being its second word. */
+/* The line that --version prints: "catena-node 0.2.0\n". Scripts rely on this form. */
 void args_print_version(const char *program, struct text *text);
 
 /* Do two rows of the same table, parsed twice, hold the same value? */

@@ -10,7 +10,7 @@ set -- "$build/bin"
 . "$(dirname "$0")/../lib/daemons.sh"
 prefix="$work/prefix"
 cmake --install "$build" --prefix "$prefix" >"$work/install.log" 2>&1 || die "cmake --install: $(tail "$work/install.log")"
-version=$(CATENA_MASTERS='' "$prefix/bin/catena" version --json | jq -r '"\(.release)  feature level \(.features)"')
+version=$(CATENA_MASTERS='' "$prefix/bin/catena" version --json | jq -r .release)
 [ "$("$prefix/bin/catena-gateway" --version)" = "catena-gateway $version" ] || complain "catena-gateway --version"
 for program in catena catena-master catena-node catena-bench catena-chaos catena-mount; do
     [ -x "$prefix/bin/$program" ] || complain "bin/$program is not installed"

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "base/daemon/args.h"
-#include "base/features.h"
 
 struct values {
     const char *listen;
@@ -253,10 +252,7 @@ START_TEST(help_and_version_print_and_do_not_run)
     assert_says("(default 100ms)");
     assert_says("--config FILE");
     ck_assert_int_eq(parse("--version", NULL, NULL, NULL, NULL), ARGS_HELP);
-    char line[64];
-    (void)text_format(line, sizeof line, "test-daemon %s  feature level %u\n", CATENA_RELEASE,
-                      FEATURES_KNOWN);
-    ck_assert_str_eq(text_cstr(&text), line);
+    ck_assert_str_eq(text_cstr(&text), "test-daemon " CATENA_RELEASE "\n");
 }
 END_TEST
 

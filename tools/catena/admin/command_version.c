@@ -82,7 +82,7 @@ void version_print_own(void)
 
 static void print_text(const struct view *view)
 {
-    version_print_own();
+    (void)printf("catena %s  feature level %u\n", CATENA_RELEASE, FEATURES_KNOWN);
     if (view->cluster == NULL)
         return;
     (void)printf("\ncluster %s uses feature level %" PRIu32 "\n", view->cluster->cluster,

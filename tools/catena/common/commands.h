@@ -36,7 +36,7 @@ extern const struct cli_command command_watch;
 extern const struct cli_command command_mirror;
 extern const struct cli_command command_mount;
 
-/* Prints this program's release and highest feature level: `catena --version`. */
+/* Prints this program's release: `catena --version`. */
 void version_print_own(void);
 
 #endif
