@@ -31,7 +31,8 @@ set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
 # In 4207355572 and 4207356030 an old answer extended a leader's lease, and a replica waited too long for its
 # next verification.
 # In 8100100671 the node of a chain-restart-from dies before its row is active, and the only member comes back.
-foreach(seed 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671)
+# In 4757523090 a scan of the last replica misses records, which are deleted before the repair.
+foreach(seed 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671 4757523090)
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()

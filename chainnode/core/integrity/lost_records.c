@@ -133,6 +133,11 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     core->repair.records_due_us = core->now_us;
 }
 
+bool cn_lost_records_are_located(const struct cn_chain *chain)
+{
+    return chain->lost.found.count + chain->lost.salvaged.count > 0;
+}
+
 bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct slice key)
 {
     return cn_gaps_hide(&chain->lost.salvaged, chain->id, bucket, key) ||

@@ -17,6 +17,8 @@ void cn_lost_records_forget(struct cn_core *core, struct cn_chain *chain);
 void cn_lost_records_accept(struct cn_core *core, struct cn_chain *chain);
 void cn_lost_records_free(struct cn_chain *chain);
 
+/* Whether the store has said where records are missing. Otherwise any absent key may be lost. */
+bool cn_lost_records_are_located(const struct cn_chain *chain);
 /* Whether an update of this key might depend on a record that the replica cannot see. */
 bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct slice key);
 /* An entry is applied. If it touches a salvaged gap, or has skipped a corrupt record, the sum no

@@ -8,6 +8,7 @@
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/donor.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/record_links.h"
 #include "chainnode/core/integrity/record_match.h"
@@ -292,9 +293,8 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
 static bool may_repair(const struct cn_chain *chain)
 {
     const struct cn_lost_records *lost = &chain->lost;
-    bool knows_gaps = lost->found.count + lost->salvaged.count > 0;
     return lost->has_deficit && !lost->is_restorable && cn_is_serving(chain) && !chain->is_halted &&
-           (knows_gaps || chain->row.members_count == 1);
+           (cn_lost_records_are_located(chain) || chain->row.members_count == 1);
 }
 
 void cn_record_repair_tick(struct cn_core *core)
@@ -359,6 +359,18 @@ static bool would_undo_a_deletion(struct cn_core *core, const struct cn_record_r
     return false;
 }
 
+/* Where no gap bars updates, a record that the scan merely missed may have been deleted since. The
+ * match has shown that the keys are absent, so the same deficit in a later scan is a real loss. */
+static bool confirm_deficit(struct cn_chain *chain)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    bool is_confirmed = cn_lost_records_are_located(chain) ||
+                        chain->applied.lsn == lost->verified_lsn ||
+                        content_sum_equal(&lost->matched, &lost->deficit);
+    lost->matched = is_confirmed ? (struct content_sum){0} : lost->deficit;
+    return is_confirmed;
+}
+
 /* R64. A record may have been replaced since the verification. False: nothing is written. */
 static bool give_up_records(struct cn_core *core, const struct cn_gaps *gaps,
                             struct kv_batch *batch)
@@ -393,7 +405,7 @@ void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
     if (chain->content.is_loss_accepted) {
         has_progress = may_repair(chain) && give_up_records(core, &chain->lost.found, batch);
     } else if (may_repair(chain) && !chain->lost.is_tainted && match(core, repair) &&
-               !would_undo_a_deletion(core, repair)) {
+               !would_undo_a_deletion(core, repair) && confirm_deficit(chain)) {
         char text[100];
         for (uint32_t i = 0; i < repair->count; i++)
             kv_batch_put(batch, repair->offers[i].family, buf_slice(repair->offers[i].key),

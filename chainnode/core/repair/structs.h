@@ -68,6 +68,7 @@ struct cn_lost_records {
     bool is_outdated;           /* the last verification was of a snapshot before `barred_lsn` */
     bool has_deficit;           /* the last verification missed records that a repair may restore */
     struct content_sum deficit; /* the kept sum less that of the intact records */
+    struct content_sum matched; /* an earlier deficit that offers for absent keys have matched */
     bool is_restorable;         /* other nodes have all that a rewrite of the store would drop */
     bool is_lost;               /* every running node was asked in vain */
     uint64_t due_us;            /* no repair begins before */

@@ -15,6 +15,7 @@
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
@@ -66,21 +67,33 @@ bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, 
     return false;
 }
 
+/* R42: the outcome would say that the key is absent, although its record may be lost. */
+static bool relies_on_absence(const struct cn_core *core, const struct cn_chain *chain,
+                              const struct cn_admission *admission)
+{
+    const struct cn_update *update = &admission->update;
+    return admission->depends_on_object && chain->proof.is_lossy &&
+           !cn_lost_records_are_located(chain) &&
+           cn_index_key(core, chain, update->bucket, update->key, UINT64_MAX) == NULL;
+}
+
 /* An unconditional put reads the old record only when it is applied, which is too late to refuse
  * it. Only the last replica and a corrupt one look first: any other head can be replaced. */
 static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
-                                 const struct cn_update *update)
+                                 const struct cn_admission *admission)
 {
+    const struct cn_update *update = &admission->update;
     if ((chain->role != CN_ROLE_SINGLE && !chain->proof.is_rotten) || !cn_repair_is_on(core) ||
         update->key.length == 0 || update->key.length > BOUND_KEY_BYTES)
         return false;
     struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record = NULL;
     enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record);
+    bool is_absent = record == NULL;
     buf_unref(record);
     if (err != ERR_OK && (err != ERR_CORRUPT || !chain->proof.is_lossy))
         cn_unreadable(core, chain, true, err);
-    return err != ERR_OK;
+    return err != ERR_OK || (is_absent && relies_on_absence(core, chain, admission));
 }
 
 struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission)
@@ -114,7 +127,7 @@ struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission 
     }
     core->updated_chain = chain->id;
     if (cn_lost_records_hide(chain, admission->update.bucket, admission->update.key) ||
-        meets_corrupt_record(core, chain, &admission->update)) {
+        meets_corrupt_record(core, chain, admission)) {
         refuse_as_corrupt(core, chain, admission);
         return NULL;
     }

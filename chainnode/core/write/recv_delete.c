@@ -125,6 +125,7 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
         .epoch = request->epoch,
         .map_version = request->map_version,
         .condition = request->condition,
+        .depends_on_object = !has_multi && !is_that,
         .match = request->match,
         .lock = request->lock,
         .fence = request->fence,

@@ -252,6 +252,8 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
         .epoch = put->epoch,
         .map_version = put->map_version,
         .condition = put->condition,
+        .depends_on_object = put->condition != WIRE_CONDITION_NONE ||
+                             put->step == WIRE_PUT_RESTAMP || put->step == WIRE_PUT_APPEND,
         .match = put->match,
         .lock = put->lock,
         .fence = put->fence,

@@ -22,6 +22,7 @@ struct cn_admission {
     size_t meta_bytes;       /* the length of the request's metadata */
     uint8_t condition;
     struct origin match;
+    bool depends_on_object;             /* its outcome differs if the key has no object */
     struct origin seen;                 /* of the version `match`: its `version`; none: any */
     bool if_older;                      /* only while `match` is not the newest version */
     uint64_t mtime_ms;                  /* 0: now */

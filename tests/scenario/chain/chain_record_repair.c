@@ -150,6 +150,59 @@ START_TEST(the_last_replica_takes_from_a_stale_one_what_it_lacks_and_nothing_tha
 }
 END_TEST
 
+/* The scan misses the last records without an error, although they can be read by their keys. */
+START_TEST(records_that_a_scan_missed_and_that_were_deleted_since_do_not_return)
+{
+    struct cn_key first_missed = record_key(18);
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&first_missed), ERR_OK);
+    scrub(1);
+    kv_memory_mend(world->nodes[1].store);
+    expect(world_delete(world, 0, key_of(18)), ERR_OK);
+    expect(world_delete(world, 0, key_of(19)), ERR_OK);
+    world_restart(world, 2);
+    push_map();
+    world_advance(world, 10000000);
+    assert_get(18, ERR_NO_KEY);
+    assert_get(19, ERR_NO_KEY);
+    ck_assert_uint_eq(flags(1), 0);
+}
+END_TEST
+
+START_TEST(records_that_vanished_return_although_the_chain_keeps_changing)
+{
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    drop(1, 5, 7);
+    scrub(1);
+    world_restart(world, 2);
+    for (unsigned i = 0; i < 100; i++) {
+        expect(world_put(world, 0, "busy", "value"), ERR_OK);
+        push_map();
+        world_advance(world, 100000);
+    }
+    assert_get(5, ERR_OK);
+    ck_assert_uint_eq(flags(1), 0);
+}
+END_TEST
+
+START_TEST(no_outcome_says_that_a_vanished_record_is_absent)
+{
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    drop(1, 5, 6);
+    scrub(1);
+    assert_refused(world, world_delete(world, 0, key_of(5)), ERR_NOT_READY);
+    assert_refused(world,
+                   world_put_at(world, 1, 0, CLIENT, 1, key_of(5), "second", WIRE_CONDITION_ABSENT,
+                                (struct origin){0}),
+                   ERR_NOT_READY);
+    expect(world_delete(world, 0, key_of(6)), ERR_OK);
+    expect(world_put(world, 0, "new", "value"), ERR_OK);
+}
+END_TEST
+
 START_TEST(an_older_version_is_not_taken_for_the_lost_one)
 {
     reconfigure("1");
@@ -470,6 +523,9 @@ int main(void)
         a_flipped_bit_in_an_inline_value_is_repaired,
         a_corrupt_record_that_is_deleted_before_its_repair_does_not_return,
         the_last_replica_takes_from_a_stale_one_what_it_lacks_and_nothing_that_was_deleted,
+        records_that_a_scan_missed_and_that_were_deleted_since_do_not_return,
+        records_that_vanished_return_although_the_chain_keeps_changing,
+        no_outcome_says_that_a_vanished_record_is_absent,
         an_older_version_is_not_taken_for_the_lost_one,
         a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere,
         a_record_that_the_head_replaces_in_the_tails_gap_does_not_stall_the_repair,
