@@ -6,16 +6,14 @@ target_link_options(catena-model PRIVATE -Wl,--wrap=malloc,--wrap=calloc,--wrap=
 set_target_properties(catena-model PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # Sanitizers are ten times slower: there the clock cuts the search off.
-set(model_members 4)
 if(CATENA_SANITIZE)
-  set(model_members 3)
   set(model_budget --budget-seconds 5)
 endif()
 function(catena_model_test name)
   add_test(NAME model_${name} COMMAND catena-model ${ARGN} ${model_budget})
   set_tests_properties(model_${name} PROPERTIES TIMEOUT 300 LABELS model)
 endfunction()
-catena_model_test(plan plan --members ${model_members})
+catena_model_test(plan plan --members 3)
 # Complete: every state within the budgets.
 catena_model_test(chain_calm chain --scripts pg/cg --faults 0 --depth 200)
 catena_model_test(chain_network chain --scripts p/g --faults 2 --kinds delay,repeat,retry --depth 200)
@@ -23,7 +21,6 @@ catena_model_test(chain_crash_of_two chain --scripts p/g --length 2 --faults 1 -
 catena_model_test(chain_removal_of_two chain --scripts p/g --length 2 --faults 1 --kinds suspect --depth 200)
 # Joiners: the search begins where their stories begin.
 catena_model_test(chain_handover chain --scripts p/ --begin handover --faults 0 --depth 300)
-catena_model_test(chain_returned chain --scripts p/ --begin returned --faults 0 --depth 300)
 # Every state within so many choices.
 catena_model_test(chain_handover_fault chain --scripts p/g --begin handover --faults 1 --kinds crash,suspect --depth 8)
 catena_model_test(chain_copied chain --scripts p/g --begin copied --faults 1 --depth 9)
@@ -43,7 +40,9 @@ function(catena_model_long name)
   catena_model_test(${name} ${ARGN})
   set_tests_properties(model_${name} PROPERTIES TIMEOUT 1200 LABELS "model;long")
 endfunction()
+catena_model_long(plan_of_four plan --members 4)
 catena_model_long(plan_of_five plan --members 5)
+catena_model_long(chain_returned chain --scripts p/ --begin returned --faults 0 --depth 300)
 catena_model_long(long_chain_removal chain --scripts p/g --faults 1 --kinds suspect --depth 300 --budget-seconds 240)
 catena_model_long(long_chain_crash chain --scripts p/gg --faults 1 --kinds crash,power --depth 16 --budget-seconds 240)
 catena_model_long(long_chain_handover chain --scripts p/g --begin handover --faults 0 --depth 300 --budget-seconds 240)

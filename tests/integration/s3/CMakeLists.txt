@@ -23,7 +23,7 @@ integration_script(quotas quotas.sh 300 ${bin})
 # Real clients. Every run has those whose requests differ most; the AWS command lines are slow, and use the same releases of
 # botocore as boto3. s3_clients_all also compares the table in docs/s3-clients.md.
 set(table ${CMAKE_SOURCE_DIR}/docs/s3-clients.md)
-integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} boto3 boto3-1.26 sdk-js rclone restic curl)
+integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} boto3 sdk-js rclone curl)
 integration_script(s3_clients_all s3_clients.sh 900 long ${bin} ${table})
 integration_script(s3_versioned_clients s3_versioned_clients.sh 900 long ${bin})
 integration_script(s3_terraform s3_terraform.sh 900 long ${bin})
