@@ -25,7 +25,7 @@ section() { echo "== $1 (after $SECONDS s)"; }
 # good COMMAND...: must succeed; its output is shown if it does not.
 good() {
     timeout 100 "$@" >"$work/out" 2>&1 </dev/null || {
-        complain "$*"
+        if [ $? -eq 124 ]; then complain "not done after 100 s: $*"; else complain "$*"; fi
         tail -n 25 "$work/out" >&2
     }
 }
