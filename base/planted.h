@@ -118,6 +118,11 @@
     X(R42_ABSENT_THOUGH_ROTTEN, "R42", "chain", "a rotten last copy says that something is not there") \
     X(R45_HASH_NOT_COMPARED, "R45", "chain", "a joiner takes its own rows of a range for those of the source") \
     X(R46_COUNT_IGNORED, "R46", "chain", "a bucket is listed with fewer objects than were counted") \
+    X(R46_ZERO_NOT_CONFIRMED, "R46", "chain", "a listing skips a chain whose count record is lost") \
+    X(R46_UNCOUNTED_SKIPPED, "R46", "chain", "a listing skips a chain that has no counts")         \
+    X(R46_VERSIONS_SKIPPED, "R46", "chain", "a listing of versions skips a chain without current objects") \
+    X(R46_UPLOADS_SKIPPED, "R46", "chain", "a listing of uploads skips a chain without objects")   \
+    X(R46_DOUBTED_SUM_TRUSTED, "R46", "chain", "a listing skips a chain whose replica checksum is in doubt") \
     X(R49_ENDED_LOSES_MEMBERS, "R49", "plan", "a chain that was stopped loses the nodes that are switched off first") \
     X(R50_HALVES_NOT_AWAITED, "R50", "plan", "a chain is split before all members have shown the same halves") \
     X(R50_PROMISE_NOT_KEPT, "R50", "chain", "a twin that was said to be whole does not follow later batches") \

@@ -31,6 +31,7 @@ struct kv_memory {
     bool has_deletes[KV_FAMILIES_MAX]; /* by KV_OP_DELETE; KV_OP_SINGLE_DELETE */
     bool has_single_deletes[KV_FAMILIES_MAX];
     uint64_t gets;
+    uint64_t scans;
     uint64_t changes;
     struct cut cuts[KV_FAMILIES_MAX];
     uint64_t cuts_met;
@@ -121,6 +122,7 @@ static struct kv_iterator *memory_iterate(void *context, unsigned family, struct
 {
     struct kv_memory *store = context;
     PRE(family < store->families);
+    store->scans++;
     struct kv_iterator *iterator = mem_calloc(1, sizeof *iterator);
     iterator->store = store;
     iterator->family = family;
@@ -426,6 +428,11 @@ uint64_t kv_memory_digest(const struct kv_memory *store)
 uint64_t kv_memory_gets(const struct kv_memory *store)
 {
     return store->gets;
+}
+
+uint64_t kv_memory_scans(const struct kv_memory *store)
+{
+    return store->scans;
 }
 
 uint64_t kv_memory_changes(const struct kv_memory *store)

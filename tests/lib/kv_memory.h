@@ -58,6 +58,8 @@ uint64_t kv_memory_damage_met(const struct kv_memory *store);
 /* The row vanishes without a trace, durable state included. False if absent. */
 bool kv_memory_lose(struct kv_memory *store, unsigned family, struct slice key);
 uint64_t kv_memory_gets(const struct kv_memory *store);
+/* Iterators that were opened. */
+uint64_t kv_memory_scans(const struct kv_memory *store);
 /* Grows with each change of what is visible: whoever has judged it need not again. */
 uint64_t kv_memory_changes(const struct kv_memory *store);
 /* A table that cannot be read: from now on a walk over the family that comes from before `key` ends

@@ -3,12 +3,13 @@
 #include "base/bytes.h"
 #include "base/features.h"
 #include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/tally.h"
 #include "chainnode/core/integrity/usage.h"
 #include "chainnode/core/state/state.h"
 
-enum { KEPT_MAX = 256, BUCKET_OFFSET = 4 /* chain u32 */ };
+enum { COUNTS_CACHED_MAX = 256, BUCKET_OFFSET = 4 /* chain u32 */ };
 
 struct cn_count {
     uint64_t bucket;
@@ -17,7 +18,8 @@ struct cn_count {
     uint64_t bytes;
     bool is_read;
     bool is_changed;
-    struct cn_count *next; /* of the changed ones */
+    bool is_zero_confirmed; /* a scan found no record at a time when the count was zero */
+    struct cn_count *next;  /* of the changed ones */
 };
 
 /* All buckets start at zero. Stored counts of an earlier copy name another id and are ignored. */
@@ -31,7 +33,7 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
     chain->counts.is_complete = true;
 }
 
-static void add(struct cn_counts *counts, uint64_t bucket, uint64_t rows, uint64_t bytes)
+static struct cn_count *cached(struct cn_counts *counts, uint64_t bucket)
 {
     struct cn_count *count = map_get(&counts->buckets, bucket);
     if (count == NULL) {
@@ -40,6 +42,12 @@ static void add(struct cn_counts *counts, uint64_t bucket, uint64_t rows, uint64
         count->is_read = counts->is_complete;
         (void)map_put(&counts->buckets, bucket, count);
     }
+    return count;
+}
+
+static void add(struct cn_counts *counts, uint64_t bucket, uint64_t rows, uint64_t bytes)
+{
+    struct cn_count *count = cached(counts, bucket);
     count->rows += rows;
     count->bytes += bytes;
     if (count->is_changed)
@@ -159,7 +167,7 @@ void cn_counts_delete(uint32_t chain, struct kv_batch *batch)
 
 void cn_counts_forget(struct cn_chain *chain)
 {
-    if (chain->counts.buckets.count > KEPT_MAX && chain->counts.changed == NULL)
+    if (chain->counts.buckets.count > COUNTS_CACHED_MAX && chain->counts.changed == NULL)
         empty_cache(chain, chain->counts.id);
 }
 
@@ -192,5 +200,58 @@ enum err cn_counts_newest(const struct cn_core *core, const struct cn_chain *cha
     *ret_row = count->row;
     ret_row->rows += count->rows;
     ret_row->bytes += count->bytes;
+    return ERR_OK;
+}
+
+/* Keeps the bucket's count in memory, so that only the first listing reads it from the store. */
+static enum err load(const struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                     struct cn_count **ret_count)
+{
+    if (chain->stores_in_flight == 0)
+        cn_counts_forget(chain);
+    struct cn_count *count = cached(&chain->counts, bucket);
+    enum err err = count->is_read ? ERR_OK : cn_counts_get(core, chain, bucket, &count->row);
+    count->is_read = err == ERR_OK;
+    *ret_count = count;
+    return err;
+}
+
+/* A count of zero is stored as no record at all, so a lost record looks the same. The caller's own
+ * scan reports a store that cannot be read. */
+static bool confirm_zero(struct cn_core *core, struct cn_chain *chain, struct cn_count *count)
+{
+    if (count->row.lsn > chain->settled.lsn)
+        return false; /* the store may still show the last object that was deleted */
+    struct cn_key from = cn_key_object(chain->id, count->bucket, slice_of(NULL, 0));
+    struct cn_key to = cn_key_object(chain->id, count->bucket + 1, slice_of(NULL, 0));
+    struct kv_scan records =
+        kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    bool has_record = kv_scan_next(&records);
+    if (kv_scan_end(&records) != ERR_OK)
+        return false;
+    if (has_record) {
+        TRACE(&core->options.trace, "chain %u: bucket %llu has records, but its count is zero",
+              chain->id, (unsigned long long)count->bucket);
+        cn_counts_lose(core, chain);
+        return false;
+    }
+    count->is_zero_confirmed = true;
+    return true;
+}
+
+enum err cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                               bool *ret_is_empty)
+{
+    PRE(chain->counts.id != 0);
+    *ret_is_empty = chain->counts.is_complete && map_get(&chain->counts.buckets, bucket) == NULL;
+    if (*ret_is_empty)
+        return ERR_OK;
+    struct cn_count *count;
+    enum err err = load(core, chain, bucket, &count);
+    if (err != ERR_OK || count->row.rows + count->rows != 0)
+        return err;
+    /* Complete counts were kept in memory from the start, so no stored record went into them. */
+    *ret_is_empty = chain->counts.is_complete || count->is_zero_confirmed ||
+                    PLANTED(R46_ZERO_NOT_CONFIRMED) || confirm_zero(core, chain, count);
     return ERR_OK;
 }

@@ -28,5 +28,11 @@ enum err cn_counts_get(const struct cn_core *core, const struct cn_chain *chain,
 /* The same with what is in batches under way: as of apply_emitted. */
 enum err cn_counts_newest(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct cn_count_row *ret_row);
+/* Whether the chain is known to have no record of the bucket, as of apply_emitted. False proves
+ * nothing. Only if the chain has counts. The first call for a bucket may read its count and open
+ * one scan; later ones answer from memory. If that scan contradicts the count, the chain loses its
+ * counts. An error: the count cannot be read. */
+enum err cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                               bool *ret_is_empty);
 
 #endif

@@ -237,25 +237,75 @@ static struct cn_key first_key(const struct merge *merge, uint32_t chain)
     return key_of_name(merge, chain, list->start_after);
 }
 
-/* A walk over all objects of a bucket can be compared with their number. */
-static void read_count(struct merge *merge, struct source *source)
+static void fail_counts(struct merge *merge, struct cn_chain *chain, enum err err)
+{
+    merge->err = err;
+    cn_counts_lose(merge->core, chain);
+    cn_unreadable(merge->core, chain, true, err);
+}
+
+/* The replica checksum, and so the counts, may stand in for a scan of the records. A provisional
+ * checksum comes from one scan, which may have ended early. */
+static bool is_sum_trusted(const struct cn_chain *chain)
+{
+    bool is_doubted = chain->content.is_relative || chain->content.is_provisional ||
+                      chain->proof.is_disputed || chain->proof.is_rotten;
+    return !is_doubted || PLANTED(R46_DOUBTED_SUM_TRUSTED);
+}
+
+static bool has_no_records(struct merge *merge, struct cn_chain *chain, uint64_t bucket)
+{
+    if (chain->counts.id == 0)
+        return PLANTED(R46_UNCOUNTED_SKIPPED);
+    bool is_empty = false;
+    enum err err = cn_counts_prove_empty(merge->core, chain, bucket, &is_empty);
+    if (err != ERR_OK)
+        fail_counts(merge, chain, err);
+    return is_empty;
+}
+
+/* R46: the chain has nothing for this listing. Checksum and counts are as of apply_emitted, which
+ * is committed and includes all that the listing has waited for. Counts cover objects and,
+ * separately, versions with their delete markers. Only the checksum covers uploads. */
+static bool may_skip(struct merge *merge, struct cn_chain *chain)
 {
     const struct wire_list *list = merge->list;
-    struct cn_chain *chain = cn_chain_get(merge->core, source->chain);
+    if (!is_sum_trusted(chain))
+        return false;
+    if (chain->content.sum.rows == 0)
+        return true;
+    if (list->uploads && !PLANTED(R46_UPLOADS_SKIPPED))
+        return false;
+    if (!has_no_records(merge, chain, list->bucket))
+        return false;
+    return !list->versions || PLANTED(R46_VERSIONS_SKIPPED) ||
+           has_no_records(merge, chain, list->bucket | CN_SHADOW_BIT);
+}
+
+/* The count that belongs to what the store shows. Memory has it unless a batch is in flight. */
+static enum err stored_count(const struct merge *merge, const struct cn_chain *chain,
+                             uint64_t bucket, struct cn_count_row *ret_row)
+{
+    return chain->apply_emitted == chain->settled.lsn
+               ? cn_counts_newest(merge->core, chain, bucket, ret_row)
+               : cn_counts_get(merge->core, chain, bucket, ret_row);
+}
+
+/* A walk over all objects of a bucket can be compared with their number. */
+static void read_count(struct merge *merge, struct cn_chain *chain, struct source *source)
+{
+    const struct wire_list *list = merge->list;
     source->is_all = !list->uploads && list->prefix.length == 0 && list->start_after.length == 0 &&
                      chain->counts.id != 0;
     if (!source->is_all)
         return;
-    enum err err = cn_counts_get(merge->core, chain, list->bucket, &source->counted);
+    enum err err = stored_count(merge, chain, list->bucket, &source->counted);
     if (err == ERR_OK && list->versions)
-        err = cn_counts_get(merge->core, chain, list->bucket | CN_SHADOW_BIT,
-                            &source->counted_others);
+        err = stored_count(merge, chain, list->bucket | CN_SHADOW_BIT, &source->counted_others);
     if (err == ERR_OK)
         return;
-    merge->err = err;
     source->is_all = false;
-    cn_counts_lose(merge->core, chain);
-    cn_unreadable(merge->core, chain, true, err);
+    fail_counts(merge, chain, err);
 }
 
 static void open_rows(struct merge *merge, struct source *source, const uint8_t *end,
@@ -281,12 +331,12 @@ static void open_rows(struct merge *merge, struct source *source, const uint8_t 
         source->upload = mem_alloc(sizeof *source->upload);
 }
 
-static void open_source(struct merge *merge, uint32_t chain)
+static void open_source(struct merge *merge, struct cn_chain *chain)
 {
     uint8_t end[BOUND_KEY_BYTES];
     size_t end_length = after_prefix(merge->list->prefix, end);
-    struct source source = {.chain = chain};
-    read_count(merge, &source);
+    struct source source = {.chain = chain->id};
+    read_count(merge, chain, &source);
     open_rows(merge, &source, end, end_length);
     if (advance(merge, &source))
         merge->heap[merge->count++] = source;
@@ -384,11 +434,14 @@ enum err cn_list_scan(struct cn_core *core, const struct wire_list *list,
                       bool *ret_truncated)
 {
     struct merge merge = {.core = core, .list = list, .err = ERR_OK};
-    merge.heap = mem_calloc(list->chains_count, sizeof *merge.heap);
+    merge.heap = mem_alloc(list->chains_count * sizeof *merge.heap);
     size_t used = REPLY_BYTES + (size_t)list->chains_count * CHAIN_AT_BYTES;
     merge.bytes_left = used < BOUND_FRAME_HEADER_BYTES ? BOUND_FRAME_HEADER_BYTES - used : 0;
-    for (uint32_t i = 0; i < list->chains_count; i++)
-        open_source(&merge, list->chains[i].chain);
+    for (uint32_t i = 0; i < list->chains_count; i++) {
+        struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
+        if (!may_skip(&merge, chain))
+            open_source(&merge, chain);
+    }
     for (uint32_t at = merge.count; at-- > 0;)
         sift_down(&merge, at);
     uint32_t count = 0;

@@ -1,6 +1,6 @@
 /* The ordered merge of the object rows of several chains, of their multipart uploads, or of all
  * versions, with prefix and delimiter. All uploads and versions of a key are in one chain, in the
- * order of their ids. */
+ * order of their ids. A chain that is known to have nothing to list is not scanned (R46). */
 #ifndef CATENA_CHAINNODE_CORE_LIST_MERGE_H
 #define CATENA_CHAINNODE_CORE_LIST_MERGE_H
 

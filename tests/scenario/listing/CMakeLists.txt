@@ -1,0 +1,1 @@
+catena_unit_test(listing_skip LIBS catena_chain_fixture)
