@@ -21,6 +21,7 @@ struct cn_list {
     uint32_t chains_count;
     struct wire_chain_at one; /* the chain of a PARTS_LIST */
     uint64_t *targets;        /* lsn for each chain */
+    uint32_t settled_count;   /* the first so many chains have reached their targets */
 };
 
 static void list_free(struct cn_core *core, struct cn_list *list)
@@ -56,15 +57,22 @@ static void refuse(struct cn_core *core, const struct cn_list *list, enum err er
               is_row_news ? chain : NULL, NULL);
 }
 
+static enum err chain_authority(const struct cn_core *core, const struct cn_chain *chain,
+                                uint64_t epoch)
+{
+    enum err err = cn_read_authority(core, chain, epoch);
+    if (err == ERR_OK && chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
+        return ERR_CORRUPT; /* never a shorter answer (R42) */
+    return err;
+}
+
 /* The first chain that this node may not read now. */
 static enum err authority(const struct cn_core *core, const struct cn_list *list,
                           struct cn_chain **ret_chain)
 {
     for (uint32_t i = 0; i < list->chains_count; i++) {
         struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        enum err err = cn_read_authority(core, chain, list->chains[i].epoch);
-        if (err == ERR_OK && chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
-            err = ERR_CORRUPT; /* never a shorter answer (R42) */
+        enum err err = chain_authority(core, chain, list->chains[i].epoch);
         if (err != ERR_OK) {
             *ret_chain = chain;
             return err;
@@ -73,14 +81,17 @@ static enum err authority(const struct cn_core *core, const struct cn_list *list
     return ERR_OK;
 }
 
-static bool is_settled(const struct cn_core *core, const struct cn_list *list)
+/* Runs at every FLUSH while the listing waits, so it goes on at the chain where it stopped. A chain
+ * that this node may not read any more ends the wait: the listing is then refused. */
+static bool must_wait(const struct cn_core *core, struct cn_list *list)
 {
-    for (uint32_t i = 0; i < list->chains_count; i++) {
+    for (; list->settled_count < list->chains_count; list->settled_count++) {
+        uint32_t i = list->settled_count;
         const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        if (chain->settled.lsn < list->targets[i])
-            return false;
+        if (chain == NULL || chain->settled.lsn < list->targets[i])
+            return chain_authority(core, chain, list->chains[i].epoch) == ERR_OK;
     }
-    return true;
+    return false;
 }
 
 static bool read_count(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
@@ -174,14 +185,14 @@ static void answer(struct cn_core *core, const struct cn_list *list)
 /* True if the list is finished. */
 static bool try_list(struct cn_core *core, struct cn_list *list)
 {
+    if (must_wait(core, list))
+        return false;
     struct cn_chain *missing = NULL;
     enum err err = authority(core, list, &missing);
     if (err != ERR_OK && !PLANTED(R18_NOT_CHECKED_AGAIN)) {
         refuse(core, list, err, missing);
         return true;
     }
-    if (!is_settled(core, list))
-        return false;
     answer(core, list);
     return true;
 }
