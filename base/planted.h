@@ -57,6 +57,7 @@
     X(R17_TAILS_NOTED, "R17, R29", "master", "of a row with reads at any member only the tail counts as a reader") \
     X(R18_NOT_CHECKED_AGAIN, "R18", "chain", "role and lease are not checked after a scan")        \
     X(R18_INCOMPLETE, "R18", "client", "a listing of some of the chains is taken for whole")       \
+    X(R18_SHARE_IS_ALL, "R18", "client", "a page goes on past the end of a node's share")          \
     X(R19_OLDER_ANSWER, "R19", "client", "a read of an older epoch than one seen is believed")     \
     X(R20_INHERITED_WAITS, "R20, case 8", "chain", "inherited entries are sent only with new ones") \
     X(R21_JOINER_NOT_WAITED_FOR, "R21", "chain", "during handover the tail commits without the joiner") \

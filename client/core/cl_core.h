@@ -129,7 +129,6 @@ struct cl_submit {
     uint32_t limit;
     bool want_meta;
     bool want_usage;
-    bool in_shares; /* LIST: each node sends about its share of `limit`; the page may be shorter */
     bool uploads;
     bool versions;
     struct origin id;         /* of a version (wire/version_id.h); none: the newest */

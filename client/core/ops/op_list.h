@@ -2,9 +2,7 @@
  *
  * A scan covers every chain exactly once. Each part's answer has to name exactly the (chain, epoch)
  * pairs that were asked, of epochs not older than any seen (R19); a part that fails is asked again,
- * perhaps of another node. Each node answers with its first `limit` keys, or its share of them. If
- * a node has more, then keys beyond its last one are not known from it, so the merged answer is cut
- * at the smallest such last key.
+ * perhaps of another node. list_page.h says how many entries each node is asked for.
  *
  * Multipart uploads and versions are listed in the same way, by (key, id): all of one key are on
  * one chain. A bucket is empty when it has no versions either. */

@@ -1,5 +1,7 @@
 #include "client/core/state/scan.h"
 
+#include "base/contract.h"
+
 void scan_release(struct op *op)
 {
     struct list_scan *scan = op->scan;
@@ -7,7 +9,7 @@ void scan_release(struct op *op)
         return;
     for (uint32_t i = 0; i < scan->parts_count; i++) {
         mem_free(scan->parts[i].chains);
-        if (scan->parts[i].is_answered)
+        if (scan->parts[i].state == SCAN_ANSWERED)
             wire_message_release(&scan->parts[i].reply);
     }
     mem_free(scan->parts);
@@ -22,7 +24,45 @@ void scan_start(const struct cl_core *core, struct op *op)
     struct list_scan *scan = mem_calloc(1, sizeof *scan);
     scan->chain_count = core->map.chain_count;
     scan->covered = mem_calloc(scan->chain_count, 1);
+    scan->chains_in[SCAN_OPEN] = scan->chain_count;
     op->scan = scan;
+}
+
+/* Makes room for one more element. The capacity is the next power of two. */
+static void *grown(void *array, uint32_t count, size_t element_bytes)
+{
+    if ((count & (count - 1)) != 0)
+        return array;
+    return mem_realloc(array, (count == 0 ? 1 : (size_t)count * 2) * element_bytes);
+}
+
+uint32_t scan_add_part(struct list_scan *scan, struct peer *peer)
+{
+    scan->parts = grown(scan->parts, scan->parts_count, sizeof *scan->parts);
+    scan->parts[scan->parts_count] = (struct list_part){.peer = peer, .state = SCAN_WAITING};
+    return scan->parts_count++;
+}
+
+void scan_add_chain(struct list_scan *scan, struct list_part *part, struct wire_chain_at chain)
+{
+    PRE(part->state == SCAN_WAITING && scan->covered[chain.chain] == SCAN_OPEN);
+    part->chains = grown(part->chains, part->chains_count, sizeof *part->chains);
+    part->chains[part->chains_count++] = chain;
+    scan->covered[chain.chain] = SCAN_WAITING;
+    scan->chains_in[SCAN_OPEN]--;
+    scan->chains_in[SCAN_WAITING]++;
+}
+
+void scan_move(struct list_scan *scan, struct list_part *part, enum scan_state state)
+{
+    PRE(part->state != SCAN_OPEN); /* its chains may be in other parts by now */
+    if (part->state == SCAN_ANSWERED)
+        wire_message_release(&part->reply);
+    scan->chains_in[part->state] -= part->chains_count;
+    scan->chains_in[state] += part->chains_count;
+    part->state = state;
+    for (uint32_t i = 0; i < part->chains_count; i++)
+        scan->covered[part->chains[i].chain] = (uint8_t)state;
 }
 
 void scan_reopen(struct op *op, uint32_t number)
@@ -31,12 +71,8 @@ void scan_reopen(struct op *op, uint32_t number)
     if (scan == NULL || number >= scan->parts_count)
         return;
     struct list_part *part = &scan->parts[number];
-    if (part->is_answered || part->is_dropped)
-        return;
-    part->is_dropped = true;
-    for (uint32_t i = 0; i < part->chains_count; i++)
-        if (scan->covered[part->chains[i].chain] == CHAIN_ASKED)
-            scan->covered[part->chains[i].chain] = CHAIN_OPEN;
+    if (part->state == SCAN_WAITING || part->state == SCAN_ASKED)
+        scan_move(scan, part, SCAN_OPEN);
 }
 
 void scan_reopen_all(struct op *op)
@@ -49,13 +85,11 @@ void scan_reopen_all(struct op *op)
 
 bool scan_is_open(const struct op *op, uint32_t chain)
 {
-    return op->scan->covered[chain] == CHAIN_OPEN;
+    return op->scan->covered[chain] == SCAN_OPEN || op->scan->covered[chain] == SCAN_WAITING;
 }
 
 bool scan_has_open(const struct op *op)
 {
-    for (uint32_t i = 0; op->scan != NULL && i < op->scan->chain_count; i++)
-        if (scan_is_open(op, i))
-            return true;
-    return false;
+    return op->scan != NULL &&
+           op->scan->chains_in[SCAN_OPEN] + op->scan->chains_in[SCAN_WAITING] > 0;
 }

@@ -16,7 +16,6 @@ struct collected {
     size_t capacity;
     uint32_t limit;
     bool truncated;
-    bool in_shares;
     struct fold fold;
 };
 
@@ -87,7 +86,6 @@ static enum catena_status list_page(struct catena_client *client, const char *bu
         .delimiter = delimiter,
         .limit = limit,
         .want_meta = want_meta,
-        .in_shares = all->in_shares,
         .deadline_us = deadline_after(client, 0),
     };
     return wait_finish(&wait);
@@ -104,20 +102,14 @@ static void release_items(struct collected *all)
 }
 
 /* A limit over one reply's maximum takes several pages. Whether more follows a group that was
- * folded here only the page behind it tells.
- *
- * Nodes send their shares of a page, until one comes short: groups are at every node. From the
- * beginning of a bucket they send whole pages, for only a walk to its end is compared with the
- * number of its objects (R46). */
+ * folded here only the page behind it tells. */
 static enum catena_status list_pages(struct catena_client *client, const char *bucket,
                                      struct slice prefix, struct slice after, const char *delimiter,
                                      bool want_meta, struct collected *all)
 {
     struct slice for_servers;
     all->fold = fold_new(delimiter, prefix, &for_servers);
-    bool was_short = false;
     for (;;) {
-        all->in_shares = !was_short && (prefix.length > 0 || after.length > 0);
         uint32_t rest = all->limit - (uint32_t)all->count;
         uint32_t page = rest == 0 ? 1 : rest < BOUND_LIST_ITEMS ? rest : BOUND_LIST_ITEMS;
         size_t before = all->count;
@@ -130,7 +122,6 @@ static enum catena_status list_pages(struct catena_client *client, const char *b
             return CATENA_OK;
         if (all->count == before)
             return fail_text(CATENA_INTERNAL, "list %s: a node returned an empty page", bucket);
-        was_short = was_short || all->count - before < page;
         const struct catena_list_item *last = &all->items[all->count - 1];
         after = slice_of(last->key, last->key_length);
         if (all->count >= all->limit && fold_group(&all->fold, after) == 0)

@@ -1,1 +1,6 @@
 catena_unit_test(listing_skip LIBS catena_chain_fixture)
+add_library(catena_listing_cluster STATIC cluster.c)
+target_link_libraries(catena_listing_cluster PUBLIC catena_client_core catena_cn_core catena_wire_codec catena_test_lib)
+catena_unit_test(listing_pages LIBS catena_listing_cluster)
+catena_unit_test(listing_scale LIBS catena_listing_cluster)
+set_property(TEST listing_scale APPEND PROPERTY LABELS long)

@@ -15,7 +15,7 @@ static void ask(struct bench *b, uint64_t op, const char *start_after, const cha
 static void answer_list(struct bench *b, const struct bench_sent *sent, const char *const *keys,
                         uint32_t count, bool truncated)
 {
-    struct wire_list_item items[16] = {0};
+    struct wire_list_item items[32] = {0};
     struct wire_message message = {.type = WIRE_LISTED};
     for (uint32_t i = 0; i < count; i++) {
         items[i].key = slice_of_text(keys[i]);
@@ -93,11 +93,10 @@ START_TEST(the_answer_is_cut_at_the_smallest_last_key_of_a_cut_part)
 }
 END_TEST
 
-static void expect_asked_for(uint32_t limit, bool in_shares, uint32_t least, uint32_t most)
+static void expect_asked_for(uint32_t limit, uint32_t least, uint32_t most)
 {
     struct bench *b = bench_new();
-    bench_submit(
-        b, (struct cl_submit){.kind = CL_OP_LIST, .op = 1, .limit = limit, .in_shares = in_shares});
+    bench_submit(b, (struct cl_submit){.kind = CL_OP_LIST, .op = 1, .limit = limit});
     for (int part = 0; part < 3; part++) {
         uint32_t asked = expect_sent(b, WIRE_LIST)->message.u.list.limit;
         ck_assert_uint_ge(asked, least);
@@ -108,11 +107,109 @@ static void expect_asked_for(uint32_t limit, bool in_shares, uint32_t least, uin
 
 START_TEST(a_node_is_asked_for_a_little_more_than_its_share)
 {
-    expect_asked_for(1000, false, 1000, 1000);
-    expect_asked_for(1000, true, 378, 400); /* 333 and three times 15 at least */
-    expect_asked_for(0, true, 378, 400);
-    expect_asked_for(2, true, 2, 2);
-    expect_asked_for(1, true, 1, 1); /* 0 would ask for a whole page */
+    expect_asked_for(1000, 378, 400); /* 333 and three times 15 at least */
+    expect_asked_for(0, 378, 400);
+    expect_asked_for(2, 2, 2);
+    expect_asked_for(1, 1, 1); /* 0 would ask for a whole page */
+}
+END_TEST
+
+enum { REFILLED_PAGE = 30, REFILLED_SHARE = 26 };
+
+/* Answers with as many keys as were asked for, and says that more follow. */
+static void answer_fully(struct bench *b, const struct bench_sent *sent)
+{
+    static char names[REFILLED_PAGE][8];
+    const char *keys[REFILLED_PAGE];
+    uint32_t count = sent->message.u.list.limit;
+    for (uint32_t i = 0; i < count; i++)
+        keys[i] = text_format(names[i], sizeof names[i], "k%02u", i);
+    answer_list(b, sent, keys, count, true);
+}
+
+/* The first node's share ends inside the page. Returns its second request. */
+static struct bench_sent *ask_for_refill(struct bench *b)
+{
+    static const char *const before[] = {"b"};
+    static const char *const behind[] = {"z"};
+    ask(b, 1, "a", "", REFILLED_PAGE);
+    struct bench_sent *first = expect_sent(b, WIRE_LIST);
+    ck_assert_uint_eq(first->message.u.list.limit, REFILLED_SHARE);
+    answer_fully(b, first);
+    answer_list(b, expect_sent(b, WIRE_LIST), before, 1, false);
+    answer_list(b, expect_sent(b, WIRE_LIST), behind, 1, false);
+    expect_not_done(b, 1);
+    struct bench_sent *again = expect_sent(b, WIRE_LIST);
+    expect_nothing_sent(b, WIRE_LIST);
+    ck_assert_uint_eq(again->peer, first->peer);
+    return again;
+}
+
+static void expect_refilled(struct bench *b)
+{
+    struct bench_done *done = expect_done(b, 1, ERR_OK);
+    ck_assert_uint_eq(done->result.items_count, REFILLED_PAGE);
+    ck_assert_str_eq(done->keys[0], "b");
+    ck_assert_str_eq(done->keys[REFILLED_PAGE - 1], "k28");
+    ck_assert(done->result.truncated);
+}
+
+START_TEST(a_node_whose_share_ends_inside_the_page_is_asked_again)
+{
+    struct bench *b = bench_new();
+    struct bench_sent *again = ask_for_refill(b);
+    ck_assert(slice_equal(again->message.u.list.start_after, slice_of_text("a")));
+    ck_assert_uint_eq(again->message.u.list.limit, REFILLED_PAGE - 1);
+    answer_fully(b, again);
+    expect_refilled(b);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(a_second_request_that_is_lost_is_repeated_for_a_whole_page)
+{
+    struct bench *b = bench_new();
+    uint32_t node = ask_for_refill(b)->peer;
+    bench_down(b, node);
+    bench_advance(b, 10000);
+    expect_not_done(b, 1);
+    bench_up(b, node);
+    struct bench_sent *third = expect_sent(b, WIRE_LIST);
+    ck_assert_uint_eq(third->message.u.list.limit, REFILLED_PAGE);
+    answer_fully(b, third);
+    expect_refilled(b);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(a_listing_follows_a_tail_that_moves_before_it_is_connected)
+{
+    struct bench *b = bench_new();
+    struct wire_member members[3];
+    b->nodes_stay_down = true;
+    ask(b, 1, "", "", 0);
+    for (uint32_t chain = 0; chain < BENCH_CHAINS; chain += 3) { /* those of node 3 */
+        struct wire_row row = bench_row(members, chain, BENCH_EPOCH + 1, chain, 2);
+        bench_install_row(b, &row, BENCH_EPOCH + 1 + chain);
+    }
+    expect_nothing_sent(b, WIRE_LIST);
+    bench_up(b, 1);
+    bench_up(b, 2);
+    while (count_sent(b, WIRE_LIST) > 0)
+        answer_list(b, expect_sent(b, WIRE_LIST), NULL, 0, false);
+    (void)expect_done(b, 1, ERR_OK);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(the_deletion_of_a_bucket_asks_each_node_for_one_entry)
+{
+    struct bench *b = bench_new();
+    bench_submit(b, (struct cl_submit){.kind = CL_OP_BUCKET_DELETE, .op = 1});
+    answer_admin(b, expect_sent(b, WIRE_ADMIN), ERR_OK, BENCH_BUCKET, BENCH_EPOCH);
+    for (int part = 0; part < 3; part++)
+        ck_assert_uint_eq(expect_sent(b, WIRE_LIST)->message.u.list.limit, 1);
+    bench_free(b);
 }
 END_TEST
 
@@ -277,6 +374,10 @@ int main(void)
         parts_are_merged_in_key_order,
         the_answer_is_cut_at_the_smallest_last_key_of_a_cut_part,
         a_node_is_asked_for_a_little_more_than_its_share,
+        a_node_whose_share_ends_inside_the_page_is_asked_again,
+        a_second_request_that_is_lost_is_repeated_for_a_whole_page,
+        a_listing_follows_a_tail_that_moves_before_it_is_connected,
+        the_deletion_of_a_bucket_asks_each_node_for_one_entry,
         the_limit_cuts_and_says_so,
         a_group_folded_by_several_nodes_comes_once,
         an_answer_that_lacks_a_chain_is_refused,
