@@ -15,7 +15,7 @@ if(CATENA_PLANTED)
       test_raft_election test_raft_follow test_raft_membership test_raft_random test_raft_read
       test_raft_replicate test_raft_snapshot test_raft_storage test_raft_transfer
       test_cl_ask test_cl_get test_cl_list test_cl_map test_cl_random test_cl_route test_cl_session test_cl_update
-      cn_row
+      cn_row listing_skip listing_pages
       catena-sim)
 
   # The first suite that sees each one, from fixed seeds; and the whole hunt with fresh seeds.
