@@ -86,6 +86,6 @@
 #define FEATURES_BLOCKED_ENCRYPTION 6u
 
 /* What this build can do. */
-#define FEATURES_KNOWN FEATURES_REPAIR
+#define FEATURES_KNOWN 7u
 
 #endif
