@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Many uploads at once are ordinary load. Usage: s3_many.py URL PID COUNT MIB MEMORY_MIB
 
-COUNT uploads of MIB MiB begin together: all succeed, one after the other, small requests of others take less than 50 ms meanwhile
-(median), and the gateway (PID) stays below MEMORY_MIB, also while as many clients ask for what was stored and do not read it."""
+COUNT uploads of MIB MiB begin together: all succeed, one after the other, small requests of others do not queue behind
+them, and the gateway (PID) stays below MEMORY_MIB, also while as many clients ask for what was stored and do not read it."""
 
 import multiprocessing
 import os
@@ -20,6 +20,9 @@ from s3_signer import Client
 url = urllib.parse.urlsplit(sys.argv[1])
 pid, count, size, memory = int(sys.argv[2]), int(sys.argv[3]), int(sys.argv[4]) << 20, int(sys.argv[5])
 client = Client(sys.argv[1], "AKIATEST", SECRET)
+# A small request shares the disks with the uploads that are in progress, so its latency follows the disks' speed. One that takes longer
+# than PROMPT_MS is therefore judged by how much was uploaded meanwhile.
+PROMPT_MS, UPLOADS_AHEAD_MAX = 50, 4
 
 
 def rss():
@@ -138,16 +141,13 @@ with tempfile.TemporaryFile() as file:
     file.write(content)
     file.flush()
     others = Others()
-    time.sleep(1)
-    alone = others.end("nothing else")
-    others = Others()
     start = time.monotonic()
     got, ends = upload(file.fileno())
     took = time.monotonic() - start
 beside = others.end(f"{count} uploads of {size >> 20} MiB in {took:.1f} s ({count * size / took / 1e6:.0f} MB/s)")
 for method, median in beside.items():
-    limit = max(50, 20 * alone[method])  # ms; on a busy machine more: with the queues that this is about it was up to a second
-    check(f"a small {method} hardly waits", median < limit, f"{median:.1f} ms, {alone[method]:.1f} ms alone")
+    ahead = median / 1000 / took * count
+    check(f"a small {method} hardly waits", median < PROMPT_MS or ahead < UPLOADS_AHEAD_MAX, f"{median:.1f} ms, or {ahead:.1f} uploads")
 good = sum(b" 200 " in answer for answer in got)
 check("all uploads succeed", good == count, f"{good} of {count}: {set(got)}")
 first = (ends[0] - start) / took
