@@ -91,8 +91,8 @@ PARTS = {
     "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),
     "releases": integration(25, "Debian packages, benchmarks, upgrades from every release", ["release"], few_wait, "bench"),
     "sim": Part(40, "an hour of simulated clusters; determinism across compilers", [Step("simulator", "release", "-L ^long$ -R ^sim_")]),
-    "models": Part(20, "exhaustive models with larger bounds", [
-        Step("large models", "release", "-L ^long$ -L ^model$"),
+    "models": Part(20, "exhaustive models and scenarios with larger bounds", [
+        Step("large models and scenarios", "release", "-L ^long$ -L ^(model|scenario)$"),
         Step("models under the address sanitizer", "asan", "-L ^model$ -LE ^long$"),
     ]),
     "asan": Part(35, "slow suites and real processes under the address sanitizer", [
