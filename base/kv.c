@@ -1,6 +1,7 @@
 #include "base/kv.h"
 
 #include "base/contract.h"
+#include "base/hash.h"
 
 /* Most batches are small: of the masters' log, of an idle chain. What an allocator hands out
  * quickly is at most a kilobyte; the blocks after the first are for those that are not small. */
@@ -83,6 +84,15 @@ void kv_batch_put_new(struct kv_batch *batch, unsigned family, struct slice key,
     batch->ops[batch->count - 1].is_new = true;
 }
 
+void kv_batch_name_heir(struct kv_batch *batch, unsigned family, struct slice key)
+{
+    PRE(batch->count > 0 && family < KV_FAMILIES_MAX && key.length <= UINT16_MAX);
+    struct kv_op *op = &batch->ops[batch->count - 1];
+    op->heir_family = (uint8_t)family;
+    op->heir_key_length = (uint16_t)key.length;
+    op->heir_key = arena_copy(batch, key).data;
+}
+
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key)
 {
     append(batch, KV_OP_DELETE, family, key, slice_of(NULL, 0), NULL);
@@ -105,10 +115,27 @@ struct kv_scan kv_scan_begin(const struct kv *kv, unsigned family, struct slice 
     return (struct kv_scan){.kv = kv, .iterator = kv_iterate(kv, family, from, to)};
 }
 
+struct kv_scan kv_scan_heads(const struct kv *kv, unsigned family, struct slice from,
+                             struct slice to)
+{
+    return (struct kv_scan){.kv = kv, .iterator = kv_iterate_heads(kv, family, from, to)};
+}
+
 bool kv_scan_next(struct kv_scan *scan)
 {
     return scan->err == ERR_OK &&
            scan->kv->ops->iterator_next(scan->iterator, &scan->key, &scan->value);
+}
+
+size_t kv_scan_length(const struct kv_scan *scan)
+{
+    return scan->value.length + kv_iterator_rest(scan->kv, scan->iterator).bytes;
+}
+
+uint64_t kv_scan_checksum(const struct kv_scan *scan)
+{
+    struct kv_rest rest = kv_iterator_rest(scan->kv, scan->iterator);
+    return rest.bytes > 0 ? rest.checksum : checksum_bytes(scan->value);
 }
 
 void kv_scan_seek(struct kv_scan *scan, struct slice key)

@@ -24,6 +24,18 @@ enum { KV_FAMILIES_MAX = 16 };
 
 struct kv_iterator;
 
+/* A store may keep the end of a value, or all of it, outside of its record, where reading it costs
+ * a disk access. The bytes in the record are the value's *head*, the others its *rest*. Two stores
+ * may divide the same value differently. */
+struct kv_rest {
+    size_t bytes;      /* 0: the head is the whole value */
+    uint64_t checksum; /* if there is a rest: checksum_bytes of the whole value, as it was put */
+};
+
+/* How many leading bytes of a value of `length` bytes must stay in its record. `start` is the
+ * beginning of the value: at least the part before the payload of its put. */
+typedef size_t kv_head_bytes_fn(struct slice key, struct slice start, size_t length);
+
 struct kv_ops {
     /* ERR_OK and one reference in *ret_value (NULL there = absent); ERR_CORRUPT or ERR_IO
      * otherwise. */
@@ -47,6 +59,14 @@ struct kv_ops {
     /* After iterator_err was ERR_CORRUPT: a number that identifies the corrupt block at which the
      * walk failed. NULL: the store cannot tell its corrupt blocks apart. */
     uint64_t (*iterator_corrupt_block)(struct kv_iterator *iterator);
+    /* As get and iterate, with heads in place of values. All three are NULL in a store whose
+     * records hold whole values. */
+    enum err (*get_head)(void *context, unsigned family, struct slice key, struct buf **ret_head,
+                         struct kv_rest *ret_rest);
+    struct kv_iterator *(*iterate_heads)(void *context, unsigned family, struct slice from,
+                                         struct slice to);
+    /* What the last iterator_next has left out; nothing if the iterator reads whole values. */
+    struct kv_rest (*iterator_rest)(struct kv_iterator *iterator);
 };
 
 struct kv {
@@ -73,6 +93,29 @@ static inline struct kv_iterator *kv_iterate_keys(const struct kv *kv, unsigned 
 {
     return kv->ops->iterate_keys != NULL ? kv->ops->iterate_keys(kv->context, family, from, to)
                                          : kv_iterate(kv, family, from, to);
+}
+
+/* As kv_get, but reads only the record. So it does not notice a corrupt rest. */
+static inline enum err kv_get_head(const struct kv *kv, unsigned family, struct slice key,
+                                   struct buf **ret_head, struct kv_rest *ret_rest)
+{
+    *ret_head = NULL;
+    *ret_rest = (struct kv_rest){0};
+    return kv->ops->get_head != NULL
+               ? kv->ops->get_head(kv->context, family, key, ret_head, ret_rest)
+               : kv->ops->get(kv->context, family, key, ret_head);
+}
+
+static inline struct kv_iterator *kv_iterate_heads(const struct kv *kv, unsigned family,
+                                                   struct slice from, struct slice to)
+{
+    return kv->ops->iterate_heads != NULL ? kv->ops->iterate_heads(kv->context, family, from, to)
+                                          : kv_iterate(kv, family, from, to);
+}
+
+static inline struct kv_rest kv_iterator_rest(const struct kv *kv, struct kv_iterator *iterator)
+{
+    return kv->ops->iterator_rest != NULL ? kv->ops->iterator_rest(iterator) : (struct kv_rest){0};
 }
 
 /* After iterator_next was false: true, and its key, if the walk stopped at a row that is there and
@@ -102,7 +145,13 @@ struct kv_scan {
 
 struct kv_scan kv_scan_begin(const struct kv *kv, unsigned family, struct slice from,
                              struct slice to);
+/* A scan that reads only records: its `value` is the head. */
+struct kv_scan kv_scan_heads(const struct kv *kv, unsigned family, struct slice from,
+                             struct slice to);
 bool kv_scan_next(struct kv_scan *scan);
+/* The length and the checksum_bytes of the current record's whole value, in either kind of scan. */
+size_t kv_scan_length(const struct kv_scan *scan);
+uint64_t kv_scan_checksum(const struct kv_scan *scan);
 /* The next row is the first with a key >= that one. */
 void kv_scan_seek(struct kv_scan *scan, struct slice key);
 /* What the caller found, else what the store says: rows may be missing because of an error. */
@@ -130,6 +179,9 @@ struct kv_op {
     struct buf *payload; /* owned reference or NULL: the second part of the value, not copied */
     bool is_new;         /* of a put: see kv_batch_put_new */
     bool is_cold;        /* for drivers: nobody is expected to read the value here soon */
+    uint8_t heir_family; /* these two: see kv_batch_name_heir */
+    uint16_t heir_key_length;
+    const uint8_t *heir_key; /* points into the batch's arena; NULL: the put has no heir */
 };
 
 /* Filled by one core, handed over, read by one driver, freed by the driver. */
@@ -150,6 +202,9 @@ void kv_batch_put(struct kv_batch *batch, unsigned family, struct slice key, str
  * it has one after all, that may be there again after the deletion. */
 void kv_batch_put_new(struct kv_batch *batch, unsigned family, struct slice key,
                       struct slice value);
+/* A hint about the put that was added last: its record will be deleted, and the same batch will
+ * then put the same payload under this key. A store may use that to write the payload only once. */
+void kv_batch_name_heir(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_single_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete_range(struct kv_batch *batch, unsigned family, struct slice from,

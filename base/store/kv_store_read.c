@@ -14,6 +14,8 @@ struct kv_iterator {
 
     bool has_reader; /* the records point to values, and those are read */
     struct kv_values_reader reader;
+    bool has_heads; /* the records point to values, and those are not read */
+    struct kv_rest rest;
     enum err err; /* of reading a value */
 };
 
@@ -32,6 +34,28 @@ static enum err store_ops_get(void *context, unsigned family, struct slice key,
     return get(context, NULL, family, key, ret_value);
 }
 
+static enum err get_head(struct kv_store *store, const struct kv_journal_view *view,
+                         unsigned family, struct slice key, struct buf **ret_head,
+                         struct kv_rest *ret_rest)
+{
+    PRE(family < store->family_count);
+    enum err err = kv_journal_get(store->journal, view, family, key, ret_head);
+    struct buf *row = *ret_head;
+    if (row == NULL || !kv_values_has(store->values, family))
+        return err;
+    struct slice head;
+    err = kv_values_head(buf_slice(row), &head, ret_rest);
+    *ret_head = err == ERR_OK ? buf_copy(head) : NULL;
+    buf_unref(row);
+    return err;
+}
+
+static enum err store_ops_get_head(void *context, unsigned family, struct slice key,
+                                   struct buf **ret_head, struct kv_rest *ret_rest)
+{
+    return get_head(context, NULL, family, key, ret_head, ret_rest);
+}
+
 bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
                     struct value_place *ret_place)
 {
@@ -41,7 +65,7 @@ bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
 }
 
 /* With a view: of it, and what is read does not push anything out of the cache. Without values:
- * what the rows of a family with external ones hold is not looked at. */
+ * it returns heads. */
 static struct kv_iterator *iterate(struct kv_store *store, const struct kv_journal_view *view,
                                    unsigned family, struct slice from, struct slice to,
                                    bool has_values)
@@ -49,6 +73,7 @@ static struct kv_iterator *iterate(struct kv_store *store, const struct kv_journ
     PRE(family < store->family_count);
     struct kv_iterator *iterator = mem_calloc(1, sizeof *iterator);
     iterator->has_reader = has_values && kv_values_has(store->values, family);
+    iterator->has_heads = !has_values && kv_values_has(store->values, family);
     if (iterator->has_reader)
         kv_values_reader_open(&iterator->reader, store->values);
     iterator->from = buf_copy(from);
@@ -67,8 +92,8 @@ static struct kv_iterator *store_ops_iterate(void *context, unsigned family, str
     return iterate(context, NULL, family, from, to, true);
 }
 
-static struct kv_iterator *store_ops_iterate_keys(void *context, unsigned family, struct slice from,
-                                                  struct slice to)
+static struct kv_iterator *store_ops_iterate_heads(void *context, unsigned family,
+                                                   struct slice from, struct slice to)
 {
     return iterate(context, NULL, family, from, to, false);
 }
@@ -82,7 +107,14 @@ static bool store_ops_next(struct kv_iterator *iterator, struct slice *ret_key,
         return false;
     if (iterator->has_reader)
         iterator->err = kv_values_resolve(&iterator->reader, *ret_key, *ret_value, ret_value);
+    else if (iterator->has_heads)
+        iterator->err = kv_values_head(*ret_value, ret_value, &iterator->rest);
     return iterator->err == ERR_OK;
+}
+
+static struct kv_rest store_ops_rest(struct kv_iterator *iterator)
+{
+    return iterator->rest;
 }
 
 /* RocksDB's iterator still stands on the row: the next step goes behind it. */
@@ -145,7 +177,10 @@ static const struct kv_ops store_ops = {
     .iterator_pass_damaged = store_ops_pass_damaged,
     .iterator_corrupt_block = store_ops_corrupt_block,
     .iterator_free = store_ops_iterator_free,
-    .iterate_keys = store_ops_iterate_keys,
+    .iterate_keys = store_ops_iterate_heads,
+    .get_head = store_ops_get_head,
+    .iterate_heads = store_ops_iterate_heads,
+    .iterator_rest = store_ops_rest,
 };
 
 struct kv kv_store_interface(struct kv_store *store)
@@ -176,7 +211,24 @@ static struct kv_iterator *view_ops_iterate(void *context, unsigned family, stru
     return iterate(view->store, &view->records, family, from, to, view->has_values);
 }
 
+static enum err view_ops_get_head(void *context, unsigned family, struct slice key,
+                                  struct buf **ret_head, struct kv_rest *ret_rest)
+{
+    struct kv_store_view *view = context;
+    return get_head(view->store, &view->records, family, key, ret_head, ret_rest);
+}
+
+static struct kv_iterator *view_ops_iterate_heads(void *context, unsigned family, struct slice from,
+                                                  struct slice to)
+{
+    struct kv_store_view *view = context;
+    return iterate(view->store, &view->records, family, from, to, false);
+}
+
 static const struct kv_ops view_ops = {
+    .get_head = view_ops_get_head,
+    .iterate_heads = view_ops_iterate_heads,
+    .iterator_rest = store_ops_rest,
     .get = view_ops_get,
     .iterate = view_ops_iterate,
     .iterator_next = store_ops_next,

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/prng.h"
 #include "base/text.h"
 
@@ -81,6 +82,43 @@ START_TEST(put_value_is_read_back)
     expect(0, "a", "one");
     put(0, "a", "two");
     expect(0, "a", "two");
+}
+END_TEST
+
+static void expect_head(unsigned family, struct slice key, struct slice whole)
+{
+    struct buf *head;
+    struct kv_rest rest;
+    ck_assert_int_eq(kv_get_head(&kv, family, key, &head, &rest), ERR_OK);
+    ck_assert(slice_starts_with(whole, buf_slice(head)));
+    ck_assert_uint_eq(head->length + rest.bytes, whole.length);
+    ck_assert(rest.bytes == 0 || rest.checksum == checksum_bytes(whole));
+    struct kv_scan scan = kv_scan_heads(&kv, family, key, text(""));
+    ck_assert(kv_scan_next(&scan));
+    ck_assert(slice_equal(scan.value, buf_slice(head)));
+    ck_assert_uint_eq(kv_scan_length(&scan), whole.length);
+    ck_assert_uint_eq(kv_scan_checksum(&scan), checksum_bytes(whole));
+    ck_assert_int_eq(kv_scan_end(&scan), ERR_OK);
+    buf_unref(head);
+}
+
+START_TEST(heads_come_with_the_length_and_checksum_of_the_whole_value)
+{
+    for (size_t bytes = 10; bytes <= 100000; bytes *= 100) {
+        struct buf *whole = buf_new(bytes);
+        for (size_t i = 0; i < bytes; i++)
+            whole->data[i] = (uint8_t)(i * 7);
+        struct buf *payload = buf_view(whole, 8, bytes - 8);
+        for (unsigned family = 0; family < 3; family++) {
+            struct kv_batch *batch = kv_batch_new();
+            struct slice key = slice_of(&bytes, sizeof bytes);
+            kv_batch_put(batch, family, key, slice_of(whole->data, 8), payload);
+            write_and_free(batch);
+            expect_head(family, key, buf_slice(whole));
+        }
+        buf_unref(payload);
+        buf_unref(whole);
+    }
 }
 END_TEST
 
@@ -452,6 +490,7 @@ void kv_conformance_add(Suite *suite, const struct kv_conformance *tested)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, absent_key_reads_as_null);
     tcase_add_test(tcase, put_value_is_read_back);
+    tcase_add_test(tcase, heads_come_with_the_length_and_checksum_of_the_whole_value);
     tcase_add_test(tcase, families_do_not_mix);
     tcase_add_test(tcase, empty_value_is_present);
     tcase_add_test(tcase, keys_and_values_may_hold_any_byte);

@@ -36,6 +36,7 @@ struct kv_memory {
     struct cut cuts[KV_FAMILIES_MAX];
     uint64_t cuts_met;
     uint64_t damage_met;
+    kv_head_bytes_fn *head_bytes[KV_FAMILIES_MAX];
 };
 
 struct kv_iterator {
@@ -50,6 +51,8 @@ struct kv_iterator {
     struct buf *cut; /* NULL: none, or it is behind the walk */
     enum err cut_err;
     bool is_keys_only;
+    kv_head_bytes_fn *head_bytes; /* NULL: it reads whole values */
+    struct kv_rest rest;
 };
 
 static struct version version_ref(const struct kv_memory *store, const struct version *version)
@@ -94,6 +97,31 @@ static enum err memory_get(void *context, unsigned family, struct slice key, str
         return ERR_CORRUPT;
     }
     *ret_value = row == NULL ? NULL : buf_ref(row->value);
+    return ERR_OK;
+}
+
+static struct kv_rest rest_of(kv_head_bytes_fn *head_bytes, const struct kv_row *row)
+{
+    if (head_bytes == NULL || row == NULL)
+        return (struct kv_rest){0};
+    struct slice value = buf_slice(row->value);
+    size_t bytes = value.length - head_bytes(kv_row_key(row), value, value.length);
+    return (struct kv_rest){.bytes = bytes, .checksum = bytes > 0 ? checksum_bytes(value) : 0};
+}
+
+static enum err memory_get_head(void *context, unsigned family, struct slice key,
+                                struct buf **ret_head, struct kv_rest *ret_rest)
+{
+    struct kv_memory *store = context;
+    PRE(family < store->families);
+    const struct kv_row *row = kv_tree_get(visible(store)->trees[family], key);
+    *ret_rest = rest_of(store->head_bytes[family], row);
+    if (ret_rest->bytes == 0)
+        return memory_get(context, family, key, ret_head);
+    store->gets++;
+    if (fault_hits(&store->get_fault))
+        return store->get_fault.err;
+    *ret_head = buf_copy(slice_of(row->value->data, row->value->length - ret_rest->bytes));
     return ERR_OK;
 }
 
@@ -148,7 +176,8 @@ static bool memory_next(struct kv_iterator *iterator, struct slice *ret_key,
     }
     if (is_cut(iterator, row))
         return false;
-    if (row->is_damaged && !iterator->is_keys_only) {
+    iterator->rest = rest_of(iterator->head_bytes, row);
+    if (row->is_damaged && !iterator->is_keys_only && iterator->rest.bytes == 0) {
         iterator->damaged = row;
         iterator->store->damage_met++;
         iterator->err = ERR_CORRUPT;
@@ -156,7 +185,21 @@ static bool memory_next(struct kv_iterator *iterator, struct slice *ret_key,
     }
     *ret_key = kv_row_key(row);
     *ret_value = iterator->is_keys_only ? slice_of(NULL, 0) : buf_slice(row->value);
+    ret_value->length -= iterator->rest.bytes;
     return true;
+}
+
+static struct kv_iterator *memory_iterate_heads(void *context, unsigned family, struct slice from,
+                                                struct slice to)
+{
+    struct kv_iterator *iterator = memory_iterate(context, family, from, to);
+    iterator->head_bytes = iterator->store->head_bytes[family];
+    return iterator;
+}
+
+static struct kv_rest memory_rest(struct kv_iterator *iterator)
+{
+    return iterator->rest;
 }
 
 static bool memory_pass_damaged(struct kv_iterator *iterator, struct slice *ret_key)
@@ -202,6 +245,9 @@ static const struct kv_ops memory_ops = {
     .iterator_err = memory_iterator_err,
     .iterator_pass_damaged = memory_pass_damaged,
     .iterator_free = memory_iterator_free,
+    .get_head = memory_get_head,
+    .iterate_heads = memory_iterate_heads,
+    .iterator_rest = memory_rest,
 };
 
 struct kv kv_memory_interface(struct kv_memory *store)
@@ -223,6 +269,12 @@ struct kv kv_memory_interface_lazy(struct kv_memory *store)
     ops = memory_ops;
     ops.iterate_keys = memory_iterate_keys;
     return (struct kv){.ops = &ops, .context = store};
+}
+
+void kv_memory_set_heads(struct kv_memory *store, unsigned family, kv_head_bytes_fn *head_bytes)
+{
+    PRE(family < store->families);
+    store->head_bytes[family] = head_bytes;
 }
 
 /* ---- life ---- */
@@ -256,6 +308,7 @@ struct kv_memory *kv_memory_clone(const struct kv_memory *store)
     struct kv_memory *clone = kv_memory_new(store->families);
     clone->durable = version_ref(store, visible(store));
     for (unsigned i = 0; i < store->families; i++) {
+        clone->head_bytes[i] = store->head_bytes[i];
         clone->cuts[i].err = store->cuts[i].err;
         clone->cuts[i].key = store->cuts[i].key == NULL ? NULL : buf_ref(store->cuts[i].key);
     }

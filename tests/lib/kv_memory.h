@@ -18,6 +18,9 @@ struct kv kv_memory_interface(struct kv_memory *store);
 /* The same with iterate_keys, like a store whose values lie outside its tables: a walk over keys
  * does not notice a value that cannot be read. */
 struct kv kv_memory_interface_lazy(struct kv_memory *store);
+/* Reads of heads return only so much of the family's values, and do not notice kv_memory_damage of
+ * a value that has a rest. Without this call, heads are whole values. Clones inherit it. */
+void kv_memory_set_heads(struct kv_memory *store, unsigned family, kv_head_bytes_fn *head_bytes);
 
 /* Applies the batch: visible to reads, not yet durable. The batch stays the caller's (free it).
  * ERR_OK, or the injected error (then nothing was applied). A SINGLE_DELETE of a key that was put

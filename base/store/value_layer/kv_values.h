@@ -68,6 +68,8 @@ enum err kv_values_resolve(struct kv_values_reader *reader, struct slice key, st
  * the view. */
 enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *view,
                        unsigned family, struct slice key, struct buf **ret_value);
+/* The head of the value that a stored record stands for; it points into `row`. ERR_CORRUPT. */
+enum err kv_values_head(struct slice row, struct slice *ret_head, struct kv_rest *ret_rest);
 /* As kv_store_place. */
 bool kv_values_place(struct kv_values *values, unsigned family, struct slice key,
                      struct value_place *ret_place);

@@ -59,6 +59,16 @@ enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *v
 
 /* ---- pointers ---- */
 
+enum err kv_values_head(struct slice row, struct slice *ret_head, struct kv_rest *ret_rest)
+{
+    enum kv_values_tag tag = KV_VALUES_PLAIN;
+    struct value_pointer pointer = {0};
+    *ret_head = slice_of(row.data, 0);
+    enum err err = kv_values_row_decode(row, &tag, ret_head, &pointer);
+    *ret_rest = (struct kv_rest){.bytes = pointer.length, .checksum = pointer.checksum};
+    return err;
+}
+
 enum err kv_values_look_up(struct kv_values *values, unsigned family, struct slice key,
                            bool *ret_is_pointer, struct value_pointer *ret_pointer)
 {
