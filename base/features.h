@@ -85,6 +85,9 @@
 #define FEATURES_WEBSITES 6u
 #define FEATURES_BLOCKED_ENCRYPTION 6u
 
+/* Nodes store the live bytes of each segment of the value log (kv_store_upgrade). */
+#define FEATURES_STORE_UPGRADE 7u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 7u
 

@@ -63,6 +63,7 @@ struct kv_store_options {
     uint64_t segment_bytes;                /* of the value log; 0 = as value_log.h */
     const struct value_log_system *system; /* of the value log; NULL = the kernel */
     bool journal;                          /* kv_store_begin_journal, as soon as it is open */
+    bool upgrade;                          /* kv_store_upgrade, as soon as it is open */
     /* For a store that never gets a journal: it is refused if RocksDB's own log has lost a synced
      * write. Otherwise it opens as of before the damage. */
     bool has_witness;
@@ -145,6 +146,12 @@ struct kv_store_journal {
 };
 /* Zeros without one. For any thread. */
 struct kv_store_journal kv_store_journal(const struct kv_store *store);
+
+/* From now on the value layer uses the formats of feature level 7, and older releases refuse the
+ * store. For the writing thread; harmless the second time. ERR_BUSY: the disk is too full, nothing
+ * has changed, and it may be tried again. Other errors as for writing. */
+enum err kv_store_upgrade(struct kv_store *store, char *ret_text, size_t text_size);
+bool kv_store_is_upgraded(const struct kv_store *store);
 
 /* Moves what is in memory to table files (a start then reads no log). Errors as for writing; with a
  * journal, ERR_NO_SPACE may just mean that the files would not fit: the store goes on. */

@@ -14,6 +14,16 @@ enum err kv_store_begin_journal(struct kv_store *store, char *ret_text, size_t t
     return kv_journal_begin(store->journal, ret_text, text_size);
 }
 
+enum err kv_store_upgrade(struct kv_store *store, char *ret_text, size_t text_size)
+{
+    return store->values == NULL ? ERR_OK : kv_values_upgrade(store->values, ret_text, text_size);
+}
+
+bool kv_store_is_upgraded(const struct kv_store *store)
+{
+    return store->values != NULL && kv_values_is_upgraded(store->values);
+}
+
 enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
                           char *ret_text, size_t text_size)
 {

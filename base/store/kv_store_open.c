@@ -116,6 +116,8 @@ static enum err open_layers(struct kv_store *store, const struct kv_store_option
         err = open_values(store, options, ret_text, text_size);
     if (err == ERR_OK && options->journal && !options->read_only)
         err = kv_journal_begin(store->journal, ret_text, text_size);
+    if (err == ERR_OK && options->upgrade && store->values != NULL)
+        err = kv_values_upgrade(store->values, ret_text, text_size);
     return err;
 }
 

@@ -194,6 +194,11 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
         return;
     if (masters_features(node->masters) >= FEATURES_JOURNAL)
         atomic_store_explicit(&node->may_journal, true, memory_order_relaxed);
+    if (!atomic_load_explicit(&node->may_upgrade_store, memory_order_relaxed) &&
+        masters_features(node->masters) >= FEATURES_STORE_UPGRADE) {
+        atomic_store(&node->may_upgrade_store, true);
+        store_writer_ask_idle(node->writer);
+    }
     /* Acknowledgements first: the writer would take the processor for what nobody waits for. */
     transport_flush(node->transport);
     if (atomic_load(&node->batches_waiting) != 0)

@@ -53,6 +53,7 @@ struct worker {
     struct kv kv;
     struct reclaimer *reclaimer;
     uint64_t journal_retry_us; /* the writing thread's */
+    uint64_t upgrade_retry_us; /* the writing thread's */
     struct rebuild_result rebuild;
     bool has_lost_values;
     struct daemon_stop stop;
@@ -79,6 +80,26 @@ static enum err begin_journal(struct worker *worker)
     return err == ERR_NO_SPACE || err == ERR_SHORTAGE ? ERR_OK : err;
 }
 
+/* Switches the store to the formats that the cluster's feature level allows. */
+static enum err upgrade_store(struct worker *worker)
+{
+    enum err err = begin_journal(worker);
+    if (err != ERR_OK || kv_store_is_upgraded(worker->store) ||
+        !atomic_load(&worker->node.may_upgrade_store) || !kv_store_has_journal(worker->store) ||
+        clock_monotonic_us() < worker->upgrade_retry_us)
+        return err;
+    char text[TEXT_BYTES] = "the disk is too full; the node tries again later";
+    char quoted[TEXT_BYTES];
+    err = kv_store_upgrade(worker->store, text, sizeof text);
+    if (err == ERR_OK)
+        log_info("store_upgraded", "dir=%s", worker->node.settings->own.directory);
+    else
+        log_error("store_not_upgraded", "err=%s text=%s", err_name(err),
+                  log_quote(slice_of_text(text), quoted, sizeof quoted));
+    worker->upgrade_retry_us = clock_monotonic_us() + JOURNAL_RETRY_US;
+    return err == ERR_BUSY ? ERR_OK : err;
+}
+
 /* The writer reports every failure as a lost disk. */
 static enum err note_result(struct worker *worker, enum err err)
 {
@@ -93,7 +114,7 @@ static enum err store_write(void *context, const struct kv_batch *const *batches
     struct worker *worker = context;
     char text[TEXT_BYTES] = "";
     char quoted[TEXT_BYTES];
-    enum err err = begin_journal(worker);
+    enum err err = upgrade_store(worker);
     if (err != ERR_OK)
         return note_result(worker, err);
     err = kv_store_write_many(worker->store, batches, count, sync, text, sizeof text);
@@ -109,7 +130,10 @@ static enum err store_idle(void *context, bool *ret_more)
     struct worker *worker = context;
     char text[TEXT_BYTES] = "";
     char quoted[TEXT_BYTES];
-    enum err err = kv_store_collect(worker->store, COLLECT_BYTES_MAX, ret_more, text, sizeof text);
+    enum err err = upgrade_store(worker);
+    if (err != ERR_OK)
+        return note_result(worker, err);
+    err = kv_store_collect(worker->store, COLLECT_BYTES_MAX, ret_more, text, sizeof text);
     if (err != ERR_OK)
         log_error("store_collect_failed", "err=%s text=%s", err_name(err),
                   log_quote(slice_of_text(text), quoted, sizeof quoted));

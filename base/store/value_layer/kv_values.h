@@ -43,6 +43,10 @@ void kv_values_report_lost(const struct kv_values *values, char *ret_text, size_
 struct value_log_stats kv_values_stats(const struct kv_values *values);
 uint64_t kv_values_live_bytes(const struct kv_values *values);
 
+/* As kv_store_upgrade and kv_store_is_upgraded. */
+enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text_size);
+bool kv_values_is_upgraded(const struct kv_values *values);
+
 /* The family is one of this layer's. `values` may be NULL: none is. */
 bool kv_values_has(const struct kv_values *values, unsigned family);
 

@@ -18,7 +18,14 @@ struct kv_values {
     /* A write has failed, so it is not known what the records on disk point to: no segment is
      * removed any more. */
     bool is_frozen;
+    bool is_upgraded; /* see kv_store_upgrade */
 };
+
+/* ---- kv_values_format.c ---- */
+
+/* Checks that every family has the record format that the options ask for. */
+enum err kv_values_check_formats(const struct kv_values_options *options, bool *ret_is_upgraded,
+                                 char *ret_text, size_t text_size);
 
 /* ---- kv_values_read.c ---- */
 

@@ -1,66 +1,8 @@
-/* Opening the value layer: the format of each family, and what its records point to. */
+/* Opening the value layer: what its records point to. */
 #include "base/store/journal_layer/kv_walk.h"
 #include "base/store/space/kv_headroom.h"
 #include "base/store/value_layer/kv_values_internal.h"
 #include "base/text.h"
-
-/* The format of the rows of a family, kept in the setting "external/NAME". A family
- * without that setting has ordinary rows. */
-#define FORMAT_POINTERS "1"
-
-static enum err refuse(const char *family, bool is_older, char *ret_text, size_t text_size)
-{
-    if (ret_text != NULL)
-        text_format(ret_text, text_size,
-                    "the rows of family %s were written %s; this version cannot read them: start "
-                    "with an empty directory",
-                    family,
-                    is_older ? "by an older version, with large values inside"
-                             : "by another version, in another format of large values");
-    return ERR_NOT_OURS;
-}
-
-static enum err find_row(struct kv_journal *journal, unsigned family, bool *ret_has_row,
-                         char *ret_text, size_t text_size)
-{
-    struct kv_walk walk;
-    struct slice none = slice_of(NULL, 0);
-    struct slice key;
-    struct slice row;
-    kv_walk_open(&walk, journal, family, none, none);
-    *ret_has_row = kv_walk_next(&walk, &key, &row);
-    return kv_walk_close(&walk, ERR_IO, ret_text, text_size);
-}
-
-/* The rows of the family have the format that the options ask for; an empty one takes it. */
-static enum err check_format(const struct kv_values_options *options, unsigned family,
-                             char *ret_text, size_t text_size)
-{
-    const char *name = kv_rocksdb_family_name(options->db, family);
-    bool is_external = options->external_min_bytes[family] > 0;
-    char key[128];
-    text_format(key, sizeof key, "external/%s", name);
-    struct buf *format = NULL;
-    enum err err = kv_rocksdb_get_setting(options->db, key, &format, ret_text, text_size);
-    if (err != ERR_OK)
-        return err;
-    bool is_marked = format != NULL;
-    bool is_known = is_marked && slice_equal(buf_slice(format), slice_of_text(FORMAT_POINTERS));
-    buf_unref(format);
-    if (is_marked == is_external)
-        return is_marked && !is_known ? refuse(name, false, ret_text, text_size) : ERR_OK;
-    /* The setting is the first thing that was written: if it went with the log, so did records. */
-    if (!is_marked)
-        err = kv_rocksdb_check_wal(options->db, ret_text, text_size);
-    bool has_row = false;
-    if (err == ERR_OK)
-        err = find_row(options->journal, family, &has_row, ret_text, text_size);
-    if (err != ERR_OK)
-        return err;
-    if (is_marked || has_row)
-        return refuse(name, !is_marked, ret_text, text_size);
-    return kv_rocksdb_put_setting(options->db, key, FORMAT_POINTERS, ret_text, text_size);
-}
 
 /* Every pointer of the family is counted; values are not read. */
 static enum err count_family(struct kv_values *values, unsigned family)
@@ -124,12 +66,12 @@ enum err kv_values_open(const struct kv_values_options *options, struct kv_value
 {
     bool has_external = false;
     *ret_values = NULL;
-    for (unsigned i = 0; i < kv_rocksdb_family_count(options->db); i++) {
-        enum err err = check_format(options, i, ret_text, text_size);
-        if (err != ERR_OK)
-            return err;
+    bool is_upgraded = false;
+    enum err err = kv_values_check_formats(options, &is_upgraded, ret_text, text_size);
+    if (err != ERR_OK)
+        return err;
+    for (unsigned i = 0; i < kv_rocksdb_family_count(options->db); i++)
         has_external = has_external || options->external_min_bytes[i] > 0;
-    }
     if (!has_external)
         return ERR_OK;
     struct kv_values *values = mem_alloc(sizeof *values);
@@ -140,10 +82,11 @@ enum err kv_values_open(const struct kv_values_options *options, struct kv_value
         .batch = kv_journal_staged_batch(options->journal),
         .reclaim = options->reclaim,
         .group = kv_values_group_new(),
+        .is_upgraded = is_upgraded,
     };
     memcpy(values->external_min_bytes, options->external_min_bytes,
            sizeof values->external_min_bytes);
-    enum err err = open_log(values, options, ret_text, text_size);
+    err = open_log(values, options, ret_text, text_size);
     if (err != ERR_OK) {
         kv_values_close(values);
         return err;
