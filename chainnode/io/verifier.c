@@ -78,6 +78,9 @@ static void unlock(struct verifier *verifier)
 static bool walk_open(struct verifier *verifier, struct walk *walk, bool has_values)
 {
     *walk = (struct walk){0};
+    /* R39: any walk can make this replica the verified one, for which others are removed. */
+    if (verifier->options.drop_cache != NULL)
+        verifier->options.drop_cache(verifier->options.context);
     walk->view = verifier->options.open(verifier->options.context, has_values, &walk->kv);
     return walk->view != NULL;
 }
@@ -269,8 +272,6 @@ static uint64_t begin_chain(struct verifier *verifier, const struct scrub_next *
     enum err err = ERR_BUSY;
     verifier->begun = *next;
     verifier->chain = next->chain;
-    if ((next->is_asked || next->chain == 0) && verifier->options.drop_cache != NULL)
-        verifier->options.drop_cache(verifier->options.context);
     if (walk_open(verifier, walk, true))
         err =
             next->is_asked ? ERR_OK : find_chain(verifier, &walk->kv, &verifier->chain, &is_found);

@@ -27,7 +27,7 @@ struct verifier_options {
     /* A consistent view of all families, perhaps without the values of chunks; NULL: not now. */
     void *(*open)(void *context, bool has_values, struct kv *ret_kv);
     void (*close)(void *context, void *view);
-    /* Before a scrub: a cached block would hide that it is corrupt on the disk. May be NULL. */
+    /* Before each walk: a cached block would hide that it is corrupt on the disk. May be NULL. */
     void (*drop_cache)(void *context);
     /* Bytes that clients have written and read since the start. */
     uint64_t (*users_bytes)(void *context);

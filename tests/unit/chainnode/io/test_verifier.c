@@ -226,6 +226,50 @@ START_TEST(a_corrupt_chunk_of_a_deleted_object_is_no_damage)
 }
 END_TEST
 
+static atomic_bool is_corrupt_on_disk;
+
+/* A block that is corrupt on disk reads well for as long as it is cached (test_kv_rotten.c). */
+static void drop_cache(void *context)
+{
+    (void)context;
+    struct world_node *node = &world->nodes[1];
+    uint8_t chain[4];
+    if (!atomic_exchange(&is_corrupt_on_disk, false))
+        return;
+    bytes_put_u32(chain, 1);
+    struct kv_scan records = kv_scan_begin(&node->kv, CN_FAMILY_OBJECTS,
+                                           slice_of(chain, sizeof chain), slice_of(NULL, 0));
+    ck_assert(kv_scan_next(&records));
+    struct buf *key = buf_copy(records.key);
+    ck_assert_int_eq(kv_scan_end(&records), ERR_OK);
+    ck_assert(kv_memory_damage(node->store, CN_FAMILY_OBJECTS, buf_slice(key)));
+    buf_unref(key);
+}
+
+/* R39: either result lets the masters remove the other replicas. */
+START_TEST(no_replica_is_verified_from_the_cache)
+{
+    bool is_scrub = _i == 1;
+    verifier_free(verifier);
+    options.drop_cache = drop_cache;
+    verifier = verifier_new(&options);
+    order(5, 1); /* at this rate the pass waits after chain 0 */
+    struct verifier_done done = next_done();
+    verifier_done_release(&done);
+    if (is_scrub)
+        verifier_free(verifier);
+    atomic_store(&is_corrupt_on_disk, true);
+    if (is_scrub)
+        verifier = verifier_new(&options);
+    else
+        verifier_submit(verifier, 10, 1, false, 0);
+    done = next_done();
+    ck_assert_uint_eq(done.chain, 1);
+    ck_assert(!cn_verified_has_records(done.verified));
+    verifier_done_release(&done);
+}
+END_TEST
+
 /* At a byte per second the pass would take minutes. */
 START_TEST(it_stops_at_once_and_goes_on_after_a_restart)
 {
@@ -260,6 +304,7 @@ int main(void)
     tcase_add_test(tcase, what_is_left_of_a_chain_that_others_have_is_nobodys_loss);
     tcase_add_test(tcase, a_corrupt_chunk_of_a_deleted_object_is_no_damage);
     tcase_add_test(tcase, it_stops_at_once_and_goes_on_after_a_restart);
+    tcase_add_loop_test(tcase, no_replica_is_verified_from_the_cache, 0, 2);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
