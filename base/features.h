@@ -88,6 +88,9 @@
 /* Nodes store the live bytes of each segment of the value log (kv_store_upgrade). */
 #define FEATURES_STORE_UPGRADE 7u
 
+/* Resyncs can be throttled with the setting `repair-rate` (D84). */
+#define FEATURES_REPAIR_RATE 7u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 7u
 

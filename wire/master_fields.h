@@ -78,7 +78,8 @@
     F(U64, incarnation_above, 0) /* with WRONG_DISK, not 0: restart with a higher one (D59) */     \
     F(U64, next_session, 0) /* all session ids issued so far are lower (R63); 0: not reported */   \
     F(BYTES, summary, WIRE_SUMMARY_BYTES) /* to be stored for a restore (D56) */                   \
-    F(U64, summary_index, 0)              /* log index at which the summary was true */
+    F(U64, summary_index, 0)              /* log index at which the summary was true */            \
+    F(U64, repair_rate, 0)                /* with a lease: the setting `repair-rate` (D84) */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */

@@ -31,7 +31,8 @@
     F(U32, damaged, 0) /* chains with damage that is not repaired */                               \
     F(ARRAY, damages, damage, BOUND_DAMAGES)                                                       \
     F(U64, read_bytes, 0)  /* read by scrubs and verifications since the process started */        \
-    F(U64, deadline_ms, 0) /* the scrub is overdue after this time; 0 if it never is */
+    F(U64, deadline_ms, 0) /* the scrub is overdue after this time; 0 if it never is */            \
+    F(U64, late_ms, 0)     /* at its measured rate, the pass overruns its period by this much */
 
 /* A background job that is running on a node. */
 #define WIRE_FIELDS_job(F)                                                                         \

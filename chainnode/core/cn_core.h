@@ -67,6 +67,14 @@ struct cn_options {
     uint64_t history_keep_ms;   /* R56; 0 = BOUND_HISTORY_MS */
     uint64_t history_bytes_max; /* per chain; 0 = BOUND_HISTORY_BYTES */
     bool has_lost_values; /* the store has found files missing, and does not know of which chains */
+    /* Lets the driver load the values of a resync into memory before the core reads them. */
+    struct cn_read_ahead {
+        /* Whether the first records of [from, to) can be read without waiting for the disk. It
+         * never blocks. `stream` identifies the resync. NULL: they always can. */
+        bool (*is_ready)(void *context, uint64_t stream, unsigned family, struct slice from,
+                         struct slice to);
+        void *context;
+    } read_ahead;
     struct trace trace;
     struct trace alarm; /* what a person must hear of; in the trace too */
 };

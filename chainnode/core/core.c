@@ -25,6 +25,7 @@
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/rescue/recv_rescue.h"
 #include "chainnode/core/resync/recv_verified.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/row.h"
@@ -148,6 +149,8 @@ void cn_core_free(struct cn_core *core)
 static void receive_node(struct cn_core *core, const struct cn_event *event)
 {
     unsigned type = event->message->type;
+    if (type == WIRE_FORWARD)
+        cn_pace_note_client(core);
     if (type == WIRE_FORWARD)
         cn_recv_forward(core, event);
     else if (type == WIRE_MARK)
@@ -296,6 +299,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         receive_node(core, event);
         break;
     case CN_EVENT_RECEIVE_CLIENT:
+        cn_pace_note_client(core);
         receive_client(core, event);
         break;
     case CN_EVENT_RECEIVE_MASTER:

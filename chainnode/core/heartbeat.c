@@ -11,6 +11,7 @@
 #include "chainnode/core/reports/map_ack.h"
 #include "chainnode/core/reports/quota_told.h"
 #include "chainnode/core/resync/old_copy.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
@@ -75,6 +76,8 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         core->is_full_report_wanted = true;
         core->is_beat_wanted = true;
     }
+    if (reply->lease)
+        cn_pace_set_rate(core, reply->repair_rate);
     if (reply->prove_disk)
         cn_disk_prove(core);
     reports_acked(core, reply->beat);

@@ -6,6 +6,7 @@
 #include "chainnode/core/repair/record_repair.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/resync/old_copy.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/split/foreign.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
@@ -31,6 +32,7 @@ struct job {
  * batch wins. */
 static const struct job jobs[] = {
     {.due_us = cn_uploads_due_us, .tick = cn_uploads_tick},
+    {.due_us = cn_pace_due_us, .tick = cn_pace_tick},
     {.due_us = cn_recount_due_us, .step = cn_recount_step, .pauses = cn_recount_waits},
     {.due_us = cn_rescue_due_us, .write = cn_rescue_write, .progress = cn_rescue_progress},
     {.due_us = cn_chunk_repair_due_us,

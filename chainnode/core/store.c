@@ -20,6 +20,7 @@
 #include "chainnode/core/reports/disk_health.h"
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/resync/dispute.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/split/twin.h"
@@ -32,7 +33,8 @@ static uint64_t apply_limit(const struct cn_core *core, const struct cn_chain *c
 {
     if (chain->committed == chain->apply_emitted)
         return chain->apply_emitted;
-    if (cn_source_is_reading(chain) && chain->apply_emitted != chain->settled.lsn)
+    if (cn_source_is_reading(chain) && chain->apply_emitted != chain->settled.lsn &&
+        !cn_pace_holds(core, chain))
         return chain->apply_emitted;
     if (cn_jobs_pause(core, chain))
         return chain->apply_emitted;

@@ -123,6 +123,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     reply->challenge = (core->term << 32) | core->challenges;
     cm_scrub_order(live, reply);
     reply->prove_disk = cm_disk_is_asked(core, live);
+    reply->repair_rate = cm_state_setting(core->state, "repair-rate", 0);
     reply->features = core->state->features;
     cm_summary_tell(core->state, message);
     if (beat->beat == 0)

@@ -58,8 +58,17 @@ struct cn_source {
     uint64_t progress_us; /* its position advanced, or nothing was owed */
     uint64_t range_us;    /* a range was acknowledged, or was sent again */
     uint64_t begun_us;
-    uint64_t again_us; /* if the joiner is still full then, a resync that only deletes begins */
+    uint64_t resume_us; /* no range is read before this time (sync_pace.h); 0: none waits */
+    uint64_t again_us;  /* if the joiner is still full then, a resync that only deletes begins */
     uint64_t marked_committed;
+};
+
+/* What the resyncs that a node is the source of have in common (sync_pace.h). */
+struct cn_pace {
+    uint64_t rate;        /* bytes per second; 0: no limit */
+    uint64_t reserved_us; /* the ranges read so far use up the rate until this time */
+    uint64_t due_us;      /* the earliest `resume_us` of a chain; 0: none waits */
+    uint64_t client_us;   /* when a client's request or update last arrived */
 };
 
 enum cn_target_state {

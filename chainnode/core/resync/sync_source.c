@@ -11,6 +11,7 @@
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/sync_difference.h"
+#include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/membership.h"
@@ -290,6 +291,8 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
         from = ranges->items[source->probe].from;
         to = end_of_range(ranges, source->probe, &end);
     }
+    if (!cn_pace_allows(core, chain, cn_sync_family(source->step), from))
+        return false;
     enum err err = cn_sync_pack(core, cn_sync_family(source->step), from, to, &rows, &next);
     if (err == ERR_CORRUPT && next.length > 0) {
         end_at_damage(core, chain, &next);
@@ -326,6 +329,7 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
     hash_bytes_wide(buf_slice(rows), core->content_seed, &range->items.hash_high,
                     &range->items.hash_low);
     send_range(core, chain, range);
+    cn_pace_sent(core, chain, rows->length);
     source->next_number++;
     if (is_family_done) {
         struct cn_key first = cn_key_chain(chain->id);

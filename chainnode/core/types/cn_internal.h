@@ -201,6 +201,7 @@ struct cn_core {
     bool is_proof_running;
     uint64_t proof_token;
     struct cn_repair repair;
+    struct cn_pace pace;
     uint32_t updated_chain; /* the chain whose update was last decided or applied */
 
     uint64_t time_ms;       /* committed (R55); 0: not heard */

@@ -12,6 +12,8 @@
 #include "config_master/core/state/trust.h"
 
 enum { DELETE_AFTER_MAX_S = 30 * 86400, REPLACE_AFTER_MAX_S = 7 * 86400 };
+/* At a lower rate, resyncs that take turns could wait long enough to count as stuck. */
+enum { REPAIR_RATE_MIN = 1 << 20 };
 
 static const struct {
     const char *name;
@@ -28,6 +30,8 @@ static const struct {
     {"replace-after", 0, REPLACE_AFTER_MAX_S,
      "seconds that a chain waits for an absent node, at most 7 days"},
     {"any-replica", 0, 1, "whether every replica answers reads"},
+    {"repair-rate", REPAIR_RATE_MIN, 1ULL << 40,
+     "bytes per second that each node reads for resyncs; or 0 for no limit"},
     {CM_TLS_ONLY_SETTING, 0, 1, "whether every server refuses plaintext connections"},
 };
 
@@ -36,6 +40,8 @@ static uint32_t level_of(struct slice name)
 {
     if (slice_equal(name, slice_of_text("replace-after")))
         return FEATURES_PATIENCE;
+    if (slice_equal(name, slice_of_text("repair-rate")))
+        return FEATURES_REPAIR_RATE;
     if (slice_equal(name, slice_of_text("any-replica")))
         return FEATURES_ANY_REPLICA;
     if (slice_equal(name, slice_of_text(CM_TLS_ONLY_SETTING)))
@@ -57,6 +63,8 @@ static size_t setting_find(struct slice name)
 
 static bool setting_is_valid(struct slice name, uint64_t value)
 {
+    if (value == 0 && slice_equal(name, slice_of_text("repair-rate")))
+        return true;
     size_t i = setting_find(name);
     return i < ARRAY_COUNT(settings) && value >= settings[i].least && value <= settings[i].most;
 }
@@ -65,10 +73,10 @@ static void refuse_setting(struct cm_core *core, struct cm_request *request)
 {
     size_t i = setting_find(cm_request_name(request));
     if (i == ARRAY_COUNT(settings))
-        cm_request_reply(
-            core, request, ERR_INVALID, 0, 0,
-            "no such setting; there are replicas, write-floor, rebalance, "
-            "rebalance-roles, delete-after, replace-after, any-replica, tls-only and features");
+        cm_request_reply(core, request, ERR_INVALID, 0, 0,
+                         "no such setting; there are replicas, write-floor, rebalance, "
+                         "rebalance-roles, delete-after, replace-after, repair-rate, any-replica, "
+                         "tls-only and features");
     else
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "%s must be from %llu to %llu (%s)",
                          settings[i].name, (unsigned long long)settings[i].least,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/daemon/args.h"
 #include "tools/catena/admin/admin_backup.h"
 #include "tools/catena/admin/admin_damaged.h"
 #include "tools/catena/admin/admin_drain.h"
@@ -301,6 +302,7 @@ static const char *setting_range(const char *name, uint64_t value)
         {"tls-only", 0, 1, "not in its range, on or off"},
         {"delete-after", 0, CLI_DELETE_AFTER_MAX, "not in its range, 0 to 2592000 seconds"},
         {"replace-after", 0, CLI_AWAY_MAX, "not in its range, 0 to 604800 seconds"},
+        {"repair-rate", 1 << 20, 1ULL << 40, "not in its range, 1MiB to 1TiB, or 0 for no limit"},
     };
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
         if (strcmp(name, settings[i].name) == 0 &&
@@ -343,7 +345,13 @@ static enum cli_exit run_set(struct cli *cli)
         return cli_error(
             cli, CLI_USAGE,
             "admin set: a setting and its value are required (see catena admin --help)");
-    if (!parse_setting(cli->operands[2], &value))
+    bool is_size = strcmp(cli->operands[1], "repair-rate") == 0;
+    if (is_size && !args_parse_size(cli->operands[2], &value))
+        return cli_error(cli, CLI_USAGE,
+                         "admin set repair-rate: \"%s\" is not a valid value; use bytes per "
+                         "second, such as 50MiB, or 0 for no limit",
+                         cli->operands[2]);
+    if (!is_size && !parse_setting(cli->operands[2], &value))
         return cli_error(cli, CLI_USAGE,
                          "admin set %s: \"%s\" is not a valid value; use on, off or a number "
                          "without a unit (times are in seconds)",
@@ -483,7 +491,9 @@ const struct cli_command command_admin = {
         "                                     rebalance-roles, any-replica, tls-only (on or off), "
         "delete-after and\n"
         "                                     replace-after (seconds), features (a feature level; "
-        "cannot be undone)\n"
+        "cannot be undone),\n"
+        "                                     repair-rate (bytes per second and node; 0: no "
+        "limit)\n"
         "  key create ID [--grant BUCKET:RIGHT]...  create an S3 access key and print its secret\n"
         "  key list | rotate ID | grant ID BUCKET:RIGHT... | revoke ID\n"
         "  bucket-public BUCKET on|off        allow or forbid anonymous reads over S3\n"

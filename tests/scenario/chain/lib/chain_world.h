@@ -106,6 +106,7 @@ struct world {
     bool tells_deaths; /* maps say that nodes which do not run are down */
     bool any_replica;  /* every row says that members above the tail read too (R17) */
     uint64_t lease_us;
+    uint64_t repair_rate;
     uint32_t features; /* that the master has switched on: all */
     bool gives_up_old; /* the master needs no copy of a chain that its node has left (R44) */
 

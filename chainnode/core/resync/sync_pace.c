@@ -1,0 +1,85 @@
+#include "chainnode/core/resync/sync_pace.h"
+
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/state.h"
+
+enum {
+    BURST_US = 100000,         /* this much unused time can be made up for */
+    CLIENTS_ACTIVE_US = 20000, /* after a request, the node counts as serving clients this long */
+    READ_AHEAD_POLL_US = 1000,
+};
+
+static void wake_at(struct cn_core *core, uint64_t due_us)
+{
+    if (due_us < cn_pace_due_us(core))
+        core->pace.due_us = due_us;
+}
+
+void cn_pace_set_rate(struct cn_core *core, uint64_t rate)
+{
+    if (rate == core->pace.rate)
+        return;
+    core->pace.rate = rate;
+    core->pace.reserved_us = 0;
+    LIST_FOREACH (node, &core->active) {
+        struct cn_source *source = &CONTAINER_OF(node, struct cn_chain, active)->source;
+        if (source->resume_us != 0)
+            source->resume_us = core->now_us;
+    }
+    wake_at(core, core->now_us);
+}
+
+bool cn_pace_holds(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    bool has_clients = core->now_us < core->pace.client_us + CLIENTS_ACTIVE_US;
+    return core->now_us < source->resume_us ||
+           (has_clients && source->next_number > source->acked_number + 1);
+}
+
+bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
+                    struct slice from)
+{
+    struct cn_source *source = &chain->source;
+    const struct cn_read_ahead *ahead = &core->options.read_ahead;
+    if (cn_pace_holds(core, chain))
+        return false;
+    if (ahead->is_ready == NULL || source->is_comparing)
+        return true;
+    struct cn_key end = cn_key_chain(chain->id + 1);
+    if (ahead->is_ready(ahead->context, source->sync, family, from, cn_key_slice(&end)))
+        return true;
+    source->resume_us = core->now_us + READ_AHEAD_POLL_US;
+    wake_at(core, source->resume_us);
+    return false;
+}
+
+void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes)
+{
+    struct cn_pace *pace = &core->pace;
+    if (pace->rate == 0 || bytes == 0)
+        return;
+    if (pace->reserved_us + BURST_US < core->now_us)
+        pace->reserved_us = core->now_us - BURST_US;
+    pace->reserved_us += bytes * 1000000 / pace->rate;
+    if (pace->reserved_us <= core->now_us)
+        return;
+    chain->source.resume_us = pace->reserved_us;
+    wake_at(core, pace->reserved_us);
+}
+
+void cn_pace_tick(struct cn_core *core)
+{
+    if (core->now_us < cn_pace_due_us(core))
+        return;
+    core->pace.due_us = 0;
+    LIST_FOREACH (node, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
+        if (chain->source.resume_us > core->now_us) {
+            wake_at(core, chain->source.resume_us);
+        } else if (chain->source.resume_us != 0) {
+            chain->source.resume_us = 0;
+            cn_chain_touch(core, chain);
+        }
+    }
+}

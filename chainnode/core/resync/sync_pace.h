@@ -1,0 +1,39 @@
+/* When the source of a resync may read its next range (D84). Pacing only delays: it never changes
+ * what is sent.
+ *
+ * - All resyncs of a node share the cluster's setting `repair-rate`. Each range reserves its time
+ *   after the earlier reservations, so the chains take turns and none of them looks stuck.
+ * - While the node serves clients, a chain has one range in flight instead of a full window, so
+ *   that a request queues behind little resync data.
+ * - A range for an empty joiner waits until the driver has read its values ahead. */
+#ifndef CATENA_CHAINNODE_CORE_SYNC_PACE_H
+#define CATENA_CHAINNODE_CORE_SYNC_PACE_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* Bytes per second; 0: no limit. A new rate cancels the reservations made at the old one. */
+void cn_pace_set_rate(struct cn_core *core, uint64_t rate);
+
+/* A client's request or update has arrived. */
+static inline void cn_pace_note_client(struct cn_core *core)
+{
+    core->pace.client_us = core->now_us;
+}
+
+/* The chain waits for its turn, or for the acknowledgement of a range. */
+bool cn_pace_holds(const struct cn_core *core, const struct cn_chain *chain);
+/* Whether the range that starts at `from` may be read now. If not, the chain is touched when it
+ * should ask again. */
+bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
+                    struct slice from);
+/* A range of that size was read for the joiner. */
+void cn_pace_sent(struct cn_core *core, struct cn_chain *chain, uint64_t bytes);
+
+/* For the table of jobs. */
+static inline uint64_t cn_pace_due_us(const struct cn_core *core)
+{
+    return core->pace.due_us == 0 ? UINT64_MAX : core->pace.due_us;
+}
+void cn_pace_tick(struct cn_core *core);
+
+#endif

@@ -1,0 +1,117 @@
+/* The pace of resyncs (D84): the throttle, and priority for clients. */
+#include <string.h>
+
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/unit/base/suite.h"
+
+enum { CHAINS = 2, OBJECTS = 50, VALUE_BYTES = 60000, RANGE_BYTES = 262144, RATE = 1 << 20 };
+
+static uint64_t sent[CHAINS];
+static uint64_t newest_range[CHAINS];
+
+static bool count(struct world *world, const struct world_message *message, void *context)
+{
+    (void)world;
+    (void)context;
+    const struct wire_sync_items *items = &message->message.u.sync_items;
+    if (message->message.type == WIRE_SYNC_ITEMS) {
+        sent[items->chain] += buf_slice(message->message.payload).length;
+        newest_range[items->chain] = items->number;
+    }
+    return true;
+}
+
+/* Node 1 has all chains. */
+static struct world *filled(uint64_t rate)
+{
+    static char value[VALUE_BYTES + 1];
+    char key[16];
+    struct world *world = world_new(2, CHAINS);
+    memset(value, 'v', VALUE_BYTES);
+    world->repair_rate = rate;
+    world->filter = count;
+    for (uint32_t chain = 0; chain < CHAINS; chain++) {
+        sent[chain] = newest_range[chain] = 0;
+        world_row_push(world, chain, "1", 0);
+        world_run(world);
+        for (unsigned i = 0; i < OBJECTS; i++) {
+            world_put(world, chain, text_format(key, sizeof key, "key-%u", i), value);
+            world_run(world);
+        }
+    }
+    world_advance(world, 300000);
+    return world;
+}
+
+static void join_all(struct world *world)
+{
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        world_row_push(world, chain, "1", 2);
+}
+
+static void expect_synced(const struct world *world)
+{
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        ck_assert(world->rows[chain].is_synced && world_same_rows(world, chain, 1, 2));
+}
+
+START_TEST(the_chains_of_a_node_share_the_rate_and_take_turns)
+{
+    struct world *world = filled(RATE);
+    join_all(world);
+    for (uint64_t second = 1; second <= 4; second++) {
+        const uint64_t before[CHAINS] = {sent[0], sent[1]};
+        world_put(world, 0, "key-7", "changed meanwhile");
+        world_advance(world, 1000000);
+        ck_assert(sent[0] > before[0] && sent[1] > before[1]);
+        ck_assert_uint_ge(sent[0] + sent[1], second * RATE);
+        ck_assert_uint_le(sent[0] + sent[1], second * RATE + (CHAINS + 1ULL) * RANGE_BYTES);
+    }
+    world_advance(world, 3000000);
+    expect_synced(world);
+    world_free(world);
+}
+END_TEST
+
+START_TEST(a_new_rate_applies_to_a_resync_that_waits)
+{
+    struct world *world = filled(1000);
+    join_all(world);
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(newest_range[0], 1);
+    world->repair_rate = 0;
+    world_advance(world, 500000);
+    expect_synced(world);
+    world_free(world);
+}
+END_TEST
+
+static bool hold_at_first_range(struct world *world, const struct world_message *message,
+                                void *context)
+{
+    if (message->message.type == WIRE_SYNC_ITEMS)
+        world->nodes[2].are_stores_held = true;
+    return count(world, message, context);
+}
+
+static uint64_t ranges_in_flight(bool has_client)
+{
+    struct world *world = filled(0);
+    world->filter = hold_at_first_range;
+    if (has_client)
+        world_get(world, 1, "key-1");
+    world_row_push(world, 0, "1", 2);
+    world_run(world);
+    world_free(world);
+    return newest_range[0];
+}
+
+START_TEST(a_node_with_clients_has_one_range_in_flight)
+{
+    ck_assert_uint_gt(ranges_in_flight(false), 1);
+    ck_assert_uint_eq(ranges_in_flight(true), 1);
+}
+END_TEST
+
+SUITE_MAIN("chain_pace", the_chains_of_a_node_share_the_rate_and_take_turns,
+           a_new_rate_applies_to_a_resync_that_waits, a_node_with_clients_has_one_range_in_flight)
