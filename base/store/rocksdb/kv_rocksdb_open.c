@@ -31,6 +31,19 @@ static uint64_t write_buffer_bytes(const struct kv_rocksdb_family *family)
 
 /* ---- options ---- */
 
+/* The filters of 10^8 keys take 125 MB, more than the cache. So filters and indexes are
+ * partitioned: a cache miss reads 4 KiB, not the megabyte of a whole SST file. A file records its
+ * own layout, so releases without these options read it too. */
+static void set_filter_options(rocksdb_block_based_table_options_t *table, unsigned bloom_bits)
+{
+    rocksdb_block_based_options_set_filter_policy(
+        table, rocksdb_filterpolicy_create_bloom_full((double)bloom_bits));
+    rocksdb_block_based_options_set_index_type(
+        table, rocksdb_block_based_table_index_type_two_level_index_search);
+    rocksdb_block_based_options_set_partition_filters(table, 1);
+    rocksdb_block_based_options_set_pin_top_level_index_and_filter(table, 1);
+}
+
 static void set_table_options(rocksdb_options_t *options, const struct kv_rocksdb *db,
                               const struct kv_rocksdb_family *family)
 {
@@ -44,8 +57,7 @@ static void set_table_options(rocksdb_options_t *options, const struct kv_rocksd
     rocksdb_block_based_options_set_cache_index_and_filter_blocks_with_high_priority(table, 1);
     rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
     if (family->bloom_bits > 0)
-        rocksdb_block_based_options_set_filter_policy(
-            table, rocksdb_filterpolicy_create_bloom_full((double)family->bloom_bits));
+        set_filter_options(table, family->bloom_bits);
     rocksdb_options_set_block_based_table_factory(options, table);
     rocksdb_block_based_options_destroy(table);
 }
