@@ -91,6 +91,9 @@
 /* Resyncs can be throttled with the setting `repair-rate` (D84). */
 #define FEATURES_REPAIR_RATE 7u
 
+/* The values of small objects lie in the value log (D79). */
+#define FEATURES_SMALL_VALUES 7u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 7u
 

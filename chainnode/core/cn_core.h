@@ -130,10 +130,17 @@ enum cn_effect_kind {
                        likely of `chain`; a restart and a resync replace it */
     CN_EFFECT_LEAVE_BEHIND, /* chain: others have it, and its rows on this disk can be neither read
                                nor replaced: a store without them is wanted, and a new start */
-    CN_EFFECT_VERIFY, /* chain, token, with_values: walk a snapshot of the store that has every
-                         batch emitted before this one, and perhaps later ones (verify.h). Answered
-                         by one VERIFIED; until then there is no other. Somebody waits for it: it
-                         goes before scrubs */
+    CN_EFFECT_VERIFY,       /* chain, token, depth: walk a snapshot of the store that has every
+                               batch emitted before this one, and perhaps later ones (verify.h). Answered
+                               by one VERIFIED; until then there is no other. Somebody waits for it: it
+                               goes before scrubs */
+};
+
+/* How much a verification reads. */
+enum cn_depth {
+    CN_DEPTH_OBJECTS, /* records and the values of small objects */
+    CN_DEPTH_ALL,     /* also chunks, and the families that the replica checksum leaves out */
+    CN_DEPTH_RECORDS, /* only records: nothing in the value log */
 };
 
 struct cn_effect {
@@ -148,7 +155,7 @@ struct cn_effect {
     enum err err;
     const char *text;
     uint32_t chain;
-    bool with_values;
+    enum cn_depth depth;
     bool is_corrupt;
 };
 

@@ -110,7 +110,7 @@ static void run(struct node *node, struct cn_effect *effect)
         on_peer(node, effect);
         return;
     case CN_EFFECT_VERIFY:
-        verifier_submit(node->verifier, effect->token, effect->chain, effect->with_values,
+        verifier_submit(node->verifier, effect->token, effect->chain, effect->depth,
                         node->batches_submitted);
         return;
     case CN_EFFECT_LEAVE_BEHIND:

@@ -27,7 +27,7 @@ enum {
 struct proof {
     struct list_node node;
     uint64_t after;
-    bool with_values;
+    enum cn_depth depth;
     struct verifier_done done;
 };
 
@@ -86,9 +86,9 @@ static bool walk_open(struct verifier *verifier, struct walk *walk, bool has_val
 }
 
 static void walk_begin(struct verifier *verifier, struct walk *walk, uint32_t chain,
-                       bool with_values)
+                       enum cn_depth depth)
 {
-    walk->verifier = cn_verifier_new(&walk->kv, &verifier->options.cluster, chain, with_values);
+    walk->verifier = cn_verifier_new(&walk->kv, &verifier->options.cluster, chain, depth);
 }
 
 /* Returns the bytes that were read. Row by row: a chunk may follow after thousands of small ones.
@@ -141,8 +141,8 @@ static void prove(struct verifier *verifier, struct proof *proof)
     struct walk walk;
     enum err err = ERR_BUSY;
     bool is_done = false;
-    if (walk_open(verifier, &walk, proof->with_values)) {
-        walk_begin(verifier, &walk, proof->done.chain, proof->with_values);
+    if (walk_open(verifier, &walk, proof->depth == CN_DEPTH_ALL)) {
+        walk_begin(verifier, &walk, proof->done.chain, proof->depth);
         do
             verifier->read_bytes += walk_step(&walk, &err, &is_done);
         while (err == ERR_OK && !is_done && !atomic_load(&verifier->is_stopping));
@@ -281,7 +281,7 @@ static uint64_t begin_chain(struct verifier *verifier, const struct scrub_next *
         walk_drop(verifier, walk);
         return end_pass(verifier);
     }
-    walk_begin(verifier, walk, verifier->chain, true);
+    walk_begin(verifier, walk, verifier->chain, CN_DEPTH_ALL);
     return 0;
 }
 
@@ -430,12 +430,12 @@ void verifier_stored(struct verifier *verifier, uint64_t batches)
     }
 }
 
-void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, bool with_values,
+void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, enum cn_depth depth,
                      uint64_t after_batches)
 {
     struct proof *proof = mem_calloc(1, sizeof *proof);
     proof->after = after_batches;
-    proof->with_values = with_values;
+    proof->depth = depth;
     proof->done = (struct verifier_done){.token = token, .chain = chain};
     list_append(&verifier->waiting, &proof->node);
     verifier_stored(verifier, verifier->stored);

@@ -41,7 +41,7 @@ struct verifier *verifier_new(const struct verifier_options *options);
 void verifier_free(struct verifier *verifier);
 
 /* A proof, to begin when `after` batches were stored (verifier_stored). */
-void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, bool with_values,
+void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, enum cn_depth depth,
                      uint64_t after);
 /* So many batches were stored since the start. */
 void verifier_stored(struct verifier *verifier, uint64_t batches);

@@ -81,7 +81,7 @@ static uint64_t counts_of(const struct kv *kv, uint32_t chain)
 bool content_check(const struct kv *kv, const struct uuid *cluster, uint32_t chain,
                    struct text *ret_fault)
 {
-    struct cn_verifier *verifier = cn_verifier_new(kv, cluster, chain, false);
+    struct cn_verifier *verifier = cn_verifier_new(kv, cluster, chain, CN_DEPTH_OBJECTS);
     bool is_done = false;
     enum err err = ERR_OK;
     while (err == ERR_OK && !is_done)

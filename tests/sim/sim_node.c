@@ -8,6 +8,7 @@
 #include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/verify.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
@@ -19,7 +20,7 @@ enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, CHECKSUM_BYTES = 8, WALK_US_MA
 struct walk {
     uint32_t chain;
     uint64_t token; /* 0: there is none, or it is a scrub's */
-    bool with_values;
+    enum cn_depth depth;
     uint64_t after; /* token of the last batch before it */
     struct kv_memory *rows;
     uint64_t due_us;
@@ -203,7 +204,7 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
         PRE(node->walk.token == 0);
         node->walk = (struct walk){.chain = effect->chain,
                                    .token = effect->token,
-                                   .with_values = effect->with_values,
+                                   .depth = effect->depth,
                                    .after = node->store_token};
         begin_walk(node);
         return;
@@ -268,7 +269,7 @@ static bool end_walk(struct sim_node *node, struct walk *running)
     *running = (struct walk){0};
     struct kv kv = kv_memory_interface_lazy(walk.rows);
     struct cn_verifier *verifier =
-        cn_verifier_new(&kv, &node->process->world->cluster, walk.chain, walk.with_values);
+        cn_verifier_new(&kv, &node->process->world->cluster, walk.chain, walk.depth);
     struct cn_event event = {.kind = CN_EVENT_VERIFIED, .chain = walk.chain, .token = walk.token};
     bool is_done = false;
     while (event.err == ERR_OK && !is_done)
@@ -288,7 +289,7 @@ static void scrub_from(struct sim_node *node, uint32_t chain)
         chain++;
     if (chain == SIM_CHAINS_MAX)
         return;
-    node->scrub = (struct walk){.chain = chain, .with_values = true};
+    node->scrub = (struct walk){.chain = chain, .depth = CN_DEPTH_ALL};
     take_snapshot(node, &node->scrub);
 }
 
@@ -570,6 +571,7 @@ struct sim_process *sim_node_new(struct world *world, uint32_t id)
     struct sim_node *node = mem_calloc(1, sizeof *node);
     node->process = process_new(world, SIM_NODE, id, &node_ops, node);
     node->disk = disk_new(node->process, CN_FAMILY_COUNT);
+    kv_memory_set_heads(disk_store(node->disk), CN_FAMILY_OBJECTS, cn_object_head_bytes);
     node->disk_uuid = world_uuid(world);
     node->boot_uuid = world_uuid(world);
     node->identity = id;

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/spaces.h"
 #include "chainnode/core/update/update_wire.h"
 
 enum {
@@ -171,6 +172,12 @@ void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_st
     kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), slice_of(value, sizeof value), NULL);
 }
 
+static bool may_lie_outside(const struct cn_object_row *row)
+{
+    return row->part_count == 0 && id128_is_none(row->upload) &&
+           row->size >= CN_OUTSIDE_BYTES_MIN && row->size <= BOUND_INLINE_BYTES;
+}
+
 /* Does the rest of the row hold what it says? The parts of a manifest are judged where they are
  * used. */
 static bool has_value(const struct cn_object_row *row, size_t length)
@@ -181,7 +188,7 @@ static bool has_value(const struct cn_object_row *row, size_t length)
                length >= (size_t)row->part_count * WIRE_PART_FIXED_BYTES &&
                length <= (size_t)row->part_count * WIRE_PART_BYTES_MAX + tail_max;
     bool is_inline = id128_is_none(row->upload);
-    return length == (is_inline ? row->size : 0);
+    return length == (is_inline ? row->size : 0) || (length == 0 && may_lie_outside(row));
 }
 
 /* What FORMAT_VERSIONS has more; later releases may add to it. 0: nonsense. */
@@ -242,6 +249,26 @@ bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
         return false;
     *ret_row = row;
     return true;
+}
+
+bool cn_object_row_lacks_value(const struct cn_object_row *row, size_t length)
+{
+    return length == row->value_offset && may_lie_outside(row);
+}
+
+size_t cn_object_head_bytes(struct slice key, struct slice start, size_t length)
+{
+    struct cn_object_row row;
+    bool is_divided = length > CN_OUTSIDE_BYTES_MIN && key.length >= 12 &&
+                      cn_space_of(bytes_get_u64(key.data + 4)) == CN_SPACE_OBJECTS &&
+                      cn_object_row_decode(start, &row) && may_lie_outside(&row);
+    return is_divided ? row.value_offset : length;
+}
+
+enum err cn_object_head_get(const struct kv *kv, struct slice key, struct buf **ret_head)
+{
+    struct kv_rest rest;
+    return kv_get_head(kv, CN_FAMILY_OBJECTS, key, ret_head, &rest);
 }
 
 void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry)

@@ -15,7 +15,19 @@ struct cn_key cn_key_outcome(uint32_t chain, uint64_t session, uint64_t seq);
 struct cn_key cn_key_pending(uint32_t chain, uint64_t lsn);
 bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row);
 void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_state_row *row);
+/* The store may keep an inline value of at least this size outside of the object's record (D79). */
+enum { CN_OUTSIDE_BYTES_MIN = 512 };
+/* From this size on, writing a value only once is worth a second sync before the acknowledgement.
+ */
+enum { CN_WRITE_ONCE_BYTES_MIN = 32 << 10 };
+/* Also decodes the head of a record (base/kv.h). */
 bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row);
+/* The `length` bytes that were decoded end before the object's inline value. */
+bool cn_object_row_lacks_value(const struct cn_object_row *row, size_t length);
+/* The kv_head_bytes_fn of OBJECTS. Manifests, locks and change feeds stay whole. */
+size_t cn_object_head_bytes(struct slice key, struct slice start, size_t length);
+/* As kv_get_head, in OBJECTS. */
+enum err cn_object_head_get(const struct kv *kv, struct slice key, struct buf **ret_head);
 void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry);
 /* In the form of an object with neither a time nor metadata (spaces.h). */
 void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,

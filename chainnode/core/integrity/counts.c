@@ -225,7 +225,7 @@ static bool confirm_zero(struct cn_core *core, struct cn_chain *chain, struct cn
     struct cn_key from = cn_key_object(chain->id, count->bucket, slice_of(NULL, 0));
     struct cn_key to = cn_key_object(chain->id, count->bucket + 1, slice_of(NULL, 0));
     struct kv_scan records =
-        kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     bool has_record = kv_scan_next(&records);
     if (kv_scan_end(&records) != ERR_OK)
         return false;

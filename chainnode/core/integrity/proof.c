@@ -61,6 +61,18 @@ static bool reads_values(const struct cn_core *core, const struct cn_chain *chai
                                     (chain->proof.is_disputed && !cn_repair_is_on(core)));
 }
 
+bool cn_proof_is_in_doubt(const struct cn_chain *chain)
+{
+    return cn_is_serving(chain) && (chain->proof.is_rotten || chain->proof.is_disputed);
+}
+
+static enum cn_depth depth_of(const struct cn_core *core, const struct cn_chain *chain)
+{
+    if (reads_values(core, chain))
+        return CN_DEPTH_ALL;
+    return cn_proof_is_in_doubt(chain) ? CN_DEPTH_OBJECTS : CN_DEPTH_RECORDS;
+}
+
 /* After the batch of this flush: the driver's snapshot has it. */
 void cn_proofs_emit(struct cn_core *core)
 {
@@ -76,7 +88,7 @@ void cn_proofs_emit(struct cn_core *core)
         core->is_proof_running = true;
         struct cn_effect *effect = cn_effect_add(core, CN_EFFECT_VERIFY);
         effect->chain = chain->id;
-        effect->with_values = reads_values(core, chain);
+        effect->depth = depth_of(core, chain);
         effect->token = ++core->proof_token;
         return;
     }

@@ -12,7 +12,9 @@ enum { NUMBER_BYTES = 8, LEDGER_BYTES_MIN = 16 };
 static bool is_absent(const struct kv *kv, unsigned family, struct cn_key key)
 {
     struct buf *record = NULL;
-    bool is_there = kv_get(kv, family, cn_key_slice(&key), &record) != ERR_OK || record != NULL;
+    struct kv_rest rest;
+    bool is_there =
+        kv_get_head(kv, family, cn_key_slice(&key), &record, &rest) != ERR_OK || record != NULL;
     buf_unref(record);
     return !is_there;
 }
@@ -24,7 +26,7 @@ static bool is_newest(const struct kv *kv, uint32_t chain, const struct cn_objec
     struct cn_key from = cn_key_version(chain, name->bucket, name->name, WIRE_ID_NULL);
     struct cn_key to = cn_key_versions_end(chain, name->bucket, name->name);
     struct kv_scan versions =
-        kv_scan_begin(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_scan_heads(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     bool has_newer = false;
     struct cn_object_row row;
     for (unsigned i = 0; i < 2 && !has_newer && kv_scan_next(&versions); i++)

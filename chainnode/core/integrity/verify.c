@@ -35,6 +35,8 @@ enum walk {
 
 struct cn_verifier {
     struct kv kv;
+    enum cn_depth depth;
+    size_t unread_bytes; /* of the current value: the store has returned only its head */
     uint64_t seed;
     const unsigned *order;
     unsigned steps;
@@ -160,7 +162,7 @@ static bool look(struct cn_verifier *verifier, unsigned family, struct slice key
         return look_at_chunk(verifier, key, value);
     if (family == CN_FAMILY_PURGE)
         return look_at_purge(verifier, key, value);
-    if (family == CN_FAMILY_OBJECTS && !is_object_intact(value))
+    if (family == CN_FAMILY_OBJECTS && verifier->unread_bytes == 0 && !is_object_intact(value))
         return false;
     return look_at_references(verifier, family, key, value);
 }
@@ -186,7 +188,7 @@ static bool count(struct cn_verifier *verifier, unsigned family, struct slice ke
     if (!cn_row_sum(verifier->seed, family, key, value, &row, ret_sum))
         return false;
     const struct cn_range_sum *range = &verifier->ranges.items[verifier->ranges.count - 1];
-    uint64_t bytes = key.length + value.length;
+    uint64_t bytes = key.length + value.length + verifier->unread_bytes;
     if (range->sum.rows >= verifier->range_rows ||
         (range->sum.rows > 0 && verifier->range_used + bytes > verifier->range_bytes))
         begin_range(verifier, family, key);
@@ -206,8 +208,11 @@ static struct cn_key end_of_chain(const struct cn_verifier *verifier)
 static void open_rows(struct cn_verifier *verifier)
 {
     struct cn_key to = end_of_chain(verifier);
-    verifier->rows = kv_iterate(&verifier->kv, verifier->order[verifier->step],
-                                kv_gap_key_slice(&verifier->next), cn_key_slice(&to));
+    unsigned family = verifier->order[verifier->step];
+    bool skips_values = verifier->depth == CN_DEPTH_RECORDS || verifier->walk != WALK_FIRST;
+    bool reads_heads = family == CN_FAMILY_PENDING || (family == CN_FAMILY_OBJECTS && skips_values);
+    verifier->rows = (reads_heads ? kv_iterate_heads : kv_iterate)(
+        &verifier->kv, family, kv_gap_key_slice(&verifier->next), cn_key_slice(&to));
 }
 
 static void close_rows(struct cn_verifier *verifier)
@@ -268,6 +273,10 @@ static void take_row(struct cn_verifier *verifier, unsigned family, struct slice
 {
     struct content_sum sum = {0};
     kv_gap_key_after(key, &verifier->next);
+    verifier->unread_bytes = kv_iterator_rest(&verifier->kv, verifier->rows).bytes;
+    if (family == CN_FAMILY_OBJECTS && verifier->depth == CN_DEPTH_RECORDS &&
+        verifier->unread_bytes > 0)
+        verifier->result.has_skipped_values = true;
     if (verifier->walk == WALK_OWNERS) {
         cn_findings_look(verifier->findings, family, key, value);
         return;
@@ -287,10 +296,38 @@ static void take_row(struct cn_verifier *verifier, unsigned family, struct slice
         damaged(verifier, family, key, kv_gap_key_slice(&verifier->next), false);
 }
 
+/* An object whose value is lost still counts in the replica checksum. One lost segment can hold
+ * more values than a result has gaps. The others stay out of the deficit, so that the listed ones
+ * can be repaired first (R60). False: the record cannot be read either. */
+static bool take_lost_value(struct cn_verifier *verifier, struct slice key)
+{
+    struct buf *head;
+    struct kv_rest rest;
+    struct content_sum sum;
+    (void)kv_get_head(&verifier->kv, CN_FAMILY_OBJECTS, key, &head, &rest);
+    verifier->unread_bytes = rest.bytes;
+    bool is_counted =
+        head != NULL && count(verifier, CN_FAMILY_OBJECTS, key, buf_slice(head), &sum);
+    buf_unref(head);
+    if (!is_counted)
+        return false;
+    verifier->result.rows++;
+    if (verifier->gaps.count < CN_VALUE_GAPS_MAX) {
+        damaged(verifier, CN_FAMILY_OBJECTS, key, kv_gap_key_slice(&verifier->next), false);
+    } else {
+        note_damage(verifier, CN_FAMILY_OBJECTS, key);
+        content_sum_add(&verifier->result.intact, &sum);
+    }
+    return true;
+}
+
 /* The row is there, and the store cannot read its value. */
 static void take_unreadable(struct cn_verifier *verifier, unsigned family, struct slice key)
 {
     kv_gap_key_after(key, &verifier->next);
+    if (family == CN_FAMILY_OBJECTS && verifier->walk == WALK_FIRST &&
+        take_lost_value(verifier, key))
+        return;
     if (family != CN_FAMILY_CHUNKS || !look_at_chunk(verifier, key, slice_of(NULL, 0)))
         damaged(verifier, family, key, kv_gap_key_slice(&verifier->next), false);
 }
@@ -366,10 +403,12 @@ static enum err read_state(struct cn_verifier *verifier)
 }
 
 struct cn_verifier *cn_verifier_new(const struct kv *kv, const struct uuid *cluster, uint32_t chain,
-                                    bool with_values)
+                                    enum cn_depth depth)
 {
+    bool with_values = depth == CN_DEPTH_ALL;
     struct cn_verifier *verifier = mem_calloc(1, sizeof *verifier);
     verifier->kv = *kv;
+    verifier->depth = depth;
     verifier->seed = content_sum_seed(cluster);
     verifier->order = with_values ? values_order : names_order;
     verifier->steps = with_values ? ARRAY_COUNT(values_order) : ARRAY_COUNT(names_order);

@@ -19,7 +19,7 @@ struct cn_verifier;
 
 /* `kv` is one snapshot of all families, and stays until the verifier is freed. */
 struct cn_verifier *cn_verifier_new(const struct kv *kv, const struct uuid *cluster, uint32_t chain,
-                                    bool with_values);
+                                    enum cn_depth depth);
 /* Reads up to `rows_max` more rows (at least one). What is damaged is a finding, not an error:
  * ERR_OK, and the walk goes on behind it. Any error is of the moment (no descriptors, no memory):
  * the walk is over without a result, and may be tried again. */

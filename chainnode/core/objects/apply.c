@@ -324,6 +324,9 @@ static void apply_note(struct cn_core *core, struct cn_chain *chain, const struc
 void cn_apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry,
               struct kv_batch *batch)
 {
+    /* First, so that the object's record can inherit the payload (kv_batch_name_heir). */
+    struct cn_key key = cn_key_pending(chain->id, entry->update.origin.lsn);
+    kv_batch_single_delete(batch, CN_FAMILY_PENDING, cn_key_slice(&key));
     switch (entry->update.kind) { /* -Wswitch-enum names a kind that the table lacks */
 #define X(kind, check, refs, apply, traits)                                                        \
     case WIRE_ENTRY_##kind:                                                                        \
@@ -336,6 +339,4 @@ void cn_apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry *ent
         cn_history_apply(core, chain, &entry->update, batch);
     cn_session_apply(core, chain, entry, batch);
     cn_token_apply(core, chain, entry, batch);
-    struct cn_key key = cn_key_pending(chain->id, entry->update.origin.lsn);
-    kv_batch_single_delete(batch, CN_FAMILY_PENDING, cn_key_slice(&key));
 }

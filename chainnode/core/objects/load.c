@@ -34,6 +34,36 @@ static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
     return ERR_OK;
 }
 
+/* Reads the value that the store keeps outside of the scan's pending record. A replica that cannot
+ * is the last choice to start the chain (R39). */
+static enum err read_value(struct cn_chain *chain, const struct kv_scan *rows,
+                           struct buf **ret_payload)
+{
+    struct buf *record;
+    size_t head_bytes = rows->value.length;
+    enum err err = kv_get(rows->kv, CN_FAMILY_PENDING, rows->key, &record);
+    if (err == ERR_OK && buf_slice(record).length <= head_bytes)
+        err = ERR_CORRUPT;
+    if (err == ERR_OK && ret_payload != NULL)
+        *ret_payload = buf_view(record, head_bytes, record->length - head_bytes);
+    if (err == ERR_CORRUPT)
+        chain->proof.is_rotten = true;
+    buf_unref(record);
+    return err;
+}
+
+/* A replica that starts its chain alone applies the entry without its corrupt value. The object is
+ * then a corrupt record like any other (R60). */
+static enum err load_value(struct cn_chain *chain, const struct kv_scan *rows, uint64_t lsn,
+                           struct buf **ret_payload)
+{
+    enum err err = read_value(chain, rows, ret_payload);
+    if (err != ERR_CORRUPT || chain->row.members_count != 1)
+        return err;
+    chain->hollow_lsn = lsn;
+    return ERR_OK;
+}
+
 /* Applying an entry reads the record that it replaces. A replica that cannot would stop, so it is
  * the last choice to start the chain (R39). */
 static void check_replaced(const struct cn_core *core, struct cn_chain *chain,
@@ -43,7 +73,7 @@ static void check_replaced(const struct cn_core *core, struct cn_chain *chain,
         return;
     struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record;
-    if (kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record) == ERR_CORRUPT)
+    if (cn_object_head_get(&core->kv, cn_key_slice(&key), &record) == ERR_CORRUPT)
         chain->proof.is_rotten = chain->proof.is_lossy = true;
     buf_unref(record);
 }
@@ -56,7 +86,7 @@ static enum err walk_pending(struct cn_core *core, struct cn_chain *chain, struc
     struct cn_key first = cn_key_pending(chain->id, from.lsn + 1);
     struct cn_key end = cn_key_chain(chain->id + 1);
     struct kv_scan rows =
-        kv_scan_begin(&core->kv, CN_FAMILY_PENDING, cn_key_slice(&first), cn_key_slice(&end));
+        kv_scan_heads(&core->kv, CN_FAMILY_PENDING, cn_key_slice(&first), cn_key_slice(&end));
     struct origin last = from;
     while (kv_scan_next(&rows)) {
         struct cn_pending_row row;
@@ -68,11 +98,15 @@ static enum err walk_pending(struct cn_core *core, struct cn_chain *chain, struc
         last = row.update.origin;
         if (!is_kept) {
             check_replaced(core, chain, &row.update);
+            if (row.lacks_value)
+                (void)read_value(chain, &rows, NULL);
             continue;
         }
         struct buf *payload = NULL;
         if (cn_update_has(&row.update, CN_CARRIES_CHUNK))
             rows.err = load_chunk(core, chain, &row.update, &payload);
+        else if (row.lacks_value)
+            rows.err = load_value(chain, &rows, last.lsn, &payload);
         else if (row.payload.length > 0)
             payload = buf_copy(row.payload);
         if (rows.err == ERR_OK)

@@ -90,10 +90,16 @@ bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state
     return true;
 }
 
+bool cn_object_state_lacks_value(const struct cn_object_state *state)
+{
+    return state->size > 0 && id128_is_none(state->upload) && buf_slice(state->payload).length == 0;
+}
+
 bool cn_object_state_is_corrupt(const struct cn_object_state *state)
 {
     struct slice bytes = buf_slice(state->payload);
-    return bytes.length > 0 && checksum_bytes(bytes) != state->checksum;
+    return bytes.length > 0 ? checksum_bytes(bytes) != state->checksum
+                            : cn_object_state_lacks_value(state);
 }
 
 enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
@@ -109,7 +115,7 @@ enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uin
     struct cn_key row_key = cn_key_object(chain->id, bucket, key);
     struct buf *value = NULL;
     enum err err =
-        cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&row_key), &value));
+        cn_skip_corrupt(core, cn_object_head_get(&core->kv, cn_key_slice(&row_key), &value));
     if (err != ERR_OK || value == NULL)
         return err;
     if (!cn_object_state_of_row(value, ret_state))

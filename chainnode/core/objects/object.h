@@ -16,6 +16,9 @@ enum err cn_object_state(struct cn_core *core, const struct cn_chain *chain, uin
                          struct slice key, uint64_t limit, struct cn_object_state *ret_state);
 /* Whether the bytes that lie in the record fail their checksum. */
 bool cn_object_state_is_corrupt(const struct cn_object_state *state);
+/* Its inline value is not in `payload`: it has not been loaded (cn_state_load_value), or is lost.
+ * Such a state also counts as corrupt. */
+bool cn_object_state_lacks_value(const struct cn_object_state *state);
 enum err cn_condition(const struct cn_admission *admission, const struct cn_object_state *newest);
 /* What the content sum and the counts take in of an object's or a version's row. */
 struct cn_row_facts cn_facts_of(const struct cn_object_state *state);

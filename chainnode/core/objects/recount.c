@@ -97,7 +97,7 @@ static enum err scan_family(struct cn_core *core, const struct cn_chain *chain,
     struct cn_key from = tally->cursor;
     struct cn_key end = cn_key_chain(chain->id + 1);
     struct kv_scan rows =
-        kv_scan_begin(&core->kv, tally->family, cn_key_slice(&from), cn_key_slice(&end));
+        kv_scan_heads(&core->kv, tally->family, cn_key_slice(&from), cn_key_slice(&end));
     while (!is_spent(budget) && kv_scan_next(&rows)) {
         if (slice_equal(rows.key, cn_key_slice(&from)))
             continue;

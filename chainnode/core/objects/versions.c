@@ -3,6 +3,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/skip_corrupt.h"
 #include "wire/version_id.h"
@@ -35,7 +36,7 @@ enum err cn_version_state(struct cn_core *core, const struct cn_chain *chain, ui
     struct cn_key row_key = cn_key_version(chain->id, bucket, key, id);
     struct buf *value = NULL;
     enum err err =
-        cn_skip_corrupt(core, kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&row_key), &value));
+        cn_skip_corrupt(core, cn_object_head_get(&core->kv, cn_key_slice(&row_key), &value));
     if (err != ERR_OK || value == NULL)
         return err;
     return cn_object_state_of_row(value, ret_state) ? ERR_OK : ERR_CORRUPT;
@@ -46,6 +47,27 @@ struct origin cn_version_id(const struct cn_object_state *state)
     if ((state->kind & CN_VERSION_HAS) == 0 || (state->kind & CN_VERSION_NULL) != 0)
         return WIRE_ID_NULL;
     return state->made;
+}
+
+void cn_state_load_value(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                         struct slice key, struct cn_object_state *state)
+{
+    if (state->row == NULL || !cn_object_state_lacks_value(state))
+        return;
+    bool is_version = state->kind != 0 && (state->kind & CN_VERSION_SHOWN) == 0;
+    struct cn_key row_key = is_version
+                                ? cn_key_version(chain->id, bucket, key, cn_version_id(state))
+                                : cn_key_object(chain->id, bucket, key);
+    struct buf *record;
+    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&row_key), &record);
+    if (err != ERR_OK && err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
+    size_t head_bytes = state->row->length;
+    if (record != NULL && slice_starts_with(buf_slice(record), buf_slice(state->row))) {
+        buf_unref(state->payload);
+        state->payload = buf_view(record, head_bytes, record->length - head_bytes);
+    }
+    buf_unref(record);
 }
 
 /* ---- the one before ---- */
@@ -112,7 +134,7 @@ static enum err search_rows(struct search *search)
         cn_key_version(search->chain->id, search->bucket, search->key, search->below);
     struct cn_key to = cn_key_versions_end(search->chain->id, search->bucket, search->key);
     struct kv_scan rows =
-        kv_scan_begin(&search->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_scan_heads(&search->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     bool is_found = false;
     while (!is_found && search->passed < PASSED_MAX && kv_scan_next(&rows)) {
         struct cn_object_key key;

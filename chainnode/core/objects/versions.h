@@ -19,5 +19,10 @@ enum err cn_version_before(struct cn_core *core, const struct cn_chain *chain, u
                            struct cn_object_state *ret_state);
 /* Its id, as users name it. */
 struct origin cn_version_id(const struct cn_object_state *state);
+/* cn_object_state and the functions above read only records. This reads the inline value of their
+ * result, if the store keeps it elsewhere. If it is corrupt, the state still lacks it afterwards.
+ */
+void cn_state_load_value(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                         struct slice key, struct cn_object_state *state);
 
 #endif

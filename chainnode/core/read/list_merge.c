@@ -326,7 +326,8 @@ static void open_rows(struct merge *merge, struct source *source, const uint8_t 
     else
         last = cn_key_chain(chain + 1);
     unsigned family = list->uploads ? CN_FAMILY_MULTI : CN_FAMILY_OBJECTS;
-    source->rows = kv_iterate(&merge->core->kv, family, cn_key_slice(&first), cn_key_slice(&last));
+    source->rows =
+        kv_iterate_heads(&merge->core->kv, family, cn_key_slice(&first), cn_key_slice(&last));
     if (list->uploads)
         source->upload = mem_alloc(sizeof *source->upload);
 }

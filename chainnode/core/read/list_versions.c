@@ -206,13 +206,13 @@ struct cn_version_walk *cn_version_walk_new(const struct cn_core *core, uint32_t
                                       : cn_key_object(chain, list->bucket + 1, none);
     /* The older view comes first: what has become a version since is seen twice, and not never. */
     walk->objects.rows =
-        kv_iterate(walk->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_iterate_heads(walk->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     from = is_behind && !is_within ? cn_key_versions_end(chain, list->bucket, first)
                                    : cn_key_versions(chain, list->bucket, first);
     to = end.length > 0 ? cn_key_versions(chain, list->bucket, end)
                         : cn_key_object(chain, (list->bucket | CN_SHADOW_BIT) + 1, none);
     walk->versions.rows =
-        kv_iterate(walk->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_iterate_heads(walk->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     advance(walk, &walk->objects);
     advance(walk, &walk->versions);
     if (is_within && walk->versions.has_row &&

@@ -1,5 +1,6 @@
 #include "chainnode/core/read/read.h"
 
+#include "base/features.h"
 #include "base/sealed.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/proof.h"
@@ -101,6 +102,12 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
     }
     if (!may_see(core, conn, get, shown->meta, shown->multi))
         return;
+    if (get->want_value && update->origin.lsn <= chain->hollow_lsn &&
+        !cn_update_fits_payload(update, buf_slice(entry->payload))) {
+        cn_refuse(core, conn, get->request, ERR_CORRUPT, NULL,
+                  "its value cannot be read on the node that answers");
+        return;
+    }
     struct buf *value = get->want_value ? buf_ref(entry->payload) : NULL;
     struct wire_object *object = reply_object(core, chain, conn, get->request, value);
     object->version = update->origin;
@@ -143,12 +150,26 @@ static void answer_damaged(struct cn_core *core, struct cn_chain *chain, uint64_
               "its record cannot be read on the node that answers");
 }
 
+/* The record is intact, so the last replica still knows which objects exist. */
+static void answer_lost_value(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                              uint64_t request)
+{
+    cn_rotten(core, chain, chain->row.members_count > 1, "a requested value cannot be read");
+    cn_proof_want(core, chain);
+    cn_refuse(core, conn, request, cn_is_replaced(chain) ? ERR_NOT_READY : ERR_CORRUPT, NULL,
+              "its value cannot be read on the node that answers");
+}
+
 static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
                             const struct wire_get *get)
 {
     struct cn_key key = cn_key_object(chain->id, row_bucket(get), get->key);
     struct buf *stored = NULL;
-    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &stored);
+    enum err err = ERR_OK;
+    if (get->want_value)
+        err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &stored);
+    if (!get->want_value || (err == ERR_CORRUPT && core->features >= FEATURES_SMALL_VALUES))
+        err = cn_object_head_get(&core->kv, cn_key_slice(&key), &stored);
     if (err == ERR_OK && stored == NULL) {
         struct cn_object_state marker;
         if (cn_read_marker_below(core, chain, get, chain->committed, &marker)) {
@@ -172,6 +193,11 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
     }
     if (!may_see(core, conn, get, row.meta, row.multi)) {
         buf_unref(stored);
+        return;
+    }
+    if (get->want_value && cn_object_row_lacks_value(&row, stored->length)) {
+        buf_unref(stored);
+        answer_lost_value(core, chain, conn, get->request);
         return;
     }
     struct buf *value = NULL;
@@ -202,10 +228,14 @@ static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t c
 {
     struct cn_object_state version;
     enum err err = cn_read_version(core, chain, get, limit, &version);
+    if (err == ERR_OK && get->want_value)
+        cn_state_load_value(core, chain, get->bucket, get->key, &version);
     if (err == ERR_CORRUPT)
         answer_damaged(core, chain, conn, get->request);
     else if (err != ERR_OK)
         cn_disk_failed(core, err);
+    else if (get->want_value && cn_object_state_lacks_value(&version))
+        answer_lost_value(core, chain, conn, get->request);
     else if (version.exists)
         answer_version(core, chain, conn, get, &version);
     else

@@ -48,7 +48,7 @@ static void describe_gap(struct cn_core *core, const struct cn_gap *gap, struct 
     item->pieces = 1;
     struct buf *record = NULL;
     struct cn_object_row row;
-    if (kv_get(&core->kv, gap->family, from, &record) == ERR_OK && record != NULL &&
+    if (cn_object_head_get(&core->kv, from, &record) == ERR_OK && record != NULL &&
         cn_object_row_decode(buf_slice(record), &row))
         item->version = row.version;
     buf_unref(record);

@@ -72,7 +72,7 @@ static enum err look_for_versions(const struct cn_core *core, const struct cn_ch
     struct cn_key from = cn_key_object(chain->id, shadow, slice_of(NULL, 0));
     struct cn_key to = cn_key_object(chain->id, shadow + 1, slice_of(NULL, 0));
     struct kv_scan rows =
-        kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     uint64_t passed = 0;
     while (kv_scan_next(&rows)) {
         struct cn_object_key key;
@@ -96,7 +96,7 @@ static enum err look_for_locks(const struct cn_core *core, const struct cn_chain
     struct cn_key from = cn_key_object(chain->id, space, slice_of(NULL, 0));
     struct cn_key to = cn_key_object(chain->id, space + 1, slice_of(NULL, 0));
     struct kv_scan rows =
-        kv_scan_begin(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
     uint64_t passed = 0;
     while (kv_scan_next(&rows)) {
         struct cn_object_key key;

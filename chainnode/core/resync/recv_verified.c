@@ -122,6 +122,8 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
     bool is_heard = event->err == ERR_OK && !chain->is_halted;
     if (is_heard && is_asked && chain->role == CN_ROLE_JOINER) {
         cn_target_judge(core, chain, event->verified);
+    } else if (is_heard && event->verified->has_skipped_values && cn_proof_is_in_doubt(chain)) {
+        cn_proof_want_now(core, chain); /* the doubt has come up during the verification */
     } else if (is_heard && cn_is_serving(chain) && !event->verified->is_syncing &&
                event->verified->has_chain) {
         if (cn_repair_is_on(core)) {

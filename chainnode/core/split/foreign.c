@@ -164,7 +164,7 @@ static bool look(struct cn_core *core, struct cn_chain *chain, enum err *err)
     unsigned family = families[prune->step];
     struct cn_key end = cn_key_chain(chain->id + 1);
     struct kv_scan rows =
-        kv_scan_begin(&core->kv, family, cn_key_slice(&prune->cursor), cn_key_slice(&end));
+        kv_scan_heads(&core->kv, family, cn_key_slice(&prune->cursor), cn_key_slice(&end));
     unsigned deleted = 0;
     unsigned seen = 0;
     while (seen < ROWS_AT_ONCE && deleted < DELETED_AT_ONCE && cn_may_admit_own(chain) &&

@@ -336,7 +336,8 @@ static enum err copy_chunks(struct cn_core *core, const struct cn_chain *chain,
     unsigned family = cn_twin_family(twin->step);
     struct buf *value = NULL;
     struct cn_references references = {0};
-    enum err err = kv_get(&core->kv, family, cn_key_slice(&twin->cursor), &value);
+    struct kv_rest rest;
+    enum err err = kv_get_head(&core->kv, family, cn_key_slice(&twin->cursor), &value, &rest);
     if (err == ERR_OK && value != NULL &&
         !cn_references_of_record(family, cn_key_slice(&twin->cursor), buf_slice(value),
                                  &references))

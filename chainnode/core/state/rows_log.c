@@ -3,9 +3,12 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/spaces.h"
 #include "chainnode/core/update/update_wire.h"
+#include "wire/version_id.h"
 
 enum {
     FORMAT = 1,
@@ -104,6 +107,23 @@ static void read_level_5(struct reader *reader, struct wire_forward *f)
     f->spill_checksum = read_u64(reader);
 }
 
+/* The update's payload is a value that the store should write only once. */
+static bool has_heir(const struct cn_update *update, const struct cn_value *value)
+{
+    return value != NULL && value->size >= CN_WRITE_ONCE_BYTES_MIN &&
+           value->size <= BOUND_INLINE_BYTES && value->part_count == 0 &&
+           id128_is_none(value->upload) && cn_space_of(update->bucket) == CN_SPACE_OBJECTS;
+}
+
+static void name_heir(struct kv_batch *batch, const struct cn_update *update)
+{
+    struct cn_key key = cn_update_has(update, CN_CHANGES_KEY)
+                            ? cn_key_object(update->chain, update->bucket, update->key)
+                            : cn_key_version(update->chain, update->bucket, update->key,
+                                             wire_id_of(update->version_id));
+    kv_batch_name_heir(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
+}
+
 bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pending_row *ret_row)
 {
     if (key.length != KEY_BYTES || value.length < FIXED_BYTES || value.data[0] < FORMAT ||
@@ -156,7 +176,10 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pendi
     if (!cn_update_is_sound(&row.update))
         return false;
     bool is_chunk = cn_update_has(&row.update, CN_CARRIES_CHUNK); /* it has a record of its own */
-    if (is_chunk ? row.payload.length != 0 : !cn_update_fits_payload(&row.update, row.payload))
+    row.lacks_value =
+        row.payload.length == 0 && has_heir(&row.update, cn_update_refs_of(&row.update).value);
+    if (is_chunk || row.lacks_value ? row.payload.length != 0
+                                    : !cn_update_fits_payload(&row.update, row.payload))
         return false;
     *ret_row = row;
     return true;
@@ -267,6 +290,8 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
                  slice_of(value, (size_t)(writer.at - value)),
                  entry->refs.value != NULL ? entry->payload : NULL);
+    if (has_heir(&entry->update, entry->refs.value))
+        name_heir(batch, &entry->update);
     if (value != usual)
         mem_free(value);
 }

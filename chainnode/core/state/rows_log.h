@@ -10,6 +10,7 @@ struct cn_pending_row {
     struct cn_update update;
     struct wire_forward flat; /* as it was stored: for cn_entry_decode */
     struct slice payload;     /* an inline value or a manifest; never a chunk */
+    bool lacks_value;         /* only the head of the record was decoded (base/kv.h) */
 };
 
 /* False: the record is corrupt. */

@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/content_sum.h"
+#include "chainnode/core/cn_core.h"
 #include "wire/messages.h"
 
 enum {
@@ -13,6 +14,7 @@ enum {
     CN_RANGE_BYTES = 262144,
     CN_RANGES_MAX = 32768,
     CN_GAPS_MAX = 256,
+    CN_VALUE_GAPS_MAX = CN_GAPS_MAX / 2, /* further lost values wait for the next round of repair */
 };
 
 /* The rows of one family from `from` to where the next range begins. */
@@ -48,6 +50,7 @@ struct cn_found_chunk {
 struct cn_verified {
     uint32_t chain;
     bool has_values;                   /* what was asked for */
+    bool has_skipped_values;           /* CN_DEPTH_RECORDS has left out the value of an object */
     bool has_chain;                    /* there is a state row */
     bool is_syncing;                   /* half-copied: there is nothing to prove */
     struct origin position;            /* the last entry applied to these rows */

@@ -88,7 +88,7 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
         return false;
     struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record = NULL;
-    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record);
+    enum err err = cn_object_head_get(&core->kv, cn_key_slice(&key), &record);
     bool is_absent = record == NULL;
     buf_unref(record);
     if (err != ERR_OK && (err != ERR_CORRUPT || !chain->proof.is_lossy))

@@ -7,6 +7,7 @@
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/objects/session.h"
 #include "chainnode/core/objects/token.h"
+#include "chainnode/core/objects/versions.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
@@ -172,6 +173,8 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
         cn_disk_failed(core, err);
         return;
     }
+    if (put->step == WIRE_PUT_APPEND || cn_step_keeps_value(put->step))
+        cn_state_load_value(core, chain, put->bucket, put->key, &newest);
     struct buf *manifest = NULL;
     struct cn_object_state older = {0};
     err = decide(core, chain, admission, put, &newest, &older, &manifest);

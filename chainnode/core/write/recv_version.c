@@ -84,11 +84,15 @@ void cn_keep_null_version(struct cn_core *core, struct cn_chain *chain,
                    .key = update->key,
                    .version_id = WIRE_ID_NULL},
     };
-    take_value(&keep, newest, &keep.update.put.value);
+    struct cn_object_state loaded = *newest;
+    loaded.payload = buf_ref(newest->payload);
+    cn_state_load_value(core, chain, update->bucket, update->key, &loaded);
+    take_value(&keep, &loaded, &keep.update.put.value);
     if (keep.has_corrupt_value)
         admission->has_corrupt_value = true;
     else
         cn_admit(core, chain, &keep);
+    buf_unref(loaded.payload);
 }
 
 void cn_version_of_put(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
@@ -149,6 +153,7 @@ enum err cn_decide_amend(struct cn_core *core, const struct cn_chain *chain,
     }
     if (!ret_older->exists || (ret_older->kind & CN_VERSION_MARKER) != 0)
         return ERR_NO_KEY;
+    cn_state_load_value(core, chain, update->bucket, update->key, ret_older);
     err = cn_decide_restamp(admission, ret_older, keep_mtime);
     if (err != ERR_OK)
         return err;
@@ -227,8 +232,10 @@ static enum err decide_version(struct cn_core *core, const struct cn_chain *chai
         return err;
     update->version_id = is_marker ? wire_id_with_marker(admission->match) : admission->match;
     update->kind = WIRE_ENTRY_REMOVE;
-    if (is_top)
+    if (is_top) {
+        cn_state_load_value(core, chain, update->bucket, update->key, ret_next);
         uncover(admission, ret_next);
+    }
     return ERR_OK;
 }
 

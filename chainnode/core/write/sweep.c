@@ -167,7 +167,7 @@ static enum err walk(struct round *round)
     struct cn_key from = round->chain->sweep->cursor;
     struct cn_key end = key_of(round->chain, cn_in_space(CN_SPACE_CHANGES, 0));
     struct kv_scan rows =
-        kv_scan_begin(&round->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&end));
+        kv_scan_heads(&round->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&end));
     while (kv_scan_next(&rows))
         rows.err = sweep_row(round, &rows);
     round->rows += SCAN_ROWS;

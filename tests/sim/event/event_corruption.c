@@ -130,7 +130,8 @@ bool corruption_has_missing_chunks(struct world *world)
     for (uint32_t c = 0; state != NULL && c < state->chain_count && !is_missing; c++) {
         struct kv store =
             kv_memory_interface(store_of(world, state->chains[c].active.members[0].node));
-        struct cn_verifier *verifier = cn_verifier_new(&store, &world->cluster, c, false);
+        struct cn_verifier *verifier =
+            cn_verifier_new(&store, &world->cluster, c, CN_DEPTH_OBJECTS);
         bool is_done = false;
         while (!is_done && cn_verifier_step(verifier, UINT32_MAX, &is_done) == ERR_OK)
             continue;
@@ -245,6 +246,10 @@ static void do_harm(struct world *world, const struct piece *piece, uint32_t nod
                       : world->options.corrupt_records  ? HARM_UNREADABLE
                                                         : HARM_FLIP;
     enum harm harm = (enum harm)events_draw(HARM_FLIP, worst);
+    struct slice intact = buf_slice(piece->intact);
+    if (piece->family == CN_FAMILY_OBJECTS &&
+        cn_object_head_bytes(cn_key_slice(&key), intact, intact.length) < intact.length)
+        harm = HARM_UNREADABLE; /* the value log notices every flipped bit */
     bool was_there = harm == HARM_FLIP ? kv_memory_corrupt(store, piece->family, cn_key_slice(&key),
                                                            8 * (piece->intact->length - 1))
                      : harm == HARM_UNREADABLE

@@ -15,6 +15,7 @@
 enum {
     OBJECTS_MAX = 200,
     PIECE_BYTES = 32,
+    OUTSIDE_BYTES = 512, /* every other inline value is large enough for the value log */
     CHUNKS_MAX = 3,
     PAUSE_MAX_US = 200000,
     AGAIN_US = 200000,
@@ -57,6 +58,8 @@ static uint32_t pieces_of(const struct object *object)
 
 static struct slice piece_of(const struct object *object, uint32_t index)
 {
+    if (object->chunks == 0)
+        return buf_slice(object->bytes);
     return slice_of(object->bytes->data + (size_t)index * PIECE_BYTES, PIECE_BYTES);
 }
 
@@ -139,8 +142,10 @@ static void write_next(struct world *world, void *subject, uint64_t number)
     struct object *object = job->object = &archive.objects[archive.count++];
     text_format(object->key, sizeof object->key, "a-%u", archive.count);
     object->chunks = (uint32_t)events_draw(0, CHUNKS_MAX);
-    object->bytes = buf_new((size_t)pieces_of(object) * PIECE_BYTES);
-    for (size_t at = 0; at < object->bytes->length; at += 8)
+    size_t drawn = (size_t)pieces_of(object) * PIECE_BYTES;
+    object->bytes = buf_new(object->chunks == 0 && archive.count % 2 == 0 ? OUTSIDE_BYTES : drawn);
+    memset(object->bytes->data, 0, object->bytes->length);
+    for (size_t at = 0; at < drawn; at += 8)
         bytes_put_u64(object->bytes->data + at, events_draw(0, UINT64_MAX));
     job->index = 0;
     write_piece(job);

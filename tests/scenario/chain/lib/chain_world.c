@@ -254,7 +254,7 @@ static void run_effects(struct world *world, struct world_node *node, struct cn_
         case CN_EFFECT_VERIFY:
             node->verify_chain = effect->chain;
             node->verify_token = effect->token;
-            node->verify_values = effect->with_values;
+            node->verify_depth = effect->depth;
             break;
         case CN_EFFECT_LEAVE_BEHIND:
             node->left_behind++;
@@ -316,9 +316,9 @@ void world_flush(struct world *world)
 
 /* A whole walk, at once. */
 static void verify(struct world *world, struct world_node *node, uint32_t chain, uint64_t token,
-                   bool with_values)
+                   enum cn_depth depth)
 {
-    struct cn_verifier *verifier = cn_verifier_new(&node->kv, &cluster, chain, with_values);
+    struct cn_verifier *verifier = cn_verifier_new(&node->kv, &cluster, chain, depth);
     struct cn_event event = {.kind = CN_EVENT_VERIFIED, .chain = chain, .token = token};
     bool is_done = false;
     while (event.err == ERR_OK && !is_done)
@@ -332,7 +332,7 @@ static void verify(struct world *world, struct world_node *node, uint32_t chain,
 
 void world_scrub(struct world *world, uint32_t node, uint32_t chain)
 {
-    verify(world, &world->nodes[node], chain, 0, true);
+    verify(world, &world->nodes[node], chain, 0, CN_DEPTH_ALL);
 }
 
 void world_complete_store(struct world *world, uint32_t id)
@@ -342,7 +342,7 @@ void world_complete_store(struct world *world, uint32_t id)
         return;
     if (node->tokens_count == 0) {
         if (node->verify_token != 0 && !node->is_verifier_held)
-            verify(world, node, node->verify_chain, node->verify_token, node->verify_values);
+            verify(world, node, node->verify_chain, node->verify_token, node->verify_depth);
         return;
     }
     bool was_late = node->late[0] != NULL;

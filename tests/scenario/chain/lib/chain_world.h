@@ -65,7 +65,7 @@ struct world_node {
     uint32_t flags[WORLD_CHAINS]; /* of its last report of the chain */
     uint64_t twins[WORLD_CHAINS]; /* the same */
     uint64_t verify_token;        /* 0: nothing is to be verified */
-    bool verify_values;
+    enum cn_depth verify_depth;
     bool is_verifier_held;
     uint64_t changes_judged; /* of its store, by world_check_sums() */
 };

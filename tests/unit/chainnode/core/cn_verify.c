@@ -44,7 +44,8 @@ static void tear_down(void)
 static struct cn_verifier *verify(uint32_t chain, bool with_values)
 {
     const struct kv *kv = &world->nodes[1].kv;
-    struct cn_verifier *verifier = cn_verifier_new(kv, &cluster, chain, with_values);
+    struct cn_verifier *verifier =
+        cn_verifier_new(kv, &cluster, chain, with_values ? CN_DEPTH_ALL : CN_DEPTH_OBJECTS);
     bool is_done = false;
     while (!is_done)
         ck_assert_int_eq(cn_verifier_step(verifier, 3, &is_done), ERR_OK);

@@ -148,7 +148,7 @@ static const char *scrub_copy(struct wire_copy copy)
     static struct scrub_copy_result result;
     const struct uuid cluster = {.bytes = {1, 2, 3}}; /* of the world */
     const struct kv *kv = &world->nodes[1].kv;
-    struct cn_verifier *reader = cn_verifier_new(kv, &cluster, copy.number, true);
+    struct cn_verifier *reader = cn_verifier_new(kv, &cluster, copy.number, CN_DEPTH_ALL);
     for (bool is_done = false; !is_done;)
         ck_assert_int_eq(cn_verifier_step(reader, 100, &is_done), ERR_OK);
     ck_assert(scrub_set_aside_judge(kv, cn_verifier_result(reader), &result));

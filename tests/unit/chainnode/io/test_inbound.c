@@ -190,13 +190,13 @@ void store_writer_queue(struct store_writer *writer, uint64_t token, struct kv_b
     kv_batch_free(batch);
 }
 
-void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, bool with_values,
+void verifier_submit(struct verifier *verifier, uint64_t token, uint32_t chain, enum cn_depth depth,
                      uint64_t after)
 {
     (void)verifier;
     (void)token;
     (void)chain;
-    (void)with_values;
+    (void)depth;
     (void)after;
 }
 

@@ -126,8 +126,8 @@ static void finish_pass(void)
 
 START_TEST(a_proof_sees_what_was_emitted_before_it)
 {
-    verifier_submit(verifier, 10, 0, false, 3);
-    verifier_submit(verifier, 11, 1, true, 5);
+    verifier_submit(verifier, 10, 0, CN_DEPTH_OBJECTS, 3);
+    verifier_submit(verifier, 11, 1, CN_DEPTH_ALL, 5);
     verifier_stored(verifier, 4);
     struct verifier_done done = next_done();
     ck_assert_uint_eq(done.token, 10);
@@ -262,7 +262,7 @@ START_TEST(no_replica_is_verified_from_the_cache)
     if (is_scrub)
         verifier = verifier_new(&options);
     else
-        verifier_submit(verifier, 10, 1, false, 0);
+        verifier_submit(verifier, 10, 1, CN_DEPTH_OBJECTS, 0);
     done = next_done();
     ck_assert_uint_eq(done.chain, 1);
     ck_assert(!cn_verified_has_records(done.verified));

@@ -1,0 +1,1 @@
+catena_unit_test(chain_small_values LIBS catena_chain_fixture)

@@ -1,0 +1,190 @@
+/* Chains whose stores keep the values of small objects outside of their records (D79). */
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/rows_log.h"
+#include "tests/scenario/chain/lib/fixture.h"
+
+static char small[CN_OUTSIDE_BYTES_MIN + 1];
+static char large[CN_WRITE_ONCE_BYTES_MIN + 1];
+
+static size_t pending_head_bytes(struct slice key, struct slice start, size_t length)
+{
+    struct cn_pending_row row;
+    ck_assert(cn_pending_row_decode(key, start, &row));
+    return row.payload.length >= CN_WRITE_ONCE_BYTES_MIN ? length - row.payload.length : length;
+}
+
+static void settle(void)
+{
+    world_advance(world, 4000000);
+}
+
+static void set_up(void)
+{
+    memset(small, 's', sizeof small - 1);
+    memset(large, 'l', sizeof large - 1);
+    for (uint32_t node = 1; node <= 4; node++) {
+        kv_memory_set_heads(world->nodes[node].store, CN_FAMILY_OBJECTS, cn_object_head_bytes);
+        kv_memory_set_heads(world->nodes[node].store, CN_FAMILY_PENDING, pending_head_bytes);
+    }
+    expect(world_put(world, 0, "a", small), ERR_OK);
+    expect(world_put(world, 0, "b", small), ERR_OK);
+    settle();
+    world->are_disks_broken = true;
+}
+
+static void lose_value(uint32_t node, const char *name)
+{
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text(name));
+    ck_assert(kv_memory_damage(world->nodes[node].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+}
+
+static bool is_corrupt(uint32_t node)
+{
+    return (world->nodes[node].flags[0] & WIRE_REPORT_ROTTEN) != 0;
+}
+
+START_TEST(listings_stats_conditions_overwrites_and_deletions_read_no_value)
+{
+    for (uint32_t node = 1; node <= 2; node++) {
+        lose_value(node, "a");
+        lose_value(node, "b");
+    }
+    uint64_t listing = world_list(world, 2, "", "", "", 10);
+    world_run(world);
+    ck_assert_int_ne(world_reply(world, listing)->type, WIRE_REFUSED);
+    struct wire_message head = {.type = WIRE_GET};
+    head.u.get = (struct wire_get){.request = ++world->next_request,
+                                   .epoch = world->rows[0].epoch,
+                                   .map_version = world->version,
+                                   .bucket = WORLD_BUCKET,
+                                   .key = slice_of_text("a")};
+    world_client(world, 2, 1, &head);
+    const struct wire_message *stat = expect_reply(world->next_request, WIRE_OBJECT);
+    ck_assert_uint_eq(stat->u.object.size, CN_OUTSIDE_BYTES_MIN);
+    struct wire_put if_same = {.condition = WIRE_CONDITION_MATCH, .match = stat->u.object.version};
+    expect(send_put("a", slice_of_text("new"), if_same), ERR_OK);
+    expect(world_delete(world, 0, "b"), ERR_OK);
+    settle();
+    for (uint32_t node = 1; node <= 2; node++)
+        ck_assert_uint_eq(kv_memory_damage_met(world->nodes[node].store), 0);
+}
+END_TEST
+
+START_TEST(updates_that_keep_a_value_read_it)
+{
+    struct wire_put restamp = {.step = WIRE_PUT_RESTAMP, .meta = slice_of_text("new")};
+    expect(send_put("a", slice_of(NULL, 0), restamp), ERR_OK);
+    expect(send_put("b", slice_of_text("x"), (struct wire_put){.step = WIRE_PUT_APPEND}), ERR_OK);
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    settle();
+    struct origin second = expect(world_put(world, 0, "a", large), ERR_OK);
+    struct origin third = expect(world_put(world, 0, "a", "third"), ERR_OK);
+    settle();
+    struct wire_put amend = {.step = WIRE_PUT_AMEND, .multi = {second.epoch, second.lsn}};
+    expect(send_put("a", slice_of(NULL, 0), amend), ERR_OK);
+    settle();
+    assert_value(world, send_get("a", (struct wire_get){.id = second, .want_value = true}), large);
+    struct wire_delete removal = {.condition = WIRE_CONDITION_THAT, .match = second};
+    expect(send_delete("a", removal), ERR_OK);
+    removal.match = third;
+    expect(send_delete("a", removal), ERR_OK);
+    settle();
+    assert_value(world, world_get(world, 0, "a"), small);
+}
+END_TEST
+
+START_TEST(new_metadata_does_not_spread_the_loss_of_a_value)
+{
+    struct wire_put restamp = {.step = WIRE_PUT_RESTAMP, .meta = slice_of_text("new")};
+    lose_value(1, "a");
+    assert_refused(world, send_put("a", slice_of(NULL, 0), restamp), ERR_NOT_READY);
+    settle();
+    expect(send_put("a", slice_of(NULL, 0), restamp), ERR_OK);
+    assert_value(world, world_get(world, 0, "a"), small);
+}
+END_TEST
+
+START_TEST(a_read_of_a_lost_value_starts_its_repair)
+{
+    reconfigure("1");
+    lose_value(1, "a");
+    world->nodes[1].is_verifier_held = true;
+    assert_refused(world, world_get(world, 0, "a"), ERR_CORRUPT);
+    assert_refused(world, world_get(world, 0, "absent"), ERR_NO_KEY);
+    world->nodes[1].is_verifier_held = false;
+    settle();
+    assert_value(world, world_get(world, 0, "a"), small);
+    ck_assert(!is_corrupt(1));
+}
+END_TEST
+
+START_TEST(more_lost_values_than_gaps_are_repaired_in_rounds)
+{
+    char key[16];
+    for (unsigned i = 0; i <= CN_GAPS_MAX; i++)
+        expect(world_put(world, 0, text_format(key, sizeof key, "%u", i), small), ERR_OK);
+    settle();
+    reconfigure("1");
+    for (unsigned i = 0; i <= CN_GAPS_MAX; i++)
+        lose_value(1, text_format(key, sizeof key, "%u", i));
+    world_scrub(world, 1, 0);
+    for (unsigned i = 0; i < 10 && (i == 0 || is_corrupt(1)); i++)
+        settle();
+    ck_assert(!is_corrupt(1));
+    for (unsigned i = 0; i <= CN_GAPS_MAX; i++)
+        assert_value(world, world_get(world, 0, text_format(key, sizeof key, "%u", i)), small);
+}
+END_TEST
+
+START_TEST(a_replica_that_was_removed_for_a_lost_value_gets_it_back)
+{
+    lose_value(2, "a");
+    world_scrub(world, 2, 0);
+    reconfigure("1");
+    world_row_push(world, 0, "1", 2);
+    settle();
+    ck_assert(world->rows[0].is_synced);
+    ck_assert(world_same_rows(world, 0, 1, 2));
+    reconfigure("12");
+    assert_value(world, world_get(world, 0, "a"), small);
+}
+END_TEST
+
+START_TEST(a_lost_value_of_a_pending_entry_costs_only_its_object)
+{
+    world->nodes[2].is_paused = true;
+    world_put(world, 0, "c", large);
+    world_put(world, 0, "d", large);
+    world_run(world);
+    struct cn_key key = cn_key_pending(0, world_view(world, 1, 0).applied.lsn - 1);
+    world->nodes[2].is_paused = false;
+    world_crash(world, 2, 0);
+    world_crash(world, 1, SIZE_MAX);
+    world_lose_messages(world);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_PENDING, cn_key_slice(&key)));
+    world_restart(world, 1);
+    reconfigure("1");
+    settle();
+    ck_assert(is_corrupt(1));
+    assert_refused(world, world_get(world, 0, "c"), ERR_CORRUPT);
+    assert_value(world, world_get(world, 0, "d"), large);
+    expect(world_delete(world, 0, "c"), ERR_OK);
+    settle();
+    ck_assert(!is_corrupt(1));
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        listings_stats_conditions_overwrites_and_deletions_read_no_value,
+        updates_that_keep_a_value_read_it,
+        new_metadata_does_not_spread_the_loss_of_a_value,
+        a_read_of_a_lost_value_starts_its_repair,
+        more_lost_values_than_gaps_are_repaired_in_rounds,
+        a_replica_that_was_removed_for_a_lost_value_gets_it_back,
+        a_lost_value_of_a_pending_entry_costs_only_its_object,
+    };
+    return fixture_run("chain_small_values", tests, ARRAY_COUNT(tests), set_up);
+}
