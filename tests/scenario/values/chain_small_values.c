@@ -1,6 +1,7 @@
 /* Chains whose stores keep the values of small objects outside of their records (D79). */
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/rows_log.h"
+#include "chainnode/core/types/verified.h"
 #include "tests/scenario/chain/lib/fixture.h"
 
 static char small[CN_OUTSIDE_BYTES_MIN + 1];
