@@ -43,6 +43,10 @@ struct kv_store_family {
     /* Rows are mostly read soon after they were written: with a journal the newest ones are kept at
      * hand, in a quarter of cache_bytes. Not together with the two above or external_min_bytes. */
     bool read_soon;
+    /* After kv_store_upgrade the store keeps the live bytes of its segments here, so that opening
+     * it scans no records. The keys that begin with the byte 0xff are then the store's. For at most
+     * one family, without single_deletes, short_lived or external_min_bytes. */
+    bool holds_counts;
     /* The family can hold much: kv_store_reclaim gets the space of its deleted records back. Each
      * deletion then costs a read. */
     bool reclaimed;
@@ -117,7 +121,7 @@ enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *cons
 enum err kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
                         char *ret_text, size_t text_size);
 /* Gives space of the value log back, in steps: removes segments that nobody needs, and moves at
- * most about bytes_max bytes of live values out of segments that are mostly garbage. For the
+ * most about bytes_max bytes of live values out of the segments with the most garbage. For the
  * writing thread when it has nothing to write (a write that appends to the value log makes a step
  * itself). *ret_more: call again, now or later. Errors as for writing; values that find no
  * space are no error, they are moved later. */
@@ -128,8 +132,9 @@ struct kv_store_values {
     uint64_t bytes;
     uint64_t live_bytes;
     uint64_t collected_bytes; /* copied by collection since the start */
+    uint64_t scanned_records; /* by the start; 0 if it found stored counts */
 };
-/* Of the value log; zeros without one. For the writing thread. */
+/* Of the value log; zeros without one. For any thread. */
 struct kv_store_values kv_store_values(const struct kv_store *store);
 
 /* From now on and for ever, what is written goes to a journal of the store
@@ -166,6 +171,11 @@ uint64_t kv_store_reserve_bytes(const struct kv_store *store);
  * fills up; above the default it also applies to the segments of the value log. For any thread. */
 enum { KV_STORE_RECLAIM_SHARE = 4 }; /* the default, and the smallest */
 void kv_store_set_reclaim_share(struct kv_store *store, unsigned share);
+/* If the directory "values" is on another file system: its path, and that file system's reserve.
+ * Else NULL. For any thread; never waits. */
+const char *kv_store_values_disk(const struct kv_store *store, uint64_t *ret_reserve_bytes);
+/* As kv_store_set_reclaim_share, for that file system. */
+void kv_store_set_values_share(struct kv_store *store, unsigned share);
 /* Compacts the key ranges of `reclaimed` families that hold that much garbage, as far as there is
  * space to do so; beyond that, it deletes the SST files in which nothing is live. Slow; from one
  * thread at a time, which may be another than the writing one. */

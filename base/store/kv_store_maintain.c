@@ -3,6 +3,7 @@
 #include "base/store/kv_store_internal.h"
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/space/kv_headroom.h"
+#include "base/store/space/kv_values_disk.h"
 #include "base/store/value_layer/kv_values.h"
 
 _Static_assert((int)KV_STORE_RECLAIM_SHARE == (int)KV_RECLAIM_SHARE_DEFAULT, "one default");
@@ -33,7 +34,10 @@ enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_
     bool has_more = false;
     err = kv_values_idle(store->values, bytes_max, &has_more, ret_text, text_size);
     *ret_more = *ret_more || has_more;
-    return err;
+    /* Collection writes records too. */
+    return err == ERR_OK && has_more
+               ? kv_journal_checkpoint_if_due(store->journal, ret_text, text_size)
+               : err;
 }
 
 enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size)
@@ -58,6 +62,20 @@ void kv_store_set_reclaim_share(struct kv_store *store, unsigned share)
     kv_reclaim_set_share(store->reclaim, share);
 }
 
+const char *kv_store_values_disk(const struct kv_store *store, uint64_t *ret_reserve_bytes)
+{
+    const struct kv_values_disk *disk = kv_values_own_disk(store->values);
+    if (disk == NULL)
+        return NULL;
+    *ret_reserve_bytes = kv_values_disk_reserve_bytes(disk);
+    return kv_values_disk_directory(disk);
+}
+
+void kv_store_set_values_share(struct kv_store *store, unsigned share)
+{
+    kv_values_set_disk_share(store->values, share);
+}
+
 void kv_store_reclaim(struct kv_store *store)
 {
     kv_reclaim_pass(store->reclaim);
@@ -66,6 +84,8 @@ void kv_store_reclaim(struct kv_store *store)
 void kv_store_tend(struct kv_store *store)
 {
     kv_headroom_tend(store->headroom);
+    if (store->values != NULL)
+        kv_values_tend(store->values);
     if (kv_reclaim_is_pass_due(store->reclaim))
         kv_reclaim_pass(store->reclaim);
 }
@@ -108,6 +128,7 @@ struct kv_store_values kv_store_values(const struct kv_store *store)
         .bytes = stats.bytes,
         .live_bytes = stats.live_bytes,
         .collected_bytes = stats.collected_bytes,
+        .scanned_records = kv_values_scanned_records(store->values),
     };
 }
 

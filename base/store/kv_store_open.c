@@ -96,6 +96,12 @@ static enum err open_values(struct kv_store *store, const struct kv_store_option
     };
     for (unsigned i = 0; i < options->family_count; i++)
         values.external_min_bytes[i] = options->families[i].external_min_bytes;
+    for (unsigned i = 0; i < options->family_count; i++) {
+        if (options->families[i].holds_counts) {
+            values.has_counts_family = true;
+            values.counts_family = i;
+        }
+    }
     return kv_values_open(&values, &store->values, ret_text, text_size);
 }
 

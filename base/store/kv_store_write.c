@@ -7,6 +7,7 @@
 #include "base/store/kv_store_internal.h"
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/space/kv_headroom.h"
+#include "base/store/space/kv_values_disk.h"
 #include "base/store/value_layer/kv_values.h"
 #include "base/system/clock.h"
 #include "base/text.h"
@@ -51,6 +52,13 @@ static void discard(struct kv_store *store, enum err err)
         (void)kv_values_finish(store->values, err, false, false);
 }
 
+static bool release_ballast(struct kv_store *store, uint64_t bytes)
+{
+    struct kv_values_disk *disk = kv_values_own_disk(store->values);
+    return disk != NULL ? kv_values_disk_release(disk, bytes)
+                        : kv_headroom_release(store->headroom, bytes);
+}
+
 /* Without a descriptor nothing was applied yet, and the burst of connections that took them all
  * will end: the writes wait for it, as for a slow disk. Nor was anything applied if large values
  * found the disk full: they were accepted before that was known, and get space from the ballast. */
@@ -63,7 +71,7 @@ static enum err stage_with_retries(struct kv_store *store, const struct kv_batch
         enum err err = stage_all(store, batches, count);
         if (err == ERR_OK)
             return ERR_OK;
-        bool may_pass = err == ERR_NO_SPACE ? kv_headroom_release(store->headroom, bytes)
+        bool may_pass = err == ERR_NO_SPACE ? release_ballast(store, bytes)
                                             : err == ERR_SHORTAGE && clock_monotonic_us() < end_us;
         discard(store, err);
         if (!may_pass)

@@ -35,6 +35,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
      * Pending rows die young: most never reach a table. */
     const struct kv_store_family families[CN_FAMILY_COUNT] = {
         [CN_FAMILY_META] = {.name = "meta",
+                            .holds_counts = true,
                             .often_replaced = true,
                             .write_buffer_bytes = SMALL_BUFFER_BYTES,
                             .place_key_bytes = STATE_KEY_BYTES},

@@ -274,7 +274,8 @@ static enum err write_anew(struct work *work, const struct kv_store_options *opt
     enum err err = kv_rebuild_begin(options, &work->rebuild, work->text, work->text_size);
     if (err != ERR_OK)
         return err;
-    err = copy(work, CN_FAMILY_META, slice_of(NULL, 0), slice_of(NULL, 0));
+    /* The keys from 0xff on are the store's own, and may be corrupt without harm. */
+    err = copy(work, CN_FAMILY_META, slice_of(NULL, 0), slice_of_text("\xff"));
     if (err == ERR_OK)
         err = copy_chains(work);
     if (err == ERR_OK)

@@ -14,6 +14,7 @@
 #include "base/store/rebuild/kv_clone.h"
 #include "base/store/rocksdb/kv_tables.h"
 #include "base/store/space/kv_ballast.h"
+#include "base/store/value_layer/kv_values.h"
 #include "base/system/file.h"
 #include "base/text.h"
 
@@ -509,11 +510,26 @@ void kv_rebuild_abandon(struct kv_rebuild *rebuild)
     mem_free(rebuild);
 }
 
+/* They count the records of the old store. The next start counts those of the new one. */
+static enum err erase_counts(struct kv_rebuild *rebuild, char *ret_text, size_t text_size)
+{
+    for (unsigned i = 0; i < rebuild->clone_options.family_count; i++)
+        if (rebuild->clone_options.families[i].holds_counts)
+            return kv_rebuild_erase(rebuild, i, slice_of_text(KV_VALUES_COUNTS_KEY),
+                                    slice_of(NULL, 0), ret_text, text_size);
+    return ERR_OK;
+}
+
 enum err kv_rebuild_finish(struct kv_rebuild *rebuild, char *ret_text, size_t text_size)
 {
     char path[PATH_BYTES];
+    enum err err = erase_counts(rebuild, ret_text, text_size);
+    if (err != ERR_OK) {
+        kv_rebuild_abandon(rebuild);
+        return err;
+    }
     release(rebuild); /* every write was synced */
-    enum err err = file_write(beside(rebuild->directory, ".whole", path), slice_of_text("whole\n"));
+    err = file_write(beside(rebuild->directory, ".whole", path), slice_of_text("whole\n"));
     if (err != ERR_OK && ret_text != NULL)
         text_format(ret_text, text_size, "cannot write %.200s: %s", path, err_text(err));
     if (err != ERR_OK && !exists(path))

@@ -17,6 +17,10 @@
 
 struct kv_reclaim;
 struct kv_values;
+struct kv_values_disk;
+
+/* In the family that holds the counts of segments, the keys from this one on are the layer's. */
+#define KV_VALUES_COUNTS_KEY "\xffvalues/"
 
 /* ---- opening ---- */
 
@@ -25,6 +29,8 @@ struct kv_values_options {
     uint64_t external_min_bytes[KV_FAMILIES_MAX];
     uint64_t segment_bytes;                /* as in value_log_options */
     const struct value_log_system *system; /* as in value_log_options */
+    bool has_counts_family;
+    unsigned counts_family; /* see kv_store_family.holds_counts */
 
     struct kv_rocksdb *db;
     struct kv_headroom *headroom;
@@ -32,8 +38,8 @@ struct kv_values_options {
     struct kv_reclaim *reclaim;
 };
 
-/* Checks the record format of every family, and counts what the records point to. *ret_values is
- * NULL if no family is one of this layer's. Errors as kv_store_open. */
+/* Checks the record format of every family, and loads or counts what the records point to.
+ * *ret_values is NULL if no family is one of this layer's. Errors as kv_store_open. */
 enum err kv_values_open(const struct kv_values_options *options, struct kv_values **ret_values,
                         char *ret_text, size_t text_size);
 /* Does not use the layers below. NULL is allowed. */
@@ -42,6 +48,7 @@ void kv_values_close(struct kv_values *values);
 void kv_values_report_lost(const struct kv_values *values, char *ret_text, size_t text_size);
 struct value_log_stats kv_values_stats(const struct kv_values *values);
 uint64_t kv_values_live_bytes(const struct kv_values *values);
+uint64_t kv_values_scanned_records(const struct kv_values *values);
 
 /* As kv_store_upgrade and kv_store_is_upgraded. */
 enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text_size);
@@ -83,12 +90,21 @@ bool kv_values_place(struct kv_values *values, unsigned family, struct slice key
 /* Appends a large value to the log, and stages the record in the journal layer. The operation stays
  * valid until kv_values_finish. Errors as value_log_append, or of reading the old records. */
 enum err kv_values_stage(struct kv_values *values, const struct kv_op *op);
-/* Puts what the staged records point to on stable storage. Errors as value_log_sync. */
+/* Puts what the staged records point to on stable storage, and stages the counts of their segments.
+ * Errors as value_log_sync. */
 enum err kv_values_sync(struct kv_values *values);
 /* Ends every write, also a failed or discarded one: counts its changes or forgets them. `err` is
  * its result; has_written: the commit was attempted. Returns the bytes that it had appended. */
 uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_written,
                           bool was_synced);
+
+/* ---- disk space; for any thread ---- */
+
+/* NULL: the log shares the file system of the records. `values` may be NULL. */
+struct kv_values_disk *kv_values_own_disk(const struct kv_values *values);
+/* As kv_store_set_values_share and kv_store_tend. */
+void kv_values_set_disk_share(struct kv_values *values, unsigned share);
+void kv_values_tend(struct kv_values *values);
 
 /* ---- garbage collection; nothing is staged ---- */
 

@@ -1,39 +1,51 @@
-/* Giving space back: the live records of a segment that is mostly garbage are appended again, their
- * rows are moved in one synced write, and then the segment has no live bytes. */
-#include "base/buf.h"
-#include "base/contract.h"
+/* Garbage collection (D80): the live values of the segment with the most garbage are appended
+ * again, their records are pointed to the copies, and then the segment has no live bytes. */
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/space/kv_headroom.h"
 #include "base/store/value_layer/kv_values_internal.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 
-/* Looking at the row behind a record that turns out to be garbage costs about this much. */
-enum { GARBAGE_BYTES_COST = 4096 };
-/* Of the collection after one write, so that the writes behind it do not wait long. */
-enum { COLLECT_BYTES_MAX = 4 << 20 };
+/* Garbage, as a percentage of the live bytes. Collection begins below the bounds of 25 and 10. */
+enum { GARBAGE_PERCENT_MAX = 25, LOAD_PERCENT = 20, REST_PERCENT = 9 };
+/* So many segments of garbage are always allowed under load: they often die without being copied.
+ */
+enum { LOAD_SEGMENTS = 2 };
+/* A segment is collected only if 1/share of it is garbage. The average one is, whenever the
+ * percentage above is exceeded. */
+enum { SHARE_EMPTY = 1, SHARE_CHEAP = 2, SHARE_LOAD = 8, SHARE_REST = 13 };
+enum { SHARE_OF_FULL_DISK = 32 }; /* as the owner sets it */
+enum { SEAL_SHARE = 64 }; /* an open segment is sealed early for this share of a segment's size */
 
-/* The records that a step has moved. */
-struct step {
-    uint64_t cost;
-    uint64_t copied;
-    struct value_log_record first; /* its key is not valid */
-    struct move {
-        uint64_t from;
-        uint64_t to;
-        uint64_t bytes;
-    } * moves;
-    size_t count;
-    size_t capacity;
+enum {
+    LOOK_UP_BYTES = 1024,     /* looking up a record costs about as much as copying so many */
+    COUNTS_BYTES = 128 << 10, /* that kv_values_counts_work writes */
+    STEP_BYTES_MAX = 8 << 20,
+    DEBT_BYTES_MIN = 256 << 10, /* less is not worth a sync */
+    DELETION_DEBT_BYTES_MAX = 4 << 20,
+    IDLE_US_MAX = 50000,
+    WRITE_US_MAX = 400000,
 };
 
-static struct move *add_move(struct step *step)
+/* One commit's worth of collection. It ends at the first of its three limits. */
+struct step {
+    uint64_t cost_max;
+    uint64_t yield_max;
+    uint64_t until_us;
+
+    uint64_t cost;
+    uint64_t walked_bytes;
+    uint64_t copied_bytes;
+    struct kv_values_changes changes;
+    bool is_blocked; /* by a lack of space or descriptors */
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
 {
-    if (step->count == step->capacity) {
-        step->capacity = step->capacity == 0 ? 16 : step->capacity * 2;
-        step->moves = mem_realloc(step->moves, step->capacity * sizeof *step->moves);
-    }
-    return &step->moves[step->count++];
+    return a < b ? a : b;
 }
+
+/* ---- one step ---- */
 
 /* Does the row of this record's key still name it? */
 static enum err is_named(struct kv_values *values, const struct value_log_record *record,
@@ -50,159 +62,205 @@ static enum err is_named(struct kv_values *values, const struct value_log_record
     return err;
 }
 
-static enum err move(struct kv_values *values, struct step *step,
-                     const struct value_log_record *record)
+static enum err move(struct kv_values *values, struct step *step, struct value_log_record *record)
 {
-    struct value_log *log = values->log;
-    struct buf *value = buf_new(record->pointer.length);
-    enum err err = value_log_read(log, &record->pointer, record->key.length, value->data);
-    if (err != ERR_OK) {
-        /* The chain has the value elsewhere; here reading it tells, as it would have. */
-        buf_unref(value);
-        value_log_collect_damaged(log);
-        return ERR_OK;
-    }
-    const struct slice piece = buf_slice(value);
+    struct slice value;
     struct value_pointer pointer;
-    err = value_log_append(log, record->family, record->key, &piece, 1, &pointer);
-    buf_unref(value);
+    enum err err = value_log_collect_read(values->log, record, &value);
+    if (err == ERR_OK)
+        err = value_log_append_old(values->log, record->family, record->key, &value, 1, &pointer);
     if (err != ERR_OK)
         return err;
     kv_values_stage_pointer(values, record->family, record->key, &pointer);
     uint64_t bytes = value_log_record_bytes(record->key.length, pointer.length);
-    *add_move(step) =
-        (struct move){.from = record->pointer.segment, .to = pointer.segment, .bytes = bytes};
-    if (step->count == 1)
-        step->first = *record;
-    step->copied += bytes;
+    kv_values_changes_add(&step->changes, pointer.segment, (int64_t)bytes);
+    kv_values_changes_add(&step->changes, record->pointer.segment, -(int64_t)bytes);
+    step->copied_bytes += bytes;
     step->cost += bytes;
     return ERR_OK;
 }
 
-static enum err fill(struct kv_values *values, struct step *step, uint64_t bytes_max)
+static enum err fill(struct kv_values *values, struct step *step)
 {
     struct value_log *log = values->log;
     struct value_log_record record;
-    while (step->cost < bytes_max && value_log_collect_next(log, &record)) {
+    while (value_log_collect_next(log, &record)) {
         bool named = false;
         enum err err = is_named(values, &record, &named);
         if (err == ERR_OK && named)
             err = move(values, step, &record);
-        if (err != ERR_OK) {
-            value_log_collect_back(log, step->count > 0 ? &step->first : &record);
+        if (err == ERR_CORRUPT || err == ERR_IO)
+            value_log_collect_skip(log); /* the scrub finds it, and has it repaired */
+        else if (err != ERR_OK)
             return err;
-        }
-        step->cost += GARBAGE_BYTES_COST;
+        step->cost += LOOK_UP_BYTES;
+        step->walked_bytes += value_log_record_bytes(record.key.length, record.pointer.length);
+        if (step->cost >= step->cost_max ||
+            value_log_collect_yield(log, step->walked_bytes) >= step->yield_max ||
+            clock_monotonic_us() >= step->until_us)
+            break;
     }
-    enum err err = step->count > 0 ? value_log_sync(log) : ERR_OK;
-    if (err != ERR_OK)
-        value_log_collect_back(log, &step->first);
-    return err;
+    return value_log_sync(log);
 }
 
-static enum err move_rows(struct kv_values *values, const struct step *step, char *ret_text,
-                          size_t text_size)
+/* After a failed commit it is not known what a restart finds. The next write reports a full disk.
+ */
+static enum err note_commit(struct kv_values *values, enum err err)
 {
-    struct value_log *log = values->log;
-    enum err err = kv_journal_commit(values->journal, true, ret_text, text_size);
-    if (err != ERR_OK) {
-        values->is_frozen = true;
-        return err == ERR_NO_SPACE ? ERR_OK : err;
+    values->is_frozen = values->is_frozen || err != ERR_OK;
+    return err == ERR_NO_SPACE ? ERR_OK : err;
+}
+
+/* Not synced: until it is, a crash finds the old segment. */
+static enum err commit(struct kv_values *values, struct step *step, char *ret_text,
+                       size_t text_size)
+{
+    if (step->changes.count > 0) {
+        kv_values_counts_stage(&values->counts, &step->changes, values->batch);
+        enum err err = kv_journal_commit(values->journal, false, ret_text, text_size);
+        if (err != ERR_OK)
+            return err;
+        kv_values_counts_apply(&values->counts, &step->changes);
     }
-    for (size_t i = 0; i < step->count; i++) {
-        value_log_live(log, step->moves[i].to, (int64_t)step->moves[i].bytes);
-        value_log_live(log, step->moves[i].from, -(int64_t)step->moves[i].bytes);
-    }
-    value_log_collect_count(log, step->copied);
-    value_log_counted(log);
-    value_log_rows_durable(log);
+    value_log_collect_done(values->log, step->copied_bytes);
+    value_log_counted(values->log);
     return ERR_OK;
 }
 
-static enum err sync_rows(struct kv_values *values, char *ret_text, size_t text_size)
+static enum err explain(enum err err, char *ret_text, size_t text_size)
 {
-    enum err err = kv_journal_sync(values->journal, ret_text, text_size);
-    if (err == ERR_OK)
-        value_log_rows_durable(values->log);
+    if (err == ERR_OK || err == ERR_NO_SPACE || err == ERR_SHORTAGE) /* these pass */
+        return ERR_OK;
+    if (ret_text != NULL)
+        text_format(ret_text, text_size, "collecting large values: %s", err_text(err));
     return err;
 }
 
-static enum err collect_step(struct kv_values *values, struct step *step, uint64_t bytes_max,
-                             char *ret_text, size_t text_size)
+/* A segment is chosen. */
+static enum err run_step(struct kv_values *values, struct step *step, char *ret_text,
+                         size_t text_size)
 {
     struct value_log *log = values->log;
-    enum err err = fill(values, step, bytes_max);
-    if (err != ERR_OK) {
+    step->is_blocked = !kv_values_claim(values, value_log_collect_bytes(log));
+    if (step->is_blocked) {
+        value_log_collect_cancel(log); /* deletions may make another one fit */
+        return ERR_OK;
+    }
+    enum err err = fill(values, step);
+    if (err == ERR_OK) {
+        err = note_commit(values, commit(values, step, ret_text, text_size));
+        step->is_blocked = values->is_frozen;
+    } else {
         kv_journal_discard(values->journal);
+        value_log_collect_back(log);
         value_log_counted(log);
-        if (ret_text != NULL)
-            text_format(ret_text, text_size, "collecting large values: %s", err_text(err));
-        return err;
+        step->is_blocked = true;
+        err = explain(err, ret_text, text_size);
     }
-    if (step->count > 0)
-        return move_rows(values, step, ret_text, text_size);
-    return ERR_OK;
+    mem_free(step->changes.items);
+    return err;
 }
 
-/* As the disk fills up, segments with less and less garbage are worth collecting. */
-static void offer_more(struct kv_values *values)
+static enum err unlink_empty(struct kv_values *values, char *ret_text, size_t text_size)
 {
-    unsigned share = kv_reclaim_share(values->reclaim);
-    if (share > KV_RECLAIM_SHARE_DEFAULT)
-        value_log_offer(values->log, share);
-}
-
-static enum err collect(struct kv_values *values, uint64_t bytes_max, bool *ret_more,
-                        char *ret_text, size_t text_size)
-{
-    *ret_more = false;
     if (values->is_frozen)
         return ERR_OK;
-    struct value_log *log = values->log;
-    struct step step = {0};
-    enum err err = ERR_OK;
-    offer_more(values);
-    /* Without room for the live values of a segment, only what is garbage as a whole goes. */
-    bool is_full = value_log_can_collect(log) &&
-                   !kv_headroom_claim(values->headroom, value_log_collect_bytes(log));
-    if (!is_full && value_log_can_collect(log))
-        err = collect_step(values, &step, bytes_max, ret_text, text_size);
-    mem_free(step.moves);
-    if (err == ERR_NO_SPACE || err == ERR_SHORTAGE) { /* later */
-        is_full = true;
-        err = ERR_OK;
+    if (value_log_waits_for_rows(values->log)) {
+        enum err err = kv_journal_sync(values->journal, ret_text, text_size);
+        if (err != ERR_OK)
+            return note_commit(values, err);
+        value_log_rows_durable(values->log);
     }
-    if (err == ERR_OK && value_log_waits_for_rows(log))
-        err = sync_rows(values, ret_text, text_size);
-    if (err != ERR_OK)
-        return err;
-    value_log_unlink(log);
-    offer_more(values);
-    *ret_more = value_log_waits(log) || (!is_full && value_log_can_collect(log));
+    value_log_unlink(values->log);
     return ERR_OK;
 }
 
-/* Whoever writes pays for the space, with at most half of what it wrote: writes go on at more than
- * half of their rate, and moving so much usually frees three times as much. */
+/* ---- when, and how much ---- */
+
+static bool exceeds(const struct value_log *log, unsigned percent, unsigned segments)
+{
+    uint64_t garbage = value_log_garbage_bytes(log);
+    return garbage > segments * value_log_segment_bytes(log) &&
+           garbage * 100 > value_log_live_bytes(log) * percent;
+}
+
+/* Writes free more than they add, so garbage shrinks at any load. What cannot be paid in time is
+ * left to the idle steps, or one large deletion would slow down all writes after it. */
 enum err kv_values_collect_after(struct kv_values *values, uint64_t appended, char *ret_text,
                                  size_t text_size)
 {
-    if (appended == 0 || !value_log_must_collect(values->log))
+    struct value_log *log = values->log;
+    uint64_t live_bytes = value_log_live_bytes(log);
+    uint64_t deleted = values->seen_live_bytes - smaller(values->seen_live_bytes, live_bytes);
+    values->seen_live_bytes = live_bytes;
+    values->is_loaded = values->is_loaded || appended > 0 || deleted > 0;
+    if (values->is_frozen || !exceeds(log, LOAD_PERCENT, LOAD_SEGMENTS))
         return ERR_OK;
-    bool has_more = false;
-    uint64_t bytes_max = appended / 2;
-    return collect(values, bytes_max < COLLECT_BYTES_MAX ? bytes_max : COLLECT_BYTES_MAX, &has_more,
-                   ret_text, text_size);
+    values->debt_bytes += appended + appended / 2;
+    if (exceeds(log, GARBAGE_PERCENT_MAX, LOAD_SEGMENTS))
+        values->debt_bytes += smaller(deleted + deleted / 2, DELETION_DEBT_BYTES_MAX);
+    uint64_t debt = values->debt_bytes;
+    if (debt < smaller(DEBT_BYTES_MIN, value_log_segment_bytes(log) / 4))
+        return ERR_OK;
+    values->debt_bytes = 0;
+    uint64_t until_us = clock_monotonic_us() + WRITE_US_MAX;
+    while (debt > 0 && clock_monotonic_us() < until_us && value_log_choose(log, SHARE_LOAD)) {
+        struct step step = {.cost_max = STEP_BYTES_MAX, .yield_max = debt, .until_us = until_us};
+        enum err err = run_step(values, &step, ret_text, text_size);
+        if (err != ERR_OK)
+            return err;
+        debt -=
+            step.is_blocked ? debt : smaller(debt, value_log_collect_yield(log, step.walked_bytes));
+    }
+    return unlink_empty(values, ret_text, text_size);
+}
+
+/* The fuller the disk and the lighter the load, the less garbage makes a segment worth copying. */
+static unsigned idle_share(const struct kv_values *values)
+{
+    unsigned for_space = kv_values_share(values);
+    if (for_space >= SHARE_OF_FULL_DISK)
+        return VALUE_LOG_SHARE_MAX;
+    unsigned share = exceeds(values->log, REST_PERCENT, 0) ? SHARE_REST : SHARE_CHEAP;
+    if (values->is_loaded)
+        share = exceeds(values->log, LOAD_PERCENT, LOAD_SEGMENTS) ? SHARE_LOAD : SHARE_EMPTY;
+    return for_space > KV_RECLAIM_SHARE_DEFAULT && for_space > share ? for_space : share;
+}
+
+/* Open segments come last, and only for enough garbage: a small store would copy itself often. */
+static enum err seal_if_needed(struct kv_values *values, unsigned share)
+{
+    struct value_log *log = values->log;
+    enum err err = value_log_rest(log);
+    if (err != ERR_OK || share < SHARE_REST || value_log_choose(log, share))
+        return err;
+    return value_log_seal_sparse(log, share, value_log_segment_bytes(log) / SEAL_SHARE + 1);
 }
 
 enum err kv_values_idle(struct kv_values *values, uint64_t bytes_max, bool *ret_more,
                         char *ret_text, size_t text_size)
 {
     *ret_more = false;
-    enum err err = value_log_rest(values->log);
+    if (values->is_frozen)
+        return ERR_OK;
+    unsigned share = idle_share(values);
+    bool has_more = values->is_loaded; /* the next step may find the store at rest */
+    values->is_loaded = false;
+    enum err err = explain(seal_if_needed(values, share), ret_text, text_size);
+    if (err == ERR_OK && value_log_choose(values->log, share)) {
+        struct step step = {.cost_max = bytes_max,
+                            .yield_max = UINT64_MAX,
+                            .until_us = clock_monotonic_us() + IDLE_US_MAX};
+        err = run_step(values, &step, ret_text, text_size);
+        has_more = !step.is_blocked;
+    }
     if (err == ERR_OK)
-        return collect(values, bytes_max, ret_more, ret_text, text_size);
-    if (ret_text != NULL)
-        text_format(ret_text, text_size, "large values: %s", err_text(err));
+        err = unlink_empty(values, ret_text, text_size);
+    if (err == ERR_OK && !values->is_frozen && kv_values_counts_have_work(&values->counts) &&
+        kv_headroom_claim(values->headroom, COUNTS_BYTES)) {
+        err = note_commit(values, kv_values_counts_work(&values->counts, ret_text, text_size));
+        has_more = true;
+    }
+    *ret_more = has_more || value_log_waits(values->log);
     return err;
 }

@@ -94,5 +94,7 @@ enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text
     text_format(key, sizeof key, "external/%s", kv_rocksdb_family_name(values->db, family));
     enum err err = kv_rocksdb_put_setting(values->db, key, FORMAT_UPGRADED, ret_text, text_size);
     values->is_upgraded = err == ERR_OK;
+    if (values->is_upgraded)
+        kv_values_counts_begin(&values->counts);
     return err;
 }

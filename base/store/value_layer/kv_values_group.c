@@ -27,24 +27,12 @@ struct deleted_range {
     struct slice to;
 };
 
-struct change {
-    uint64_t segment;
-    int64_t bytes;
-};
-
-/* How the live bytes of segments change with one write. */
-struct changes {
-    struct change *items;
-    size_t count;
-    size_t capacity;
-};
-
 struct kv_values_group {
     struct map touched; /* hash of family and key -> struct touched */
     struct deleted_range *ranges;
     size_t range_count;
     size_t range_capacity;
-    struct changes changes;
+    struct kv_values_changes changes;
     uint64_t appended;
 };
 
@@ -82,28 +70,6 @@ void kv_values_group_free(struct kv_values_group *group)
     mem_free(group->ranges);
     mem_free(group->changes.items);
     mem_free(group);
-}
-
-static void add_change(struct changes *changes, uint64_t segment, int64_t bytes)
-{
-    /* The values of an upload lie together: one change for many rows. */
-    struct change *last = changes->count == 0 ? NULL : &changes->items[changes->count - 1];
-    if (last != NULL && last->segment == segment && (last->bytes < 0) == (bytes < 0)) {
-        last->bytes += bytes;
-        return;
-    }
-    if (changes->count == changes->capacity) {
-        changes->capacity = changes->capacity == 0 ? 64 : changes->capacity * 2;
-        changes->items = mem_realloc(changes->items, changes->capacity * sizeof *changes->items);
-    }
-    changes->items[changes->count++] = (struct change){.segment = segment, .bytes = bytes};
-}
-
-/* The write has succeeded. */
-static void count_changes(struct value_log *log, const struct changes *changes)
-{
-    for (size_t i = 0; i < changes->count; i++)
-        value_log_live(log, changes->items[i].segment, changes->items[i].bytes);
 }
 
 static void add_range(struct kv_values_group *group, unsigned family, struct slice from,
@@ -147,7 +113,7 @@ static struct touched *find_touched(const struct kv_values_group *group, unsigne
 static void drop(struct kv_values_group *group, struct touched *touched)
 {
     if (touched->is_pointer)
-        add_change(&group->changes, touched->segment, -(int64_t)touched->bytes);
+        kv_values_changes_add(&group->changes, touched->segment, -(int64_t)touched->bytes);
     touched->is_pointer = false;
 }
 
@@ -188,15 +154,16 @@ struct deletion {
     struct kv_values *values;
     unsigned family;
     struct kv_rocksdb_batch ahead; /* all zeros until it is needed */
-    struct changes ahead_changes;
+    struct kv_values_changes ahead_changes;
     size_t count;
 };
 
 static enum err write_ahead(struct deletion *deletion)
 {
+    kv_values_counts_stage(&deletion->values->counts, &deletion->ahead_changes, &deletion->ahead);
     enum err err = kv_journal_write_ahead(deletion->values->journal, &deletion->ahead);
     if (err == ERR_OK)
-        count_changes(deletion->values->log, &deletion->ahead_changes);
+        kv_values_counts_apply(&deletion->values->counts, &deletion->ahead_changes);
     kv_rocksdb_batch_clear(&deletion->ahead, SIZE_MAX);
     deletion->ahead_changes.count = 0;
     return err;
@@ -208,8 +175,9 @@ static enum err delete_row(struct deletion *deletion, struct slice key,
 {
     bool is_ahead = deletion->count++ >= KV_RANGE_ROWS_MAX;
     if (pointer != NULL)
-        add_change(is_ahead ? &deletion->ahead_changes : &deletion->values->group->changes,
-                   pointer->segment, -(int64_t)value_log_record_bytes(key.length, pointer->length));
+        kv_values_changes_add(
+            is_ahead ? &deletion->ahead_changes : &deletion->values->group->changes,
+            pointer->segment, -(int64_t)value_log_record_bytes(key.length, pointer->length));
     if (!is_ahead) {
         kv_rocksdb_batch_delete(deletion->values->batch, deletion->family, key);
         return ERR_OK;
@@ -306,7 +274,7 @@ static enum err put_external(struct kv_values *values, const struct kv_op *op,
     touched->is_pointer = true;
     touched->segment = pointer.segment;
     touched->bytes = bytes;
-    add_change(&group->changes, pointer.segment, (int64_t)bytes);
+    kv_values_changes_add(&group->changes, pointer.segment, (int64_t)bytes);
     group->appended += bytes;
     kv_values_stage_pointer(values, op->family, op->key, &pointer);
     return ERR_OK;
@@ -345,7 +313,10 @@ enum err kv_values_stage(struct kv_values *values, const struct kv_op *op)
 
 enum err kv_values_sync(struct kv_values *values)
 {
-    return value_log_sync(values->log);
+    enum err err = value_log_sync(values->log);
+    if (err == ERR_OK)
+        kv_values_counts_stage(&values->counts, &values->group->changes, values->batch);
+    return err;
 }
 
 uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_written, bool was_synced)
@@ -356,7 +327,7 @@ uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_writt
     if (err != ERR_OK && has_written)
         values->is_frozen = true;
     if (err == ERR_OK)
-        count_changes(values->log, &group->changes);
+        kv_values_counts_apply(&values->counts, &group->changes);
     group_clear(group);
     if (values->is_frozen)
         return appended;

@@ -1,6 +1,6 @@
 /* Opening the value layer: what its records point to. */
 #include "base/store/journal_layer/kv_walk.h"
-#include "base/store/space/kv_headroom.h"
+#include "base/store/space/kv_values_disk.h"
 #include "base/store/value_layer/kv_values_internal.h"
 #include "base/text.h"
 
@@ -17,6 +17,7 @@ static enum err count_family(struct kv_values *values, unsigned family)
         enum kv_values_tag tag = KV_VALUES_PLAIN;
         struct slice plain;
         struct value_pointer pointer;
+        values->scanned_records++;
         err = kv_values_row_decode(row, &tag, &plain, &pointer);
         if (err == ERR_OK && tag == KV_VALUES_POINTER)
             value_log_count(values->log, &pointer, key.length);
@@ -25,40 +26,53 @@ static enum err count_family(struct kv_values *values, unsigned family)
     return read_err != ERR_OK ? read_err : err;
 }
 
+static enum err count_all(struct kv_values *values, char *ret_text, size_t text_size)
+{
+    bool is_complete = true;
+    for (unsigned i = 0; i < kv_rocksdb_family_count(values->db); i++) {
+        enum err err = kv_values_has(values, i) ? count_family(values, i) : ERR_OK;
+        /* With stored counts the store would open, and its owner could have it repaired. */
+        if (err == ERR_CORRUPT && values->is_upgraded) {
+            is_complete = false;
+        } else if (err != ERR_OK) {
+            if (ret_text != NULL)
+                text_format(ret_text, text_size, "the rows of family %s cannot be read: %s",
+                            kv_rocksdb_family_name(values->db, i), err_text(err));
+            return err;
+        }
+    }
+    if (is_complete)
+        value_log_settle(values->log); /* removes what the walks did not name */
+    else
+        value_log_keep_all(values->log);
+    return ERR_OK;
+}
+
 static enum err open_log(struct kv_values *values, const struct kv_values_options *options,
                          char *ret_text, size_t text_size)
 {
-    struct text path;
-    text_init(&path);
-    text_append(&path, "%s/values", kv_rocksdb_directory(values->db));
+    char path[PATH_MAX];
     const struct value_log_options log = {
-        .directory = text_cstr(&path),
+        .directory = text_format(path, sizeof path, "%s/values", kv_rocksdb_directory(values->db)),
         .segment_bytes = options->segment_bytes,
+        .is_buffered = true,
         .system = options->system,
     };
     enum err err = value_log_open(&log, &values->log, ret_text, text_size);
-    text_release(&path);
-    for (unsigned i = 0; err == ERR_OK && i < kv_rocksdb_family_count(values->db); i++) {
-        if (!kv_values_has(values, i))
-            continue;
-        err = count_family(values, i);
-        if (err != ERR_OK && ret_text != NULL)
-            text_format(ret_text, text_size, "the rows of family %s cannot be read: %s",
-                        kv_rocksdb_family_name(values->db, i), err_text(err));
-    }
-    /* Only after walks without an error: it removes what they did not name. */
-    if (err == ERR_OK)
-        value_log_settle(values->log);
-    return err;
-}
-
-/* Collection copies the live values of one segment before it removes that. */
-static uint64_t collection_bytes(void *context)
-{
-    const struct kv_values *values = context;
-    uint64_t segment_bytes = value_log_segment_bytes(values->log);
-    uint64_t live_bytes = value_log_live_bytes(values->log);
-    return segment_bytes < live_bytes ? segment_bytes : live_bytes;
+    if (err != ERR_OK)
+        return err;
+    values->counts = (struct kv_values_counts){.log = values->log,
+                                               .journal = values->journal,
+                                               .has_family = options->has_counts_family,
+                                               .family = options->counts_family};
+    if (!values->is_upgraded || !kv_values_counts_load(&values->counts))
+        err = count_all(values, ret_text, text_size);
+    if (err != ERR_OK)
+        return err;
+    if (values->is_upgraded)
+        kv_values_counts_begin(&values->counts);
+    kv_values_space_open(values, path);
+    return ERR_OK;
 }
 
 enum err kv_values_open(const struct kv_values_options *options, struct kv_values **ret_values,
@@ -91,7 +105,6 @@ enum err kv_values_open(const struct kv_values_options *options, struct kv_value
         kv_values_close(values);
         return err;
     }
-    kv_headroom_include(values->headroom, collection_bytes, values);
     *ret_values = values;
     return ERR_OK;
 }
@@ -101,6 +114,8 @@ void kv_values_close(struct kv_values *values)
     if (values == NULL)
         return;
     kv_values_group_free(values->group);
+    kv_values_disk_free(values->disk);
+    mem_free(values->counts.backlog.items);
     value_log_close(values->log);
     mem_free(values);
 }
@@ -118,4 +133,9 @@ struct value_log_stats kv_values_stats(const struct kv_values *values)
 uint64_t kv_values_live_bytes(const struct kv_values *values)
 {
     return value_log_live_bytes(values->log);
+}
+
+uint64_t kv_values_scanned_records(const struct kv_values *values)
+{
+    return values->scanned_records;
 }

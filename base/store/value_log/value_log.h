@@ -3,9 +3,9 @@
  * A record is a header (value_log_segment.c) with the key, and the value. Whoever appends keeps the
  * returned `struct value_pointer` in a row of its own store; the log knows from it only how many
  * bytes of each segment are still named ("live"). A segment that is full is sealed and never
- * written again; one without live bytes is unlinked; one with less than half is offered to be
- * collected: its owner walks the records, appends again those that a row still names, and moves
- * the rows.
+ * written again; one without live bytes is unlinked; one with garbage can be collected: its owner
+ * walks the records, appends again those that a row still names, and moves the rows. Values that
+ * have survived so long go to other segments than new ones.
  *
  * The order that makes a crash harmless, and who keeps it:
  *   append -> value_log_sync -> rows written -> value_log_live, value_log_counted
@@ -19,11 +19,10 @@
  * unlinked while a reader is inside that entered before its last row was gone: whoever enters,
  * reads a row and follows its pointer always finds the record.
  *
- * Errors: ERR_NO_SPACE leaves the log as it was before the call; of a sync: as it was after the
- * sync before, and nothing is written behind that any more. ERR_SHORTAGE: no file descriptor or
- * memory was left for some seconds, although the log gave its own back; the same call may succeed
- * later. Any other failed write or sync (ERR_DISK_LOST) is latched: every later append and sync
- * gets it, nothing is tried again. */
+ * Errors: after ERR_NO_SPACE, what was appended since the last sync may be void. ERR_SHORTAGE: no
+ * file descriptor or memory was left for some seconds, although the log gave its own back; the same
+ * call may succeed later. Any other failed write or sync (ERR_DISK_LOST) is latched: every later
+ * append and sync gets it, nothing is tried again. */
 #ifndef CATENA_BASE_STORE_VALUE_LOG_H
 #define CATENA_BASE_STORE_VALUE_LOG_H
 
@@ -56,8 +55,10 @@ struct value_log_system {
 
 struct value_log_options {
     const char *directory;   /* made if absent; its parent exists */
-    uint64_t segment_bytes;  /* 0 = 64 MiB, less on a small disk; a larger value gets its own */
+    uint64_t segment_bytes;  /* 0 = by the size of the disk; a larger value gets its own */
     unsigned open_files_max; /* for reading; 0 = 64 */
+    /* Small records are written together, and can be read only after value_log_sync. */
+    bool is_buffered;
     const struct value_log_system *system; /* NULL = the kernel */
 };
 
@@ -69,7 +70,7 @@ struct value_log_stats {
     uint64_t unlinked;        /* segments since the start */
 };
 
-/* ---- opening: open, then count every row, then settle; nothing else before ---- */
+/* ---- opening: open, then either count every row and settle, or load stored counts ---- */
 
 /* ERR_ACCESS, ERR_NO_SPACE, ERR_IO; ret_text says more. */
 enum err value_log_open(const struct value_log_options *options, struct value_log **ret_log,
@@ -85,12 +86,45 @@ void value_log_settle(struct value_log *log);
  * nothing is written. ret_text may be NULL. */
 void value_log_tell_lost(const struct value_log *log, char *ret_text, size_t text_size);
 
+/* What the owner stores about a segment, so that it need not count its rows at the next start. */
+struct value_log_count {
+    uint64_t segment;
+    uint64_t bytes; /* that are on stable storage */
+    uint64_t live_bytes;
+};
+
+/* Takes stored counts in place of value_log_count and value_log_settle. They are not trusted: such
+ * a segment is unlinked only after a collection has looked up each of its records. False, and
+ * nothing has changed: a file is missing or too short for its count. */
+bool value_log_load(struct value_log *log, const struct value_log_count *counts, size_t count);
+/* In place of value_log_settle, if some rows could not be counted: every file stays as it is. */
+void value_log_keep_all(struct value_log *log);
+
+/* ---- storing counts (writing thread) ---- */
+
+/* False: the log has no such segment. */
+bool value_log_count_of(const struct value_log *log, uint64_t id,
+                        struct value_log_count *ret_count);
+/* The numbers of all segments, in no order; *cursor begins at 0. False at the end. */
+bool value_log_next_segment(const struct value_log *log, size_t *cursor, uint64_t *ret_id);
+/* `unlinked` is called for each segment that is unlinked from now on. */
+void value_log_on_unlink(struct value_log *log, void (*unlinked)(void *context, uint64_t id),
+                         void *context);
+/* Makes the unlinking durable. If that fails, a file may come back and is collected again. */
+void value_log_sync_directory(struct value_log *log);
+/* Values are lost, or a count has turned out wrong: the next start has to count the rows. */
+bool value_log_needs_recount(const struct value_log *log);
+
 /* ---- the writing thread ---- */
 
-/* Appends one record whose value is the pieces one after the other (no copy is made). */
+/* Appends one record whose value is the pieces one after the other. */
 enum err value_log_append(struct value_log *log, unsigned family, struct slice key,
                           const struct slice *pieces, unsigned count,
                           struct value_pointer *ret_pointer);
+/* The same for a value that has lived long, and so is likely to live on. */
+enum err value_log_append_old(struct value_log *log, unsigned family, struct slice key,
+                              const struct slice *pieces, unsigned count,
+                              struct value_pointer *ret_pointer);
 /* Nobody is expected to read the record that was appended last: after the next sync the kernel may
  * use its pages for the records that follow, instead of pushing out what is read. */
 void value_log_note_cold(struct value_log *log, const struct value_pointer *pointer);
@@ -104,19 +138,20 @@ void value_log_live(struct value_log *log, uint64_t segment, int64_t bytes);
 void value_log_counted(struct value_log *log);
 /* Every row written so far is on stable storage. */
 void value_log_rows_durable(struct value_log *log);
-/* Unlinks the segments that nobody can need. */
+/* Unlinks segments that nobody can need, a bounded number per call. */
 void value_log_unlink(struct value_log *log);
-/* Nothing is being written at the moment: gives the segment being filled back too if it holds only
- * garbage. */
+/* Nothing is being written at the moment: seals the open segments that hold only garbage. */
 enum err value_log_rest(struct value_log *log);
+/* The same for those of which 1/share, and at least bytes_min, is garbage. */
+enum err value_log_seal_sparse(struct value_log *log, unsigned share, uint64_t bytes_min);
 /* Segments wait for value_log_rows_durable? For it or for readers? */
 bool value_log_waits_for_rows(const struct value_log *log);
 bool value_log_waits(const struct value_log *log);
 /* Does the file system have so many bytes left? */
 bool value_log_has_space(const struct value_log *log, uint64_t bytes);
 uint64_t value_log_segment_bytes(const struct value_log *log);
+/* These two are for any thread. */
 struct value_log_stats value_log_stats(const struct value_log *log);
-/* Its live bytes, for any thread. */
 uint64_t value_log_live_bytes(const struct value_log *log);
 
 /* ---- collecting (writing thread) ---- */
@@ -127,26 +162,35 @@ struct value_log_record {
     struct slice key; /* valid until the next record is asked for */
 };
 
-/* A segment with less than half of its bytes live is being, or can be, collected. */
-bool value_log_can_collect(const struct value_log *log);
-/* And it should be now: half of all bytes are garbage, or the disk gets full. The longer a segment
- * waits, the less of it is left to be moved. */
-bool value_log_must_collect(const struct value_log *log);
-/* Space is short: if no segment can be collected, offers the one with the most garbage, provided
- * that is at least 1/share of it. */
-void value_log_offer(struct value_log *log, unsigned share);
-/* What is left to be moved out of the segment that is collected next; 0: there is none. */
+/* The finest share of garbage that the log tells from none. */
+enum { VALUE_LOG_SHARE_MAX = 256 };
+
+/* The garbage that only collection can free: without the segments that wait to be unlinked. */
+uint64_t value_log_garbage_bytes(const struct value_log *log);
+/* Unless a segment is being collected, chooses the sealed one with the largest share of garbage, if
+ * that is at least 1/share. Returns whether one is being collected now. */
+bool value_log_choose(struct value_log *log, unsigned share);
+/* Gives up the segment being collected; it can be chosen again. */
+void value_log_collect_cancel(struct value_log *log);
+/* What is left to be moved out of it. */
 uint64_t value_log_collect_bytes(const struct value_log *log);
-/* The next record of the segment being collected (chosen if there is none); false: that segment is
- * walked through, its live records were all returned. A segment whose headers are damaged is left
- * as it is and not offered again. */
+/* How much garbage so many of its bytes held when it was chosen, on average. */
+uint64_t value_log_collect_yield(const struct value_log *log, uint64_t bytes);
+
+/* One step of a collection is _next and _read for some records, and then _done or _back. */
+
+/* The next record of the segment being collected; false: there is none for this step. A segment
+ * with a corrupt header is left as it is and not chosen again. */
 bool value_log_collect_next(struct value_log *log, struct value_log_record *ret_record);
-/* The record could not be moved now: walk again from this record. */
-void value_log_collect_back(struct value_log *log, const struct value_log_record *record);
-/* The record cannot be read: the segment is kept as it is. */
-void value_log_collect_damaged(struct value_log *log);
-/* Counts for the statistics what was copied. */
-void value_log_collect_count(struct value_log *log, uint64_t bytes);
+/* Its value, verified, and valid as long as its key. Errors as value_log_read. */
+enum err value_log_collect_read(struct value_log *log, struct value_log_record *record,
+                                struct slice *ret_value);
+/* A row may name the record, and it cannot be moved: the segment stays until that row is gone. */
+void value_log_collect_skip(struct value_log *log);
+/* No row names a record of this step any more, unless it was skipped; value_log_live knows. */
+void value_log_collect_done(struct value_log *log, uint64_t copied_bytes);
+/* The step has failed: the next one returns its records again. */
+void value_log_collect_back(struct value_log *log);
 
 /* ---- readers ---- */
 

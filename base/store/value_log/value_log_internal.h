@@ -18,8 +18,7 @@ enum {
 enum segment_state {
     SEGMENT_CURRENT, /* written */
     SEGMENT_FRESH,   /* sealed; rows that name it may not have been counted yet */
-    SEGMENT_SEALED,  /* in no list: not worth collecting, or damaged */
-    SEGMENT_SPARSE,  /* can be collected */
+    SEGMENT_SEALED,  /* in the list of its rank; in none if it is_kept */
     SEGMENT_DEAD,    /* no row names it; the rows that did may come back by a crash */
     SEGMENT_LEAVING, /* no row ever will; readers may be inside */
 };
@@ -31,7 +30,8 @@ struct segment {
     uint64_t named_end; /* while opening: end of the last record that a row names */
     uint64_t ticket;    /* leaving: readers with a ticket up to this one may be inside */
     enum segment_state state;
-    bool is_damaged;
+    bool is_kept;       /* a collection could not empty it */
+    bool is_unverified; /* live_bytes goes back to a stored count, and may be too low */
     struct list_node node;
 };
 
@@ -58,36 +58,71 @@ struct cold_range {
     uint64_t end;
 };
 
+/* A segment that is open for appending. */
+struct stream {
+    struct segment *segment; /* NULL until the next append */
+    int fd;
+    uint64_t synced_bytes;
+    uint64_t started_bytes; /* the kernel was asked to write so many to the disk */
+    uint8_t *buffer;        /* the end of the segment, which the file does not have yet */
+    size_t buffered_bytes;
+    struct cold_range cold[COLD_RANGES_MAX]; /* since the last sync */
+    unsigned cold_count;
+};
+
+enum { STREAM_NEW, STREAM_OLD, STREAM_COUNT };
+
+/* Reads the records of one segment in order. */
+struct segment_walk {
+    struct segment *segment;
+    uint64_t offset;  /* of the next record */
+    bool reads_ahead; /* the last record was small */
+    bool has_bad_sector;
+    uint8_t *window; /* holds window_bytes of the file from window_offset on */
+    uint64_t window_offset;
+    size_t window_bytes;
+    size_t window_capacity;
+};
+
+struct collection {
+    struct segment_walk walk; /* its segment is NULL if none is being collected */
+    uint64_t step_offset;     /* where the current step began */
+    unsigned rank;            /* of the segment when it was chosen */
+    bool has_skipped;
+    bool is_at_end;
+};
+
 struct value_log {
     char *directory;
     uint64_t segment_bytes;
     struct value_log_system system;
     enum err latched;
 
-    struct map segments;     /* id -> struct segment */
-    struct segment *current; /* NULL until the first append */
-    int current_fd;
-    uint64_t synced_bytes;                   /* of the current segment */
-    struct cold_range cold[COLD_RANGES_MAX]; /* of it, since then */
-    unsigned cold_count;
+    struct map segments; /* id -> struct segment */
+    struct stream streams[STREAM_COUNT];
+    bool is_buffered;
     uint64_t next_id;
-    struct list_node fresh; /* sealed, and perhaps not yet counted */
-    struct list_node sparse;
+    struct list_node fresh;                          /* sealed, and perhaps not yet counted */
+    struct list_node ranks[VALUE_LOG_SHARE_MAX + 1]; /* sealed, by their share of garbage */
     struct list_node dead;
     struct list_node leaving;
-    uint64_t collected_bytes;
-    uint64_t unlinked;
-    _Atomic uint64_t live_bytes; /* of all segments: for other threads */
-    uint64_t total_bytes;        /* of all segments, garbage included */
+    uint64_t dying_bytes;                          /* of the segments in these two lists */
+    void (*on_unlink)(void *context, uint64_t id); /* may be NULL */
+    void *on_unlink_context;
+    bool has_wrong_count;
+
+    /* As in value_log_stats; other threads read them. */
+    _Atomic uint64_t segment_count;
+    _Atomic uint64_t total_bytes;
+    _Atomic uint64_t live_bytes;
+    _Atomic uint64_t collected_bytes;
+    _Atomic uint64_t unlinked;
 
     struct map missing; /* while opening: id -> struct lost_segment */
     struct lost_segment first_lost;
     uint64_t lost_count;
 
-    struct segment *collected; /* being walked, or NULL */
-    uint64_t collected_offset;
-    uint8_t *key_bytes; /* of the record that was returned last */
-    size_t key_capacity;
+    struct collection collection;
 
     pthread_mutex_t mutex;
     struct list_node readers; /* struct value_reader, oldest first */
@@ -122,6 +157,18 @@ struct segment *segment_new(struct value_log *log, uint64_t id);
 void segment_settle(struct value_log *log, struct segment *segment);
 /* Removes file and entry. */
 void segment_unlink(struct value_log *log, struct segment *segment);
+
+/* ---- value_log_walk.c ---- */
+
+/* Keeps the walk's memory, which is `window` and the caller's to free. */
+void segment_walk_begin(struct segment_walk *walk, struct segment *segment, uint64_t offset);
+/* ERR_NOT_FOUND at the end of the segment; ERR_CORRUPT: no intact header is there; else as
+ * segment_read. Only ERR_OK advances the walk. */
+enum err segment_walk_next(struct value_log *log, struct segment_walk *walk,
+                           struct value_log_record *ret_record);
+/* As value_log_collect_read. */
+enum err segment_walk_read(struct value_log *log, struct segment_walk *walk,
+                           struct value_log_record *record, struct slice *ret_value);
 
 /* ---- value_log_files.c ---- */
 

@@ -19,6 +19,8 @@ enum {
     SEGMENT_BYTES_DEFAULT = 64 << 20,
     SEGMENT_BYTES_MIN = 4 << 20,
     SEGMENTS_PER_DISK = 64, /* at least: what one holds back is a small part of the disk */
+    SEGMENT_BYTES_MAX = 1 << 30,
+    SEGMENTS_PER_LARGE_DISK = 16384, /* a start lists them, also on a hard disk */
     OPEN_FILES_DEFAULT = 64,
 };
 
@@ -50,14 +52,15 @@ static struct value_log *log_new(const struct value_log_options *options)
     memcpy(log->directory, options->directory, length);
     log->segment_bytes = options->segment_bytes;
     log->system = system_of(options->system);
-    log->current_fd = -1;
+    log->is_buffered = options->is_buffered;
     log->spare_fd = -1;
     log->directory_fd = -1;
     log->next_id = 1;
     map_init(&log->segments);
     map_init(&log->missing);
     list_init(&log->fresh);
-    list_init(&log->sparse);
+    for (unsigned i = 0; i < ARRAY_COUNT(log->ranks); i++)
+        list_init(&log->ranks[i]);
     list_init(&log->dead);
     list_init(&log->leaving);
     list_init(&log->readers);
@@ -109,8 +112,12 @@ static uint64_t segment_bytes_default(const char *directory)
 {
     uint64_t total = 0;
     uint64_t available = 0;
-    if (host_disk_space(directory, &total, &available) != ERR_OK ||
-        total / SEGMENTS_PER_DISK > SEGMENT_BYTES_DEFAULT)
+    if (host_disk_space(directory, &total, &available) != ERR_OK)
+        return SEGMENT_BYTES_DEFAULT;
+    uint64_t large = total / SEGMENTS_PER_LARGE_DISK;
+    if (large > SEGMENT_BYTES_DEFAULT)
+        return large < SEGMENT_BYTES_MAX ? large : SEGMENT_BYTES_MAX;
+    if (total / SEGMENTS_PER_DISK > SEGMENT_BYTES_DEFAULT)
         return SEGMENT_BYTES_DEFAULT;
     uint64_t bytes = total / SEGMENTS_PER_DISK;
     return bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : bytes;
@@ -161,7 +168,12 @@ void value_log_close(struct value_log *log)
     if (log == NULL)
         return;
     INVARIANT(list_is_empty(&log->readers));
-    const int own[] = {log->current_fd, log->spare_fd, log->directory_fd};
+    for (unsigned i = 0; i < STREAM_COUNT; i++) {
+        if (log->streams[i].segment != NULL)
+            close(log->streams[i].fd);
+        mem_free(log->streams[i].buffer);
+    }
+    const int own[] = {log->spare_fd, log->directory_fd};
     for (unsigned i = 0; i < ARRAY_COUNT(own); i++)
         if (own[i] >= 0)
             close(own[i]);
@@ -176,7 +188,7 @@ void value_log_close(struct value_log *log)
             close(log->files[i].fd);
     (void)pthread_mutex_destroy(&log->mutex);
     mem_free(log->files);
-    mem_free(log->key_bytes);
+    mem_free(log->collection.walk.window);
     mem_free(log->directory);
     mem_free(log);
 }
@@ -280,16 +292,13 @@ uint64_t value_log_live_bytes(const struct value_log *log)
 
 struct value_log_stats value_log_stats(const struct value_log *log)
 {
-    struct value_log_stats stats = {
-        .segments = log->segments.count,
+    uint64_t live_bytes = log->live_bytes;
+    uint64_t bytes = log->total_bytes;
+    return (struct value_log_stats){
+        .segments = log->segment_count,
+        .bytes = bytes,
+        .live_bytes = live_bytes < bytes ? live_bytes : bytes, /* a write may have come between */
         .collected_bytes = log->collected_bytes,
         .unlinked = log->unlinked,
     };
-    size_t cursor = 0;
-    uint64_t id = 0;
-    for (struct segment *segment; (segment = map_next(&log->segments, &cursor, &id)) != NULL;) {
-        stats.bytes += segment->bytes;
-        stats.live_bytes += segment->live_bytes;
-    }
-    return stats;
 }

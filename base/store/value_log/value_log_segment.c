@@ -86,7 +86,7 @@ static enum err err_of_making(int number)
  * rows, which deletes need, find what is left. */
 static void reserve(const struct value_log *log, int fd, uint64_t bytes)
 {
-    if (!value_log_has_space(log, RESERVE_FREE_TIMES * bytes))
+    if (bytes == 0 || !value_log_has_space(log, RESERVE_FREE_TIMES * bytes))
         return;
     if (fallocate(fd, 0, 0, (off_t)bytes) != 0)
         (void)!ftruncate(fd, 0); /* what it got before it failed; the appends will tell */
@@ -124,29 +124,40 @@ struct segment *segment_new(struct value_log *log, uint64_t id)
     segment->state = SEGMENT_SEALED;
     list_init(&segment->node);
     (void)map_put(&log->segments, id, segment);
+    log->segment_count++;
     return segment;
+}
+
+static uint16_t rank_of(const struct segment *segment)
+{
+    if (segment->live_bytes == 0)
+        return VALUE_LOG_SHARE_MAX;
+    if (segment->live_bytes >= segment->bytes)
+        return 0;
+    return (uint16_t)((segment->bytes - segment->live_bytes) * VALUE_LOG_SHARE_MAX /
+                      segment->bytes);
 }
 
 void segment_settle(struct value_log *log, struct segment *segment)
 {
-    if (segment->state != SEGMENT_SEALED && segment->state != SEGMENT_SPARSE)
+    if (segment->state != SEGMENT_SEALED)
         return;
-    if (segment->live_bytes == 0) {
-        if (log->collected == segment)
-            log->collected = NULL;
-        list_remove(&segment->node);
+    list_remove(&segment->node);
+    if (segment->live_bytes == 0 && !segment->is_unverified) {
+        if (log->collection.walk.segment == segment)
+            log->collection.walk.segment = NULL;
         list_append(&log->dead, &segment->node);
+        log->dying_bytes += segment->bytes;
         segment->state = SEGMENT_DEAD;
-    } else if (segment->state == SEGMENT_SEALED && !segment->is_damaged &&
-               segment->live_bytes < segment->bytes / 2) {
-        list_append(&log->sparse, &segment->node);
-        segment->state = SEGMENT_SPARSE;
+    } else if (!segment->is_kept) {
+        /* Within a rank, the segment that has not changed for longest comes first. */
+        list_append(&log->ranks[rank_of(segment)], &segment->node);
     }
 }
 
 void segment_unlink(struct value_log *log, struct segment *segment)
 {
-    INVARIANT(segment != log->current && segment != log->collected);
+    INVARIANT(segment->live_bytes == 0 && !segment->is_unverified);
     char path[SEGMENT_PATH_BYTES];
     files_forget(log, segment->id);
     /* Left behind by a failure: the next start finds that no row names it. */
@@ -154,6 +165,9 @@ void segment_unlink(struct value_log *log, struct segment *segment)
     list_remove(&segment->node);
     (void)map_remove(&log->segments, segment->id);
     log->total_bytes -= segment->bytes;
+    log->segment_count--;
+    if (log->on_unlink != NULL)
+        log->on_unlink(log->on_unlink_context, segment->id);
     mem_free(segment);
     log->unlinked++;
 }

@@ -402,10 +402,11 @@ START_TEST(mostly_live_segments_are_collected_only_when_space_is_short)
 {
     reopen();
     change(CHUNKS, 0, 24 * PER_MIB, 1, true);
-    change(CHUNKS, 0, 24 * PER_MIB, 6, false);
+    change(CHUNKS, 0, 24 * PER_MIB, 60, false);
     ck_assert_uint_gt(collect_values(), 24 * MIB);
     kv_store_set_reclaim_share(store, FULL_SHARE);
-    ck_assert_uint_lt(collect_values(), 21 * MIB);
+    uint64_t bytes = collect_values();
+    ck_assert_uint_eq(bytes, kv_store_values(store).live_bytes);
 }
 END_TEST
 

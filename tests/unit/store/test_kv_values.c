@@ -151,7 +151,7 @@ START_TEST(overwritten_values_are_collected_while_writing)
 END_TEST
 
 /* The worst that clients do: what they replace lies anywhere. */
-START_TEST(writes_pay_little_for_space)
+START_TEST(writes_pay_a_bounded_price_for_space)
 {
     enum { KEYS = 200, BATCHES = 150, PUTS = 10 };
     struct kv_store *store = must_open();
@@ -163,9 +163,9 @@ START_TEST(writes_pay_little_for_space)
             batch_put(batch, (unsigned)prng_below(&prng, KEYS), i, VALUE_BYTES);
         must_write(store, batch, true);
         struct kv_store_values values = kv_store_values(store);
-        ck_assert_uint_le(values.bytes, 2 * values.live_bytes + 4 * SEGMENT_BYTES);
+        ck_assert_uint_le(values.bytes, values.live_bytes * 5 / 4 + 3 * SEGMENT_BYTES);
     }
-    ck_assert_uint_lt(kv_store_values(store).collected_bytes, BATCHES * PUTS * VALUE_BYTES / 4);
+    ck_assert_uint_lt(kv_store_values(store).collected_bytes, BATCHES * PUTS * VALUE_BYTES * 5 / 2);
     kv_store_close(store);
 }
 END_TEST
@@ -181,7 +181,7 @@ START_TEST(collection_moves_what_is_live)
             kv_batch_delete(batch, CHUNKS, key_of(i, key));
         must_write(store, batch, false);
     }
-    ck_assert_uint_eq(kv_store_values(store).collected_bytes, 0);
+    ck_assert_uint_gt(kv_store_values(store).collected_bytes, 0); /* deletions pay too */
     collect_all(store);
     struct kv_store_values values = kv_store_values(store);
     ck_assert_uint_gt(values.collected_bytes, 20 * VALUE_BYTES);
@@ -506,7 +506,7 @@ int main(void)
     tcase_add_test(tcase, deleted_values_give_their_space_back);
     tcase_add_test(tcase, deleted_range_leaves_no_segment);
     tcase_add_test(tcase, overwritten_values_are_collected_while_writing);
-    tcase_add_test(tcase, writes_pay_little_for_space);
+    tcase_add_test(tcase, writes_pay_a_bounded_price_for_space);
     tcase_add_test(tcase, collection_moves_what_is_live);
     tcase_add_test(tcase, iterator_keeps_its_snapshot_while_segments_go);
     tcase_add_test(tcase, damaged_value_is_corrupt_for_get_and_iterator);

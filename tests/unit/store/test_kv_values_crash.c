@@ -87,6 +87,20 @@ static unsigned last_step(struct kv_store *store)
     return step;
 }
 
+static void expect_exact_counts(struct kv_store *store)
+{
+    uint64_t live_bytes = 0;
+    for (unsigned i = 0; i < CRASH_KEYS; i++) {
+        char name[16];
+        struct value_place place;
+        struct slice key = key_of(i, name);
+        if (kv_store_place(store, CHUNKS, key, &place))
+            live_bytes += value_log_record_bytes(key.length, place.length);
+    }
+    ck_assert_uint_eq(kv_store_values(store).live_bytes, live_bytes);
+    ck_assert(!stores_counts || kv_store_values(store).scanned_records == 0);
+}
+
 /* Opens what a killed writer left, in a process of its own: a sanitizer does not follow threads
  * over the forks of the next round. Returns the steps that survived. */
 static unsigned check_survivors(unsigned reported)
@@ -107,6 +121,7 @@ static unsigned check_survivors(unsigned reported)
             else
                 expect(store, i, versions[i]);
         }
+        expect_exact_counts(store);
         kv_store_close(store);
         (void)!write(pipes[1], &steps, sizeof steps);
         _exit(0);
@@ -260,6 +275,7 @@ END_TEST
 
 int main(void)
 {
+    stores_counts = kv_conformance_with_journal();
     Suite *suite = suite_create("kv_values_crash");
     TCase *tcase = tcase_create("crash");
     tcase_set_timeout(tcase, 200);

@@ -489,7 +489,7 @@ START_TEST(sparse_segment_is_walked_in_order)
         pointers[i] = must_append(i, VALUE_BYTES);
     value_log_live(value_log, 1, bytes_of(&pointers[1]));
     value_log_counted(value_log);
-    ck_assert(value_log_can_collect(value_log));
+    ck_assert(value_log_choose(value_log, 2));
     struct value_log_record record;
     for (unsigned i = 0; i < 3; i++) {
         ck_assert(value_log_collect_next(value_log, &record));
@@ -497,13 +497,15 @@ START_TEST(sparse_segment_is_walked_in_order)
         ck_assert(slice_equal(record.key, key_of(i)));
         ck_assert_uint_eq(record.pointer.checksum, pointers[i].checksum);
         if (i == 1) {
-            value_log_collect_back(value_log, &record);
+            value_log_collect_back(value_log);
             ck_assert(value_log_collect_next(value_log, &record));
             ck_assert(slice_equal(record.key, key_of(1)));
         }
+        value_log_collect_done(value_log, 0);
     }
     ck_assert(!value_log_collect_next(value_log, &record));
-    ck_assert(!value_log_can_collect(value_log));
+    value_log_collect_done(value_log, 0);
+    ck_assert(!value_log_choose(value_log, 2));
     value_log_live(value_log, 1, -bytes_of(&pointers[1]));
     ck_assert(value_log_waits_for_rows(value_log));
 }
@@ -517,9 +519,11 @@ START_TEST(segment_with_a_damaged_header_is_kept)
     value_log_live(value_log, 1, bytes_of(&pointers[1]));
     value_log_counted(value_log);
     ck_assert_uint_gt(temp_directory_damage(directory, ".seg", 10), 0);
+    ck_assert(value_log_choose(value_log, 2));
     struct value_log_record record;
     ck_assert(!value_log_collect_next(value_log, &record));
-    ck_assert(!value_log_can_collect(value_log));
+    value_log_collect_done(value_log, 0);
+    ck_assert(!value_log_choose(value_log, 2));
     value_log_rows_durable(value_log);
     value_log_unlink(value_log);
     expect_value(&pointers[1], 1);

@@ -8,6 +8,7 @@
 static char root[128];
 char directory[160];
 const struct value_log_system *fake_system;
+bool stores_counts;
 
 const struct kv_store_family families[KV_CONFORMANCE_FAMILIES] = {
     {.name = "objects", .bloom_bits = 10, .external_min_bytes = 64},
@@ -15,18 +16,27 @@ const struct kv_store_family families[KV_CONFORMANCE_FAMILIES] = {
     {.name = "state", .write_buffer_bytes = 1 << 20, .single_deletes = true, .short_lived = true},
 };
 
-enum err open_with(const struct kv_store_family *list, struct kv_store **ret_store, char *text,
-                   size_t size)
+struct kv_store_options options_with(const struct kv_store_family *list)
 {
-    const struct kv_store_options options = {
+    static struct kv_store_family all[COUNTS + 1] = {
+        [COUNTS] = {.name = "counts", .often_replaced = true, .holds_counts = true}};
+    memcpy(all, list, COUNTS * sizeof *all);
+    return (struct kv_store_options){
         .directory = directory,
-        .journal = kv_conformance_with_journal(),
-        .families = list,
-        .family_count = KV_CONFORMANCE_FAMILIES,
+        .journal = stores_counts || kv_conformance_with_journal(),
+        .upgrade = stores_counts,
+        .families = all,
+        .family_count = stores_counts ? COUNTS + 1 : COUNTS,
         .create = true,
         .segment_bytes = SEGMENT_BYTES,
         .system = fake_system,
     };
+}
+
+enum err open_with(const struct kv_store_family *list, struct kv_store **ret_store, char *text,
+                   size_t size)
+{
+    const struct kv_store_options options = options_with(list);
     return kv_store_open(&options, ret_store, text, size);
 }
 

@@ -13,7 +13,11 @@ enum { SEGMENT_BYTES = 256 << 10, VALUE_BYTES = 20000, CHUNKS = 1, STEP_BYTES = 
 extern char directory[160]; /* of the database */
 extern const struct value_log_system *fake_system;
 extern const struct kv_store_family families[KV_CONFORMANCE_FAMILIES];
+/* Stores are opened upgraded, with a journal, and with one more family, COUNTS. */
+extern bool stores_counts;
+enum { COUNTS = KV_CONFORMANCE_FAMILIES };
 
+struct kv_store_options options_with(const struct kv_store_family *list);
 void new_directory(void);
 void remove_directory(void);
 enum err open_with(const struct kv_store_family *list, struct kv_store **ret_store, char *text,
