@@ -94,6 +94,9 @@
 /* The values of small objects lie in the value log (D79). */
 #define FEATURES_SMALL_VALUES 7u
 
+/* Chunks carry checksums of their blocks (R67). */
+#define FEATURES_BLOCK_CHECKSUMS 7u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 7u
 

@@ -157,6 +157,9 @@
     X(R62_NOT_SET_ASIDE, "R62", "chain", "a replica that is ahead of a restart is overwritten") \
     X(R62_STALE_COPY_NOT_SPLIT, "R62", "chain", "a copy from before a split serves one half only") \
     X(R59_MEMBERS_ONLY, "R59", "chain", "a corrupt chunk is not fetched from a stale replica")     \
+    X(R67_NODE_TRUSTS_BLOCKS, "R67", "chain", "a node sends blocks without verifying them")        \
+    X(R67_TABLE_NOT_CHECKED, "R67", "chain", "a replica stores a block table that arrived corrupt") \
+    X(R67_CLIENT_TRUSTS_BLOCKS, "R67", "client", "a client accepts blocks without verifying them") \
     X(R59_DELETED_FETCHED, "R59", "chain", "a chunk that was deleted is fetched again")            \
     X(R59_OWN_CHUNK_REPLACED, "R59", "chain", "a placeholder overwrites the joiner's intact chunk") \
     X(R59_PLACEHOLDER_NOT_LISTED, "R59", "chain", "a placeholder is copied and never repaired")    \

@@ -309,9 +309,12 @@ static inline bool origin_is_none(struct origin a)
     F(U32, chain, 0)                                                                               \
     F(ID128, upload, 0)                                                                            \
     F(U32, index, 0)                                                                               \
-    F(U64, host_user, 0) /* host_user_id(): if the node has the same, a place will do (D53) */
+    F(U64, host_user, 0) /* host_user_id(): if the node has the same, a place will do (D53) */     \
+    F(U32, offset, 0)                                                                              \
+    F(U32, length, 0)        /* not 0: the blocks that cover these bytes are enough (R67) */       \
+    F(BOOL, knows_blocks, 0) /* the record at a place may have a block table */
 
-/* Where a chunk's row lies, which is its checksum and its bytes; and what to ask for otherwise. */
+/* Where a chunk's record lies (wire/chunk_blocks.h), and what to ask for otherwise. */
 #define WIRE_FIELDS_chunk_place(F)                                                                 \
     F(BYTES, file, BOUND_DIRECT_PATH_BYTES) /* empty: the payload is the chunk */                  \
     F(U64, offset, 0)                                                                              \
@@ -321,7 +324,11 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, upload, 0)
 
 #define WIRE_FIELDS_chunk(F)                                                                       \
-    F(U64, request, 0) F(U32, index, 0) F(U64, checksum, 0) F(STRUCT, place, chunk_place)
+    F(U64, request, 0)                                                                             \
+    F(U32, index, 0)                                                                               \
+    F(U64, checksum, 0)                                                                            \
+    F(STRUCT, place, chunk_place)                                                                  \
+        F(BYTES, block_table, BOUND_META_BYTES) /* not empty: the payload is only those blocks */
 
 /* client -> node: ordered listing over those chains of the bucket whose tail the node is. */
 #define WIRE_FIELDS_list(F)                                                                        \

@@ -95,6 +95,10 @@ struct kv kv_store_interface(struct kv_store *store);
  * is wrong. For any thread. */
 bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
                     struct value_place *ret_place);
+/* Reads `length` bytes of such a value, or fewer at its end. The caller owns them and must verify
+ * them: the store does not. NULL: there are none, or as false above. For any thread. */
+struct buf *kv_store_read_part(struct kv_store *store, unsigned family, struct slice key,
+                               uint32_t offset, uint32_t length);
 
 /* Empties the block cache, so that what is read next is verified on the disk. Any thread. */
 void kv_store_drop_cache(struct kv_store *store);

@@ -56,6 +56,15 @@ static enum err store_ops_get_head(void *context, unsigned family, struct slice 
     return get_head(context, NULL, family, key, ret_head, ret_rest);
 }
 
+struct buf *kv_store_read_part(struct kv_store *store, unsigned family, struct slice key,
+                               uint32_t offset, uint32_t length)
+{
+    PRE(family < store->family_count);
+    return kv_values_has(store->values, family)
+               ? kv_values_read_part(store->values, family, key, offset, length)
+               : NULL;
+}
+
 bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
                     struct value_place *ret_place)
 {

@@ -36,7 +36,7 @@ enum cn_family {
                            stored_map.h), corrupt chunks ("d/", chunk_record.h), gaps ("g/", gaps.h) */
     CN_FAMILY_OBJECTS,  /* chain, bucket u64, key -> committed object record (+ inline value);
                            versions: rows_version.h (D47); locks and history: spaces.h */
-    CN_FAMILY_CHUNKS,   /* chain, upload high u64, low u64, index u32 -> checksum u64, bytes */
+    CN_FAMILY_CHUNKS,   /* chain, upload high u64, low u64, index u32 -> wire/chunk_blocks.h */
     CN_FAMILY_UPLOADS,  /* chain, upload -> open upload */
     CN_FAMILY_SESSIONS, /* chain, session u64 [, seq u64] -> session row [, outcome] (R11) */
     CN_FAMILY_PENDING,  /* chain, lsn u64 -> entry accepted and not yet applied (R13) */
@@ -66,6 +66,7 @@ struct cn_options {
     uint64_t token_keep_ms;     /* a token is remembered this long (D19); 0 = an hour */
     uint64_t history_keep_ms;   /* R56; 0 = BOUND_HISTORY_MS */
     uint64_t history_bytes_max; /* per chain; 0 = BOUND_HISTORY_BYTES */
+    uint32_t block_bytes;       /* of the block tables that it builds (R67); 0 = WIRE_BLOCK_BYTES */
     bool has_lost_values; /* the store has found files missing, and does not know of which chains */
     /* Lets the driver load the values of a resync into memory before the core reads them. */
     struct cn_read_ahead {

@@ -4,15 +4,13 @@
 #include <string.h>
 
 #include "base/buf.h"
-#include "base/bytes.h"
 #include "base/contract.h"
-#include "base/hash.h"
 #include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "chainnode/core/cn_core.h"
 
-enum { CHECKSUM_BYTES = 8, THREADS_MAX = 64, LOOK_AGAIN_US = 5000 };
+enum { THREADS_MAX = 64, LOOK_AGAIN_US = 5000 };
 
 struct request {
     uint64_t conn;
@@ -32,27 +30,6 @@ struct chunk_reader {
     bool is_stopping;
     struct chunk_reader_stats stats;
 };
-
-static enum err chunk_read(struct chunk_reader *reader, const struct wire_chunk_get *get,
-                           struct buf **ret_row)
-{
-    uint8_t key[CN_CHUNK_KEY_BYTES];
-    cn_chunk_key(get->chain, get->upload, get->index, key);
-    struct buf *row = NULL;
-    enum err err = kv_get(reader->options.kv, CN_FAMILY_CHUNKS, slice_of(key, sizeof key), &row);
-    if (err != ERR_OK)
-        return err;
-    if (row == NULL)
-        return ERR_UPLOAD_GONE;
-    if (row->length <= CHECKSUM_BYTES ||
-        bytes_get_u64(row->data) !=
-            checksum_bytes(slice_of(row->data + CHECKSUM_BYTES, row->length - CHECKSUM_BYTES))) {
-        buf_unref(row);
-        return ERR_CORRUPT;
-    }
-    *ret_row = row;
-    return ERR_OK;
-}
 
 static void refuse(struct chunk_reader *reader, const struct request *request, enum err err)
 {
@@ -88,11 +65,12 @@ static bool has_told_place(struct chunk_reader *reader, const struct request *re
     const struct wire_chunk_get *get = &request->get;
     uint8_t key[CN_CHUNK_KEY_BYTES];
     struct value_place place;
-    if (get->host_user == 0 || get->host_user != reader->options.host_user)
+    /* An older client would take a block table for bytes of the chunk. */
+    if (!get->knows_blocks || get->host_user == 0 || get->host_user != reader->options.host_user)
         return false;
     cn_chunk_key(get->chain, get->upload, get->index, key);
     if (!reader->options.place(reader->options.context, slice_of(key, sizeof key), &place) ||
-        place.length < CHECKSUM_BYTES || strlen(place.file) > BOUND_DIRECT_PATH_BYTES)
+        place.length < WIRE_CHUNK_CHECKSUM_BYTES || strlen(place.file) > BOUND_DIRECT_PATH_BYTES)
         return false;
     struct wire_message message = {.type = WIRE_CHUNK};
     message.u.chunk = (struct wire_chunk){.request = get->request,
@@ -103,36 +81,33 @@ static bool has_told_place(struct chunk_reader *reader, const struct request *re
                                                     .checksum = place.checksum,
                                                     .chain = get->chain,
                                                     .upload = get->upload}};
-    count(reader, ERR_OK, place.length - CHECKSUM_BYTES);
+    count(reader, ERR_OK, place.length - WIRE_CHUNK_CHECKSUM_BYTES);
     reader->options.reply(reader->options.context, request->conn, &message);
     return true;
 }
 
 static void serve(struct chunk_reader *reader, uint32_t thread, const struct request *request)
 {
-    struct buf *row = NULL;
+    const struct chunk_reader_options *options = &reader->options;
+    struct cn_chunk_answer answer;
     note_reading(reader, thread, clock_monotonic_us());
-    if (has_told_place(reader, request)) {
+    bool has_blocks =
+        cn_answer_blocks(options->read_part, options->context, &request->get, &answer);
+    if (!has_blocks && has_told_place(reader, request)) {
         note_reading(reader, thread, 0);
         return;
     }
-    enum err err = chunk_read(reader, &request->get, &row);
+    enum err err = has_blocks ? ERR_OK : cn_answer_chunk(options->kv, &request->get, &answer);
     note_reading(reader, thread, 0);
-    count(reader, err, err == ERR_OK ? row->length - CHECKSUM_BYTES : 0);
+    count(reader, err, err == ERR_OK ? answer.message.payload->length : 0);
     if (err != ERR_OK) {
         if (err == ERR_UPLOAD_GONE ||
-            !reader->options.corrupt(reader->options.context, request->conn, &request->get, err))
+            !options->corrupt(options->context, request->conn, &request->get, err))
             refuse(reader, request, err);
         return;
     }
-    struct wire_message message = {.type = WIRE_CHUNK};
-    message.u.chunk.request = request->get.request;
-    message.u.chunk.index = request->get.index;
-    message.u.chunk.checksum = bytes_get_u64(row->data);
-    message.payload = buf_view(row, CHECKSUM_BYTES, row->length - CHECKSUM_BYTES);
-    reader->options.reply(reader->options.context, request->conn, &message);
-    buf_unref(message.payload);
-    buf_unref(row);
+    options->reply(options->context, request->conn, &answer.message);
+    buf_unref(answer.message.payload);
 }
 
 /* With the mutex. The oldest request whose connection has room; the others keep their order. */

@@ -17,13 +17,15 @@
 #include <stdint.h>
 
 #include "base/kv.h"
+#include "chainnode/core/read/chunk_answer.h"
 #include "wire/messages.h"
 
 struct chunk_reader;
 struct value_place;
 
 struct chunk_reader_options {
-    const struct kv *kv; /* reads from several threads at once */
+    const struct kv *kv;     /* reads from several threads at once */
+    cn_read_part *read_part; /* of the same store, for ranges (R67) */
     /* Sends; the message stays the reader's. */
     void (*reply)(void *context, uint64_t conn, const struct wire_message *message);
     /* May be NULL. True: that connection has enough to send already; its chunks stay on the disk

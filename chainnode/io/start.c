@@ -176,6 +176,12 @@ static bool chunk_is_full(void *context, uint64_t conn)
     return transport_is_full(worker->node.transport, conn);
 }
 
+static struct buf *chunk_part(void *context, struct slice key, uint32_t offset, uint32_t length)
+{
+    struct worker *worker = context;
+    return kv_store_read_part(worker->store, CN_FAMILY_CHUNKS, key, offset, length);
+}
+
 static bool chunk_place(void *context, struct slice key, struct value_place *ret_place)
 {
     struct worker *worker = context;
@@ -469,6 +475,7 @@ static void start_threads(struct worker *worker)
         .reply = chunk_reply,
         .is_full = chunk_is_full,
         .corrupt = chunk_corrupt,
+        .read_part = chunk_part,
         .place = chunk_place,
         .host_user = host_user_id(),
         .context = worker,

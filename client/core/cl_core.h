@@ -34,6 +34,7 @@
 
 #include "base/trace.h"
 #include "client/core/cl_map.h"
+#include "wire/chunk_blocks.h"
 #include "wire/messages.h"
 
 struct cl_core;
@@ -78,7 +79,7 @@ enum cl_op_kind {
     CL_OP_ABORT,  /* bucket, key, upload */
     CL_OP_GET,    /* bucket, key, id, tell_marker; want_lock: the claims instead (wire/claims.h) */
     CL_OP_STAT,   /* bucket, key, id, tell_marker */
-    CL_OP_CHUNK,  /* chain, upload, index, size = bytes that the chunk must have */
+    CL_OP_CHUNK,  /* chain, upload, index, size = bytes that the chunk must have, range */
     CL_OP_LIST,   /* bucket, key = prefix, start_after, delimiter, limit, want_meta; `uploads`: of
                      multipart uploads by (key, id), after (start_after, after_multi);
                      `versions`: the same of all versions */
@@ -118,6 +119,7 @@ struct cl_submit {
     uint32_t chunk_count;
     uint32_t chunk_bytes;
     uint32_t index;
+    struct wire_chunk_range range; /* CHUNK: the payload has at least these bytes; length 0: all */
     uint32_t chain;
     enum wire_put_step step;
     struct id128 multi;
@@ -208,9 +210,10 @@ struct cl_result {
     uint64_t objects;
     uint8_t protection; /* GET, STAT: of the version; PROTECTED: what forbids the update */
     uint64_t retain_ms;
-    uint64_t offset;     /* APPEND: where the record begins; `size` is where it ends */
-    struct origin token; /* CLAIM, RENEW; none: the claim waits */
-    const struct wire_changed *changed;   /* CHANGES: checked against what was asked */
+    uint64_t offset;                    /* APPEND: where the record begins; `size` is where it ends.
+                                           CHUNK: where the payload begins in the chunk */
+    struct origin token;                /* CLAIM, RENEW; none: the claim waits */
+    const struct wire_changed *changed; /* CHANGES: checked against what was asked */
     const struct wire_admin_reply *admin; /* ADMIN, BUCKET_CREATE: the answer; else NULL. A payload
                                              that came with it is the effect's. */
 };

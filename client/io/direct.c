@@ -9,8 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-
-enum { CHECKSUM_BYTES = 8 };
+#include "wire/chunk_blocks.h"
 
 /* Whether a checksum fits tells what a file holds: no node may ask that of this process's keys. */
 static bool is_segment(const char *path)
@@ -36,7 +35,8 @@ static int open_cached(struct slice file)
 /* NULL: it is not in the cache, was moved meanwhile, or is damaged. */
 static struct buf *read_row(const struct wire_chunk_place *place)
 {
-    if (place->length < CHECKSUM_BYTES || place->length > CHECKSUM_BYTES + BOUND_CHUNK_BYTES ||
+    if (place->length < WIRE_CHUNK_CHECKSUM_BYTES ||
+        place->length > WIRE_CHUNK_HEADER_BYTES_MAX + BOUND_CHUNK_BYTES ||
         place->offset > INT64_MAX)
         return NULL;
     int fd = open_cached(place->file);
@@ -66,7 +66,8 @@ bool direct_read(struct wire_message *offer, struct wire_message *ret_again)
     }
     chunk->checksum = bytes_get_u64(row->data);
     buf_unref(offer->payload);
-    offer->payload = buf_view(row, CHECKSUM_BYTES, row->length - CHECKSUM_BYTES);
+    size_t header_bytes = wire_chunk_header_bytes(buf_slice(row));
+    offer->payload = buf_view(row, header_bytes, row->length - header_bytes);
     buf_unref(row);
     return true;
 }

@@ -10,10 +10,11 @@
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/read/chunk_answer.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
 
-enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, CHECKSUM_BYTES = 8, WALK_US_MAX = 50000 };
+enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, WALK_US_MAX = 50000 };
 
 /* A walk that the core has asked for, or that of a scrub: first its batches are stored, then the
  * rows are kept as they are, and some time later they were counted. */
@@ -350,6 +351,7 @@ static void node_start(struct sim_process *process)
         /* The last change has to be dropped well before replicas are compared. */
         .history_keep_ms = world->options.short_history ? 2000 : 0,
         .history_bytes_max = world->options.short_history ? 3000 : 0,
+        .block_bytes = 64, /* chunks have some hundred bytes here */
         .trace = process->trace,
     };
     node->kv = kv_memory_interface_lazy(disk_store(node->disk));
@@ -397,22 +399,25 @@ static void node_stop(struct sim_process *process)
 
 /* ---- items ---- */
 
-static bool is_intact(const struct buf *chunk)
+static struct buf *read_part(void *context, struct slice key, uint32_t offset, uint32_t length)
 {
-    return chunk->length > CHECKSUM_BYTES &&
-           checksum_bytes(slice_of(chunk->data + CHECKSUM_BYTES, chunk->length - CHECKSUM_BYTES)) ==
-               bytes_get_u64(chunk->data);
+    struct buf *record;
+    (void)kv_get(context, CN_FAMILY_CHUNKS, key, &record);
+    size_t size = buf_slice(record).length;
+    struct buf *part = NULL;
+    if (offset < size)
+        part = buf_view(record, offset, length < size - offset ? length : size - offset);
+    buf_unref(record);
+    return part;
 }
 
 /* Chunks are read by the driver: they are immutable and need no lease. */
 static void serve_chunk(struct sim_node *node, uint64_t conn, const struct wire_chunk_get *get)
 {
-    uint8_t key[CN_CHUNK_KEY_BYTES];
-    cn_chunk_key(get->chain, get->upload, get->index, key);
-    struct buf *row = NULL;
-    enum err err = kv_get(&node->kv, CN_FAMILY_CHUNKS, slice_of(key, sizeof key), &row);
-    if (err == ERR_OK && (row == NULL || !is_intact(row)))
-        err = row == NULL ? ERR_UPLOAD_GONE : ERR_CORRUPT;
+    struct cn_chunk_answer answer;
+    enum err err = ERR_OK;
+    if (!cn_answer_blocks(read_part, &node->kv, get, &answer))
+        err = cn_answer_chunk(&node->kv, get, &answer);
     if (err == ERR_CORRUPT) { /* the core answers */
         struct cn_event event = {.kind = CN_EVENT_CHUNK_CORRUPT,
                                  .conn = conn,
@@ -420,23 +425,14 @@ static void serve_chunk(struct sim_node *node, uint64_t conn, const struct wire_
                                  .chain = get->chain,
                                  .upload = get->upload,
                                  .index = get->index};
-        buf_unref(row);
         step(node, &event);
         return;
     }
-    struct wire_message reply = {.type = WIRE_CHUNK};
-    if (err != ERR_OK) {
-        reply.type = WIRE_REFUSED;
-        reply.u.refused = (struct wire_refused){.request = get->request, .err = err};
-    } else {
-        reply.u.chunk.request = get->request;
-        reply.u.chunk.index = get->index;
-        reply.u.chunk.checksum = bytes_get_u64(row->data);
-        reply.payload = buf_view(row, CHECKSUM_BYTES, row->length - CHECKSUM_BYTES);
-    }
-    (void)process_reply(node->process, conn, &reply);
-    buf_unref(reply.payload);
-    buf_unref(row);
+    if (err != ERR_OK)
+        answer.message = (struct wire_message){.type = WIRE_REFUSED,
+                                               .u.refused = {.request = get->request, .err = err}};
+    (void)process_reply(node->process, conn, &answer.message);
+    buf_unref(answer.message.payload);
 }
 
 static void on_accepted_message(struct sim_node *node, struct sim_item *item)

@@ -84,6 +84,9 @@ enum err kv_values_head(struct slice row, struct slice *ret_head, struct kv_rest
 /* As kv_store_place. */
 bool kv_values_place(struct kv_values *values, unsigned family, struct slice key,
                      struct value_place *ret_place);
+/* As kv_store_read_part. */
+struct buf *kv_values_read_part(struct kv_values *values, unsigned family, struct slice key,
+                                uint32_t offset, uint32_t length);
 
 /* ---- writing ---- */
 

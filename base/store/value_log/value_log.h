@@ -206,6 +206,9 @@ void value_log_leave(struct value_log *log, struct value_reader *reader);
  * pointer, or is the writing thread. */
 enum err value_log_read(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length, uint8_t *into);
+/* The same for a part of the value, which is not verified, and without the kernel's readahead. */
+enum err value_log_read_part(struct value_log *log, const struct value_pointer *pointer,
+                             size_t key_length, uint32_t offset, uint32_t length, uint8_t *into);
 
 /* For whoever reads a value from its file without being inside: that may be gone by then. */
 struct value_place {

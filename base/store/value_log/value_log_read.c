@@ -129,8 +129,8 @@ static enum err read_all(int fd, uint64_t offset, uint8_t *into, size_t length)
     return ERR_OK;
 }
 
-enum err segment_read(struct value_log *log, uint64_t id, uint64_t offset, uint8_t *into,
-                      size_t length)
+static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, uint8_t *into,
+                          size_t length, bool may_read_ahead)
 {
     struct segment_file *place = NULL;
     int fd = -1;
@@ -141,9 +141,27 @@ enum err segment_read(struct value_log *log, uint64_t id, uint64_t offset, uint8
     } while (err == ERR_SHORTAGE && files_wait(&attempt));
     if (err != ERR_OK)
         return err;
+    /* This loads exactly these pages, so the read has no cache miss that would start readahead.
+     * POSIX_FADV_RANDOM would also slow the sequential readers that share the descriptor. */
+    if (!may_read_ahead)
+        (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
     err = read_all(fd, offset, into, length);
     file_return(log, fd, place);
     return err;
+}
+
+enum err segment_read(struct value_log *log, uint64_t id, uint64_t offset, uint8_t *into,
+                      size_t length)
+{
+    return read_file(log, id, offset, into, length, true);
+}
+
+enum err value_log_read_part(struct value_log *log, const struct value_pointer *pointer,
+                             size_t key_length, uint32_t offset, uint32_t length, uint8_t *into)
+{
+    PRE(length > 0 && (uint64_t)offset + length <= pointer->length);
+    uint64_t value_offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
+    return read_file(log, pointer->segment, value_offset + offset, into, length, false);
 }
 
 enum err value_log_read(struct value_log *log, const struct value_pointer *pointer,

@@ -1,7 +1,6 @@
 #include "chainnode/core/format/chunk_record.h"
 
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
 
 enum { PREFIX_BYTES = CN_BAD_KEY_BYTES - CN_CHUNK_KEY_BYTES };
@@ -18,11 +17,7 @@ bool cn_chunk_name_of(struct slice key, struct cn_chunk_name *ret_name)
 
 bool cn_chunk_is_intact(struct slice record)
 {
-    if (record.length <= CN_CHUNK_CHECKSUM_BYTES)
-        return false;
-    struct slice bytes =
-        slice_of(record.data + CN_CHUNK_CHECKSUM_BYTES, record.length - CN_CHUNK_CHECKSUM_BYTES);
-    return checksum_bytes(bytes) == bytes_get_u64(record.data);
+    return wire_chunk_verify(record) != 0;
 }
 
 struct slice cn_chunk_placeholder(void)
@@ -31,7 +26,8 @@ struct slice cn_chunk_placeholder(void)
     return slice_of(zeros, sizeof zeros);
 }
 
-enum err cn_chunk_read(const struct kv *kv, struct cn_chunk_name name, struct buf **ret_record)
+static enum err read_verified(const struct kv *kv, struct cn_chunk_name name,
+                              struct buf **ret_record, size_t *ret_header_bytes)
 {
     struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
     struct buf *record;
@@ -40,11 +36,32 @@ enum err cn_chunk_read(const struct kv *kv, struct cn_chunk_name name, struct bu
         return err;
     if (record == NULL)
         return ERR_NOT_FOUND;
-    if (!cn_chunk_is_intact(buf_slice(record))) {
+    *ret_header_bytes = wire_chunk_verify(buf_slice(record));
+    if (*ret_header_bytes == 0) {
         buf_unref(record);
         return ERR_CORRUPT;
     }
     *ret_record = record;
+    return ERR_OK;
+}
+
+enum err cn_chunk_read(const struct kv *kv, struct cn_chunk_name name, struct buf **ret_record)
+{
+    size_t header_bytes;
+    return read_verified(kv, name, ret_record, &header_bytes);
+}
+
+enum err cn_chunk_read_bytes(const struct kv *kv, struct cn_chunk_name name, struct buf **ret_bytes,
+                             uint64_t *ret_checksum)
+{
+    struct buf *record;
+    size_t header_bytes;
+    enum err err = read_verified(kv, name, &record, &header_bytes);
+    if (err != ERR_OK)
+        return err;
+    *ret_checksum = bytes_get_u64(record->data);
+    *ret_bytes = buf_view(record, header_bytes, record->length - header_bytes);
+    buf_unref(record);
     return ERR_OK;
 }
 

@@ -1,4 +1,4 @@
-/* Records of the family CHUNKS: the writer's checksum (u64, big-endian), then the bytes.
+/* Records of the family CHUNKS. wire/chunk_blocks.h has their format.
  *
  * A *placeholder* is a record without bytes. It stands for a chunk that was corrupt where it was
  * copied from, so resyncs, splits and deletions treat that chunk like any other (R59). No reader
@@ -8,8 +8,9 @@
 
 #include "base/id128.h"
 #include "base/kv.h"
+#include "wire/chunk_blocks.h"
 
-enum { CN_CHUNK_CHECKSUM_BYTES = 8 };
+enum { CN_CHUNK_CHECKSUM_BYTES = WIRE_CHUNK_CHECKSUM_BYTES };
 
 struct cn_chunk_name {
     uint32_t chain;
@@ -25,6 +26,9 @@ struct slice cn_chunk_placeholder(void);
 /* Reads and verifies a chunk. ERR_OK with a reference in *ret_record, ERR_NOT_FOUND, ERR_CORRUPT
  * (also for a placeholder), or another error of the store. */
 enum err cn_chunk_read(const struct kv *kv, struct cn_chunk_name name, struct buf **ret_record);
+/* The same, but returns the chunk's bytes and the writer's checksum instead of the record. */
+enum err cn_chunk_read_bytes(const struct kv *kv, struct cn_chunk_name name, struct buf **ret_bytes,
+                             uint64_t *ret_checksum);
 
 /* The key in META that lists a chunk as corrupt: "d/" and the chunk's key. */
 enum { CN_BAD_KEY_BYTES = 26 };

@@ -19,12 +19,9 @@ static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_update *update, struct buf **ret_payload)
 {
     struct cn_chunk_span chunk = cn_update_refs_of(update).chunks;
-    struct buf *row = NULL;
-    enum err err = cn_chunk_read(
-        &core->kv, (struct cn_chunk_name){update->chain, chunk.upload, chunk.first}, &row);
-    if (err == ERR_OK)
-        *ret_payload = buf_view(row, 8, row->length - 8);
-    buf_unref(row);
+    const struct cn_chunk_name name = {update->chain, chunk.upload, chunk.first};
+    uint64_t checksum;
+    enum err err = cn_chunk_read_bytes(&core->kv, name, ret_payload, &checksum);
     if (err != ERR_CORRUPT || chain->row.members_count != 1)
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
     /* R59. A replica that starts its chain alone forwards the entry to nobody. */

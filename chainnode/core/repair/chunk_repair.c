@@ -168,8 +168,7 @@ void cn_recv_chunk_fetched(struct cn_core *core, const struct cn_event *event)
             !id128_equal(fetch->chunk->upload, fetched->upload) ||
             fetch->chunk->index != fetched->index)
             continue;
-        if (cn_chunk_is_intact(buf_slice(record)) &&
-            record->length <= CN_CHUNK_CHECKSUM_BYTES + BOUND_CHUNK_BYTES) {
+        if (cn_chunk_is_intact(buf_slice(record))) {
             char what[64];
             text_format(what, sizeof what, "was corrupt and is replaced from node %u", event->node);
             alarm_about(core, fetch, "REPAIRED", what);

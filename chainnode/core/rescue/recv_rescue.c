@@ -1,6 +1,7 @@
 #include "chainnode/core/rescue/recv_rescue.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/disk_chains.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
@@ -17,7 +18,7 @@
 #include "chainnode/core/types/spaces.h"
 #include "wire/version_id.h"
 
-enum { COUNT_KEY_BYTES = 14, CHECKSUM_BYTES = 8 };
+enum { COUNT_KEY_BYTES = 14 };
 
 static struct wire_message *answer(struct cn_core *core, const struct cn_event *event)
 {
@@ -223,17 +224,16 @@ static void read_next(struct cn_core *core, const struct cn_event *event,
 static void read_chunk(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_rescue *ask = &event->message->u.rescue;
-    struct cn_key key = cn_key_chunk(ask->number, ask->upload, ask->index);
-    struct buf *chunk;
-    enum err err = kv_get(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &chunk);
-    if (err != ERR_OK || chunk == NULL || chunk->length < CHECKSUM_BYTES) {
+    const struct cn_chunk_name name = {ask->number, ask->upload, ask->index};
+    struct buf *bytes;
+    uint64_t checksum;
+    if (cn_chunk_read_bytes(&core->kv, name, &bytes, &checksum) != ERR_OK) {
         refuse(core, event, ERR_CORRUPT, "a chunk of the object is missing or corrupt");
-    } else {
-        struct wire_message *message = answer(core, event);
-        message->u.rescued.checksum = bytes_get_u64(chunk->data);
-        message->payload = buf_view(chunk, CHECKSUM_BYTES, chunk->length - CHECKSUM_BYTES);
+        return;
     }
-    buf_unref(chunk);
+    struct wire_message *message = answer(core, event);
+    message->u.rescued.checksum = checksum;
+    message->payload = bytes;
 }
 
 /* ---- orders ---- */

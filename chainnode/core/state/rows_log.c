@@ -8,6 +8,7 @@
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/update/update_wire.h"
+#include "wire/chunk_blocks.h"
 #include "wire/version_id.h"
 
 enum {
@@ -297,18 +298,26 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 }
 
 static void put_chunk(struct kv_batch *batch, const struct cn_key *key, uint64_t checksum,
-                      struct buf *bytes)
+                      struct slice block_table, struct buf *bytes)
 {
-    uint8_t head[8];
-    bytes_put_u64(head, checksum);
-    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(key), slice_of(head, sizeof head), bytes);
+    uint8_t header[WIRE_CHUNK_HEADER_BYTES_MAX];
+    struct writer writer = {.at = header};
+    PRE(block_table.length <= WIRE_BLOCK_TABLE_BYTES_MAX);
+    write_u64(&writer, checksum);
+    write_bytes(&writer, block_table);
+    kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_key_slice(key),
+                 slice_of(header, (size_t)(writer.at - header)), bytes);
 }
 
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch)
 {
     const struct cn_chunk_span *chunk = &entry->refs.chunks;
     struct cn_key key = cn_key_chunk(entry->update.chain, chunk->upload, chunk->first);
-    put_chunk(batch, &key, chunk->checksum, entry->payload);
+    /* An entry whose chunk was corrupt at the start has no bytes, and leaves a placeholder (R59).
+     */
+    bool has_bytes = buf_slice(entry->payload).length > 0;
+    put_chunk(batch, &key, chunk->checksum,
+              has_bytes ? entry->update.stage.block_table : slice_of(NULL, 0), entry->payload);
 }
 
 void cn_spill_write(const struct cn_entry *entry, struct kv_batch *batch)
@@ -321,7 +330,7 @@ void cn_spill_write(const struct cn_entry *entry, struct kv_batch *batch)
             buf_copy(slice_of(chunks->bytes.data + at,
                               left < WIRE_GROWN_CHUNK_BYTES ? left : WIRE_GROWN_CHUNK_BYTES));
         struct cn_key key = cn_key_chunk(entry->update.chain, chunks->upload, index++);
-        put_chunk(batch, &key, checksum_bytes(buf_slice(bytes)), bytes);
+        put_chunk(batch, &key, checksum_bytes(buf_slice(bytes)), slice_of(NULL, 0), bytes);
         buf_unref(bytes);
     }
 }

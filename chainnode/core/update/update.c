@@ -2,7 +2,9 @@
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "base/planted.h"
 #include "base/text.h"
+#include "wire/chunk_blocks.h"
 #include "wire/version_id.h"
 
 /* ---- the column `check` ---- */
@@ -31,7 +33,8 @@ static bool check_put(const struct cn_update *update)
 
 static bool check_stage(const struct cn_update *update)
 {
-    return update->stage.index < BOUND_CHUNKS;
+    return update->stage.index < BOUND_CHUNKS &&
+           update->stage.block_table.length <= WIRE_BLOCK_TABLE_BYTES_MAX;
 }
 
 /* The records of multipart uploads can only have keys that are UTF-8 (format/rows_multi.h). */
@@ -214,11 +217,21 @@ bool cn_update_fits_payload(const struct cn_update *update, struct slice payload
     return payload.length == 0;
 }
 
+static bool is_block_table_intact(const struct cn_stage_body *stage, size_t chunk_bytes)
+{
+    struct wire_block_table table;
+    if (stage->block_table.length == 0 || PLANTED(R67_TABLE_NOT_CHECKED))
+        return true;
+    return wire_block_table_decode(stage->block_table, stage->checksum, &table) &&
+           table.encoded.length == stage->block_table.length && table.chunk_bytes == chunk_bytes;
+}
+
 bool cn_update_is_intact(const struct cn_update *update, struct slice payload)
 {
     struct cn_update_refs refs = cn_update_refs_of(update);
     if (cn_update_has(update, CN_CARRIES_CHUNK))
-        return checksum_bytes(payload) == refs.chunks.checksum;
+        return checksum_bytes(payload) == refs.chunks.checksum &&
+               is_block_table_intact(&update->stage, payload.length);
     if (refs.chunks.bytes.length > 0 && checksum_bytes(refs.chunks.bytes) != refs.chunks.checksum)
         return false;
     return refs.value == NULL || !id128_is_none(refs.value->upload) ||

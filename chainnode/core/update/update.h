@@ -59,9 +59,10 @@ struct cn_put_body {
 struct cn_stage_body {
     struct id128 upload;
     uint32_t index;
-    uint64_t checksum;     /* of this chunk */
-    uint32_t chunk_bytes;  /* the size of the upload's first chunk */
-    uint64_t staged_bytes; /* of the upload so far, including this chunk */
+    uint64_t checksum;        /* of this chunk */
+    uint32_t chunk_bytes;     /* the size of the upload's first chunk */
+    uint64_t staged_bytes;    /* of the upload so far, including this chunk */
+    struct slice block_table; /* stored with the chunk (R67); may be empty */
 };
 
 /* ABORT: an upload that was never published is deleted with its chunks. */

@@ -56,6 +56,7 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         flat->checksum = update->stage.checksum;
         flat->chunk_bytes = update->stage.chunk_bytes;
         flat->size = update->stage.staged_bytes;
+        flat->meta = update->stage.block_table;
         break;
     case WIRE_ENTRY_ABORT:
         flat->upload = update->abort.upload;
@@ -113,7 +114,8 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
                                                .index = flat->chunk_count,
                                                .checksum = flat->checksum,
                                                .chunk_bytes = flat->chunk_bytes,
-                                               .staged_bytes = flat->size};
+                                               .staged_bytes = flat->size,
+                                               .block_table = flat->meta};
         break;
     case WIRE_ENTRY_ABORT:
         update->abort.upload = flat->upload;

@@ -1,5 +1,6 @@
 #include "chainnode/core/write/recv_stage.h"
 
+#include "base/features.h"
 #include "base/hash.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -11,6 +12,7 @@
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/quota.h"
 #include "chainnode/core/write/recv_version.h"
+#include "wire/chunk_blocks.h"
 
 /* The chunk is accepted already: wait with it, or it is committed. */
 static void answer_staged(struct cn_core *core, struct cn_chain *chain,
@@ -128,6 +130,12 @@ void cn_recv_stage(struct cn_core *core, const struct cn_event *event)
     struct cn_chain *chain = cn_admit_chain(core, &admission);
     if (chain == NULL || !cn_admit_room(core, chain, &admission, true))
         return;
+    /* R67: the table is built first, so the check below vouches for the bytes that it describes. */
+    uint8_t table[WIRE_BLOCK_TABLE_BYTES_MAX];
+    if (core->features >= FEATURES_BLOCK_CHECKSUMS)
+        admission.update.stage.block_table = wire_block_table_build(
+            (struct wire_chunk_id){stage->upload, stage->index}, buf_slice(admission.payload),
+            stage->checksum, core->options.block_bytes, table);
     if (checksum_bytes(buf_slice(admission.payload)) != stage->checksum) {
         cn_refuse(core, event->conn, stage->request, ERR_CORRUPT, NULL,
                   "the chunk was corrupted in transit");

@@ -21,6 +21,9 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
             .chain = op->chain,
             .upload = op->in.upload,
             .index = op->in.index,
+            .offset = op->in.range.offset,
+            .length = op->in.range.length,
+            .knows_blocks = true,
         };
         return;
     }
@@ -137,17 +140,32 @@ void get_receive_object(struct cl_core *core, struct request *request,
     op_end(core, op, &result, message->payload);
 }
 
+/* R67: a node may answer any request with the whole chunk, and one for a range with its blocks. */
+static bool chunk_is_intact(const struct cl_submit *in, const struct wire_chunk *chunk,
+                            struct slice bytes, uint64_t *ret_offset)
+{
+    struct wire_block_table table;
+    *ret_offset = 0;
+    if (chunk->block_table.length == 0)
+        return bytes.length == in->size && checksum_bytes(bytes) == chunk->checksum;
+    if (!wire_block_table_decode(chunk->block_table, chunk->checksum, &table) ||
+        table.chunk_bytes != in->size)
+        return false;
+    *ret_offset = wire_blocks_covering(&table, in->range).offset;
+    const struct wire_chunk_id id = {in->upload, in->index};
+    return wire_blocks_verify(&table, id, in->range, bytes) || PLANTED(R67_CLIENT_TRUSTS_BLOCKS);
+}
+
 void get_receive_chunk(struct cl_core *core, struct request *request,
                        const struct wire_message *message)
 {
     struct op *op = request->op;
     const struct wire_chunk *chunk = &message->u.chunk;
     struct slice bytes = buf_slice(message->payload);
-    if (chunk->index != op->in.index || bytes.length != op->in.size ||
-        checksum_bytes(bytes) != chunk->checksum) {
+    struct cl_result result = {.err = ERR_OK, .size = bytes.length, .checksum = chunk->checksum};
+    if (chunk->index != op->in.index || !chunk_is_intact(&op->in, chunk, bytes, &result.offset)) {
         refuse_answer(core, request, ERR_CORRUPT, "the chunk does not match its checksum");
         return;
     }
-    struct cl_result result = {.err = ERR_OK, .size = bytes.length, .checksum = chunk->checksum};
     op_end(core, op, &result, message->payload);
 }

@@ -5,13 +5,20 @@
 #include "client/core/state/backoff.h"
 #include "client/core/state/peer.h"
 
+/* An estimate for a range: a chunk without a block table comes whole. */
+static uint64_t answer_bytes(const struct cl_submit *in)
+{
+    uint64_t blocks = in->range.length + 2 * (uint64_t)WIRE_BLOCK_BYTES;
+    return in->range.length != 0 && blocks < in->size ? blocks : in->size;
+}
+
 static uint64_t bytes_of(const struct op *op)
 {
     switch ((unsigned)op->in.kind) {
     case CL_OP_STAGE:
         return buf_slice(op->in.payload).length;
     case CL_OP_CHUNK:
-        return op->in.size;
+        return answer_bytes(&op->in);
     default:
         return 0;
     }

@@ -91,6 +91,7 @@ struct fetch {
     bool is_done;
     bool is_dropped; /* nobody waits for it any more */
     struct buf *bytes;
+    uint64_t offset; /* of those bytes in the chunk */
 };
 
 static char *name_of(const struct target *target)
@@ -355,6 +356,7 @@ static void fetch_done(struct call *call, const struct call_end *end)
     bool is_async = download->callback != NULL;
     pthread_mutex_lock(&download->client->mutex);
     fetch->is_done = true;
+    fetch->offset = end->result->offset;
     if (fetch->is_dropped)
         fetch_free(fetch);
     else if (end->result->err != ERR_OK)
@@ -374,6 +376,19 @@ static uint64_t chunk_length(const struct piece *piece, uint32_t index)
     return rest < piece->chunk_bytes ? rest : piece->chunk_bytes;
 }
 
+/* What the download needs of a chunk (R67); empty if that is all of it. */
+static struct wire_chunk_range range_of(const struct download *download, const struct piece *piece,
+                                        uint32_t index)
+{
+    uint64_t begin = piece->begin + (uint64_t)index * piece->chunk_bytes;
+    uint64_t length = chunk_length(piece, index);
+    uint64_t from = download->begin > begin ? download->begin - begin : 0;
+    uint64_t to = download->end - begin < length ? download->end - begin : length;
+    if (to - from == length)
+        return (struct wire_chunk_range){0};
+    return (struct wire_chunk_range){.offset = (uint32_t)from, .length = (uint32_t)(to - from)};
+}
+
 static void ask(struct download *download, const struct piece *piece, struct fetch **slot)
 {
     struct fetch *fetch = mem_calloc(1, sizeof *fetch);
@@ -385,6 +400,7 @@ static void ask(struct download *download, const struct piece *piece, struct fet
         .chain = download->chain,
         .upload = piece->upload,
         .index = download->ask_index,
+        .range = range_of(download, piece, download->ask_index),
         .size = chunk_length(piece, download->ask_index),
         .deadline_us = deadline_after(download->client, download->timeout_ms),
     };
@@ -463,7 +479,7 @@ static enum take take_chunk(struct download *download, bool may_block)
         if (*slot != NULL && (*slot)->is_done) {
             PRE((*slot)->number == number);
             download->current = buf_ref((*slot)->bytes);
-            download->current_offset = piece->begin + index * piece->chunk_bytes;
+            download->current_offset = piece->begin + index * piece->chunk_bytes + (*slot)->offset;
             download->asked -= (*slot)->call.submit.size;
             fetch_free(*slot);
             *slot = NULL;

@@ -300,15 +300,22 @@ static void chunk_done(void *context, const struct cl_effect *effect)
         return;
     }
     size_t length = bytes == NULL ? 0 : bytes->length;
-    if (work->assembled_bytes + length > work->assembled->length) {
+    size_t offset = (size_t)work->chunk * work->object.chunk_bytes + effect->result.offset;
+    if (offset > work->assembled_bytes ||
+        offset + length < work->assembled_bytes + work->submit.range.length)
+        world_fail(world, "blocks of %s do not cover the range",
+                   work->workload->keys[work->key].history.name);
+    if (offset + length > work->assembled->length) {
         world_fail(world, "chunks of %s are longer than the object",
                    work->workload->keys[work->key].history.name);
         length = 0;
     }
     if (length > 0)
-        memcpy(work->assembled->data + work->assembled_bytes, bytes->data, length);
-    work->assembled_bytes += length;
-    if (++work->chunk < work->object.chunk_count) {
+        memcpy(work->assembled->data + offset, bytes->data, length);
+    work->assembled_bytes = offset + length;
+    if (effect->result.offset + length >= work->submit.size)
+        work->chunk++;
+    if (work->chunk < work->object.chunk_count && !world->failed) {
         read_chunk(work);
         return;
     }
@@ -330,6 +337,13 @@ static void read_chunk(struct work *work)
         .index = work->chunk,
         .size = rest < work->object.chunk_bytes ? rest : work->object.chunk_bytes,
     };
+    /* R67: half of the objects are read in two ranges for each chunk. */
+    uint32_t size = (uint32_t)work->submit.size;
+    uint32_t done = (uint32_t)(work->assembled_bytes - before);
+    if (done > 0)
+        work->submit.range = (struct wire_chunk_range){done, size - done};
+    else if (work->object.checksum % 2 == 0)
+        work->submit.range.length = (uint32_t)(work->object.checksum % size);
     submit(work, chunk_done);
 }
 

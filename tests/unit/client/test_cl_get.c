@@ -138,6 +138,53 @@ static void answer_chunk(struct bench *b, const struct bench_sent *sent, const c
     buf_unref(message.payload);
 }
 
+/* The chunk is "right", in blocks of two bytes; its byte 3 is wanted. */
+static void ask_range(struct bench *b)
+{
+    bench_submit(b, (struct cl_submit){
+                        .kind = CL_OP_CHUNK, .op = 1, .upload.low = 9, .size = 5, .range = {3, 1}});
+}
+
+static void answer_blocks(struct bench *b, const char *chunk, const char *blocks)
+{
+    const struct bench_sent *sent = expect_sent(b, WIRE_CHUNK_GET);
+    const struct wire_chunk_get *get = &sent->message.u.chunk_get;
+    ck_assert(get->offset == 3 && get->length == 1);
+    uint8_t table[WIRE_BLOCK_TABLE_BYTES_MAX];
+    uint64_t checksum = checksum_bytes(slice_of_text(chunk));
+    struct wire_message message = {.type = WIRE_CHUNK, .payload = buf_copy(slice_of_text(blocks))};
+    message.u.chunk = (struct wire_chunk){.request = get->request, .checksum = checksum};
+    message.u.chunk.block_table = wire_block_table_build((struct wire_chunk_id){get->upload, 0},
+                                                         slice_of_text(chunk), checksum, 2, table);
+    bench_receive(b, sent->peer, &message);
+    buf_unref(message.payload);
+    bench_advance(b, 10000);
+}
+
+START_TEST(blocks_are_verified_and_else_read_from_another_replica)
+{
+    struct bench *b = bench_new();
+    ask_range(b);
+    answer_blocks(b, "right", "gH");
+    answer_blocks(b, "longer", "ng");
+    expect_not_done(b, 1);
+    answer_blocks(b, "right", "gh");
+    ck_assert_uint_eq(expect_done(b, 1, ERR_OK)->result.offset, 2);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(a_range_may_be_answered_with_the_whole_chunk)
+{
+    struct bench *b = bench_new();
+    ask_range(b);
+    answer_chunk(b, expect_sent(b, WIRE_CHUNK_GET), "right",
+                 checksum_bytes(slice_of_text("right")));
+    ck_assert_uint_eq(expect_done(b, 1, ERR_OK)->result.offset, 0);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(a_chunk_comes_from_the_tail_and_else_from_another_member)
 {
     struct bench *b = bench_new();
@@ -403,6 +450,8 @@ int main(void)
         absence_in_an_older_epoch_than_seen_is_no_answer,
         a_value_that_does_not_match_its_checksum_is_not_returned,
         an_answer_that_contradicts_itself_is_asked_again,
+        blocks_are_verified_and_else_read_from_another_replica,
+        a_range_may_be_answered_with_the_whole_chunk,
         a_chunk_comes_from_the_tail_and_else_from_another_member,
         a_chunk_that_is_bad_everywhere_is_corrupt,
         a_chunk_is_not_gone_by_the_word_of_former_members,

@@ -1,5 +1,6 @@
 catena_unit_test(cn_rows_codec LIBS catena_cn_core catena_test_lib)
 catena_unit_test(cn_rows_multi LIBS catena_cn_core catena_test_lib)
+catena_unit_test(cn_chunk_answer LIBS catena_chain_fixture)
 catena_unit_test(cn_entry LIBS catena_cn_core catena_test_lib)
 catena_unit_test(cn_update LIBS catena_cn_core catena_test_lib)
 catena_unit_test(cn_sync_rows LIBS catena_cn_core catena_test_lib)

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/store/value_log/value_log.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/io/chunk_reader.h"
 
@@ -89,6 +90,14 @@ static bool fake_corrupt(void *context, uint64_t conn, const struct wire_chunk_g
     return false;
 }
 
+static bool fake_place(void *context, struct slice key, struct value_place *ret_place)
+{
+    (void)context;
+    (void)key;
+    *ret_place = (struct value_place){.file = "/1.seg", .length = 13};
+    return true;
+}
+
 static void start_with(uint32_t threads, uint32_t queue_max)
 {
     const struct chunk_reader_options options = {
@@ -96,6 +105,8 @@ static void start_with(uint32_t threads, uint32_t queue_max)
         .reply = fake_reply,
         .is_full = fake_is_full,
         .corrupt = fake_corrupt,
+        .place = fake_place,
+        .host_user = 77,
         .context = &fake,
         .threads = threads,
         .queue_max = queue_max,
@@ -183,6 +194,19 @@ START_TEST(a_good_chunk_is_served_with_its_checksum)
     ck_assert(slice_equal(buf_slice(reply->payload), slice_of_text("hello")));
     ck_assert_uint_eq(chunk_reader_stats(reader).served, 1);
     ck_assert_uint_eq(chunk_reader_stats(reader).bytes, 5);
+}
+END_TEST
+
+START_TEST(only_a_client_that_knows_block_tables_reads_directly)
+{
+    struct wire_chunk_get get = {.chain = CHAIN, .upload = {11, 22}, .host_user = 77};
+    store(0, "hello", checksum_bytes(slice_of_text("hello")));
+    for (uint32_t i = 0; i < 2; i++) {
+        get.knows_blocks = i == 1;
+        ck_assert(chunk_reader_submit(reader, 9, &get));
+        wait_for_replies(i + 1);
+        ck_assert_uint_eq(fake.replies[i].u.chunk.place.length, get.knows_blocks ? 13 : 0);
+    }
 }
 END_TEST
 
@@ -274,6 +298,7 @@ int main(void)
     tcase_add_test(tcase, chunks_for_a_full_connection_wait_and_keep_nobody);
     tcase_add_test(tcase, a_chunk_that_does_not_match_its_checksum_never_leaves);
     tcase_add_test(tcase, a_row_too_short_for_a_checksum_is_corrupt);
+    tcase_add_test(tcase, only_a_client_that_knows_block_tables_reads_directly);
     tcase_add_test(tcase, a_missing_chunk_is_gone);
     tcase_add_test(tcase, another_chain_has_other_chunks);
     tcase_add_test(tcase, a_read_error_is_told_and_counted);
