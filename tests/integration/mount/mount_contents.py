@@ -243,3 +243,18 @@ class Metadata(Case):
         wanted = dict.fromkeys(("new", "page", "draft"), "text/html") | {"chosen": "text/x-chosen"}
         wanted |= dict.fromkeys(("link", "e/untyped", "off"), untyped)
         self.assertEqual({name: self.get(f"{name}.html").headers["content-type"] for name in wanted}, wanted)
+
+
+class Ranges(unittest.TestCase):
+    def test_random_reads_of_an_uncached_file_fetch_little(self):
+        bucket, content = new_bucket(), os.urandom(12 * MIB + 5)
+        put(bucket, "large", content)
+        with Mount(bucket, "--cache-size", "16M") as mount, open(mount / "large", "rb") as file:
+            offsets = [number * 1000003 for number in (7, 2, 11, 5, 0, 9, 3, 12)]
+            before = loopback_bytes()
+            for offset in offsets:
+                assert os.pread(file.fileno(), 4096, offset) == content[offset : offset + 4096]
+            each = (loopback_bytes() - before) // len(offsets)
+            print(f"{each} bytes on the network for each read")
+            assert each < 128 * 1024
+            assert file.read() == content

@@ -6,7 +6,7 @@
 #include "base/system/clock.h"
 #include "tools/mount/files/conflict.h"
 
-enum { READ_AHEAD_BYTES = 8 * STORE_PIECE_BYTES };
+enum { WINDOW_BYTES_MIN = 32768, READ_AHEAD_GROWTH = 4, READ_AHEAD_BYTES = 8 * STORE_PIECE_BYTES };
 
 const struct cache_file *contents_changes(const struct inode *inode)
 {
@@ -129,18 +129,30 @@ static bool window_has(const struct window *window, const struct inode *inode, u
             object_continues(&inode->stored, &window->of));
 }
 
+/* Where the next window ends. A random read fetches little more than it wants. Sequential reads
+ * fetch more each time, and soon whole chunks. */
+static uint64_t window_next_end(const struct window *window, uint64_t offset, uint64_t wanted)
+{
+    uint64_t previous = buf_slice(window->bytes).length;
+    if (offset == window->offset + previous)
+        wanted = MAX(wanted, MIN(previous * READ_AHEAD_GROWTH, READ_AHEAD_BYTES));
+    uint64_t unit = wanted > STORE_PIECE_BYTES ? STORE_PIECE_BYTES : WINDOW_BYTES_MIN;
+    return (offset + wanted + unit - 1) / unit * unit;
+}
+
 /* STORE_CONFLICT: the file has unsaved appends, and the bytes before them have changed. */
-static int window_move(struct fs *fs, struct inode *inode, struct window *window, uint64_t offset)
+static int window_move(struct fs *fs, struct inode *inode, struct window *window, uint64_t offset,
+                       uint64_t wanted)
 {
     struct path key;
     struct catena_get_stream *stream = NULL;
     if (!fs_key(fs, inode, &key))
         return ESTALE;
-    bool is_sequential = window->bytes != NULL && offset == window->offset + window->bytes->length;
-    uint64_t length = is_sequential ? READ_AHEAD_BYTES : STORE_PIECE_BYTES;
+    uint64_t end = window_next_end(window, offset, wanted);
     uint64_t asked_us = clock_boot_us();
     window_release(window);
-    window->offset = offset - offset % STORE_PIECE_BYTES;
+    window->offset = offset - offset % WINDOW_BYTES_MIN;
+    uint64_t length = end - window->offset;
     fs_leave(fs);
     int error =
         store_open(&fs->store, path_slice(&key), window->offset, length, &stream, &window->of);
@@ -184,7 +196,7 @@ static int read_through(struct fs *fs, struct inode *inode, struct window *windo
             done += count;
             continue;
         }
-        int error = window_move(fs, inode, window, offset + done);
+        int error = window_move(fs, inode, window, offset + done, *length - done);
         if (error != 0)
             return error;
     }
