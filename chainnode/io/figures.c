@@ -79,6 +79,7 @@ void node_figures_look(struct figures *figures)
         .made_us = node->now_us,
         .chains = figures->chains,
         .space = node->space,
+        .values_space = node->values_space,
         .objects = kv_store_property(node->store, CN_FAMILY_OBJECTS, "rocksdb.estimate-num-keys"),
         .counters = node->counters,
     };

@@ -22,6 +22,7 @@ struct figures_copy {
     uint64_t made_us; /* 0: not yet */
     struct figures_chains chains;
     struct space space;
+    struct space values_space;
     uint64_t objects;
     struct wire_scrub scrub; /* its numbers; what it points to is gone */
     struct cn_corruption corruption;

@@ -81,6 +81,14 @@ static void print_space(const struct figures_copy *copy, struct text *out)
                 "Free space of the file system that holds the data directory.");
     metrics_one(out, "catena_node_disk_reserve_bytes", "gauge", space_reserve_bytes(&copy->space),
                 "Free space below which this node refuses puts.");
+    const struct space *values =
+        copy->values_space.total_bytes == 0 ? &copy->space : &copy->values_space;
+    metrics_one(out, "catena_node_values_disk_size_bytes", "gauge", values->total_bytes,
+                "Size of the file system that holds the value log.");
+    metrics_one(out, "catena_node_values_disk_free_bytes", "gauge", values->free_bytes,
+                "Free space of the file system that holds the value log.");
+    metrics_one(out, "catena_node_values_disk_reserve_bytes", "gauge", space_reserve_bytes(values),
+                "Free space for the value log below which this node refuses puts.");
 }
 
 static void print_scrub(const struct figures_copy *copy, struct text *out)
@@ -143,6 +151,21 @@ static void print_journal(const struct kv_store_journal *journal, struct text *o
                    "Duration of the WAL replay at the last start.");
 }
 
+static void print_values(struct kv_store_values values, struct text *out)
+{
+    metrics_one(out, "catena_node_values_segments", "gauge", values.segments,
+                "Segment files of the value log.");
+    metrics_one(out, "catena_node_values_live_bytes", "gauge", values.live_bytes,
+                "Bytes in the value log that records point to.");
+    metrics_one(out, "catena_node_values_garbage_bytes", "gauge", values.bytes - values.live_bytes,
+                "Bytes of deleted and replaced values that the value log has not freed yet.");
+    metrics_one(out, "catena_node_values_copied_bytes_total", "counter", values.collected_bytes,
+                "Live bytes that garbage collection of the value log has copied.");
+    metrics_one(
+        out, "catena_node_start_scanned_records", "gauge", values.scanned_records,
+        "Records that the last start read to count the value log's live bytes; normally 0.");
+}
+
 static void print_parts(const struct node *node, struct text *out)
 {
     struct chunk_reader_stats chunks = chunk_reader_stats(node->reader);
@@ -160,6 +183,7 @@ static void print_parts(const struct node *node, struct text *out)
     store_writer_print(node->writer, "catena_node", out);
     const struct kv_store_journal journal = kv_store_journal(node->store);
     print_journal(&journal, out);
+    print_values(kv_store_values(node->store), out);
 }
 
 void node_figures_print(void *context, struct text *out)

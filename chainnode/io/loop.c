@@ -49,10 +49,24 @@ static void allow_rebuild_if_it_fits(struct node *node)
     node->can_rebuild = true;
 }
 
+/* All that is queued counts against both file systems. */
+static void look_at_values_disk(struct node *node, uint64_t written_bytes)
+{
+    struct space *space = &node->values_space;
+    uint64_t total_bytes;
+    uint64_t free_bytes;
+    const char *directory = kv_store_values_disk(node->store, &space->store_needs_bytes);
+    if (directory == NULL || host_disk_space(directory, &total_bytes, &free_bytes) != ERR_OK)
+        return;
+    space->submitted_bytes = node->space.submitted_bytes;
+    space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
+    kv_store_set_values_share(node->store, space_reclaim_share(space));
+}
+
 static void step_space(struct node *node)
 {
     struct space *space = &node->space;
-    bool was_full = space->is_full;
+    bool was_full = space->is_full || node->values_space.is_full;
     uint64_t total_bytes;
     uint64_t free_bytes;
     if (!space_wants_look(space, node->now_us))
@@ -66,26 +80,28 @@ static void step_space(struct node *node)
     space->store_needs_bytes = kv_store_reserve_bytes(node->store);
     space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
     kv_store_set_reclaim_share(node->store, space_reclaim_share(space));
-    if (was_full != space->is_full) {
-        verifier_set_full(node->verifier, space->is_full);
+    look_at_values_disk(node, written_bytes);
+    const struct space *limiting = space_limiting(space, &node->values_space);
+    if (was_full != limiting->is_full) {
+        verifier_set_full(node->verifier, limiting->is_full);
         log_warning("space", "is_full=%s free_bytes=%llu reserve_bytes=%llu",
-                    space->is_full ? "true" : "false", (unsigned long long)space->free_bytes,
-                    (unsigned long long)space_reserve_bytes(space));
+                    limiting->is_full ? "true" : "false", (unsigned long long)limiting->free_bytes,
+                    (unsigned long long)space_reserve_bytes(limiting));
     }
     if (node->now_us >= space->data_due_us) {
         space->data_due_us = node->now_us + SPACE_PERIOD_US;
         space->data_bytes = kv_store_bytes(node->store);
         allow_rebuild_if_it_fits(node);
         /* A full node writes nothing, and the value log is collected only after writes. */
-        if (space_reclaim_share(space) > SPACE_SHARE_AMPLE)
+        if (space_reclaim_share(limiting) > SPACE_SHARE_AMPLE)
             store_writer_ask_idle(node->writer);
     }
     struct cn_event event = {
         .kind = CN_EVENT_SPACE,
         .data_bytes = space->data_bytes,
-        .space_total = space->total_bytes,
-        .space_free = space->free_bytes,
-        .is_full = space->is_full,
+        .space_total = limiting->total_bytes,
+        .space_free = limiting->free_bytes,
+        .is_full = limiting->is_full,
     };
     node_step(node, &event);
 }

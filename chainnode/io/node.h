@@ -86,6 +86,7 @@ struct node {
     struct cn_effects effects;
     struct map inbound; /* conn -> struct inbound */
     struct space space;
+    struct space values_space; /* total_bytes is 0 unless the values have their own file system */
     struct corruption corruption;
     struct node_counters counters;
 

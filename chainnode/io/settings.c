@@ -37,6 +37,10 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
         {.name = "masters", .kind = ARGS_STRING, .value = &s->masters_text, .minimum = 1,
          .maximum = BOUND_MASTERS * (BOUND_ADDRESS_BYTES + 1), .is_required = true,
          .value_name = "HOST:PORT,...", .help = "addresses of the configuration masters"},
+        {.name = "values-dir", .kind = ARGS_STRING, .value = &s->values_dir, .initial = "",
+         .maximum = 1024, .value_name = "DIR",
+         .help = "existing directory for the value log, such as a hard disk;\n"
+                 "records and the WAL stay in --dir"},
         {.name = "zone", .kind = ARGS_STRING, .value = &s->zone, .initial = "",
          .maximum = BOUND_NAME_BYTES, .value_name = "NAME",
          .help = "failure domain: replicas of a chain are placed in different zones"},

@@ -16,6 +16,7 @@ struct node_settings {
     /* As given. */
     const char *masters_text;
     const char *zone;
+    const char *values_dir; /* "": the values are in the data directory */
     uint32_t weight;
     uint64_t cache_bytes;
     uint64_t write_buffer_bytes;

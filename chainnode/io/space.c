@@ -55,3 +55,10 @@ void space_take(struct space *space, uint64_t now_us, uint64_t total_bytes, uint
     space->free_bytes = free_bytes > queued ? free_bytes - queued : 0;
     space->is_full = space->free_bytes < space_reserve_bytes(space);
 }
+
+const struct space *space_limiting(const struct space *records, const struct space *values)
+{
+    if (values->total_bytes == 0 || records->is_full)
+        return records;
+    return space_reclaim_share(records) > space_reclaim_share(values) ? records : values;
+}

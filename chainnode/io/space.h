@@ -42,5 +42,8 @@ uint64_t space_reserve_bytes(const struct space *space);
 /* For kv_store_set_reclaim_share: the fuller the disk, the less garbage makes a file worth
  * rewriting. */
 unsigned space_reclaim_share(const struct space *space);
+/* Which of a node's two file systems the masters hear of: that of the values, unless there is none
+ * or that of the records is closer to full. It is full if either is. */
+const struct space *space_limiting(const struct space *records, const struct space *values);
 
 #endif

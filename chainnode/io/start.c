@@ -17,6 +17,7 @@
 #include "base/store/kv_store.h"
 #include "base/store/rebuild/kv_rebuild.h"
 #include "base/system/clock.h"
+#include "base/system/directory_lock.h"
 #include "base/system/host.h"
 #include "base/text.h"
 #include "chainnode/io/corrupt_restart.h"
@@ -29,6 +30,7 @@
 #include "chainnode/io/rebuild.h"
 #include "chainnode/io/reclaimer.h"
 #include "chainnode/io/supervisor.h"
+#include "chainnode/io/values_dir.h"
 #include "wire/transport/advertise.h"
 #include "wire/transport/thread_room.h"
 
@@ -51,6 +53,7 @@ struct worker {
     struct node node;
     struct kv_store *store;
     struct kv kv;
+    struct directory_lock *values_lock; /* NULL without --values-dir */
     struct reclaimer *reclaimer;
     uint64_t journal_retry_us; /* the writing thread's */
     uint64_t upgrade_retry_us; /* the writing thread's */
@@ -519,6 +522,7 @@ static void start_threads(struct worker *worker)
         verifier_ask(node->verifier, worker->rebuild.unread[i]);
     }
     space_init(&node->space, node->settings->reserve_bytes);
+    space_init(&node->values_space, node->settings->reserve_bytes);
     node_figures_begin(node->figures);
 }
 
@@ -529,6 +533,9 @@ static enum err start(struct worker *worker)
         err = start_identity(worker);
     if (err == ERR_OK)
         err = start_rebuild(worker);
+    if (err == ERR_OK)
+        err = values_dir_open(worker->node.identity, worker->node.settings->values_dir,
+                              &worker->values_lock, worker->text, TEXT_BYTES);
     if (err == ERR_OK)
         err = start_store(worker);
     if (err == ERR_OK)
@@ -593,6 +600,7 @@ static void stop(struct worker *worker)
         transport_free(node->transport);
     node_inbound_release(node);
     kv_store_close(worker->store);
+    directory_lock_free(worker->values_lock);
     identity_close(node->identity);
 }
 

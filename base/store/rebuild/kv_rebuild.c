@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/contract.h"
@@ -51,9 +52,12 @@ static const char *beside(const char *directory, const char *suffix, char path[P
     return text_format(path, PATH_BYTES, "%s%s", directory, suffix);
 }
 
+/* A link counts although its target is missing: that of the values may lead to an unmounted disk.
+ */
 static bool exists(const char *path)
 {
-    return access(path, F_OK) == 0;
+    struct stat status;
+    return lstat(path, &status) == 0;
 }
 
 static void destroy(const char *path)

@@ -3,7 +3,9 @@
 # work and their space comes back, without a restart: after a scattered third is deleted, and the second time, when
 # another program has also taken the last byte. Mounts a tmpfs, so it needs root; otherwise it is skipped (status 77).
 #
-#   full_disk_recovers.sh BIN tiny|inline|chunked|large|multipart|versions|history
+#   full_disk_recovers.sh BIN tiny|inline|chunked|large|multipart|versions|history [values]
+#
+# With "values", the disk that fills up is that of --values-dir.
 set -uo pipefail
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
@@ -19,7 +21,12 @@ large | multipart) size=1100000 count=3 ;;
 *) die "no such kind of objects: $kind" ;;
 esac
 
-disk=$work/node-2
+disk=$work/node-2 stored=$work/node-2/store
+layout=()
+if [ "${3:-}" = values ]; then
+    disk=$work/values-2 stored=$work/values-2/values
+    layout=(--values-dir "$disk")
+fi
 mkdir "$disk" "$work/batch" "$work/gateway"
 mount -t tmpfs -o "size=${disk_mib}m" catena-test "$disk" 2>/dev/null || {
     echo "SKIPPED: mounting a tmpfs needs root (CAP_SYS_ADMIN)"
@@ -27,7 +34,8 @@ mount -t tmpfs -o "size=${disk_mib}m" catena-test "$disk" 2>/dev/null || {
 }
 mounts+=("$disk")
 found 1
-for id in 1 2; do start_node "$id" --purge-grace 100ms; done
+start_node 1 --purge-grace 100ms
+start_node 2 --purge-grace 100ms "${layout[@]}"
 "$catena" admin init --chains 4 --replicas 2 >/dev/null || die "init"
 healthy
 "$catena" mb full >/dev/null || die "mb"
@@ -77,7 +85,7 @@ fill() {
     report "full"
 }
 keys() { "$catena" ls -r --json full | jq -r '"full/" + .items[].key'; }
-stored_kib() { du -sk --exclude=ballast --exclude=journal "$disk/store" 2>/dev/null | cut -f 1; }
+stored_kib() { du -sk --exclude=ballast --exclude=journal "$stored" 2>/dev/null | cut -f 1; }
 stores_at_most() { [ "$(stored_kib)" -le "$1" ]; }
 report() { say "$1: $(stored_kib) KiB stored, $(df -k --output=avail "$disk" | tail -n 1 | tr -d ' ') KiB free"; }
 remove() { # the keys on standard input
@@ -128,7 +136,7 @@ say "stopped and started on a disk without a free byte"
 take_last_byte
 stop node-2
 take_last_byte
-start_node 2 --purge-grace 100ms
+start_node 2 --purge-grace 100ms "${layout[@]}"
 rm "$disk/foreign"
 healthy
 stop node-1

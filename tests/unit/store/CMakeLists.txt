@@ -8,6 +8,8 @@ target_link_libraries(catena_test_values PUBLIC catena_store catena_test_kv cate
 catena_unit_test(test_kv_values LIBS catena_test_values)
 catena_unit_test(test_kv_values_crash LIBS catena_test_values)
 catena_unit_test(test_kv_values_counts LIBS catena_test_values)
+catena_unit_test(test_kv_values_collect LIBS catena_test_values)
+target_link_options(test_kv_values_collect PRIVATE -Wl,--wrap=segment_read -Wl,--wrap=clock_monotonic_us)
 catena_unit_test(test_value_log LIBS catena_store catena_test_files)
 target_link_options(test_value_log PRIVATE -Wl,--wrap=posix_fadvise)
 catena_unit_test(test_kv_values_damaged LIBS catena_test_values)

@@ -26,7 +26,9 @@ groups:
           summary: The cluster has an alarm
           description: Run catena status, which describes the alarm and the remedy.
       - alert: CatenaDiskFull
-        expr: catena_node_disk_free_bytes <= catena_node_disk_reserve_bytes
+        expr: >-
+          catena_node_disk_free_bytes <= catena_node_disk_reserve_bytes
+          or catena_node_values_disk_free_bytes <= catena_node_values_disk_reserve_bytes
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -92,6 +94,8 @@ groups:
       - alert: CatenaDiskFillsUp
         expr: >-
           (catena_node_disk_free_bytes - catena_node_disk_reserve_bytes) / catena_node_disk_size_bytes < 0.1
+          or (catena_node_values_disk_free_bytes - catena_node_values_disk_reserve_bytes)
+          / catena_node_values_disk_size_bytes < 0.1
           or catena_master_disk_free_bytes / catena_master_disk_size_bytes < 0.05
         for: 10m
         labels: {severity: warning}

@@ -111,6 +111,26 @@ START_TEST(a_fuller_disk_reclaims_smaller_shares)
 }
 END_TEST
 
+START_TEST(the_values_disk_is_reported_unless_the_other_is_closer_to_full)
+{
+    struct space records;
+    struct space values;
+    space_init(&records, 10);
+    space_init(&values, 10);
+    space_take(&records, 0, 1000, 500, 0);
+    ck_assert_ptr_eq(space_limiting(&records, &values), &records);
+    space_take(&values, 0, 9000, 8000, 0);
+    ck_assert_ptr_eq(space_limiting(&records, &values), &values);
+    space_take(&records, 0, 1000, 15, 0);
+    ck_assert_ptr_eq(space_limiting(&records, &values), &records);
+    space_take(&values, 0, 9000, 5, 0);
+    ck_assert(space_limiting(&records, &values)->is_full);
+    space_take(&values, 0, 9000, 15, 0);
+    space_take(&records, 0, 1000, 5, 0);
+    ck_assert(space_limiting(&records, &values)->is_full);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("space");
@@ -123,6 +143,7 @@ int main(void)
     tcase_add_test(tcase, the_reserve_is_two_percent_and_at_most_256_mib);
     tcase_add_test(tcase, the_reserve_covers_what_the_store_needs);
     tcase_add_test(tcase, a_fuller_disk_reclaims_smaller_shares);
+    tcase_add_test(tcase, the_values_disk_is_reported_unless_the_other_is_closer_to_full);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
