@@ -53,6 +53,13 @@ struct kv_store_family {
     /* Puts with a payload from this size go to the value log; 0 = none do, and the rows have
      * another format: a family keeps its choice between 0 and not 0 for ever. */
     uint64_t external_min_bytes;
+    /* After kv_store_upgrade, records keep only the heads of their values, and the rests go to the
+     * value log (D79). No value may begin with 0xfe or 0xff. Only beside a family with
+     * external_min_bytes; not together with that, single_deletes or short_lived. */
+    kv_head_bytes_fn *head_bytes;
+    /* With short_lived: kv_batch_name_heir is honoured for heirs in families with head_bytes. No
+     * value may begin with 0xfe or 0xff. */
+    bool has_heirs;
 };
 
 struct kv_store_options {

@@ -33,6 +33,10 @@ enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_
         return err;
     bool has_more = false;
     err = kv_values_idle(store->values, bytes_max, &has_more, ret_text, text_size);
+    bool is_converting = false;
+    if (err == ERR_OK)
+        err = kv_values_convert(store->values, bytes_max, &is_converting, ret_text, text_size);
+    has_more = has_more || is_converting;
     *ret_more = *ret_more || has_more;
     /* Collection writes records too. */
     return err == ERR_OK && has_more
@@ -42,7 +46,11 @@ enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_
 
 enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size)
 {
-    return kv_journal_flush(store->journal, ret_text, text_size);
+    uint64_t appended = 0;
+    enum err err = store->values == NULL
+                       ? ERR_OK
+                       : kv_values_move(store->values, true, &appended, ret_text, text_size);
+    return err == ERR_OK ? kv_journal_flush(store->journal, ret_text, text_size) : err;
 }
 
 /* ---- disk space and the cache ---- */

@@ -102,6 +102,10 @@ static enum err open_values(struct kv_store *store, const struct kv_store_option
             values.counts_family = i;
         }
     }
+    for (unsigned i = 0; i < options->family_count; i++) {
+        values.head_bytes[i] = options->families[i].head_bytes;
+        values.has_heirs[i] = options->families[i].has_heirs;
+    }
     return kv_values_open(&values, &store->values, ret_text, text_size);
 }
 

@@ -15,6 +15,8 @@ struct kv_iterator {
     bool has_reader; /* the records point to values, and those are read */
     struct kv_values_reader reader;
     bool has_heads; /* the records point to values, and those are not read */
+    const struct kv_values *values;
+    struct slice key; /* of the current record */
     struct kv_rest rest;
     enum err err; /* of reading a value */
 };
@@ -23,7 +25,7 @@ static enum err get(struct kv_store *store, const struct kv_journal_view *view, 
                     struct slice key, struct buf **ret_value)
 {
     PRE(family < store->family_count);
-    return kv_values_has(store->values, family)
+    return kv_values_reads(store->values, family)
                ? kv_values_get(store->values, view, family, key, ret_value)
                : kv_journal_get(store->journal, view, family, key, ret_value);
 }
@@ -41,10 +43,12 @@ static enum err get_head(struct kv_store *store, const struct kv_journal_view *v
     PRE(family < store->family_count);
     enum err err = kv_journal_get(store->journal, view, family, key, ret_head);
     struct buf *row = *ret_head;
-    if (row == NULL || !kv_values_has(store->values, family))
+    if (row == NULL || !kv_values_reads(store->values, family))
         return err;
     struct slice head;
-    err = kv_values_head(buf_slice(row), &head, ret_rest);
+    err = kv_values_head(store->values, family, buf_slice(row), &head, ret_rest);
+    if (err == ERR_OK && head.length == row->length)
+        return ERR_OK;
     *ret_head = err == ERR_OK ? buf_copy(head) : NULL;
     buf_unref(row);
     return err;
@@ -81,10 +85,11 @@ static struct kv_iterator *iterate(struct kv_store *store, const struct kv_journ
 {
     PRE(family < store->family_count);
     struct kv_iterator *iterator = mem_calloc(1, sizeof *iterator);
-    iterator->has_reader = has_values && kv_values_has(store->values, family);
-    iterator->has_heads = !has_values && kv_values_has(store->values, family);
+    iterator->has_reader = has_values && kv_values_reads(store->values, family);
+    iterator->has_heads = !has_values && kv_values_reads(store->values, family);
     if (iterator->has_reader)
         kv_values_reader_open(&iterator->reader, store->values);
+    iterator->values = store->values;
     iterator->from = buf_copy(from);
     iterator->to = buf_copy(to);
     kv_walk_begin(&iterator->walk, store->journal, view, family, from, buf_slice(iterator->to),
@@ -114,10 +119,14 @@ static bool store_ops_next(struct kv_iterator *iterator, struct slice *ret_key,
         return false;
     if (!kv_walk_next(&iterator->walk, ret_key, ret_value))
         return false;
+    unsigned family = iterator->walk.family;
+    iterator->key = *ret_key;
     if (iterator->has_reader)
-        iterator->err = kv_values_resolve(&iterator->reader, *ret_key, *ret_value, ret_value);
+        iterator->err =
+            kv_values_resolve(&iterator->reader, family, *ret_key, *ret_value, ret_value);
     else if (iterator->has_heads)
-        iterator->err = kv_values_head(*ret_value, ret_value, &iterator->rest);
+        iterator->err =
+            kv_values_head(iterator->values, family, *ret_value, ret_value, &iterator->rest);
     return iterator->err == ERR_OK;
 }
 
@@ -133,7 +142,7 @@ static bool store_ops_pass_damaged(struct kv_iterator *iterator, struct slice *r
         return false;
     iterator->reader.is_value_corrupt = false;
     iterator->err = ERR_OK;
-    *ret_key = kv_rocksdb_cursor_key(&iterator->walk.cursor);
+    *ret_key = iterator->key;
     return true;
 }
 
@@ -217,7 +226,8 @@ static struct kv_iterator *view_ops_iterate(void *context, unsigned family, stru
                                             struct slice to)
 {
     struct kv_store_view *view = context;
-    return iterate(view->store, &view->records, family, from, to, view->has_values);
+    return iterate(view->store, &view->records, family, from, to,
+                   view->has_values || !kv_values_has(view->store->values, family));
 }
 
 static enum err view_ops_get_head(void *context, unsigned family, struct slice key,

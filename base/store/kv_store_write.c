@@ -18,13 +18,15 @@ static enum err stage_op(struct kv_store *store, const struct kv_group *group,
                          const struct kv_op *op)
 {
     PRE(op->family < store->family_count);
-    if (!kv_journal_keeps(store->journal, op->family)) {
+    bool is_in_memory = kv_journal_keeps(store->journal, op->family);
+    if (!is_in_memory)
         kv_reclaim_note_op(store->reclaim, op);
-        if (kv_values_has(store->values, op->family))
-            return kv_values_stage(store->values, op);
-        if (op->kind == KV_OP_DELETE_RANGE)
-            return kv_ranges_delete(store, group, op);
-    }
+    if (kv_values_has(store->values, op->family))
+        return kv_values_stage(store->values, op);
+    if (kv_values_writes_divided(store->values, op->family))
+        return kv_values_stage_divided(store->values, op);
+    if (op->kind == KV_OP_DELETE_RANGE && !is_in_memory)
+        return kv_ranges_delete(store, group, op);
     kv_journal_stage(store->journal, op);
     return ERR_OK;
 }
@@ -96,13 +98,16 @@ enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *cons
     }
     err = kv_journal_commit(store->journal, sync, ret_text, text_size);
     kv_reclaim_written(store->reclaim);
+    uint64_t appended =
+        store->values == NULL ? 0 : kv_values_finish(store->values, err, true, sync);
+    if (err == ERR_OK && store->values != NULL)
+        err = kv_values_move(store->values, kv_journal_is_checkpoint_due(store->journal), &appended,
+                             ret_text, text_size);
     if (err == ERR_OK)
         err = kv_journal_checkpoint_if_due(store->journal, ret_text, text_size);
-    if (store->values == NULL)
-        return err;
-    uint64_t appended = kv_values_finish(store->values, err, true, sync);
-    return err == ERR_OK ? kv_values_collect_after(store->values, appended, ret_text, text_size)
-                         : err;
+    if (err == ERR_OK && store->values != NULL)
+        err = kv_values_collect_after(store->values, appended, ret_text, text_size);
+    return err;
 }
 
 enum err kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,

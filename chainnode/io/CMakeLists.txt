@@ -1,7 +1,7 @@
 # The driver of the node's core, in two libraries: parts that tests use alone, and the loop with its network.
 add_library(catena_node_parts STATIC chunk_reader.c families.c reclaimer.c scrub.c scrub_codec.c settings.c space.c turn.c
                                      values_dir.c)
-target_link_libraries(catena_node_parts PUBLIC catena_store catena_wire Threads::Threads)
+target_link_libraries(catena_node_parts PUBLIC catena_store catena_cn_core catena_wire Threads::Threads)
 
 add_library(catena_node_io STATIC corrupt_restart.c corruption.c damage_text.c effects.c figures.c figures_print.c inbound.c keeper.c learn.c loop.c masters.c obituary.c own_disk.c pulse.c rebuild.c rights.c start.c
                                   scrub_set_aside.c supervisor.c verifier.c)

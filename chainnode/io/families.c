@@ -7,6 +7,7 @@
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/rows_codec.h"
 
 enum {
     BLOOM_BITS = 10,
@@ -42,6 +43,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
         [CN_FAMILY_OBJECTS] = {.name = "objects",
                                .reclaimed = true,
                                .read_soon = true,
+                               .head_bytes = cn_object_head_bytes,
                                .place_key_bytes = CHAIN_KEY_BYTES,
                                .bloom_bits = BLOOM_BITS,
                                .write_buffer_bytes = share(write_buffer_bytes, SHARE_OBJECTS)},
@@ -58,6 +60,7 @@ void families_layout(const char *directory, uint64_t cache_bytes, uint64_t write
         [CN_FAMILY_PENDING] = {.name = "pending",
                                .single_deletes = true,
                                .short_lived = true,
+                               .has_heirs = true,
                                .write_buffer_bytes = share(write_buffer_bytes, SHARE_PENDING)},
         [CN_FAMILY_PURGE] = {.name = "purge", .write_buffer_bytes = SMALL_BUFFER_BYTES},
         [CN_FAMILY_MULTI] = {.name = "multi",

@@ -99,6 +99,7 @@ enum err kv_journal_idle(struct kv_journal *journal, bool *ret_more, char *ret_t
 
 /* ---- flushes and compactions ---- */
 
+bool kv_journal_is_checkpoint_due(struct kv_journal *journal);
 /* After a commit. If a checkpoint is due, RocksDB begins to flush and the next segment begins. */
 enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text, size_t text_size);
 /* As kv_store_flush: a start then has nothing to replay. */

@@ -87,15 +87,23 @@ static enum err checkpoint(struct kv_journal *journal, char *ret_text, size_t te
     return next_segment(journal, journal->needed, ret_text, text_size);
 }
 
-enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text, size_t text_size)
+bool kv_journal_is_checkpoint_due(struct kv_journal *journal)
 {
     if (!is_active(journal) || journal->is_read_only)
+        return false;
+    (void)pthread_mutex_lock(&journal->writing);
+    bool is_due = journal->table_bytes >= kv_rocksdb_write_buffer_bytes(journal->db) ||
+                  journal_written_bytes(journal->log) >= journal->checkpoint_at;
+    (void)pthread_mutex_unlock(&journal->writing);
+    return is_due;
+}
+
+enum err kv_journal_checkpoint_if_due(struct kv_journal *journal, char *ret_text, size_t text_size)
+{
+    if (!kv_journal_is_checkpoint_due(journal))
         return ERR_OK;
     (void)pthread_mutex_lock(&journal->writing);
-    enum err err = ERR_OK;
-    if (journal->table_bytes >= kv_rocksdb_write_buffer_bytes(journal->db) ||
-        journal_written_bytes(journal->log) >= journal->checkpoint_at)
-        err = checkpoint(journal, ret_text, text_size);
+    enum err err = checkpoint(journal, ret_text, text_size);
     (void)pthread_mutex_unlock(&journal->writing);
     return err;
 }

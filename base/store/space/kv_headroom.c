@@ -17,12 +17,16 @@ enum {
     TABLES_PER_DISK = 1024,
     TABLE_BYTES_MIN = 256 << 10,
     TABLE_BYTES_MAX = 64 << 20,
-    BASE_LEVEL_TABLES = 4,
     COMPACTIONS_PER_DISK = 80,
     COMPACTION_BYTES_MIN = 12 * TABLE_BYTES_MIN, /* a level is ten times the one above */
     COMPACTION_BYTES_MAX = 25 * TABLE_BYTES_MAX,
     MANIFEST_TABLES = 16,
     WAL_TABLES = 8,
+
+    /* Every few flushes rewrite the base level, and without their values they are only about 1 MiB
+     * each (D79). */
+    BASE_LEVEL_TABLES = 4,
+    BASE_LEVEL_BYTES_MAX = 32 << 20,
 
     /* One headroom to work in, and one for what is written before work frees anything: updates
      * that were accepted before the disk filled up, and the tombstones. */
@@ -112,7 +116,7 @@ static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint
     uint64_t table_bytes = headroom->table_bytes;
     return (struct kv_rocksdb_sizes){
         .table_bytes = table_bytes,
-        .base_level_bytes = BASE_LEVEL_TABLES * table_bytes,
+        .base_level_bytes = smaller(BASE_LEVEL_TABLES * table_bytes, BASE_LEVEL_BYTES_MAX),
         .compaction_bytes_max = headroom->compaction_bytes_max,
         .wal_bytes_max = smaller(wal_bytes_max, WAL_TABLES * table_bytes),
         .manifest_bytes_max = MANIFEST_TABLES * table_bytes,

@@ -2,8 +2,8 @@
  * (base/store/value_log/value_log.h), and the record holds a pointer. Such a value is written once,
  * and compactions never copy it. Only for base/store.
  *
- * The layer writes its records through the journal layer. Its families have the policy
- * KV_JOURNAL_PLAIN there, so it reads single records straight from RocksDB.
+ * In a family with external_min_bytes the log has whole values. In a *divided* family (head_bytes
+ * or has_heirs) it has their rests, and the records keep the heads (base/kv.h).
  *
  * A write is kv_values_stage for each operation, kv_values_sync, kv_journal_commit and
  * kv_values_finish, in this order: a pointer that survives a crash has its data.
@@ -27,6 +27,8 @@ struct kv_values_disk;
 struct kv_values_options {
     /* Payloads from this size go to the value log. 0: the family is not one of this layer's. */
     uint64_t external_min_bytes[KV_FAMILIES_MAX];
+    kv_head_bytes_fn *head_bytes[KV_FAMILIES_MAX]; /* these two: as in kv_store_family */
+    bool has_heirs[KV_FAMILIES_MAX];
     uint64_t segment_bytes;                /* as in value_log_options */
     const struct value_log_system *system; /* as in value_log_options */
     bool has_counts_family;
@@ -54,8 +56,12 @@ uint64_t kv_values_scanned_records(const struct kv_values *values);
 enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text_size);
 bool kv_values_is_upgraded(const struct kv_values *values);
 
-/* The family is one of this layer's. `values` may be NULL: none is. */
+/* The family has external_min_bytes. In these three, `values` may be NULL: the answer is no. */
 bool kv_values_has(const struct kv_values *values, unsigned family);
+/* That, or it is divided: its records may hold pointers. */
+bool kv_values_reads(const struct kv_values *values, unsigned family);
+/* It is divided and the store is upgraded. For the writing thread. */
+bool kv_values_writes_divided(const struct kv_values *values, unsigned family);
 
 /* ---- reading ---- */
 
@@ -73,14 +79,15 @@ void kv_values_reader_open(struct kv_values_reader *reader, struct kv_values *va
 void kv_values_reader_close(struct kv_values_reader *reader);
 /* The value that a stored record stands for. Valid until the next call, and as long as `row`.
  * Errors as value_log_read. */
-enum err kv_values_resolve(struct kv_values_reader *reader, struct slice key, struct slice row,
-                           struct slice *ret_value);
+enum err kv_values_resolve(struct kv_values_reader *reader, unsigned family, struct slice key,
+                           struct slice row, struct slice *ret_value);
 /* As kv_get. `view` NULL reads the newest state; else the caller has had a reader open since before
  * the view. */
 enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *view,
                        unsigned family, struct slice key, struct buf **ret_value);
 /* The head of the value that a stored record stands for; it points into `row`. ERR_CORRUPT. */
-enum err kv_values_head(struct slice row, struct slice *ret_head, struct kv_rest *ret_rest);
+enum err kv_values_head(const struct kv_values *values, unsigned family, struct slice row,
+                        struct slice *ret_head, struct kv_rest *ret_rest);
 /* As kv_store_place. */
 bool kv_values_place(struct kv_values *values, unsigned family, struct slice key,
                      struct value_place *ret_place);
@@ -93,6 +100,8 @@ struct buf *kv_values_read_part(struct kv_values *values, unsigned family, struc
 /* Appends a large value to the log, and stages the record in the journal layer. The operation stays
  * valid until kv_values_finish. Errors as value_log_append, or of reading the old records. */
 enum err kv_values_stage(struct kv_values *values, const struct kv_op *op);
+/* The same where kv_values_writes_divided. */
+enum err kv_values_stage_divided(struct kv_values *values, const struct kv_op *op);
 /* Puts what the staged records point to on stable storage, and stages the counts of their segments.
  * Errors as value_log_sync. */
 enum err kv_values_sync(struct kv_values *values);
@@ -108,6 +117,15 @@ struct kv_values_disk *kv_values_own_disk(const struct kv_values *values);
 /* As kv_store_set_values_share and kv_store_tend. */
 void kv_values_set_disk_share(struct kv_values *values, unsigned share);
 void kv_values_tend(struct kv_values *values);
+
+/* ---- moving values out of their records; nothing is staged; errors as kv_store_collect ---- */
+
+/* Moves the values of recent puts, if there are enough or a flush is next. Adds to *appended. */
+enum err kv_values_move(struct kv_values *values, bool is_flush_next, uint64_t *appended,
+                        char *ret_text, size_t text_size);
+/* One step through the records from before the upgrade. It resumes after a restart. */
+enum err kv_values_convert(struct kv_values *values, uint64_t bytes_max, bool *ret_more,
+                           char *ret_text, size_t text_size);
 
 /* ---- garbage collection; nothing is staged ---- */
 

@@ -47,22 +47,8 @@ static uint64_t smaller(uint64_t a, uint64_t b)
 
 /* ---- one step ---- */
 
-/* Does the row of this record's key still name it? */
-static enum err is_named(struct kv_values *values, const struct value_log_record *record,
-                         bool *ret_is_named)
-{
-    *ret_is_named = false;
-    if (record->family >= kv_rocksdb_family_count(values->db) ||
-        !kv_values_has(values, record->family))
-        return ERR_OK;
-    struct value_pointer pointer;
-    enum err err = kv_values_look_up(values, record->family, record->key, ret_is_named, &pointer);
-    *ret_is_named = err == ERR_OK && *ret_is_named && pointer.segment == record->pointer.segment &&
-                    pointer.offset == record->pointer.offset;
-    return err;
-}
-
-static enum err move(struct kv_values *values, struct step *step, struct value_log_record *record)
+static enum err move(struct kv_values *values, struct step *step, struct value_log_record *record,
+                     const struct kv_values_owner *owner)
 {
     struct slice value;
     struct value_pointer pointer;
@@ -71,7 +57,7 @@ static enum err move(struct kv_values *values, struct step *step, struct value_l
         err = value_log_append_old(values->log, record->family, record->key, &value, 1, &pointer);
     if (err != ERR_OK)
         return err;
-    kv_values_stage_pointer(values, record->family, record->key, &pointer);
+    kv_values_repoint(values, owner, &pointer);
     uint64_t bytes = value_log_record_bytes(record->key.length, pointer.length);
     kv_values_changes_add(&step->changes, pointer.segment, (int64_t)bytes);
     kv_values_changes_add(&step->changes, record->pointer.segment, -(int64_t)bytes);
@@ -85,10 +71,11 @@ static enum err fill(struct kv_values *values, struct step *step)
     struct value_log *log = values->log;
     struct value_log_record record;
     while (value_log_collect_next(log, &record)) {
-        bool named = false;
-        enum err err = is_named(values, &record, &named);
-        if (err == ERR_OK && named)
-            err = move(values, step, &record);
+        struct kv_values_owner owner;
+        enum err err = kv_values_find_owner(values, &record, &owner);
+        if (owner.row != NULL)
+            err = move(values, step, &record, &owner);
+        kv_values_owner_release(&owner);
         if (err == ERR_CORRUPT || err == ERR_IO)
             value_log_collect_skip(log); /* the scrub finds it, and has it repaired */
         else if (err != ERR_OK)
@@ -243,6 +230,8 @@ enum err kv_values_idle(struct kv_values *values, uint64_t bytes_max, bool *ret_
     *ret_more = false;
     if (values->is_frozen)
         return ERR_OK;
+    if (values->may_have_heirs)
+        kv_values_check_heirs(values);
     unsigned share = idle_share(values);
     bool has_more = values->is_loaded; /* the next step may find the store at rest */
     values->is_loaded = false;

@@ -11,14 +11,11 @@
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/value_layer/kv_values_internal.h"
 
-/* A key that the group puts or deletes. */
-struct touched {
-    struct touched *next; /* with the same hash */
-    unsigned family;
-    struct slice key; /* of the batch */
-    bool is_pointer;
-    uint64_t segment;
-    uint64_t bytes;
+/* A put that the layer has made up. The journal layer refers to it until the commit. */
+struct own_put {
+    struct own_put *next;
+    struct kv_op op;
+    uint8_t bytes[]; /* its key and value */
 };
 
 struct deleted_range {
@@ -28,12 +25,13 @@ struct deleted_range {
 };
 
 struct kv_values_group {
-    struct map touched; /* hash of family and key -> struct touched */
+    struct map touched; /* hash of family and key -> struct kv_values_key */
     struct deleted_range *ranges;
     size_t range_count;
     size_t range_capacity;
     struct kv_values_changes changes;
     uint64_t appended;
+    struct own_put *own_puts;
 };
 
 struct kv_values_group *kv_values_group_new(void)
@@ -47,15 +45,20 @@ static void group_clear(struct kv_values_group *group)
 {
     size_t cursor = 0;
     uint64_t hash = 0;
-    for (struct touched *t; (t = map_next(&group->touched, &cursor, &hash)) != NULL;) {
+    for (struct kv_values_key *t; (t = map_next(&group->touched, &cursor, &hash)) != NULL;) {
         while (t != NULL) {
-            struct touched *next = t->next;
+            struct kv_values_key *next = t->next;
             mem_free(t);
             t = next;
         }
     }
     map_release(&group->touched);
     map_init(&group->touched);
+    while (group->own_puts != NULL) {
+        struct own_put *put = group->own_puts;
+        group->own_puts = put->next;
+        mem_free(put);
+    }
     group->range_count = 0;
     group->changes.count = 0;
     group->appended = 0;
@@ -100,50 +103,64 @@ static bool is_deleted(const struct kv_values_group *group, unsigned family, str
 
 /* ---- keys ---- */
 
-static struct touched *find_touched(const struct kv_values_group *group, unsigned family,
-                                    struct slice key, uint64_t hash)
+static struct kv_values_key *find_touched(const struct kv_values_group *group, unsigned family,
+                                          struct slice key, uint64_t hash)
 {
-    struct touched *t = map_get(&group->touched, hash);
+    struct kv_values_key *t = map_get(&group->touched, hash);
     while (t != NULL && (t->family != family || !slice_equal(t->key, key)))
         t = t->next;
     return t;
 }
 
-/* The row names nothing any more. */
-static void drop(struct kv_values_group *group, struct touched *touched)
+static int64_t log_bytes(const struct kv_values_record *record)
 {
-    if (touched->is_pointer)
-        kv_values_changes_add(&group->changes, touched->segment, -(int64_t)touched->bytes);
-    touched->is_pointer = false;
+    return (int64_t)value_log_record_bytes(record->log_key_length, record->pointer.length);
 }
 
-static enum err touch(struct kv_values *values, unsigned family, struct slice key,
-                      struct touched **ret_touched)
+/* The record points to nothing any more. */
+static void drop(struct kv_values_changes *changes, struct kv_values_record *record)
+{
+    if (record->has_pointer)
+        kv_values_changes_add(changes, record->pointer.segment, -log_bytes(record));
+    record->has_pointer = false;
+}
+
+/* A repair replaces corrupt records of divided families. Their values count as live until their
+ * segments are collected. */
+static enum err read_record(struct kv_values *values, unsigned family, struct slice key,
+                            struct kv_values_record *ret_record)
+{
+    struct buf *row = NULL;
+    enum err err = kv_journal_get(values->journal, NULL, family, key, &row);
+    if (row != NULL)
+        err = kv_values_parse(values, family, key, buf_slice(row), ret_record);
+    ret_record->head = slice_of(NULL, 0);
+    buf_unref(row);
+    if (err == ERR_CORRUPT && !kv_values_has(values, family))
+        return ERR_OK;
+    return err == ERR_IO ? ERR_DISK_LOST : err;
+}
+
+enum err kv_values_touch(struct kv_values *values, unsigned family, struct slice key,
+                         struct kv_values_key **ret_key, struct kv_values_record *ret_old)
 {
     struct kv_values_group *group = values->group;
     uint64_t hash = hash_bytes(key, family);
-    struct touched *touched = find_touched(group, family, key, hash);
+    struct kv_values_key *touched = find_touched(group, family, key, hash);
     if (touched == NULL) {
-        bool is_pointer = false;
-        struct value_pointer pointer = {0};
-        if (!is_deleted(group, family, key)) {
-            enum err err = kv_values_look_up(values, family, key, &is_pointer, &pointer);
-            if (err != ERR_OK)
-                return err;
-        }
-        touched = mem_calloc(1, sizeof *touched);
-        *touched = (struct touched){
-            .next = map_get(&group->touched, hash),
-            .family = family,
-            .key = key,
-            .is_pointer = is_pointer,
-            .segment = pointer.segment,
-            .bytes = value_log_record_bytes(key.length, pointer.length),
-        };
-        (void)map_put(&group->touched, hash, touched);
+        struct kv_values_record record = {0};
+        enum err err =
+            is_deleted(group, family, key) ? ERR_OK : read_record(values, family, key, &record);
+        if (err != ERR_OK)
+            return err;
+        touched = mem_alloc(sizeof *touched);
+        *touched = (struct kv_values_key){.family = family, .key = key, .record = record};
+        touched->next = map_put(&group->touched, hash, touched);
     }
-    drop(group, touched);
-    *ret_touched = touched;
+    if (ret_old != NULL)
+        *ret_old = touched->record;
+    drop(&group->changes, &touched->record);
+    *ret_key = touched;
     return ERR_OK;
 }
 
@@ -169,15 +186,16 @@ static enum err write_ahead(struct deletion *deletion)
     return err;
 }
 
-/* `pointer` is what the row holds, or NULL. */
+/* A range of a divided family is always deleted as one. */
 static enum err delete_row(struct deletion *deletion, struct slice key,
-                           const struct value_pointer *pointer)
+                           struct kv_values_record *record)
 {
-    bool is_ahead = deletion->count++ >= KV_RANGE_ROWS_MAX;
-    if (pointer != NULL)
-        kv_values_changes_add(
-            is_ahead ? &deletion->ahead_changes : &deletion->values->group->changes,
-            pointer->segment, -(int64_t)value_log_record_bytes(key.length, pointer->length));
+    struct kv_values *values = deletion->values;
+    bool is_ahead =
+        deletion->count++ >= KV_RANGE_ROWS_MAX && kv_values_has(values, deletion->family);
+    drop(is_ahead ? &deletion->ahead_changes : &values->group->changes, record);
+    if (values->has_heirs[deletion->family])
+        return ERR_OK; /* the journal layer deletes the range */
     if (!is_ahead) {
         kv_rocksdb_batch_delete(deletion->values->batch, deletion->family, key);
         return ERR_OK;
@@ -214,13 +232,11 @@ static enum err drop_rows(struct kv_values *values, unsigned family, struct slic
         if (find_touched(group, family, key, hash_bytes(key, family)) != NULL ||
             is_deleted(group, family, key))
             continue;
-        enum kv_values_tag tag = KV_VALUES_PLAIN;
-        struct slice plain;
-        struct value_pointer pointer;
-        err = kv_values_row_decode(row, &tag, &plain, &pointer);
+        struct kv_values_record record;
+        err = kv_values_parse(values, family, key, row, &record);
         kv_reclaim_note(values->reclaim, family, key, row.length);
         if (err == ERR_OK)
-            err = delete_row(&deletion, key, tag == KV_VALUES_POINTER ? &pointer : NULL);
+            err = delete_row(&deletion, key, &record);
     }
     enum err read_err = kv_walk_close(&walk, ERR_DISK_LOST, NULL, 0);
     return finish_deletion(&deletion, read_err != ERR_OK ? read_err : err);
@@ -237,12 +253,13 @@ static enum err delete_range(struct kv_values *values, unsigned family, struct s
         return err;
     size_t cursor = 0;
     uint64_t hash = 0;
-    for (struct touched *t; (t = map_next(&group->touched, &cursor, &hash)) != NULL;) {
+    for (struct kv_values_key *t; (t = map_next(&group->touched, &cursor, &hash)) != NULL;) {
         for (; t != NULL; t = t->next) {
             if (t->family != family || !is_within(t->key, from, to))
                 continue;
-            drop(group, t);
-            kv_rocksdb_batch_delete(values->batch, family, t->key);
+            drop(&group->changes, &t->record);
+            if (!values->has_heirs[family])
+                kv_rocksdb_batch_delete(values->batch, family, t->key);
         }
     }
     add_range(group, family, from, to);
@@ -251,32 +268,64 @@ static enum err delete_range(struct kv_values *values, unsigned family, struct s
 
 /* ---- operations ---- */
 
-void kv_values_stage_pointer(struct kv_values *values, unsigned family, struct slice key,
-                             const struct value_pointer *pointer)
+static void stage_own_put(struct kv_values *values, unsigned family, struct slice key,
+                          const struct slice parts[2])
 {
-    uint8_t row[KV_VALUES_ROW_BYTES];
-    kv_values_row_encode(pointer, row);
-    kv_rocksdb_batch_put(values->batch, family, key, slice_of(row, sizeof row));
+    size_t length = parts[0].length + parts[1].length;
+    struct own_put *put = mem_alloc(sizeof *put + key.length + length);
+    uint8_t *value = put->bytes + key.length;
+    if (key.length > 0)
+        memcpy(put->bytes, key.data, key.length);
+    memcpy(value, parts[0].data, parts[0].length);
+    if (parts[1].length > 0)
+        memcpy(value + parts[0].length, parts[1].data, parts[1].length);
+    put->op = (struct kv_op){.kind = KV_OP_PUT,
+                             .family = family,
+                             .key = slice_of(put->bytes, key.length),
+                             .value = slice_of(value, length)};
+    put->next = values->group->own_puts;
+    values->group->own_puts = put;
+    kv_journal_stage(values->journal, &put->op);
+}
+
+void kv_values_stage_record(struct kv_values *values, unsigned family, struct slice key,
+                            const struct kv_values_record *record)
+{
+    uint8_t prefix[KV_VALUES_PREFIX_BYTES_MAX];
+    if (kv_values_has(values, family)) {
+        kv_values_row_encode(&record->pointer, prefix);
+        kv_rocksdb_batch_put(values->batch, family, key, slice_of(prefix, KV_VALUES_ROW_BYTES));
+        return;
+    }
+    size_t length = kv_values_divided_encode(record, prefix);
+    const struct slice parts[] = {slice_of(prefix, length), record->head};
+    if (values->has_heirs[family])
+        stage_own_put(values, family, key, parts);
+    else
+        kv_rocksdb_batch_put_parts(values->batch, family, key, parts, 2);
+}
+
+void kv_values_point(struct kv_values *values, struct kv_values_key *key,
+                     const struct kv_values_record *record, bool was_appended)
+{
+    key->record = *record;
+    kv_values_changes_add(&values->group->changes, record->pointer.segment, log_bytes(record));
+    if (was_appended)
+        values->group->appended += (uint64_t)log_bytes(record);
+    kv_values_stage_record(values, key->family, key->key, record);
 }
 
 static enum err put_external(struct kv_values *values, const struct kv_op *op,
-                             struct touched *touched)
+                             struct kv_values_key *touched)
 {
-    struct kv_values_group *group = values->group;
     const struct slice pieces[] = {op->value, buf_slice(op->payload)};
-    struct value_pointer pointer;
-    enum err err = value_log_append(values->log, op->family, op->key, pieces, 2, &pointer);
+    struct kv_values_record record = {.has_pointer = true, .log_key_length = op->key.length};
+    enum err err = value_log_append(values->log, op->family, op->key, pieces, 2, &record.pointer);
     if (err != ERR_OK)
         return err;
     if (op->is_cold)
-        value_log_note_cold(values->log, &pointer);
-    uint64_t bytes = value_log_record_bytes(op->key.length, pointer.length);
-    touched->is_pointer = true;
-    touched->segment = pointer.segment;
-    touched->bytes = bytes;
-    kv_values_changes_add(&group->changes, pointer.segment, (int64_t)bytes);
-    group->appended += bytes;
-    kv_values_stage_pointer(values, op->family, op->key, &pointer);
+        value_log_note_cold(values->log, &record.pointer);
+    kv_values_point(values, touched, &record, true);
     return ERR_OK;
 }
 
@@ -287,7 +336,8 @@ static void put_plain(struct kv_values *values, const struct kv_op *op)
     kv_rocksdb_batch_put_parts(values->batch, op->family, op->key, parts, 3);
 }
 
-static enum err add_put(struct kv_values *values, const struct kv_op *op, struct touched *touched)
+static enum err add_put(struct kv_values *values, const struct kv_op *op,
+                        struct kv_values_key *touched)
 {
     if (op->payload != NULL && op->payload->length >= values->external_min_bytes[op->family])
         return put_external(values, op, touched);
@@ -297,10 +347,12 @@ static enum err add_put(struct kv_values *values, const struct kv_op *op, struct
 
 enum err kv_values_stage(struct kv_values *values, const struct kv_op *op)
 {
+    if (op->kind == KV_OP_DELETE_RANGE && values->has_heirs[op->family])
+        kv_journal_stage(values->journal, op);
     if (op->kind == KV_OP_DELETE_RANGE)
         return delete_range(values, op->family, op->key, op->value);
-    struct touched *touched = NULL;
-    enum err err = touch(values, op->family, op->key, &touched);
+    struct kv_values_key *touched = NULL;
+    enum err err = kv_values_touch(values, op->family, op->key, &touched, NULL);
     if (err != ERR_OK)
         return err;
     if (op->kind == KV_OP_PUT)
@@ -329,6 +381,7 @@ uint64_t kv_values_finish(struct kv_values *values, enum err err, bool has_writt
     if (err == ERR_OK)
         kv_values_counts_apply(&values->counts, &group->changes);
     group_clear(group);
+    values->inheritance.has_pointer = false;
     if (values->is_frozen)
         return appended;
     value_log_counted(values->log);

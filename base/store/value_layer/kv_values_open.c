@@ -14,13 +14,11 @@ static enum err count_family(struct kv_values *values, unsigned family)
     kv_walk_open(&walk, values->journal, family, none, none);
     enum err err = ERR_OK;
     while (err == ERR_OK && kv_walk_next(&walk, &key, &row)) {
-        enum kv_values_tag tag = KV_VALUES_PLAIN;
-        struct slice plain;
-        struct value_pointer pointer;
+        struct kv_values_record record;
         values->scanned_records++;
-        err = kv_values_row_decode(row, &tag, &plain, &pointer);
-        if (err == ERR_OK && tag == KV_VALUES_POINTER)
-            value_log_count(values->log, &pointer, key.length);
+        err = kv_values_parse(values, family, key, row, &record);
+        if (err == ERR_OK && record.has_pointer)
+            value_log_count(values->log, &record.pointer, record.log_key_length);
     }
     enum err read_err = kv_walk_close(&walk, ERR_IO, NULL, 0);
     return read_err != ERR_OK ? read_err : err;
@@ -30,7 +28,8 @@ static enum err count_all(struct kv_values *values, char *ret_text, size_t text_
 {
     bool is_complete = true;
     for (unsigned i = 0; i < kv_rocksdb_family_count(values->db); i++) {
-        enum err err = kv_values_has(values, i) ? count_family(values, i) : ERR_OK;
+        bool has_pointers = kv_values_has(values, i) || kv_values_writes_divided(values, i);
+        enum err err = has_pointers ? count_family(values, i) : ERR_OK;
         /* With stored counts the store would open, and its owner could have it repaired. */
         if (err == ERR_CORRUPT && values->is_upgraded) {
             is_complete = false;
@@ -100,6 +99,9 @@ enum err kv_values_open(const struct kv_values_options *options, struct kv_value
     };
     memcpy(values->external_min_bytes, options->external_min_bytes,
            sizeof values->external_min_bytes);
+    memcpy(values->head_bytes, options->head_bytes, sizeof values->head_bytes);
+    memcpy(values->has_heirs, options->has_heirs, sizeof values->has_heirs);
+    kv_values_check_heirs(values);
     err = open_log(values, options, ret_text, text_size);
     if (err != ERR_OK) {
         kv_values_close(values);
@@ -114,6 +116,7 @@ void kv_values_close(struct kv_values *values)
     if (values == NULL)
         return;
     kv_values_group_free(values->group);
+    kv_batch_free(values->unmoved);
     kv_values_disk_free(values->disk);
     mem_free(values->counts.backlog.items);
     value_log_close(values->log);

@@ -6,41 +6,65 @@ bool kv_values_has(const struct kv_values *values, unsigned family)
     return values != NULL && values->external_min_bytes[family] > 0;
 }
 
-/* ---- single values ---- */
-
-/* The value that a stored record stands for, in a buffer. */
-static enum err value_of_row(struct kv_values *values, struct slice key, struct slice row,
-                             struct buf **ret_value)
+bool kv_values_reads(const struct kv_values *values, unsigned family)
 {
-    enum kv_values_tag tag = KV_VALUES_PLAIN;
-    struct slice plain;
-    struct value_pointer pointer;
-    enum err err = kv_values_row_decode(row, &tag, &plain, &pointer);
-    if (err != ERR_OK)
-        return err;
-    if (tag == KV_VALUES_PLAIN) {
-        *ret_value = buf_copy(plain);
-        return ERR_OK;
-    }
-    struct buf *value = buf_new(pointer.length);
-    err = value_log_read(values->log, &pointer, key.length, value->data);
-    if (err != ERR_OK) {
-        buf_unref(value);
-        return err;
-    }
-    *ret_value = value;
-    return ERR_OK;
+    return values != NULL && (values->external_min_bytes[family] > 0 ||
+                              values->head_bytes[family] != NULL || values->has_heirs[family]);
 }
 
-static enum err get_value(struct kv_values *values, const struct kv_rocksdb_snapshot *snapshot,
+enum err kv_values_parse(const struct kv_values *values, unsigned family, struct slice key,
+                         struct slice row, struct kv_values_record *ret_record)
+{
+    if (!kv_values_has(values, family))
+        return kv_values_divided_decode(key, row, ret_record);
+    enum kv_values_tag tag = KV_VALUES_PLAIN;
+    *ret_record =
+        (struct kv_values_record){.head = slice_of(row.data, 0), .log_key_length = key.length};
+    enum err err = kv_values_row_decode(row, &tag, &ret_record->head, &ret_record->pointer);
+    ret_record->has_pointer = tag == KV_VALUES_POINTER;
+    ret_record->checksum = ret_record->pointer.checksum;
+    return err;
+}
+
+/* ---- single values ---- */
+
+static size_t whole_bytes(const struct kv_values_record *record)
+{
+    return record->head.length + record->pointer.length;
+}
+
+static enum err read_whole(struct kv_values *values, const struct kv_values_record *record,
+                           uint8_t *into)
+{
+    if (record->head.length > 0)
+        memcpy(into, record->head.data, record->head.length);
+    return record->has_pointer ? value_log_read(values->log, &record->pointer,
+                                                record->log_key_length, into + record->head.length)
+                               : ERR_OK;
+}
+
+static enum err get_value(struct kv_values *values, const struct kv_journal_view *view,
                           unsigned family, struct slice key, struct buf **ret_value)
 {
-    struct kv_rocksdb_pinned row;
+    struct buf *row = NULL;
+    struct kv_values_record record;
     *ret_value = NULL;
-    enum err err = kv_rocksdb_pin(values->db, snapshot, family, key, &row);
-    if (row.handle != NULL)
-        err = value_of_row(values, key, row.value, ret_value);
-    kv_rocksdb_unpin(&row);
+    enum err err = kv_journal_get(values->journal, view, family, key, &row);
+    if (row == NULL)
+        return err;
+    err = kv_values_parse(values, family, key, buf_slice(row), &record);
+    if (err == ERR_OK && record.head.length == row->length) {
+        *ret_value = row;
+        return ERR_OK;
+    }
+    struct buf *value = buf_new(whole_bytes(&record));
+    if (err == ERR_OK)
+        err = read_whole(values, &record, value->data);
+    if (err == ERR_OK)
+        *ret_value = value;
+    else
+        buf_unref(value);
+    buf_unref(row);
     return err;
 }
 
@@ -48,7 +72,7 @@ enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *v
                        unsigned family, struct slice key, struct buf **ret_value)
 {
     if (view != NULL)
-        return get_value(values, &view->snapshot, family, key, ret_value);
+        return get_value(values, view, family, key, ret_value);
     /* Registered before the record is read: what it points to then stays until we leave. */
     struct value_reader reader;
     value_log_enter(values->log, &reader);
@@ -59,13 +83,13 @@ enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *v
 
 /* ---- pointers ---- */
 
-enum err kv_values_head(struct slice row, struct slice *ret_head, struct kv_rest *ret_rest)
+enum err kv_values_head(const struct kv_values *values, unsigned family, struct slice row,
+                        struct slice *ret_head, struct kv_rest *ret_rest)
 {
-    enum kv_values_tag tag = KV_VALUES_PLAIN;
-    struct value_pointer pointer = {0};
-    *ret_head = slice_of(row.data, 0);
-    enum err err = kv_values_row_decode(row, &tag, ret_head, &pointer);
-    *ret_rest = (struct kv_rest){.bytes = pointer.length, .checksum = pointer.checksum};
+    struct kv_values_record record;
+    enum err err = kv_values_parse(values, family, slice_of(NULL, 0), row, &record);
+    *ret_head = record.head;
+    *ret_rest = (struct kv_rest){.bytes = record.pointer.length, .checksum = record.checksum};
     return err;
 }
 
@@ -106,22 +130,23 @@ void kv_values_reader_close(struct kv_values_reader *reader)
     mem_free(reader->value);
 }
 
-enum err kv_values_resolve(struct kv_values_reader *reader, struct slice key, struct slice row,
-                           struct slice *ret_value)
+enum err kv_values_resolve(struct kv_values_reader *reader, unsigned family, struct slice key,
+                           struct slice row, struct slice *ret_value)
 {
-    enum kv_values_tag tag = KV_VALUES_PLAIN;
-    struct value_pointer pointer;
+    struct kv_values_record record;
     reader->is_value_corrupt = false;
-    enum err err = kv_values_row_decode(row, &tag, ret_value, &pointer);
-    if (err != ERR_OK || tag == KV_VALUES_PLAIN)
+    enum err err = kv_values_parse(reader->values, family, key, row, &record);
+    *ret_value = record.head;
+    if (err != ERR_OK || !record.has_pointer)
         return err;
-    if (pointer.length > reader->value_capacity) {
+    size_t length = whole_bytes(&record);
+    if (length > reader->value_capacity) {
         mem_free(reader->value);
-        reader->value = mem_alloc(pointer.length);
-        reader->value_capacity = pointer.length;
+        reader->value = mem_alloc(length);
+        reader->value_capacity = length;
     }
-    err = value_log_read(reader->values->log, &pointer, key.length, reader->value);
+    err = read_whole(reader->values, &record, reader->value);
     reader->is_value_corrupt = err == ERR_CORRUPT;
-    *ret_value = slice_of(reader->value, pointer.length);
+    *ret_value = slice_of(reader->value, length);
     return err;
 }

@@ -2,7 +2,7 @@
 # Promise 7 on real stores: every replica is corrupt in another place, or the only serving replica is corrupt and the
 # others are stale. Every object stays readable and the chain heals. What is really lost is listed (R59, R60).
 #
-#   corruption.sh BIN chunks|records|lost|compaction|full|advice|scrub_full
+#   corruption.sh BIN chunks|values|records|lost|compaction|full|advice|scrub_full
 #
 # The parts "full" and "scrub_full" mount a tmpfs, so they need root; otherwise they are skipped (status 77).
 set -uo pipefail
@@ -26,13 +26,21 @@ found 1 --restart-grace 5s --silence 5s
 for id in 1 2 3; do start_small "$id"; done
 "$catena" admin init --chains 1 --replicas 3 >/dev/null || die "init"
 healthy
-until_true 60 "the feature level is on" status_is '.features >= 6'
+until_true 60 "the feature level is on" status_is '.features >= 7'
 "$catena" mb data >/dev/null || die "mb"
 mkdir "$work/in"
 
-store() { # COUNT BYTES
+make_files() { # COUNT BYTES
     for i in $(seq 100 $((99 + $1))); do { echo "object-$i-" && head -c "$2" /dev/urandom; } >"$work/in/$i"; done
+}
+store() { # COUNT BYTES
+    make_files "$@"
     "$catena" cp -r --quiet "$work/in" catena:data/in >/dev/null || die "cp"
+}
+# An appended object of less than 16 KiB stays in its record, so its bytes are in a table.
+store_in_records() { # COUNT BYTES
+    make_files "$@"
+    seq 100 $((99 + $1)) | xargs -P 8 -I {} "$catena" append "$work/in/{}" "data/in/{}" >/dev/null || die "append"
 }
 same() {
     rm -rf "$work/out"
@@ -130,8 +138,35 @@ was_rewritten() { # TIMES NODE...
     for id; do [ "$(grep -c store_written_anew "$work/node-$id.log")" -ge "$times" ] || return 1; done
 }
 
+# The values of small objects, in the value log (D79).
+values() {
+    store 300 3000
+    restart_all
+    corrupt 2 110 seg
+    exits 9 admin scrub --wait
+    healthy 120
+    exits 0 admin scrub --wait
+    say "a value of one replica: repaired"
+
+    for id in 1 2 3; do corrupt "$id" $((100 + id * 70)) seg; done
+    exits 9 admin scrub --wait
+    healthy 120
+    exits 0 admin scrub --wait
+    same || complain "a value of every replica: the objects are not what went in"
+    say "another value on every replica: repaired"
+
+    leave_node_1_alone
+    find "$work/node-1/store/values/" -name '*.seg' -exec shred -x -n 0 -z {} +
+    exits 0 ls -r data
+    exits 0 stat data/in/250
+    exits 8 get data/in/250 "$work/lost"
+    return_and_heal "all values of the only serving replica"
+    exits 0 admin scrub --wait
+    ! grep store_written_anew "$work"/node-?.log || complain "a node restarted for a corrupt value"
+}
+
 records() {
-    store 300 12000
+    store_in_records 300 12000
     restart_all
     for id in 1 2 3; do corrupt "$id" $((100 + id * 70)) sst; done
     exits 0 admin scrub
@@ -181,7 +216,7 @@ missing() {
 
 # Records that no running node has (R64).
 lost() {
-    store 100 6000
+    store_in_records 100 6000
     restart_all
     leave_node_1_alone
     echo between | "$catena" put --quiet - data/in/149-between || die "put"
@@ -231,7 +266,7 @@ has_unreadable_copies() { "$catena" admin set-aside --json | jq -e '[.copies[] |
 
 # RocksDB compacts when level 0 has four tables, and writes nothing more once that has met a corrupt block.
 compaction() {
-    store 100 12000
+    store_in_records 100 12000
     restart_all
     corrupt 2 150 sst
     for round in 1 2 3 4; do
@@ -265,8 +300,8 @@ corrupt_tables() { # NODE
 
 # So many tables are corrupt that the disk has no room to replace them. Once it has, the node rewrites its store by itself.
 full() {
-    local disk=$work/node-2 object_bytes=50000 free_bytes=$((5 << 20)) needed_bytes
-    store 300 "$object_bytes"
+    local disk=$work/node-2 object_bytes=16000 free_bytes=$((5 << 20)) needed_bytes
+    store_in_records 900 "$object_bytes"
     restart_all
     stop_all
     needed_bytes=$(($(corrupt_tables 2) * object_bytes))
@@ -297,7 +332,7 @@ status_says() { "$catena" status | grep -E -- "$1"; }
 
 # What the commands tell an operator on the way from lost records to a healthy cluster.
 advice() {
-    store 100 6000
+    store_in_records 100 6000
     restart_all
     exits 6 admin chain-restart-from 0 1 --yes
     says 'needs no restart; no chain was restarted'
@@ -338,7 +373,7 @@ advice() {
 # A scrub waits while the disk is full. The command says so and ends, and the scrub goes on once there is space.
 scrub_full() {
     local disk=$work/node-2
-    store 100 6000
+    store_in_records 100 6000
     restart_all
     corrupt 2 150 sst
     cat /dev/zero >"$disk/foreign" 2>/dev/null

@@ -3,7 +3,7 @@
 # freed from outside: the node replaces the table, gets the space of deleted objects back, and serves again.
 # Mounts a tmpfs, so it needs root; otherwise it is skipped (status 77).
 #
-#   full_disk_corrupt.sh BIN
+#   full_disk_corrupt.sh BIN LEVEL     at feature level 6 tables fill the disk, at 7 the value log does
 set -uo pipefail
 # shellcheck source=tests/integration/lib/daemons.sh
 . "$(dirname "$0")/../lib/daemons.sh"
@@ -15,13 +15,18 @@ mount -t tmpfs -o size=96m catena-test "$disk" 2>/dev/null || {
     exit 77
 }
 mounts+=("$disk")
-found 1
+found 1 --features-max "$2"
 for id in 1 2; do start_node "$id" --cache 1MiB; done
 "$catena" admin init --chains 4 --replicas 2 >/dev/null || die "init"
 healthy
 "$catena" mb full >/dev/null || die "mb"
 head -c $((60000 * 10)) /dev/urandom | split -b 60000 - "$work/batch/"
-{ echo "the-victim" && head -c 60000 /dev/urandom; } | "$catena" put -q - full/victim || die "put"
+# An appended object stays in its record, and a restart writes that to a table.
+{ echo "the-victim" && head -c 16000 /dev/urandom; } >"$work/victim"
+until_true 30 "that appends work" "$catena" append "$work/victim" full/victim
+stop node-2
+start_node 2 --cache 1MiB
+healthy
 
 batches=0
 put_batch() { "$catena" cp -q -r "$work/batch" "catena:full/$((++batches))/" >/dev/null 2>&1; }

@@ -16,6 +16,9 @@ mkdir "$work/in"
 for i in $(seq 1 300); do { echo "small-$i-" && head -c 12000 /dev/urandom; } >"$work/in/small-$i"; done
 for i in $(seq 1 12); do { echo "large-$i-" && head -c 1500000 /dev/urandom; } >"$work/in/large-$i"; done
 "$catena" cp -r --quiet "$work/in" catena:rot/in >/dev/null || die "cp"
+for i in 1 2 3 4 5; do # an append brings the bytes of a small object into its record, and so into a table
+    echo more | tee -a "$work/in/small-$i" | "$catena" append - "rot/in/small-$i" >/dev/null || die "append"
+done
 same() {
     rm -rf "$work/out"
     "$catena" cp -r --quiet catena:rot/in "$work/out" >/dev/null && diff -r "$work/in" "$work/out" >/dev/null ||

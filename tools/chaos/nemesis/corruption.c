@@ -50,12 +50,17 @@ static uint32_t search_file(const char *path, const uint8_t *mark, bool flips, u
     return count;
 }
 
+static bool may_hold(const char *suffix, const struct piece *piece)
+{
+    return (piece->kind != PIECE_RECORD && strcmp(suffix, ".seg") == 0) ||
+           (piece->kind != PIECE_CHUNK && strcmp(suffix, ".sst") == 0);
+}
+
 uint32_t piece_search(const struct piece *piece, const char *dir, bool flips)
 {
     char root[HOST_PATH_BYTES];
     uint8_t mark[MARK_BYTES];
     uint32_t count = 0;
-    const char *wanted = piece->kind == PIECE_CHUNK ? ".seg" : ".sst";
     uint8_t *block = mem_alloc(BLOCK_BYTES);
     make_mark(piece, mark);
     char *roots[] = {text_format(root, sizeof root, "%s", dir), NULL};
@@ -63,7 +68,7 @@ uint32_t piece_search(const struct piece *piece, const char *dir, bool flips)
     FTSENT *entry;
     while (tree != NULL && (entry = fts_read(tree)) != NULL) {
         const char *suffix = strrchr(entry->fts_name, '.');
-        if (entry->fts_info == FTS_F && suffix != NULL && strcmp(suffix, wanted) == 0)
+        if (entry->fts_info == FTS_F && suffix != NULL && may_hold(suffix, piece))
             count += search_file(entry->fts_path, mark, flips, block);
     }
     if (tree != NULL)

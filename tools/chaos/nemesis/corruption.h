@@ -12,7 +12,7 @@ struct piece {
     const struct probe *object;
     enum {
         PIECE_CHUNK,       /* in the value log */
-        PIECE_SMALL_VALUE, /* in a table */
+        PIECE_SMALL_VALUE, /* in a table or in the value log */
         PIECE_RECORD,      /* the object's metadata, in a table */
     } kind;
     uint32_t chunk;

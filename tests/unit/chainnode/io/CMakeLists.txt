@@ -6,7 +6,7 @@ target_compile_definitions(test_settings PRIVATE
                            EXAMPLE_FILE="${CMAKE_SOURCE_DIR}/tools/packaging/etc/catena-node.conf.example")
 catena_unit_test(test_space LIBS catena_node_parts)
 catena_unit_test(test_turn LIBS catena_node_parts)
-catena_unit_test(test_inbound LIBS catena_store catena_tls catena_wire catena_test_page
+catena_unit_test(test_inbound LIBS catena_cn_core catena_store catena_tls catena_wire catena_test_page
                  SOURCES ${CMAKE_SOURCE_DIR}/chainnode/io/inbound.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/effects.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/corrupt_restart.c

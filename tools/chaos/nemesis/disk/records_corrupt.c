@@ -2,17 +2,17 @@
 #include "tools/chaos/nemesis/nemesis.h"
 #include "tools/chaos/workload/progress.h"
 
-/* Each node has two objects with adjacent keys: a large one, whose record is hit, and a small one,
- * whose value is. A flipped bit ruins a whole block of a table. The small value is longer than a
- * block and so ends it: no object is in the ruined blocks of two nodes. */
-enum { OBJECTS = 2 * RIG_NODES, LARGE_BYTES = 100000, SMALL_BYTES = 20000 };
+/* Each node has four objects with adjacent keys: a large one, whose record is hit, a small one,
+ * whose value is, and two whose metadata fills a block of a table. A flipped bit ruins a whole
+ * block, and so the nodes ruin different ones. */
+enum { PER_NODE = 4, OBJECTS = PER_NODE * RIG_NODES, LARGE_BYTES = 100000, SMALL_BYTES = 20000 };
 
 static struct probe objects[OBJECTS];
 static bool hits_record[RIG_NODES];
 
 static struct piece piece_of(uint32_t node)
 {
-    const struct probe *own = &objects[2 * (node - 1)];
+    const struct probe *own = &objects[PER_NODE * (node - 1)];
     return hits_record[node - 1] ? (struct piece){&own[0], PIECE_RECORD, 0}
                                  : (struct piece){&own[1], PIECE_SMALL_VALUE, 0};
 }
@@ -31,8 +31,9 @@ static bool prepare(struct rig *rig)
     struct text why;
     for (size_t i = 0; i < OBJECTS; i++) {
         objects[i] =
-            probe_new(corruption_bucket, "records", i % 2 == 0 ? LARGE_BYTES : SMALL_BYTES);
-        hits_record[i / 2] = prng_once_in(&rig->prng, 2);
+            probe_new(corruption_bucket, "records", i % PER_NODE == 0 ? LARGE_BYTES : SMALL_BYTES);
+        objects[i].has_long_meta = i % PER_NODE >= 2;
+        hits_record[i / PER_NODE] = prng_once_in(&rig->prng, 2);
     }
     size_t replicas = corruption_prepare(rig, objects, OBJECTS, nodes);
     bool is_ready = replicas > 0;
@@ -89,8 +90,8 @@ static void check(struct rig *rig)
 
 const struct nemesis nemesis_records_corrupt = {
     .name = "records-corrupt",
-    .harm =
-        "a bit flips in a table of every replica of a chain, each in another record or small value",
+    .harm = "a bit flips in the store of every replica of a chain, each in another record or small "
+            "value",
     .survival = "the objects are readable, and after a scrub the chain has three intact replicas",
     .read_ms = 6000,
     .write_ms = 6000,
