@@ -73,6 +73,8 @@ enum err kv_rocksdb_add_marker(struct kv_rocksdb *db, const char *name, char *re
                                size_t text_size);
 /* For a database that is not open. False also if that cannot be read: opening it reports why. */
 bool kv_rocksdb_has_marker(const char *directory, const char *name);
+/* Adds the marker of feature level 7, unless it is there. kv_rocksdb_open finds this one itself. */
+enum err kv_rocksdb_mark_upgraded(struct kv_rocksdb *db, char *ret_text, size_t text_size);
 
 const char *kv_rocksdb_directory(const struct kv_rocksdb *db);
 unsigned kv_rocksdb_family_count(const struct kv_rocksdb *db);

@@ -9,7 +9,7 @@
 /* The size of a memtable that never fills up. */
 #define KV_ROCKSDB_ENDLESS_BUFFER_BYTES (1ULL << 36)
 
-/* Nothing changes after the store is open, except `marker`, which only closing reads. */
+/* Nothing changes after the store is open, except the markers, which only closing reads. */
 struct kv_rocksdb {
     rocksdb_t *handle;
     char *directory;
@@ -20,8 +20,9 @@ struct kv_rocksdb {
     uint32_t family_ids[KV_FAMILIES_MAX];
     bool has_single_deletes[KV_FAMILIES_MAX];
     bool has_range_tombstones[KV_FAMILIES_MAX];
-    rocksdb_column_family_handle_t *settings; /* RocksDB's default family */
-    rocksdb_column_family_handle_t *marker;   /* NULL: there is none */
+    rocksdb_column_family_handle_t *settings;       /* RocksDB's default family */
+    rocksdb_column_family_handle_t *marker;         /* NULL: there is none */
+    rocksdb_column_family_handle_t *upgrade_marker; /* the same */
 
     rocksdb_readoptions_t *read_options;
     rocksdb_writeoptions_t *synced;

@@ -10,6 +10,8 @@
 #include "base/store/rocksdb/kv_witness.h"
 #include "base/text.h"
 
+#define UPGRADE_MARKER "feature level 7, which only a newer release knows"
+
 enum {
     WRITE_BUFFER_BYTES_DEFAULT = 16 << 20,
     OPEN_FILES_DEFAULT = 512,
@@ -213,15 +215,15 @@ static struct kv_rocksdb *driver_new(const struct kv_rocksdb_options *options)
     return db;
 }
 
-/* The column families are the settings, the caller's families, and the marker, in this order. */
+/* The column families are the settings, the caller's families, and the markers, in this order. */
 static enum err open_database(struct kv_rocksdb *db, const struct kv_rocksdb_options *given,
                               char *ret_text, size_t text_size)
 {
     const struct kv_rocksdb_family settings = {.name = "default", .write_buffer_bytes = 1 << 20};
     const struct kv_rocksdb_family marker = {.name = given->marker};
-    const char *names[KV_FAMILIES_MAX + 2];
-    rocksdb_options_t *options[KV_FAMILIES_MAX + 2];
-    rocksdb_column_family_handle_t *handles[KV_FAMILIES_MAX + 2];
+    const char *names[KV_FAMILIES_MAX + 3];
+    rocksdb_options_t *options[KV_FAMILIES_MAX + 3];
+    rocksdb_column_family_handle_t *handles[KV_FAMILIES_MAX + 3];
     unsigned count = given->family_count + (given->marker != NULL ? 2 : 1);
     for (unsigned i = 0; i < count; i++) {
         const struct kv_rocksdb_family *family = i == 0 ? &settings
@@ -230,6 +232,11 @@ static enum err open_database(struct kv_rocksdb *db, const struct kv_rocksdb_opt
                                                      : &given->families[i - 1];
         names[i] = family->name;
         options[i] = family_options(db, given, family);
+    }
+    bool is_upgraded = kv_rocksdb_has_marker(given->directory, UPGRADE_MARKER);
+    if (is_upgraded) {
+        names[count] = UPGRADE_MARKER;
+        options[count++] = family_options(db, given, &marker);
     }
     rocksdb_options_t *database = database_options(given);
     char *message = NULL;
@@ -253,7 +260,9 @@ static enum err open_database(struct kv_rocksdb *db, const struct kv_rocksdb_opt
         db->family_ids[i - 1] = rocksdb_column_family_handle_get_id(handles[i]);
     }
     if (given->marker != NULL)
-        db->marker = handles[count - 1];
+        db->marker = handles[given->family_count + 1];
+    if (is_upgraded)
+        db->upgrade_marker = handles[count - 1];
     return ERR_OK;
 }
 
@@ -293,6 +302,8 @@ void kv_rocksdb_close(struct kv_rocksdb *db)
         rocksdb_column_family_handle_destroy(db->settings);
         if (db->marker != NULL)
             rocksdb_column_family_handle_destroy(db->marker);
+        if (db->upgrade_marker != NULL)
+            rocksdb_column_family_handle_destroy(db->upgrade_marker);
         rocksdb_cancel_all_background_work(db->handle, 1);
         rocksdb_close(db->handle);
     }
@@ -320,20 +331,34 @@ void kv_rocksdb_destroy(const char *directory)
 
 /* ---- the marker ---- */
 
-enum err kv_rocksdb_add_marker(struct kv_rocksdb *db, const char *name, char *ret_text,
-                               size_t text_size)
+static enum err add_marker(struct kv_rocksdb *db, const char *name,
+                           rocksdb_column_family_handle_t **marker, char *ret_text,
+                           size_t text_size)
 {
-    PRE(db->marker == NULL);
+    PRE(*marker == NULL);
     char *message = NULL;
     rocksdb_options_t *options = rocksdb_options_create();
-    db->marker = rocksdb_create_column_family(db->handle, options, name, &message);
+    *marker = rocksdb_create_column_family(db->handle, options, name, &message);
     rocksdb_options_destroy(options);
     if (message == NULL)
         return ERR_OK;
-    rocksdb_column_family_handle_destroy(db->marker); /* RocksDB returns one even so */
-    db->marker = NULL;
+    rocksdb_column_family_handle_destroy(*marker); /* RocksDB returns one even so */
+    *marker = NULL;
     (void)kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
     return ERR_DISK_LOST;
+}
+
+enum err kv_rocksdb_add_marker(struct kv_rocksdb *db, const char *name, char *ret_text,
+                               size_t text_size)
+{
+    return add_marker(db, name, &db->marker, ret_text, text_size);
+}
+
+enum err kv_rocksdb_mark_upgraded(struct kv_rocksdb *db, char *ret_text, size_t text_size)
+{
+    if (db->upgrade_marker != NULL)
+        return ERR_OK;
+    return add_marker(db, UPGRADE_MARKER, &db->upgrade_marker, ret_text, text_size);
 }
 
 bool kv_rocksdb_has_marker(const char *directory, const char *name)

@@ -80,19 +80,22 @@ bool kv_values_is_upgraded(const struct kv_values *values)
     return values->is_upgraded;
 }
 
-/* One setting is enough to keep older releases out, and makes the switch atomic. */
+/* The setting makes the switch atomic. It would keep older releases out too, but they would advise
+ * the operator to empty the directory. The marker stops them earlier, and names the reason. */
 enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text_size)
 {
     if (values->is_upgraded)
         return ERR_OK;
-    if (!kv_headroom_claim_flush(values->headroom))
+    if (!kv_headroom_claim_flush(values->headroom) || !kv_headroom_claim_manifest(values->headroom))
         return ERR_BUSY;
     unsigned family = 0;
     while (!kv_values_has(values, family))
         family++;
     char key[128];
     text_format(key, sizeof key, "external/%s", kv_rocksdb_family_name(values->db, family));
-    enum err err = kv_rocksdb_put_setting(values->db, key, FORMAT_UPGRADED, ret_text, text_size);
+    enum err err = kv_rocksdb_mark_upgraded(values->db, ret_text, text_size);
+    if (err == ERR_OK)
+        err = kv_rocksdb_put_setting(values->db, key, FORMAT_UPGRADED, ret_text, text_size);
     values->is_upgraded = err == ERR_OK;
     if (values->is_upgraded)
         kv_values_counts_begin(&values->counts);

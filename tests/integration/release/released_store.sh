@@ -101,7 +101,9 @@ has_journal() { # it begins with a write
         [ -e "$work/node-1/store/journal" ]
 }
 until_true 60 "the store has a journal" has_journal
-if [ "$level" -lt 4 ]; then older_node 'newer release'; else older_node 'older release'; fi
+is_converted() { has_journal && grep -qsaF "first 150" "$work"/node-1/store/values/*.seg; }
+until_true 60 "a small value of the older release is in the value log" is_converted
+older_node 'newer release'
 whole "$old" "after an older node was refused, seen by the older client"
 stop master-1
 refused 1 'newer software' "$old/catena-master" --id 1 --dir "$work/master-1" --listen "${address_of[master-1]}" \
