@@ -79,7 +79,9 @@ END_TEST
 START_TEST(the_level_at_the_head_decides_the_format)
 {
     world->features = FEATURES_BLOCK_CHECKSUMS - 1;
+    world_crash(world, 1, SIZE_MAX);
     world_restart(world, 1);
+    world_crash(world, 2, SIZE_MAX);
     world_restart(world, 2);
     reconfigure("12");
     world->is_link_cut[1][2] = true;
@@ -98,7 +100,7 @@ START_TEST(a_pending_chunk_keeps_its_table_through_a_power_cut)
     world->is_link_cut[1][2] = true;
     stage();
     world_crash(world, 1, 0);
-    world_start(world, 1);
+    world_restart(world, 1);
     reconfigure("1");
     publish();
     ck_assert(answers_blocks(1) && read_whole(1) == ERR_OK);
