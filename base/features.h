@@ -93,6 +93,8 @@
 
 /* The values of small objects lie in the value log (D79). */
 #define FEATURES_SMALL_VALUES 7u
+/* Gateways store the progress of lifecycle scans in the bucket's configuration (D85). */
+#define FEATURES_LIFECYCLE_SCANS 7u
 
 /* Chunks carry checksums of their blocks (R67). */
 #define FEATURES_BLOCK_CHECKSUMS 7u

@@ -32,13 +32,14 @@ static bool lifecycle_again(struct slice document, struct text *out)
 {
     struct gw_lifecycle lifecycle;
     const char *detail = NULL;
-    const char *prefix;
+    struct slice prefix = {0};
     const struct gw_lifecycle_object object = {.key = "a/b", .key_length = 3, .size = 7};
     bool is_good = gw_lifecycle_from_xml(document, &lifecycle, &detail) == S3_OK;
     if (is_good) {
         gw_lifecycle_to_xml(&lifecycle, out);
         (void)gw_lifecycle_expiry(&lifecycle, &object, GW_LIFECYCLE_DAY_MS, NULL);
-        PRE(gw_lifecycle_common_prefix(&lifecycle, &prefix) <= strlen(prefix));
+        (void)gw_lifecycle_next_prefix(&lifecycle, GW_LIFECYCLE_EXPIRE, prefix, false, &prefix);
+        PRE(prefix.length <= GW_LIFECYCLE_PREFIX_MAX);
     }
     gw_lifecycle_release(&lifecycle);
     return is_good;

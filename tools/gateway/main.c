@@ -80,6 +80,7 @@ struct options {
     uint64_t lifecycle_interval_us;
     uint64_t answer_after_us;
     uint64_t lifecycle_day_us;
+    uint64_t lifecycle_rate;
     uint64_t keys_max_age_us;
 };
 
@@ -217,6 +218,8 @@ static enum args_outcome read_options(struct options *options, int argc, char **
          "how long requests in flight may take to finish after SIGTERM"},
         {"lifecycle-interval", ARGS_DURATION, &options->lifecycle_interval_us, "1h", 0, 0, false,
          NULL, "interval between lifecycle passes over all buckets; 0: this gateway runs none"},
+        {"lifecycle-rate", ARGS_U64, &options->lifecycle_rate, "20000", 100, 100000000, false, NULL,
+         "objects, versions and uploads that lifecycle scans list per second, at most"},
         {"lifecycle-day", ARGS_DURATION, &options->lifecycle_day_us, "24h", 1000000, 86400000000,
          false, NULL, "length of a day in lifecycle rules; shorten it only in tests"},
         {"answer-after", ARGS_DURATION, &options->answer_after_us, "20s", 0, 60000000, false, NULL,
@@ -533,8 +536,9 @@ static bool start(struct daemon *daemon, struct text *error)
     daemon->bulk_pool = gw_pool_new(options->workers);
     daemon->turn_pool = gw_pool_new(1 + options->workers / TURNS_PART);
     daemon->admin_pool = gw_pool_new(ADMIN_WORKERS);
-    daemon->gateway.lifecycle = gw_lifecycle_worker_new(
-        &daemon->gateway, options->lifecycle_interval_us, options->lifecycle_day_us / 1000);
+    daemon->gateway.lifecycle =
+        gw_lifecycle_worker_new(&daemon->gateway, options->lifecycle_interval_us,
+                                options->lifecycle_day_us / 1000, options->lifecycle_rate);
     if (daemon->pool == NULL || daemon->bulk_pool == NULL || daemon->turn_pool == NULL ||
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
         daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||

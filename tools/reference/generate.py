@@ -189,8 +189,8 @@ def events_of(sources: dict[str, str], path: str) -> Iterator[tuple[str, str, li
         for _, arguments in calls(code, "say"):
             if line := re.match(r'\s*"(\w+)",\s*"(\w+)"', arguments):
                 yield line[2], line[1], []
-        for _, arguments in calls(code, "log_done"):
-            yield strings(arguments)[0], "info", ["bucket", "key", "rule"]
+        for name in re.findall(r'\[GW_LIFECYCLE_\w+\] = "(\w+)"', code):
+            yield name, "info", ["bucket", "key", "rule"]
         for name in re.findall(r'\{"(\w+_re(?:loaded|opened))",', code):
             yield name, "info", []
 

@@ -12,6 +12,7 @@ integration_script(s3_protocol s3_protocol.sh 600 ${bin} http)
 integration_script(s3_protocol_https s3_protocol.sh 600 long ${bin} https)
 integration_script(s3_features s3_features.sh 400 ${bin})
 integration_script(s3_buckets s3_buckets.sh 200 ${bin})
+integration_script(s3_lifecycle_resume s3_lifecycle_resume.sh 200 long ${bin})
 integration_script(s3_website_level s3_website_level.sh 200 long ${bin})
 
 # Keys, policies and quotas.

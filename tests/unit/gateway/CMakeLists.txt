@@ -22,6 +22,9 @@ catena_unit_test(http/gw_proxy LIBS catena_gateway_http)
 catena_unit_test(service/gw_md5 LIBS catena_gateway_md5)
 # The client library is in the test.
 catena_unit_test(service/gw_conditional LIBS catena_gateway_tables SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/object/conditional.c ${CMAKE_SOURCE_DIR}/tools/gateway/response/version.c)
+set(lifecycle ${CMAKE_SOURCE_DIR}/tools/gateway/lifecycle/lifecycle)
+catena_unit_test(service/gw_lifecycle_scan LIBS catena_gateway_tables
+                 SOURCES ${lifecycle}_page.c ${lifecycle}_progress.c ${lifecycle}_scan.c)
 catena_unit_test(gw_bucket_terms LIBS catena_gateway_tables
                  SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/state/bucket_configs.c ${CMAKE_SOURCE_DIR}/tools/gateway/state/ticker.c)
 

@@ -25,6 +25,19 @@ static enum s3_error read_rules(const char *document)
     return gw_lifecycle_from_xml(slice_of_text(document), &lifecycle, &detail);
 }
 
+/* NULL: there is none. */
+static const char *next_prefix(enum gw_lifecycle_action action, const char *done, bool is_prefix)
+{
+    struct slice prefix = {0};
+    (void)gw_lifecycle_next_prefix(&lifecycle, action, slice_of_text(done), is_prefix, &prefix);
+    return (const char *)prefix.data;
+}
+
+static bool has_action(enum gw_lifecycle_action action)
+{
+    return next_prefix(action, "", false) != NULL;
+}
+
 static void refused(const char *document, enum s3_error error)
 {
     ck_assert_msg(read_rules(document) == error, "%s", document);
@@ -201,7 +214,7 @@ START_TEST(old_versions_end_after_their_days_but_for_the_newest_of_them)
                                             "</NoncurrentVersionExpiration>")),
                      S3_OK);
     struct gw_lifecycle_version version = {.replaced_ms = DAY, .newer = 2};
-    ck_assert(gw_lifecycle_removes(&lifecycle));
+    ck_assert(has_action(GW_LIFECYCLE_REMOVE));
     ck_assert_uint_eq(removal_of(version), 4ull * DAY);
     version.is_marker = true; /* one among them */
     ck_assert_uint_eq(removal_of(version), 4ull * DAY);
@@ -232,7 +245,7 @@ START_TEST(a_marker_above_nothing_is_removed)
     ck_assert_int_eq(read_rules(RULE(ALL ON "<Expiration><ExpiredObjectDeleteMarker>false"
                                             "</ExpiredObjectDeleteMarker></Expiration>")),
                      S3_OK);
-    ck_assert(!gw_lifecycle_removes(&lifecycle));
+    ck_assert(!has_action(GW_LIFECYCLE_REMOVE));
 }
 END_TEST
 
@@ -252,7 +265,7 @@ START_TEST(actions_on_old_versions_are_kept_as_they_are)
         text_init(&out);
         text_append(&in, RULE("%s" ALL ON), actions[i]);
         ck_assert_int_eq(read_rules(text_cstr(&in)), S3_OK);
-        ck_assert(!gw_lifecycle_expires(&lifecycle) && !gw_lifecycle_aborts(&lifecycle));
+        ck_assert(!has_action(GW_LIFECYCLE_EXPIRE) && !has_action(GW_LIFECYCLE_ABORT));
         gw_lifecycle_to_xml(&lifecycle, &out);
         ck_assert_ptr_nonnull(strstr(text_cstr(&out), actions[i]));
         ck_assert_int_eq(read_rules(text_cstr(&out)), S3_OK); /* as it is kept */
@@ -276,14 +289,13 @@ START_TEST(uploads_have_rules_of_their_own)
     ck_assert_uint_eq(gw_lifecycle_abortion(&lifecycle, "ax", 2, 0, DAY, NULL), 3ull * DAY);
     ck_assert(gw_lifecycle_abortion(&lifecycle, "bx", 2, 0, DAY, NULL) == UINT64_MAX);
     ck_assert(expiry_of("ax", 1, 0, NULL) == UINT64_MAX);
-    ck_assert(gw_lifecycle_expires(&lifecycle) && gw_lifecycle_aborts(&lifecycle));
+    ck_assert(has_action(GW_LIFECYCLE_EXPIRE) && has_action(GW_LIFECYCLE_ABORT));
     ck_assert(!gw_lifecycle_needs_tags(&lifecycle));
 }
 END_TEST
 
 START_TEST(only_keys_that_may_be_meant_are_listed)
 {
-    const char *prefix;
     ck_assert_int_eq(
         read_rules(RULES("<Rule><Prefix>logs/old</Prefix>" ON DAYS(
             1) "</Rule>"
@@ -291,13 +303,15 @@ START_TEST(only_keys_that_may_be_meant_are_listed)
                    1) "</Rule>"
                       "<Rule><Prefix>x</Prefix><Status>Disabled</Status>" DAYS(1) "</Rule>")),
         S3_OK);
-    ck_assert_uint_eq(gw_lifecycle_common_prefix(&lifecycle, &prefix), 6);
-    ck_assert(gw_starts_with(prefix, "logs/o"));
+    ck_assert_str_eq(next_prefix(GW_LIFECYCLE_EXPIRE, "logs/old", false), "logs/old");
+    ck_assert_str_eq(next_prefix(GW_LIFECYCLE_EXPIRE, "logs/old", true), "logs/other");
+    ck_assert_ptr_null(next_prefix(GW_LIFECYCLE_EXPIRE, "logs/other", true));
     ck_assert_int_eq(read_rules(RULES("<Rule><Prefix>logs/</Prefix>" ON DAYS(
                          1) "</Rule>"
                             "<Rule>" ALL ON ABORT(1) "</Rule>")),
                      S3_OK);
-    ck_assert_uint_eq(gw_lifecycle_common_prefix(&lifecycle, &prefix), 0);
+    ck_assert_str_eq(next_prefix(GW_LIFECYCLE_EXPIRE, "", false), "logs/");
+    ck_assert_str_eq(next_prefix(GW_LIFECYCLE_ABORT, "", false), "");
 }
 END_TEST
 

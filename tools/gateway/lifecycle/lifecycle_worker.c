@@ -4,16 +4,26 @@
 #include <unistd.h>
 
 #include "base/daemon/metrics.h"
+#include "base/list.h"
+#include "base/contract.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
-#include "tools/gateway/lifecycle/lifecycle_versions.h"
+#include "tools/gateway/lifecycle/lifecycle_scan.h"
 #include "tools/gateway/s3/lifecycle.h"
 #include "tools/gateway/state/audit.h"
 #include "tools/gateway/state/gateway.h"
 #include "tools/gateway/text/dates.h"
 #include "tools/gateway/text/encode.h"
 
-enum { PAGE = 1000, FIRST_PASS_US = 5 * 1000 * 1000 };
+enum {
+    FIRST_PASS_US = 5 * 1000 * 1000,
+    TURN_STEPS = 16, /* of one scan, before the next bucket has its turn */
+};
+
+struct open_scan {
+    struct list_node node;
+    struct lifecycle_scan *scan;
+};
 
 /* The rules of one bucket. */
 struct bucket_rules {
@@ -23,20 +33,17 @@ struct bucket_rules {
 
 struct gw_lifecycle_worker {
     struct gateway *gateway;
-    uint64_t interval_us;
-    uint64_t day_ms;
+    struct lifecycle_context context;
+    uint64_t rate;
+    struct list_node scans; /* struct open_scan, in the order of their turns; the thread's own */
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t is_ended;
-    atomic_bool is_ending;
     struct bucket_rules *known; /* guarded */
     size_t known_count;
     atomic_uint_fast64_t passes;
-    atomic_uint_fast64_t expired;
-    atomic_uint_fast64_t removed;
+    atomic_uint_fast64_t deleted[GW_LIFECYCLE_ACTIONS];
     atomic_uint_fast64_t spared;
-    atomic_uint_fast64_t aborted;
-    atomic_uint_fast64_t failures;
 };
 
 /* ---- what is known ---- */
@@ -101,7 +108,8 @@ bool gw_lifecycle_worker_expiration(struct gw_lifecycle_worker *worker, const ch
     pthread_mutex_lock(&worker->mutex);
     const struct bucket_rules *rules = find(worker, bucket);
     if (rules != NULL) {
-        uint64_t end = gw_lifecycle_expiry(&rules->lifecycle, &object, worker->day_ms, &rule);
+        uint64_t end =
+            gw_lifecycle_expiry(&rules->lifecycle, &object, worker->context.day_ms, &rule);
         if (rule != NULL) {
             text_append(out, "expiry-date=\"%s\", rule-id=\"", gw_http_time_format(end, date));
             gw_uri_encode(out, slice_of_text(rule->id), false);
@@ -121,8 +129,8 @@ uint64_t gw_lifecycle_worker_abortion(struct gw_lifecycle_worker *worker, const 
     pthread_mutex_lock(&worker->mutex);
     const struct bucket_rules *rules = find(worker, bucket);
     if (rules != NULL)
-        end = gw_lifecycle_abortion(&rules->lifecycle, key, key_length, created_ms, worker->day_ms,
-                                    &rule);
+        end = gw_lifecycle_abortion(&rules->lifecycle, key, key_length, created_ms,
+                                    worker->context.day_ms, &rule);
     if (rule != NULL)
         text_append_bytes(out, slice_of_text(rule->id));
     pthread_mutex_unlock(&worker->mutex);
@@ -133,7 +141,7 @@ uint64_t gw_lifecycle_worker_abortion(struct gw_lifecycle_worker *worker, const 
 
 static bool is_ending(struct gw_lifecycle_worker *worker)
 {
-    return atomic_load(&worker->is_ending);
+    return atomic_load(&worker->context.is_ending);
 }
 
 static void log_done(struct gateway *gateway, const char *event, const char *bucket,
@@ -159,192 +167,115 @@ static void log_done(struct gateway *gateway, const char *event, const char *buc
     text_release(&line);
 }
 
-static void judge_object(struct gw_lifecycle_worker *worker, const char *bucket,
-                         const struct gw_lifecycle *lifecycle, const struct catena_list_item *item)
+static void report(struct lifecycle_context *context, const struct lifecycle_deletion *deletion)
 {
-    const struct gw_lifecycle_rule *rule = NULL;
-    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
-    struct gw_meta meta;
-    gw_meta_decode(slice_of(item->meta, item->meta_length), item->checksum, item->version.epoch,
-                   item->version.lsn, &meta);
-    struct gw_lifecycle_object object = {.key = item->key,
-                                         .key_length = item->key_length,
-                                         .size =
-                                             meta.sealed != NULL ? meta.sealed->size : item->size,
-                                         .mtime_ms = item->mtime_ms,
-                                         .tags = &meta.tags};
-    uint64_t end = gw_lifecycle_expiry(lifecycle, &object, worker->day_ms, &rule);
-    gw_meta_release(&meta);
-    if (end > clock_wall_ms())
-        return;
-    options.condition = CATENA_IF_VERSION; /* what was written meanwhile is another object */
-    options.version = item->version;
-    options.cause = CATENA_CAUSE_LIFECYCLE;
-    enum catena_status status =
-        catena_delete(worker->gateway->client, bucket, item->key, item->key_length, &options, NULL);
-    if (status == CATENA_OK) {
-        atomic_fetch_add(&worker->expired, 1);
-        log_done(worker->gateway, "lifecycle_expired", bucket, item->key, item->key_length, NULL,
-                 rule->id);
-    } else if (status != CATENA_CONDITION_FAILED && status != CATENA_NO_KEY) {
-        atomic_fetch_add(&worker->failures, 1);
-    }
-}
-
-static void expire_objects(struct gw_lifecycle_worker *worker, const char *bucket,
-                           const struct gw_lifecycle *lifecycle, struct slice prefix)
-{
-    enum catena_status (*list_page)(struct catena_client *, const char *, const void *, size_t,
-                                    const void *, size_t, const char *, uint32_t,
-                                    struct catena_list *) =
-        gw_lifecycle_needs_tags(lifecycle) ? catena_list_with_meta : catena_list;
-    char after[GW_KEY_BYTES_MAX + 1];
-    size_t after_length = 0;
-    bool is_more = true;
-    while (is_more && !is_ending(worker)) {
-        struct catena_list list = {0};
-        if (list_page(worker->gateway->client, bucket, prefix.data, prefix.length,
-                      after_length == 0 ? NULL : after, after_length, NULL, PAGE,
-                      &list) != CATENA_OK) {
-            atomic_fetch_add(&worker->failures, 1);
-            return;
-        }
-        for (size_t i = 0; i < list.count && !is_ending(worker); i++)
-            judge_object(worker, bucket, lifecycle, &list.items[i]);
-        is_more = list.truncated && list.count > 0;
-        if (is_more && list.items[list.count - 1].key_length <= GW_KEY_BYTES_MAX) {
-            after_length = list.items[list.count - 1].key_length;
-            memcpy(after, list.items[list.count - 1].key, after_length);
-        } else {
-            is_more = false;
-        }
-        catena_list_release(&list);
-    }
-}
-
-static void abort_uploads(struct gw_lifecycle_worker *worker, const char *bucket,
-                          const struct gw_lifecycle *lifecycle, struct slice prefix)
-{
-    struct catena_client *client = worker->gateway->client;
-    char after[GW_KEY_BYTES_MAX + 1];
-    size_t after_length = 0;
-    struct catena_upload_id after_upload = {0};
-    bool is_more = true;
-    while (is_more && !is_ending(worker)) {
-        struct catena_upload_list list = {0};
-        if (catena_multipart_list(client, bucket, prefix.data, prefix.length,
-                                  after_length == 0 ? NULL : after, after_length, after_upload,
-                                  NULL, PAGE, &list) != CATENA_OK) {
-            atomic_fetch_add(&worker->failures, 1);
-            return;
-        }
-        for (size_t i = 0; i < list.count && !is_ending(worker); i++) {
-            const struct catena_upload_item *item = &list.items[i];
-            if (gw_lifecycle_abortion(lifecycle, item->key, item->key_length, item->created_ms,
-                                      worker->day_ms, NULL) > clock_wall_ms())
-                continue;
-            enum catena_status status =
-                catena_multipart_abort(client, bucket, item->key, item->key_length, item->upload);
-            if (status == CATENA_OK) {
-                atomic_fetch_add(&worker->aborted, 1);
-                log_done(worker->gateway, "lifecycle_aborted", bucket, item->key, item->key_length,
-                         NULL, "");
-            } else if (status != CATENA_NO_UPLOAD) {
-                atomic_fetch_add(&worker->failures, 1);
-            }
-        }
-        is_more = list.truncated && list.count > 0 &&
-                  list.items[list.count - 1].key_length <= GW_KEY_BYTES_MAX;
-        if (is_more) {
-            const struct catena_upload_item *last = &list.items[list.count - 1];
-            after_length = last->key_length;
-            memcpy(after, last->key, after_length);
-            after_upload = last->upload;
-        }
-        catena_upload_list_release(&list);
-    }
-}
-
-struct removing {
-    struct gw_lifecycle_worker *worker;
-    const char *bucket;
-};
-
-static void on_removed(void *context, enum catena_status status, struct slice key,
-                       struct catena_version id, const char *rule)
-{
-    char version[CATENA_ID_TEXT_SIZE];
-    const struct removing *removing = context;
-    struct gw_lifecycle_worker *worker = removing->worker;
-    if (status == CATENA_PROTECTED) { /* no failure: a later pass removes it */
-        atomic_fetch_add(&worker->spared, 1);
-        return;
-    }
-    atomic_fetch_add(status == CATENA_OK ? &worker->removed : &worker->failures, 1);
-    if (status == CATENA_OK)
-        log_done(worker->gateway, "lifecycle_removed", removing->bucket, key.data, key.length,
-                 catena_id_format(id, version), rule);
-}
-
-static bool is_removing_over(void *context)
-{
-    return is_ending(((const struct removing *)context)->worker);
-}
-
-static void remove_versions(struct gw_lifecycle_worker *worker, const char *bucket,
-                            const struct gw_lifecycle *lifecycle, struct slice prefix)
-{
-    struct removing removing = {.worker = worker, .bucket = bucket};
-    const struct lifecycle_removals removals = {
-        .client = worker->gateway->client,
-        .bucket = bucket,
-        .lifecycle = lifecycle,
-        .prefix = prefix,
-        .day_ms = worker->day_ms,
-        .done = on_removed,
-        .is_ending = is_removing_over,
-        .context = &removing,
+    static const char *const events[GW_LIFECYCLE_ACTIONS] = {
+        [GW_LIFECYCLE_EXPIRE] = "lifecycle_expired",
+        [GW_LIFECYCLE_REMOVE] = "lifecycle_removed",
+        [GW_LIFECYCLE_ABORT] = "lifecycle_aborted",
     };
-    if (lifecycle_remove_versions(&removals) != CATENA_OK)
-        atomic_fetch_add(&worker->failures, 1);
+    struct gw_lifecycle_worker *worker = CONTAINER_OF(context, struct gw_lifecycle_worker, context);
+    char id[CATENA_ID_TEXT_SIZE];
+    if (deletion->status != CATENA_OK) {
+        atomic_fetch_add(
+            deletion->status == CATENA_PROTECTED ? &worker->spared : &context->failures, 1);
+        return;
+    }
+    atomic_fetch_add(&worker->deleted[deletion->action], 1);
+    log_done(worker->gateway, events[deletion->action], deletion->bucket, deletion->key.data,
+             deletion->key.length,
+             deletion->action == GW_LIFECYCLE_REMOVE ? catena_id_format(deletion->id, id) : NULL,
+             deletion->rule);
+}
+
+static void wait_us(struct gw_lifecycle_worker *worker, uint64_t us)
+{
+    uint64_t until_us = clock_deadline_us(us);
+    pthread_mutex_lock(&worker->mutex);
+    while (!is_ending(worker))
+        if (!condition_wait_until(&worker->is_ended, &worker->mutex, until_us))
+            break;
+    pthread_mutex_unlock(&worker->mutex);
+}
+
+static uint64_t read_clocks(struct gw_lifecycle_worker *worker)
+{
+    worker->context.wall_ms = clock_wall_ms();
+    worker->context.now_us = clock_monotonic_us();
+    return worker->context.now_us;
+}
+
+static void wait_until(struct gw_lifecycle_worker *worker, uint64_t until_us)
+{
+    uint64_t now_us = clock_monotonic_us();
+    if (now_us < until_us)
+        wait_us(worker, until_us - now_us);
+}
+
+static void close_scan(struct open_scan *open)
+{
+    list_remove(&open->node);
+    lifecycle_scan_free(open->scan);
+    free(open);
+}
+
+/* Frees the scan if it ends. */
+static void take_turn(struct gw_lifecycle_worker *worker, struct open_scan *open)
+{
+    for (unsigned i = 0; i < TURN_STEPS && !is_ending(worker); i++) {
+        uint64_t begun_us = read_clocks(worker);
+        uint64_t before = atomic_load(&worker->context.listed);
+        if (lifecycle_scan_due_us(open->scan) > begun_us)
+            break;
+        lifecycle_scan_step(open->scan);
+        uint64_t listed = atomic_load(&worker->context.listed) - before;
+        wait_until(worker, begun_us + listed * 1000000 / worker->rate);
+    }
+    if (lifecycle_scan_due_us(open->scan) == UINT64_MAX)
+        close_scan(open);
+}
+
+static bool has_scan(const struct gw_lifecycle_worker *worker, const char *bucket)
+{
+    LIST_FOREACH (node, &worker->scans) {
+        const struct open_scan *open = CONTAINER_OF(node, struct open_scan, node);
+        if (strcmp(lifecycle_scan_bucket(open->scan), bucket) == 0)
+            return true;
+    }
+    return false;
 }
 
 static void pass_over_bucket(struct gw_lifecycle_worker *worker, const char *bucket)
 {
     struct gw_bucket_config *config = NULL;
-    struct gw_lifecycle lifecycle = {0};
-    const char *detail = NULL;
-    const char *prefix = "";
+    (void)read_clocks(worker);
     enum catena_status status = gw_bucket_config_load(worker->gateway, bucket, 0, &config);
     if (status != CATENA_OK) {
         if (status != CATENA_NO_BUCKET)
-            atomic_fetch_add(&worker->failures, 1);
+            atomic_fetch_add(&worker->context.failures, 1);
         return;
     }
-    struct slice document = gw_bucket_config_section(config, GW_SECTION_LIFECYCLE);
-    gw_lifecycle_worker_note(worker, bucket, document);
-    if (document.data != NULL && gw_lifecycle_from_xml(document, &lifecycle, &detail) == S3_OK) {
-        size_t length = gw_lifecycle_common_prefix(&lifecycle, &prefix);
-        if (gw_lifecycle_expires(&lifecycle))
-            expire_objects(worker, bucket, &lifecycle, slice_of(prefix, length));
-        if (gw_lifecycle_removes(&lifecycle))
-            remove_versions(worker, bucket, &lifecycle, slice_of(prefix, length));
-        if (gw_lifecycle_aborts(&lifecycle))
-            abort_uploads(worker, bucket, &lifecycle, slice_of(prefix, length));
+    gw_lifecycle_worker_note(worker, bucket,
+                             gw_bucket_config_section(config, GW_SECTION_LIFECYCLE));
+    if (!has_scan(worker, bucket)) {
+        struct open_scan *open = gw_zalloc(sizeof *open);
+        open->scan = lifecycle_scan_new(&worker->context, bucket, config);
+        list_append(&worker->scans, &open->node);
+        take_turn(worker, open);
     }
-    gw_lifecycle_release(&lifecycle);
     gw_bucket_config_drop(config);
 }
 
 /* ---- passes ---- */
 
+static int by_name(const void *name, const void *bucket)
+{
+    return strcmp(name, ((const struct catena_bucket *)bucket)->name);
+}
+
 static bool is_listed(const struct catena_bucket *buckets, size_t count, const char *name)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(buckets[i].name, name) == 0)
-            return true;
-    }
-    return false;
+    return count > 0 && bsearch(name, buckets, count, sizeof *buckets, by_name) != NULL;
 }
 
 static void forget_deleted(struct gw_lifecycle_worker *worker, const struct catena_bucket *buckets,
@@ -365,7 +296,7 @@ static void pass(struct gw_lifecycle_worker *worker)
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
     if (catena_bucket_list(worker->gateway->client, &buckets, &count) != CATENA_OK) {
-        atomic_fetch_add(&worker->failures, 1);
+        atomic_fetch_add(&worker->context.failures, 1);
         return;
     }
     forget_deleted(worker, buckets, count);
@@ -375,39 +306,61 @@ static void pass(struct gw_lifecycle_worker *worker)
     atomic_fetch_add(&worker->passes, 1);
 }
 
-static void wait_us(struct gw_lifecycle_worker *worker, uint64_t us)
+static void continue_scans(struct gw_lifecycle_worker *worker, uint64_t until_us)
 {
-    uint64_t until_us = clock_deadline_us(us);
-    pthread_mutex_lock(&worker->mutex);
-    while (!is_ending(worker))
-        if (!condition_wait_until(&worker->is_ended, &worker->mutex, until_us))
-            break;
-    pthread_mutex_unlock(&worker->mutex);
+    do {
+        uint64_t first_us = until_us;
+        LIST_FOREACH_SAFE (node, &worker->scans) {
+            take_turn(worker, CONTAINER_OF(node, struct open_scan, node));
+        }
+        LIST_FOREACH (node, &worker->scans) {
+            uint64_t due_us =
+                lifecycle_scan_due_us(CONTAINER_OF(node, struct open_scan, node)->scan);
+            first_us = due_us < first_us ? due_us : first_us;
+        }
+        wait_until(worker, first_us);
+    } while (!is_ending(worker) && clock_monotonic_us() < until_us);
+}
+
+static void hand_over_scans(struct gw_lifecycle_worker *worker)
+{
+    bool masters_answer = true;
+    LIST_FOREACH_SAFE (node, &worker->scans) {
+        struct open_scan *open = CONTAINER_OF(node, struct open_scan, node);
+        masters_answer = masters_answer && lifecycle_scan_hand_over(open->scan);
+        close_scan(open);
+    }
 }
 
 static void *run(void *context)
 {
     struct gw_lifecycle_worker *worker = context;
-    uint64_t first = worker->interval_us < FIRST_PASS_US ? worker->interval_us : FIRST_PASS_US;
+    uint64_t first =
+        worker->context.interval_us < FIRST_PASS_US ? worker->context.interval_us : FIRST_PASS_US;
     wait_us(worker, first);
     while (!is_ending(worker)) {
         pass(worker);
-        wait_us(worker, worker->interval_us);
+        continue_scans(worker, clock_monotonic_us() + worker->context.interval_us);
     }
+    hand_over_scans(worker);
     return NULL;
 }
 
 struct gw_lifecycle_worker *gw_lifecycle_worker_new(struct gateway *gateway, uint64_t interval_us,
-                                                    uint64_t day_ms)
+                                                    uint64_t day_ms, uint64_t rate)
 {
     struct gw_lifecycle_worker *worker = gw_zalloc(sizeof *worker);
     worker->gateway = gateway;
-    worker->interval_us = interval_us;
-    worker->day_ms = day_ms;
+    worker->rate = rate;
+    list_init(&worker->scans);
+    worker->context.client = gateway->client;
+    worker->context.report = report;
+    worker->context.interval_us = interval_us;
+    worker->context.day_ms = day_ms;
     pthread_mutex_init(&worker->mutex, NULL);
     pthread_cond_init(&worker->is_ended, NULL);
     if (interval_us > 0 && pthread_create(&worker->thread, NULL, run, worker) != 0) {
-        worker->interval_us = 0;
+        worker->context.interval_us = 0;
         gw_lifecycle_worker_free(worker);
         return NULL;
     }
@@ -419,10 +372,10 @@ void gw_lifecycle_worker_free(struct gw_lifecycle_worker *worker)
     if (worker == NULL)
         return;
     pthread_mutex_lock(&worker->mutex);
-    atomic_store(&worker->is_ending, true);
+    atomic_store(&worker->context.is_ending, true);
     pthread_cond_broadcast(&worker->is_ended);
     pthread_mutex_unlock(&worker->mutex);
-    if (worker->interval_us > 0)
+    if (worker->context.interval_us > 0)
         (void)pthread_join(worker->thread, NULL);
     while (worker->known_count > 0)
         forget(worker, &worker->known[0]);
@@ -443,16 +396,21 @@ void gw_lifecycle_worker_print(const struct gw_lifecycle_worker *worker, struct 
 {
     print_counter(out, "catena_gateway_lifecycle_passes_total",
                   "Lifecycle passes over all buckets.", &worker->passes);
+    print_counter(out, "catena_gateway_lifecycle_listed_total",
+                  "Objects, versions and uploads that lifecycle scans have listed.",
+                  &worker->context.listed);
     print_counter(out, "catena_gateway_lifecycle_expired_total",
-                  "Objects expired by a lifecycle rule.", &worker->expired);
+                  "Objects expired by a lifecycle rule.", &worker->deleted[GW_LIFECYCLE_EXPIRE]);
     print_counter(out, "catena_gateway_lifecycle_removed_total",
                   "Noncurrent versions and delete markers removed by a lifecycle rule.",
-                  &worker->removed);
+                  &worker->deleted[GW_LIFECYCLE_REMOVE]);
     print_counter(out, "catena_gateway_lifecycle_protected_total",
                   "Times that a lifecycle rule skipped a version under retention or legal hold.",
                   &worker->spared);
     print_counter(out, "catena_gateway_lifecycle_aborted_total",
-                  "Multipart uploads aborted by a lifecycle rule.", &worker->aborted);
+                  "Multipart uploads aborted by a lifecycle rule.",
+                  &worker->deleted[GW_LIFECYCLE_ABORT]);
     print_counter(out, "catena_gateway_lifecycle_failures_total",
-                  "Lifecycle actions that failed; the next pass retries them.", &worker->failures);
+                  "Lifecycle actions that failed; the next scan retries them.",
+                  &worker->context.failures);
 }

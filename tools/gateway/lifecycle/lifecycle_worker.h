@@ -1,8 +1,5 @@
-/* The thread that does what lifecycle rules say: a pass over all buckets with rules, now and then.
- *
- * Any number of gateways may do that at the same time: an object is deleted only while it is the
- * very version that was judged (a condition of the delete, decided by the head of the chain), and
- * an upload that is gone is gone. One object or upload after the other, so the load is bounded.
+/* The thread that applies lifecycle rules. A pass starts a scan (lifecycle_scan.h) for each bucket
+ * that needs one. Long scans take turns between the passes, and all share one rate limit.
  *
  * It also remembers the rules of each bucket, as of the last pass or the last change through this
  * gateway, for x-amz-expiration. */
@@ -15,9 +12,10 @@ struct gateway;
 struct gw_lifecycle_worker;
 
 /* The first pass begins soon. interval_us 0: there are no passes, and no thread. day_ms: what a day
- * is; shorter in tests. NULL: the thread cannot be started. */
+ * is; shorter in tests. rate: entries listed per second, at least 1. NULL: the thread cannot be
+ * started. */
 struct gw_lifecycle_worker *gw_lifecycle_worker_new(struct gateway *gateway, uint64_t interval_us,
-                                                    uint64_t day_ms);
+                                                    uint64_t day_ms, uint64_t rate);
 /* Ends after the operation that is under way. NULL is allowed. */
 void gw_lifecycle_worker_free(struct gw_lifecycle_worker *worker);
 /* The bucket has these rules now (the document; no data: none). */

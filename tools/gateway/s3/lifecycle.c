@@ -129,24 +129,6 @@ uint64_t gw_lifecycle_abortion(const struct gw_lifecycle *lifecycle, const char 
     return first;
 }
 
-bool gw_lifecycle_expires(const struct gw_lifecycle *lifecycle)
-{
-    for (size_t i = 0; i < lifecycle->count; i++) {
-        if (is_expiring(&lifecycle->rules[i]))
-            return true;
-    }
-    return false;
-}
-
-bool gw_lifecycle_removes(const struct gw_lifecycle *lifecycle)
-{
-    for (size_t i = 0; i < lifecycle->count; i++) {
-        if (is_removing(&lifecycle->rules[i]))
-            return true;
-    }
-    return false;
-}
-
 bool gw_lifecycle_needs_tags(const struct gw_lifecycle *lifecycle)
 {
     for (size_t i = 0; i < lifecycle->count; i++) {
@@ -158,36 +140,53 @@ bool gw_lifecycle_needs_tags(const struct gw_lifecycle *lifecycle)
     return false;
 }
 
-bool gw_lifecycle_aborts(const struct gw_lifecycle *lifecycle)
+static uint64_t earliest_by(const struct gw_lifecycle_rule *rule, uint64_t written_ms,
+                            uint64_t day_ms)
 {
-    for (size_t i = 0; i < lifecycle->count; i++) {
-        if (is_aborting(&lifecycle->rules[i]))
-            return true;
+    /* An old object can get a tag, and a marker can be left alone, at any time. */
+    if (rule->tags.count > 0 || (rule->marker != NULL && strcmp(rule->marker, "true") == 0))
+        return written_ms;
+    const uint64_t days[] = {rule->expire_days, rule->noncurrent_days, rule->abort_days};
+    uint64_t first = rule->has_expire_date ? rule->expire_date_ms : UINT64_MAX;
+    for (size_t i = 0; i < sizeof days / sizeof days[0]; i++) {
+        uint64_t due_ms = after_days(written_ms, days[i], day_ms);
+        if (days[i] > 0 && due_ms < first)
+            first = due_ms;
     }
-    return false;
+    return first;
 }
 
-size_t gw_lifecycle_common_prefix(const struct gw_lifecycle *lifecycle, const char **ret_prefix)
+uint64_t gw_lifecycle_earliest(const struct gw_lifecycle *lifecycle, uint64_t written_ms,
+                               uint64_t day_ms)
 {
-    const char *common = NULL;
-    size_t length = 0;
-    *ret_prefix = "";
+    uint64_t first = UINT64_MAX;
+    for (size_t i = 0; i < lifecycle->count; i++) {
+        uint64_t due_ms = earliest_by(&lifecycle->rules[i], written_ms, day_ms);
+        if (lifecycle->rules[i].is_enabled && due_ms < first)
+            first = due_ms;
+    }
+    return first;
+}
+
+bool gw_lifecycle_next_prefix(const struct gw_lifecycle *lifecycle, enum gw_lifecycle_action action,
+                              struct slice done, bool is_prefix, struct slice *ret_prefix)
+{
+    static bool (*const has_action[GW_LIFECYCLE_ACTIONS])(const struct gw_lifecycle_rule *) = {
+        [GW_LIFECYCLE_EXPIRE] = is_expiring,
+        [GW_LIFECYCLE_REMOVE] = is_removing,
+        [GW_LIFECYCLE_ABORT] = is_aborting,
+    };
+    bool is_found = false;
     for (size_t i = 0; i < lifecycle->count; i++) {
         const struct gw_lifecycle_rule *rule = &lifecycle->rules[i];
-        if (!is_expiring(rule) && !is_removing(rule) && !is_aborting(rule))
+        struct slice prefix = slice_of_text(rule->prefix != NULL ? rule->prefix : "");
+        bool is_done = (is_prefix && slice_starts_with(prefix, done)) ||
+                       (slice_compare(prefix, done) < 0 && !slice_starts_with(done, prefix));
+        if (is_done || !has_action[action](rule) ||
+            (is_found && slice_compare(prefix, *ret_prefix) >= 0))
             continue;
-        if (rule->prefix == NULL)
-            return 0;
-        if (common == NULL) {
-            common = rule->prefix;
-            length = strlen(common);
-        }
-        size_t same = 0;
-        while (same < length && rule->prefix[same] == common[same])
-            same++;
-        length = same;
+        *ret_prefix = prefix;
+        is_found = true;
     }
-    if (common != NULL)
-        *ret_prefix = common;
-    return length;
+    return is_found;
 }

@@ -78,13 +78,24 @@ struct gw_lifecycle_version {
 uint64_t gw_lifecycle_removal(const struct gw_lifecycle *lifecycle,
                               const struct gw_lifecycle_version *version, uint64_t day_ms,
                               const struct gw_lifecycle_rule **ret_rule);
-/* Whether any rule that counts does that. */
-bool gw_lifecycle_removes(const struct gw_lifecycle *lifecycle);
-bool gw_lifecycle_expires(const struct gw_lifecycle *lifecycle);
-/* Or sizes: those of encrypted objects are in the metadata too. */
+/* Whether an enabled rule filters by tags or sizes; those of encrypted objects are in the metadata
+ * too. */
 bool gw_lifecycle_needs_tags(const struct gw_lifecycle *lifecycle);
-bool gw_lifecycle_aborts(const struct gw_lifecycle *lifecycle);
-/* What all keys begin with that any rule that counts applies to. */
-size_t gw_lifecycle_common_prefix(const struct gw_lifecycle *lifecycle, const char **ret_prefix);
+/* The earliest time at which a rule can delete something because of a write at `written_ms` or
+ * later. It does not cover an old version that becomes current again. */
+uint64_t gw_lifecycle_earliest(const struct gw_lifecycle *lifecycle, uint64_t written_ms,
+                               uint64_t day_ms);
+
+/* Each needs a listing of its own. The numbers are stored. */
+enum gw_lifecycle_action {
+    GW_LIFECYCLE_EXPIRE, /* objects */
+    GW_LIFECYCLE_REMOVE, /* noncurrent versions and delete markers */
+    GW_LIFECYCLE_ABORT,  /* multipart uploads */
+    GW_LIFECYCLE_ACTIONS,
+};
+/* The first prefix of an enabled rule with that action that may have keys after `done`, or with
+ * is_prefix, after all keys that begin with `done`. False: there is none. The rules own it. */
+bool gw_lifecycle_next_prefix(const struct gw_lifecycle *lifecycle, enum gw_lifecycle_action action,
+                              struct slice done, bool is_prefix, struct slice *ret_prefix);
 
 #endif
