@@ -116,16 +116,43 @@ outlasts() { # PROCESS RESTART: of the target
     ends 130 $follower
 }
 
+# More keys than the mirror queues, so that it saves a checkpoint.
+resumes_a_comparison() { # OPTION...: name the target
+    local last run=(mirror "$@" --once --delete --state "$bucket.wide" wide "$bucket/wide")
+    if [ ! -d wide ]; then
+        mkdir wide && touch 'wide/k +%'{10001..24000}
+        ok mb wide
+        ok cp -r wide catena:wide
+    fi
+    "$catena" "${run[@]}" --jobs 2 >events 2>&1 &
+    follower=$!
+    until_true 120 "a checkpoint" grep -qs '^after:' "$bucket.wide"
+    kill -KILL $follower
+    ends 137 $follower
+    last=$(sed -n 's/^after:k%20%2B%25\([0-9]*\) .*/\1/p' "$bucket.wide")
+    ok put one wide/early
+    ok --masters "$far" put one "$bucket/wide/stray"
+    "$catena" "${run[@]}" --json >events || complain "the comparison does not resume"
+    tail -n 1 events | jq -e ".copied + .unchanged == 24000 - $last + 1 and .removed == 1" >/dev/null ||
+        complain "after a checkpoint at $last: $(tail -n 1 events)"
+    [ "$(grep -om 1 'early\|%24000' events)" = early ] || complain "a change waited for the end of the comparison"
+    holds '.copied == 0 and .unchanged == 0' "${run[@]}"
+    [ "$("$catena" --masters "$far" ls "$bucket/wide/" | grep -c 'k +%')" -eq 14000 ] || complain "keys are missing"
+    ok rm wide/early
+}
+
 say "to a cluster"
 bucket=data mirror=(mirror --to-masters "$far" data/dir data/copy)
 compares_and_follows
 [ -z "${2:-}" ] || outlasts node-2 far_node
+[ -z "${2:-}" ] || resumes_a_comparison --to-masters "$far"
 
 say "to S3"
 s3=(--endpoint "$far_url" --ca-bundle tls.crt)
 bucket=cloud mirror=(mirror "${s3[@]}" --key-file sealing data/dir cloud/copy)
 compares_and_follows
 [ -z "${2:-}" ] || outlasts far-gateway far_gateway
+[ -z "${2:-}" ] || resumes_a_comparison "${s3[@]}"
 
 say "what is refused"
 refused 2 'no target given' "$catena" mirror data s3://cloud

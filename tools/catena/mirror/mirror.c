@@ -5,7 +5,10 @@
 #include <stdlib.h>
 
 #include "base/system/clock.h"
+#include "tools/shared/escape.h"
 #include "tools/shared/json.h"
+
+#define AFTER_TAG "after:"
 
 enum {
     PENDING_MAX = 10000, /* keys in memory; further changes wait in the cluster's history */
@@ -14,6 +17,8 @@ enum {
     RETRY_MS = 500,
     SAVE_EVERY_US = 1000000,
     ONCE_ROUNDS_MAX = 1000,
+    CHECKPOINT_KEYS = 1000,     /* of a comparison */
+    CHECKPOINT_ROUNDS_MAX = 16, /* of changes at one checkpoint, so that the comparison ends */
 };
 
 struct mirror {
@@ -24,6 +29,7 @@ struct mirror {
     struct mirror_tally tally;
     void *link;
     struct catena_watch *watch; /* NULL: a comparison is due */
+    struct text compared;       /* the last checkpoint of an unfinished comparison; empty: none */
     char *marked;               /* the position to save when the workers reach their mark */
     uint64_t marked_us;
     bool owes_summary;         /* of a comparison, at that mark */
@@ -62,8 +68,17 @@ static void print_summary(const struct mirror *mirror, const char *event)
 
 static void mark(struct mirror *mirror)
 {
+    struct text line = {0};
+    char *position = catena_watch_position(mirror->watch);
+    if (mirror->compared.length > 0) {
+        text_append(&line, AFTER_TAG);
+        gw_uri_encode(&line, slice_of(mirror->compared.data, mirror->compared.length), true);
+        text_append(&line, " ");
+    }
     free(mirror->marked);
-    mirror->marked = catena_watch_position(mirror->watch);
+    mirror->marked = cli_format("%s%s", text_cstr(&line), position);
+    free(position);
+    text_release(&line);
     mirror->marked_us = clock_monotonic_us();
     mirror_workers_mark(mirror->workers);
 }
@@ -139,20 +154,59 @@ static void drop_watch(struct mirror *mirror, const char *why)
     cli_note(mirror->cli, "%s: comparing everything", why);
     catena_watch_close(mirror->watch);
     mirror->watch = NULL;
+    text_clear(&mirror->compared);
+}
+
+static bool is_journal(const struct mirror_plan *plan, struct slice key)
+{
+    return name_is_journal(plan->from, key) || name_is_journal(plan->target->name, key);
+}
+
+static const char history_is_gone[] = "the changes since the last position have expired";
+
+/* Gives the next changes to the workers. False: the watch has failed, or is gone. */
+static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_count)
+{
+    const struct catena_change *changes = NULL;
+    size_t prefix_length = mirror->plan->from->key_length;
+    enum catena_status status = catena_watch_next(mirror->watch, wait_ms, &changes, ret_count);
+    if (status == CATENA_HISTORY_GONE) {
+        drop_watch(mirror, history_is_gone);
+        return false;
+    }
+    if (!succeeded(mirror, mirror_result_of(status, "source")))
+        return false;
+    for (size_t i = 0; i < *ret_count; i++) {
+        struct slice key =
+            slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
+        if (!is_journal(mirror->plan, key))
+            mirror_workers_add(mirror->workers, key);
+    }
+    return true;
 }
 
 /* ---- the comparison ---- */
+
+/* The workers have all keys up to `key`. Changes are read meanwhile, or a comparison that takes
+ * longer than they are kept would be followed by another, without end. */
+static void checkpoint(struct mirror *mirror, struct slice key)
+{
+    size_t count = 1;
+    for (unsigned round = 0; round < CHECKPOINT_ROUNDS_MAX && count > 0; round++)
+        if (!wait_for_workers(mirror, PENDING_MAX) || !add_changes(mirror, 0, &count))
+            return;
+    if (mirror->marked != NULL || key.length == 0)
+        return;
+    text_clear(&mirror->compared);
+    text_append_bytes(&mirror->compared, key);
+    mark(mirror);
+}
 
 struct cursor {
     bool is_target;
     struct mirror_page page;
     size_t at;
 };
-
-static bool is_journal(const struct mirror_plan *plan, struct slice key)
-{
-    return name_is_journal(plan->from, key) || name_is_journal(plan->target->name, key);
-}
 
 /* False: it is at its end, or the mirror is. */
 static bool peek_any(struct mirror *mirror, struct cursor *cursor, struct slice *ret_key)
@@ -203,7 +257,8 @@ static void note_empty_source(struct mirror *mirror)
  * ask the source first. */
 static void add_all(struct mirror *mirror, struct cursor *source, struct cursor *target)
 {
-    for (bool is_first = true;; is_first = false) {
+    for (uint64_t added = 0;;) {
+        bool is_first = added == 0 && source->page.after.length == 0;
         struct slice here = {0};
         struct slice there = {0};
         bool has_here = peek(mirror, source, &here);
@@ -226,6 +281,8 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
         }
         int order = !has_there ? -1 : !has_here ? 1 : slice_compare(here, there);
         mirror_workers_add(mirror->workers, order <= 0 ? here : there);
+        if (++added % CHECKPOINT_KEYS == 0 && mirror->watch != NULL)
+            checkpoint(mirror, order <= 0 ? here : there);
         source->at += order <= 0;
         target->at += order >= 0;
     }
@@ -262,49 +319,41 @@ static struct mirror_result check_bucket(const struct mirror_plan *plan)
 /* True: the workers have all keys. */
 static bool compare(struct mirror *mirror)
 {
-    struct cursor source = {0};
-    struct cursor target = {.is_target = true, .page.is_last = !mirror->plan->deletes};
+    bool is_resumed = mirror->watch != NULL;
     /* A single run without a state has no use for a history, which would be kept for ever. */
     bool watches = !mirror->plan->is_once || mirror->file->path != NULL;
     if (mirror->plan->deletes && !succeeded(mirror, check_bucket(mirror->plan)))
         return false;
-    if (watches && !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))
+    if (watches && !is_resumed &&
+        !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))
         return false;
+    struct text start = mirror->compared;
+    struct slice after = slice_of(start.data, start.length);
+    struct cursor source = {.page.after = after};
+    struct cursor target = {.is_target = true,
+                            .page = {.after = after, .is_last = !mirror->plan->deletes}};
+    text_init(&mirror->compared);
     add_all(mirror, &source, &target);
     mirror_page_release(&source.page);
     mirror_page_release(&target.page);
+    text_release(&start);
+    text_clear(&mirror->compared);
     if (!goes_on(mirror))
         return false;
-    if (watches)
+    if (mirror->watch != NULL)
         mark(mirror);
-    mirror->owes_summary = !mirror->plan->is_once;
-    return true;
+    mirror->owes_summary = !mirror->plan->is_once && mirror->watch != NULL;
+    return !is_resumed; /* the keys before the checkpoint may have changed since */
 }
 
 /* ---- following ---- */
 
-static const char history_is_gone[] = "the changes since the last position have expired";
-
 /* True: there were none. */
 static bool take_changes(struct mirror *mirror)
 {
-    const struct catena_change *changes = NULL;
     size_t count = 0;
-    size_t prefix_length = mirror->plan->from->key_length;
-    enum catena_status status = catena_watch_next(
-        mirror->watch, mirror->plan->is_once ? 0 : WATCH_WAIT_MS, &changes, &count);
-    if (status == CATENA_HISTORY_GONE) {
-        drop_watch(mirror, history_is_gone);
+    if (!add_changes(mirror, mirror->plan->is_once ? 0 : WATCH_WAIT_MS, &count))
         return false;
-    }
-    if (!succeeded(mirror, mirror_result_of(status, "source")))
-        return false;
-    for (size_t i = 0; i < count; i++) {
-        struct slice key =
-            slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
-        if (!is_journal(mirror->plan, key))
-            mirror_workers_add(mirror->workers, key);
-    }
     bool is_due =
         mirror->marked == NULL && clock_monotonic_us() - mirror->marked_us >= SAVE_EVERY_US;
     if (is_due || (mirror->plan->is_once && count == 0))
@@ -312,9 +361,21 @@ static bool take_changes(struct mirror *mirror)
     return count == 0;
 }
 
+/* Returns the watch's part of a saved line. A malformed line is left for the watch to reject. */
+static const char *take_checkpoint(struct mirror *mirror, const char *line)
+{
+    const char *end = strchr(line, ' ');
+    if (end == NULL || !slice_starts_with(slice_of_text(line), slice_of_text(AFTER_TAG)))
+        return line;
+    const char *key = line + strlen(AFTER_TAG);
+    bool is_valid =
+        end > key && gw_uri_decode(&mirror->compared, slice_of(key, (size_t)(end - key)), false);
+    return is_valid ? end + 1 : line;
+}
+
 static void resume(struct mirror *mirror)
 {
-    enum catena_status status = open_watch(mirror, mirror->file->position);
+    enum catena_status status = open_watch(mirror, take_checkpoint(mirror, mirror->file->position));
     if (status == CATENA_HISTORY_GONE)
         drop_watch(mirror, history_is_gone);
     else if (status != CATENA_OK)
@@ -329,7 +390,8 @@ static void feed_workers(struct mirror *mirror)
         /* Writers that never pause would keep a single run from ending; a listing ends. */
         if (is_once && round == ONCE_ROUNDS_MAX)
             drop_watch(mirror, "the changes do not end");
-        bool has_all = mirror->watch == NULL ? compare(mirror) : take_changes(mirror);
+        bool must_compare = mirror->watch == NULL || mirror->compared.length > 0;
+        bool has_all = must_compare ? compare(mirror) : take_changes(mirror);
         if (has_all && is_once)
             return;
     }
@@ -353,6 +415,7 @@ enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *f
     plan->target->link_close(mirror.link);
     catena_watch_close(mirror.watch);
     free(mirror.marked);
+    text_release(&mirror.compared);
     if (mirror.exit != CLI_OK)
         return mirror.exit;
     return interrupt_seen() ? CLI_INTERRUPTED : mirror.tally.exit;

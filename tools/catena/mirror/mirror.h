@@ -3,7 +3,10 @@
  * A change only says which key to look at; what is copied is what the source has by then. So a
  * change that is told twice or late does no harm, and a comparison is no more than looking at every
  * key. The watch is opened before the listing: what the one misses the other has (R56). A position
- * is saved when all keys that were told before it are done. */
+ * is saved when all keys that were told before it are done.
+ *
+ * During a comparison the saved line is "after:KEY POSITION", with the key percent-encoded: the
+ * keys up to KEY have been compared, and the watch covers them from POSITION on. */
 #ifndef CATENA_TOOLS_CATENA_MIRROR_H
 #define CATENA_TOOLS_CATENA_MIRROR_H
 

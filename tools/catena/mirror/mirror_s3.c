@@ -304,6 +304,13 @@ static struct mirror_result list(void *context, struct mirror_page *page)
         text_append(&query, "continuation-token=%s&", page->next.data);
     text_append(&query, "encoding-type=url&list-type=2&prefix=");
     gw_uri_encode(&query, prefix, false);
+    if (page->next.length == 0 && page->after.length > 0) {
+        struct text start = {0};
+        mirror_page_start(page, link->server->target.name, &start);
+        text_append(&query, "&start-after=");
+        gw_uri_encode(&query, slice_of(start.data, start.length), false);
+        text_release(&start);
+    }
     struct mirror_result result =
         ask(link, (struct s3_request){.method = "GET", .query = query.data});
     text_release(&query);

@@ -25,10 +25,20 @@ void mirror_page_release(struct mirror_page *page)
     text_release(&page->next);
 }
 
+void mirror_page_start(const struct mirror_page *page, const struct name *name, struct text *out)
+{
+    size_t room = NAME_KEY_BYTES_MAX - name->key_length;
+    text_append_bytes(out, slice_of(name->key, name->key_length));
+    if (name->key_length < NAME_KEY_BYTES_MAX && page->after.length <= room)
+        text_append_bytes(out, page->after);
+}
+
 enum catena_status mirror_page_list(struct mirror_page *page, struct catena_client *client,
                                     const struct name *name)
 {
     struct catena_list list = {0};
+    if (page->next.length == 0 && page->after.length > 0)
+        mirror_page_start(page, name, &page->next);
     enum catena_status status =
         catena_list(client, name->bucket, name->key, name->key_length, page->next.data,
                     page->next.length, NULL, PAGE_ITEMS, &list);

@@ -9,13 +9,18 @@
 struct mirror_page {
     struct text *keys; /* without the prefix */
     size_t count;
-    struct text next; /* where the next page begins */
+    struct slice after; /* borrowed; without the prefix: the first page begins after it. Empty: at
+                           the start */
+    struct text next;   /* where the next page begins */
     bool is_last;
 };
 void mirror_page_add(struct mirror_page *page, struct slice key);
 /* Drops the keys. */
 void mirror_page_clear(struct mirror_page *page);
 void mirror_page_release(struct mirror_page *page);
+/* Appends the whole key after which the first page begins. If that would be too long under this
+ * name, it is the name alone. */
+void mirror_page_start(const struct mirror_page *page, const struct name *name, struct text *out);
 /* Adds the next keys below a name in a cluster. After a failure the page is as before. */
 enum catena_status mirror_page_list(struct mirror_page *page, struct catena_client *client,
                                     const struct name *name);

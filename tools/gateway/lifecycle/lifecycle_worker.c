@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/contract.h"
 #include "base/daemon/metrics.h"
 #include "base/list.h"
-#include "base/contract.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "tools/gateway/lifecycle/lifecycle_scan.h"
