@@ -12,6 +12,7 @@
  * asked again. */
 enum {
     POLL_MS = 20,
+    CHAINS_PER_POLL_MS = 32, /* each answer costs the leader a pass over all chains */
     ASKED_MOST = 3,
     UNSEEN_MS = 3000,
     ELECTION_MS = 3000,
@@ -76,6 +77,7 @@ enum stop_result stop_cluster(struct cli *cli, uint32_t wait_ms, struct stop_end
 {
     struct stopping stopping = {0};
     uint64_t deadline_ms = clock_ms() + wait_ms;
+    int pause_ms = POLL_MS;
     *ret_end = (struct stop_end){.status = find_leader(cli)};
     if (ret_end->status == CATENA_OK)
         ret_end->status = ask(cli, &stopping);
@@ -93,9 +95,10 @@ enum stop_result stop_cluster(struct cli *cli, uint32_t wait_ms, struct stop_end
             return give_up(cli, STOP_INTERRUPTED);
         if (clock_ms() >= deadline_ms)
             return give_up(cli, STOP_CALLED_OFF);
-        (void)poll(NULL, 0, POLL_MS);
+        (void)poll(NULL, 0, pause_ms);
         if (catena_cluster_get(cli->client, &cluster) != CATENA_OK)
             continue;
+        pause_ms = POLL_MS + (int)(cluster->chain_count / CHAINS_PER_POLL_MS);
         bool is_done = cluster->stop >= CATENA_STOP_DONE;
         bool is_new_leader = stopping.term != 0 && cluster->term != stopping.term;
         bool is_over = is_called_off(&stopping, cluster);

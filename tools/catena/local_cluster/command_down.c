@@ -14,6 +14,7 @@
 enum { DOWN_DIR, DOWN_WAIT };
 
 enum { ASK_MS = 2000 }; /* for an answer of the masters */
+enum { QUIESCE_MS_PER_CHAIN = 2 }; /* in addition to half of --wait */
 
 static const struct cli_option options[] = {
     {"dir", 'd', "DIR", "directory of the local cluster"},
@@ -96,8 +97,8 @@ static size_t running(const struct local_cluster *cluster, enum local_role role)
     return count;
 }
 
-/* Whether the masters have chains to stop; they may be new, or have none that runs. */
-static bool has_chains(struct cli *cli, const struct local_cluster *cluster)
+/* How many chains the masters have to stop; they may be new, or have none that runs. */
+static uint32_t count_chains(struct cli *cli, const struct local_cluster *cluster)
 {
     struct catena_options open = CATENA_OPTIONS_INIT;
     struct catena_cluster *view = NULL;
@@ -110,10 +111,10 @@ static bool has_chains(struct cli *cli, const struct local_cluster *cluster)
                     catena_cluster_get(cli->client, &view) == CATENA_OK;
     free(certificate);
     if (!is_there)
-        return false;
-    bool has_chains = view->chain_count > 0;
+        return 0;
+    uint32_t chains = (uint32_t)view->chain_count;
     catena_cluster_free(view);
-    return has_chains;
+    return chains;
 }
 
 /* All replicas are equal before the first process ends. If that cannot be, the masters go first:
@@ -125,8 +126,9 @@ static enum cli_exit drain(struct cli *cli, const struct local_cluster *cluster,
     struct stop_end end = {0};
     enum stop_result result = STOP_REFUSED;
     interrupt_catch();
-    if (has_chains(cli, cluster))
-        result = stop_cluster(cli, wait_ms, &end);
+    uint32_t chains = count_chains(cli, cluster);
+    if (chains > 0)
+        result = stop_cluster(cli, wait_ms + chains * QUIESCE_MS_PER_CHAIN, &end);
     catena_close(cli->client);
     cli->client = NULL;
     *ret_is_drained = result == STOP_DONE;
@@ -158,7 +160,9 @@ static enum cli_exit bring_down(struct cli *cli, const char *dir, uint32_t wait_
     bool is_drained = false;
     signal_group(cluster, LOCAL_GATEWAY, pids);
     await_group(cluster, LOCAL_GATEWAY, pids, deadline_ms, outcomes);
+    uint64_t begun_ms = clock_ms();
     exit = drain(cli, cluster, wait_ms / 2, &is_drained);
+    deadline_ms += clock_ms() - begun_ms; /* no process was asked to end during that time */
     if (exit != CLI_OK)
         return exit;
     /* Supervisors end sooner while masters listen to them. */
