@@ -61,6 +61,8 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
     live->refused = false;
     if (live->map_version != beat->map_version)
         core->admin->heads_due = true;
+    if (live->map_version < beat->map_version)
+        live->behind_since_us = 0; /* it is slow, but pushes reach it */
     live->map_version = beat->map_version;
     live->space_total = beat->space_total;
     live->space_free = beat->space_free;

@@ -12,11 +12,17 @@
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/replan.h"
 #include "config_master/core/state/membership.h"
 #include "config_master/plan/validate.h"
 
 enum { INFLIGHT_MAX = 256 };
+
+/* One command has to fit into one delta of the map, or every node gets the whole map for it. A
+ * split adds one more row. */
+enum { BATCH_ROWS = CM_PAGE_ROWS - 1 };
+_Static_assert((int)BATCH_ROWS <= (int)CM_ROWS_PER_COMMAND, "a batch is one command");
 
 /* One command being filled. */
 struct batch {
@@ -156,7 +162,7 @@ static void batch_add(struct cm_core *core, struct batch *batch, uint32_t number
     }
     TRACE(&core->options.trace, "chain-plan chain=%u step=%s epoch=%llu", number,
           plan_kind_name(step->kind), (unsigned long long)step->row.epoch);
-    if (batch->count == CM_ROWS_PER_COMMAND)
+    if (batch->count == BATCH_ROWS)
         batch_flush(core, batch);
 }
 
@@ -236,7 +242,7 @@ void cm_planner_run(struct cm_core *core)
         return;
     struct cm_facts *facts = mem_alloc(sizeof *facts);
     struct batch batch = {0};
-    batch.changes = mem_alloc(CM_ROWS_PER_COMMAND * sizeof *batch.changes);
+    batch.changes = mem_alloc(BATCH_ROWS * sizeof *batch.changes);
     cm_candidates_begin(core);
     for (uint32_t i = 0; i < core->dirty_count; i++) {
         core->books[core->dirty[i]].is_dirty = false;

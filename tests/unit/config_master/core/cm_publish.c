@@ -203,6 +203,24 @@ START_TEST(a_node_that_fell_behind_is_told_again)
 }
 END_TEST
 
+START_TEST(a_node_that_is_catching_up_is_not_told_again)
+{
+    struct world_node *node = world_node(&world, 2);
+    char name[16];
+    node->deaf = true;
+    for (unsigned i = 0; i < 20; i++)
+        world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0, text_format(name, sizeof name, "bucket-%u", i), 100 + i);
+    world.configs = 0;
+    for (unsigned i = 0; i < 10; i++) {
+        node->map_version++;
+        world_run(&world, 200000);
+    }
+    ck_assert_uint_eq(world.configs, 0);
+    world_run(&world, 600000);
+    ck_assert_uint_eq(world.configs, 1);
+}
+END_TEST
+
 /* The largest there is; a sanitizer sees the same in a smaller one. */
 #ifdef CATENA_SANITIZED
 enum { MANY_CHAINS = 8192 };
@@ -227,11 +245,14 @@ START_TEST(a_big_map_comes_in_pages_and_complete)
     ck_assert_uint_ge(big.configs, 3 * MANY_CHAINS / 512);
     for (uint32_t i = 1; i <= 3; i++)
         ck_assert_uint_ge(world_node(&big, i)->map_version, version);
+    big.configs = 0;
     world_kill(&big, 2);
     world_obituary(&big, 2);
     world_run(&big, 1000000); /* R31 */
     for (uint32_t i = 0; i < MANY_CHAINS; i += 997)
         ck_assert_uint_eq(world_row(&big, i)->members_count, 2);
+    /* Each of the two other nodes gets each change once, not a whole map for each command. */
+    ck_assert_uint_le(big.configs, 2 * (MANY_CHAINS / 512 + 4));
     world_release(&big);
 }
 END_TEST
@@ -252,6 +273,7 @@ int main(void)
     tcase_add_test(tcase, removed_buckets_and_nodes_are_told_in_deltas);
     tcase_add_test(tcase, decided_rows_are_never_published);
     tcase_add_test(tcase, a_node_that_fell_behind_is_told_again);
+    tcase_add_test(tcase, a_node_that_is_catching_up_is_not_told_again);
     tcase_add_test(tcase, a_big_map_comes_in_pages_and_complete);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
