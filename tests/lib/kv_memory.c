@@ -32,6 +32,7 @@ struct kv_memory {
     bool has_single_deletes[KV_FAMILIES_MAX];
     uint64_t gets;
     uint64_t scans;
+    uint64_t seeks;
     uint64_t changes;
     struct cut cuts[KV_FAMILIES_MAX];
     uint64_t cuts_met;
@@ -215,6 +216,7 @@ static bool memory_pass_damaged(struct kv_iterator *iterator, struct slice *ret_
 static void memory_seek(struct kv_iterator *iterator, struct slice key)
 {
     struct slice from = buf_slice(iterator->from);
+    iterator->store->seeks++;
     if (slice_compare(key, from) < 0)
         key = from;
     find_cut(iterator, &iterator->store->cuts[iterator->family], key);
@@ -486,6 +488,11 @@ uint64_t kv_memory_gets(const struct kv_memory *store)
 uint64_t kv_memory_scans(const struct kv_memory *store)
 {
     return store->scans;
+}
+
+uint64_t kv_memory_seeks(const struct kv_memory *store)
+{
+    return store->seeks;
 }
 
 uint64_t kv_memory_changes(const struct kv_memory *store)

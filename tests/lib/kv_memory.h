@@ -63,6 +63,8 @@ bool kv_memory_lose(struct kv_memory *store, unsigned family, struct slice key);
 uint64_t kv_memory_gets(const struct kv_memory *store);
 /* Iterators that were opened. */
 uint64_t kv_memory_scans(const struct kv_memory *store);
+/* Seeks of open iterators. */
+uint64_t kv_memory_seeks(const struct kv_memory *store);
 /* Grows with each change of what is visible: whoever has judged it need not again. */
 uint64_t kv_memory_changes(const struct kv_memory *store);
 /* A table that cannot be read: from now on a walk over the family that comes from before `key` ends

@@ -416,6 +416,21 @@ START_TEST(an_upload_goes_with_its_bucket)
 }
 END_TEST
 
+START_TEST(the_search_for_orphaned_uploads_skips_a_bucket_that_exists)
+{
+    enum { UPLOADS = 50 };
+    for (uint64_t id = 1; id <= UPLOADS; id++) {
+        world_open(world, 0, "big", id);
+        world_run(world);
+    }
+    uint64_t before = kv_memory_seeks(world->nodes[1].store);
+    world_advance(world, 3000000); /* the search runs every 2.5 s */
+    ck_assert_uint_gt(kv_memory_seeks(world->nodes[1].store), before);
+    ck_assert_uint_le(kv_memory_seeks(world->nodes[1].store) - before, 2);
+    assert_rows(CN_FAMILY_MULTI, UPLOADS);
+}
+END_TEST
+
 START_TEST(a_bucket_that_is_being_deleted_takes_no_step_but_an_abort)
 {
     open_with_two_parts();
@@ -536,6 +551,7 @@ int main(void)
     tcase_add_test(tests, an_assembled_object_goes_with_all_its_chunks);
     tcase_add_test(tests, an_upload_that_nobody_touches_stays);
     tcase_add_test(tests, an_upload_goes_with_its_bucket);
+    tcase_add_test(tests, the_search_for_orphaned_uploads_skips_a_bucket_that_exists);
     tcase_add_test(tests, a_bucket_that_is_being_deleted_takes_no_step_but_an_abort);
     tcase_add_test(tests, a_full_disk_refuses_every_step_but_an_abort);
     tcase_add_test(tests, nonsense_is_refused);
