@@ -85,6 +85,9 @@
 #define FEATURES_WEBSITES 6u
 #define FEATURES_BLOCKED_ENCRYPTION 6u
 
+/* Gateways store the progress of lifecycle scans in the bucket's configuration (D85). */
+#define FEATURES_LIFECYCLE_SCANS 7u
+
 /* Nodes store the live bytes of each segment of the value log (kv_store_upgrade). */
 #define FEATURES_STORE_UPGRADE 7u
 
@@ -93,8 +96,6 @@
 
 /* The values of small objects lie in the value log (D79). */
 #define FEATURES_SMALL_VALUES 7u
-/* Gateways store the progress of lifecycle scans in the bucket's configuration (D85). */
-#define FEATURES_LIFECYCLE_SCANS 7u
 
 /* Chunks carry checksums of their blocks (R67). */
 #define FEATURES_BLOCK_CHECKSUMS 7u

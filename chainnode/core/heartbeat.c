@@ -17,7 +17,7 @@
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 
-enum { LINKS_MAX = 1024, TEXT_BYTES_MAX = 400 };
+enum { LINKS_MAX = 1024, TEXT_BYTES_MAX = 400, REPORTS_PER_GAP = 512 };
 
 /* ---- leases ---- */
 
@@ -222,16 +222,17 @@ static void send_heartbeat(struct cn_core *core)
     cn_quotas_tell(core, &beat);
     cn_send_master(core, WIRE_HEARTBEAT)->u.heartbeat = beat;
     core->is_beat_wanted = core->quotas.has_more;
-    core->last_beat_us = core->now_us;
+    /* Reports are repeated until the leader answers, so a busy leader would get ever more. */
+    uint64_t gaps = 1 + beat.chains_count / REPORTS_PER_GAP;
+    core->early_beat_us = core->now_us + gaps * (core->options.heartbeat_us / 20);
     core->next_beat_us = core->now_us + core->options.heartbeat_us;
 }
 
 /* News do not wait for the next beat, but a storm of them is one beat. */
 void cn_heartbeat_tick(struct cn_core *core)
 {
-    uint64_t gap = core->options.heartbeat_us / 20;
-    if (core->is_beat_wanted && core->beat > 0 && core->next_beat_us > core->last_beat_us + gap)
-        core->next_beat_us = core->last_beat_us + gap;
+    if (core->is_beat_wanted && core->beat > 0 && core->next_beat_us > core->early_beat_us)
+        core->next_beat_us = core->early_beat_us;
     if (core->now_us >= core->next_beat_us)
         send_heartbeat(core);
 }

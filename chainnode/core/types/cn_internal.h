@@ -245,7 +245,7 @@ struct cn_core {
     uint64_t lease_waiting_until_us;
     uint64_t lease_waiting_map;
     uint64_t next_beat_us;
-    uint64_t last_beat_us;
+    uint64_t early_beat_us; /* news do not cause a heartbeat before this time */
     uint64_t next_idle_us;
     uint64_t next_uploads_us;
     uint64_t sync_counter;

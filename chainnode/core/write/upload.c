@@ -194,7 +194,7 @@ enum err cn_multi_watch(struct cn_core *core, struct cn_chain *chain)
             drop_upload(core, chain, &name);
         struct cn_key next = cn_key_part(chain->id, name.bucket, name.name, name.id,
                                          UINT32_MAX); /* over its parts */
-        if (cn_bucket(core, name.bucket) != NULL) /* none of this bucket's uploads has to go */
+        if (cn_bucket(core, name.bucket) != NULL)     /* none of this bucket's uploads has to go */
             next = cn_key_multi_name(chain->id, name.bucket + 1, slice_of(NULL, 0));
         kv_scan_seek(&rows, cn_key_slice(&next));
     }

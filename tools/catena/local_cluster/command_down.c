@@ -13,7 +13,7 @@
 
 enum { DOWN_DIR, DOWN_WAIT };
 
-enum { ASK_MS = 2000 }; /* for an answer of the masters */
+enum { ASK_MS = 2000 };            /* for an answer of the masters */
 enum { QUIESCE_MS_PER_CHAIN = 2 }; /* in addition to half of --wait */
 
 static const struct cli_option options[] = {

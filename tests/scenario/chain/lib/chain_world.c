@@ -172,6 +172,8 @@ static void store(struct world_node *node, struct cn_effect *effect)
 static void take_report(struct world *world, struct world_node *node,
                         const struct wire_chain_report *report)
 {
+    if (report->chain >= WORLD_CHAINS)
+        return; /* a test has sent that chain to the node directly */
     node->flags[report->chain] = report->flags;
     node->twins[report->chain] = report->twin;
     struct world_row *row = &world->rows[report->chain];

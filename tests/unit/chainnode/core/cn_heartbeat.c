@@ -2,6 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "chainnode/core/types/cn_internal.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 
 static struct world *world;
@@ -147,6 +148,49 @@ START_TEST(asked_whether_its_disk_works_it_stores_something)
 }
 END_TEST
 
+static bool count_reports(struct world *at, uint32_t node, const struct wire_heartbeat *beat,
+                          void *context)
+{
+    (void)at;
+    (void)node;
+    *(uint64_t *)context += beat->chains_count;
+    return true; /* no reply */
+}
+
+START_TEST(news_do_not_flood_a_slow_leader_with_reports)
+{
+    enum { CHAINS = 2048 };
+    static struct wire_row rows[CHAINS];
+    struct wire_member me = {.node = 1, .incarnation = 1};
+    uint64_t reports = 0;
+    for (uint32_t i = 0; i < CHAINS; i++)
+        rows[i] = (struct wire_row){.chain = WORLD_CHAINS + i,
+                                    .epoch = 1,
+                                    .version = 1,
+                                    .members = &me,
+                                    .members_count = 1};
+    struct wire_message message = {.type = WIRE_CONFIG};
+    message.u.config = (struct wire_config){.cluster = world->nodes[1].core->options.cluster,
+                                            .from_version = world->version,
+                                            .version = world->version + 1,
+                                            .chain_count = WORLD_CHAINS + CHAINS,
+                                            .rows = rows,
+                                            .rows_count = CHAINS};
+    struct cn_event event = {.kind = CN_EVENT_RECEIVE_MASTER, .message = &message};
+    world->on_beat = count_reports;
+    world->on_beat_context = &reports;
+    world_event(world, 1, &event);
+    for (uint64_t challenge = 1; challenge <= 20; challenge++) {
+        message = (struct wire_message){.type = WIRE_BEAT_REPLY};
+        message.u.beat_reply = (struct wire_beat_reply){.incarnation = 1, .challenge = challenge};
+        world_event(world, 1, &event);
+        world_advance(world, 5000);
+    }
+    ck_assert_uint_ge(reports / CHAINS, 2);
+    ck_assert_uint_le(reports / CHAINS, 5);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cn_heartbeat");
@@ -158,6 +202,7 @@ int main(void)
     tcase_add_test(tests, the_highest_challenge_to_this_incarnation_is_echoed);
     tcase_add_test(tests, it_tells_how_long_its_disk_lets_it_wait);
     tcase_add_test(tests, asked_whether_its_disk_works_it_stores_something);
+    tcase_add_test(tests, news_do_not_flood_a_slow_leader_with_reports);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -209,7 +209,8 @@ START_TEST(a_node_that_is_catching_up_is_not_told_again)
     char name[16];
     node->deaf = true;
     for (unsigned i = 0; i < 20; i++)
-        world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0, text_format(name, sizeof name, "bucket-%u", i), 100 + i);
+        world_admin(&world, conn, WIRE_ADMIN_BUCKET_CREATE, 0, 0,
+                    text_format(name, sizeof name, "bucket-%u", i), 100 + i);
     world.configs = 0;
     for (unsigned i = 0; i < 10; i++) {
         node->map_version++;
