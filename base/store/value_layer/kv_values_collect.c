@@ -8,6 +8,7 @@
 
 /* Garbage, as a percentage of the live bytes. Collection begins below the bounds of 25 and 10. */
 enum { GARBAGE_PERCENT_MAX = 25, LOAD_PERCENT = 20, REST_PERCENT = 9 };
+enum { UNFREED_PERCENT = 5 }; /* that may be copied before a segment is unlinked */
 /* So many segments of garbage are always allowed under load: they often die without being copied.
  */
 enum { LOAD_SEGMENTS = 2 };
@@ -37,7 +38,7 @@ struct step {
     uint64_t walked_bytes;
     uint64_t copied_bytes;
     struct kv_values_changes changes;
-    bool is_blocked; /* by a lack of space or descriptors */
+    bool is_blocked; /* by readers, or a lack of space or descriptors */
 };
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -123,11 +124,27 @@ static enum err explain(enum err err, char *ret_text, size_t text_size)
     return err;
 }
 
+/* While a reader keeps emptied segments on the disk, copying only takes more space. */
+static bool waits_for_readers(struct kv_values *values)
+{
+    struct value_log_stats now = value_log_stats(values->log);
+    if (!value_log_waits(values->log) || now.unlinked != values->last_freed.unlinked)
+        values->last_freed = now;
+    uint64_t allowed =
+        kv_values_share(values) >= SHARE_OF_FULL_DISK
+            ? 0
+            : value_log_segment_bytes(values->log) + now.live_bytes * UNFREED_PERCENT / 100;
+    return now.collected_bytes - values->last_freed.collected_bytes > allowed;
+}
+
 /* A segment is chosen. */
 static enum err run_step(struct kv_values *values, struct step *step, char *ret_text,
                          size_t text_size)
 {
     struct value_log *log = values->log;
+    step->is_blocked = waits_for_readers(values);
+    if (step->is_blocked)
+        return ERR_OK;
     step->is_blocked = !kv_values_claim(values, value_log_collect_bytes(log));
     if (step->is_blocked) {
         value_log_collect_cancel(log); /* deletions may make another one fit */
@@ -194,12 +211,14 @@ enum err kv_values_collect_after(struct kv_values *values, uint64_t appended, ch
     while (debt > 0 && clock_monotonic_us() < until_us && value_log_choose(log, SHARE_LOAD)) {
         struct step step = {.cost_max = STEP_BYTES_MAX, .yield_max = debt, .until_us = until_us};
         enum err err = run_step(values, &step, ret_text, text_size);
+        if (err == ERR_OK)
+            err = unlink_empty(values, ret_text, text_size);
         if (err != ERR_OK)
             return err;
         debt -=
             step.is_blocked ? debt : smaller(debt, value_log_collect_yield(log, step.walked_bytes));
     }
-    return unlink_empty(values, ret_text, text_size);
+    return ERR_OK;
 }
 
 /* The fuller the disk and the lighter the load, the less garbage makes a segment worth copying. */
@@ -241,7 +260,7 @@ enum err kv_values_idle(struct kv_values *values, uint64_t bytes_max, bool *ret_
                             .yield_max = UINT64_MAX,
                             .until_us = clock_monotonic_us() + IDLE_US_MAX};
         err = run_step(values, &step, ret_text, text_size);
-        has_more = !step.is_blocked;
+        has_more = !step.is_blocked || waits_for_readers(values);
     }
     if (err == ERR_OK)
         err = unlink_empty(values, ret_text, text_size);

@@ -22,9 +22,10 @@ struct kv_values {
     struct kv_values_disk *disk; /* NULL: the log is on the file system of the records */
     _Atomic unsigned disk_share; /* as kv_store_set_values_share */
 
-    uint64_t debt_bytes;      /* garbage that past writes have yet to collect */
-    uint64_t seen_live_bytes; /* after the last write */
-    bool is_loaded;           /* values were written or deleted since the last idle step */
+    uint64_t debt_bytes;               /* garbage that past writes have yet to collect */
+    uint64_t seen_live_bytes;          /* after the last write */
+    bool is_loaded;                    /* values were written or deleted since the last idle step */
+    struct value_log_stats last_freed; /* when a segment was last unlinked, or none waited */
 
     struct value_log *log;
     uint64_t external_min_bytes[KV_FAMILIES_MAX];

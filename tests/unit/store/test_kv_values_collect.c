@@ -145,6 +145,24 @@ START_TEST(a_slow_disk_does_not_hold_a_write_for_a_second)
 }
 END_TEST
 
-SUITE_MAIN("kv_values_collect", garbage_is_bounded_under_load_and_at_rest,
-           survivors_share_no_segment_with_new_values,
+START_TEST(a_long_scan_does_not_make_collection_fill_the_disk)
+{
+    bool has_more = true;
+    begin();
+    uint64_t before = kv_store_values(store).bytes;
+    struct kv_store_view *view = kv_store_view_open(store, true);
+    change_range(KEYS, 7, false);
+    for (unsigned i = 0; i < 50; i++)
+        ck_assert_int_eq(kv_store_collect(store, STEP_BYTES, &has_more, NULL, 0), ERR_OK);
+    ck_assert(has_more);
+    ck_assert_uint_lt(kv_store_values(store).bytes, before + before / 20 + 2ull * SEGMENT_BYTES);
+    kv_store_view_close(view);
+    collect_all(store);
+    expect_garbage(10, 0);
+    end();
+}
+END_TEST
+
+SUITE_MAIN("kv_values_collect", a_long_scan_does_not_make_collection_fill_the_disk,
+           garbage_is_bounded_under_load_and_at_rest, survivors_share_no_segment_with_new_values,
            a_slow_disk_does_not_hold_a_write_for_a_second)
