@@ -1,4 +1,4 @@
-/* Garbage collection (D80): the live values of the segment with the most garbage are appended
+/* Garbage collection (D80): the live values of a segment with much garbage are appended
  * again, their records are pointed to the copies, and then the segment has no live bytes. */
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/space/kv_headroom.h"

@@ -167,8 +167,9 @@ enum { VALUE_LOG_SHARE_MAX = 256 };
 
 /* The garbage that only collection can free: without the segments that wait to be unlinked. */
 uint64_t value_log_garbage_bytes(const struct value_log *log);
-/* Unless a segment is being collected, chooses the sealed one with the largest share of garbage, if
- * that is at least 1/share. Returns whether one is being collected now. */
+/* Unless a segment is being collected, chooses a sealed one of which at least 1/share is garbage:
+ * by garbage and age, or with VALUE_LOG_SHARE_MAX the emptiest. Returns whether one is chosen now.
+ */
 bool value_log_choose(struct value_log *log, unsigned share);
 /* Gives up the segment being collected; it can be chosen again. */
 void value_log_collect_cancel(struct value_log *log);

@@ -8,21 +8,42 @@ uint64_t value_log_garbage_bytes(const struct value_log *log)
     return log->total_bytes > others ? log->total_bytes - others : 0;
 }
 
+/* Garbage per byte copied, times age: a young segment is still losing values, so waiting pays, and
+ * an old one is not. After the cost-benefit policy of Sprite LFS. Only the first segment of each
+ * rank is a candidate. Returns the rank, or 0. */
+static unsigned best_rank(const struct value_log *log, unsigned share)
+{
+    unsigned best = 0;
+    uint64_t best_score = 0;
+    for (unsigned rank = VALUE_LOG_SHARE_MAX; rank >= VALUE_LOG_SHARE_MAX / share; rank--) {
+        struct list_node *first = list_first(&log->ranks[rank]);
+        if (first == NULL)
+            continue;
+        if (rank == VALUE_LOG_SHARE_MAX || share == VALUE_LOG_SHARE_MAX)
+            return rank;
+        uint64_t age = log->next_id - CONTAINER_OF(first, struct segment, node)->id;
+        uint64_t score = age * rank * VALUE_LOG_SHARE_MAX / (VALUE_LOG_SHARE_MAX - rank);
+        if (score > best_score) {
+            best = rank;
+            best_score = score;
+        }
+    }
+    return best;
+}
+
 bool value_log_choose(struct value_log *log, unsigned share)
 {
     PRE(share > 0 && share <= VALUE_LOG_SHARE_MAX);
     struct collection *collection = &log->collection;
     if (collection->walk.segment != NULL)
         return true;
-    for (unsigned rank = VALUE_LOG_SHARE_MAX; rank >= VALUE_LOG_SHARE_MAX / share; rank--) {
-        struct list_node *first = list_first(&log->ranks[rank]);
-        if (first == NULL)
-            continue;
-        *collection = (struct collection){.walk = collection->walk, .rank = rank};
-        segment_walk_begin(&collection->walk, CONTAINER_OF(first, struct segment, node), 0);
-        return true;
-    }
-    return false;
+    unsigned rank = best_rank(log, share);
+    if (rank == 0)
+        return false;
+    *collection = (struct collection){.walk = collection->walk, .rank = rank};
+    segment_walk_begin(&collection->walk, CONTAINER_OF(log->ranks[rank].next, struct segment, node),
+                       0);
+    return true;
 }
 
 void value_log_collect_cancel(struct value_log *log)

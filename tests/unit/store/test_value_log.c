@@ -511,6 +511,24 @@ START_TEST(sparse_segment_is_walked_in_order)
 }
 END_TEST
 
+START_TEST(an_old_segment_goes_before_an_emptier_young_one_unless_the_disk_is_full)
+{
+    for (unsigned i = 0; i < 12 * 3 + 1; i++) {
+        struct value_pointer pointer = must_append(i, VALUE_BYTES);
+        if (i != 0 && i != 33 && i != 34) /* a third of segment 1, two thirds of segment 12 */
+            value_log_live(value_log, pointer.segment, bytes_of(&pointer));
+    }
+    value_log_counted(value_log);
+    struct value_log_record record;
+    ck_assert(value_log_choose(value_log, 8) && value_log_collect_next(value_log, &record));
+    ck_assert_uint_eq(record.pointer.segment, 1);
+    value_log_collect_cancel(value_log);
+    ck_assert(value_log_choose(value_log, VALUE_LOG_SHARE_MAX));
+    ck_assert(value_log_collect_next(value_log, &record));
+    ck_assert_uint_eq(record.pointer.segment, 12);
+}
+END_TEST
+
 START_TEST(segment_with_a_damaged_header_is_kept)
 {
     struct value_pointer pointers[4];
@@ -570,6 +588,7 @@ int main(void)
     tcase_add_test(tcase, sparse_segment_is_walked_in_order);
     tcase_add_test(tcase, segment_with_a_damaged_header_is_kept);
     tcase_add_test(tcase, segment_being_filled_goes_at_rest_when_it_is_all_garbage);
+    tcase_add_test(tcase, an_old_segment_goes_before_an_emptier_young_one_unless_the_disk_is_full);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
