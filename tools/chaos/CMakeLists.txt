@@ -10,7 +10,7 @@ target_link_libraries(catena_chaos PUBLIC catena_history catena_replicas catena_
 # Loaded into the daemons that are tested. Sanitizers want to be loaded first themselves: without it then.
 if(NOT CATENA_SANITIZE)
   add_library(catena_chaos_layer MODULE layer/layer.c layer/layer_clock.c layer/layer_connect.c layer/layer_disk.c
-                                        layer/layer_threads.c)
+                                        layer/layer_hard_disk.c layer/layer_threads.c)
   target_link_libraries(catena_chaos_layer PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
   set_target_properties(catena_chaos_layer PROPERTIES PREFIX "" OUTPUT_NAME chaos-layer
                         LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/catena)

@@ -16,6 +16,12 @@ struct disk_control {
     atomic_uint is_unreadable;  /* pread, by which stores read, fails with EIO */
     atomic_uint has_no_threads; /* layer_threads.c */
     struct clock_control clock;
+    /* What the simulated hard disk has done (layer_hard_disk.h). Scripts read these at byte 72. */
+    atomic_ullong hard_disk_seeks;
+    atomic_ullong hard_disk_bytes;
+    atomic_ullong hard_disk_us;
+    atomic_uint
+        is_uncached; /* byte 96: every read goes to it, as if it held far more than memory */
 };
 
 /* On each file: how far it was written, and its size, when it was last synced. */

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "tools/chaos/layer/layer.h"
+#include "tools/chaos/layer/layer_hard_disk.h"
 
 enum { FILES_MAX = 65536, FIRST_FILE = 3, HANG_SLICE_US = 2000 };
 
@@ -83,8 +84,9 @@ static void before_read(int fd)
         wait_for_disk();
 }
 
-static void after_write(int fd, const struct stat *info, uint64_t end)
+static void after_write(int fd, const struct stat *info, uint64_t end, ssize_t bytes)
 {
+    hard_disk_write(fd, end - (uint64_t)bytes, (uint64_t)bytes);
     if (fd >= FILES_MAX)
         return;
     if (atomic_load(&files[fd].inode) != info->st_ino) {
@@ -107,6 +109,7 @@ static int sync_file(int fd, int (*real)(int))
     if (!is_file(fd, &info))
         return real(fd);
     wait_for_disk();
+    hard_disk_sync(fd);
     if (atomic_load(&layer_control->is_lying) != 0)
         return 0;
     unsigned left = atomic_load(&layer_control->syncs_to_fail);
@@ -159,7 +162,10 @@ LAYER ssize_t pread(int fd, void *bytes, size_t length, off_t offset)
         errno = EIO;
         return -1;
     }
-    return real_pread(fd, bytes, length, offset);
+    ssize_t got = real_pread(fd, bytes, length, offset);
+    if (got > 0)
+        hard_disk_read(fd, (uint64_t)offset, (uint64_t)got);
+    return got;
 }
 
 LAYER ssize_t pread64(int fd, void *bytes, size_t length, off_t offset)
@@ -177,7 +183,7 @@ LAYER ssize_t write(int fd, const void *bytes, size_t length)
     if (written > 0) {
         int error = errno;
         off_t end = lseek(fd, 0, SEEK_CUR);
-        after_write(fd, &info, end < 0 ? 0 : (uint64_t)end);
+        after_write(fd, &info, end < 0 ? 0 : (uint64_t)end, written);
         errno = error;
     }
     return written;
@@ -191,7 +197,7 @@ LAYER ssize_t pwrite(int fd, const void *bytes, size_t length, off_t offset)
         wait_for_disk();
     ssize_t written = real_pwrite(fd, bytes, length, offset);
     if (counts && written > 0)
-        after_write(fd, &info, (uint64_t)(offset + written));
+        after_write(fd, &info, (uint64_t)(offset + written), written);
     return written;
 }
 
@@ -208,7 +214,7 @@ LAYER ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset
         wait_for_disk();
     ssize_t written = real_pwritev(fd, parts, count, offset);
     if (counts && written > 0)
-        after_write(fd, &info, (uint64_t)(offset + written));
+        after_write(fd, &info, (uint64_t)(offset + written), written);
     return written;
 }
 
