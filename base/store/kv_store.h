@@ -21,6 +21,8 @@ struct kv_store;
 struct journal_system;
 struct value_log_system;
 struct value_place;
+struct value_log;
+struct value_sweep;
 
 struct kv_store_family {
     const char *name;
@@ -107,6 +109,9 @@ bool kv_store_place(struct kv_store *store, unsigned family, struct slice key,
 struct buf *kv_store_read_part(struct kv_store *store, unsigned family, struct slice key,
                                uint32_t offset, uint32_t length);
 
+/* For value_sweep_new and value_log_meter. The store has a family with external values. */
+struct value_log *kv_store_value_log(struct kv_store *store);
+
 /* Empties the block cache, so that what is read next is verified on the disk. Any thread. */
 void kv_store_drop_cache(struct kv_store *store);
 
@@ -120,6 +125,12 @@ struct kv_store_view;
 struct kv_store_view *kv_store_view_open(struct kv_store *store, bool has_values);
 /* Valid until the view is closed. */
 struct kv kv_store_view_interface(struct kv_store_view *view);
+/* From now on the view's iterators return only the heads (base/kv.h) of the values that the sweep
+ * covers and that `matches` accepts, given the checksum of their rest. They are then for the
+ * sweep's thread alone, and the sweep outlives them. */
+typedef bool kv_store_matches_fn(unsigned family, struct slice head, uint64_t checksum);
+void kv_store_view_skip(struct kv_store_view *view, struct value_sweep *sweep,
+                        kv_store_matches_fn *matches);
 /* Its iterators are gone before. NULL is allowed. */
 void kv_store_view_close(struct kv_store_view *view);
 

@@ -6,6 +6,8 @@
 #include "base/store/journal_layer/kv_walk.h"
 #include "base/store/kv_store_internal.h"
 #include "base/store/value_layer/kv_values.h"
+#include "base/store/value_layer/kv_values_row.h"
+#include "base/store/value_log/value_sweep.h"
 
 struct kv_iterator {
     struct kv_walk walk;
@@ -18,6 +20,8 @@ struct kv_iterator {
     const struct kv_values *values;
     struct slice key; /* of the current record */
     struct kv_rest rest;
+    struct value_sweep *sweep; /* the values that it covers are not read; may be NULL */
+    kv_store_matches_fn *matches;
     enum err err; /* of reading a value */
 };
 
@@ -112,6 +116,16 @@ static struct kv_iterator *store_ops_iterate_heads(void *context, unsigned famil
     return iterate(context, NULL, family, from, to, false);
 }
 
+static bool is_swept(const struct kv_iterator *iterator, struct slice key, struct slice row)
+{
+    struct kv_values_record record;
+    unsigned family = iterator->walk.family;
+    return iterator->sweep != NULL &&
+           kv_values_points(iterator->values, family, key, row, &record) &&
+           iterator->matches(family, record.head, record.pointer.checksum) &&
+           value_sweep_covers(iterator->sweep, &record.pointer, record.log_key_length);
+}
+
 static bool store_ops_next(struct kv_iterator *iterator, struct slice *ret_key,
                            struct slice *ret_value)
 {
@@ -121,10 +135,11 @@ static bool store_ops_next(struct kv_iterator *iterator, struct slice *ret_key,
         return false;
     unsigned family = iterator->walk.family;
     iterator->key = *ret_key;
-    if (iterator->has_reader)
+    iterator->rest = (struct kv_rest){0};
+    if (iterator->has_reader && !is_swept(iterator, *ret_key, *ret_value))
         iterator->err =
             kv_values_resolve(&iterator->reader, family, *ret_key, *ret_value, ret_value);
-    else if (iterator->has_heads)
+    else if (iterator->has_reader || iterator->has_heads)
         iterator->err =
             kv_values_head(iterator->values, family, *ret_value, ret_value, &iterator->rest);
     return iterator->err == ERR_OK;
@@ -206,6 +221,12 @@ struct kv kv_store_interface(struct kv_store *store)
     return (struct kv){.ops = &store_ops, .context = store};
 }
 
+struct value_log *kv_store_value_log(struct kv_store *store)
+{
+    PRE(store->values != NULL);
+    return kv_values_log(store->values);
+}
+
 /* ---- views ---- */
 
 struct kv_store_view {
@@ -213,6 +234,8 @@ struct kv_store_view {
     struct kv_journal_view records;
     struct kv_values_reader reader; /* keeps the values of those records on disk */
     bool has_values;
+    struct value_sweep *sweep;
+    kv_store_matches_fn *matches;
 };
 
 static enum err view_ops_get(void *context, unsigned family, struct slice key,
@@ -226,8 +249,12 @@ static struct kv_iterator *view_ops_iterate(void *context, unsigned family, stru
                                             struct slice to)
 {
     struct kv_store_view *view = context;
-    return iterate(view->store, &view->records, family, from, to,
-                   view->has_values || !kv_values_has(view->store->values, family));
+    struct kv_iterator *iterator =
+        iterate(view->store, &view->records, family, from, to,
+                view->has_values || !kv_values_has(view->store->values, family));
+    iterator->sweep = view->sweep;
+    iterator->matches = view->matches;
+    return iterator;
 }
 
 static enum err view_ops_get_head(void *context, unsigned family, struct slice key,
@@ -272,6 +299,13 @@ struct kv_store_view *kv_store_view_open(struct kv_store *store, bool has_values
 struct kv kv_store_view_interface(struct kv_store_view *view)
 {
     return (struct kv){.ops = &view_ops, .context = view};
+}
+
+void kv_store_view_skip(struct kv_store_view *view, struct value_sweep *sweep,
+                        kv_store_matches_fn *matches)
+{
+    view->matches = matches;
+    view->sweep = sweep;
 }
 
 void kv_store_view_close(struct kv_store_view *view)

@@ -2,6 +2,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/system/clock.h"
 #include "base/text.h"
 #include "base/tls/tls.h"
 #include "chainnode/io/corrupt_restart.h"
@@ -60,6 +61,8 @@ static void send_master(struct node *node, struct wire_message *message)
         uint64_t read_ms = chunk_reader_waited_us(node->reader) / 1000;
         if (read_ms > beat->disk_wait_ms)
             beat->disk_wait_ms = read_ms;
+        disk_meter_discount(node->disk_meter, clock_monotonic_us(), &beat->disk_wait_ms,
+                            &beat->disk_us);
         struct tls_credential certificate = tls_current(node->settings->own.tls);
         beat->certificate_end_s = (uint64_t)certificate.ends_s;
         beat->certificate = certificate.name.serial;

@@ -347,6 +347,14 @@ void node_on_event(struct node *node, struct transport_event *event)
         wire_message_release(&event->message);
 }
 
+void node_refuse_busy(struct node *node, struct transport_event *event)
+{
+    node->counters.refused_busy++;
+    refuse(node, event->conn, wire_message_request(&event->message), ERR_BUSY,
+           "too many reads wait for the disk of this node");
+    wire_message_release(&event->message);
+}
+
 void node_inbound_release(struct node *node)
 {
     size_t cursor = 0;

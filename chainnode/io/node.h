@@ -16,6 +16,7 @@
 #include "chainnode/core/cn_core.h"
 #include "chainnode/io/chunk_reader.h"
 #include "chainnode/io/corruption.h"
+#include "chainnode/io/get_queue.h"
 #include "chainnode/io/masters.h"
 #include "chainnode/io/pulse.h"
 #include "chainnode/io/rights.h"
@@ -77,6 +78,8 @@ struct node {
     struct chunk_reader *reader;
     struct verifier *verifier;
     struct pulse *pulse;
+    const struct disk_meter *disk_meter;
+    struct get_queue gets;
     struct figures *figures;    /* NULL: nobody wants them */
     uint64_t batches_submitted; /* to the writer, and of them reported stored */
     uint64_t batches_stored;
@@ -120,6 +123,8 @@ void node_halt(struct node *node, enum err err, const char *text);
 
 /* inbound.c: one transport event. Releases its message. */
 void node_on_event(struct node *node, struct transport_event *event);
+/* Instead of that, for a request that there is no room for: the client tries again. */
+void node_refuse_busy(struct node *node, struct transport_event *event);
 void node_inbound_release(struct node *node);
 
 /* loop.c: until asked to stop or halted. */

@@ -25,7 +25,9 @@ static void beat(struct pulse *pulse)
     if (pulse->since_us == 0 || pulse->conn == 0 ||
         now_us < pulse->since_us + 2 * pulse->options.period_us)
         return;
-    pulse->last.u.heartbeat.disk_wait_ms = (now_us - pulse->since_us) / 1000;
+    struct wire_heartbeat *last = &pulse->last.u.heartbeat;
+    last->disk_wait_ms = (now_us - pulse->since_us) / 1000;
+    disk_meter_discount(pulse->options.disk_meter, now_us, &last->disk_wait_ms, &last->disk_us);
     (void)pulse->options.post(pulse->options.context, pulse->conn, &pulse->last);
 }
 

@@ -7,11 +7,13 @@
 
 #define FIRST_PASS_MS 3600000ull
 #define SCRUB_GRACE_MIN_MS 86400000ull
+#define FORECAST_WINDOW_US 3600000000ull
 enum {
     LOOK_AGAIN_MS = 60000,
     SHARE_MIN = 4,   /* a quarter of the budget is the scrub's whatever clients do */
     BURST_PARTS = 4, /* credit for a quarter of a second is kept */
     SAMPLE_US = 1000000,
+    CATCH_UP_TIMES = 4, /* a pass that is behind runs at most this much faster than planned */
 };
 
 void scrub_init(struct scrub *scrub, const struct scrub_options *options, uint64_t wall_ms)
@@ -32,6 +34,12 @@ static void begin(struct scrub *scrub, uint64_t rate, uint64_t wall_ms)
     scrub->done = 0;
     scrub->bytes = 0;
     scrub->bytes_whole = 0;
+    scrub->bytes_swept = 0;
+    scrub->stored_bytes = 0;
+    scrub->has_fixed_rate = false;
+    scrub->sweep = (struct value_sweep_state){0};
+    scrub->window_us = 0;
+    scrub->lasting_rate = 0;
 }
 
 /* A new node has its first pass after an hour. */
@@ -51,6 +59,8 @@ struct scrub_next scrub_next(struct scrub *scrub, uint64_t wall_ms)
         scrub->begun_ms = wall_ms; /* the clock was set back */
     if (!scrub->is_running && scrub->options.rate > 0 && wall_ms >= due_ms(scrub))
         begin(scrub, scrub->options.rate, wall_ms);
+    uint64_t end_ms = scrub->begun_ms + scrub->options.every_ms;
+    scrub->left_ms = end_ms > wall_ms ? end_ms - wall_ms : 0;
     if (scrub->is_running)
         return (struct scrub_next){.is_due = true, .chain = scrub->next, .pass = scrub->pass};
     uint64_t left_ms = scrub->options.rate == 0 ? LOOK_AGAIN_MS : due_ms(scrub) - wall_ms;
@@ -66,6 +76,16 @@ void scrub_count(struct scrub *scrub, uint32_t chains)
 static bool is_under_way(const struct scrub *scrub, const struct scrub_next *from)
 {
     return scrub->is_running && !from->is_asked && from->pass == scrub->pass;
+}
+
+void scrub_swept(struct scrub *scrub, const struct scrub_next *from,
+                 const struct value_sweep_state *state)
+{
+    if (!is_under_way(scrub, from))
+        return;
+    scrub->sweep = *state;
+    scrub->bytes_swept += scrub->bytes - scrub->bytes_whole;
+    scrub->bytes_whole = scrub->bytes;
 }
 
 static void forget(struct scrub *scrub, uint32_t index)
@@ -111,9 +131,57 @@ void scrub_order(struct scrub *scrub, uint64_t order, uint64_t rate, bool is_sto
     scrub->is_running = false;
     if (!is_stop)
         begin(scrub, rate == 0 ? scrub->options.asked_rate : rate, wall_ms);
+    scrub->has_fixed_rate = rate != 0;
 }
 
 /* ---- pace ---- */
+
+/* Keys are spread evenly over chains, so those that were read tell about the rest; at the beginning
+ * the size of the store or the last pass does. */
+static uint64_t expected_bytes(const struct scrub *scrub)
+{
+    uint64_t bytes = scrub->stored_bytes != 0 ? scrub->stored_bytes : scrub->last_bytes;
+    if (scrub->done > 0 && (bytes < scrub->bytes || 2 * scrub->done >= scrub->chains))
+        bytes = scrub->bytes_swept +
+                (scrub->bytes_whole - scrub->bytes_swept) / scrub->done * scrub->chains;
+    return bytes > 0 && bytes < scrub->bytes ? scrub->bytes : bytes;
+}
+
+static uint64_t bytes_left(const struct scrub *scrub)
+{
+    uint64_t expected = expected_bytes(scrub);
+    return expected > scrub->bytes ? expected - scrub->bytes : 0;
+}
+
+/* The rate that ends the pass after two thirds of its period. The last third is a reserve for
+ * garbage in the value log, which the estimate leaves out, and for interruptions. */
+static uint64_t needed_rate(const struct scrub *scrub)
+{
+    if (!scrub->options.is_paced || scrub->has_fixed_rate)
+        return 0;
+    uint64_t reserve_ms = scrub->options.every_ms / 3;
+    uint64_t planned = expected_bytes(scrub) * 1000 / (scrub->options.every_ms - reserve_ms);
+    uint64_t left_ms = scrub->left_ms > reserve_ms ? scrub->left_ms - reserve_ms : 1;
+    uint64_t needed = bytes_left(scrub) * 1000 / left_ms;
+    if (needed > CATCH_UP_TIMES * planned)
+        return CATCH_UP_TIMES * planned;
+    return needed > planned ? needed : planned;
+}
+
+/* Each hour changes the average by a quarter, so that one busy hour raises no alarm. */
+static void measure_lasting_rate(struct scrub *scrub, uint64_t now_us)
+{
+    if (scrub->window_us != 0) {
+        uint64_t passed_us = now_us - scrub->window_us;
+        if (passed_us < FORECAST_WINDOW_US)
+            return;
+        uint64_t rate = (scrub->bytes - scrub->window_bytes) / (passed_us / 1000000) + 1;
+        scrub->lasting_rate =
+            scrub->lasting_rate == 0 ? rate : (3 * scrub->lasting_rate + rate) / 4;
+    }
+    scrub->window_us = now_us;
+    scrub->window_bytes = scrub->bytes;
+}
 
 void scrub_read(struct scrub *scrub, uint64_t bytes, bool is_asked)
 {
@@ -140,8 +208,11 @@ static void sample(struct scrub *scrub, uint64_t now_us, uint64_t foreground)
 uint64_t scrub_pace(struct scrub *scrub, uint64_t now_us, uint64_t foreground, bool is_asked)
 {
     sample(scrub, now_us, foreground);
+    measure_lasting_rate(scrub, now_us);
     uint64_t budget = is_asked ? scrub->options.asked_rate : scrub->rate;
     uint64_t least = budget / SHARE_MIN + 1;
+    if (!is_asked && needed_rate(scrub) > least)
+        least = needed_rate(scrub);
     uint64_t rate = budget > scrub->users_rate + least ? budget - scrub->users_rate : least;
     uint64_t passed_us = now_us - scrub->pace_us;
     int64_t burst = (int64_t)(rate / BURST_PARTS + 1);
@@ -163,6 +234,11 @@ static struct scrub_damage *open_damage(struct scrub *scrub, uint32_t chain)
         if (scrub->damages[i].chain == chain && scrub->damages[i].repaired_ms == 0)
             return &scrub->damages[i];
     return NULL;
+}
+
+bool scrub_is_damaged(struct scrub *scrub, uint32_t chain)
+{
+    return open_damage(scrub, chain) != NULL;
 }
 
 /* The oldest goes, one that is repaired before one that is not. */
@@ -282,14 +358,13 @@ void scrub_replica(struct scrub *scrub, uint32_t chain, const struct scrub_repli
 
 /* ---- telling ---- */
 
-/* Keys are spread evenly over chains, so those that were read tell about the rest; at the beginning
- * the last pass does. */
-static uint64_t expected_bytes(const struct scrub *scrub)
+/* By how much the pass will overrun its period; 0 if it will not, or if it is too early to say. */
+static uint64_t late_ms(const struct scrub *scrub)
 {
-    uint64_t bytes = scrub->last_bytes;
-    if (scrub->done > 0 && (bytes < scrub->bytes || 2 * scrub->done >= scrub->chains))
-        bytes = scrub->bytes_whole / scrub->done * scrub->chains;
-    return bytes > 0 && bytes < scrub->bytes ? scrub->bytes : bytes;
+    if (scrub->lasting_rate == 0 || scrub->options.rate == 0 || scrub->is_full)
+        return 0;
+    uint64_t needed_ms = bytes_left(scrub) * 1000 / scrub->lasting_rate;
+    return needed_ms > scrub->left_ms ? needed_ms - scrub->left_ms : 0;
 }
 
 /* A pass may end one more period late, and at least a day, before it counts as overdue. */
@@ -322,6 +397,7 @@ void scrub_tell(const struct scrub *scrub, struct wire_scrub *ret_told,
         ret_told->bytes = expected_bytes(scrub);
         ret_told->bytes_done = scrub->bytes;
         ret_told->bytes_per_second = scrub->own_rate;
+        ret_told->late_ms = late_ms(scrub);
     }
     /* What is not repaired first, the newest first. */
     for (unsigned round = 0; round < 2; round++) {

@@ -1,19 +1,21 @@
 /* When a node reads all of its data again, how fast, and what came of it: a machine without clock,
  * disk or threads. verifier.c does what it says.
  *
- * A pass goes through the chains by number. It begins by itself some time after the last one, or
- * when an operator wants it. Single chains are read ahead of it: where a reader met damage, and
- * where a damaged copy was replaced. The pass survives a restart (scrub_encode); the chain under
- * way is read again.
+ * A pass sweeps the value log (D83), then goes through the chains by number. It begins by itself
+ * some time after the last one, or when an operator wants it. Single chains are read ahead of it:
+ * where a reader met damage, and where a damaged copy was replaced. The pass survives a restart
+ * (scrub_encode); the segment or chain under way is read again.
  *
  * Pace: a budget of bytes per second. What clients read and write at the same time is taken from
- * it, down to a quarter: so the scrub takes the place of an idle disk, not that of its users. */
+ * it, down to a quarter: so the scrub takes the place of an idle disk, not that of its users.
+ * Unless an operator has set the rate, it never falls below what ends the pass in its period. */
 #ifndef CATENA_CHAINNODE_IO_SCRUB_H
 #define CATENA_CHAINNODE_IO_SCRUB_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/store/value_log/value_sweep.h"
 #include "base/text.h"
 #include "wire/messages.h"
 
@@ -23,6 +25,7 @@ struct scrub_options {
     uint64_t rate;       /* bytes per second of a pass that begins by itself; 0: none does */
     uint64_t asked_rate; /* of what somebody waits for */
     uint64_t every_ms;   /* from one pass's beginning to the next */
+    bool is_paced;       /* the rates are raised as far as a pass needs to end within every_ms */
 };
 
 struct scrub_damage {
@@ -52,7 +55,11 @@ struct scrub {
     uint32_t chains;       /* on the disk when it began */
     uint32_t done;         /* of them */
     uint64_t bytes;        /* read by it */
-    uint64_t bytes_whole;  /* of them, in chains that it has read whole */
+    uint64_t bytes_whole;  /* of them, in segments and chains that it has read whole */
+    uint64_t bytes_swept;  /* of those, in segments */
+    uint64_t stored_bytes; /* the size of the store when the pass began or resumed; 0: unknown */
+    bool has_fixed_rate;   /* an operator has set the rate of this pass */
+    struct value_sweep_state sweep;
     uint64_t last_begun_ms;
     uint64_t last_ended_ms;
     uint64_t last_bytes;
@@ -69,6 +76,11 @@ struct scrub {
     uint64_t sample_bytes;
     uint64_t users_rate; /* bytes per second, measured */
     uint64_t own_rate;
+    /* forecast */
+    uint64_t left_ms;      /* of the period, at the last scrub_next */
+    uint64_t window_us;    /* when the current measurement began; 0: none has */
+    uint64_t window_bytes; /* `bytes` at that time */
+    uint64_t lasting_rate; /* moving average of the measurements; 0: there was none yet */
 };
 
 struct scrub_next {
@@ -85,6 +97,11 @@ void scrub_init(struct scrub *scrub, const struct scrub_options *options, uint64
  * 0. */
 struct scrub_next scrub_next(struct scrub *scrub, uint64_t wall_ms);
 void scrub_count(struct scrub *scrub, uint32_t chains);
+/* The sweep that was begun for `from` has finished a segment. */
+void scrub_swept(struct scrub *scrub, const struct scrub_next *from,
+                 const struct value_sweep_state *state);
+/* Whether the chain has damage that is not repaired. */
+bool scrub_is_damaged(struct scrub *scrub, uint32_t chain);
 /* There is no chain for `from`: its pass is complete. False: another one goes on. */
 bool scrub_end(struct scrub *scrub, const struct scrub_next *from, uint64_t wall_ms);
 

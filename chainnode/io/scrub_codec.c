@@ -7,7 +7,7 @@
 #include "base/daemon/args.h"
 #include "chainnode/io/scrub.h"
 
-enum { LINE_BYTES_MAX = BOUND_DAMAGE_BYTES + 128, NUMBERS = 11 };
+enum { LINE_BYTES_MAX = BOUND_DAMAGE_BYTES + 128, NUMBERS = 15 };
 
 struct number {
     const char *name;
@@ -28,6 +28,10 @@ static void numbers_of(const struct scrub *scrub, struct number numbers[NUMBERS]
         {"last-begun-ms", scrub->last_begun_ms},
         {"last-ended-ms", scrub->last_ended_ms},
         {"last-bytes", scrub->last_bytes},
+        {"fixed-rate", scrub->has_fixed_rate},
+        {"sweep-next", scrub->sweep.next},
+        {"sweep-end", scrub->sweep.end},
+        {"sweep-bytes", scrub->bytes_swept},
     };
     memcpy(numbers, all, sizeof all);
 }
@@ -47,6 +51,9 @@ void scrub_encode(const struct scrub *scrub, struct text *text)
         text_append(text, " %" PRIu64 " %" PRIu64 " %d %s\n", damage->found_ms, damage->repaired_ms,
                     damage->is_table, damage->text);
     }
+    for (uint32_t i = 0; i < scrub->sweep.suspect_count; i++)
+        text_append(text, "suspect %" PRIu64 " %" PRIu64 "\n", scrub->sweep.suspects[i].segment,
+                    scrub->sweep.suspects[i].offset);
     text_append(text, "end\n");
 }
 
@@ -98,6 +105,15 @@ static bool decode_set_aside(struct scrub *scrub, char *rest)
     return true;
 }
 
+static bool decode_suspect(struct value_sweep_state *sweep, char *rest)
+{
+    if (sweep->suspect_count == VALUE_SWEEP_SUSPECTS)
+        return false;
+    struct value_sweep_suspect *suspect = &sweep->suspects[sweep->suspect_count++];
+    return next_number(&rest, UINT64_MAX, &suspect->segment) &&
+           next_number(&rest, UINT64_MAX, &suspect->offset);
+}
+
 static bool decode_line(struct scrub *scrub, struct number numbers[NUMBERS], char *line)
 {
     const char *name = next_word(&line);
@@ -105,6 +121,8 @@ static bool decode_line(struct scrub *scrub, struct number numbers[NUMBERS], cha
         return false;
     if (strcmp(name, "damage") == 0)
         return decode_damage(scrub, line);
+    if (strcmp(name, "suspect") == 0)
+        return decode_suspect(&scrub->sweep, line);
     if (strcmp(name, "set-aside") == 0)
         return decode_set_aside(scrub, line);
     for (unsigned i = 0; i < NUMBERS; i++)
@@ -119,6 +137,7 @@ bool scrub_decode(struct scrub *scrub, struct slice text)
     struct number numbers[NUMBERS];
     numbers_of(scrub, numbers);
     read.damage_count = 0;
+    read.sweep.suspect_count = 0;
     bool is_whole = false;
     while (text.length > 0 && !is_whole) {
         char line[LINE_BYTES_MAX];
@@ -134,7 +153,7 @@ bool scrub_decode(struct scrub *scrub, struct slice text)
             return false;
     }
     if (!is_whole || numbers[4].value > UINT32_MAX || numbers[5].value > UINT32_MAX ||
-        numbers[6].value > UINT32_MAX)
+        numbers[6].value > UINT32_MAX || numbers[14].value > numbers[7].value)
         return false;
     read.is_running = numbers[0].value != 0;
     read.begun_ms = numbers[1].value;
@@ -147,6 +166,10 @@ bool scrub_decode(struct scrub *scrub, struct slice text)
     read.last_begun_ms = numbers[8].value;
     read.last_ended_ms = numbers[9].value;
     read.last_bytes = numbers[10].value;
+    read.has_fixed_rate = numbers[11].value != 0;
+    read.sweep.next = numbers[12].value;
+    read.sweep.end = numbers[13].value;
+    read.bytes_swept = numbers[14].value;
     *scrub = read;
     return true;
 }

@@ -78,10 +78,11 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
          .help = "how long the chunks of replaced objects stay readable"},
         {.name = "readers", .kind = ARGS_U32, .value = &s->readers, .initial = "2", .minimum = 1,
          .maximum = 64, .help = "threads that read chunks"},
-        {.name = "scrub-rate", .kind = ARGS_SIZE, .value = &s->scrub_rate, .initial = "10MiB",
-         .maximum = 1ull << 40,
+        {.name = "scrub-rate", .kind = ARGS_STRING, .value = &s->scrub_rate_text,
+         .initial = "auto", .value_name = "BYTES",
          .help = "rate limit of the background scrub in bytes per second, reduced\n"
-                 "under client load; 0: scrub only on request (catena admin scrub)"},
+                 "under client load; auto: 10MiB, or what a pass needs to finish in\n"
+                 "its period; 0: scrub only on request (catena admin scrub)"},
         {.name = "scrub-every", .kind = ARGS_DURATION, .value = &s->scrub_every_us,
          .initial = "168h", .minimum = 1000000, .maximum = 8760 * HOUR_US,
          .help = "interval between the starts of two background scrubs"},
@@ -150,13 +151,26 @@ static bool check_zone(const struct node_settings *s, struct text *text)
     return false;
 }
 
+static bool parse_scrub_rate(struct node_settings *s, struct text *text)
+{
+    s->is_scrub_paced = strcmp(s->scrub_rate_text, "auto") == 0;
+    s->scrub_rate = 10 << 20;
+    if (s->is_scrub_paced ||
+        (args_parse_size(s->scrub_rate_text, &s->scrub_rate) && s->scrub_rate <= 1ull << 40))
+        return true;
+    text_append(text, "catena-node: --scrub-rate: \"%s\" is neither auto nor a size of up to 1TiB",
+                s->scrub_rate_text);
+    return false;
+}
+
 enum args_outcome node_settings_parse(int argc, char *const *argv, struct node_settings *settings,
                                       struct text *text)
 {
     *settings = (struct node_settings){.own = {.argc = argc, .argv = argv}};
     enum args_outcome outcome = parse_table(argc, argv, settings, text);
-    if (outcome == ARGS_RUN && !(split_masters(settings, text) && check_zone(settings, text) &&
-                                 service_check(&kind, &settings->own, text)))
+    if (outcome == ARGS_RUN &&
+        !(split_masters(settings, text) && check_zone(settings, text) &&
+          parse_scrub_rate(settings, text) && service_check(&kind, &settings->own, text)))
         outcome = ARGS_BAD;
     return outcome;
 }

@@ -29,6 +29,8 @@ struct node_settings {
     uint64_t purge_grace_us;
     uint32_t readers;
     uint64_t scrub_rate; /* bytes per second; 0: no pass begins by itself */
+    const char *scrub_rate_text;
+    bool is_scrub_paced; /* --scrub-rate is auto */
     uint64_t scrub_every_us;
     bool foreground_single;
 

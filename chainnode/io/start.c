@@ -14,8 +14,10 @@
 #include "base/daemon/ready.h"
 #include "base/daemon/tls_only.h"
 #include "base/features.h"
+#include "base/store/kv_read_ahead.h"
 #include "base/store/kv_store.h"
 #include "base/store/rebuild/kv_rebuild.h"
+#include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
 #include "base/system/directory_lock.h"
 #include "base/system/host.h"
@@ -55,6 +57,7 @@ struct worker {
     struct kv kv;
     struct directory_lock *values_lock; /* NULL without --values-dir */
     struct reclaimer *reclaimer;
+    struct kv_read_ahead *read_ahead;
     uint64_t journal_retry_us; /* the writing thread's */
     uint64_t upgrade_retry_us; /* the writing thread's */
     struct rebuild_result rebuild;
@@ -220,6 +223,30 @@ static void view_close(void *context, void *view)
 {
     (void)context;
     kv_store_view_close(view);
+}
+
+static struct value_sweep *sweep_open(void *context, const struct value_sweep_state *state)
+{
+    struct worker *worker = context;
+    return value_sweep_new(kv_store_value_log(worker->store), state, cn_swept_value_is_intact);
+}
+
+static void view_skip_swept(void *view, struct value_sweep *sweep)
+{
+    kv_store_view_skip(view, sweep, cn_swept_value_matches);
+}
+
+static uint64_t stored_bytes(void *context)
+{
+    struct worker *worker = context;
+    return kv_store_bytes(worker->store);
+}
+
+static bool is_read_ahead(void *context, uint64_t stream, unsigned family, struct slice from,
+                          struct slice to)
+{
+    struct worker *worker = context;
+    return kv_read_ahead_is_ready(worker->read_ahead, stream, family, from, to);
 }
 
 static uint64_t users_bytes(void *context)
@@ -445,6 +472,7 @@ static enum err start_core(struct worker *worker)
         .purge_grace_us = settings->purge_grace_us,
         .pending_bytes_max = settings->pending_bytes,
         .has_lost_values = worker->has_lost_values,
+        .read_ahead = {.is_ready = is_read_ahead, .context = worker},
     };
     if (host_boot_id(&options.boot) != ERR_OK)
         options.boot = uuid_random(); /* never equal: a higher incarnation proves nothing (R4) */
@@ -491,16 +519,22 @@ static void start_threads(struct worker *worker)
         .period_us = RECLAIM_PERIOD_US,
     };
     worker->reclaimer = reclaimer_new(&reclaimer);
+    worker->read_ahead = kv_read_ahead_new(worker->store);
+    node->disk_meter = value_log_meter(kv_store_value_log(worker->store));
     const struct verifier_options verifier = {
         .cluster = node->identity->cluster,
         .directory = node->settings->own.directory,
         .has_new_tables = worker->rebuild.is_done,
         .scrub = {.rate = node->settings->scrub_rate,
                   .asked_rate = ASKED_SCRUB_RATE,
+                  .is_paced = node->settings->is_scrub_paced,
                   .every_ms = node->settings->scrub_every_us / 1000},
         .open = view_open,
         .close = view_close,
         .drop_cache = drop_cache,
+        .sweep = sweep_open,
+        .skip_swept = view_skip_swept,
+        .stored_bytes = stored_bytes,
         .users_bytes = users_bytes,
         .wake = store_wake,
         .context = worker,
@@ -509,8 +543,10 @@ static void start_threads(struct worker *worker)
     corruption_init(&node->corruption);
     node->reader = chunk_reader_new(&reader);
     node->verifier = verifier_new(&verifier);
-    const struct pulse_options pulse = {
-        .period_us = node->settings->heartbeat_us, .post = pulse_post, .context = worker};
+    const struct pulse_options pulse = {.period_us = node->settings->heartbeat_us,
+                                        .disk_meter = node->disk_meter,
+                                        .post = pulse_post,
+                                        .context = worker};
     node->pulse = pulse_new(&pulse);
     uint32_t suspect;
     if (corrupt_restart_is_recent(node->settings->own.directory, clock_wall_ms(), &suspect))
@@ -580,6 +616,7 @@ static void stop(struct worker *worker)
     pulse_free(node->pulse);
     chunk_reader_free(node->reader); /* it may ask the verifier */
     verifier_free(verifier);
+    kv_read_ahead_free(worker->read_ahead);
     if (worker->reclaimer != NULL)
         kv_store_stop_tending(worker->store);
     store_writer_free(node->writer);

@@ -17,6 +17,7 @@
 enum {
     STEP_BYTES = 262144, /* read without looking whether it is time to stop, or for proofs */
     STEP_ROWS_MAX = 512,
+    SWEEP_STEP_BYTES = 4 << 20, /* a hard disk spends most of such a step reading, not seeking */
     FILE_BYTES_MAX = 65536,
     SAVE_EVERY_MS = 10000,
     TRIES = 3, /* of a chain that cannot be read for a reason of the moment */
@@ -54,11 +55,13 @@ struct verifier {
     struct scrub scrub;
     char *path; /* of its file */
     atomic_bool is_unsaved;
-    uint64_t saved_ms;                         /* the thread's own, as what follows */
-    struct walk walk;                          /* of the scrub */
-    struct scrub_next begun;                   /* what it was begun for */
-    uint32_t chain;                            /* that it reads */
-    uint32_t failures;                         /* in a row, of that chain */
+    uint64_t saved_ms;         /* the thread's own, as what follows */
+    struct walk walk;          /* of the scrub */
+    struct scrub_next begun;   /* what it was begun for */
+    uint32_t chain;            /* that it reads */
+    uint32_t failures;         /* in a row, of that chain */
+    struct value_sweep *sweep; /* of the pass `sweep_pass`, or NULL */
+    uint32_t sweep_pass;
     struct wire_damage damages[BOUND_DAMAGES]; /* the loop's own, see verifier_tell */
     char texts[BOUND_DAMAGES][BOUND_DAMAGE_BYTES];
 };
@@ -180,24 +183,31 @@ static void save(struct verifier *verifier, uint64_t wall_ms)
     verifier->saved_ms = wall_ms;
 }
 
-/* The first chain from there on; ERR_OK and false: there is none. */
-static enum err find_chain(struct verifier *verifier, const struct kv *kv, uint32_t *chain,
-                           bool *ret_found)
+/* Does nothing unless the pass is new. */
+static enum err count_chains(struct verifier *verifier, const struct kv *kv)
 {
     lock(verifier);
     bool is_new = verifier->scrub.is_running && verifier->scrub.chains == 0;
     unlock(verifier);
-    if (is_new) {
-        uint32_t count = 0;
-        enum err err = scrub_targets_count(kv, &count);
-        if (err != ERR_OK)
-            return err;
-        lock(verifier);
-        scrub_count(&verifier->scrub, count);
-        unlock(verifier);
-        log_info("scrub_begun", "chains=%u", count);
-    }
-    return scrub_target_next(kv, *chain, chain, ret_found);
+    if (!is_new)
+        return ERR_OK;
+    uint32_t count = 0;
+    enum err err = scrub_targets_count(kv, &count);
+    if (err != ERR_OK)
+        return err;
+    lock(verifier);
+    scrub_count(&verifier->scrub, count);
+    unlock(verifier);
+    log_info("scrub_begun", "chains=%u", count);
+    return ERR_OK;
+}
+
+/* The first chain from there on; ERR_OK and false: there is none. */
+static enum err find_chain(struct verifier *verifier, const struct kv *kv, uint32_t *chain,
+                           bool *ret_found)
+{
+    enum err err = count_chains(verifier, kv);
+    return err != ERR_OK ? err : scrub_target_next(kv, *chain, chain, ret_found);
 }
 
 /* A pass is over when what it found is in status too. */
@@ -213,6 +223,8 @@ static uint64_t end_pass(struct verifier *verifier)
     unlock(verifier);
     if (!is_over)
         return 0;
+    value_sweep_free(verifier->sweep);
+    verifier->sweep = NULL;
     log_info("scrub_ended", "bytes=%llu seconds=%llu", (unsigned long long)bytes,
              (unsigned long long)((wall_ms - begun_ms) / 1000));
     save(verifier, wall_ms);
@@ -281,8 +293,58 @@ static uint64_t begin_chain(struct verifier *verifier, const struct scrub_next *
         walk_drop(verifier, walk);
         return end_pass(verifier);
     }
+    /* Known damage may be newer than the sweep, and only reading it again can show it repaired. */
+    lock(verifier);
+    bool reads_all = next->is_asked || scrub_is_damaged(&verifier->scrub, verifier->chain);
+    unlock(verifier);
+    if (!reads_all && verifier->sweep != NULL)
+        verifier->options.skip_swept(walk->view, verifier->sweep);
     walk_begin(verifier, walk, verifier->chain, CN_DEPTH_ALL);
     return 0;
+}
+
+/* Begins or resumes the sweep of the current pass. No walk is open. */
+static void open_sweep(struct verifier *verifier)
+{
+    const struct verifier_options *options = &verifier->options;
+    uint64_t stored_bytes = options->stored_bytes(options->context);
+    lock(verifier);
+    const struct value_sweep_state state = verifier->scrub.sweep;
+    verifier->scrub.stored_bytes = stored_bytes;
+    verifier->sweep_pass = verifier->scrub.pass;
+    unlock(verifier);
+    value_sweep_free(verifier->sweep);
+    verifier->sweep = options->sweep(options->context, &state);
+    struct walk walk;
+    if (walk_open(verifier, &walk, false))
+        (void)count_chains(verifier, &walk.kv); /* for status; the first chain tries again */
+    walk_close(verifier, &walk);
+}
+
+/* False: the sweep is done, and the chains come next. */
+static bool sweep_step(struct verifier *verifier, const struct scrub_next *next)
+{
+    if (verifier->sweep == NULL || verifier->sweep_pass != next->pass) {
+        open_sweep(verifier);
+        return true;
+    }
+    if (value_sweep_is_done(verifier->sweep))
+        return false;
+    const struct value_sweep_state *state = value_sweep_state(verifier->sweep);
+    uint64_t segment = state->next;
+    lock(verifier);
+    size_t step_bytes = verifier->scrub.rate < SWEEP_STEP_BYTES ? STEP_BYTES : SWEEP_STEP_BYTES;
+    unlock(verifier);
+    uint64_t bytes = value_sweep_step(verifier->sweep, step_bytes);
+    verifier->read_bytes += bytes;
+    lock(verifier);
+    scrub_read(&verifier->scrub, bytes, false);
+    if (state->next != segment) {
+        scrub_swept(&verifier->scrub, next, state);
+        atomic_store(&verifier->is_unsaved, true);
+    }
+    unlock(verifier);
+    return true;
 }
 
 /* A step of the scrub, without the mutex. Returns how long there is nothing to do, in us. */
@@ -300,6 +362,8 @@ static uint64_t scrub_step(struct verifier *verifier)
         walk_drop(verifier, walk);
     if (wait_us > 0)
         return wait_us;
+    if (!next.is_asked && verifier->options.sweep != NULL && sweep_step(verifier, &next))
+        return 0;
     if (walk->view == NULL)
         return begin_chain(verifier, &next);
     enum err err = ERR_OK;
@@ -346,6 +410,7 @@ static void *verifier_run(void *argument)
     }
     unlock(verifier);
     walk_drop(verifier, &verifier->walk);
+    value_sweep_free(verifier->sweep);
     if (atomic_load(&verifier->is_unsaved))
         save(verifier, 0);
     return NULL;

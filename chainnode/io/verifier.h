@@ -7,7 +7,7 @@
  * status. How far it is stands in the file "scrub" of the data directory.
  *
  * Memory: one result and one view at a time, whatever the store's size. Descriptors: those of the
- * store. Shutdown waits for one step, of at most a chunk or some hundred rows.
+ * store. Shutdown waits for one step, of at most 4 MiB or some hundred rows.
  *
  * Threads: everything from the loop, but verifier_ask from any. `open`, `close`, `users_bytes` and
  * `wake` are called on the verifier's own thread. */
@@ -29,6 +29,11 @@ struct verifier_options {
     void (*close)(void *context, void *view);
     /* Before each walk: a cached block would hide that it is corrupt on the disk. May be NULL. */
     void (*drop_cache)(void *context);
+    /* As value_sweep_new, kv_store_view_skip and kv_store_bytes. All three may be NULL: a pass then
+     * reads every value through its record. */
+    struct value_sweep *(*sweep)(void *context, const struct value_sweep_state *state);
+    void (*skip_swept)(void *view, struct value_sweep *sweep);
+    uint64_t (*stored_bytes)(void *context);
     /* Bytes that clients have written and read since the start. */
     uint64_t (*users_bytes)(void *context);
     /* Something can be taken. */

@@ -742,7 +742,7 @@ CATENA_API enum catena_status catena_admin_start(struct catena_client *client);
 CATENA_API enum catena_status catena_admin_split_chains(struct catena_client *client,
                                                         uint32_t *ret_chains);
 /* One of the cluster's settings: "replicas", "write-floor", "rebalance", "rebalance-roles",
- * "delete-after", "replace-after", "any-replica", "tls-only", "features". */
+ * "delete-after", "replace-after", "repair-rate", "any-replica", "tls-only", "features". */
 CATENA_API enum catena_status catena_admin_set(struct catena_client *client, const char *name,
                                                uint64_t value);
 /* What only the masters know (buckets and their configuration, access keys with their secrets,

@@ -133,8 +133,9 @@ static void print_jobs(const struct figures_cluster *cluster, struct text *out)
                   "Checks, one per second and background job, that found progress.");
     for (enum cm_job job = 0; job < CM_JOB_COUNT; job++)
         metrics_add(out, name, jobs[job].advances, "kind=\"%s\"", cm_job_name(job));
-    metrics_one(out, "catena_cluster_scrubs_overdue", "gauge", cluster->scrubs_overdue,
-                "Nodes that have not completed a scrub in time.");
+    metrics_one(
+        out, "catena_cluster_scrubs_overdue", "gauge", cluster->scrubs_overdue,
+        "Nodes that have not completed a scrub in time, or whose scrub is too slow to do so.");
 }
 
 static void print_cluster(const struct figures_copy *copy, struct text *out)

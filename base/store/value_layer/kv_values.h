@@ -17,6 +17,7 @@
 
 struct kv_reclaim;
 struct kv_values;
+struct kv_values_record;
 struct kv_values_disk;
 
 /* In the family that holds the counts of segments, the keys from this one on are the layer's. */
@@ -88,6 +89,10 @@ enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *v
 /* The head of the value that a stored record stands for; it points into `row`. ERR_CORRUPT. */
 enum err kv_values_head(const struct kv_values *values, unsigned family, struct slice row,
                         struct slice *ret_head, struct kv_rest *ret_rest);
+/* Whether a stored record can be decoded and points into the log. */
+bool kv_values_points(const struct kv_values *values, unsigned family, struct slice key,
+                      struct slice row, struct kv_values_record *ret_record);
+struct value_log *kv_values_log(struct kv_values *values);
 /* As kv_store_place. */
 bool kv_values_place(struct kv_values *values, unsigned family, struct slice key,
                      struct value_place *ret_place);

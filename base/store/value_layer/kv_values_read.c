@@ -116,6 +116,18 @@ bool kv_values_place(struct kv_values *values, unsigned family, struct slice key
            value_log_place(values->log, &pointer, key.length, ret_place);
 }
 
+bool kv_values_points(const struct kv_values *values, unsigned family, struct slice key,
+                      struct slice row, struct kv_values_record *ret_record)
+{
+    return kv_values_parse(values, family, key, row, ret_record) == ERR_OK &&
+           ret_record->has_pointer;
+}
+
+struct value_log *kv_values_log(struct kv_values *values)
+{
+    return values->log;
+}
+
 /* ---- readers ---- */
 
 void kv_values_reader_open(struct kv_values_reader *reader, struct kv_values *values)

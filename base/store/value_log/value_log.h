@@ -37,6 +37,7 @@
 #include "base/list.h"
 #include "base/slice.h"
 
+struct disk_meter;
 struct value_log;
 
 struct value_pointer {
@@ -210,6 +211,12 @@ enum err value_log_read(struct value_log *log, const struct value_pointer *point
 /* The same for a part of the value, which is not verified, and without the kernel's readahead. */
 enum err value_log_read_part(struct value_log *log, const struct value_pointer *pointer,
                              size_t key_length, uint32_t offset, uint32_t length, uint8_t *into);
+
+/* As value_log_read, but only brings the value into the page cache, and ignores errors. */
+void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
+                        size_t key_length);
+/* The load on the log's disk. Valid until the log is closed. */
+const struct disk_meter *value_log_meter(const struct value_log *log);
 
 /* For whoever reads a value from its file without being inside: that may be gone by then. */
 struct value_place {

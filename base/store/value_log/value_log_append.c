@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
+#include "base/system/clock.h"
 #include "base/system/file.h"
 
 enum { PIECES_MAX = 8, OWN_PIECES = 2 };
@@ -148,7 +149,10 @@ static enum err sync_stream(struct value_log *log, struct stream *stream)
     enum err err = write_buffer(log, stream);
     if (err != ERR_OK)
         return err;
+    uint64_t begun_us = clock_monotonic_us();
     if (log->system.fdatasync(stream->fd) == 0) {
+        disk_meter_add(&log->meter, begun_us, clock_monotonic_us(),
+                       stream->segment->bytes - stream->synced_bytes);
         stream->synced_bytes = stream->started_bytes = stream->segment->bytes;
         drop_cold(stream);
         return ERR_OK;

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/store/value_log/disk_meter.h"
 #include "base/store/value_log/value_log.h"
 
 enum {
@@ -132,6 +133,8 @@ struct value_log {
     struct segment_file *files;
     unsigned file_count;
     uint64_t file_clock;
+
+    struct disk_meter meter;
 };
 
 struct record_header {
@@ -169,6 +172,11 @@ enum err segment_walk_next(struct value_log *log, struct segment_walk *walk,
 /* As value_log_collect_read. */
 enum err segment_walk_read(struct value_log *log, struct segment_walk *walk,
                            struct value_log_record *record, struct slice *ret_value);
+
+/* ---- value_log_open.c ---- */
+
+/* The id in the name of a segment file. False: the name is not one. */
+bool segment_number(const char *name, uint64_t *ret_id);
 
 /* ---- value_log_files.c ---- */
 

@@ -74,7 +74,7 @@ static struct value_log *log_new(const struct value_log_options *options)
 }
 
 /* NNNNNNNNNN.seg; anything else is not ours and left alone. */
-static bool segment_number(const char *name, uint64_t *ret_id)
+bool segment_number(const char *name, uint64_t *ret_id)
 {
     uint64_t id = 0;
     unsigned digits = 0;

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/buf.h"
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
+#include "base/system/clock.h"
 #include "base/system/file.h"
 
 /* ---- readers ---- */
@@ -145,7 +147,10 @@ static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, u
      * POSIX_FADV_RANDOM would also slow the sequential readers that share the descriptor. */
     if (!may_read_ahead)
         (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
+    uint64_t begun_us = clock_monotonic_us();
     err = read_all(fd, offset, into, length);
+    if (err == ERR_OK)
+        disk_meter_add(&log->meter, begun_us, clock_monotonic_us(), length);
     file_return(log, fd, place);
     return err;
 }
@@ -183,4 +188,18 @@ bool value_log_place(const struct value_log *log, const struct value_pointer *po
     ret_place->length = pointer->length;
     ret_place->checksum = pointer->checksum;
     return realpath(segment_path(log, pointer->segment, path), ret_place->file) != NULL;
+}
+
+void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
+                        size_t key_length)
+{
+    struct buf *value = buf_new(pointer->length);
+    (void)segment_read(log, pointer->segment, pointer->offset + RECORD_HEADER_BYTES + key_length,
+                       value->data, value->length);
+    buf_unref(value);
+}
+
+const struct disk_meter *value_log_meter(const struct value_log *log)
+{
+    return &log->meter;
 }

@@ -50,7 +50,8 @@ struct cn_verifier {
     struct cn_gaps gaps;
     bool is_done;
     bool is_loss_accepted; /* then records may lack their counterparts */
-    enum err err;          /* of reading the chain's state */
+    bool has_swept; /* the store has left out values, because the sweep has verified them (D83) */
+    enum err err;   /* of reading the chain's state */
     struct cn_ranges ranges;
     uint64_t range_rows; /* what a range covers at most */
     uint64_t range_bytes;
@@ -107,6 +108,19 @@ bool cn_record_is_intact(unsigned family, struct slice key, struct slice value)
                                        : cn_row_sum(0, family, key, value, &facts, &sum);
 }
 
+bool cn_swept_value_is_intact(unsigned family, struct slice value)
+{
+    return family != CN_FAMILY_CHUNKS || cn_chunk_is_intact(value);
+}
+
+bool cn_swept_value_matches(unsigned family, struct slice head, uint64_t checksum)
+{
+    struct cn_object_row row;
+    return family != CN_FAMILY_OBJECTS ||
+           (cn_object_row_decode(head, &row) && row.value_offset == head.length &&
+            row.checksum == checksum);
+}
+
 static bool look_at_references(struct cn_verifier *verifier, unsigned family, struct slice key,
                                struct slice value)
 {
@@ -123,7 +137,7 @@ static bool look_at_references(struct cn_verifier *verifier, unsigned family, st
     return true;
 }
 
-/* The value is empty if the store cannot read it. */
+/* The value is empty if the store cannot read it, or has left it out. */
 static bool look_at_chunk(struct cn_verifier *verifier, struct slice key, struct slice value)
 {
     struct cn_chunk_name name;
@@ -133,6 +147,8 @@ static bool look_at_chunk(struct cn_verifier *verifier, struct slice key, struct
     if (verifier->walk != WALK_FIRST)
         return true;
     verifier->result.chunks++;
+    if (kv_iterator_rest(&verifier->kv, verifier->rows).bytes > 0)
+        return true;
     /* The chunks of a replaced or deleted object stay for a while, and nothing is lost with them.
      */
     if (!verifier->result.has_values || cn_chunk_is_intact(value) ||
@@ -265,6 +281,11 @@ static void end_family(struct cn_verifier *verifier)
     result->ranges_count = verifier->ranges.count;
     result->gaps = verifier->gaps.items;
     result->gaps_count = verifier->gaps.count;
+    /* The sweep may be days old, so it must not overrule a reader that has met corruption since. */
+    if (verifier->has_swept && cn_verified_is_whole(result)) {
+        result->has_values = false;
+        result->has_skipped_values = true;
+    }
     verifier->is_done = true;
 }
 
@@ -277,6 +298,9 @@ static void take_row(struct cn_verifier *verifier, unsigned family, struct slice
     if (family == CN_FAMILY_OBJECTS && verifier->depth == CN_DEPTH_RECORDS &&
         verifier->unread_bytes > 0)
         verifier->result.has_skipped_values = true;
+    if (verifier->depth == CN_DEPTH_ALL && verifier->walk == WALK_FIRST &&
+        family != CN_FAMILY_PENDING && verifier->unread_bytes > 0)
+        verifier->has_swept = true;
     if (verifier->walk == WALK_OWNERS) {
         cn_findings_look(verifier->findings, family, key, value);
         return;

@@ -36,6 +36,11 @@ void cn_verifier_free(struct cn_verifier *verifier); /* NULL is allowed */
 bool cn_verified_has_records(const struct cn_verified *verified);
 /* A record of OBJECTS or MULTI can be decoded, and an inline value matches its checksum. */
 bool cn_record_is_intact(unsigned family, struct slice key, struct slice value);
+/* The writer's checksum, for values that a sweep reads instead of a verifier (D83). A chunk carries
+ * it, and is checked by the sweep. An object's record has it, and is compared with the checksum of
+ * the rest of its value. */
+bool cn_swept_value_is_intact(unsigned family, struct slice value);
+bool cn_swept_value_matches(unsigned family, struct slice head, uint64_t checksum);
 /* Nothing is damaged or missing, and the rows are those that the core has counted, if it has. */
 bool cn_verified_is_whole(const struct cn_verified *verified);
 

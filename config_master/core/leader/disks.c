@@ -18,6 +18,18 @@ enum {
     DISK_SLOW_FOR_US = 3000000, /* nor for a busy moment */
 };
 
+static void log_verdict(struct cm_core *core, struct cm_live *live)
+{
+    struct cm_disk *disk = &live->disk;
+    if (disk->is_logged_bad == cm_disk_is_bad(core, live))
+        return;
+    disk->is_logged_bad = !disk->is_logged_bad;
+    const char *fault = disk->wait_us >= DISK_HANGS_US ? "hung" : "slow";
+    TRACE(&core->options.trace, "disk-state node=%u state=%s wait_ms=%llu write_ms=%llu",
+          live->node, disk->is_logged_bad ? fault : "ok",
+          (unsigned long long)(disk->wait_us / 1000), (unsigned long long)(disk->batch_us / 1000));
+}
+
 void cm_disk_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat)
 {
     struct cm_disk *disk = &live->disk;
@@ -37,6 +49,7 @@ void cm_disk_told(struct cm_core *core, struct cm_live *live, const struct wire_
             core->disk_proof_us = proof_us;
         core->disk_doubt_us = core->now_us + DISK_DOUBT_US;
     }
+    log_verdict(core, live);
     if (cm_disk_is_bad(core, live) || was_bad)
         cm_replan_node(core, live->node);
 }
@@ -133,6 +146,7 @@ void cm_disks_tick(struct cm_core *core)
             disk->slow_since_us = 0;
         else if (disk->slow_since_us == 0)
             disk->slow_since_us = core->now_us;
+        log_verdict(core, live);
         if (was_slow || is_slow(core, live))
             cm_replan_node(core, live->node);
     }

@@ -80,11 +80,23 @@ static void expire_accusations(struct cm_core *core)
     core->accusation_count = kept;
 }
 
+/* R68: a node that has waited for its disk needs time to answer, and its neighbour to notice. */
+static void excuse_late_disks(struct cm_core *core)
+{
+    for (uint32_t i = 0; i < core->accusation_count; i++) {
+        struct cm_accusation *one = &core->accusations[i];
+        const struct cm_live *accused = cm_live(core, one->to);
+        if (accused != NULL && cm_disk_is_late(accused))
+            one->first_us = core->now_us;
+    }
+}
+
 void cm_links_tick(struct cm_core *core)
 {
     if (core->accusation_count == 0)
         return;
     expire_accusations(core);
+    excuse_late_disks(core);
     judge_accused(core);
     for (uint32_t i = 0; i < core->accusation_count; i++) {
         if (cm_link_is_cut(core, core->accusations[i].from, core->accusations[i].to))

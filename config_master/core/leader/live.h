@@ -26,6 +26,7 @@ struct cm_disk {
     uint64_t well_since_us; /* nothing has waited for long since then */
     uint64_t batch_us;      /* what a batch takes lately, 0: there was none */
     uint64_t slow_since_us; /* far slower than those of the others since then, 0: it is not */
+    bool is_logged_bad;     /* the last event `disk-state` said that it hangs or is slow */
 };
 
 /* The latest process that was refused under the id of a node (node_start.c). */

@@ -401,19 +401,29 @@ static bool is_overdue(const struct cm_core *core, const struct cm_live *live)
            live->wall_ms > live->scrub.deadline_ms;
 }
 
+static bool is_too_slow(const struct cm_core *core, const struct cm_live *live)
+{
+    return cm_is_alive(core, live->node) && live->scrub.late_ms != 0;
+}
+
 uint32_t cm_scrubs_overdue(const struct cm_core *core)
 {
     uint32_t count = 0;
     size_t cursor = 0;
     const struct cm_live *live;
     while ((live = map_next(&core->lives, &cursor, NULL)) != NULL)
-        count += is_overdue(core, live) ? 1 : 0;
+        count += is_overdue(core, live) || is_too_slow(core, live) ? 1 : 0;
     return count;
 }
 
 void cm_jobs_print_overdue(const struct cm_core *core, const struct cm_live *live,
                            struct text *text)
 {
+    if (is_too_slow(core, live) && !is_overdue(core, live))
+        text_append(text,
+                    "the scrub of node %u is too slow to finish in its period, by about %llu h: "
+                    "raise or remove its rate limit, raise --scrub-every, or check that disk. ",
+                    live->node, (unsigned long long)(live->scrub.late_ms / 3600000 + 1));
     if (!is_overdue(core, live))
         return;
     text_append(text, "the scrub of node %u is overdue: ", live->node);

@@ -16,6 +16,7 @@ integration_script(node_alone ${helpers}/node_alone 120 ${bin}/catena-node)
 
 integration_program(hostile_peer hostile_peer.c LIBS catena_test_lib catena_wire_codec)
 integration_script(bad_input bad_input.sh 300 ${bin} ${helpers}/hostile_peer)
+integration_script(repair_rate repair_rate.sh 300 long ${bin})
 
 foreach(test any_replica links masters_moved metrics nodes_change quotas_events reload restore_pauses)
   integration_script(${test} ${test}.sh 300 ${bin})

@@ -61,6 +61,9 @@ repaired "a large value of the middle" "$node"
 for id in 1 2 3; do stop "node-$id"; done # what they have goes to table files
 nodes start_small
 healthy
+node=$(node_of small-9 middle)
+rot "$node" small-9 seg
+repaired "a small value of the middle" "$node"
 node=$(node_of small-1 tail)
 for i in 1 2 3 4 5; do rot "$node" "small-$i" sst; done
 repaired "a table file of the tail" "$node"

@@ -83,7 +83,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes have not completed a scrub in time"
+          summary: "{{ $value }} nodes do not complete their scrub in time"
           description: Corruption may go unnoticed there. catena status names the nodes.
       - alert: CatenaNotice
         expr: catena_cluster_notice > 0

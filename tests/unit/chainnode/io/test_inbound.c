@@ -255,6 +255,8 @@ static void setup(void)
     identity.incarnation = 60;
     settings.own.id = 6;
     settings.own.directory = "/d";
+    static struct disk_meter idle_disk;
+    node.disk_meter = &idle_disk;
     node.settings = &settings;
     node.identity = &identity;
     node.worker_pid = 61;

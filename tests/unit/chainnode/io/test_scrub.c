@@ -355,7 +355,88 @@ START_TEST(a_pass_is_overdue_one_period_after_it_was_due)
 }
 END_TEST
 
-SUITE_MAIN("scrub", a_pass_is_overdue_one_period_after_it_was_due,
+#define TB 1000000000000ull
+
+struct outcome {
+    uint64_t took_ms;
+    uint64_t alarm_ms; /* when it first reported that it is too slow; 0: never */
+};
+
+/* One pass under heavy client load. After one day the node is down for `down_ms`. */
+static struct outcome run_pass(bool is_paced, uint64_t stored, uint64_t disk_rate, uint64_t down_ms)
+{
+    const uint64_t step = stored / 20000;
+    const uint64_t begun_ms = 1000000 + HOUR_MS;
+    struct outcome outcome = {0};
+    struct wire_scrub told;
+    struct wire_damage damages[BOUND_DAMAGES];
+    start();
+    scrub.options.is_paced = is_paced;
+    for (uint64_t now_us = 1; scrub.bytes < stored + stored / 4;) { /* with its garbage */
+        outcome.took_ms = now_us / 1000 + (now_us / 1000 > DAY_MS ? down_ms : 0);
+        (void)scrub_next(&scrub, begun_ms + outcome.took_ms);
+        scrub.stored_bytes = stored;
+        uint64_t wait_us = scrub_pace(&scrub, now_us, now_us * 100, false);
+        if (wait_us == 0)
+            scrub_read(&scrub, step, false);
+        now_us += wait_us != 0 ? wait_us : step * 1000000 / disk_rate;
+        scrub_tell(&scrub, &told, damages);
+        if (told.late_ms != 0 && outcome.alarm_ms == 0)
+            outcome.alarm_ms = outcome.took_ms;
+    }
+    return outcome;
+}
+
+START_TEST(the_default_pass_ends_in_its_period_at_any_size)
+{
+    for (uint64_t stored = 4 * TB; stored <= 256 * TB; stored *= 4) {
+        struct outcome outcome = run_pass(true, stored, 2000000000, 0);
+        ck_assert_uint_lt(outcome.took_ms, 7 * DAY_MS);
+        ck_assert_uint_gt(outcome.took_ms, 4 * DAY_MS);
+        ck_assert_uint_eq(outcome.alarm_ms, 0);
+    }
+    ck_assert_uint_lt(run_pass(true, 16 * TB, 150000000, 3 * DAY_MS).took_ms, 7 * DAY_MS);
+}
+END_TEST
+
+START_TEST(a_pass_that_cannot_end_in_time_says_so_after_an_hour)
+{
+    struct outcome slow_disk = run_pass(true, 16 * TB, 20000000, 0);
+    ck_assert(slow_disk.alarm_ms >= HOUR_MS && slow_disk.alarm_ms < 2 * HOUR_MS);
+    struct outcome fixed_rate = run_pass(false, 16 * TB, 150000000, 0);
+    ck_assert(fixed_rate.alarm_ms >= HOUR_MS && fixed_rate.alarm_ms < 2 * HOUR_MS);
+    ck_assert_uint_gt(fixed_rate.took_ms, 20 * DAY_MS);
+}
+END_TEST
+
+START_TEST(the_sweep_and_an_operators_rate_survive_a_restart)
+{
+    const struct value_sweep_state sweep = {
+        .next = 7, .end = 90, .suspects = {{3, 4096}}, .suspect_count = 1};
+    struct text text;
+    text_init(&text);
+    start();
+    scrub_order(&scrub, 1, 10000000, false, 2000000);
+    struct scrub_next next = scrub_next(&scrub, 2000000);
+    scrub_swept(&scrub, &next, &sweep);
+    scrub_encode(&scrub, &text);
+    start();
+    ck_assert(scrub_decode(&scrub, slice_of(text.data, text.length)));
+    text_release(&text);
+    ck_assert(scrub.sweep.next == 7 && scrub.sweep.end == 90 && scrub.sweep.suspect_count == 1);
+    ck_assert_mem_eq(scrub.sweep.suspects, sweep.suspects, sizeof sweep.suspects);
+    scrub.options.is_paced = true;
+    scrub.stored_bytes = 100 * TB;
+    ck_assert_uint_lt(second_of_reading(0), 11000000);
+    scrub_order(&scrub, 2, 0, false, 3000000);
+    ck_assert_uint_eq(scrub.sweep.end, 0); /* a new pass trusts no earlier sweep */
+}
+END_TEST
+
+SUITE_MAIN("scrub", the_default_pass_ends_in_its_period_at_any_size,
+           a_pass_that_cannot_end_in_time_says_so_after_an_hour,
+           the_sweep_and_an_operators_rate_survive_a_restart,
+           a_pass_is_overdue_one_period_after_it_was_due,
            passes_come_after_their_time_and_read_every_chain, rate_0_begins_none_but_an_order_does,
            an_order_begins_anew_and_can_be_stopped, a_clock_set_back_does_not_stop_it_for_ever,
            a_full_disk_waits, the_rate_is_kept_and_users_come_first, a_pause_is_not_made_up_for,

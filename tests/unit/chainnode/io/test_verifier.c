@@ -270,6 +270,26 @@ START_TEST(no_replica_is_verified_from_the_cache)
 }
 END_TEST
 
+static struct kv_rest swept_rest(struct kv_iterator *iterator)
+{
+    (void)iterator;
+    return (struct kv_rest){.bytes = 1};
+}
+
+/* D83: the damage may be newer than the sweep. */
+START_TEST(a_scan_that_skips_swept_values_clears_no_damage)
+{
+    static struct kv_ops ops;
+    ops = *world->nodes[1].kv.ops;
+    ops.iterator_rest = swept_rest;
+    world->nodes[1].kv.ops = &ops;
+    verifier_damage_known(verifier, 1, "chunks fail their checksum");
+    order(5, 0);
+    finish_pass();
+    ck_assert_uint_eq(told().damaged, 1);
+}
+END_TEST
+
 /* At a byte per second the pass would take minutes. */
 START_TEST(it_stops_at_once_and_goes_on_after_a_restart)
 {
@@ -305,6 +325,7 @@ int main(void)
     tcase_add_test(tcase, a_corrupt_chunk_of_a_deleted_object_is_no_damage);
     tcase_add_test(tcase, it_stops_at_once_and_goes_on_after_a_restart);
     tcase_add_loop_test(tcase, no_replica_is_verified_from_the_cache, 0, 2);
+    tcase_add_test(tcase, a_scan_that_skips_swept_values_clears_no_damage);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

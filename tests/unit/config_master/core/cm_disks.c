@@ -152,6 +152,26 @@ START_TEST(a_neighbour_that_complains_of_it_stays)
 }
 END_TEST
 
+/* R68. _i: one neighbour reports it, or both. Their reports end later than its wait. */
+START_TEST(the_end_of_a_wait_for_the_disk_is_no_cut_link)
+{
+    uint64_t epoch = world_row(&world, CHAIN)->epoch;
+    struct world_node *busy = member(1);
+    member(0)->accuses = busy->id;
+    member(2)->accuses = _i == 0 ? 0 : busy->id;
+    for (int i = 0; i < 300; i++) {
+        busy->disk_since_us = world.now_us - 400000;
+        world_run(&world, 10000);
+    }
+    busy->disk_since_us = 0;
+    world_run(&world, 200000);
+    ck_assert_uint_eq(world_row(&world, CHAIN)->epoch, epoch);
+    ck_assert(!cm_core_state(world.core)->chains[CHAIN].has_decided);
+    world_run(&world, 3000000);
+    ck_assert_uint_gt(world_row(&world, CHAIN)->epoch, epoch);
+}
+END_TEST
+
 START_TEST(a_joiner_whose_disk_hangs_is_given_up)
 {
     struct world_node *bad = member(2);
@@ -221,6 +241,7 @@ int main(void)
     tcase_add_test(tcase, who_cannot_show_that_its_disk_works_is_no_reason_to_take_another_out);
     tcase_add_test(tcase, two_of_three_go_and_the_third_serves_alone);
     tcase_add_test(tcase, a_neighbour_that_complains_of_it_stays);
+    tcase_add_loop_test(tcase, the_end_of_a_wait_for_the_disk_is_no_cut_link, 0, 2);
     tcase_add_test(tcase, a_joiner_whose_disk_hangs_is_given_up);
     tcase_add_test(tcase, a_disk_that_is_a_hundred_times_slower_leaves);
     tcase_add_test(tcase, slow_disks_everywhere_are_nobodys_fault);

@@ -235,8 +235,25 @@ START_TEST(a_scrub_is_overdue_by_the_clock_of_its_node)
 }
 END_TEST
 
-SUITE_MAIN("cm_jobs", a_split_is_stuck_only_while_it_stands_still,
-           a_job_may_start_over_but_not_forever, a_split_that_waits_for_an_absent_node_is_not_stuck,
+START_TEST(a_scrub_that_is_too_slow_raises_an_alarm)
+{
+    start(3);
+    struct world_node *node = world_node(&world, 2);
+    node->scrub.state = WIRE_SCRUB_RUNNING;
+    node->scrub.late_ms = 9000000;
+    run_s(1);
+    expect(alarms(), "the scrub of node 2 is too slow to finish in its period, by about 3 h");
+    ck_assert_uint_eq(cm_scrubs_overdue(world.core), 1);
+    node->scrub.late_ms = 0;
+    run_s(1);
+    ck_assert_str_eq(alarms(), "");
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_jobs", a_scrub_that_is_too_slow_raises_an_alarm,
+           a_split_is_stuck_only_while_it_stands_still, a_job_may_start_over_but_not_forever,
+           a_split_that_waits_for_an_absent_node_is_not_stuck,
            an_older_node_reports_no_progress_and_raises_no_alarm,
            a_resync_advances_by_its_position_or_by_its_verification,
            a_move_that_stands_still_is_stuck, a_drain_with_nowhere_to_go_is_stuck,

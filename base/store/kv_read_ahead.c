@@ -1,0 +1,238 @@
+#include "base/store/kv_read_ahead.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "base/contract.h"
+#include "base/store/journal_layer/kv_walk.h"
+#include "base/store/kv_store_internal.h"
+#include "base/store/value_layer/kv_values.h"
+#include "base/store/value_layer/kv_values_row.h"
+
+enum {
+    STREAMS = 32,
+    BATCHES = 3, /* loaded for a stream: the one that its reader is in, and two more */
+    BATCH_BYTES = 32 << 20,
+    BATCH_RECORDS = 4096,     /* half a minute of seeks at worst */
+    ABANDONED_CALLS = 100000, /* a reader that waits asks again before so many calls of others */
+};
+
+struct stream {
+    uint64_t id; /* 0: unused */
+    unsigned family;
+    struct buf *next; /* the first key that is not loaded; NULL: all are */
+    struct buf *to;
+    struct buf *ends[BATCHES]; /* of the loaded batches that the reader has not left yet */
+    unsigned count;
+    bool is_awaited;   /* the reader's last answer was to ask again */
+    uint64_t asked_at; /* by `clock` */
+};
+
+struct extent {
+    struct value_pointer pointer;
+    size_t key_length;
+};
+
+struct kv_read_ahead {
+    struct kv_store *store;
+    pthread_t thread;
+    atomic_bool is_stopping;
+    struct extent extents[BATCH_RECORDS]; /* the thread's own */
+
+    pthread_mutex_t mutex; /* for what follows */
+    pthread_cond_t changed;
+    struct stream streams[STREAMS];
+    uint64_t clock; /* counts the calls of kv_read_ahead_is_ready */
+};
+
+static int compare_extents(const void *a, const void *b)
+{
+    const struct value_pointer *one = &((const struct extent *)a)->pointer;
+    const struct value_pointer *other = &((const struct extent *)b)->pointer;
+    if (one->segment != other->segment)
+        return one->segment < other->segment ? -1 : 1;
+    return (one->offset > other->offset) - (one->offset < other->offset);
+}
+
+/* Fills `extents`. Returns the first key after the batch, or NULL at the end and after an error. */
+static struct buf *list_batch(struct kv_read_ahead *ahead, unsigned family, struct slice from,
+                              struct slice to, size_t *ret_count)
+{
+    struct kv_walk walk;
+    struct slice key;
+    struct slice record;
+    struct buf *next = NULL;
+    uint64_t bytes = 0;
+    *ret_count = 0;
+    kv_walk_open(&walk, ahead->store->journal, family, from, to);
+    for (unsigned seen = 0; next == NULL && kv_walk_next(&walk, &key, &record); seen++) {
+        struct kv_values_record found = {0};
+        if (seen == BATCH_RECORDS || bytes >= BATCH_BYTES)
+            next = buf_copy(key);
+        else if (kv_values_points(ahead->store->values, family, key, record, &found))
+            ahead->extents[(*ret_count)++] = (struct extent){found.pointer, found.log_key_length};
+        bytes += record.length + found.pointer.length;
+    }
+    kv_walk_end(&walk);
+    return next;
+}
+
+/* Returns as list_batch. */
+static struct buf *load_batch(struct kv_read_ahead *ahead, unsigned family, struct slice from,
+                              struct slice to)
+{
+    struct value_log *log = kv_values_log(ahead->store->values);
+    struct value_reader reader;
+    size_t count = 0;
+    value_log_enter(log, &reader);
+    struct buf *next = list_batch(ahead, family, from, to, &count);
+    qsort(ahead->extents, count, sizeof *ahead->extents, compare_extents);
+    for (size_t i = 0; i < count && !atomic_load(&ahead->is_stopping); i++)
+        value_log_prefetch(log, &ahead->extents[i].pointer, ahead->extents[i].key_length);
+    value_log_leave(log, &reader);
+    return next;
+}
+
+static bool is_ready(const struct stream *stream)
+{
+    return stream->next == NULL || stream->count >= 2;
+}
+
+/* The stream with the fewest batches, or NULL if none needs one. Ties go round from `first`. */
+static struct stream *neediest(struct kv_read_ahead *ahead, size_t first)
+{
+    struct stream *best = NULL;
+    for (size_t i = 0; i < STREAMS; i++) {
+        struct stream *stream = &ahead->streams[(first + i) % STREAMS];
+        if (stream->next != NULL && stream->count < (best == NULL ? BATCHES : best->count))
+            best = stream;
+    }
+    return best;
+}
+
+/* With the mutex, which it releases while it reads. */
+static void extend(struct kv_read_ahead *ahead, struct stream *stream)
+{
+    struct buf *from = buf_ref(stream->next);
+    struct buf *to = buf_ref(stream->to);
+    unsigned family = stream->family;
+    (void)pthread_mutex_unlock(&ahead->mutex);
+    struct buf *next = load_batch(ahead, family, buf_slice(from), buf_slice(to));
+    (void)pthread_mutex_lock(&ahead->mutex);
+    if (stream->next == from) { /* else the slot was reused meanwhile */
+        buf_unref(stream->next);
+        stream->next = buf_ref(next);
+        if (next != NULL)
+            stream->ends[stream->count++] = buf_ref(next);
+    }
+    buf_unref(next);
+    buf_unref(from);
+    buf_unref(to);
+}
+
+static void *run(void *argument)
+{
+    (void)pthread_setname_np(pthread_self(), "read-ahead");
+    struct kv_read_ahead *ahead = argument;
+    size_t first = 0;
+    (void)pthread_mutex_lock(&ahead->mutex);
+    while (!atomic_load(&ahead->is_stopping)) {
+        struct stream *stream = neediest(ahead, first);
+        if (stream == NULL) {
+            (void)pthread_cond_wait(&ahead->changed, &ahead->mutex);
+            continue;
+        }
+        first = (size_t)(stream - ahead->streams) + 1;
+        extend(ahead, stream);
+    }
+    (void)pthread_mutex_unlock(&ahead->mutex);
+    return NULL;
+}
+
+static void stream_release(struct stream *stream)
+{
+    for (unsigned i = 0; i < stream->count; i++)
+        buf_unref(stream->ends[i]);
+    buf_unref(stream->next);
+    buf_unref(stream->to);
+    *stream = (struct stream){0};
+}
+
+/* The reader's slot, else the least recently used one that nobody waits for, else NULL. */
+static struct stream *slot_of(struct kv_read_ahead *ahead, uint64_t id)
+{
+    struct stream *oldest = NULL;
+    for (struct stream *stream = ahead->streams; stream < ahead->streams + STREAMS; stream++) {
+        if (stream->id == id)
+            return stream;
+        bool is_free = !stream->is_awaited || ahead->clock - stream->asked_at > ABANDONED_CALLS;
+        if (is_free && (oldest == NULL || stream->asked_at < oldest->asked_at))
+            oldest = stream;
+    }
+    return oldest;
+}
+
+static void drop_batches_before(struct stream *stream, struct slice key)
+{
+    while (stream->count > 0 && slice_compare(key, buf_slice(stream->ends[0])) >= 0) {
+        buf_unref(stream->ends[0]);
+        stream->count--;
+        for (unsigned i = 0; i < stream->count; i++)
+            stream->ends[i] = stream->ends[i + 1];
+    }
+}
+
+bool kv_read_ahead_is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned family,
+                            struct slice from, struct slice to)
+{
+    PRE(id != 0);
+    if (!kv_values_reads(ahead->store->values, family))
+        return true;
+    (void)pthread_mutex_lock(&ahead->mutex);
+    struct stream *stream = slot_of(ahead, id);
+    bool is_loaded = true;
+    ahead->clock++;
+    if (stream != NULL) {
+        if (stream->id != id || stream->family != family) {
+            stream_release(stream);
+            *stream = (struct stream){
+                .id = id, .family = family, .next = buf_copy(from), .to = buf_copy(to)};
+        }
+        stream->asked_at = ahead->clock;
+        drop_batches_before(stream, from);
+        is_loaded = is_ready(stream);
+        stream->is_awaited = !is_loaded;
+        if (stream->next != NULL && stream->count < BATCHES)
+            (void)pthread_cond_signal(&ahead->changed);
+    }
+    (void)pthread_mutex_unlock(&ahead->mutex);
+    return is_loaded;
+}
+
+struct kv_read_ahead *kv_read_ahead_new(struct kv_store *store)
+{
+    struct kv_read_ahead *ahead = mem_calloc(1, sizeof *ahead);
+    ahead->store = store;
+    int failures = pthread_mutex_init(&ahead->mutex, NULL);
+    failures |= pthread_cond_init(&ahead->changed, NULL);
+    failures |= pthread_create(&ahead->thread, NULL, run, ahead);
+    PRE(failures == 0);
+    return ahead;
+}
+
+void kv_read_ahead_free(struct kv_read_ahead *ahead)
+{
+    if (ahead == NULL)
+        return;
+    (void)pthread_mutex_lock(&ahead->mutex);
+    atomic_store(&ahead->is_stopping, true);
+    (void)pthread_cond_signal(&ahead->changed);
+    (void)pthread_mutex_unlock(&ahead->mutex);
+    (void)pthread_join(ahead->thread, NULL);
+    for (unsigned i = 0; i < STREAMS; i++)
+        stream_release(&ahead->streams[i]);
+    (void)pthread_cond_destroy(&ahead->changed);
+    (void)pthread_mutex_destroy(&ahead->mutex);
+    mem_free(ahead);
+}

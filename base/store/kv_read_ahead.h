@@ -1,0 +1,22 @@
+/* A thread that loads values into the page cache ahead of a reader that goes through a key range
+ * and must not block (D84). It reads them in batches, each in the order of the value log.
+ *
+ * It is only a hint: errors are left for the reader to meet. One thread calls these functions. */
+#ifndef CATENA_BASE_STORE_KV_READ_AHEAD_H
+#define CATENA_BASE_STORE_KV_READ_AHEAD_H
+
+#include "base/store/kv_store.h"
+
+struct kv_read_ahead;
+
+/* The store outlives it. */
+struct kv_read_ahead *kv_read_ahead_new(struct kv_store *store);
+/* Waits for one read at most. NULL is allowed. */
+void kv_read_ahead_free(struct kv_read_ahead *ahead);
+
+/* The reader `id` (not 0) has come to `from`, and will continue up to `to`. Returns whether at
+ * least one batch from there on is loaded; if not, ask again soon. Never waits for the disk. */
+bool kv_read_ahead_is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned family,
+                            struct slice from, struct slice to);
+
+#endif

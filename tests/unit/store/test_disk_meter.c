@@ -1,0 +1,69 @@
+/* R68: only work that the disk completes excuses a wait. */
+#include "base/store/value_log/disk_meter.h"
+
+#include <stdbool.h>
+
+#include "tests/unit/base/suite.h"
+
+static struct disk_meter meter;
+static uint64_t now_us;
+
+/* Five seconds of accesses, one after the other, on a disk that was idle. */
+static void work(uint64_t each_us, uint64_t bytes)
+{
+    meter.paid_us = 0;
+    meter.busy_us = 0;
+    for (now_us = 100000000; now_us < 105000000; now_us += each_us)
+        disk_meter_add(&meter, now_us, now_us + each_us, bytes);
+}
+
+static void expect_report(uint64_t wait_ms, uint64_t reported_ms, bool has_latency)
+{
+    uint64_t batch_us = 200000;
+    disk_meter_discount(&meter, now_us, &wait_ms, &batch_us);
+    ck_assert_uint_eq(wait_ms, reported_ms);
+    ck_assert_uint_eq(batch_us, has_latency ? 200000 : 0);
+}
+
+START_TEST(a_disk_that_seeks_or_streams_is_late_but_not_stalled)
+{
+    work(12000, 4096);
+    expect_report(3000, 400, false);
+    expect_report(20, 20, false);
+    work(100000, 8 << 20);
+    expect_report(3000, 400, false);
+}
+END_TEST
+
+START_TEST(a_busy_disk_that_stops_is_stalled_a_second_later)
+{
+    work(8000, 4096);
+    now_us += 1000000;
+    expect_report(3000, 1000, true);
+}
+END_TEST
+
+START_TEST(a_disk_that_crawls_is_not_busy)
+{
+    work(100000, 1 << 20);
+    expect_report(3000, 3000, true);
+}
+END_TEST
+
+START_TEST(reads_from_the_page_cache_excuse_nothing)
+{
+    work(200, 1 << 20);
+    expect_report(3000, 3000, true);
+}
+END_TEST
+
+START_TEST(a_busy_disk_does_not_hide_a_hung_one_for_ever)
+{
+    work(8000, 4096);
+    expect_report(10000, 10000, true);
+}
+END_TEST
+
+SUITE_MAIN("disk_meter", a_disk_that_seeks_or_streams_is_late_but_not_stalled,
+           a_busy_disk_that_stops_is_stalled_a_second_later, a_disk_that_crawls_is_not_busy,
+           reads_from_the_page_cache_excuse_nothing, a_busy_disk_does_not_hide_a_hung_one_for_ever)

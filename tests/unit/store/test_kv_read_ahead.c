@@ -1,0 +1,87 @@
+/* Reading ahead: in the order of the log, ahead of the reader, and not much further. */
+#include "base/store/kv_read_ahead.h"
+
+#include <sched.h>
+#include <stdatomic.h>
+
+#include "tests/unit/base/suite.h"
+#include "tests/unit/store/values_store.h"
+
+/* One record in SPACING has its value in the log. */
+enum { BATCH = 4096, BATCHES = 6, SPACING = 512, PER_BATCH = BATCH / SPACING, READERS = 40 };
+
+static atomic_uint loads;
+static atomic_uint steps_back;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+void __wrap_value_log_prefetch(struct value_log *log, const struct value_pointer *at,
+                               size_t length);
+void __real_value_log_prefetch(struct value_log *log, const struct value_pointer *at,
+                               size_t length);
+
+void __wrap_value_log_prefetch(struct value_log *log, const struct value_pointer *at, size_t length)
+{
+    static uint64_t last;
+    uint64_t position = at->segment * SEGMENT_BYTES + at->offset;
+    __real_value_log_prefetch(log, at, length);
+    steps_back += position < last;
+    last = position;
+    loads++;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* The log has the values in the reverse order of their keys. */
+static struct kv_store *filled(unsigned records)
+{
+    new_directory();
+    struct kv_store *store = must_open();
+    struct kv_batch *batch = kv_batch_new();
+    for (unsigned i = records; i-- > 0;)
+        batch_put(batch, i, 1, i % SPACING == 0 ? VALUE_BYTES : 16);
+    must_write(store, batch, false);
+    return store;
+}
+
+static bool is_ready(struct kv_read_ahead *ahead, uint64_t id, unsigned number)
+{
+    char key[32];
+    return kv_read_ahead_is_ready(ahead, id, CHUNKS, key_of(number, key), slice_of(NULL, 0));
+}
+
+static void finish(struct kv_read_ahead *ahead, struct kv_store *store)
+{
+    kv_read_ahead_free(ahead);
+    kv_store_close(store);
+    remove_directory();
+}
+
+START_TEST(each_value_is_loaded_once_before_the_reader_comes_to_it)
+{
+    struct kv_store *store = filled(BATCHES * BATCH);
+    struct kv_read_ahead *ahead = kv_read_ahead_new(store);
+    for (unsigned batch = 0; batch + 1 < BATCHES; batch++) {
+        while (!is_ready(ahead, 1, batch * BATCH))
+            (void)sched_yield();
+        ck_assert_uint_ge(loads, (batch + 2ULL) * PER_BATCH);
+        ck_assert_uint_le(loads, (batch + 3ULL) * PER_BATCH);
+    }
+    ck_assert_uint_eq(loads, (uint64_t)BATCHES * PER_BATCH);
+    ck_assert_uint_lt(steps_back, BATCHES);
+    finish(ahead, store);
+}
+END_TEST
+
+START_TEST(more_readers_than_slots_all_get_their_turn)
+{
+    struct kv_store *store = filled(10);
+    struct kv_read_ahead *ahead = kv_read_ahead_new(store);
+    for (uint64_t waiting = (1ULL << READERS) - 1; waiting != 0; (void)sched_yield())
+        for (unsigned i = 0; i < READERS; i++)
+            if (is_ready(ahead, i + 1, 0))
+                waiting &= ~(1ULL << i);
+    finish(ahead, store);
+}
+END_TEST
+
+SUITE_MAIN("kv_read_ahead", each_value_is_loaded_once_before_the_reader_comes_to_it,
+           more_readers_than_slots_all_get_their_turn)
