@@ -14,16 +14,27 @@
 #include "tools/bench/histogram.h"
 #include "tools/bench/keys.h"
 #include "tools/bench/pace.h"
+#include "tools/bench/values.h"
 
 /* A curve has the latency at 1 - 10^(-i/8) of the operations, i = 0, 1, ... */
 enum { BENCH_STREAMS_MAX = 64, BENCH_CURVE_STEPS = 8, BENCH_CURVE_POINTS = 5 * 8 + 1 };
+
+/* A load consists of puts, of gets, or is mixed. */
+enum bench_operation { BENCH_PUT, BENCH_GET, BENCH_RANGE, BENCH_DELETE, BENCH_MIXED };
+
+/* How often a mixed load draws each operation. */
+struct bench_mix {
+    uint32_t weights[BENCH_MIXED];
+    uint32_t total; /* 0: there is no mixed load */
+};
 
 struct bench_settings {
     const char *masters;
     const char *bucket;
     const char *only; /* comma-separated names of measurements; "" = all */
     const char *directory;
-    const char *s3; /* HOST:PORT of a gateway; "" = none */
+    const char *s3; /* [http[s]://]HOST:PORT of an S3 server; "" = none */
+    const char *s3_ca;
     const char *distribution;
     const char *plot; /* file for the SVG; "" = none */
     enum keys_kind keys_kind;
@@ -39,6 +50,15 @@ struct bench_settings {
     bool json;
     bool once;   /* puts end when each key was put */
     bool filled; /* an earlier run has put each key: gets need no put before */
+
+    /* For mixed loads only. */
+    const char *mix_text;
+    struct bench_mix mix;
+    uint64_t range_bytes;
+    uint64_t seed; /* differs between runs, so that one run does not warm the caches for the next */
+    uint32_t first_key;
+    uint32_t skip;
+    uint32_t operations; /* 0 = no limit */
 };
 
 struct bench_result {
@@ -48,6 +68,8 @@ struct bench_result {
     uint32_t inflight;
     uint64_t operations;
     uint64_t errors;
+    uint64_t missing;     /* operations that found their key deleted */
+    uint64_t moved_bytes; /* of values */
     double seconds;
     double operations_per_second;
     double megabytes_per_second; /* 10^6 bytes */
@@ -65,18 +87,16 @@ struct bench_result {
 uint64_t bench_now_ns(void);
 /* Memory, or the end of the program with a clear line. */
 void *bench_alloc(size_t bytes);
-/* Repeatable bytes that do not compress. */
-void bench_fill(uint8_t *bytes, uint64_t length, uint64_t seed);
 
 /* Which measurements run (wanted.c). */
 bool bench_is_wanted(const struct bench_settings *settings, const char *name);
 bool bench_needs_cluster(const struct bench_settings *settings);
+bool bench_needs_library(const struct bench_settings *settings);
 /* False: settings->only names something that does not exist or cannot be measured alone; why goes
  * to the text. */
 bool bench_only_is_good(const struct bench_settings *settings, char *ret_text, size_t size);
 
 /* Load of single operations (load.c). `puts`: how many of the keys exist afterwards. */
-enum bench_operation { BENCH_PUT, BENCH_GET };
 void bench_load(const struct bench_settings *settings, struct catena_client *client,
                 enum bench_operation operation, uint64_t size_bytes, uint32_t inflight,
                 uint32_t *existing, struct bench_result *result);
@@ -84,12 +104,9 @@ void bench_load(const struct bench_settings *settings, struct catena_client *cli
 /* All keys of the bucket, again and again, in pages of 1,000; an operation is a key. */
 void bench_list(const struct bench_settings *settings, struct catena_client *client,
                 struct bench_result *result);
-/* Rates and quantiles of what has ended now; operations and size_bytes are set. */
+/* Rates and quantiles of what has ended now; operations and moved_bytes are set. */
 void bench_finish(const struct histogram *histogram, uint64_t started_ns,
                   struct bench_result *result);
-/* What was due before the end and never had its turn has waited too: so long at least. */
-void bench_count_waiting(struct pace *pace, uint64_t end_ns, struct histogram *histogram,
-                         struct bench_result *result);
 /* The quantiles alone. */
 void bench_take_latencies(const struct histogram *histogram, struct bench_result *result);
 

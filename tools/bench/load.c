@@ -1,5 +1,6 @@
 #include <math.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,8 +8,9 @@
 #include "tools/bench/bench.h"
 #include "tools/bench/histogram.h"
 #include "tools/bench/pace.h"
+#include "tools/bench/workload.h"
 
-enum { PAGE_KEYS = 1000, ERRORS_MAX = 1000 };
+enum { PAGE_KEYS = 1000 };
 
 struct load;
 
@@ -16,27 +18,25 @@ struct slot {
     struct load *load;
     uint64_t started_ns; /* with a rate: when it was due */
     struct slot *next_idle;
+    struct request request;
+    /* The library has no asynchronous call for ranges, so a thread of the slot reads them. */
+    pthread_t range_reader;
+    sem_t range_wanted;
 };
 
-/* Callbacks run on the library's threads, one at a time: they own everything here but `running` and
- * `ended`. */
+/* The mutex guards everything that changes. */
 struct load {
     const struct bench_settings *settings;
     struct catena_client *client;
-    enum bench_operation operation;
-    uint64_t size_bytes;
-    uint8_t *value;
+    struct workload work;
     struct slot *slots;
     uint64_t end_ns;
-    uint32_t next_key;
-    uint32_t key_count;
-    struct keys keys;
     struct pace pace;
-    struct histogram histogram;
     struct bench_result *result;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     uint32_t running;
+    bool is_over;      /* the range readers return */
     struct slot *idle; /* with a rate */
     bool wants_idle;   /* the thread that keeps the pace waits for one */
 };
@@ -45,25 +45,27 @@ static void on_done(void *context, const struct catena_result *done);
 
 static void note_error(struct bench_result *result, enum catena_status status, const char *text)
 {
-    if (result->errors++ == 0)
-        (void)snprintf(result->first_error, sizeof result->first_error, "%s: %s",
-                       catena_status_name(status), text == NULL ? "" : text);
+    bench_note_error(result, catena_status_name(status), text);
 }
 
 /* Called with the mutex held. False: no operation was started. */
 static bool start(struct load *load, struct slot *slot)
 {
-    char key[32];
-    uint32_t turn = load->next_key++;
-    bool takes_turns = load->operation == BENCH_PUT && load->keys.kind == KEYS_UNIFORM;
-    int length = snprintf(key, sizeof key, "bench-%llu-%08u", (unsigned long long)load->size_bytes,
-                          takes_turns ? turn % load->key_count : keys_next(&load->keys));
-    enum catena_status status =
-        load->operation == BENCH_PUT
-            ? catena_put_async(load->client, load->settings->bucket, key, (size_t)length,
-                               load->value, load->size_bytes, NULL, on_done, slot)
-            : catena_get_async(load->client, load->settings->bucket, key, (size_t)length, NULL,
-                               on_done, slot);
+    const char *bucket = load->settings->bucket;
+    struct request *request = &slot->request;
+    enum catena_status status = CATENA_OK;
+    workload_next(&load->work, request);
+    if (request->operation == BENCH_PUT)
+        status = catena_put_async(load->client, bucket, request->name, request->name_length,
+                                  request->value, request->length, NULL, on_done, slot);
+    else if (request->operation == BENCH_GET)
+        status = catena_get_async(load->client, bucket, request->name, request->name_length, NULL,
+                                  on_done, slot);
+    else if (request->operation == BENCH_DELETE)
+        status = catena_delete_async(load->client, bucket, request->name, request->name_length,
+                                     NULL, on_done, slot);
+    else
+        (void)sem_post(&slot->range_wanted);
     if (status != CATENA_OK)
         note_error(load->result, status, catena_error_text());
     return status == CATENA_OK;
@@ -71,9 +73,7 @@ static bool start(struct load *load, struct slot *slot)
 
 static bool goes_on(const struct load *load, uint64_t now_ns)
 {
-    bool is_all_put =
-        load->settings->once && load->operation == BENCH_PUT && load->next_key >= load->key_count;
-    return now_ns < load->end_ns && load->result->errors < ERRORS_MAX && !is_all_put;
+    return now_ns < load->end_ns && workload_has_more(&load->work);
 }
 
 /* Called with the mutex held: nothing runs in the slot any more. */
@@ -92,18 +92,64 @@ static void on_done(void *context, const struct catena_result *done)
     struct load *load = slot->load;
     uint64_t now_ns = bench_now_ns();
     (void)pthread_mutex_lock(&load->mutex);
-    if (done->status != CATENA_OK) {
+    if (done->status == CATENA_OK)
+        workload_succeeded(&load->work, &slot->request, slice_of(done->value, done->value_length),
+                           now_ns - slot->started_ns);
+    else if (done->status == CATENA_NO_KEY)
+        workload_missed(&load->work, &slot->request, now_ns - slot->started_ns);
+    else
         note_error(load->result, done->status, done->error_text);
-    } else if (load->operation == BENCH_GET && done->value_length != load->size_bytes) {
-        note_error(load->result, CATENA_CORRUPT, "the value has another length");
-    } else {
-        histogram_add(&load->histogram, now_ns - slot->started_ns);
-        load->result->operations++;
-    }
     slot->started_ns = now_ns;
     if (load->pace.rate > 0 || !goes_on(load, now_ns) || !start(load, slot))
         rest(load, slot);
     (void)pthread_mutex_unlock(&load->mutex);
+}
+
+/* ---- ranges ---- */
+
+static void *read_ranges(void *context)
+{
+    struct slot *slot = context;
+    const struct request *request = &slot->request;
+    for (;;) {
+        if (sem_wait(&slot->range_wanted) != 0)
+            continue; /* a signal */
+        if (slot->load->is_over)
+            return NULL;
+        struct catena_result done = {0};
+        void *value = NULL;
+        done.status = catena_get_range(slot->load->client, slot->load->settings->bucket,
+                                       request->name, request->name_length, request->offset,
+                                       request->length, NULL, &value, &done.value_length, NULL);
+        done.value = value;
+        done.error_text = catena_error_text();
+        on_done(slot, &done);
+        free(value);
+    }
+}
+
+static void start_range_readers(struct load *load, uint32_t count)
+{
+    for (struct slot *slot = load->slots; slot < load->slots + count; slot++) {
+        slot->load = load;
+        (void)sem_init(&slot->range_wanted, 0, 0);
+        if (pthread_create(&slot->range_reader, NULL, read_ranges, slot) != 0) {
+            (void)fprintf(stderr,
+                          "catena-bench: cannot start %u threads for ranges; lower --inflight\n",
+                          count);
+            exit(1);
+        }
+    }
+}
+
+static void stop_range_readers(struct load *load, uint32_t count)
+{
+    load->is_over = true;
+    for (struct slot *slot = load->slots; slot < load->slots + count; slot++) {
+        (void)sem_post(&slot->range_wanted);
+        (void)pthread_join(slot->range_reader, NULL);
+        (void)sem_destroy(&slot->range_wanted);
+    }
 }
 
 /* ---- who begins operations ---- */
@@ -111,7 +157,7 @@ static void on_done(void *context, const struct catena_result *done)
 /* Called with the mutex held: each ended operation begins the next one. */
 static void run_closed(struct load *load, uint32_t inflight)
 {
-    for (uint32_t i = 0; i < inflight; i++) {
+    for (uint32_t i = 0; i < inflight && workload_has_more(&load->work); i++) {
         load->slots[i].load = load;
         load->slots[i].started_ns = bench_now_ns();
         if (start(load, &load->slots[i]))
@@ -155,17 +201,7 @@ static void run_paced(struct load *load, uint32_t inflight)
         if (!start(load, slot))
             rest(load, slot);
     }
-    if (bench_now_ns() >= load->end_ns)
-        bench_count_waiting(&load->pace, load->end_ns, &load->histogram, load->result);
-}
-
-void bench_count_waiting(struct pace *pace, uint64_t end_ns, struct histogram *histogram,
-                         struct bench_result *result)
-{
-    for (uint64_t due_ns; (due_ns = pace_due_ns(pace)) < end_ns; pace->count++) {
-        histogram_add(histogram, end_ns - due_ns);
-        result->not_begun++;
-    }
+    workload_count_waiting(&load->work, &load->pace, load->end_ns, bench_now_ns());
 }
 
 void bench_take_latencies(const struct histogram *histogram, struct bench_result *result)
@@ -186,7 +222,7 @@ void bench_finish(const struct histogram *histogram, uint64_t started_ns,
 {
     result->seconds = (double)(bench_now_ns() - started_ns) / 1e9;
     result->operations_per_second = (double)result->operations / result->seconds;
-    result->megabytes_per_second = result->operations_per_second * (double)result->size_bytes / 1e6;
+    result->megabytes_per_second = (double)result->moved_bytes / result->seconds / 1e6;
     bench_take_latencies(histogram, result);
 }
 
@@ -197,19 +233,14 @@ void bench_load(const struct bench_settings *settings, struct catena_client *cli
     struct load *load = bench_alloc(sizeof *load);
     load->settings = settings;
     load->client = client;
-    load->operation = operation;
-    load->size_bytes = size_bytes;
-    load->key_count = operation == BENCH_PUT ? settings->keys : *existing;
-    load->value = bench_alloc(size_bytes + 1);
-    bench_fill(load->value, size_bytes, 1);
     load->result = result;
-    result->size_bytes = size_bytes;
     result->inflight = inflight;
-    result->rate = settings->rate;
-    keys_init(&load->keys, settings->keys_kind, load->key_count);
+    workload_init(&load->work, settings, operation, size_bytes, *existing, result);
     load->slots = bench_alloc(inflight * sizeof *load->slots);
     (void)pthread_mutex_init(&load->mutex, NULL);
     (void)pthread_cond_init(&load->changed, NULL);
+    bool has_ranges = operation == BENCH_MIXED && settings->mix.weights[BENCH_RANGE] > 0;
+    start_range_readers(load, has_ranges ? inflight : 0);
     uint64_t started_ns = bench_now_ns();
     load->end_ns = started_ns + settings->duration_us * 1000;
     load->pace = (struct pace){.rate = settings->rate, .started_ns = started_ns};
@@ -221,13 +252,16 @@ void bench_load(const struct bench_settings *settings, struct catena_client *cli
     while (load->running > 0)
         (void)pthread_cond_wait(&load->changed, &load->mutex);
     (void)pthread_mutex_unlock(&load->mutex);
-    bench_finish(&load->histogram, started_ns, result);
+    bench_finish(&load->work.histogram, started_ns, result);
+    stop_range_readers(load, has_ranges ? inflight : 0);
     if (operation == BENCH_PUT)
-        *existing = keys_put(&load->keys, result->operations, *existing);
+        *existing = keys_put(&load->work.keys, result->operations, *existing);
     (void)pthread_cond_destroy(&load->changed);
     (void)pthread_mutex_destroy(&load->mutex);
+    for (uint32_t i = 0; i < inflight; i++)
+        request_release(&load->slots[i].request);
     free(load->slots);
-    free(load->value);
+    workload_release(&load->work);
     free(load);
 }
 

@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,18 +30,10 @@ void *bench_alloc(size_t bytes)
     return memory;
 }
 
-void bench_fill(uint8_t *bytes, uint64_t length, uint64_t seed)
-{
-    for (uint64_t i = 0; i < length; i += sizeof(uint64_t)) {
-        uint64_t word = bench_random(&seed);
-        memcpy(bytes + i, &word, length - i < sizeof word ? (size_t)(length - i) : sizeof word);
-    }
-}
-
 struct bench {
     struct bench_settings settings;
     struct catena_client *client;
-    struct s3_target target;
+    struct s3_server server;
     struct bench_result results[RESULTS_MAX];
     uint32_t count;
     FILE *plot; /* opened before the measurements: not to fail after an hour */
@@ -78,7 +71,7 @@ static void run_s3(struct bench *bench, const struct bench_settings *s, const ch
     if (s->s3[0] == '\0' || (operation == BENCH_GET && *existing == 0))
         return;
     if ((result = next_result(bench, name, what)))
-        s3_load(s, &bench->target, operation, size_bytes, inflight, existing, result);
+        s3_load(s, &bench->server, operation, size_bytes, inflight, existing, result);
 }
 
 /* Keys that are wanted unequally must all be there before: each is put once, unmeasured. */
@@ -96,7 +89,7 @@ static void fill(struct bench *bench, uint32_t *existing, uint32_t *s3_existing)
         bench_load(&once, bench->client, BENCH_PUT, once.size_bytes, once.inflight, existing,
                    &ignored);
     if (once.s3[0] != '\0' && bench_is_wanted(&once, "s3-put"))
-        s3_load(&once, &bench->target, BENCH_PUT, once.size_bytes, once.inflight, s3_existing,
+        s3_load(&once, &bench->server, BENCH_PUT, once.size_bytes, once.inflight, s3_existing,
                 &ignored);
 }
 
@@ -121,7 +114,7 @@ static void run_small(struct bench *bench)
         bench_list(s, bench->client, result);
     if (s->s3[0] != '\0' &&
         (result = next_result(bench, "s3-list", "the same through the gateway")))
-        s3_list(s, &bench->target, result);
+        s3_list(s, &bench->server, result);
     if ((result = next_result(bench, "put-single", "puts, one at a time")))
         bench_load(&unpaced, bench->client, BENCH_PUT, s->size_bytes, 1, &existing, result);
     if (existing > 0 && (result = next_result(bench, "get-single", "gets, one at a time")))
@@ -153,8 +146,66 @@ static void run_large(struct bench *bench)
         bench_stream_get(&bench->settings, bench->client, result);
 }
 
+static void on_interrupt(int number)
+{
+    (void)number;
+    workload_interrupt();
+}
+
+static void run_mixed_load(struct bench *bench, const struct bench_settings *s, bool is_s3,
+                           struct bench_result *result)
+{
+    uint32_t existing = 0;
+    if (is_s3)
+        s3_load(s, &bench->server, BENCH_MIXED, s->size_bytes, s->inflight, &existing, result);
+    else
+        bench_load(s, bench->client, BENCH_MIXED, s->size_bytes, s->inflight, &existing, result);
+}
+
+/* Unless the load only puts, each key is put once before, unmeasured. */
+static void run_mixed(struct bench *bench, bool is_s3)
+{
+    const struct bench_settings *s = &bench->settings;
+    if (s->mix.total == 0 || (is_s3 && s->s3[0] == '\0'))
+        return;
+    struct bench_result *result = next_result(bench, is_s3 ? "s3-mixed" : "mixed", s->mix_text);
+    if (result == NULL)
+        return;
+    const struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
+    (void)sigaction(SIGINT, &action, NULL);
+    if (!s->filled && s->mix.weights[BENCH_PUT] != s->mix.total) {
+        struct bench_settings puts = *s;
+        struct bench_result filled = *result;
+        puts.mix = (struct bench_mix){.weights[BENCH_PUT] = 1, .total = 1};
+        puts.rate = puts.skip = puts.operations = 0;
+        puts.once = true;
+        puts.duration_us = FILL_US_MAX;
+        puts.seed++;
+        run_mixed_load(bench, &puts, is_s3, &filled);
+        if (filled.errors > 0) {
+            *result = filled;
+            return;
+        }
+    }
+    run_mixed_load(bench, s, is_s3, result);
+}
+
+static bool open_s3_bucket(struct bench *bench)
+{
+    struct text error;
+    text_init(&error);
+    bool exists = s3_ensure_bucket(&bench->server, &error);
+    if (!exists)
+        (void)fprintf(stderr, "catena-bench: %s\n", text_cstr(&error));
+    text_release(&error);
+    return exists;
+}
+
 static bool open_cluster(struct bench *bench)
 {
+    bool has_masters = bench->settings.masters[0] != '\0' || getenv("CATENA_MASTERS") != NULL;
+    if (!has_masters && !bench_needs_library(&bench->settings))
+        return open_s3_bucket(bench);
     struct catena_options options = CATENA_OPTIONS_INIT;
     options.masters = bench->settings.masters[0] == '\0' ? NULL : bench->settings.masters;
     options.requests_max = bench->settings.inflight + 64;
@@ -193,14 +244,21 @@ static enum args_outcome parse(int argc, char *const *argv, struct bench_setting
          .help = "measurements to run, from:\n"
                  "disk-write disk-sync tcp-echo put get put-single get-single\n"
                  "put-large get-large stream-put stream-get list;\n"
-                 "with --s3 s3-put s3-get s3-put-large s3-get-large s3-list"},
+                 "with --s3 s3-put s3-get s3-put-large s3-get-large s3-list;\n"
+                 "with --mix mixed s3-mixed"},
         {.name = "s3",
          .kind = ARGS_STRING,
          .value = &s->s3,
          .initial = "",
          .value_name = "HOST:PORT",
-         .help =
-             "a gateway (HTTP) to compare with; keys: AWS_ACCESS_KEY_ID and _SECRET_ACCESS_KEY"},
+         .help = "an S3 server to compare with; https://HOST:PORT for HTTPS;\n"
+                 "keys: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"},
+        {.name = "s3-ca",
+         .kind = ARGS_STRING,
+         .value = &s->s3_ca,
+         .initial = "",
+         .value_name = "FILE",
+         .help = "certificates (PEM) to trust for HTTPS; default: those of the system"},
         {.name = "size",
          .kind = ARGS_SIZE,
          .value = &s->size_bytes,
@@ -278,13 +336,43 @@ static enum args_outcome parse(int argc, char *const *argv, struct bench_setting
          .kind = ARGS_BOOL,
          .value = &s->once,
          .initial = "false",
-         .help = "end each put measurement once every key has been put"},
+         .help = "end each put measurement once every key has been put;\n"
+                 "a mixed load visits every key once, in scattered order"},
         {.name = "filled",
          .kind = ARGS_BOOL,
          .value = &s->filled,
          .initial = "false",
          .help = "skip the puts that gets need: an earlier run with --once, the same\n"
                  "sizes and --keys has put every key"},
+        {.name = "mix",
+         .kind = ARGS_STRING,
+         .value = &s->mix_text,
+         .initial = "",
+         .value_name = "NAME=WEIGHT,...",
+         .help = "add a mixed load of put, get, range and delete, such as put=1,get=9;\n"
+                 "it verifies the bytes that it reads"},
+        {.name = "range-size",
+         .kind = ARGS_SIZE,
+         .value = &s->range_bytes,
+         .initial = "4KiB",
+         .minimum = 1,
+         .help = "mixed load: length of a range, which begins at a random offset"},
+        {.name = "first-key",
+         .kind = ARGS_U32,
+         .value = &s->first_key,
+         .initial = "0",
+         .maximum = 1000000000,
+         .help = "mixed load: number of the first of its --keys keys"},
+        {.name = "operations",
+         .kind = ARGS_U32,
+         .value = &s->operations,
+         .initial = "0",
+         .help = "mixed load: end after this many operations; 0: no limit"},
+        {.name = "skip",
+         .kind = ARGS_U32,
+         .value = &s->skip,
+         .initial = "0",
+         .help = "mixed load with --once: continue after this many operations"},
         {.name = "plot",
          .kind = ARGS_STRING,
          .value = &s->plot,
@@ -307,6 +395,23 @@ static enum args_outcome parse(int argc, char *const *argv, struct bench_setting
     return args_parse(&spec, argc, argv, args, text);
 }
 
+/* Returns what is wrong with the options of the mixed load, or NULL. */
+static const char *prepare_mix(struct bench_settings *s)
+{
+    s->seed = bench_now_ns();
+    if (s->mix_text[0] == '\0')
+        return s->first_key == 0 && s->operations == 0 && s->skip == 0
+                   ? NULL
+                   : "--first-key, --operations and --skip need --mix";
+    if (!workload_mix_parse(s->mix_text, &s->mix))
+        return "--mix takes put, get, range and delete with weights up to 1000000: put=1,get=9";
+    if (s->mix.weights[BENCH_RANGE] > 0 && s->range_bytes > s->size_bytes)
+        return "--range-size must not exceed --size";
+    if (s->skip > 0 && (!s->once || s->skip >= s->keys))
+        return "--skip needs --once, and must be less than --keys";
+    return NULL;
+}
+
 /* What the table of options cannot see. 0, or the exit status after a message. */
 static int prepare(struct bench *bench)
 {
@@ -317,13 +422,18 @@ static int prepare(struct bench *bench)
         (void)fprintf(stderr, "catena-bench: %s\n", complaint);
         return ARGS_EXIT_USAGE;
     }
+    const char *problem = prepare_mix(s);
+    if (problem != NULL) {
+        (void)fprintf(stderr, "catena-bench: %s\n", problem);
+        return ARGS_EXIT_USAGE;
+    }
     if (!keys_kind_parse(s->distribution, &s->keys_kind)) {
         (void)fprintf(stderr, "catena-bench: --distribution: \"%s\" is not uniform, zipf or hot\n",
                       s->distribution);
         return ARGS_EXIT_USAGE;
     }
     text_init(&error);
-    bool is_good = s->s3[0] == '\0' || s3_target_init(&bench->target, s->s3, s->bucket, &error);
+    bool is_good = s->s3[0] == '\0' || s3_server_init(&bench->server, s, &error);
     if (!is_good)
         (void)fprintf(stderr, "catena-bench: %s\n", text_cstr(&error));
     text_release(&error);
@@ -357,13 +467,17 @@ static int run(struct bench *bench)
     int status = prepare(bench);
     if (status != 0)
         return status;
+    if (bench->server.target.server.tls != NULL) /* OpenSSL writes without MSG_NOSIGNAL */
+        (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
     run_machine(bench);
     if (bench_needs_cluster(&bench->settings)) {
         if (!open_cluster(bench))
             return 1;
         run_small(bench);
         run_large(bench);
-        s3_target_release(&bench->target);
+        run_mixed(bench, false);
+        run_mixed(bench, true);
+        s3_server_release(&bench->server);
         catena_close(bench->client);
     }
     struct text text;

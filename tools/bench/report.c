@@ -22,6 +22,9 @@ void bench_report_text(const struct bench_result *results, uint32_t count, struc
         if (r->not_begun > 0)
             text_append(text, "  %llu were due and not started: the cluster cannot sustain %u/s\n",
                         (unsigned long long)r->not_begun, r->rate);
+        if (r->missing > 0)
+            text_append(text, "  %llu operations found their key deleted\n",
+                        (unsigned long long)r->missing);
         if (r->errors > 0)
             text_append(text, "  first error: %s\n", r->first_error);
     }
@@ -43,11 +46,12 @@ void bench_report_json(const struct bench_settings *settings, const struct bench
                     "\"errors\":%llu,\"seconds\":%.3f,\"operations_per_second\":%.1f,"
                     "\"megabytes_per_second\":%.2f,\"p50_us\":%.1f,\"p99_us\":%.1f,"
                     "\"max_us\":%.1f,\"p999_us\":%.1f,\"rate\":%u,\"not_begun\":%llu,"
-                    "\"first_error\":\"",
+                    "\"missing\":%llu,\"first_error\":\"",
                     i == 0 ? "" : ",", r->name, (unsigned long long)r->size_bytes, r->inflight,
                     (unsigned long long)r->operations, (unsigned long long)r->errors, r->seconds,
                     r->operations_per_second, r->megabytes_per_second, r->p50_us, r->p99_us,
-                    r->maximum_us, r->p999_us, r->rate, (unsigned long long)r->not_begun);
+                    r->maximum_us, r->p999_us, r->rate, (unsigned long long)r->not_begun,
+                    (unsigned long long)r->missing);
         text_append_json(text, slice_of_text(r->first_error));
         text_append(text, "\"}");
     }

@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,35 +9,31 @@
 #include "tools/bench/histogram.h"
 #include "tools/bench/pace.h"
 #include "tools/bench/s3.h"
+#include "tools/shared/escape.h"
 
-enum { EVENTS = 256, PATIENCE_MS = 60000, ERRORS_MAX = 1000 };
+enum { EVENTS = 256 };
 
 static const char empty_hash[] = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 struct slot {
     struct s3_exchange exchange;
+    struct request request;
+    struct text answer;  /* the body, kept by mixed loads only */
     uint64_t started_ns; /* with a rate: when it was due */
     bool wants_write;
     struct slot *next_idle;
 };
 
 struct load {
-    const struct bench_settings *settings;
-    struct s3_target *target;
-    enum bench_operation operation;
-    uint64_t size_bytes;
-    uint8_t *value;
-    char hash[SIGV4_HEX_SIZE];
+    struct s3_server *server;
+    struct workload work;
+    char hash[SIGV4_HEX_SIZE]; /* of the value that is put */
     struct slot *slots;
     int epoll;
     uint64_t end_ns;
-    uint32_t next_key;
-    uint32_t key_count;
     uint32_t running;
-    struct keys keys;
     struct pace pace;
     struct slot *idle; /* with a rate */
-    struct histogram histogram;
     struct bench_result *result;
 };
 
@@ -55,7 +50,7 @@ static void watch(struct load *load, struct slot *slot, int operation)
         .events = slot->wants_write ? EPOLLIN | EPOLLOUT : EPOLLIN,
         .data = {.ptr = slot},
     };
-    if (epoll_ctl(load->epoll, operation, slot->exchange.fd, &event) != 0) {
+    if (epoll_ctl(load->epoll, operation, slot->exchange.http.fd, &event) != 0) {
         (void)fprintf(stderr, "catena-bench: epoll: %s\n", strerror(errno));
         exit(1);
     }
@@ -72,36 +67,32 @@ static enum s3_progress push(struct load *load, struct slot *slot)
 
 static void start(struct load *load, struct slot *slot)
 {
-    char key[40];
-    bool is_put = load->operation == BENCH_PUT;
-    uint32_t turn = load->next_key++;
-    bool takes_turns = is_put && load->keys.kind == KEYS_UNIFORM;
-    uint32_t number = takes_turns ? turn % load->key_count : keys_next(&load->keys);
-    (void)snprintf(key, sizeof key, "s3-bench-%llu-%08u", (unsigned long long)load->size_bytes,
-                   number);
-    s3_exchange_begin(&slot->exchange, load->target, is_put ? "PUT" : "GET", key, "",
-                      is_put ? load->value : NULL, load->size_bytes,
-                      is_put ? load->hash : empty_hash);
+    struct request *request = &slot->request;
+    workload_next(&load->work, request);
+    bool is_put = request->operation == BENCH_PUT;
+    if (is_put && load->work.operation == BENCH_MIXED)
+        s3_hash(request->value, request->length, load->hash);
+    text_clear(&slot->answer);
+    s3_exchange_begin(&slot->exchange, load->server, request, is_put ? load->hash : empty_hash);
 }
 
 static void stop(struct load *load, struct slot *slot)
 {
     s3_exchange_release(&slot->exchange);
-    slot->exchange.fd = -1;
     load->running--;
 }
 
 static void on_complete(struct load *load, struct slot *slot)
 {
     const struct s3_exchange *exchange = &slot->exchange;
-    if (exchange->status != 200) {
+    uint64_t latency_ns = bench_now_ns() - slot->started_ns;
+    if (exchange->status / 100 == 2)
+        workload_succeeded(&load->work, &slot->request,
+                           slice_of(text_cstr(&slot->answer), exchange->received), latency_ns);
+    else if (exchange->status == 404)
+        workload_missed(&load->work, &slot->request, latency_ns);
+    else
         note_error(load->result, "refused", exchange->status);
-    } else if (load->operation == BENCH_GET && exchange->received != load->size_bytes) {
-        note_error(load->result, "the value has another length", exchange->status);
-    } else {
-        histogram_add(&load->histogram, bench_now_ns() - slot->started_ns);
-        load->result->operations++;
-    }
 }
 
 static void fail(struct load *load, struct slot *slot)
@@ -120,9 +111,7 @@ static void begin(struct load *load, struct slot *slot)
 
 static bool goes_on(const struct load *load)
 {
-    bool is_all_put =
-        load->settings->once && load->operation == BENCH_PUT && load->next_key >= load->key_count;
-    return bench_now_ns() < load->end_ns && load->result->errors < ERRORS_MAX && !is_all_put;
+    return bench_now_ns() < load->end_ns && workload_has_more(&load->work);
 }
 
 /* What an event is about. */
@@ -130,7 +119,8 @@ static void work(struct load *load, struct slot *slot)
 {
     enum s3_progress progress = slot->wants_write ? push(load, slot) : S3_GOES_ON;
     if (progress == S3_GOES_ON)
-        progress = s3_exchange_receive(&slot->exchange, NULL);
+        progress = s3_exchange_receive(&slot->exchange,
+                                       load->work.operation == BENCH_MIXED ? &slot->answer : NULL);
     if (progress == S3_BROKEN)
         fail(load, slot);
     if (progress != S3_COMPLETE)
@@ -151,12 +141,12 @@ static bool open_slots(struct load *load, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         struct slot *slot = &load->slots[i];
-        int fd = s3_connect(load->target);
-        if (fd < 0) {
-            note_error(load->result, strerror(errno), 0);
+        if (!s3_exchange_open(&slot->exchange, load->server)) {
+            bench_note_error(load->result, load->server->target.host,
+                             "cannot connect, or its certificate is not trusted (--s3-ca)");
+            s3_exchange_release(&slot->exchange);
             return false;
         }
-        s3_exchange_init(&slot->exchange, fd);
         slot->wants_write = false;
         load->running++;
         watch(load, slot, EPOLL_CTL_ADD);
@@ -168,10 +158,11 @@ static bool open_slots(struct load *load, uint32_t count)
 static uint64_t keep_pace(struct load *load)
 {
     uint64_t now_ns = bench_now_ns();
-    while (load->idle != NULL && pace_due_ns(&load->pace) <= now_ns) {
+    while (load->idle != NULL && pace_due_ns(&load->pace) <= now_ns &&
+           workload_has_more(&load->work)) {
         struct slot *slot = load->idle;
         load->idle = slot->next_idle;
-        if (slot->exchange.fd < 0) /* it broke while it had nothing to do */
+        if (slot->exchange.http.fd < 0) /* it broke while it had nothing to do */
             continue;
         slot->started_ns = pace_due_ns(&load->pace);
         load->pace.count++;
@@ -197,12 +188,11 @@ static void run_paced(struct load *load, uint32_t inflight)
         for (int i = 0; i < count; i++)
             work(load, events[i].data.ptr);
     }
-    if (bench_now_ns() >= load->end_ns)
-        bench_count_waiting(&load->pace, load->end_ns, &load->histogram, load->result);
+    workload_count_waiting(&load->work, &load->pace, load->end_ns, bench_now_ns());
     while (load->idle != NULL) {
         struct slot *slot = load->idle;
         load->idle = slot->next_idle;
-        if (slot->exchange.fd >= 0)
+        if (slot->exchange.http.fd >= 0)
             stop(load, slot);
     }
     load->pace.rate = 0; /* what is still under way ends, and is not followed */
@@ -216,10 +206,13 @@ static void run(struct load *load, uint32_t inflight)
     else
         for (uint32_t i = 0; i < inflight; i++) {
             load->slots[i].started_ns = bench_now_ns();
-            begin(load, &load->slots[i]);
+            if (workload_has_more(&load->work))
+                begin(load, &load->slots[i]);
+            else
+                stop(load, &load->slots[i]);
         }
     while (load->running > 0) {
-        int count = epoll_wait(load->epoll, events, EVENTS, PATIENCE_MS);
+        int count = epoll_wait(load->epoll, events, EVENTS, S3_TIMEOUT_MS);
         if (count == 0) {
             note_error(load->result, "no answer for a minute", 0);
             return;
@@ -229,83 +222,58 @@ static void run(struct load *load, uint32_t inflight)
     }
 }
 
-void s3_load(const struct bench_settings *settings, struct s3_target *target,
+void s3_load(const struct bench_settings *settings, struct s3_server *server,
              enum bench_operation operation, uint64_t size_bytes, uint32_t inflight,
              uint32_t *existing, struct bench_result *result)
 {
     struct load *load = bench_alloc(sizeof *load);
     *load = (struct load){
-        .settings = settings,
-        .target = target,
-        .operation = operation,
-        .size_bytes = size_bytes,
-        .value = bench_alloc(size_bytes + 1),
+        .server = server,
         .slots = bench_alloc(inflight * sizeof *load->slots),
-        .key_count = operation == BENCH_PUT ? settings->keys : *existing,
         .epoll = epoll_create1(EPOLL_CLOEXEC),
         .result = result,
     };
     for (uint32_t i = 0; i < inflight; i++)
-        load->slots[i].exchange.fd = -1;
-    bench_fill(load->value, size_bytes, 1);
-    s3_hash(load->value, size_bytes, load->hash);
-    result->size_bytes = size_bytes;
+        load->slots[i].exchange.http.fd = -1;
+    workload_init(&load->work, settings, operation, size_bytes, *existing, result);
+    s3_hash(load->work.values.pool, size_bytes, load->hash);
     result->inflight = inflight;
-    result->rate = settings->rate;
-    keys_init(&load->keys, settings->keys_kind, load->key_count);
     bool is_open = open_slots(load, inflight);
     uint64_t started_ns = bench_now_ns();
     load->end_ns = started_ns + settings->duration_us * 1000;
     load->pace = (struct pace){.rate = settings->rate, .started_ns = started_ns};
     if (is_open)
         run(load, inflight);
-    bench_finish(&load->histogram, started_ns, result);
+    bench_finish(&load->work.histogram, started_ns, result);
     if (operation == BENCH_PUT)
-        *existing = keys_put(&load->keys, result->operations, *existing);
-    for (uint32_t i = 0; i < inflight; i++)
-        if (load->slots[i].exchange.fd >= 0)
+        *existing = keys_put(&load->work.keys, result->operations, *existing);
+    for (uint32_t i = 0; i < inflight; i++) {
+        if (load->slots[i].exchange.http.fd >= 0)
             s3_exchange_release(&load->slots[i].exchange);
+        request_release(&load->slots[i].request);
+        text_release(&load->slots[i].answer);
+    }
     (void)close(load->epoll);
     free(load->slots);
-    free(load->value);
+    workload_release(&load->work);
     free(load);
 }
 
 /* ---- listing ---- */
 
-static bool exchange_once(struct s3_exchange *exchange, struct text *answer)
+/* The query for the page after this answer; after the last page, for the first. */
+static void next_query(const char *answer, struct text *query)
 {
-    bool wants_write = true;
-    enum s3_progress progress = S3_GOES_ON;
-    answer->length = 0;
-    while (progress == S3_GOES_ON) {
-        struct pollfd wait = {.fd = exchange->fd, .events = POLLIN};
-        if (wants_write)
-            progress = s3_exchange_send(exchange, &wants_write);
-        if (wants_write)
-            wait.events |= POLLOUT;
-        if (progress == S3_GOES_ON && poll(&wait, 1, PATIENCE_MS) != 1)
-            return false;
-        if (progress == S3_GOES_ON)
-            progress = s3_exchange_receive(exchange, answer);
+    struct text token;
+    text_init(&token);
+    text_clear(query);
+    if (s3_xml_next(&answer, "NextContinuationToken", &token) && token.length > 0) {
+        text_append(query, "continuation-token=");
+        gw_uri_encode(query, slice_of(token.data, token.length), false);
+        text_append(query, "&");
     }
-    return progress == S3_COMPLETE;
-}
-
-/* Writes the token of the next page, percent-encoded, to query; false at the end. */
-static bool next_query(const char *answer, char *query, size_t size)
-{
-    static const char element[] = "<NextContinuationToken>";
-    const char *token = strstr(answer, element);
-    size_t at = (size_t)snprintf(query, size, "continuation-token=");
-    if (token == NULL)
-        return false;
-    for (token += sizeof element - 1; *token != '<' && *token != '\0' && at + 32 < size; token++)
-        at += (size_t)(strchr("+/=", *token) != NULL
-                           ? snprintf(query + at, size - at, "%%%02X", (unsigned char)*token)
-                           : snprintf(query + at, size - at, "%c", *token));
-    (void)snprintf(query + at, size - at, "&list-type=2");
-    return true;
+    text_append(query, "list-type=2");
+    text_release(&token);
 }
 
 static uint64_t count_keys(const char *answer)
@@ -316,32 +284,31 @@ static uint64_t count_keys(const char *answer)
     return count;
 }
 
-void s3_list(const struct bench_settings *settings, struct s3_target *target,
+void s3_list(const struct bench_settings *settings, struct s3_server *server,
              struct bench_result *result)
 {
-    char query[4096] = "list-type=2";
     struct histogram *histogram = bench_alloc(sizeof *histogram);
-    struct s3_exchange exchange;
-    struct text answer;
-    text_init(&answer);
-    s3_exchange_init(&exchange, s3_connect(target));
+    struct s3 s3;
+    struct text query;
+    text_init(&query);
+    next_query("", &query);
+    s3_init(&s3, &server->target, NULL);
     result->inflight = 1;
     uint64_t started_ns = bench_now_ns();
     uint64_t end_ns = started_ns + settings->duration_us * 1000;
     while (result->errors == 0 && bench_now_ns() < end_ns) {
         uint64_t began_ns = bench_now_ns();
-        s3_exchange_begin(&exchange, target, "GET", NULL, query, NULL, 0, empty_hash);
-        if (exchange.fd < 0 || !exchange_once(&exchange, &answer) || exchange.status != 200) {
-            note_error(result, "the listing broke", exchange.status);
+        const struct s3_request request = {.method = "GET", .query = text_cstr(&query)};
+        if (s3_do(&s3, &request) != HTTP_ANSWERED || s3.answer.status != 200) {
+            note_error(result, "the listing broke", s3.answer.status);
             break;
         }
         histogram_add(histogram, bench_now_ns() - began_ns);
-        result->operations += count_keys(text_cstr(&answer));
-        if (!next_query(text_cstr(&answer), query, sizeof query))
-            (void)snprintf(query, sizeof query, "list-type=2");
+        result->operations += count_keys(text_cstr(&s3.answer.body));
+        next_query(text_cstr(&s3.answer.body), &query);
     }
     bench_finish(histogram, started_ns, result);
-    s3_exchange_release(&exchange);
-    text_release(&answer);
+    s3_release(&s3);
+    text_release(&query);
     free(histogram);
 }

@@ -10,6 +10,7 @@ static const struct {
     const char *or_needs;
     bool is_of_cluster;
     bool is_of_gateway;
+    bool is_mixed;
 } measurements[] = {
     {.name = "disk-write"},
     {.name = "disk-sync"},
@@ -28,6 +29,8 @@ static const struct {
     {.name = "s3-put-large", .is_of_cluster = true, .is_of_gateway = true},
     {.name = "s3-get-large", .is_of_cluster = true, .is_of_gateway = true, .needs = "s3-put-large"},
     {.name = "s3-list", .is_of_cluster = true, .is_of_gateway = true},
+    {.name = "mixed", .is_of_cluster = true, .is_mixed = true},
+    {.name = "s3-mixed", .is_of_cluster = true, .is_of_gateway = true, .is_mixed = true},
 };
 
 enum { MEASUREMENTS = sizeof measurements / sizeof measurements[0] };
@@ -53,6 +56,15 @@ bool bench_needs_cluster(const struct bench_settings *settings)
 {
     for (size_t i = 0; i < MEASUREMENTS; i++)
         if (measurements[i].is_of_cluster && bench_is_wanted(settings, measurements[i].name))
+            return true;
+    return false;
+}
+
+bool bench_needs_library(const struct bench_settings *settings)
+{
+    for (size_t i = 0; i < MEASUREMENTS; i++)
+        if (measurements[i].is_of_cluster && !measurements[i].is_of_gateway &&
+            bench_is_wanted(settings, measurements[i].name))
             return true;
     return false;
 }
@@ -88,6 +100,11 @@ bool bench_only_is_good(const struct bench_settings *settings, char *ret_text, s
         }
         if (measurements[i].is_of_gateway && settings->s3[0] == '\0') {
             (void)snprintf(ret_text, size, "--only %s needs a gateway: --s3 HOST:PORT",
+                           measurements[i].name);
+            return false;
+        }
+        if (measurements[i].is_mixed && settings->mix_text[0] == '\0') {
+            (void)snprintf(ret_text, size, "--only %s needs its operations: --mix put=1,get=9",
                            measurements[i].name);
             return false;
         }

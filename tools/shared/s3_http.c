@@ -166,6 +166,12 @@ static bool dial(struct http *http)
     return is_open;
 }
 
+bool http_connect(struct http *http)
+{
+    http->until_us = clock_monotonic_us() + http->server->timeout_ms * 1000ull;
+    return dial(http);
+}
+
 /* A server that said good-bye while nobody asked it anything. */
 static bool is_closed(const struct http *http)
 {

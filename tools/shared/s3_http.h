@@ -38,6 +38,9 @@ struct http {
 };
 void http_init(struct http *http, const struct http_server *server);
 void http_release(struct http *http);
+/* Opens the connection, for a caller that then uses the non-blocking fd and ssl itself. http_send
+ * does not need it. False: the server cannot be reached, or the TLS handshake failed. */
+bool http_connect(struct http *http);
 
 enum http_outcome {
     HTTP_ANSWERED,
