@@ -1,6 +1,9 @@
 # What is shipped, and upgrades from earlier releases.
 integration_script(install install_test.sh 120 ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 integration_script(measured measured.sh 300 long ${bin})
+integration_script(bench_mixed bench_mixed.sh 300 long ${bin})
+# bulk_load is named so that tests/run builds it.
+integration_script(bench_scale bench_scale.sh 900 long ${bin} ${helpers}/bulk_load)
 if(NOT CATENA_SANITIZE)
   integration_script(packages packages.sh 300 long ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
   integration_script(debian_hosts debian_hosts.sh 2400 long ${CMAKE_SOURCE_DIR})
