@@ -17,7 +17,7 @@
 
 enum {
     SEGMENT_BYTES_DEFAULT = 64 << 20,
-    SEGMENT_BYTES_MIN = 4 << 20,
+    SEGMENT_BYTES_MIN = 1 << 20,
     SEGMENTS_PER_DISK = 64, /* at least: what one holds back is a small part of the disk */
     SEGMENT_BYTES_MAX = 1 << 30,
     SEGMENTS_PER_LARGE_DISK = 16384, /* a start lists them, also on a hard disk */
