@@ -106,10 +106,12 @@ static uint32_t count_chains(struct cli *cli, const struct local_cluster *cluste
     open.timeout_ms = ASK_MS;
     char *certificate = local_operator(cluster);
     open.certificate = certificate;
-    bool is_there = running(cluster, LOCAL_NODE) > 0 && running(cluster, LOCAL_MASTER) > 0 &&
-                    catena_open(&open, &cli->client) == CATENA_OK &&
+    bool is_running = running(cluster, LOCAL_NODE) > 0 && running(cluster, LOCAL_MASTER) > 0;
+    bool is_there = is_running && catena_open(&open, &cli->client) == CATENA_OK &&
                     catena_cluster_get(cli->client, &view) == CATENA_OK;
     free(certificate);
+    if (is_running && !is_there)
+        cli_note(cli, "stopped without quiescing the chains: %s", catena_error_text());
     if (!is_there)
         return 0;
     uint32_t chains = (uint32_t)view->chain_count;
