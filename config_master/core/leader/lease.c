@@ -11,7 +11,10 @@
  * to it at all: it could use it with the older row. Tells it again. */
 bool cm_lease_is_withheld(struct cm_core *core, struct wire_member member)
 {
-    bool found = false;
+    /* Each removal was sent when it was decided. Repeating thousands for every queued heartbeat
+     * would stall the leader; the rest follow as these are acknowledged. */
+    enum { REPEATED_MAX = 128 };
+    unsigned repeated = 0;
     LIST_FOREACH (link, &core->state->decided_chains) {
         const struct cm_chain *chain = CONTAINER_OF(link, struct cm_chain, decided_link);
         const struct plan_row *active = &chain->active;
@@ -24,9 +27,10 @@ bool cm_lease_is_withheld(struct cm_core *core, struct wire_member member)
         if (cm_acknowledged_epoch(core, active->chain, member) >= decided->epoch)
             continue;
         cm_send_decided(core, chain, member.node);
-        found = true;
+        if (++repeated == REPEATED_MAX)
+            break;
     }
-    return found;
+    return repeated > 0;
 }
 
 bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_live *live,

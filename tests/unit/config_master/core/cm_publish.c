@@ -1,6 +1,7 @@
 /* Maps: deltas, complete maps in pages, watches. */
 #include <check.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/buf.h"
 #include "tests/unit/config_master/core/world.h"
@@ -222,6 +223,28 @@ START_TEST(a_node_that_is_catching_up_is_not_told_again)
 }
 END_TEST
 
+START_TEST(a_heartbeat_repeats_few_of_many_removals)
+{
+    world_release(&world);
+    world_init(&world);
+    world_start(&world, 3, 1024);
+    world_node(&world, 1)->accuses = 2;
+    for (unsigned i = 0; i < 1000 && list_is_empty(&cm_core_state(world.core)->decided_chains); i++)
+        world_run(&world, 10000);
+    world.holds_log = true; /* the removals stay decided */
+    uint64_t beats = world_node(&world, 1)->beat;
+    text_clear(&world.story);
+    world_beat(&world, world_node(&world, 1));
+    unsigned repeated = 0;
+    for (const char *at = text_cstr(&world.story); (at = strstr(at, "decided ->")) != NULL; at++)
+        repeated++;
+    ck_assert_uint_eq(repeated, 128 * (world_node(&world, 1)->beat - beats));
+    ck_assert(!world_node(&world, 1)->last_lease);
+    world.holds_log = false;
+    world_commit(&world);
+}
+END_TEST
+
 /* The largest there is; a sanitizer sees the same in a smaller one. */
 #ifdef CATENA_SANITIZED
 enum { MANY_CHAINS = 8192 };
@@ -275,6 +298,7 @@ int main(void)
     tcase_add_test(tcase, decided_rows_are_never_published);
     tcase_add_test(tcase, a_node_that_fell_behind_is_told_again);
     tcase_add_test(tcase, a_node_that_is_catching_up_is_not_told_again);
+    tcase_add_test(tcase, a_heartbeat_repeats_few_of_many_removals);
     tcase_add_test(tcase, a_big_map_comes_in_pages_and_complete);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
