@@ -100,6 +100,9 @@
 /* Chunks carry checksums of their blocks (R67). */
 #define FEATURES_BLOCK_CHECKSUMS 7u
 
+/* A returning replica gets only what it missed, and a comparison reads no values (R65, R66). */
+#define FEATURES_CATCH_UP 7u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 7u
 

@@ -154,6 +154,17 @@
     X(R57_QUEUE_JUMPED, "R57", "chain", "a shared claim passes those that wait") \
     X(R58_CHUNKS_GIVEN_AWAY, "R58", "chain", "an append gives the earlier chunks of its object away") \
     X(R58_LIVE_SPILL_DROPPED, "R58", "chain", "a copy deletes the chunks of an append that came meanwhile") \
+    X(R65_CHUNKS_NOT_LOGGED, "R65", "chain", "the key log leaves out chunks") \
+    X(R65_SESSIONS_NOT_LOGGED, "R65", "chain", "the key log leaves out sessions") \
+    X(R65_LOG_NOT_COPIED, "R65", "chain", "a replica that caught up has no key log") \
+    X(R66_CHUNKS_NOT_CHECKED, "R66", "chain", "a lost chunk counts as deleted") \
+    X(R66_PURGE_MISSED, "R66", "chain", "a catch-up keeps purged chunks") \
+    X(R66_SENT_ONCE, "R66", "chain", "a record that changes again is not sent again") \
+    X(R66_DAMAGE_TRUSTED, "R66", "chain", "a corrupt replica catches up") \
+    X(R66_DIGEST_IGNORED, "R66", "chain", "a replica of another history catches up") \
+    X(R66_DOUBTS_FORGOTTEN, "R66", "chain", "a resumed catch-up keeps dropped chunks") \
+    X(R66_SUM_NOT_COMPARED, "R66", "chain", "a catch-up ends with a different sum") \
+    X(R45_BAD_CHUNK_KEPT, "R45", "chain", "an inventory lists a corrupt chunk") \
     X(R62_NOT_SET_ASIDE, "R62", "chain", "a replica that is ahead of a restart is overwritten") \
     X(R62_STALE_COPY_NOT_SPLIT, "R62", "chain", "a copy from before a split serves one half only") \
     X(R59_MEMBERS_ONLY, "R59", "chain", "a corrupt chunk is not fetched from a stale replica")     \

@@ -10,6 +10,7 @@
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/commit.h"
 #include "chainnode/core/replica/halt.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/resync/old_copy.h"
@@ -81,6 +82,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     mem_free(chain->sweep);
     chain->sweep = NULL;
     cn_source_end(chain);
+    chain->joiner = (struct cn_return){0};
     if (!PLANTED(R7_OLD_MARK_KEPT))
         chain->predecessor_stable = 0;
     chain->is_load_wanted = false;
@@ -129,7 +131,6 @@ static void become_joiner(struct cn_core *core, struct cn_chain *chain)
     cn_entries_drop(core, chain);
     chain->is_log_kept = false;
     set_role(core, chain, CN_ROLE_JOINER);
-    chain->pruned = 0; /* the copy may bring such rows */
     cn_target_begin(core, chain);
 }
 
@@ -154,6 +155,8 @@ static bool take_log_from_disk(struct cn_core *core, struct cn_chain *chain)
     enum err err = cn_load_log(core, chain);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
+    if (chain->trust.is_damaged || chain->trust.is_unverified)
+        cn_proof_want(core, chain); /* a catch-up from here would not scan it */
     return err == ERR_OK;
 }
 
@@ -168,6 +171,14 @@ static bool take_log(struct cn_core *core, struct cn_chain *chain)
     return true;
 }
 
+/* An idle chain stores nothing by itself, and its next return depends on these (R65, R66). */
+static bool has_stale_resync_state(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return chain->trust.is_unverified || chain->trust.is_damaged || chain->trust.has_doubts ||
+           (chain->key_log.bytes > 0 && !cn_key_log_is_wanted(core, chain)) ||
+           (cn_catch_up_is_on(core) && !cn_lineage_is_current(chain));
+}
+
 static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_role role)
 {
     bool was_head = cn_is_head(chain);
@@ -180,7 +191,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     set_role(core, chain, role);
     chain->inherited = chain->applied.lsn;
     /* Where a frozen chain ends is synced, so that the power may go (R49). */
-    if (!chain->is_complete || chain->is_syncing || !chain->is_on_disk || chain->row.frozen)
+    if (!chain->is_complete || chain->is_syncing || !chain->is_on_disk || chain->row.frozen ||
+        has_stale_resync_state(core, chain))
         chain->is_state_dirty = true;
     chain->is_on_disk = true;
     chain->is_complete = true;
@@ -236,8 +248,7 @@ void cn_enter_epoch(struct cn_core *core, struct cn_chain *chain)
     if (role != before || role == CN_ROLE_JOINER)
         TRACE(&core->options.trace, "chain %u epoch %llu: %s", chain->id,
               (unsigned long long)chain->epoch,
-              role == CN_ROLE_NONE ? "no role any more"
-                                   : "enters as joiner, drops what is undecided");
+              role == CN_ROLE_NONE ? "no role any more" : "enters as joiner");
 }
 
 /* What is decided may never be active: if those die that were to stay, a row names this member

@@ -24,6 +24,7 @@
 #include "base/kv.h"
 #include "base/trace.h"
 #include "wire/messages.h"
+#include "wire/sync_form.h"
 
 struct cn_core;
 struct cn_verified; /* chainnode/core/integrity/verify.h */
@@ -33,7 +34,8 @@ enum cn_family {
     CN_FAMILY_META,     /* node identity (the driver's), chain member states ("c/" + chain u32),
                            their content sums ("s/" + chain u32), the number of objects of each
                            bucket ("b/" + chain u32, bucket u64), the masters' map ("m/...",
-                           stored_map.h), corrupt chunks ("d/", chunk_record.h), gaps ("g/", gaps.h) */
+                           stored_map.h), corrupt chunks ("d/", chunk_record.h), gaps ("g/", gaps.h),
+                           key logs ("j/", "k/", key_log.h), doubts ("u/", catch_up_target.h) */
     CN_FAMILY_OBJECTS,  /* chain, bucket u64, key -> committed object record (+ inline value);
                            versions: rows_version.h (D47); locks and history: spaces.h */
     CN_FAMILY_CHUNKS,   /* chain, upload high u64, low u64, index u32 -> wire/chunk_blocks.h */
@@ -67,6 +69,8 @@ struct cn_options {
     uint64_t history_keep_ms;   /* R56; 0 = BOUND_HISTORY_MS */
     uint64_t history_bytes_max; /* per chain; 0 = BOUND_HISTORY_BYTES */
     uint32_t block_bytes;       /* of the block tables that it builds (R67); 0 = WIRE_BLOCK_BYTES */
+    uint64_t key_log_bytes_max; /* per node (R65); 0 = CN_KEY_LOG_BYTES */
+    bool has_met_corruption;    /* the process restarted because of a corrupt record */
     bool has_lost_values; /* the store has found files missing, and does not know of which chains */
     /* Lets the driver load the values of a resync into memory before the core reads them. */
     struct cn_read_ahead {
@@ -78,6 +82,12 @@ struct cn_options {
     } read_ahead;
     struct trace trace;
     struct trace alarm; /* what a person must hear of; in the trace too */
+    /* If not NULL, `call` hears of each resync to this node that begins. */
+    struct {
+        void (*call)(void *context, uint32_t chain, uint32_t source,
+                     enum wire_resync_reason reason);
+        void *context;
+    } on_resync;
 };
 
 enum cn_event_kind {
@@ -242,6 +252,16 @@ struct cn_corruption {
 };
 
 void cn_core_corruption(const struct cn_core *core, struct cn_corruption *ret_corruption);
+
+/* Resyncs to this node that have begun since its start. */
+struct cn_resyncs {
+    uint64_t by_reason[WIRE_RESYNC_REASON_COUNT];
+    uint64_t key_log_bytes; /* the current size of all key logs (R65) */
+};
+
+void cn_core_resyncs(const struct cn_core *core, struct cn_resyncs *ret_resyncs);
+const char *cn_resync_kind_name(enum wire_resync_reason reason);
+const char *cn_resync_reason_name(enum wire_resync_reason reason);
 
 /* A number for everything that decides what the core does next, disk excepted: for models that
  * explore states (tests/model). Equal states give equal numbers, whatever their history. Of clocks

@@ -65,6 +65,8 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
         core->options.history_keep_ms = BOUND_HISTORY_MS;
     if (core->options.history_bytes_max == 0)
         core->options.history_bytes_max = BOUND_HISTORY_BYTES;
+    if (core->options.key_log_bytes_max == 0)
+        core->options.key_log_bytes_max = CN_KEY_LOG_BYTES;
     core->kv = *kv;
     core->content_seed = content_sum_seed(&options->cluster);
     prng_init(&core->prng, seed);

@@ -119,6 +119,8 @@ static uint64_t mix_target(uint64_t hash, const struct cn_target *target)
 {
     hash = mix(mix(mix(hash, target->state), target->sync), target->told_items);
     hash = mix(hash, target->given_up);
+    hash = mix(mix(hash, flag(target->reason == WIRE_RESYNC_RETURNED, 0)), target->pending);
+    hash = mix(hash, flag(target->is_loading, 0) | flag(target->is_catching_up, 1));
     hash = mix(mix(mix(hash, target->received), target->durable), target->as_of);
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
         hash = mix(hash, target->is_queued[i] ? target->queue[i].items.number << 2 |
@@ -146,6 +148,10 @@ static uint64_t mix_chain(uint64_t hash, const struct cn_core *core, const struc
     hash = mix_positions(hash, chain);
     hash = mix_sessions(hash, chain);
     hash = mix_neighbours(hash, chain);
+    hash = mix(mix(hash, chain->joiner.position), chain->joiner.pending);
+    hash = mix(hash, flag(chain->joiner.reason == WIRE_RESYNC_RETURNED, 0) |
+                         flag(chain->joiner.is_waiting, 1) | flag(chain->source.is_catch_up, 2) |
+                         flag(chain->trust.is_unverified, 3));
     hash = mix_target(mix_source(hash, &chain->source), &chain->target);
     LIST_FOREACH (node, &chain->parked) {
         const struct cn_read *read = CONTAINER_OF(node, struct cn_read, node);

@@ -13,12 +13,14 @@
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"
 #include "chainnode/core/replica/commit.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/replication/positions_send.h"
 #include "chainnode/core/reports/disk_health.h"
 #include "chainnode/core/rescue.h"
+#include "chainnode/core/resync/catch_up_target.h"
 #include "chainnode/core/resync/dispute.h"
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/resync/sync_source.h"
@@ -49,7 +51,7 @@ static uint64_t apply_limit(const struct cn_core *core, const struct cn_chain *c
 
 static bool cn_has_writes(const struct cn_core *core, const struct cn_chain *chain)
 {
-    if (chain->is_halted || chain->is_half)
+    if (chain->is_halted || chain->is_half || chain->target.is_loading)
         return false;
     bool has_log = chain->role != CN_ROLE_NONE || chain->is_log_kept;
     return chain->is_reset_wanted || chain->is_state_dirty ||
@@ -75,6 +77,8 @@ static void write_pending(struct cn_core *core, struct cn_chain *chain, struct k
 static void write_state(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch,
                         uint64_t token)
 {
+    cn_trust_write(core, chain, batch);
+    cn_key_log_write(core, chain, batch);
     struct cn_state_row row = {
         .committed = chain->settled,
         .digest = chain->settled_digest,
@@ -82,6 +86,7 @@ static void write_state(struct cn_core *core, struct cn_chain *chain, struct kv_
         .epoch = chain->epoch,
         .is_complete = chain->is_complete,
         .is_syncing = chain->is_syncing,
+        .trust = chain->trust,
     };
     if (chain->apply_emitted > chain->settled.lsn) {
         const struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted);
@@ -122,6 +127,7 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
     else if (core->repair.has_skipped)
         chain->proof.is_rotten = chain->proof.is_lossy = true;
     core->repair.has_skipped = false;
+    cn_key_log_applied(core, chain, entry, batch, from);
     cn_twin_follow(core, chain, &entry->update, batch, from);
 }
 

@@ -78,6 +78,12 @@ void cn_core_corruption(const struct cn_core *core, struct cn_corruption *ret_co
     }
 }
 
+void cn_core_resyncs(const struct cn_core *core, struct cn_resyncs *ret_resyncs)
+{
+    memcpy(ret_resyncs->by_reason, core->resyncs, sizeof core->resyncs);
+    ret_resyncs->key_log_bytes = core->key_log_bytes;
+}
+
 /* The log is one unbroken history (S1, S2) and the byte counts are true. */
 static void check_log(const struct cn_core *core, const struct cn_chain *chain)
 {

@@ -86,6 +86,7 @@ void node_figures_look(struct figures *figures)
     count_connections(node, &copy);
     verifier_tell(node->verifier, &copy.scrub);
     cn_core_corruption(node->core, &copy.corruption);
+    cn_core_resyncs(node->core, &copy.resyncs);
     (void)pthread_mutex_lock(&figures->mutex);
     figures->copy = copy;
     (void)pthread_mutex_unlock(&figures->mutex);

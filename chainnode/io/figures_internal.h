@@ -26,6 +26,7 @@ struct figures_copy {
     uint64_t objects;
     struct wire_scrub scrub; /* its numbers; what it points to is gone */
     struct cn_corruption corruption;
+    struct cn_resyncs resyncs;
     struct node_counters counters;
     uint32_t clients;
     uint32_t nodes;

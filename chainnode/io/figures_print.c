@@ -69,6 +69,18 @@ static void print_chains(const struct figures_chains *chains, struct text *out)
                 "Uncommitted writes on this node.");
 }
 
+static void print_resyncs(const struct cn_resyncs *resyncs, struct text *out)
+{
+    const char *name = "catena_node_resyncs_total";
+    metrics_begin(out, name, "counter",
+                  "Resyncs to this node that have begun, by kind and reason.");
+    for (enum wire_resync_reason reason = 0; reason < WIRE_RESYNC_REASON_COUNT; reason++)
+        metrics_add(out, name, resyncs->by_reason[reason], "kind=\"%s\",reason=\"%s\"",
+                    cn_resync_kind_name(reason), cn_resync_reason_name(reason));
+    metrics_one(out, "catena_node_key_log_bytes", "gauge", resyncs->key_log_bytes,
+                "Size of the logs of keys that absent replicas have missed.");
+}
+
 static void print_space(const struct figures_copy *copy, struct text *out)
 {
     metrics_one(out, "catena_node_data_bytes", "gauge", copy->space.data_bytes,
@@ -209,6 +221,7 @@ void node_figures_print(void *context, struct text *out)
     if (copy.made_us == 0)
         return;
     print_chains(&copy.chains, out);
+    print_resyncs(&copy.resyncs, out);
     print_space(&copy, out);
     print_scrub(&copy, out);
     print_traffic(&copy, out);

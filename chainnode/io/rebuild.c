@@ -156,6 +156,7 @@ static enum err mark_incomplete(const struct kv *source, uint32_t chain, struct 
     buf_unref(record);
     state.is_complete = false;
     state.is_syncing = true;
+    state.trust.is_resumable = false;
     cn_state_row_put(batch, chain, &state);
     return err;
 }

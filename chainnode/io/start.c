@@ -270,6 +270,14 @@ static void core_alarm(void *context, const char *line)
     log_error("chain_alarm", "text=%s", log_quote(slice_of_text(line), quoted, sizeof quoted));
 }
 
+static void core_resync(void *context, uint32_t chain, uint32_t source,
+                        enum wire_resync_reason reason)
+{
+    (void)context;
+    log_info("resync_started", "chain=%u source=%u kind=%s reason=%s", chain, source,
+             cn_resync_kind_name(reason), cn_resync_reason_name(reason));
+}
+
 /* ---- the parts, in order ---- */
 
 static enum err start_identity(struct worker *worker)
@@ -479,6 +487,10 @@ static enum err start_core(struct worker *worker)
     if (log_is_on(LOG_LEVEL_DEBUG))
         options.trace.emit = core_trace;
     options.alarm.emit = core_alarm;
+    options.on_resync.call = core_resync;
+    uint32_t suspect;
+    options.has_met_corruption =
+        corrupt_restart_is_recent(settings->own.directory, clock_wall_ms(), &suspect);
     node->now_us = clock_boot_us();
     enum err err = cn_core_new(&options, random_seed(), node->now_us, node->kv, &node->core);
     if (err != ERR_OK)

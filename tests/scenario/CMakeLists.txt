@@ -1,3 +1,4 @@
 add_subdirectory(chain)
 add_subdirectory(listing)
 add_subdirectory(values)
+add_subdirectory(resync)

@@ -92,6 +92,15 @@ void ledger_kill(struct world *world, unsigned point, enum ledger_role role)
         world->ledger->kills[point][role]++;
 }
 
+void ledger_resync(void *context, uint32_t chain, uint32_t source, enum wire_resync_reason reason)
+{
+    struct world *world = context;
+    world_trace(world, "resync of chain %u from node %u: %s", chain, source,
+                cn_resync_reason_name(reason));
+    if (world->ledger != NULL)
+        world->ledger->resyncs[reason]++;
+}
+
 void ledger_world_ends(struct world *world)
 {
     if (world->ledger == NULL)

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "tests/sim/sim.h"
+#include "wire/sync_form.h"
 
 enum ledger_operation {
     LEDGER_GET,
@@ -105,6 +106,7 @@ struct ledger {
     uint64_t kills[LEDGER_KILLS_MAX][LEDGER_ROLES];
     uint64_t worlds;
     uint64_t simulated_us;
+    uint64_t resyncs[WIRE_RESYNC_REASON_COUNT]; /* of this run; not in the file */
     struct ledger_instance instances[LEDGER_INSTANCES];
     uint32_t next;
 };
@@ -116,6 +118,8 @@ void ledger_fault(struct world *world, enum ledger_fault fault, const struct sim
 void ledger_operation(struct world *world, enum ledger_operation operation, uint32_t chain,
                       uint64_t called_us);
 void ledger_kill(struct world *world, unsigned point, enum ledger_role role);
+/* For cn_options.on_resync. The context is the world. */
+void ledger_resync(void *context, uint32_t chain, uint32_t source, enum wire_resync_reason reason);
 /* A world is over: its faults do not reach into the next one. */
 void ledger_world_ends(struct world *world);
 enum ledger_role ledger_role_of(const struct sim_process *process, uint32_t chain);

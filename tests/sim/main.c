@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/contract.h"
+#include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
 #include "tests/sim/event/events.h"
@@ -325,6 +326,15 @@ static void print_coverage(void)
     text_release(&text);
 }
 
+static void print_resyncs(void)
+{
+    (void)printf("resyncs by reason:");
+    for (enum wire_resync_reason reason = 0; reason < WIRE_RESYNC_REASON_COUNT; reason++)
+        (void)printf(" %s %llu", cn_resync_reason_name(reason),
+                     (unsigned long long)ledger.resyncs[reason]);
+    (void)printf("\n");
+}
+
 static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
 {
     uint64_t start = seconds();
@@ -338,6 +348,7 @@ static int run_suite(uint64_t budget_s, uint64_t ticks, uint64_t first)
         good = run_seed(seed, ticks, false);
     if (good)
         print_coverage();
+    print_resyncs();
     (void)printf("%llu worlds, %llu simulated seconds in %llu s: %s\n",
                  (unsigned long long)ledger.worlds,
                  (unsigned long long)(ledger.simulated_us / 1000000),

@@ -12,6 +12,7 @@
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 
 enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, WALK_US_MAX = 50000 };
@@ -39,7 +40,8 @@ struct sim_node {
     bool wants_space;  /* the core has to be told */
     bool expects_halt; /* its disk was told to fail */
     bool disk_is_lost;
-    uint64_t failed_reads; /* before this step: who cannot read what it has to may halt */
+    bool has_met_corruption; /* the last process stopped at a corrupt record */
+    uint64_t failed_reads;   /* before this step: who cannot read what it has to may halt */
     uint32_t steps;
     struct cn_core *core;
     struct cn_effects effects;
@@ -225,6 +227,7 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
             (effect->is_corrupt && process->world->options.corrupt_records &&
              corruption_is_on(process->world, process->id)) ||
             (effect->err == ERR_DISK_LOST && count_failed_reads(node) > node->failed_reads)) {
+            node->has_met_corruption = effect->is_corrupt;
             world_trace(process->world, "%s halts: %s", process->name, effect->text);
             process_doom(process, false);
             return;
@@ -352,8 +355,12 @@ static void node_start(struct sim_process *process)
         .history_keep_ms = world->options.short_history ? 2000 : 0,
         .history_bytes_max = world->options.short_history ? 3000 : 0,
         .block_bytes = 64, /* chunks have some hundred bytes here */
+        .key_log_bytes_max = world->options.seed % 4 == 0 ? 4000 : 0, /* so that logs overflow */
+        .has_met_corruption = node->has_met_corruption,
         .trace = process->trace,
+        .on_resync = {.call = ledger_resync, .context = world},
     };
+    node->has_met_corruption = false;
     node->kv = kv_memory_interface_lazy(disk_store(node->disk));
     enum err err = cn_core_new(&options, world_draw(world, 0, UINT64_MAX), process->local_us,
                                &node->kv, &node->core);

@@ -93,7 +93,8 @@ static bool is_open_again(struct cn_core *core, const struct cn_purge *purge)
 static bool may_purge(const struct cn_chain *chain, const struct cn_purge *purge)
 {
     return chain == NULL || PLANTED(D3_PURGED_AHEAD) ||
-           (!chain->is_syncing && chain->role != CN_ROLE_NONE && purge->lsn <= chain->settled.lsn);
+           ((cn_is_serving(chain) || chain->target.is_last_received) &&
+            purge->lsn <= chain->settled.lsn);
 }
 
 /* A few at once: the store walks over every chunk, and an assembled object has many uploads. */

@@ -23,6 +23,11 @@ enum {
     PURGE_BYTES = 1 + 8,
     STATE_COMPLETE = 1,
     STATE_SYNCING = 2,
+    STATE_UNVERIFIED = 4,
+    STATE_DAMAGED = 8,
+    STATE_RESUMABLE = 16,
+    STATE_DOUBTS = 32,
+    STATE_ALL = 63,
 };
 
 _Static_assert(8 + CN_KEY_BYTES_MAX + OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD +
@@ -146,7 +151,7 @@ bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row)
         return false;
     const uint8_t *in = value.data + 1;
     uint8_t flags = in[40];
-    if ((flags & ~(STATE_COMPLETE | STATE_SYNCING)) != 0 || get_origin(in).lsn > CN_LSN_MAX)
+    if ((flags & ~STATE_ALL) != 0 || get_origin(in).lsn > CN_LSN_MAX)
         return false;
     *ret_row = (struct cn_state_row){
         .committed = get_origin(in),
@@ -155,6 +160,10 @@ bool cn_state_row_decode(struct slice value, struct cn_state_row *ret_row)
         .epoch = bytes_get_u64(in + 32),
         .is_complete = (flags & STATE_COMPLETE) != 0,
         .is_syncing = (flags & STATE_SYNCING) != 0,
+        .trust = {.is_unverified = (flags & STATE_UNVERIFIED) != 0,
+                  .is_damaged = (flags & STATE_DAMAGED) != 0,
+                  .is_resumable = (flags & STATE_RESUMABLE) != 0,
+                  .has_doubts = (flags & STATE_DOUBTS) != 0},
     };
     return true;
 }
@@ -167,7 +176,11 @@ void cn_state_row_put(struct kv_batch *batch, uint32_t chain, const struct cn_st
     bytes_put_u64(value + 25, row->session_floor);
     bytes_put_u64(value + 33, row->epoch);
     value[41] =
-        (uint8_t)((row->is_complete ? STATE_COMPLETE : 0) | (row->is_syncing ? STATE_SYNCING : 0));
+        (uint8_t)((row->is_complete ? STATE_COMPLETE : 0) | (row->is_syncing ? STATE_SYNCING : 0) |
+                  (row->trust.is_unverified ? STATE_UNVERIFIED : 0) |
+                  (row->trust.is_damaged ? STATE_DAMAGED : 0) |
+                  (row->trust.is_resumable ? STATE_RESUMABLE : 0) |
+                  (row->trust.has_doubts ? STATE_DOUBTS : 0));
     struct cn_key key = cn_key_state(chain);
     kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), slice_of(value, sizeof value), NULL);
 }

@@ -13,7 +13,7 @@ bool cn_content_has(const struct cn_chain *chain, unsigned family, struct slice 
 {
     const struct cn_target *target = &chain->target;
     if (chain->role != CN_ROLE_JOINER || target->state != CN_TARGET_COPYING ||
-        target->is_last_received)
+        target->is_last_received || target->is_catching_up)
         return true;
     unsigned step = 0;
     while (cn_sync_family(step) != family)
@@ -71,7 +71,7 @@ bool cn_content_of_range(const struct cn_core *core, unsigned family, struct sli
     while (cn_is_summed(family) && cn_sync_next(&cursor, &key, &value)) {
         struct content_sum sum;
         struct cn_row_facts row;
-        if (!cn_row_sum(core->content_seed, family, key, value, &row, &sum))
+        if (!cn_sync_row_sum(&cursor, core->content_seed, family, key, value, &row, &sum))
             return false;
         content_sum_add(ret_sum, &sum);
     }
@@ -97,7 +97,7 @@ void cn_content_copied(struct cn_core *core, struct cn_chain *chain,
     while (cn_is_summed(items->family) && cn_sync_next(&cursor, &key, &value)) {
         struct content_sum sum;
         struct cn_row_facts row;
-        if (!cn_row_sum(core->content_seed, items->family, key, value, &row, &sum))
+        if (!cn_sync_row_sum(&cursor, core->content_seed, items->family, key, value, &row, &sum))
             continue; /* refused when it came */
         cn_counts_row(core, chain, items->family, key, row.bytes, true);
         content_sum_add(&content->sum, &sum);
@@ -141,7 +141,7 @@ enum err cn_content_load(struct cn_core *core, struct cn_chain *chain,
 void cn_content_write(const struct cn_core *core, const struct cn_chain *chain,
                       const struct cn_state_row *state, struct kv_batch *batch)
 {
-    if (state->is_syncing)
+    if (state->is_syncing && !state->trust.is_resumable)
         return;
     struct cn_sum_row row = {
         .at = state->committed,

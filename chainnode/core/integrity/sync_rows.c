@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/state/effects.h"
 
@@ -15,6 +16,44 @@ unsigned cn_sync_family(unsigned step)
                                      CN_FAMILY_SESSIONS, CN_FAMILY_TOKENS, CN_FAMILY_PURGE,
                                      CN_FAMILY_CHUNKS};
     return step < ARRAY_COUNT(order) ? order[step] : CN_FAMILY_COUNT;
+}
+
+#define STUB_BIT 0x80000000u /* in the length of a value */
+
+size_t cn_sync_put(uint8_t *out, struct slice key, struct slice value, bool is_stub)
+{
+    bytes_put_u32(out, (uint32_t)key.length);
+    bytes_put_u32(out + 4, (uint32_t)value.length | (is_stub ? STUB_BIT : 0));
+    memcpy(out + 8, key.data, key.length);
+    if (value.length > 0)
+        memcpy(out + 8 + key.length, value.data, value.length);
+    return 8 + key.length + value.length;
+}
+
+void cn_stub_encode(uint64_t fingerprint, const struct cn_row_facts *facts,
+                    uint8_t ret_stub[CN_STUB_BYTES])
+{
+    bytes_put_u64(ret_stub, fingerprint);
+    bytes_put_u64(ret_stub + 8, facts->version.epoch);
+    bytes_put_u64(ret_stub + 16, facts->version.lsn);
+    bytes_put_u64(ret_stub + 24, facts->checksum);
+    bytes_put_u64(ret_stub + 32, facts->bytes);
+}
+
+bool cn_sync_row_sum(const struct cn_sync_cursor *cursor, uint64_t seed, unsigned family,
+                     struct slice key, struct slice value, struct cn_row_facts *ret_facts,
+                     struct content_sum *ret_sum)
+{
+    if (!cursor->is_stub)
+        return cn_row_sum(seed, family, key, value, ret_facts, ret_sum);
+    *ret_facts = (struct cn_row_facts){
+        .version = {.epoch = bytes_get_u64(value.data + 8), .lsn = bytes_get_u64(value.data + 16)},
+        .checksum = bytes_get_u64(value.data + 24),
+        .bytes = bytes_get_u64(value.data + 32),
+    };
+    *ret_sum = content_sum_of(seed, family, key, ret_facts->version.epoch, ret_facts->version.lsn,
+                              ret_facts->checksum);
+    return family == CN_FAMILY_OBJECTS;
 }
 
 static bool does_fit(size_t used, struct slice key, struct slice value)
@@ -76,12 +115,7 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
             ret_next->length = key.length;
             break;
         }
-        bytes_put_u32(packed->data + used, (uint32_t)key.length);
-        bytes_put_u32(packed->data + used + 4, (uint32_t)value.length);
-        memcpy(packed->data + used + 8, key.data, key.length);
-        if (value.length > 0)
-            memcpy(packed->data + used + 8 + key.length, value.data, value.length);
-        size_t last = 8 + key.length + value.length;
+        size_t last = cn_sync_put(packed->data + used, key, value, false);
         used += last;
         if (is_full_of_chunks(family, used, last) && key.length < CN_KEY_BYTES_MAX) {
             end_behind(key, ret_next);
@@ -132,6 +166,9 @@ bool cn_sync_next(struct cn_sync_cursor *cursor, struct slice *ret_key, struct s
         return false;
     size_t key = bytes_get_u32(rest.data);
     size_t value = bytes_get_u32(rest.data + 4);
+    cursor->is_stub = value == (STUB_BIT | CN_STUB_BYTES);
+    if (cursor->is_stub)
+        value = CN_STUB_BYTES;
     if (key > rest.length - 8 || value > rest.length - 8 - key)
         return false;
     *ret_key = slice_of(rest.data + 8, key);

@@ -7,7 +7,20 @@
 /* Walks packed rows; false when they are malformed. */
 struct cn_sync_cursor {
     struct slice rest;
+    bool is_stub; /* the last value that was returned is a stub */
 };
+
+/* A stub stands for a value that the receiver has (sync_inventory.h). It begins with the record's
+ * fingerprint; the rest is what the content sum needs. */
+enum { CN_STUB_BYTES = 40 };
+void cn_stub_encode(uint64_t fingerprint, const struct cn_row_facts *facts,
+                    uint8_t ret_stub[CN_STUB_BYTES]);
+/* As cn_row_sum, for the row that the cursor returned last. */
+bool cn_sync_row_sum(const struct cn_sync_cursor *cursor, uint64_t seed, unsigned family,
+                     struct slice key, struct slice value, struct cn_row_facts *ret_facts,
+                     struct content_sum *ret_sum);
+/* Packs one row at `out`, and returns its length: 8 bytes more than key and value. */
+size_t cn_sync_put(uint8_t *out, struct slice key, struct slice value, bool is_stub);
 
 unsigned cn_sync_family(unsigned step); /* CN_FAMILY_COUNT after the last */
 /* Packs rows of [cursor, end) of a family. Sets *ret_next to where it stopped (empty: the end).

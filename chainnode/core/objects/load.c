@@ -5,6 +5,8 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
+#include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/stored_map.h"
@@ -145,6 +147,7 @@ enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
         chain->is_complete = false;
         chain->is_syncing = false;
         chain->lineage = (struct cn_lineage){0};
+        chain->trust = (struct cn_trust){0};
         return ERR_OK;
     }
     if (err != ERR_OK)
@@ -154,7 +157,11 @@ enum err cn_load_summary(struct cn_core *core, struct cn_chain *chain)
     chain->is_on_disk = true;
     chain->is_complete = row.is_complete;
     chain->is_syncing = row.is_syncing;
+    row.trust.is_damaged = row.trust.is_damaged || chain->trust.is_damaged;
+    chain->trust = row.trust;
     err = cn_lineage_load(core, chain);
+    if (err == ERR_OK)
+        err = cn_key_log_load(core, chain);
     if (err == ERR_OK)
         err = cn_content_load(core, chain, &row);
     if (err != ERR_OK || row.is_syncing)
@@ -179,6 +186,10 @@ enum err cn_load_log(struct cn_core *core, struct cn_chain *chain)
     chain->session_floor = row.session_floor;
     struct origin last;
     err = cn_content_load(core, chain, &row);
+    if (row.trust.is_resumable) { /* an operator's choice; a scan has to show what it lacks */
+        cn_counts_drop(chain, 0);
+        chain->content = (struct cn_content){.is_relative = true};
+    }
     if (err == ERR_OK && !PLANTED(R24_DROPPED_AT_START))
         err = walk_pending(core, chain, row.committed, true, &last);
     if (err != ERR_OK)

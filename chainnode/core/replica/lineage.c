@@ -66,6 +66,11 @@ static bool is_outdated(const struct cn_chain *chain)
            (chain->lineage.is_known && chain->lineage.splits != chain->row.splits);
 }
 
+bool cn_lineage_is_current(const struct cn_chain *chain)
+{
+    return !is_outdated(chain) && (chain->lineage.is_known || chain->row.splits == 0);
+}
+
 /* Pending entries are written without a state record: none of the new history may come first. */
 void cn_lineage_enter(struct cn_chain *chain)
 {

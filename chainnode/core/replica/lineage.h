@@ -10,6 +10,8 @@
 #include "chainnode/core/types/cn_internal.h"
 
 enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain);
+/* The chain was neither split nor restarted by an operator since this copy was written. */
+bool cn_lineage_is_current(const struct cn_chain *chain);
 /* The node takes a role: from the next batch on the copy belongs to the history of the row. */
 void cn_lineage_enter(struct cn_chain *chain);
 /* With each state record of the chain. */

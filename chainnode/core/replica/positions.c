@@ -59,6 +59,7 @@ void cn_forward_pump(struct cn_core *core, struct cn_chain *chain)
         chain->successor.sent++;
     }
     while (chain->source.is_accepted && !cn_source_is_waiting(chain) &&
+           (!chain->source.is_catch_up || chain->source.is_bulk_durable) &&
            chain->source.sent < chain->applied.lsn) {
         cn_forward_one(core, chain, chain->row.joiner.node, chain->source.sent + 1);
         chain->source.sent++;

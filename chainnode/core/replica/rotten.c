@@ -2,6 +2,7 @@
 
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/sync_state.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
@@ -30,6 +31,8 @@ void cn_rotten(struct cn_core *core, struct cn_chain *chain, bool is_lossy, cons
     if (!is_news)
         return;
     chain->proof.is_rotten = true;
+    if (cn_is_serving(chain) && cn_catch_up_is_on(core))
+        chain->is_state_dirty = true; /* a restart must not make it trusted again (R66) */
     cn_source_stop(core, chain);
     if (cn_is_replaced(chain))
         cn_reads_refuse(core, chain, ERR_NOT_READY);

@@ -6,7 +6,8 @@
 #include "chainnode/core/cn_core.h"
 
 enum {
-    CN_SPLITS_MAX = 16, /* of one chain that became BOUND_CHAINS */
+    CN_SPLITS_MAX = 16,            /* of one chain that became BOUND_CHAINS */
+    CN_KEY_LOG_BYTES = 1073741824, /* of all key logs of a node */
 };
 
 /* Which history the copy of a chain on this disk belongs to (R62). */
@@ -14,6 +15,13 @@ struct cn_lineage {
     bool is_known;          /* false: the copy was last written before feature level 6 */
     uint64_t restart_epoch; /* the copy has nothing that this restart or an earlier one lost */
     uint32_t splits;        /* the copy has the keys that the chain had after this many splits */
+};
+
+/* The key log (key_log.h) has the entries in (first, last], as of the last batch emitted. */
+struct cn_key_log {
+    uint64_t first;
+    uint64_t last;
+    uint64_t bytes; /* 0: there is no log */
 };
 
 struct cn_read {

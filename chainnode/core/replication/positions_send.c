@@ -124,7 +124,7 @@ void cn_positions_send(struct cn_core *core, struct cn_chain *chain)
         return;
     if (chain->role == CN_ROLE_JOINER) {
         cn_target_send(core, chain);
-        if (chain->target.state != CN_TARGET_COPYING && chain->target.state != CN_TARGET_DONE)
+        if (!cn_target_takes_entries(chain))
             return;
     }
     send_marks(core, chain);

@@ -5,6 +5,7 @@
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/membership.h"
+#include "chainnode/core/state/state.h"
 #include "chainnode/core/update/update_wire.h"
 
 /* NULL: the message is malformed. */
@@ -73,8 +74,7 @@ void cn_recv_forward(struct cn_core *core, const struct cn_event *event)
     if (chain == NULL || !cn_event_is_from(event, cn_predecessor_of(core, chain)))
         return;
     chain->predecessor.heard_us = core->now_us;
-    if (chain->role == CN_ROLE_JOINER && chain->target.state != CN_TARGET_COPYING &&
-        chain->target.state != CN_TARGET_DONE)
+    if (chain->role == CN_ROLE_JOINER && !cn_target_takes_entries(chain))
         return;
     struct cn_entry *entry = has_room(core, chain) ? entry_of(message) : NULL;
     if (entry == NULL) {

@@ -62,6 +62,7 @@ void cn_job_mark_incomplete(struct cn_chain *chain, struct kv_batch *batch)
     chain->is_on_disk = true;
     chain->is_complete = false;
     chain->is_syncing = true;
+    chain->trust.is_resumable = false;
     cn_chain_changed(chain);
 }
 

@@ -85,6 +85,7 @@ static void mark(struct cn_core *core, struct cn_chain *chain)
     core->old_copy.is_marked = true;
     chain->is_complete = false;
     chain->is_syncing = true;
+    chain->trust.is_resumable = false;
     chain->is_reset_wanted = true;
     cn_chain_changed(chain);
     cn_chain_touch(core, chain);

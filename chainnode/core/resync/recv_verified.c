@@ -4,6 +4,7 @@
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
@@ -20,6 +21,7 @@ static void proven(struct cn_core *core, struct cn_chain *chain, bool has_values
         cn_chain_changed(chain);
     proof->has_read_values = has_values || (proof->is_proven && proof->has_read_values);
     core->is_beat_wanted = core->is_beat_wanted || proof->is_rotten || proof->is_disputed;
+    chain->is_state_dirty = chain->is_state_dirty || chain->trust.is_damaged;
     proof->is_rotten = false;
     proof->is_lossy = false;
     proof->again_us = 0;
@@ -133,6 +135,9 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
         judge(core, chain, event->verified);
         if (is_asked)
             keep_ranges(core, chain, event->verified);
+    } else if (is_heard && cn_catch_up_is_on(core) && event->verified->has_chain &&
+               !event->verified->is_syncing && !cn_verified_is_whole(event->verified)) {
+        chain->trust.is_damaged = true; /* a scrub of a stale replica */
     }
     if (!is_asked)
         return;

@@ -23,8 +23,20 @@ struct cn_sync_message {
     bool is_own;      /* at the joiner: chunks that it has just read from its own disk */
 };
 
+/* What a joining replica has announced (R66). */
+struct cn_return {
+    enum wire_resync_reason reason;
+    uint64_t position; /* the LSN of its records */
+    uint64_t pending;  /* the LSN of the last entry on its disk */
+    bool is_final;     /* a full resync was chosen, and later announcements do not change that */
+    bool is_waiting;   /* the answer waits until the inherited entries are applied */
+};
+
 /* At the tail: the copy to the joiner. */
 struct cn_source {
+    struct cn_catch_up *catch_up;   /* owned; not NULL once a catch-up is accepted */
+    struct cn_inventory *inventory; /* owned; not NULL if the joiner has inventories (R45) */
+    bool is_catch_up;               /* the resync follows the key log (R66) */
     bool is_begun;
     bool is_accepted; /* the joiner has answered the BEGIN */
     uint64_t sync;
@@ -82,6 +94,12 @@ enum cn_target_state {
 /* At the joiner. */
 struct cn_target {
     enum cn_target_state state;
+    enum wire_resync_reason reason; /* RETURNED: the replica on this disk is kept and trusted */
+    uint64_t pending;               /* if so, the LSN of the last entry on this disk */
+    bool is_loading;     /* positions are unknown until earlier batches are stored: write nothing */
+    bool is_catching_up; /* the running resync is a catch-up (R66) */
+    struct buf *doubts;  /* owned or NULL (catch_up_target.h) */
+    size_t unstored_doubts; /* the next batch stores this many leading bytes of them */
     uint64_t sync;
     uint64_t given_up; /* the last copy that was dropped in this epoch, or 0 */
     uint64_t received; /* number handed to the store */

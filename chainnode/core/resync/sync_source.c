@@ -10,7 +10,9 @@
 #include "chainnode/core/replica/halt.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/resync/catch_up_source.h"
 #include "chainnode/core/resync/sync_difference.h"
+#include "chainnode/core/resync/sync_inventory.h"
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
@@ -39,6 +41,7 @@ static void send_begin(struct cn_core *core, struct cn_chain *chain)
     begin->session_floor = source->session_floor;
     begin->has_sums = source->has_sums;
     begin->only_deletes = source->only_deletes;
+    begin->reason = (uint8_t)chain->joiner.reason;
 }
 
 static void set_cursor(struct cn_source *source, struct slice key)
@@ -50,6 +53,7 @@ static void set_cursor(struct cn_source *source, struct slice key)
 /* The base is what is surely in the rows (settled); all that follows is sent live. */
 static void begin_copy(struct cn_core *core, struct cn_chain *chain)
 {
+    PRE(chain->joiner.is_final);
     struct cn_source *source = &chain->source;
     bool is_full = source->is_full;
     if (source->is_damaged)
@@ -97,6 +101,50 @@ static void want_copy(struct cn_core *core, struct cn_chain *chain)
     cn_proof_want(core, chain);
 }
 
+/* For the rest of this epoch. */
+static void choose_copy(struct cn_core *core, struct cn_chain *chain,
+                        enum wire_resync_reason reason)
+{
+    chain->joiner = (struct cn_return){.reason = reason, .is_final = true};
+    want_copy(core, chain);
+}
+
+/* R66. An earlier source may have sent the joiner the effects of any inherited entry. */
+static void answer_return(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    chain->joiner.is_waiting = chain->settled.lsn < chain->inherited;
+    if (chain->joiner.is_waiting)
+        return;
+    struct cn_logged start;
+    enum wire_resync_reason reason = cn_catch_up_choose(core, chain, &chain->joiner, &start);
+    if (reason != WIRE_RESYNC_RETURNED) {
+        choose_copy(core, chain, reason);
+        return;
+    }
+    if (!source->is_begun || source->is_accepted || source->base.lsn != start.origin.lsn) {
+        cn_source_end(chain);
+        source->is_begun = source->is_catch_up = true;
+        source->sync = ++core->sync_counter;
+        source->base = start.origin;
+        source->base_digest = start.digest;
+        source->next_number = 1;
+        source->again_us = UINT64_MAX;
+        source->progress_us = source->range_us = core->now_us;
+    }
+    send_begin(core, chain);
+}
+
+/* After a catch-up, the joiner's next SYNC_ACK says where it stands. */
+static void begin_again(struct cn_core *core, struct cn_chain *chain)
+{
+    if (chain->source.is_catch_up)
+        cn_source_end(chain);
+    else
+        begin_copy(core, chain);
+    cn_entries_trim(core, chain);
+}
+
 bool cn_source_waits_for_proof(const struct cn_chain *chain)
 {
     return cn_is_tail(chain) && chain->source.is_proving;
@@ -126,7 +174,9 @@ static void send_items(struct cn_core *core, struct cn_chain *chain, struct cn_s
 /* R45: a joiner of an older release takes rows only. */
 static void send_range(struct cn_core *core, struct cn_chain *chain, struct cn_sync_message *range)
 {
-    if (chain->source.is_comparing && range->payload->length >= OFFERED_BYTES_MIN)
+    if (chain->source.is_catch_up)
+        send_items(core, chain, range, WIRE_SYNC_CHANGES, range->payload);
+    else if (chain->source.is_comparing && range->payload->length >= OFFERED_BYTES_MIN)
         send_items(core, chain, range, WIRE_SYNC_OFFER, NULL);
     else
         send_items(core, chain, range, WIRE_SYNC_ROWS, range->payload);
@@ -137,7 +187,7 @@ static void send_difference(struct cn_core *core, struct cn_chain *chain, uint64
                             struct slice list)
 {
     struct cn_source *source = &chain->source;
-    if (number <= source->acked_number || number >= source->next_number)
+    if (source->is_catch_up || number <= source->acked_number || number >= source->next_number)
         return;
     struct cn_sync_message *range = &source->window[number % CN_SYNC_WINDOW];
     struct buf *difference =
@@ -215,6 +265,11 @@ static bool is_summed_now(const struct cn_chain *chain)
     return chain->source.has_sums && cn_is_summed(cn_sync_family(chain->source.step));
 }
 
+static bool reads_settled_records(const struct cn_chain *chain)
+{
+    return chain->source.is_catch_up || is_summed_now(chain);
+}
+
 /* A full joiner gets ranges only to delete by them, and only if it has records. */
 static bool takes_ranges(const struct cn_source *source)
 {
@@ -225,7 +280,8 @@ bool cn_source_is_reading(const struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
     return source->is_accepted && !source->is_all_sent && takes_ranges(source) &&
-           is_summed_now(chain) && source->next_number - 1 - source->acked_number < CN_SYNC_WINDOW;
+           reads_settled_records(chain) &&
+           source->next_number - 1 - source->acked_number < CN_SYNC_WINDOW;
 }
 
 /* Where the range at `index` ends. */
@@ -291,9 +347,11 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
         from = ranges->items[source->probe].from;
         to = end_of_range(ranges, source->probe, &end);
     }
-    if (!cn_pace_allows(core, chain, cn_sync_family(source->step), from))
+    if (!cn_inventory_is_ready(core, chain, cn_sync_family(source->step), from, to) ||
+        !cn_pace_allows(core, chain, cn_sync_family(source->step), from))
         return false;
-    enum err err = cn_sync_pack(core, cn_sync_family(source->step), from, to, &rows, &next);
+    enum err err =
+        cn_inventory_pack(core, chain, cn_sync_family(source->step), from, to, &rows, &next);
     if (err == ERR_CORRUPT && next.length > 0) {
         end_at_damage(core, chain, &next);
         return false;
@@ -342,6 +400,31 @@ static bool send_next(struct cn_core *core, struct cn_chain *chain)
     return true;
 }
 
+/* Sends the next message of a catch-up. Entries after the last one are forwarded. */
+static bool send_changes(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    struct buf *changes;
+    enum wire_resync_reason reason = cn_catch_up_pack(core, chain, &changes, &source->is_all_sent);
+    if (reason != WIRE_RESYNC_RETURNED) {
+        choose_copy(core, chain, reason);
+        return false;
+    }
+    struct cn_sync_message *message = &source->window[source->next_number % CN_SYNC_WINDOW];
+    cn_sync_message_release(message);
+    fill_range(core, chain, message, slice_of_text(""), source->is_all_sent);
+    message->payload = changes;
+    message->items.session_floor = chain->session_floor;
+    message->items.sum_rows = chain->content.sum.rows;
+    message->items.sum_high = chain->content.sum.high;
+    message->items.sum_low = chain->content.sum.low;
+    send_range(core, chain, message);
+    source->next_number++;
+    source->acked = chain->settled;
+    source->sent = source->durable = chain->settled.lsn;
+    return true;
+}
+
 static void cn_source_pump(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
@@ -349,9 +432,9 @@ static void cn_source_pump(struct cn_core *core, struct cn_chain *chain)
         if (!source->is_accepted || source->is_all_sent || core->is_dead || !takes_ranges(source) ||
             source->next_number - 1 - source->acked_number >= CN_SYNC_WINDOW)
             return;
-        if (is_summed_now(chain) && chain->apply_emitted != chain->settled.lsn)
+        if (reads_settled_records(chain) && chain->apply_emitted != chain->settled.lsn)
             return; /* reads may or may not see what is under way: no sum fits */
-        if (!send_next(core, chain))
+        if (!(source->is_catch_up ? send_changes(core, chain) : send_next(core, chain)))
             return;
     }
     cn_chain_touch(core, chain);
@@ -361,7 +444,7 @@ static void cn_source_pump(struct cn_core *core, struct cn_chain *chain)
 static bool is_lagging_too_far(const struct cn_chain *chain)
 {
     const struct cn_source *source = &chain->source;
-    return !source->is_handover && !source->only_deletes &&
+    return !source->is_handover && cn_source_retains(chain) &&
            (chain->settled.lsn > source->durable + CN_SYNC_RETAIN_ENTRIES ||
             (chain->settled.lsn > source->durable &&
              chain->bytes > chain->uncommitted_bytes + CN_SYNC_RETAIN_BYTES));
@@ -370,13 +453,14 @@ static bool is_lagging_too_far(const struct cn_chain *chain)
 void cn_source_progress(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
+    if (chain->joiner.is_waiting)
+        answer_return(core, chain);
     if (!source->is_begun)
         return;
     if (is_lagging_too_far(chain) || (source->only_deletes && !source->is_full)) {
         TRACE(&core->options.trace, "chain %u epoch %llu: the joiner lags, its copy starts again",
               chain->id, (unsigned long long)chain->epoch);
-        begin_copy(core, chain);
-        cn_entries_trim(core, chain);
+        begin_again(core, chain);
         return;
     }
     if (source->is_bulk_durable && !source->is_handover && !source->is_full &&
@@ -433,7 +517,8 @@ void cn_source_ack(struct cn_core *core, struct cn_chain *chain, const struct wi
     cn_chain_touch(core, chain);
 }
 
-static void joiner_announced(struct cn_core *core, struct cn_chain *chain)
+static void joiner_announced(struct cn_core *core, struct cn_chain *chain,
+                             const struct wire_sync_ack *ack)
 {
     const struct cn_source *source = &chain->source;
     if (source->is_handover)
@@ -442,7 +527,14 @@ static void joiner_announced(struct cn_core *core, struct cn_chain *chain)
         return; /* cn_source_idle looks again */
     if (chain->settled.lsn < chain->hollow_lsn)
         return; /* the joiner announces itself again */
-    if (source->is_begun && !source->is_accepted && source->has_sums >= cn_sums_are_asked(core)) {
+    if (!chain->joiner.is_final && ack->reason == WIRE_RESYNC_RETURNED) {
+        chain->joiner = (struct cn_return){
+            .reason = WIRE_RESYNC_RETURNED, .position = ack->position, .pending = ack->pending};
+        answer_return(core, chain);
+    } else if (!chain->joiner.is_final) {
+        choose_copy(core, chain, (enum wire_resync_reason)ack->reason);
+    } else if (source->is_begun && !source->is_accepted &&
+               source->has_sums >= cn_sums_are_asked(core)) {
         send_begin(core, chain);
     } else {
         if (source->is_accepted)
@@ -471,7 +563,7 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
     const struct wire_sync_ack *ack = &event->message->u.sync_ack;
     struct cn_chain *chain = cn_match_epoch(core, event, ack->chain, ack->epoch);
     if (chain == NULL || !cn_is_tail(chain) || chain->row.joiner.node == 0 ||
-        !cn_event_is_from(event, &chain->row.joiner) ||
+        ack->reason >= WIRE_RESYNC_REASON_COUNT || !cn_event_is_from(event, &chain->row.joiner) ||
         ack->source_incarnation != core->options.incarnation ||
         ack->target_incarnation != chain->row.joiner.incarnation)
         return;
@@ -479,17 +571,20 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
     /* Also one that is in a copy which has ended here (R42): it does not know, and asks for none.
      */
     if (ack->sync == 0 || !source->is_begun) {
-        joiner_announced(core, chain);
+        joiner_announced(core, chain, ack);
         return;
     }
     if (ack->sync != source->sync || ack->number >= source->next_number)
         return;
     if (!source->is_accepted) {
         source->is_accepted = true;
+        if (source->is_catch_up)
+            cn_catch_up_open(chain, event->message->payload);
         chain->mark_due = true;
     }
     source->is_comparing = ack->compares;
     source->is_echoed = ack->echoes;
+    cn_inventory_heard(chain, event->message);
     if (ack->differs != 0)
         send_difference(core, chain, ack->differs, buf_slice(event->message->payload));
     if (ack->number > source->acked_number) {
@@ -521,16 +616,16 @@ void cn_source_idle(struct cn_core *core, struct cn_chain *chain)
         look_at_damage(core, chain);
     if (!source->is_begun)
         return;
-    if (!source->is_accepted && !source->has_sums && cn_sums_are_asked(core) &&
-        !PLANTED(R40_SOURCE_NOT_PROVEN)) {
+    if (!source->is_accepted && !source->is_catch_up && !source->has_sums &&
+        cn_sums_are_asked(core) && !PLANTED(R40_SOURCE_NOT_PROVEN)) {
         want_copy(core, chain); /* it began before the level did: the joiner takes it no more */
         return;
     }
+    cn_inventory_ask_again(core, chain);
     bool is_waiting = cn_source_is_waiting(chain);
     /* A full joiner gets no updates, so deletions would never free its disk (D21). */
     if (is_waiting && core->now_us >= source->again_us) {
-        begin_copy(core, chain);
-        cn_entries_trim(core, chain);
+        begin_again(core, chain);
         return;
     }
     if (core->now_us - source->range_us >= idle_us && !source->is_echoed &&

@@ -2,7 +2,6 @@
 
 #include "base/hash.h"
 #include "chainnode/core/chunks/purge.h"
-#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
@@ -10,9 +9,14 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/objects/load.h"
 #include "chainnode/core/replica/commit.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/positions.h"
+#include "chainnode/core/resync/catch_up_target.h"
 #include "chainnode/core/resync/sync_difference.h"
+#include "chainnode/core/resync/sync_inventory.h"
+#include "chainnode/core/resync/sync_write.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/membership.h"
@@ -26,30 +30,72 @@ void cn_target_end(struct cn_core *core, struct cn_chain *chain)
     (void)core;
     for (unsigned i = 0; i < CN_SYNC_WINDOW; i++)
         cn_sync_message_release(&chain->target.queue[i]);
+    buf_unref(chain->target.doubts);
     chain->target = (struct cn_target){0};
 }
 
 /* Told by an active row that it is to join, and only then, it drops what is undecided (R24): the
  * pending rows go in one batch with the flag that this disk is half-copied. Chunks of dropped
  * entries are overwritten by the copy. */
-void cn_target_begin(struct cn_core *core, struct cn_chain *chain)
+static void prepare_copy(struct cn_core *core, struct cn_chain *chain,
+                         enum wire_resync_reason reason)
 {
-    cn_target_end(core, chain);
-    chain->target.state = CN_TARGET_SETTLING;
+    chain->target.reason = reason;
     chain->is_on_disk = true;
     chain->is_complete = PLANTED(R33_HALF_COPY_COUNTS);
     chain->is_syncing = !PLANTED(R33_HALF_COPY_COUNTS);
     chain->is_reset_wanted = !PLANTED(R24_NOT_DROPPED);
+    chain->pruned = 0; /* the copy may bring such rows */
+    chain->trust.is_resumable = false;
+    chain->trust.is_unverified = cn_catch_up_is_on(core);
+    if (reason == WIRE_RESYNC_DAMAGED && cn_catch_up_is_on(core))
+        chain->trust.is_damaged = true;
+}
+
+/* A replica that may catch up leaves its disk as it is until the source has answered (R66). */
+static void prepare(struct cn_core *core, struct cn_chain *chain, enum wire_resync_reason reason)
+{
+    cn_target_end(core, chain);
+    chain->target.state = CN_TARGET_SETTLING;
     cn_chain_touch(core, chain);
+    if (reason != WIRE_RESYNC_RETURNED) {
+        prepare_copy(core, chain, reason);
+        return;
+    }
+    chain->target.reason = reason;
+    chain->target.is_loading = true;
+    chain->is_state_dirty = false;
+    chain->is_reset_wanted = false;
+    if (chain->stores_in_flight == 0)
+        cn_target_ready(core, chain);
+}
+
+void cn_target_begin(struct cn_core *core, struct cn_chain *chain)
+{
+    prepare(core, chain, cn_catch_up_judge(core, chain));
 }
 
 /* In the same epoch, so from the same source: its copies have ever higher numbers. */
-static void give_up_copy(struct cn_core *core, struct cn_chain *chain)
+static void give_up_copy(struct cn_core *core, struct cn_chain *chain,
+                         enum wire_resync_reason reason)
 {
-    uint64_t sync = chain->target.sync;
+    uint64_t sync = chain->target.sync != 0 ? chain->target.sync : chain->target.given_up;
     cn_entries_drop(core, chain);
-    cn_target_begin(core, chain);
+    prepare(core, chain, reason);
     chain->target.given_up = sync;
+}
+
+/* Reads where the replica on this disk stands. Its pending entries stay on the disk only. */
+static void load_position(struct cn_core *core, struct cn_chain *chain)
+{
+    enum err err = cn_load_summary(core, chain);
+    chain->target.is_loading = false;
+    chain->target.pending = chain->applied.lsn;
+    cn_entries_drop(core, chain);
+    enum wire_resync_reason reason =
+        err == ERR_OK ? cn_catch_up_judge(core, chain) : WIRE_RESYNC_DAMAGED;
+    if (reason != WIRE_RESYNC_RETURNED)
+        prepare_copy(core, chain, reason);
 }
 
 /* Of the ranges behind the durable ones: those that need not come again. */
@@ -67,12 +113,12 @@ static uint32_t held_ranges(const struct cn_target *target)
 }
 
 /* `differs`: 0, or the number of a range and the list of the rows here. */
-static void send_sync_ack(struct cn_core *core, const struct cn_chain *chain, uint64_t differs,
-                          struct buf *list)
+static struct wire_sync_ack *send_sync_ack(struct cn_core *core, const struct cn_chain *chain,
+                                           uint64_t differs, struct buf *list)
 {
     const struct wire_member *tail = cn_predecessor_of(core, chain);
     if (tail == NULL)
-        return;
+        return NULL;
     struct wire_message *message = cn_send_node(core, tail->node, WIRE_SYNC_ACK);
     message->payload = buf_ref(list);
     struct wire_sync_ack *ack = &message->u.sync_ack;
@@ -87,11 +133,20 @@ static void send_sync_ack(struct cn_core *core, const struct cn_chain *chain, ui
     ack->echoes = true;
     ack->items_sent = chain->target.told_items;
     ack->held = held_ranges(&chain->target);
+    ack->reason = (uint8_t)chain->target.reason;
+    ack->position = chain->settled.lsn;
+    ack->pending = chain->target.sync == 0 ? chain->target.pending : chain->durable;
+    ack->has_inventory = chain->target.is_comparing && cn_catch_up_is_on(core);
+    return ack;
 }
 
 /* Everything of before is on disk, the reset included: ranges may be compared with rows. */
 void cn_target_ready(struct cn_core *core, struct cn_chain *chain)
 {
+    if (chain->settled.lsn < chain->target.as_of)
+        return; /* pending entries are being replayed */
+    if (chain->target.reason == WIRE_RESYNC_RETURNED)
+        load_position(core, chain);
     if (chain->is_reset_wanted)
         return;
     chain->target.state = CN_TARGET_READY;
@@ -111,7 +166,7 @@ void cn_target_send(struct cn_core *core, struct cn_chain *chain)
     if (chain->target.state < CN_TARGET_READY || !chain->target.ack_due)
         return;
     chain->target.ack_due = false;
-    send_sync_ack(core, chain, 0, NULL);
+    send_sync_ack(core, chain, 0, chain->target.received == 0 ? chain->target.doubts : NULL);
 }
 
 static bool is_from_source(const struct cn_core *core, const struct cn_chain *chain,
@@ -140,12 +195,73 @@ static bool has_rows(const struct cn_core *core, uint32_t chain)
     return is_found;
 }
 
+static void accept_begin(struct cn_core *core, struct cn_chain *chain,
+                         const struct wire_sync_begin *begin)
+{
+    struct cn_target *target = &chain->target;
+    cn_lost_records_forget(core, chain);
+    /* The resync brings the source's orders. After chain-restart-from, one of this copy may name
+     * the chunks of an object that exists again. */
+    cn_purges_forget(core, chain->id);
+    cn_bad_chunks_reset(core, chain);
+    chain->is_state_dirty = true;
+    chain->hollow_lsn = 0;
+    target->state = CN_TARGET_COPYING;
+    target->sync = begin->sync;
+    target->as_of = begin->base.lsn;
+    target->ack_due = true;
+    cn_chain_changed(chain);
+    cn_chain_touch(core, chain);
+    core->resyncs[target->reason]++;
+    if (core->options.on_resync.call != NULL)
+        core->options.on_resync.call(core->options.on_resync.context, chain->id,
+                                     cn_predecessor_of(core, chain)->node, target->reason);
+    TRACE(&core->options.trace, "chain %u epoch %llu: %s %llu begins at %llu.%llu", chain->id,
+          (unsigned long long)chain->epoch, target->is_catching_up ? "catch-up" : "copy",
+          (unsigned long long)begin->sync, (unsigned long long)begin->base.epoch,
+          (unsigned long long)begin->base.lsn);
+}
+
+static void begin_copy(struct cn_core *core, struct cn_chain *chain,
+                       const struct wire_sync_begin *begin)
+{
+    struct cn_target *target = &chain->target;
+    cn_entries_reset(core, chain, begin->base, begin->digest);
+    cn_content_begin(core, chain);
+    chain->session_floor = PLANTED(R11_FLOOR_NOT_COPIED) ? 0 : begin->session_floor;
+    target->has_sums = begin->has_sums;
+    target->only_deletes = begin->only_deletes;
+    target->is_comparing = has_rows(core, chain->id);
+    accept_begin(core, chain, begin);
+}
+
+/* After a replay the joiner announces its new position, and gets the same BEGIN again. */
+static void begin_catch_up(struct cn_core *core, struct cn_chain *chain,
+                           const struct wire_sync_begin *begin)
+{
+    struct cn_target *target = &chain->target;
+    if (target->reason != WIRE_RESYNC_RETURNED || begin->base.lsn < chain->settled.lsn)
+        return; /* it answers an older announcement */
+    bool is_replay = begin->base.lsn > chain->settled.lsn;
+    enum wire_resync_reason reason =
+        is_replay ? cn_catch_up_replay(core, chain, begin) : cn_catch_up_accept(core, chain, begin);
+    if (reason != WIRE_RESYNC_RETURNED) {
+        give_up_copy(core, chain, reason);
+    } else if (is_replay) {
+        target->state = CN_TARGET_SETTLING;
+        target->as_of = begin->base.lsn;
+    } else {
+        accept_begin(core, chain, begin);
+    }
+}
+
 void cn_recv_sync_begin(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_sync_begin *begin = &event->message->u.sync_begin;
     struct cn_chain *chain = cn_match_epoch(core, event, begin->chain, begin->epoch);
     if (!is_from_source(core, chain, event, begin->source_incarnation, begin->target_incarnation) ||
-        begin->sync == 0 || begin->base.lsn > CN_LSN_MAX)
+        begin->sync == 0 || begin->base.lsn > CN_LSN_MAX ||
+        begin->reason >= WIRE_RESYNC_REASON_COUNT)
         return;
     struct cn_target *target = &chain->target;
     chain->predecessor.heard_us = core->now_us;
@@ -154,7 +270,7 @@ void cn_recv_sync_begin(struct cn_core *core, const struct cn_event *event)
         begin->sync <= target->given_up)
         return;
     if (cn_sums_are_asked(core) && !begin->has_sums && begin->sync != target->sync &&
-        !PLANTED(R40_SOURCE_NOT_PROVEN)) {
+        begin->reason != WIRE_RESYNC_RETURNED && !PLANTED(R40_SOURCE_NOT_PROVEN)) {
         core->dropped++; /* it has shown nothing yet: it has not heard of the cluster's level */
         return;
     }
@@ -164,31 +280,15 @@ void cn_recv_sync_begin(struct cn_core *core, const struct cn_event *event)
             cn_chain_touch(core, chain);
             return;
         }
-        give_up_copy(core, chain); /* the source starts again: so do we */
+        give_up_copy(core, chain, target->reason); /* the source starts again: so do we */
         return;
     }
-    cn_entries_reset(core, chain, begin->base, begin->digest);
-    cn_content_begin(core, chain);
-    cn_lost_records_forget(core, chain);
-    /* The resync brings the source's orders. After chain-restart-from, one of this copy may name
-     * the chunks of an object that exists again. */
-    cn_purges_forget(core, chain->id);
-    cn_bad_chunks_reset(core, chain);
-    chain->session_floor = PLANTED(R11_FLOOR_NOT_COPIED) ? 0 : begin->session_floor;
-    chain->is_state_dirty = true;
-    target->state = CN_TARGET_COPYING;
-    target->sync = begin->sync;
-    target->has_sums = begin->has_sums;
-    target->only_deletes = begin->only_deletes;
-    chain->hollow_lsn = 0;
-    target->is_comparing = has_rows(core, chain->id);
-    target->as_of = begin->base.lsn;
-    target->ack_due = true;
-    cn_chain_changed(chain);
-    cn_chain_touch(core, chain);
-    TRACE(&core->options.trace, "chain %u epoch %llu: copy %llu begins at %llu.%llu", chain->id,
-          (unsigned long long)chain->epoch, (unsigned long long)begin->sync,
-          (unsigned long long)begin->base.epoch, (unsigned long long)begin->base.lsn);
+    if (begin->reason == WIRE_RESYNC_RETURNED)
+        begin_catch_up(core, chain, begin);
+    else if (target->reason == WIRE_RESYNC_RETURNED)
+        give_up_copy(core, chain, (enum wire_resync_reason)begin->reason);
+    else
+        begin_copy(core, chain, begin);
 }
 
 static void keep_range(struct cn_sync_message *slot, const struct wire_sync_items *items,
@@ -196,8 +296,10 @@ static void keep_range(struct cn_sync_message *slot, const struct wire_sync_item
 {
     struct cn_sync_message range = {.items = *items, .payload = rows, .is_asked = is_asked};
     range.bounds = mem_alloc(items->from.length + items->to.length);
-    memcpy(range.bounds, items->from.data, items->from.length);
-    memcpy(range.bounds + items->from.length, items->to.data, items->to.length);
+    if (items->from.length > 0)
+        memcpy(range.bounds, items->from.data, items->from.length);
+    if (items->to.length > 0)
+        memcpy(range.bounds + items->from.length, items->to.data, items->to.length);
     range.items.from = slice_of(range.bounds, items->from.length);
     range.items.to = slice_of(range.bounds + items->from.length, items->to.length);
     cn_sync_message_release(slot);
@@ -219,11 +321,13 @@ static bool has_its_sum(const struct cn_core *core, const struct cn_chain *chain
 
 /* What can be read here of the range. It need not be all, and may change before the range is
  * written: it only saves the way of rows that the source has too. */
-static struct buf *read_own(struct cn_core *core, const struct wire_sync_items *items)
+static struct buf *read_own(struct cn_core *core, struct cn_chain *chain,
+                            const struct wire_sync_items *items)
 {
     struct cn_key next;
     struct buf *rows;
-    enum err err = cn_sync_pack(core, items->family, items->from, items->to, &rows, &next);
+    enum err err =
+        cn_inventory_pack(core, chain, items->family, items->from, items->to, &rows, &next);
     return err == ERR_OK ? rows : buf_new(0);
 }
 
@@ -251,7 +355,7 @@ static struct buf *take_offer(struct cn_core *core, struct cn_chain *chain,
     struct cn_target *target = &chain->target;
     struct cn_sync_message *range = &target->queue[slot];
     if (!target->is_queued[slot]) {
-        struct buf *own = read_own(core, items);
+        struct buf *own = read_own(core, chain, items);
         if (has_hash(core, items, buf_slice(own)))
             return own;
         keep_range(range, items, own, true);
@@ -286,14 +390,39 @@ static struct buf *take_rows(struct cn_core *core, struct cn_chain *chain,
     const struct wire_sync_items *items = &message->u.sync_items;
     switch ((enum wire_sync_form)items->form) {
     case WIRE_SYNC_ROWS:
+    case WIRE_SYNC_CHANGES:
         return message->payload != NULL ? buf_ref(message->payload) : buf_new(0);
     case WIRE_SYNC_OFFER:
         return take_offer(core, chain, items, slot);
     case WIRE_SYNC_DIFFERENCE:
         return take_difference(core, chain, items, buf_slice(message->payload), slot);
+    case WIRE_SYNC_INVENTORY:
+        break;
     }
     core->dropped++;
     return NULL;
+}
+
+static bool is_valid(const struct cn_chain *chain, const struct wire_sync_items *items,
+                     struct slice rows)
+{
+    if (chain->target.is_catching_up)
+        return items->form == WIRE_SYNC_CHANGES && cn_catch_up_is_valid(chain->id, rows);
+    return items->form != WIRE_SYNC_CHANGES && cn_sync_is_valid(items, rows);
+}
+
+static void send_inventory(struct cn_core *core, const struct cn_chain *chain,
+                           const struct wire_sync_items *request)
+{
+    struct cn_key end;
+    struct buf *list = cn_inventory_make(core, chain, request, &end);
+    uint8_t *bytes = cn_arena_alloc(core, end.length);
+    memcpy(bytes, end.bytes, end.length);
+    struct wire_sync_ack *ack = send_sync_ack(core, chain, 0, list);
+    INVARIANT(ack != NULL); /* the request came from the tail */
+    ack->inventory = request->number;
+    ack->inventory_end = slice_of(bytes, end.length);
+    buf_unref(list);
 }
 
 void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
@@ -309,6 +438,10 @@ void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
     if (items->sync != target->sync)
         return;
     cn_chain_touch(core, chain);
+    if (items->form == WIRE_SYNC_INVENTORY && is_valid(chain, items, slice_of(NULL, 0))) {
+        send_inventory(core, chain, items);
+        return;
+    }
     if (items->number <= target->durable) {
         target->ack_due = true; /* our ack was lost */
         return;
@@ -319,14 +452,14 @@ void cn_recv_sync_items(struct cn_core *core, const struct cn_event *event)
     unsigned slot = (unsigned)(items->number % CN_SYNC_WINDOW);
     if (target->is_queued[slot] && !target->queue[slot].is_asked)
         return;
-    if (!cn_sync_is_valid(items, slice_of(NULL, 0))) {
+    if (!is_valid(chain, items, slice_of(NULL, 0))) {
         core->dropped++;
         return;
     }
     struct buf *rows = take_rows(core, chain, event->message, slot);
     if (rows == NULL)
         return;
-    if (!cn_sync_is_valid(items, buf_slice(rows)) ||
+    if (!is_valid(chain, items, buf_slice(rows)) ||
         !has_its_sum(core, chain, items, buf_slice(rows))) {
         core->dropped++;
         buf_unref(rows);
@@ -356,145 +489,14 @@ uint64_t cn_target_apply_limit(const struct cn_chain *chain)
     return is_free ? UINT64_MAX : chain->target.as_of;
 }
 
-struct writer {
-    struct cn_core *core;
-    struct cn_chain *chain;
-    struct kv_batch *batch;
-    const struct cn_sync_message *range;
-    struct kv_iterator *local;
-    bool has_local;
-    bool is_damaged; /* the row here cannot be read: it differs from whatever the source has */
-    struct slice local_key;
-    struct slice local_value;
-    uint8_t rest[CN_KEY_BYTES_MAX + 1]; /* where the rows behind the local one may begin */
-    size_t rest_length;
-};
-
-/* The key that follows this one. */
-static size_t key_after(struct slice key, uint8_t ret_next[CN_KEY_BYTES_MAX + 1])
+static bool write_changes(struct cn_core *core, struct cn_chain *chain,
+                          const struct cn_sync_message *message, struct kv_batch *batch)
 {
-    size_t length = key.length < CN_KEY_BYTES_MAX ? key.length : CN_KEY_BYTES_MAX;
-    memcpy(ret_next, key.data, length);
-    ret_next[length] = 0;
-    return length + 1;
-}
-
-/* Unseen: a store that takes a read error for the end of its rows hides those behind it. What the
- * source has there is put after this, in the same batch; the rest would come back with the next
- * walk that is whole: objects that were deleted, chunks of nobody. No sum shows them, because the
- * walk that counts the rows ends there too. */
-static void drop_rest(struct writer *writer)
-{
-    unsigned family = writer->range->items.family;
-    struct slice from = slice_of(writer->rest, writer->rest_length);
-    struct slice to = writer->range->items.to;
-    uint8_t live[CN_CHUNK_KEY_BYTES];
-    while (family == CN_FAMILY_CHUNKS && cn_first_chunk_in_log(writer->chain, from, to, live)) {
-        struct slice stays = slice_of(live, sizeof live);
-        kv_batch_delete_range(writer->batch, family, from, stays);
-        from = slice_of(writer->rest, key_after(stays, writer->rest));
-    }
-    kv_batch_delete_range(writer->batch, family, from, to);
-}
-
-static void next_local(struct writer *writer)
-{
-    const struct kv *kv = &writer->core->kv;
-    writer->has_local =
-        kv->ops->iterator_next(writer->local, &writer->local_key, &writer->local_value);
-    writer->is_damaged =
-        !writer->has_local && kv_iterator_pass_damaged(kv, writer->local, &writer->local_key);
-    if (writer->has_local || writer->is_damaged)
-        writer->rest_length = key_after(writer->local_key, writer->rest);
-    else if (kv->ops->iterator_err(writer->local) == ERR_OK && !PLANTED(R26_NOT_DELETED))
-        drop_rest(writer);
-    if (!writer->is_damaged)
-        return;
-    writer->has_local = true;
-    cn_sync_damage(writer->core, writer->chain, writer->range->items.family, writer->local_key,
-                   "the resync replaces it; if this happens again, replace the disk");
-}
-
-static bool is_live_chunk(const struct writer *writer)
-{
-    uint8_t live[CN_CHUNK_KEY_BYTES];
-    struct slice end = slice_of(writer->rest, writer->rest_length);
-    return writer->range->items.family == CN_FAMILY_CHUNKS &&
-           cn_first_chunk_in_log(writer->chain, writer->local_key, end, live);
-}
-
-/* Rows here below `key` (all, when NULL) are not at the source. */
-static void drop_below(struct writer *writer, const struct slice *key)
-{
-    unsigned family = writer->range->items.family;
-    while (writer->has_local && (key == NULL || slice_compare(writer->local_key, *key) < 0)) {
-        if (!is_live_chunk(writer) && !PLANTED(R26_NOT_DELETED))
-            kv_batch_delete(writer->batch, family, writer->local_key);
-        next_local(writer);
-    }
-}
-
-static void put_row(struct writer *writer, struct slice key, struct slice value)
-{
-    if (writer->chain->target.only_deletes)
-        return;
-    unsigned family = writer->range->items.family;
-    struct buf *payload = writer->range->payload;
-    struct buf *view = buf_view(payload, (size_t)(value.data - payload->data), value.length);
-    kv_batch_put(writer->batch, family, key, slice_of(NULL, 0), view);
-    buf_unref(view);
-}
-
-static bool is_placeholder(const struct writer *writer, struct slice key, struct slice value,
-                           struct cn_chunk_name *ret_chunk)
-{
-    return writer->range->items.family == CN_FAMILY_CHUNKS &&
-           value.length <= CN_CHUNK_CHECKSUM_BYTES && cn_chunk_name_of(key, ret_chunk) &&
-           !PLANTED(R59_OWN_CHUNK_REPLACED);
-}
-
-static void write_rows(struct writer *writer)
-{
-    struct cn_chunk_name chunk;
-    struct cn_sync_cursor cursor = {.rest = buf_slice(writer->range->payload)};
-    struct slice key;
-    struct slice value;
-    memcpy(writer->rest, writer->range->items.from.data, writer->range->items.from.length);
-    writer->rest_length = writer->range->items.from.length;
-    next_local(writer);
-    while (cn_sync_next(&cursor, &key, &value)) {
-        drop_below(writer, &key);
-        bool is_here = writer->has_local && slice_equal(writer->local_key, key);
-        bool is_same = writer->range->is_own || PLANTED(R26_OWN_ROW_KEPT);
-        /* R59: the chunk here may be the only intact one. If it is not, the repair finds out. */
-        if (is_here && is_placeholder(writer, key, value, &chunk))
-            (void)cn_bad_add(writer->core, writer->chain, chunk.upload, chunk.index);
-        else if (!is_here || writer->is_damaged ||
-                 (!is_same && !slice_equal(writer->local_value, value)))
-            put_row(writer, key, value);
-        if (is_here)
-            next_local(writer);
-    }
-    drop_below(writer, NULL);
-}
-
-static void note_purges(struct cn_core *core, const struct cn_sync_message *range)
-{
-    struct cn_sync_cursor cursor = {.rest = buf_slice(range->payload)};
-    struct slice key;
-    struct slice value;
-    while (cn_sync_next(&cursor, &key, &value))
-        (void)cn_purge_adopt(core, key, value);
-}
-
-/* A range must replace what is here, and nobody knows what that is. The rest of the node goes on,
- * until the driver has left these rows behind. */
-static void leave_behind(struct cn_core *core, struct cn_chain *chain)
-{
-    chain->target.is_unreadable = true;
-    cn_alarm(core, chain, "DAMAGED",
-             "records can be neither read nor replaced: the store is rebuilt without them");
-    cn_effect_add(core, CN_EFFECT_LEAVE_BEHIND)->chain = chain->id;
+    if (cn_catch_up_write(core, chain, message, batch))
+        return true;
+    chain->trust.is_damaged = true;
+    chain->target.is_unreadable = chain->target.is_different = true;
+    return false;
 }
 
 uint64_t cn_target_write(struct cn_core *core, struct cn_chain *chain, struct kv_batch *batch)
@@ -504,25 +506,9 @@ uint64_t cn_target_write(struct cn_core *core, struct cn_chain *chain, struct kv
     uint64_t number = ++target->received;
     unsigned slot = (unsigned)(number % CN_SYNC_WINDOW);
     struct cn_sync_message *range = &target->queue[slot];
-    struct writer writer = {.core = core, .chain = chain, .batch = batch, .range = range};
-    /* A chunk never changes: one that was read a moment ago is only looked for. */
-    writer.local = (range->is_own ? kv_iterate_keys : kv_iterate)(
-        &core->kv, range->items.family, range->items.from, range->items.to);
-    write_rows(&writer);
-    enum err err = core->kv.ops->iterator_err(writer.local);
-    core->kv.ops->iterator_free(writer.local);
-    if (err == ERR_CORRUPT) {
-        leave_behind(core, chain);
-        target->is_range_in_flight = true;
-        return number; /* what is in the batch already is right, and not all */
-    }
-    if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    if (range->items.family == CN_FAMILY_SESSIONS)
-        cn_sessions_clear(chain); /* the rows say more than what was applied here */
-    if (range->items.family == CN_FAMILY_PURGE)
-        note_purges(core, range);
-    cn_content_copied(core, chain, range);
+    target->is_range_in_flight = true;
+    if (!(target->is_catching_up ? write_changes : cn_range_write)(core, chain, range, batch))
+        return number;
     if (range->items.as_of.lsn > target->as_of)
         target->as_of = range->items.as_of.lsn;
     if (range->items.last && !target->only_deletes) {
@@ -530,9 +516,9 @@ uint64_t cn_target_write(struct cn_core *core, struct cn_chain *chain, struct kv
         target->is_last_received = true;
         chain->is_complete = true;
         chain->is_syncing = false;
+        chain->trust.is_unverified = !target->is_catching_up && cn_catch_up_is_on(core);
         chain->is_state_dirty = true;
     }
-    target->is_range_in_flight = true;
     target->is_queued[slot] = false;
     cn_sync_message_release(range);
     return number;
@@ -564,7 +550,7 @@ void cn_target_mark(struct cn_core *core, struct cn_chain *chain, const struct w
         target->told_committed = mark->stable;
     else
         chain->ack_due = true;
-    if (mark->applied.lsn > chain->applied.lsn)
+    if (mark->applied.lsn > chain->applied.lsn && cn_target_takes_entries(chain))
         cn_ask_resend(core, chain);
     if (mark->sum_next != 0 && !target->is_same) {
         target->sum_next = mark->sum_next;
@@ -612,8 +598,14 @@ void cn_target_progress(struct cn_core *core, struct cn_chain *chain)
     if (chain->target.is_different) {
         cn_alarm(core, chain, "DIFFERENT",
                  "the resynced records do not match the tail's: the resync starts over");
-        give_up_copy(core, chain);
-        chain->target.again_us = core->now_us + COPY_AGAIN_US;
+        bool was_full = !chain->target.is_catching_up;
+        give_up_copy(core, chain, WIRE_RESYNC_DAMAGED);
+        if (was_full)
+            chain->target.again_us = core->now_us + COPY_AGAIN_US;
+        return;
+    }
+    if (core->is_full && chain->target.is_catching_up && !chain->target.is_last_received) {
+        give_up_copy(core, chain, WIRE_RESYNC_FULL); /* only a full resync can free space (D21) */
         return;
     }
     uint64_t limit = chain->target.told_committed;

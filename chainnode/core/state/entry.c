@@ -152,7 +152,7 @@ void cn_entries_bury(struct cn_core *core)
 void cn_entries_trim(struct cn_core *core, struct cn_chain *chain)
 {
     uint64_t limit = chain->settled.lsn;
-    if (chain->source.is_begun && !chain->source.only_deletes && chain->source.durable < limit)
+    if (cn_source_retains(chain) && chain->source.durable < limit)
         limit = chain->source.durable;
     while (chain->trimmed.lsn < limit) {
         struct cn_entry *entry = cn_entry_at(chain, chain->trimmed.lsn + 1);

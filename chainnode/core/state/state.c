@@ -112,6 +112,20 @@ bool cn_source_is_waiting(const struct cn_chain *chain)
     return (chain->source.is_full || chain->source.only_deletes) && !chain->source.is_handover;
 }
 
+bool cn_source_retains(const struct cn_chain *chain)
+{
+    const struct cn_source *source = &chain->source;
+    return source->is_begun && !source->only_deletes &&
+           (!source->is_catch_up || source->is_all_sent);
+}
+
+bool cn_target_takes_entries(const struct cn_chain *chain)
+{
+    const struct cn_target *target = &chain->target;
+    return target->state == CN_TARGET_DONE ||
+           (target->state == CN_TARGET_COPYING && !target->is_catching_up);
+}
+
 void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t sync_number)
 {
     if (store->count == store->capacity) {

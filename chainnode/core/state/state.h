@@ -25,5 +25,9 @@ void cn_store_add_chain(struct cn_store *store, struct cn_chain *chain, uint64_t
 /* The progress of a job on this chain, as a heartbeat reports it. */
 struct wire_job cn_chain_job(const struct cn_core *core, const struct cn_chain *chain,
                              enum wire_job_kind kind, uint64_t position);
+/* Whether the tail keeps entries in memory for its joiner. A catch-up needs none before its end. */
+bool cn_source_retains(const struct cn_chain *chain);
+/* Whether the joiner accepts forwarded entries. */
+bool cn_target_takes_entries(const struct cn_chain *chain);
 
 #endif

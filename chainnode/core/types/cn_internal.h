@@ -63,6 +63,8 @@ struct cn_chain {
     uint32_t prune_tries;  /* walks that found none, while entries were applied */
 
     struct cn_lineage lineage;
+    struct cn_trust trust;
+    struct cn_key_log key_log;
     bool is_held_back;  /* the row gives this node a role, which waits for rescue.c (R62) */
     bool is_replaying;  /* rescue.c has loaded the log of this stale copy, to apply it */
     bool is_log_broken; /* that log could not be read to its end */
@@ -106,6 +108,7 @@ struct cn_chain {
     struct cn_successor successor;
     struct cn_predecessor predecessor;
     struct cn_source source;
+    struct cn_return joiner; /* at the tail, in this epoch */
     struct cn_target target;
     bool mark_due;
     bool ack_due;
@@ -249,6 +252,8 @@ struct cn_core {
     uint64_t next_idle_us;
     uint64_t next_uploads_us;
     uint64_t sync_counter;
+    uint64_t resyncs[WIRE_RESYNC_REASON_COUNT];
+    uint64_t key_log_bytes;
     uint64_t counts_begun;
     uint64_t next_session;      /* the masters have issued only lower ids (R63); 0: unknown */
     uint64_t next_session_beat; /* the heartbeat whose reply said so */

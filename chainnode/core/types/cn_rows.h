@@ -30,6 +30,14 @@ struct cn_key {
     size_t length;
 };
 
+/* What decides whether a replica may catch up (R66). All false below feature level 7. */
+struct cn_trust {
+    bool is_unverified; /* a full resync began, and the replica has not served since */
+    bool is_damaged;    /* it had corrupt records, so a resync has to read its values too */
+    bool is_resumable;  /* it is incomplete only because a catch-up has not ended */
+    bool has_doubts;    /* chunks of dropped entries are listed (catch_up_target.h) */
+};
+
 struct cn_state_row {
     struct origin committed;
     uint64_t digest;
@@ -37,6 +45,7 @@ struct cn_state_row {
     uint64_t epoch;
     bool is_complete;
     bool is_syncing;
+    struct cn_trust trust;
 };
 
 struct cn_object_row {

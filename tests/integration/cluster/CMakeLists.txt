@@ -24,6 +24,7 @@ endforeach()
 integration_script(masters_change masters_change.sh 300 long ${bin})
 integration_script(masters_restored masters_restored.sh 300 long ${bin})
 integration_script(busy_restart busy_restart.sh 900 long ${bin})
+integration_script(catch_up catch_up.sh 600 long ${bin})
 
 # Under a steady load.
 integration_script(grow_drain grow_drain.sh 300 ${bin} ${helpers}/steady)

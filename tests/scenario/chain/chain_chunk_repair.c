@@ -43,6 +43,7 @@ static void join(uint32_t chain, const char *members, uint32_t joiner)
 /* Nodes 1 to 3 have eight objects of two chunks each. */
 static void set_up(void)
 {
+    world->are_resyncs_full = true;
     join(0, "12", 3);
     for (unsigned i = 0; i < OBJECTS; i++) {
         world_stage(world, 0, key_of(i), FIRST_UPLOAD + i, 0, "aaaa");

@@ -16,6 +16,7 @@ static struct world *world;
 static void set_up(void)
 {
     world = world_new(4, 1);
+    world->are_resyncs_full = true;
     world_row_push(world, 0, "12", 0);
     world_advance(world, 200000);
 }

@@ -42,6 +42,7 @@ static void node_options(struct world_node *node, struct cn_options *options)
         .token_keep_ms = 20000,
         .history_keep_ms = WORLD_HISTORY_MS,
         .history_bytes_max = WORLD_HISTORY_BYTES,
+        .key_log_bytes_max = node->world->key_log_bytes_max,
         .trace = {.emit = tell, .context = node},
         .alarm = {.emit = hear, .context = node},
     };
@@ -376,11 +377,15 @@ static bool may_move(struct world *world, const struct world_message *entry)
 
 static void deliver(struct world *world, const struct world_message *entry)
 {
+    struct wire_message message = entry->message;
+    if (world->are_resyncs_full && message.type == WIRE_SYNC_ACK &&
+        message.u.sync_ack.reason == WIRE_RESYNC_RETURNED)
+        message.u.sync_ack.reason = WIRE_RESYNC_TOO_OLD;
     struct cn_event event = {
         .kind = CN_EVENT_RECEIVE_NODE,
         .node = entry->from,
         .incarnation = entry->incarnation,
-        .message = &entry->message,
+        .message = &message,
     };
     world->delivered++;
     world_event(world, entry->to, &event);

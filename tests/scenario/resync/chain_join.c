@@ -179,6 +179,9 @@ START_TEST(undecided_entries_are_dropped_only_when_told_to_join)
     world_advance(world, 300000);
     ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_PENDING, 0), 1);
     world_row_push(world, 0, "2", 1);
+    do /* until the source has answered (R66) */
+        world_flush(world);
+    while (!world_view(world, 1, 0).is_syncing && world_step_message(world));
     world_flush(world);
     ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_PENDING, 0), 0);
     ck_assert(world_view(world, 1, 0).is_syncing);

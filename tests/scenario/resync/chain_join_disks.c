@@ -12,6 +12,7 @@ static struct world *world;
 static void begin(uint32_t features)
 {
     world = world_new(4, 2);
+    world->are_resyncs_full = true;
     world->features = features;
     world_row_push(world, 0, "12", 0);
     world_row_push(world, 1, "12", 0);

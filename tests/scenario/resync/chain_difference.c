@@ -26,7 +26,8 @@ static bool count(struct world *in, const struct world_message *message, void *c
     if (sent->type == WIRE_SYNC_ITEMS && sent->u.sync_items.form == WIRE_SYNC_OFFER)
         offers++;
     if (sent->type == WIRE_SYNC_ACK && is_joiner_old)
-        sent->u.sync_ack.compares = sent->u.sync_ack.echoes = false;
+        sent->u.sync_ack.compares = sent->u.sync_ack.echoes = sent->u.sync_ack.has_inventory =
+            false;
     return sent->type != WIRE_SYNC_ITEMS || sent->u.sync_items.number <= ranges_max;
 }
 
@@ -79,6 +80,7 @@ static void set_up(void)
     ranges_max = UINT64_MAX;
     offers = 0;
     world = world_new(4, 1);
+    world->are_resyncs_full = true;
     world->filter = count;
     world_row_push(world, 0, "12", 0);
     world_advance(world, 200000);

@@ -1,0 +1,4 @@
+catena_unit_test(chain_catch_up LIBS catena_chain_fixture)
+catena_unit_test(chain_join LIBS catena_chain_world)
+catena_unit_test(chain_join_disks LIBS catena_chain_world)
+catena_unit_test(chain_difference LIBS catena_chain_world)
