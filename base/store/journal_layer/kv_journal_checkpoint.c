@@ -8,7 +8,8 @@
 enum {
     SEGMENTS_PER_DISK = 64, /* at least */
     SEGMENT_BYTES_MIN = 1 << 20,
-    AGAIN_SHARE = 8, /* of a segment, until the next one is tried again */
+    AGAIN_SHARE = 8,      /* of a segment, until the next one is tried again */
+    LAG_SEGMENTS_MAX = 3, /* behind which flushes may be before a checkpoint waits for its own */
 };
 
 uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
@@ -80,9 +81,13 @@ static enum err checkpoint(struct kv_journal *journal, char *ret_text, size_t te
     }
     if (!kv_rocksdb_is_flushing(journal->db))
         journal->needed = journal_segment(journal->log);
-    enum err err = write_out(journal, false, ret_text, text_size);
+    /* On a slow disk a flush runs at every checkpoint, and no segment would ever be removed. */
+    bool must_wait = journal_segment(journal->log) - journal->needed >= LAG_SEGMENTS_MAX;
+    enum err err = write_out(journal, must_wait, ret_text, text_size);
     if (err != ERR_OK)
         return err == ERR_BUSY ? ERR_OK : err; /* it has too many tables: with a later group */
+    if (must_wait)
+        journal->needed = journal_segment(journal->log);
     journal->table_bytes = 0;
     return next_segment(journal, journal->needed, ret_text, text_size);
 }

@@ -40,6 +40,7 @@ catena_unit_test(test_kv_held LIBS catena_store)
 catena_unit_test(test_store_writer LIBS catena_store)
 catena_unit_test(test_journal LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_journal LIBS catena_store catena_test_files)
+target_link_options(test_kv_journal PRIVATE -Wl,--wrap=kv_rocksdb_is_flushing)
 catena_unit_test(test_kv_journal_held LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_journal_body LIBS catena_store)
 
