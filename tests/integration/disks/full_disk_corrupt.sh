@@ -21,12 +21,9 @@ for id in 1 2; do start_node "$id" --cache 1MiB; done
 healthy
 "$catena" mb full >/dev/null || die "mb"
 head -c $((60000 * 10)) /dev/urandom | split -b 60000 - "$work/batch/"
-# An appended object stays in its record, and a restart writes that to a table.
+# An appended object stays in its record.
 { echo "the-victim" && head -c 16000 /dev/urandom; } >"$work/victim"
 until_true 30 "that appends work" "$catena" append "$work/victim" full/victim
-stop node-2
-start_node 2 --cache 1MiB
-healthy
 
 batches=0
 put_batch() { "$catena" cp -q -r "$work/batch" "catena:full/$((++batches))/" >/dev/null 2>&1; }
@@ -39,6 +36,12 @@ is_filled() {
 }
 until_true 120 "that the disk is full" is_filled
 say "full: $(stored_kib) KiB stored"
+
+# After a planned restart the record is in a table, and not in a cache.
+"$catena" admin stop >/dev/null || die "admin stop"
+for id in 1 2; do stop "node-$id"; done
+for id in 1 2; do start_node "$id" --cache 1MiB; done
+until_true 60 "that the chains take deletions" "$catena" rm -q full/2/aa
 
 # A compaction may replace the file meanwhile.
 is_corrupted() {

@@ -10,7 +10,7 @@
 #include "tests/unit/store/values_store.h"
 
 enum { OBJECTS = 0, PENDING = 2, META = 3, KEYS = 200, KEY_BYTES = 6, HEAD_BYTES = 8 };
-enum { TINY = 100, SMALL = 4096, LARGE = 48 << 10 };
+enum { TINY = 100, SMALL = 4096, LARGE = 48 << 10, BUFFER_BYTES = 512 << 10 };
 
 static struct kv_store *store;
 static struct prng prng;
@@ -64,10 +64,21 @@ static void reopen(bool upgrade)
     static const struct value_log_system calls = {
         .open = disk_open, .pwritev = disk_write, .fdatasync = disk_sync};
     static const struct kv_store_family list[] = {
-        {.name = "objects", .read_soon = true, .reclaimed = true, .head_bytes = head_bytes},
-        {.name = "chunks", .external_min_bytes = SMALL},
-        {.name = "pending", .single_deletes = true, .short_lived = true, .has_heirs = true},
-        {.name = "meta", .often_replaced = true, .holds_counts = true},
+        {.name = "objects",
+         .write_buffer_bytes = BUFFER_BYTES,
+         .read_soon = true,
+         .reclaimed = true,
+         .head_bytes = head_bytes},
+        {.name = "chunks", .write_buffer_bytes = BUFFER_BYTES, .external_min_bytes = SMALL},
+        {.name = "pending",
+         .write_buffer_bytes = BUFFER_BYTES,
+         .single_deletes = true,
+         .short_lived = true,
+         .has_heirs = true},
+        {.name = "meta",
+         .write_buffer_bytes = BUFFER_BYTES,
+         .often_replaced = true,
+         .holds_counts = true},
     };
     const struct kv_store_options options = {.directory = directory,
                                              .families = list,
@@ -75,6 +86,7 @@ static void reopen(bool upgrade)
                                              .create = true,
                                              .journal = true,
                                              .upgrade = upgrade,
+                                             .wal_bytes_max = BUFFER_BYTES,
                                              .segment_bytes = SEGMENT_BYTES,
                                              .system = &calls};
     char text[300] = "";
@@ -210,6 +222,7 @@ static void check_all_are_in_the_log(uint32_t bytes)
 START_TEST(a_small_put_does_not_sync_the_log_and_its_value_reaches_no_sst_file)
 {
     reopen(true);
+    collect_all(store); /* until its first idle steps, a new store flushes by itself */
     fill(SMALL);
     ck_assert_uint_eq(disk.syncs, 0);
     flush();

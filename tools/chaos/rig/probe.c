@@ -62,14 +62,14 @@ bool probe_move_to(struct rig *rig, struct probe *probe, uint32_t chain)
 
 enum catena_status probe_try_put(struct catena_client *client, struct probe *probe)
 {
-    uint8_t meta[BOUND_META_BYTES] = {0};
+    uint8_t meta[BOUND_META_BYTES];
     struct catena_info info = {0};
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     uint8_t *bytes = mem_alloc(probe->length);
     value_fill(probe->value, bytes, probe->length);
-    value_fill(probe->value, meta, PROBE_META_BYTES);
     options.meta = meta;
     options.meta_length = probe->has_long_meta ? sizeof meta : PROBE_META_BYTES;
+    value_fill(probe->value, meta, options.meta_length);
     enum catena_status status = catena_put(client, probe->bucket, probe->key, strlen(probe->key),
                                            bytes, probe->length, &options, &info);
     if (status == CATENA_OK)

@@ -13,7 +13,7 @@ struct probe {
     char key[48];
     uint32_t value; /* names its bytes and its metadata (value.h) */
     size_t length;
-    bool has_long_meta;       /* its metadata is padded to the limit */
+    bool has_long_meta;       /* its metadata is as long as allowed */
     struct catena_version id; /* in a bucket with versions, once it is written */
 };
 
