@@ -49,13 +49,13 @@ __attribute__((constructor)) static void start_hard_disk(void)
 
 static bool is_on_disk(int fd, struct stat *ret_info)
 {
-    char link[32];
-    char path[PATH_MAX];
+    char fd_path[32];
+    char name[PATH_MAX];
     int error = errno;
     size_t length = strlen(directory);
-    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    bool is_below = readlink(link, path, sizeof path) > (ssize_t)length &&
-                    memcmp(path, directory, length) == 0 && path[length] == '/' &&
+    (void)snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", fd);
+    bool is_below = readlink(fd_path, name, sizeof name) > (ssize_t)length &&
+                    memcmp(name, directory, length) == 0 && name[length] == '/' &&
                     fstat(fd, ret_info) == 0;
     errno = error;
     return is_below;
