@@ -1,5 +1,7 @@
 #include "config_master/core/leader/planner.h"
 
+#include <string.h>
+
 #include "base/buf.h"
 #include "base/contract.h"
 #include "config_master/core/leader/activation.h"
@@ -14,6 +16,7 @@
 #include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/stop.h"
 #include "config_master/core/state/membership.h"
 #include "config_master/plan/validate.h"
 
@@ -235,20 +238,31 @@ static void plan_chain(struct cm_core *core, uint32_t number, struct cm_facts *f
     batch_add(core, batch, number, &step, leaver);
 }
 
+/* A stop changes every chain. If the masters applied all of that in one step, they could miss Raft
+ * heartbeats, and a new leader cancels the stop. So it proceeds one command at a time. */
+static bool must_wait(const struct cm_core *core)
+{
+    return core->inflight > 0 && core->dirty_count > BATCH_ROWS && cm_stop_is_draining(core);
+}
+
 void cm_planner_run(struct cm_core *core)
 {
     if (!core->is_leader || core->stop.proposal != 0 ||
-        (core->dirty_count == 0 && !core->nodes_dirty) || core->inflight >= INFLIGHT_MAX)
+        (core->dirty_count == 0 && !core->nodes_dirty) || core->inflight >= INFLIGHT_MAX ||
+        must_wait(core))
         return;
     struct cm_facts *facts = mem_alloc(sizeof *facts);
     struct batch batch = {0};
     batch.changes = mem_alloc(BATCH_ROWS * sizeof *batch.changes);
     cm_candidates_begin(core);
-    for (uint32_t i = 0; i < core->dirty_count; i++) {
-        core->books[core->dirty[i]].is_dirty = false;
-        plan_chain(core, core->dirty[i], facts, &batch);
+    uint32_t done = 0;
+    for (; done < core->dirty_count && !must_wait(core); done++) {
+        core->books[core->dirty[done]].is_dirty = false;
+        plan_chain(core, core->dirty[done], facts, &batch);
     }
-    core->dirty_count = 0;
+    core->dirty_count -= done;
+    if (core->dirty_count > 0)
+        memmove(core->dirty, core->dirty + done, core->dirty_count * sizeof *core->dirty);
     batch_flush(core, &batch);
     mem_free(batch.changes);
     mem_free(facts);

@@ -11,7 +11,7 @@ enum { CHAINS = 3 };
 
 static struct world world;
 
-static void start(uint32_t features)
+static void start_chains(uint32_t features, uint32_t chains)
 {
     const struct wire_master_info masters[] = {
         {.master = 1, .reachable = true, .features = features},
@@ -19,8 +19,13 @@ static void start(uint32_t features)
     world_init(&world);
     world_step(&world, &(struct cm_event){
                            .kind = CM_EVENT_MASTERS, .masters = masters, .masters_count = 1});
-    world_start(&world, 3, CHAINS);
+    world_start(&world, 3, chains);
     ck_assert_uint_eq(cm_core_state(world.core)->features, features);
+}
+
+static void start(uint32_t features)
+{
+    start_chains(features, CHAINS);
 }
 
 static void teardown(void)
@@ -358,6 +363,22 @@ START_TEST(what_does_not_drain_is_called_off)
 }
 END_TEST
 
+START_TEST(many_chains_are_frozen_one_command_at_a_time)
+{
+    enum { MANY = 2048 };
+    start_chains(FEATURES_KNOWN, MANY);
+    world.holds_log = true;
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, 1, 0, "stop", 77);
+    while (world.queue_count > 0) {
+        ck_assert_uint_le(world.queue_count, 2); /* a small rest does not wait */
+        world_commit_one(&world);
+    }
+    for (uint32_t i = 0; i < MANY; i++)
+        ck_assert(world_row(&world, i)->frozen);
+}
+END_TEST
+
 START_TEST(a_node_that_dies_meanwhile_does_not_keep_the_others)
 {
     start(FEATURES_KNOWN);
@@ -405,6 +426,7 @@ int main(void)
     tcase_add_loop_test(tcase, a_stop_right_after_a_start_is_a_new_one, 0, 2);
     tcase_add_test(tcase, a_cluster_whose_nodes_are_coming_back_is_not_called_stopped);
     tcase_add_test(tcase, what_does_not_drain_is_called_off);
+    tcase_add_test(tcase, many_chains_are_frozen_one_command_at_a_time);
     tcase_add_test(tcase, a_node_that_dies_meanwhile_does_not_keep_the_others);
     tcase_add_test(tcase, a_new_leader_calls_off_what_was_not_done);
     suite_add_tcase(suite, tcase);
