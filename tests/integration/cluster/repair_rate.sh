@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A dead node is replaced: every survivor sends and receives a share, none sends more than `repair-rate` allows, and
+# A dead node is replaced: every survivor does a share of the work, none sends more than `repair-rate` allows, and
 # the limit can be lifted while the repair runs.
 #
 #   repair_rate.sh BIN
@@ -34,9 +34,11 @@ done
 until_true 120 "all chains have three replicas" \
     status_is 'all(.chains[]; [.members[] | select(.role != "joiner" and .node != 5)] | length == 3)'
 for id in 1 2 3 4; do
-    say "node $id has sent $(copied "$id" out) bytes and received $(copied "$id" in)"
-    for way in out in; do # an even share is 14 MiB
-        [ "$(copied "$id" "$way")" -ge $((5 * mib)) ] || complain "node $id has done too little ($way)"
-    done
+    sent=$(copied "$id" out)
+    received=$(copied "$id" in)
+    say "node $id has sent $sent bytes and received $received"
+    # An even share is 14 MiB each way. Both ways count towards --joins-per-node, so a busy source receives less.
+    [ "$sent" -ge $((5 * mib)) ] || complain "node $id has sent too little"
+    [ $((sent + received)) -ge $((14 * mib)) ] || complain "node $id has done less than half of its share"
 done
 all_alive
