@@ -7,7 +7,10 @@ set -uo pipefail
 size=8000000
 
 found 1
-for id in 1 2; do start_node "$id"; done
+for id in 1 2; do # the harder case: store/values is a link, and gateways follow none
+    mkdir "$work/values-$id"
+    start_node "$id" --values-dir "$work/values-$id"
+done
 until_true 20 "two nodes are there" status_is '[.nodes[] | select(.state == "alive")] | length == 2'
 "$catena" admin init --chains 1 --replicas 2 >/dev/null || die "init"
 healthy
