@@ -7,6 +7,19 @@
 #include "base/hash.h"
 #include "base/store/value_layer/kv_values_internal.h"
 
+/* Moving a short value costs more CPU time than compacting it, as long as the SST files of its
+ * family are no larger than the memtables. */
+enum { SHORT_BYTES = 2048, GROWN_WRITE_BUFFERS = 2 };
+
+void kv_values_measure(struct kv_values *values)
+{
+    uint64_t bytes = GROWN_WRITE_BUFFERS * kv_rocksdb_write_buffer_bytes(values->db);
+    for (unsigned i = 0; i < KV_FAMILIES_MAX; i++)
+        values->has_grown[i] =
+            values->head_bytes[i] != NULL &&
+            kv_rocksdb_property(values->db, i, "rocksdb.live-sst-files-size") > bytes;
+}
+
 static uint64_t whole_checksum(struct slice head, struct slice rest)
 {
     if (head.length > 0 && head.data + head.length == rest.data)
@@ -91,7 +104,7 @@ static enum err put_with_head(struct kv_values *values, const struct kv_op *op,
     if (head == op->value.length && parts.rest.length >= KV_VALUES_LARGE_BYTES)
         return inherit(values, key, parts) ? ERR_OK
                                            : kv_values_put_divided(values, key, parts, false);
-    if (head < length)
+    if (length - head >= SHORT_BYTES || (head < length && values->has_grown[op->family]))
         move_later(values, op->family, op->key, length);
     kv_journal_stage(values->journal, op);
     return ERR_OK;

@@ -130,6 +130,8 @@ static void drop(struct kv_values_changes *changes, struct kv_values_record *rec
 static enum err read_record(struct kv_values *values, unsigned family, struct slice key,
                             struct kv_values_record *ret_record)
 {
+    if (values->head_bytes[family] != NULL && value_log_live_bytes(values->log) == 0)
+        return ERR_OK; /* no count can fall */
     struct buf *row = NULL;
     enum err err = kv_journal_get(values->journal, NULL, family, key, &row);
     if (row != NULL)

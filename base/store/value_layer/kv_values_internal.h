@@ -38,6 +38,7 @@ struct kv_values {
     /* Divided families; the first two are as in the options. */
     kv_head_bytes_fn *head_bytes[KV_FAMILIES_MAX];
     bool has_heirs[KV_FAMILIES_MAX];
+    bool has_grown[KV_FAMILIES_MAX];     /* as kv_values_measure found it last */
     bool may_have_heirs;                 /* false: no short-lived record holds a pointer */
     struct kv_values_record inheritance; /* the short-lived record that this write removed last */
     struct kv_batch *unmoved;            /* the keys whose values wait to be moved, or NULL */
@@ -100,6 +101,8 @@ struct kv_values_parts {
     struct slice rest;
 };
 
+/* Finds the families that are so large that short values are worth moving. */
+void kv_values_measure(struct kv_values *values);
 /* False: the value stays whole in its record, or the record is divided already. */
 bool kv_values_divide(const struct kv_values *values, unsigned family, struct slice key,
                       struct slice value, struct kv_values_parts *ret_parts);

@@ -90,6 +90,8 @@ static enum err stage_unmoved(struct kv_values *values, struct kv_batch *keys)
 enum err kv_values_move(struct kv_values *values, bool is_flush_next, uint64_t *appended,
                         char *ret_text, size_t text_size)
 {
+    if (is_flush_next)
+        kv_values_measure(values);
     struct kv_batch *keys = values->unmoved;
     if (keys == NULL ||
         !(is_flush_next || values->unmoved_bytes >= MOVE_BYTES || keys->count >= MOVE_RECORDS))

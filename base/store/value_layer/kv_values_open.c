@@ -102,6 +102,7 @@ enum err kv_values_open(const struct kv_values_options *options, struct kv_value
     memcpy(values->head_bytes, options->head_bytes, sizeof values->head_bytes);
     memcpy(values->has_heirs, options->has_heirs, sizeof values->has_heirs);
     kv_values_check_heirs(values);
+    kv_values_measure(values);
     err = open_log(values, options, ret_text, text_size);
     if (err != ERR_OK) {
         kv_values_close(values);

@@ -10,7 +10,7 @@
 #include "tests/unit/store/values_store.h"
 
 enum { OBJECTS = 0, PENDING = 2, META = 3, KEYS = 200, KEY_BYTES = 6, HEAD_BYTES = 8 };
-enum { TINY = 100, SMALL = 4096, LARGE = 48 << 10, BUFFER_BYTES = 512 << 10 };
+enum { TINY = 100, SHORT = 1000, SMALL = 4096, LARGE = 48 << 10, BUFFER_BYTES = 512 << 10 };
 
 static struct kv_store *store;
 static struct prng prng;
@@ -241,6 +241,30 @@ START_TEST(a_large_value_is_written_once)
 }
 END_TEST
 
+START_TEST(short_values_are_moved_only_in_a_family_that_has_grown)
+{
+    reopen(true);
+    fill(SHORT);
+    flush();
+    ck_assert_uint_eq(check_family(OBJECTS), 0);
+    struct kv_batch *batch = kv_batch_new();
+    struct buf *filler = new_value(TINY);
+    char key[1000] = "";
+    for (unsigned i = 0; i < 5000; i++) {
+        (void)key_of(KEYS + i, key);
+        kv_batch_put(batch, OBJECTS, slice_of(key, sizeof key), buf_slice(filler), NULL);
+    }
+    buf_unref(filler);
+    must_write(store, batch, true);
+    flush();
+    flush(); /* each checkpoint measures what the one before has written */
+    fill(SHORT);
+    flush();
+    ck_assert_uint_eq(kv_store_values(store).live_bytes,
+                      KEYS * value_log_record_bytes(KEY_BYTES, SHORT));
+}
+END_TEST
+
 START_TEST(nothing_is_divided_before_the_upgrade)
 {
     reopen(false);
@@ -385,6 +409,7 @@ int main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, a_small_put_does_not_sync_the_log_and_its_value_reaches_no_sst_file);
     tcase_add_test(tcase, a_large_value_is_written_once);
+    tcase_add_test(tcase, short_values_are_moved_only_in_a_family_that_has_grown);
     tcase_add_test(tcase, nothing_is_divided_before_the_upgrade);
     tcase_add_loop_test(tcase, an_interrupted_conversion_loses_nothing_and_goes_on, 0, 6);
     tcase_add_test(tcase, a_conversion_resumes_where_it_was_and_waits_for_space);
