@@ -51,10 +51,11 @@ newest=$("$today/catena-master" --help | sed -n '/--features-max/,/(default/s/.*
 loaded "after the switch"
 say "upgraded again, and switched on"
 
+until_true 30 "the store of node 2 is upgraded" grep store_upgraded "$work/node-2.log"
 stop node-2
-why='older release'                     # as the masters say,
-[ "$level" -ge 4 ] || why='newer release' # or a store with a journal
-refused 1 "$why" "$old/catena-node" --id 2 --dir "$work/node-2" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS"
+old_node=("$old/catena-node" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS")
+refused 1 'newer release' "${old_node[@]}" --id 2 --dir "$work/node-2" # by the store
+[ "$level" -lt 4 ] || refused 1 'older release' "${old_node[@]}" --id 4 --dir "$work/node-4" # by the masters
 start_node 2
 healthy
 loaded "after an older node was refused"
