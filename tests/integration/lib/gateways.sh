@@ -67,7 +67,7 @@ start() {
     done
     url=$(sed -n 's/.*address=\([^ ]*\) scheme=\([^ ]*\).*/\2:\/\/\1/p' "$work/$name.ready")
     admin=http://$(sed -n 's/.*admin=\([^ ]*\).*/\1/p' "$work/$name.ready")
-    [ -n "$url" ] || complain "$name did not start: $(cat "$work/$name.log")"
+    [ -n "$url" ] || { complain "$name did not start: $(cat "$work/$name.log")"; exit 1; }
 }
 
 # What the last check of a script says: how much it looked at.
