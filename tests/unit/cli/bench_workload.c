@@ -7,7 +7,7 @@ enum { VALUE_BYTES = 4096 + 100, KEYS_MAX = 60 };
 START_TEST(every_wrong_byte_outside_the_nonces_is_found)
 {
     struct values values;
-    uint8_t value[VALUE_BYTES];
+    uint8_t value[VALUE_BYTES] = {0};
     struct slice whole = slice_of(value, sizeof value);
     values_init(&values, sizeof value);
     values_make(&values, 7, 12345, value);
