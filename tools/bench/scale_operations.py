@@ -42,9 +42,15 @@ def clients(cluster: Cluster, stored: Stored, rate: int, **options: object) -> L
     return cluster.load("mixed", mix="put=1,get=4", filled=True, size=SMALL, keys=stored[SMALL], rate=rate, **options)
 
 
+def are_tails_balanced(cluster: Cluster) -> bool:
+    """Tails are the sources of a repair, and a node that has just returned is the tail of all its chains."""
+    tails = [chain["members"][-1]["node"] for chain in cluster.status()["chains"]]
+    return max(map(tails.count, tails)) <= len(tails) / 3 + 2
+
+
 def repair(cluster: Cluster, stored: Stored, options: argparse.Namespace, note: Note) -> None:
     """A node dies, and an empty one replaces it. The failover itself is not part of the measurement."""
-    cluster.wait_replicated()
+    cluster.wait_until("balanced roles", lambda: cluster.is_replicated() and are_tails_balanced(cluster))
     healthy = clients(cluster, stored, options.rate, seconds=f"{options.seconds}s").result()
     note("repair: clients' p99 before, ms", healthy["p99_us"] / 1e3)
     cluster.kill("node-3")
