@@ -136,7 +136,8 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
         if (is_asked)
             keep_ranges(core, chain, event->verified);
     } else if (is_heard && cn_catch_up_is_on(core) && event->verified->has_chain &&
-               !event->verified->is_syncing && !cn_verified_is_whole(event->verified)) {
+               !event->verified->is_syncing &&
+               (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0)) {
         chain->trust.is_damaged = true; /* a scrub of a stale replica */
     }
     if (!is_asked)

@@ -1,4 +1,5 @@
-/* The joiner's side of a join (R21, R24, R25).
+/* The joiner's side of a resync (R21, R24, R25). catch_up_target.h has what is special to a
+ * catch-up; the following holds for a full resync.
  *
  * Live entries are applied only up to `as_of` of the newest range received, so a range is never
  * older than what was applied before it and simply replaces what is there: nothing deleted comes

@@ -75,6 +75,8 @@ for i in 1 2 3 4 5; do rot "$node" "small-$i" sst; done
 written_anew() { grep -c store_written_anew "$work/node-$1.log"; }
 before=$(written_anew "$node")
 start_small "$node"
+healthy
+"$catena" admin scrub "$node" >/dev/null # a catch-up reads only what the node missed
 is_written_anew() { [ "$(written_anew "$node")" -gt "$before" ]; }
 until_true 60 "the table of a node that returns is replaced" is_written_anew
 healthy

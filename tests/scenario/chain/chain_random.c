@@ -388,6 +388,7 @@ static void run_seed(uint64_t seed, uint64_t steps)
     prng_init(&h->world->prng, seed * 31 + 1);
     draw_weather();
     h->world->is_shuffled = true;
+    h->world->are_resyncs_full = seed % 3 == 0;
     h->world->loss_in = below(4) == 0 ? 3 + (uint32_t)below(6) : 0;
     h->world->any_replica = seed % 4 == 1 || seed % 4 == 2;
     h->world->filter = remember;

@@ -10,6 +10,7 @@ static const struct origin none;
 static void set_up(void)
 {
     world = world_new(4, 1);
+    world->are_resyncs_full = true;
     world_row_push(world, 0, "12", 0);
     world_run(world);
     world_advance(world, 200000);
@@ -167,6 +168,7 @@ END_TEST
 
 START_TEST(undecided_entries_are_dropped_only_when_told_to_join)
 {
+    world->are_resyncs_full = false;
     world->nodes[2].are_stores_held = true;
     world_put(world, 0, "key", "undecided");
     world_run(world);
