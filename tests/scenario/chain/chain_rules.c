@@ -185,6 +185,8 @@ static bool r3_stored_before_reset(void)
     admit("value");
     deliver(WIRE_FORWARD, A, B);
     flush(B);
+    /* A full disk rules out a catch-up, which would read its positions from the disk again. */
+    world_event(world, B, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
     decree("13", B);
     learn(B);
     world_complete_store(world, B);
