@@ -254,6 +254,12 @@ static enum err open_outside(struct layout *layout, const char *values_dir,
     if (realpath(layout->store, store) != NULL &&
         strncmp(layout->values_dir, store, strlen(store)) == 0)
         return REFUSE(layout, "--values-dir must be outside of %.200s", layout->store);
+    if (access(join(layout->values_dir, "CURRENT", store), F_OK) == 0)
+        return REFUSE(layout, "--values-dir %.200s is another store: choose an empty directory",
+                      layout->values_dir);
+    if (errno == ENOTDIR)
+        return REFUSE(layout, "--values-dir %.200s is a file: choose an empty directory",
+                      layout->values_dir);
     (void)join(layout->values_dir, "values", layout->outside);
     enum err err = read_label(layout, layout->outside, "owner", &label);
     if (err == ERR_OK && !label.is_there)

@@ -37,6 +37,8 @@ shows() { page node-1 /metrics | grep -xE "$1"; }
 say "to another file system, by hand"
 does_not_start 'cannot use .*mounted' 1 "$dir" --values-dir "$work/absent"
 does_not_start 'must be outside' 1 "$dir" --values-dir "$dir/store"
+does_not_start 'is a file' 1 "$dir" --values-dir "$work/photo"
+does_not_start 'is another store' 2 "$work/node-2" --values-dir "$dir/store"
 does_not_start 'move the directory' 1 "$dir" --values-dir "$disk"
 cp -a "$dir/store/values" "$disk/"
 does_not_start 'finish the move' 1 "$dir" --values-dir "$disk"
