@@ -78,6 +78,8 @@ returns 3 not_in_log
 stop node-1
 stop node-2
 "$catena" cp -r --quiet catena:data/in "$work/out" >/dev/null || die "cp from node 3"
+until_true 30 "two nodes are down" status_is '[.nodes[] | select(.state == "down")] | length == 2'
+"$catena" admin scrub 2>&1 | grep 'node 2 is down and is left out' >/dev/null || complain "the scrub skips nodes silently"
 diff -r "$work/in" "$work/out" >/dev/null || complain "the objects have changed"
 [ "$("$catena" get data/missed-by-3 -)" = missed-by-3 ] || complain "node 3 lacks the put that it missed"
 [ "$failures" -eq 0 ] && say "ok: resyncs read what changed"

@@ -68,6 +68,18 @@ static enum cli_exit check_node(const struct waiting *waiting, uint32_t node)
     return CLI_OK;
 }
 
+static void warn_of_absent_nodes(const struct waiting *waiting)
+{
+    for (size_t i = 0; i < waiting->cluster->node_count; i++) {
+        const struct catena_node *node = &waiting->cluster->nodes[i];
+        if (!view_node_is_alive(node))
+            cli_warn(waiting->cli,
+                     "admin scrub: node %" PRIu32
+                     " is %s and is left out; scrub it when it is back",
+                     node->node, node->state);
+    }
+}
+
 /* Before the order: a small node is done before we look. */
 static void note_passes(struct waiting *waiting, uint32_t node)
 {
@@ -232,6 +244,8 @@ static enum cli_exit order(struct waiting *waiting, const struct admin_scrub_opt
                                                : catena_admin_scrub_start(cli->client, node, rate);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "admin scrub");
+    if (node == 0 && !options->stops)
+        warn_of_absent_nodes(waiting);
     if (!options->waits)
         return finish(cli, options->stops);
     exit = wait_for_end(waiting);
