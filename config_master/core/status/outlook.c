@@ -259,6 +259,7 @@ static void explain_resync(const struct cm_core *core, uint32_t chain, const str
                            struct wire_message *message, struct wire_trouble *trouble)
 {
     uint32_t source = find_blocked_source(core, chain);
+    uint64_t rate = cm_state_setting(core->state, "repair-rate", 0);
     if (source != 0) {
         trouble->next = cm_message_format(
             message, "the resync to node %u is blocked: node %u cannot read a record", joiner->node,
@@ -269,6 +270,10 @@ static void explain_resync(const struct cm_core *core, uint32_t chain, const str
             cm_message_format(message, "the resync to node %u needs disk space", joiner->node);
         trouble->advice =
             cm_message_format(message, "free space on the disk of node %u", joiner->node);
+    } else if (rate != 0) {
+        trouble->next = cm_message_format(
+            message, "a resync to node %u is in progress (repair-rate %llu MiB/s)", joiner->node,
+            (unsigned long long)(rate >> 20));
     } else {
         trouble->next =
             cm_message_format(message, "a resync to node %u is in progress", joiner->node);

@@ -30,6 +30,7 @@ for id in 1 2 3 4; do
     # One second for rounding, and two for the ranges in flight. A slow machine only raises the bound.
     [ "$sent" -le $(((SECONDS - begun + 3) * mib)) ] || complain "node $id has sent $sent bytes: more than its rate"
 done
+"$catena" status --json | grep 'repair-rate 1 MiB/s' >/dev/null || complain "status does not name the limit"
 "$catena" admin set repair-rate 0 >/dev/null || die "set repair-rate"
 until_true 120 "all chains have three replicas" \
     status_is 'all(.chains[]; [.members[] | select(.role != "joiner" and .node != 5)] | length == 3)'
