@@ -406,7 +406,7 @@ static const char *prepare_mix(struct bench_settings *s)
     if (!workload_mix_parse(s->mix_text, &s->mix))
         return "--mix takes put, get, range and delete with weights up to 1000000: put=1,get=9";
     if (s->mix.weights[BENCH_RANGE] > 0 && s->range_bytes > s->size_bytes)
-        return "--range-size must not exceed --size";
+        return "ranges need larger objects: raise --size, or lower --range-size";
     if (s->skip > 0 && (!s->once || s->skip >= s->keys))
         return "--skip needs --once, and must be less than --keys";
     return NULL;

@@ -219,7 +219,7 @@ static enum args_outcome read_options(struct options *options, int argc, char **
         {"lifecycle-interval", ARGS_DURATION, &options->lifecycle_interval_us, "1h", 0, 0, false,
          NULL, "interval between lifecycle passes over all buckets; 0: this gateway runs none"},
         {"lifecycle-rate", ARGS_U64, &options->lifecycle_rate, "20000", 100, 100000000, false, NULL,
-         "objects, versions and uploads that lifecycle scans list per second, at most"},
+         "maximum entries that lifecycle scans list per second; 100 or more"},
         {"lifecycle-day", ARGS_DURATION, &options->lifecycle_day_us, "24h", 1000000, 86400000000,
          false, NULL, "length of a day in lifecycle rules; shorten it only in tests"},
         {"answer-after", ARGS_DURATION, &options->answer_after_us, "20s", 0, 60000000, false, NULL,

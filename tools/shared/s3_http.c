@@ -32,7 +32,7 @@ bool http_server_tls(struct http_server *server, const char *ca, struct text *wh
     if (ca[0] == '\0' ? SSL_CTX_set_default_verify_paths(server->tls) == 1
                       : SSL_CTX_load_verify_file(server->tls, ca) == 1)
         return true;
-    text_append(why, "%s has no certificates in PEM form", ca[0] == '\0' ? "this machine" : ca);
+    text_append(why, "cannot read PEM certificates from %s", ca[0] == '\0' ? "this machine" : ca);
     return false;
 }
 

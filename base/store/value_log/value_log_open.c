@@ -278,8 +278,8 @@ void value_log_tell_lost(const struct value_log *log, char *ret_text, size_t tex
                     (unsigned long long)(log->lost_count - 1));
     text_format(ret_text, text_size,
                 "large values are lost: %.200s/%0*llu.seg %s, it has %llu of the %llu bytes that "
-                "records refer to%s; reading them fails here, the rest is served: check the disk; "
-                "if other nodes have replicas, start this node with an empty directory",
+                "records refer to%s; reading them fails here, the rest is served: check the disk. "
+                "They are repaired from other replicas; `catena admin damaged` lists the rest",
                 log->directory, SEGMENT_NAME_DIGITS, (unsigned long long)lost->id,
                 lost->is_missing ? "is missing" : "is too short", (unsigned long long)lost->bytes,
                 (unsigned long long)lost->named_end, others);

@@ -374,7 +374,7 @@ START_TEST(segment_that_rows_name_and_that_is_missing_is_told)
     ck_assert_msg(strstr(told_lost(), path) != NULL, "%s", told_lost());
     ck_assert_msg(strstr(told_lost(), "is missing") != NULL, "%s", told_lost());
     ck_assert_msg(strstr(told_lost(), "more segments") == NULL, "%s", told_lost());
-    ck_assert_msg(strstr(told_lost(), "start this node with an empty directory") != NULL, "%s",
+    ck_assert_msg(strstr(told_lost(), "are repaired from other replicas") != NULL, "%s",
                   told_lost());
     expect_value(&pointers[0], 0);
     expect_value(&pointers[6], 6);
