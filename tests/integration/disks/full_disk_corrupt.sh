@@ -21,9 +21,12 @@ for id in 1 2; do start_node "$id" --cache 1MiB; done
 healthy
 "$catena" mb full >/dev/null || die "mb"
 head -c $((60000 * 10)) /dev/urandom | split -b 60000 - "$work/batch/"
-# An appended object stays in its record.
-{ echo "the-victim" && head -c 16000 /dev/urandom; } >"$work/victim"
-until_true 30 "that appends work" "$catena" append "$work/victim" full/victim
+if [ "$2" -lt 7 ]; then
+    { echo "the-victim" && head -c 60000 /dev/urandom; } | "$catena" put -q - full/victim || die "put"
+else # an appended object stays in its record
+    { echo "the-victim" && head -c 16000 /dev/urandom; } >"$work/victim"
+    until_true 30 "that appends work" "$catena" append "$work/victim" full/victim
+fi
 
 batches=0
 put_batch() { "$catena" cp -q -r "$work/batch" "catena:full/$((++batches))/" >/dev/null 2>&1; }
@@ -37,11 +40,10 @@ is_filled() {
 until_true 120 "that the disk is full" is_filled
 say "full: $(stored_kib) KiB stored"
 
-# After a planned restart the record is in a table, and not in a cache.
-"$catena" admin stop >/dev/null || die "admin stop"
-for id in 1 2; do stop "node-$id"; done
-for id in 1 2; do start_node "$id" --cache 1MiB; done
-until_true 60 "that the chains take deletions" "$catena" rm -q full/2/aa
+if [ "$2" -ge 7 ]; then # so few records need a restart to get into a table and out of the cache
+    "$catena" admin stop >/dev/null || die "admin stop"
+    for id in 1 2; do stop "node-$id"; done
+fi
 
 # A compaction may replace the file meanwhile.
 is_corrupted() {
@@ -54,6 +56,10 @@ is_corrupted() {
 }
 until_true 30 "that a table is corrupt" is_corrupted
 take_last_byte
+if [ "$2" -ge 7 ]; then
+    for id in 1 2; do start_node "$id" --cache 1MiB; done
+    until_true 60 "that the chains take deletions" "$catena" rm -q full/2/aa
+fi
 "$catena" rm -q full/victim || die "the corrupt object cannot be deleted"
 until_true 60 "that the corrupt table is replaced" grep -q store_written_anew "$work/node-2.log"
 ! grep 'store_not_written_anew.*space' "$work/node-2.log" || complain "a rewrite ran out of space"
