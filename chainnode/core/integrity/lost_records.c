@@ -114,6 +114,8 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
         const struct cn_gap *gap = &verified->gaps[i];
         if (gap->is_table && !is_within(&before, gap))
             lost->barred_lsn = chain->applied.lsn;
+        if (!gap->is_table && cn_gaps_find(&before, gap->family, buf_slice(gap->from)) == NULL)
+            lost->is_lost = false; /* no node has been asked for this record yet */
         cn_gaps_add(&lost->found, gap->family, buf_slice(gap->from), buf_slice(gap->to),
                     gap->is_table);
         is_summed = is_summed && cn_is_summed(gap->family);

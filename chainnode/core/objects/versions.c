@@ -49,15 +49,20 @@ struct origin cn_version_id(const struct cn_object_state *state)
     return state->made;
 }
 
+struct cn_key cn_state_key(const struct cn_chain *chain, uint64_t bucket, struct slice key,
+                           const struct cn_object_state *state)
+{
+    bool is_version = state->kind != 0 && (state->kind & CN_VERSION_SHOWN) == 0;
+    return is_version ? cn_key_version(chain->id, bucket, key, cn_version_id(state))
+                      : cn_key_object(chain->id, bucket, key);
+}
+
 void cn_state_load_value(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                          struct slice key, struct cn_object_state *state)
 {
     if (state->row == NULL || !cn_object_state_lacks_value(state))
         return;
-    bool is_version = state->kind != 0 && (state->kind & CN_VERSION_SHOWN) == 0;
-    struct cn_key row_key = is_version
-                                ? cn_key_version(chain->id, bucket, key, cn_version_id(state))
-                                : cn_key_object(chain->id, bucket, key);
+    struct cn_key row_key = cn_state_key(chain, bucket, key, state);
     struct buf *record;
     enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&row_key), &record);
     if (err != ERR_OK && err != ERR_CORRUPT)

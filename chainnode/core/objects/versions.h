@@ -24,5 +24,8 @@ struct origin cn_version_id(const struct cn_object_state *state);
  */
 void cn_state_load_value(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                          struct slice key, struct cn_object_state *state);
+/* The key of the state's record. */
+struct cn_key cn_state_key(const struct cn_chain *chain, uint64_t bucket, struct slice key,
+                           const struct cn_object_state *state);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "base/sealed.h"
+#include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
@@ -150,13 +151,19 @@ static void answer_damaged(struct cn_core *core, struct cn_chain *chain, uint64_
               "its record cannot be read on the node that answers");
 }
 
-/* The record is intact, so the last replica still knows which objects exist. */
+/* The record is intact, so the replica still knows which objects exist. Beside other replicas the
+ * client tries again, until they have been asked for this value in vain (R60). */
 static void answer_lost_value(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
-                              uint64_t request)
+                              uint64_t request, struct cn_key key)
 {
-    cn_rotten(core, chain, chain->row.members_count > 1, "a requested value cannot be read");
-    cn_proof_want(core, chain);
-    cn_refuse(core, conn, request, cn_is_replaced(chain) ? ERR_NOT_READY : ERR_CORRUPT, NULL,
+    const struct cn_lost_records *lost = &chain->lost;
+    bool is_new = lost->found.count < CN_VALUE_GAPS_MAX &&
+                  cn_gaps_find(&lost->found, CN_FAMILY_OBJECTS, cn_key_slice(&key)) == NULL;
+    cn_rotten(core, chain, false, "a requested value cannot be read");
+    if (is_new && !chain->proof.is_running)
+        cn_proof_want_now(core, chain);
+    bool may_heal = chain->row.members_count > 1 && (is_new || !lost->is_lost);
+    cn_refuse(core, conn, request, may_heal ? ERR_NOT_READY : ERR_CORRUPT, NULL,
               "its value cannot be read on the node that answers");
 }
 
@@ -197,7 +204,7 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
     }
     if (get->want_value && cn_object_row_lacks_value(&row, stored->length)) {
         buf_unref(stored);
-        answer_lost_value(core, chain, conn, get->request);
+        answer_lost_value(core, chain, conn, get->request, key);
         return;
     }
     struct buf *value = NULL;
@@ -235,7 +242,8 @@ static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t c
     else if (err != ERR_OK)
         cn_disk_failed(core, err);
     else if (get->want_value && cn_object_state_lacks_value(&version))
-        answer_lost_value(core, chain, conn, get->request);
+        answer_lost_value(core, chain, conn, get->request,
+                          cn_state_key(chain, get->bucket, get->key, &version));
     else if (version.exists)
         answer_version(core, chain, conn, get, &version);
     else

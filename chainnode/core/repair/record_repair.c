@@ -40,7 +40,8 @@ struct cn_record_repair {
     uint32_t count;
     uint32_t capacity;
     size_t bytes;
-    bool is_matched; /* the offers restore the sum: the next batch stores them */
+    bool is_matched;      /* the offers restore the sum: the next batch stores them */
+    bool has_only_values; /* ... or they do not, and are values for records that are here */
 };
 
 static void offer_release(struct offer *offer)
@@ -159,6 +160,37 @@ static bool match(struct cn_core *core, struct cn_record_repair *repair)
     return is_matched || PLANTED(R60_SUM_NOT_COMPARED);
 }
 
+/* The record is here, in the offer's version and with its checksum, and only its value is corrupt.
+ * Such an offer is right whatever else is lost, and changes no sum. */
+static bool restores_value(struct cn_core *core, const struct cn_chain *chain,
+                           const struct offer *offer)
+{
+    struct slice key = buf_slice(offer->key);
+    const struct cn_gap *gap = cn_gaps_find(&chain->lost.found, offer->family, key);
+    if (offer->family != CN_FAMILY_OBJECTS || gap == NULL || gap->is_table)
+        return false;
+    struct buf *head;
+    struct cn_row_facts facts;
+    struct content_sum sum;
+    bool is_same =
+        cn_object_head_get(&core->kv, key, &head) == ERR_OK && head != NULL &&
+        cn_row_sum(core->content_seed, offer->family, key, buf_slice(head), &facts, &sum) &&
+        content_sum_equal(&sum, &offer->sum);
+    buf_unref(head);
+    return is_same;
+}
+
+/* Only such offers stay. False: there is none. */
+static bool match_values(struct cn_core *core, struct cn_record_repair *repair)
+{
+    bool *is_chosen = mem_calloc((size_t)repair->count + 1, sizeof *is_chosen);
+    for (uint32_t i = 0; i < repair->count; i++)
+        is_chosen[i] = restores_value(core, repair->chain, &repair->offers[i]);
+    thin_out(repair, is_chosen);
+    mem_free(is_chosen);
+    return repair->count > 0;
+}
+
 /* ---- asking ---- */
 
 static void move_to(struct cn_core *core, struct cn_record_repair *repair, uint32_t gap,
@@ -185,6 +217,9 @@ static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
             cn_record_repair_free(core);
     } else if (cn_donor_next(core, chain, NULL, &repair->donor)) {
         move_to(core, repair, 0, buf_slice(repair->gaps.items[0].from));
+    } else if (match_values(core, repair)) {
+        chain->lost.is_lost = false; /* the next round finds out what is */
+        repair->is_matched = repair->has_only_values = true;
     } else if (repair->was_unanswered) {
         /* The node may be back before the masters miss it, so that no new map comes. */
         chain->lost.due_us = core->now_us + LOOK_AGAIN_US;
@@ -371,6 +406,14 @@ static bool confirm_deficit(struct cn_chain *chain)
     return is_confirmed;
 }
 
+static bool still_matches(struct cn_core *core, struct cn_record_repair *repair)
+{
+    if (repair->has_only_values)
+        return match_values(core, repair);
+    return !repair->chain->lost.is_tainted && match(core, repair) &&
+           !would_undo_a_deletion(core, repair) && confirm_deficit(repair->chain);
+}
+
 /* R64. A record may have been replaced since the verification. False: nothing is written. */
 static bool give_up_records(struct cn_core *core, const struct cn_gaps *gaps,
                             struct kv_batch *batch)
@@ -404,8 +447,7 @@ void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
     bool has_progress = true;
     if (chain->content.is_loss_accepted) {
         has_progress = may_repair(chain) && give_up_records(core, &chain->lost.found, batch);
-    } else if (may_repair(chain) && !chain->lost.is_tainted && match(core, repair) &&
-               !would_undo_a_deletion(core, repair) && confirm_deficit(chain)) {
+    } else if (may_repair(chain) && still_matches(core, repair)) {
         char text[100];
         for (uint32_t i = 0; i < repair->count; i++)
             kv_batch_put(batch, repair->offers[i].family, buf_slice(repair->offers[i].key),

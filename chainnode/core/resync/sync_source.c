@@ -222,6 +222,20 @@ static void fill_range(struct cn_core *core, const struct cn_chain *chain,
     };
 }
 
+/* The record at `key` cannot be sent. If only its value is corrupt, listings are still complete. */
+static bool may_hide_objects(const struct cn_core *core, unsigned family, const struct cn_key *key)
+{
+    if (family != CN_FAMILY_OBJECTS)
+        return cn_is_summed(family);
+    struct buf *head;
+    struct buf *whole = NULL;
+    bool is_value_corrupt = cn_object_head_get(&core->kv, cn_key_slice(key), &head) == ERR_OK &&
+                            kv_get(&core->kv, family, cn_key_slice(key), &whole) == ERR_CORRUPT;
+    buf_unref(head);
+    buf_unref(whole);
+    return !is_value_corrupt;
+}
+
 /* A copy that lacks a row must never count as complete, and the joiner may hold the very row: the
  * copy ends before it, and nothing is kept for the joiner. The chain goes on without it; others are
  * copied. */
@@ -240,7 +254,8 @@ static void end_at_damage(struct cn_core *core, struct cn_chain *chain, const st
         "the resync is blocked. If the chain has other replicas, stop this node until they have "
         "finished it, then start it again; else delete or replace the object that cannot be read");
     if (cn_sums_are_asked(core))
-        cn_rotten(core, chain, cn_is_summed(cn_sync_family(step)), "a record cannot be read here");
+        cn_rotten(core, chain, may_hide_objects(core, cn_sync_family(step), key),
+                  "a record cannot be read here");
 }
 
 /* Deleted, replaced, or readable after all: the copy begins again. */

@@ -14,7 +14,9 @@ enum {
     CN_RANGE_BYTES = 262144,
     CN_RANGES_MAX = 32768,
     CN_GAPS_MAX = 256,
-    CN_VALUE_GAPS_MAX = CN_GAPS_MAX / 2, /* further lost values wait for the next round of repair */
+    /* Further lost values wait for the next round of repair. It exceeds BOUND_DAMAGED_RANGES, so
+     * the list of damage then says that it is incomplete. */
+    CN_VALUE_GAPS_MAX = 192,
 };
 
 /* The rows of one family from `from` to where the next range begins. */

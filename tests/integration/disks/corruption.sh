@@ -138,6 +138,10 @@ was_rewritten() { # TIMES NODE...
     for id; do [ "$(grep -c store_written_anew "$work/node-$id.log")" -ge "$times" ] || return 1; done
 }
 
+is_the_only_loss() { # KEY
+    { "$catena" admin damaged --json || true; } | jq -e --arg key "$1" '[.damaged[] | [.key, .lost]] == [[$key, true]]'
+}
+
 # The values of small objects, in the value log (D79).
 values() {
     store 300 3000
@@ -154,6 +158,15 @@ values() {
     exits 0 admin scrub --wait
     same || complain "a value of every replica: the objects are not what went in"
     say "another value on every replica: repaired"
+
+    for id in 1 2 3; do corrupt "$id" 120 seg && corrupt "$id" $((120 + id)) seg; done
+    exits 8 admin scrub --wait
+    until_true 60 "only one object is damaged" is_the_only_loss in/120
+    exits 8 get data/in/120 "$work/lost"
+    exits 0 ls -r data
+    exits 0 put "$work/in/120" data/in/120
+    healthy 120
+    say "a value that is lost everywhere: the others are repaired and listed"
 
     leave_node_1_alone
     find "$work/node-1/store/values/" -name '*.seg' -exec shred -x -n 0 -z {} +

@@ -120,6 +120,67 @@ START_TEST(a_read_of_a_lost_value_starts_its_repair)
 }
 END_TEST
 
+static void assert_only_a_is_lost(uint32_t tail)
+{
+    assert_refused(world, world_get(world, 0, "a"), ERR_CORRUPT);
+    assert_value(world, world_get(world, 0, "b"), small);
+    assert_refused(world, world_get(world, 0, "absent"), ERR_NO_KEY);
+    uint64_t listing = world_list(world, tail, "", "", "", 10);
+    world_run(world);
+    ck_assert_int_ne(world_reply(world, listing)->type, WIRE_REFUSED);
+    struct wire_message ask = {.type = WIRE_DAMAGE_LIST};
+    ask.u.damage_list.request = ++world->next_request;
+    world_client(world, tail, 1, &ask);
+    const struct wire_damage_listed *listed =
+        &expect_reply(world->next_request, WIRE_DAMAGE_LISTED)->u.damage_listed;
+    ck_assert(listed->items_count == 1 && listed->items[0].lost);
+}
+
+static void lose_a_everywhere(void)
+{
+    lose_value(1, "a");
+    lose_value(2, "a");
+    world_scrub(world, 1, 0);
+    world_scrub(world, 2, 0);
+    settle();
+    settle();
+}
+
+START_TEST(a_value_is_repaired_although_another_is_lost_everywhere)
+{
+    lose_value(2, "b");
+    lose_a_everywhere();
+    assert_only_a_is_lost(2);
+}
+END_TEST
+
+START_TEST(a_value_that_turns_corrupt_beside_a_lost_one_is_not_called_lost)
+{
+    lose_a_everywhere();
+    lose_value(2, "b");
+    assert_refused(world, world_get(world, 0, "b"), ERR_NOT_READY);
+    world_advance(world, 1000000);
+    assert_refused(world, world_get(world, 0, "b"), ERR_NOT_READY);
+    settle();
+    settle();
+    assert_only_a_is_lost(2);
+}
+END_TEST
+
+START_TEST(a_resync_that_meets_a_lost_value_takes_no_older_one_and_stops_no_listing)
+{
+    reconfigure("1");
+    expect(world_put(world, 0, "a", large), ERR_OK);
+    settle();
+    lose_value(1, "a");
+    lose_value(1, "b");
+    world_row_push(world, 0, "1", 3);
+    settle();
+    settle();
+    assert_only_a_is_lost(1);
+}
+END_TEST
+
 START_TEST(more_lost_values_than_gaps_are_repaired_in_rounds)
 {
     char key[16];
@@ -183,6 +244,9 @@ int main(void)
         updates_that_keep_a_value_read_it,
         new_metadata_does_not_spread_the_loss_of_a_value,
         a_read_of_a_lost_value_starts_its_repair,
+        a_value_is_repaired_although_another_is_lost_everywhere,
+        a_value_that_turns_corrupt_beside_a_lost_one_is_not_called_lost,
+        a_resync_that_meets_a_lost_value_takes_no_older_one_and_stops_no_listing,
         more_lost_values_than_gaps_are_repaired_in_rounds,
         a_replica_that_was_removed_for_a_lost_value_gets_it_back,
         a_lost_value_of_a_pending_entry_costs_only_its_object,
