@@ -40,12 +40,9 @@ is_filled() {
 until_true 120 "that the disk is full" is_filled
 say "full: $(stored_kib) KiB stored"
 
-if [ "$2" -ge 7 ]; then # so few records need a restart to get into a table and out of the cache
-    "$catena" admin stop >/dev/null || die "admin stop"
-    for id in 1 2; do stop "node-$id"; done
-fi
-
-# A compaction may replace the file meanwhile.
+# In a stopped node the record is in a table, no cache has it, and no compaction copies it.
+"$catena" admin stop >/dev/null || die "admin stop"
+for id in 1 2; do stop "node-$id"; done
 is_corrupted() {
     local file offset
     grep -robUaF --include='*.sst' the-victim "$disk/store" >"$work/hits" || return
@@ -56,10 +53,8 @@ is_corrupted() {
 }
 until_true 30 "that a table is corrupt" is_corrupted
 take_last_byte
-if [ "$2" -ge 7 ]; then
-    for id in 1 2; do start_node "$id" --cache 1MiB; done
-    until_true 60 "that the chains take deletions" "$catena" rm -q full/2/aa
-fi
+for id in 1 2; do start_node "$id" --cache 1MiB; done
+until_true 60 "that the chains take deletions" "$catena" rm -q full/2/aa
 "$catena" rm -q full/victim || die "the corrupt object cannot be deleted"
 until_true 60 "that the corrupt table is replaced" grep -q store_written_anew "$work/node-2.log"
 ! grep 'store_not_written_anew.*space' "$work/node-2.log" || complain "a rewrite ran out of space"
