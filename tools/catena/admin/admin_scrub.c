@@ -94,6 +94,19 @@ static void note_passes(struct waiting *waiting, uint32_t node)
     }
 }
 
+/* A replica of the chain has lost something. If that is a record, no resync from it can finish. */
+static bool has_loss(const struct catena_cluster *cluster, uint32_t chain)
+{
+    for (size_t i = 0; i < cluster->scrub_count; i++) {
+        const struct catena_scrub *scrub = &cluster->scrubs[i];
+        for (size_t k = 0; k < scrub->damage_count; k++)
+            if (scrub->damages[k].chain == chain &&
+                view_repair(cluster, scrub->node, &scrub->damages[k]) == VIEW_LOST)
+                return true;
+    }
+    return false;
+}
+
 static void count_damages(struct waiting *waiting, const struct catena_scrub *scrub,
                           bool *is_moving)
 {
@@ -102,7 +115,8 @@ static void count_damages(struct waiting *waiting, const struct catena_scrub *sc
         enum view_repair repair = view_repair(waiting->cluster, scrub->node, &scrub->damages[i]);
         waiting->found += scrub->damages[i].found_ms >= scrub->last_begun_ms || repair > 0;
         open += repair != VIEW_REPAIRED;
-        *is_moving = *is_moving || repair == VIEW_COPYING;
+        *is_moving = *is_moving || (repair == VIEW_COPYING &&
+                                    !has_loss(waiting->cluster, scrub->damages[i].chain));
         waiting->is_hopeful =
             waiting->is_hopeful || repair == VIEW_WAITING || repair == VIEW_FETCHING;
     }
