@@ -26,6 +26,7 @@ struct offer {
     struct buf *value;
     struct origin version;
     struct content_sum sum;
+    bool is_exact; /* it restored a value when it came: see restores_value */
 };
 
 struct cn_record_repair {
@@ -84,6 +85,26 @@ static struct content_sum local_sum(struct cn_core *core, const struct cn_chain 
     return sum;
 }
 
+/* The record is here, in the offer's version and with its checksum, and only its value is corrupt.
+ * Such an offer is right whatever else is lost, and changes no sum. */
+static bool restores_value(struct cn_core *core, const struct cn_chain *chain,
+                           const struct offer *offer)
+{
+    struct slice key = buf_slice(offer->key);
+    const struct cn_gap *gap = cn_gaps_find(&chain->lost.found, offer->family, key);
+    if (offer->family != CN_FAMILY_OBJECTS || gap == NULL || gap->is_table)
+        return false;
+    struct buf *head;
+    struct cn_row_facts facts;
+    struct content_sum sum;
+    bool is_same =
+        cn_object_head_get(&core->kv, key, &head) == ERR_OK && head != NULL &&
+        cn_row_sum(core->content_seed, offer->family, key, buf_slice(head), &facts, &sum) &&
+        content_sum_equal(&sum, &offer->sum);
+    buf_unref(head);
+    return is_same;
+}
+
 static void take_offer(struct cn_core *core, struct cn_record_repair *repair, unsigned family,
                        struct slice key, struct slice value)
 {
@@ -100,12 +121,14 @@ static void take_offer(struct cn_core *core, struct cn_record_repair *repair, un
         repair->capacity = repair->capacity == 0 ? 16 : repair->capacity * 2;
         repair->offers = mem_realloc(repair->offers, repair->capacity * sizeof *repair->offers);
     }
-    repair->offers[repair->count++] =
-        (struct offer){family, buf_copy(key), buf_copy(value), facts.version, sum};
+    struct offer *offer = &repair->offers[repair->count++];
+    *offer = (struct offer){family, buf_copy(key), buf_copy(value), facts.version, sum, false};
+    offer->is_exact = restores_value(core, repair->chain, offer);
     repair->bytes += key.length + value.length;
 }
 
-/* By key, and of one key the newest first. */
+/* By key, and of one key an exact one first, then the newest. After a split the sibling chain can
+ * have a newer change feed record under the same key. */
 static int compare_offers(const void *left, const void *right)
 {
     const struct offer *a = left;
@@ -113,10 +136,12 @@ static int compare_offers(const void *left, const void *right)
     if (a->family != b->family)
         return a->family < b->family ? -1 : 1;
     int order = slice_compare(buf_slice(a->key), buf_slice(b->key));
+    if (order == 0)
+        order = (int)b->is_exact - (int)a->is_exact;
     return order != 0 ? order : origin_compare(b->version, a->version);
 }
 
-/* Keeps the offers that are chosen, or without a choice the newest of each key. */
+/* Keeps the offers that are chosen, or without a choice the first of each key. */
 static void thin_out(struct cn_record_repair *repair, const bool *is_chosen)
 {
     uint32_t kept = 0;
@@ -160,27 +185,7 @@ static bool match(struct cn_core *core, struct cn_record_repair *repair)
     return is_matched || PLANTED(R60_SUM_NOT_COMPARED);
 }
 
-/* The record is here, in the offer's version and with its checksum, and only its value is corrupt.
- * Such an offer is right whatever else is lost, and changes no sum. */
-static bool restores_value(struct cn_core *core, const struct cn_chain *chain,
-                           const struct offer *offer)
-{
-    struct slice key = buf_slice(offer->key);
-    const struct cn_gap *gap = cn_gaps_find(&chain->lost.found, offer->family, key);
-    if (offer->family != CN_FAMILY_OBJECTS || gap == NULL || gap->is_table)
-        return false;
-    struct buf *head;
-    struct cn_row_facts facts;
-    struct content_sum sum;
-    bool is_same =
-        cn_object_head_get(&core->kv, key, &head) == ERR_OK && head != NULL &&
-        cn_row_sum(core->content_seed, offer->family, key, buf_slice(head), &facts, &sum) &&
-        content_sum_equal(&sum, &offer->sum);
-    buf_unref(head);
-    return is_same;
-}
-
-/* Only such offers stay. False: there is none. */
+/* Only the offers that restore a value stay. False: there is none. */
 static bool match_values(struct cn_core *core, struct cn_record_repair *repair)
 {
     bool *is_chosen = mem_calloc((size_t)repair->count + 1, sizeof *is_chosen);
