@@ -11,6 +11,7 @@ from processes import KIB, Failure, counter, disk_bytes, evict, files, run
 SIZE = 16
 DISK_BYTES_PER_OBJECT = 110
 FIRST_BUCKET_ID = 1
+FIRST_GETS = 2000
 
 
 def bulk_load(cluster: Cluster, objects: int) -> None:
@@ -46,6 +47,9 @@ def measure(cluster: Cluster, options: argparse.Namespace, note: Note) -> None:
     note("tiny: objects", objects)
     note("tiny: GB on disk", disk_bytes(files(cluster.directory / "node-1")) / 1e9)
 
+    # The first read of each SST file costs far more than later ones.
+    first = cluster.load(mix="get", filled=True, size=SIZE, keys=objects, operations=FIRST_GETS).result()
+    note(f"tiny: the first {FIRST_GETS:,} gets, seconds", first["seconds"])
     seconds = f"{options.seconds}s"
     for operation in ("get", "put"):
         before = cluster.read_bytes()[1]
