@@ -59,6 +59,9 @@ until_true 60 "that the chains take deletions" "$catena" rm -q full/2/aa
 until_true 60 "that the corrupt table is replaced" grep -q store_written_anew "$work/node-2.log"
 ! grep 'store_not_written_anew.*space' "$work/node-2.log" || complain "a rewrite ran out of space"
 until_true 30 "that node 2 runs again" grep -qzP '(?s)store_written_anew.*event=started' "$work/node-2.log"
+# A start on a full disk gives the ballast up, and the node is protected again only when it has grown back.
+has_ballast() { [ "$(stat -c %s "$disk/store/ballast")" -ge $((3 << 20)) ]; }
+until_true 30 "that the ballast is back" has_ballast
 take_last_byte
 say "the table is replaced: $(stored_kib) KiB stored"
 
