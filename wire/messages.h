@@ -328,7 +328,7 @@ static inline bool origin_is_none(struct origin a)
     F(U32, index, 0)                                                                               \
     F(U64, checksum, 0)                                                                            \
     F(STRUCT, place, chunk_place)                                                                  \
-        F(BYTES, block_table, BOUND_META_BYTES) /* not empty: the payload is only those blocks */
+    F(BYTES, block_table, BOUND_META_BYTES) /* not empty: the payload is only those blocks */
 
 /* client -> node: ordered listing over those chains of the bucket whose tail the node is. */
 #define WIRE_FIELDS_list(F)                                                                        \

@@ -423,7 +423,7 @@ void cm_jobs_print_overdue(const struct cm_core *core, const struct cm_live *liv
         text_append(text,
                     "the scrub of node %u is too slow to finish in its period, by about %llu h: "
                     "raise or remove its rate limit, raise --scrub-every, or check that disk. ",
-                    live->node, (unsigned long long)(live->scrub.late_ms / 3600000 + 1));
+                    live->node, (unsigned long long)(live->scrub.late_ms / 3600000) + 1);
     if (!is_overdue(core, live))
         return;
     text_append(text, "the scrub of node %u is overdue: ", live->node);

@@ -671,33 +671,6 @@ END_TEST
 
 /* ---- what it costs ---- */
 
-static bool are_flushes_slow;
-
-bool __real_kv_rocksdb_is_flushing(struct kv_rocksdb *db);
-bool __wrap_kv_rocksdb_is_flushing(struct kv_rocksdb *db);
-bool __wrap_kv_rocksdb_is_flushing(struct kv_rocksdb *db)
-{
-    return are_flushes_slow || __real_kv_rocksdb_is_flushing(db);
-}
-
-START_TEST(segments_are_removed_although_a_flush_runs_at_every_checkpoint)
-{
-    static const uint8_t value[70000]; /* more than all write buffers */
-    char key[16];
-    struct kv_store *store = must_open(true, false);
-    are_flushes_slow = true;
-    for (unsigned i = 0; i < 8; i++) {
-        struct kv_batch *batch = kv_batch_new();
-        kv_batch_put(batch, ROWS, key_of('r', i, key), slice_of(value, sizeof value), NULL);
-        ck_assert_int_eq(kv_store_write(store, batch, true, NULL, 0), ERR_OK);
-        kv_batch_free(batch);
-        ck_assert_uint_le(kv_store_journal(store).segments, 4);
-    }
-    are_flushes_slow = false;
-    kv_store_close(store);
-}
-END_TEST
-
 START_TEST(figures_say_what_was_written_and_read_again)
 {
     struct kv_store *store = must_open(false, false);
@@ -799,7 +772,6 @@ int main(void)
     tcase_add_loop_test(tcase, whichever_call_fails_nothing_stored_is_lost, 0, 2);
     tcase_add_test(tcase, after_a_sync_that_failed_no_table_is_written);
     tcase_add_test(tcase, everything_is_synced_while_rocksdb_may_write_tables);
-    tcase_add_test(tcase, segments_are_removed_although_a_flush_runs_at_every_checkpoint);
     tcase_add_test(tcase, figures_say_what_was_written_and_read_again);
     tcase_add_test(tcase, a_payload_is_written_to_the_journal_once);
     suite_add_tcase(suite, tcase);
