@@ -35,12 +35,18 @@ list() {
     cmp -s "$work/listed" "$work/names" || die "a listing is not whole: $(diff "$work/listed" "$work/names" | head -n 3)" 2>&7
 }
 
+pid_of_node() { "$catena" status --json | jq -r ".nodes[] | select(.id == $1) | .pid"; }
+second=$(pid_of_node 2)
+# The split waits for node 3, so it cannot be over before it has been seen.
+kill -KILL "$(pid_of_node 3)"
 split_began=$(date +%s%N)
 "$catena" admin split-chains --json | jq -e '.chains == 128 and .result == "begun"' >/dev/null || die "split-chains"
 refused 4 'a split is in progress' "$catena" admin split-chains
-until_true 30 "the first chains are split" has_chains 70
-"$catena" status | grep '^split .* of 128 chains' >/dev/null || complain "status does not show the split"
-kill -KILL "$("$catena" status --json | jq -r '.nodes[] | select(.id == 2) | .pid')"
+"$catena" status >"$work/status"
+grep -q '^split .* of 128 chains' "$work/status" || complain "status does not show the split"
+up # starts node 3 again
+until_true 60 "the first chains are split" grep -r 'event=chain-split .* chains=70 ' "$dir/log"
+kill -KILL "$second"
 list
 up # starts node 2 again
 is_split_up_to() { list && has_chains "$1"; }
