@@ -52,7 +52,8 @@ refused 6 'cluster was stopped.*catena admin start' "$catena" put photos/late "$
 "$catena" get photos/3 - | cmp - "$work/in/3" || complain "a stopped cluster answers no read"
 switch_off master-2 node-2 master-1 node-1 node-3 master-3
 began_on=$(date +%s%N)
-for id in 1 2 3; do start_master "$id"; done
+# The masters wait for the last node, however slowly it starts, and no longer than that.
+for id in 1 2 3; do start_master "$id" --restart-grace 10s; done
 for id in 1 2 3; do start_node "$id"; done
 until_true 20 "the cluster is writable" is_writable
 say "all three: writable after $((($(date +%s%N) - began_on) / 1000000)) ms"
