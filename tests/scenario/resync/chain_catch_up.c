@@ -266,6 +266,7 @@ START_TEST(after_a_power_cut_each_replica_catches_up_from_the_one_before)
     }
     reconfigure("3");
     put_many("new", 3, "value");
+    world_crash(world, 3, SIZE_MAX);
     world_restart(world, 3); /* the log is durable */
     reconfigure("3");
     catch_up(1, "3");
