@@ -47,10 +47,13 @@ def all_three(cores):
 
 # The slowest tests under each sanitizer. The default run has them in the release tree only.
 SLOW_ASAN = (
-    "^(test_kv_(.*journal|clone|full_disk|torn)|test_raft_random|cm_(jobs|patience|walk)"
+    "^(test_kv_(.*journal|clone|divided|full_disk|torn|values_(collect|counts))|test_raft_random|cm_(jobs|patience|walk)"
     "|chain_(jobs|join_disks|multi_faults|multipart|random|split|sums)|sim_seed_.+)$"
 )
-SLOW_TSAN = "^test_kv_(clone|full_disk|torn|journal|(ranges|rebuild|rocksdb|rotten|values|values_crash)_journal)$"
+SLOW_TSAN = (
+    "^test_kv_(clone|divided|full_disk|torn|journal|journal_held|values_(collect|counts)"
+    "|(ranges|rebuild|rocksdb|rotten|values|values_crash)_journal)$"
+)
 
 QUICK = [Step("style and unit", "release", "-L ^(style|unit)$ -LE ^long$", compiles_everything=True)]
 
@@ -105,9 +108,9 @@ PARTS = {
         Step("long unit tests under the thread sanitizer", "tsan", "-L ^threaded$ -L ^long$"),
         Step("real processes under the thread sanitizer", "tsan", "-L ^integration$ -LE ^(long|threaded)$"),
     ]),
-    "clang": Part(35, "unit tests as clang optimizes them; libFuzzer; the static analyzer", [
+    "clang": Part(35, "unit tests as clang optimizes them; libFuzzer; the static analyzer; headers", [
         Step("clang", "clang", "-L ^(unit|fuzz)$ -LE ^long$", compiles_everything=True),
-        Step("libFuzzer and the static analyzer", "release", "-R ^(libfuzzer|style_lint_analyzer)$", alone),
+        Step("libFuzzer and slow style checks", "release", "-R ^(libfuzzer|style_lint_analyzer|style_headers_alone)$", alone),
     ]),
     "planted-1": planted(1, "planted_quick", "long_parts"),
     "planted-2": planted(2),
