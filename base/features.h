@@ -103,7 +103,10 @@
 /* A returning replica gets only what it missed, and a comparison reads no values (R65, R66). */
 #define FEATURES_CATCH_UP 7u
 
+/* Placement knows the host and the capacity of each node. */
+#define FEATURES_HOSTS 8u
+
 /* What this build can do. */
-#define FEATURES_KNOWN 7u
+#define FEATURES_KNOWN 8u
 
 #endif
