@@ -106,6 +106,7 @@ void faults_begin(struct world *world)
     fault_stops_begin(world);
     fault_splits_begin(world);
     fault_readers_begin(world);
+    fault_repair_rate_begin(world);
     fault_quotas_begin(world);
     fault_alone_begin(world);
     events_begin(world);

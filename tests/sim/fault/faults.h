@@ -114,6 +114,9 @@ void fault_splits_begin(struct world *world);
 /* fault_readers.c */
 void fault_readers_begin(struct world *world);
 
+/* fault_repair_rate.c */
+void fault_repair_rate_begin(struct world *world);
+
 /* fault_stops.c */
 void fault_stops_begin(struct world *world);
 void fault_stops_end(struct world *world);
