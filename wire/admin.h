@@ -60,9 +60,20 @@ enum wire_admin_op {
     /* R56. name, a = 1: its history is kept, 0: no more -> value = bucket id, buckets = the bucket.
        Replies when the heads of all chains know it, also if nothing was changed */
     WIRE_ADMIN_BUCKET_HISTORY = 33,
+    WIRE_ADMIN_NODE_WEIGHT = 34, /* a = node, b = weight; 0 = the node's own again */
 };
 
 #define WIRE_QUOTA_KEEP UINT64_MAX
+#define WIRE_WEIGHT_DEFAULT 100u
+#define WIRE_WEIGHT_MAX 1000000u
+
+/* What the replicas of a chain have in common (R71). */
+enum wire_exposure {
+    WIRE_EXPOSURE_NONE,
+    WIRE_EXPOSURE_SHARED_HOST, /* some of them are on one host */
+    WIRE_EXPOSURE_ZONE,        /* all are in one of several zones */
+    WIRE_EXPOSURE_HOST,        /* all are on one host */
+};
 
 enum {
     WIRE_USAGE_FOREIGN = 1u,   /* an upper bound: it may include what a split gave away (R50) */

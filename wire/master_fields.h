@@ -7,6 +7,17 @@
 
 #define WIRE_SUMMARY_BYTES 1024 /* config_master/core/state/summary.h */
 
+/* What placement needs to know about a node (R71, R72). Sizes are in bytes, and are those of the
+ * file system that holds the values. Older releases send none of it. */
+#define WIRE_FIELDS_node_profile(F)                                                                \
+    F(BYTES, host, BOUND_NAME_BYTES) /* empty: the host in the node's address */                   \
+    F(BOOL, is_weight_auto, 0)       /* the weight follows the capacity */                         \
+    F(U64, volume, 0)                /* equal for nodes that share a file system; 0: unknown */    \
+    F(U64, capacity, 0)              /* 0: unknown */                                              \
+    F(U64, free, 0)                                                                                \
+    F(U64, reserve, 0)                                                                             \
+    F(BOOL, is_records_disk_low, 0) /* a separate disk for records is short of space */
+
 /* node -> leading master */
 #define WIRE_FIELDS_heartbeat(F)                                                                   \
     F(U32, node, 0)                                                                                \
@@ -48,7 +59,8 @@
     F(ID128, certificate, 0) /* serial number of its current certificate; none: not told */        \
     F(ARRAY, jobs, job, BOUND_CHAINS)          /* all that are running */                          \
     F(ARRAY, locked, vacancy, BOUND_VACANCIES) /* buckets being deleted that have locks here */    \
-    F(STRUCT, set_aside, set_aside)            /* copies that are ahead of a restart (R62) */
+    F(STRUCT, set_aside, set_aside)            /* copies that are ahead of a restart (R62) */      \
+    F(STRUCT, profile, node_profile)
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -163,6 +175,7 @@
     F(U64, time_ms, 0)        /* STATUS: the committed time (R55) */                               \
     F(ARRAY, certificate_uses, certificate_use, 2 * BOUND_NODES) /* STATUS */                      \
     F(ARRAY, spaces, node_space, BOUND_NODES)                    /* STATUS */                      \
-    F(BYTES, notices, 512) /* STATUS: sentences that do not affect health */
+    F(BYTES, notices, 512)    /* STATUS: sentences that do not affect health */                    \
+    F(STRUCT, layout, layout) /* STATUS */
 
 #endif

@@ -493,6 +493,8 @@ static inline bool origin_is_none(struct origin a)
     X(serial)                                                                                      \
     X(certificate_use)                                                                             \
     X(node_space)                                                                                  \
+    X(node_profile)                                                                                \
+    X(layout)                                                                                      \
     X(revocation)                                                                                  \
     X(vacancy)                                                                                     \
     X(cursor)                                                                                      \

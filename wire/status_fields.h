@@ -115,8 +115,25 @@
 /* The current certificate of a server. `server` is an enum wire_server. */
 #define WIRE_FIELDS_certificate_use(F) F(U8, server, 0) F(U32, number, 0) F(ID128, serial, 0)
 
-/* The disk of a node in bytes, as of its latest heartbeat. */
-#define WIRE_FIELDS_node_space(F) F(U32, node, 0) F(U64, total, 0) F(U64, free, 0)
+/* A node's disk in bytes, as of its latest heartbeat, and how placement sees the node. */
+#define WIRE_FIELDS_node_space(F)                                                                  \
+    F(U32, node, 0)                                                                                \
+    F(U64, total, 0)                                                                               \
+    F(U64, free, 0)                                                                                \
+    F(BYTES, host, BOUND_NAME_BYTES)                                                               \
+    F(U32, weight, 0)                                                                              \
+    F(BOOL, is_weight_set, 0) /* by NODE_WEIGHT */                                                 \
+    F(U8, used_percent, 0)    /* of the space that the node can use */
+
+/* Failure domains and capacity of the cluster (R71, R72). */
+#define WIRE_FIELDS_layout(F)                                                                      \
+    F(U32, hosts, 0)                                                                               \
+    F(BYTES, exposures, BOUND_CHAINS) /* an enum wire_exposure for each chain */                   \
+    F(U32, chains_exposed, 0)         /* with all replicas on one host or in one zone */           \
+    F(U64, usable_bytes, 0)           /* after replication; 0: unknown */                          \
+    F(U64, used_bytes, 0)                                                                          \
+    F(U32, nodes_nearly_full, 0)                                                                   \
+    F(U32, chains_advised, 0) /* 0: the cluster has enough chains */
 
 #define WIRE_FIELDS_revocation(F)                                                                  \
     F(ID128, serial, 0)                                                                            \

@@ -1,6 +1,7 @@
 #include "base/system/host.h"
 
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -75,4 +76,13 @@ enum err host_disk_space(const char *directory, uint64_t *ret_total, uint64_t *r
     *ret_total = (uint64_t)stat.f_blocks * stat.f_frsize;
     *ret_free = (uint64_t)stat.f_bavail * stat.f_frsize;
     return ERR_OK;
+}
+
+uint64_t host_volume_id(const char *directory)
+{
+    struct uuid boot;
+    struct stat status;
+    if (host_boot_id(&boot) != ERR_OK || stat(directory, &status) != 0)
+        return 0;
+    return hash_bytes(slice_of(boot.bytes, sizeof boot.bytes), status.st_dev);
 }

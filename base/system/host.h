@@ -20,5 +20,8 @@ uint64_t host_user_id(void);
 /* Bytes of the file system that holds the directory: its size, and what an unprivileged process
  * may still write. ERR_IO. */
 enum err host_disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret_free);
+/* Identifies the file system that holds the directory, among all hosts and until this one reboots.
+ * 0: unknown. */
+uint64_t host_volume_id(const char *directory);
 
 #endif

@@ -51,6 +51,21 @@ static void on_peer(struct node *node, const struct cn_effect *effect)
     links_set(node->peers, effect->node, address);
 }
 
+static struct wire_node_profile profile_of(const struct node *node)
+{
+    const struct space *values =
+        node->values_space.total_bytes != 0 ? &node->values_space : &node->space;
+    return (struct wire_node_profile){
+        .host = slice_of_text(node->settings->host),
+        .is_weight_auto = node->settings->is_weight_auto,
+        .volume = node->volume,
+        .capacity = values->total_bytes,
+        .free = values->free_bytes,
+        .reserve = space_reserve_bytes(values),
+        .is_records_disk_low = space_limiting(&node->space, &node->values_space) != values,
+    };
+}
+
 static void send_master(struct node *node, struct wire_message *message)
 {
     if (message->type == WIRE_HEARTBEAT) {
@@ -68,6 +83,7 @@ static void send_master(struct node *node, struct wire_message *message)
         beat->certificate = certificate.name.serial;
         beat->tls = transport_tls(node->transport);
         beat->wall_ms = node->wall_ms;
+        beat->profile = profile_of(node);
     }
     masters_send(node->masters, message, node->now_us);
     if (message->type == WIRE_HEARTBEAT)

@@ -90,6 +90,7 @@ struct node {
     struct map inbound; /* conn -> struct inbound */
     struct space space;
     struct space values_space; /* total_bytes is 0 unless the values have their own file system */
+    uint64_t volume;           /* host_volume_id() of the directory that holds the values */
     struct corruption corruption;
     struct node_counters counters;
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "wire/admin.h"
 
 #define HOUR_US 3600000000ull
 
@@ -28,7 +29,7 @@ static const struct service_kind kind = {
     .connections_max = 1000000,
 };
 
-enum { OPTIONS_MAX = 32 };
+enum { OPTIONS_MAX = 40 };
 
 static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_MAX])
 {
@@ -44,8 +45,14 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
         {.name = "zone", .kind = ARGS_STRING, .value = &s->zone, .initial = "",
          .maximum = BOUND_NAME_BYTES, .value_name = "NAME",
          .help = "failure domain: replicas of a chain are placed in different zones"},
-        {.name = "weight", .kind = ARGS_U32, .value = &s->weight, .initial = "100", .minimum = 1,
-         .maximum = 1000000, .help = "share of the data, relative to other nodes"},
+        {.name = "host", .kind = ARGS_STRING, .value = &s->host, .initial = "",
+         .maximum = BOUND_NAME_BYTES, .value_name = "NAME",
+         .help = "name of this machine, the failure domain below the zone;\n"
+                 "default: the host in the advertised address"},
+        {.name = "weight", .kind = ARGS_STRING, .value = &s->weight_text, .initial = "auto",
+         .value_name = "N",
+         .help = "share of the data relative to other nodes, 1 to 1000000;\n"
+                 "auto: the disk's capacity, scaled to a mean of 100"},
         {.name = "cache", .kind = ARGS_SIZE, .value = &s->cache_bytes, .initial = "64MiB",
          .minimum = 1 << 20, .maximum = 1ull << 40, .help = "memory for the block cache and "
                                                             "recently written records"},
@@ -139,15 +146,31 @@ static bool split_masters(struct node_settings *s, struct text *text)
 }
 
 /* As masters judge it: they ignore a node that breaks the rule, and it would wait for ever. */
-static bool check_zone(const struct node_settings *s, struct text *text)
+static bool check_domain(const char *option, const char *name, struct text *text)
 {
     bool is_clean = true;
-    for (const char *at = s->zone; *at != '\0'; at++)
+    for (const char *at = name; *at != '\0'; at++)
         is_clean = is_clean && (unsigned char)*at > ' ' && *at != 0x7f;
-    if (is_clean && strlen(s->zone) <= BOUND_NAME_BYTES)
+    if (is_clean && strlen(name) <= BOUND_NAME_BYTES)
         return true;
-    text_append(text, "catena-node: --zone: \"%s\" is longer than %u bytes, or has a blank in it",
-                s->zone, BOUND_NAME_BYTES);
+    text_append(text, "catena-node: --%s: \"%s\" is longer than %u bytes, or has a blank in it",
+                option, name, BOUND_NAME_BYTES);
+    return false;
+}
+
+static bool parse_weight(struct node_settings *s, struct text *text)
+{
+    s->is_weight_auto = strcmp(s->weight_text, "auto") == 0;
+    s->weight = WIRE_WEIGHT_DEFAULT; /* for masters that know no capacities */
+    if (s->is_weight_auto)
+        return true;
+    bool is_number = s->weight_text[strspn(s->weight_text, "0123456789")] == '\0';
+    unsigned long weight = is_number ? strtoul(s->weight_text, NULL, 10) : 0;
+    s->weight = (uint32_t)weight;
+    if (weight >= 1 && weight <= WIRE_WEIGHT_MAX)
+        return true;
+    text_append(text, "catena-node: --weight: \"%s\" is neither auto nor a number from 1 to %u",
+                s->weight_text, WIRE_WEIGHT_MAX);
     return false;
 }
 
@@ -169,7 +192,8 @@ enum args_outcome node_settings_parse(int argc, char *const *argv, struct node_s
     *settings = (struct node_settings){.own = {.argc = argc, .argv = argv}};
     enum args_outcome outcome = parse_table(argc, argv, settings, text);
     if (outcome == ARGS_RUN &&
-        !(split_masters(settings, text) && check_zone(settings, text) &&
+        !(split_masters(settings, text) && check_domain("zone", settings->zone, text) &&
+          check_domain("host", settings->host, text) && parse_weight(settings, text) &&
           parse_scrub_rate(settings, text) && service_check(&kind, &settings->own, text)))
         outcome = ARGS_BAD;
     return outcome;

@@ -16,6 +16,9 @@ struct node_settings {
     /* As given. */
     const char *masters_text;
     const char *zone;
+    const char *host;
+    const char *weight_text;
+    bool is_weight_auto;
     const char *values_dir; /* "": the values are in the data directory */
     uint32_t weight;
     uint64_t cache_bytes;

@@ -571,6 +571,9 @@ static void start_threads(struct worker *worker)
     }
     space_init(&node->space, node->settings->reserve_bytes);
     space_init(&node->values_space, node->settings->reserve_bytes);
+    const char *values_dir = node->settings->values_dir;
+    node->volume =
+        host_volume_id(values_dir[0] != '\0' ? values_dir : node->settings->own.directory);
     node_figures_begin(node->figures);
 }
 

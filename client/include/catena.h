@@ -620,6 +620,20 @@ struct catena_split {
     uint64_t elapsed_ms; /* ... in that time */
     const char *text;    /* what is done, or what it waits for */
 };
+/* How placement sees a node. */
+struct catena_placement {
+    const char *host;      /* "" if the leader does not answer, or runs an older release */
+    uint32_t weight;       /* the one in effect; 0: unknown */
+    bool is_weight_set;    /* by catena_admin_node_weight */
+    uint32_t used_percent; /* of the space that the node can use */
+};
+/* What the replicas of a chain have in common. */
+enum catena_exposure {
+    CATENA_EXPOSURE_NONE,
+    CATENA_EXPOSURE_SHARED_HOST, /* some of them are on one host */
+    CATENA_EXPOSURE_ZONE,        /* all are in one of several zones */
+    CATENA_EXPOSURE_HOST,        /* all are on one host */
+};
 struct catena_cluster {
     char cluster[37]; /* UUID */
     uint64_t version; /* of the map */
@@ -661,6 +675,12 @@ struct catena_cluster {
     struct catena_certificate_use *certificate_uses; /* without servers of older releases */
     size_t certificate_use_count;
     const char *notices; /* sentences for an operator that do not affect health; "": none */
+    struct catena_placement *placements; /* [node_count], in the order of `nodes` */
+    enum catena_exposure *exposures;     /* [chain_count] */
+    uint32_t host_count;                 /* hosts with a node that is not drained; 0: unknown */
+    uint64_t usable_bytes;   /* estimated capacity for objects, after replication; 0: unknown */
+    uint64_t used_bytes;     /* estimated size of one replica of all chains */
+    uint32_t chains_advised; /* if not 0, the cluster has outgrown its chains and needs this many */
 };
 CATENA_API enum catena_status catena_cluster_get(struct catena_client *client,
                                                  struct catena_cluster **ret_cluster);
@@ -724,6 +744,10 @@ CATENA_API enum catena_status catena_admin_node_drain_ask(struct catena_client *
  * copies. 0: the maintenance is over. */
 CATENA_API enum catena_status catena_admin_node_maintenance(struct catena_client *client,
                                                             uint32_t id, uint64_t seconds);
+/* Overrides the node's weight, 1 to 1,000,000; replicas then move gradually. 0 removes the
+ * override. CATENA_UNSUPPORTED below feature level 8. */
+CATENA_API enum catena_status catena_admin_node_weight(struct catena_client *client, uint32_t id,
+                                                       uint32_t weight);
 /* The operator declares a chain's last serving set lost and restarts it from what node `id` holds.
  * Writes that only the lost members had are gone. */
 CATENA_API enum catena_status catena_admin_chain_restart_from(struct catena_client *client,

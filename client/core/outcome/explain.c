@@ -51,6 +51,7 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_NODE_DRAIN] = "drain a node",
     [WIRE_ADMIN_BACKUP] = "backup",
     [WIRE_ADMIN_NODE_MAINTENANCE] = "maintenance of a node",
+    [WIRE_ADMIN_NODE_WEIGHT] = "set the weight of a node",
     [WIRE_ADMIN_CHAINS_SPLIT] = "split chains",
     [WIRE_ADMIN_QUOTA_SET] = "change the quota of",
     [WIRE_ADMIN_QUOTA_LIST] = "list quotas",

@@ -167,6 +167,12 @@ enum catena_status catena_admin_node_undrain(struct catena_client *client, uint3
     return run_admin(client, WIRE_ADMIN_NODE_DRAIN, id, WIRE_DRAIN_END, NULL);
 }
 
+enum catena_status catena_admin_node_weight(struct catena_client *client, uint32_t id,
+                                            uint32_t weight)
+{
+    return run_admin(client, WIRE_ADMIN_NODE_WEIGHT, id, weight, NULL);
+}
+
 enum catena_status catena_admin_node_maintenance(struct catena_client *client, uint32_t id,
                                                  uint64_t seconds)
 {

@@ -22,6 +22,7 @@ struct box {
     struct wire_backing *memory;
     struct wire_node_space *spaces; /* from the leader: newer than those of the map */
     uint32_t space_count;
+    struct slice exposures; /* from the leader; the map may have more chains */
 };
 
 static char *keep_text(struct box *box, struct slice text)
@@ -203,8 +204,19 @@ static void keep_spaces(struct box *box, const struct wire_admin_reply *reply)
 {
     box->space_count = reply->spaces_count;
     box->spaces = wire_backing_alloc(box->memory, (reply->spaces_count + 1) * sizeof *box->spaces);
-    for (uint32_t i = 0; i < reply->spaces_count; i++)
+    for (uint32_t i = 0; i < reply->spaces_count; i++) {
         box->spaces[i] = reply->spaces[i];
+        box->spaces[i].host = slice_of_text(keep_text(box, reply->spaces[i].host));
+    }
+}
+
+static void take_layout(struct box *box, const struct wire_layout *layout)
+{
+    box->exposures = slice_of(keep_text(box, layout->exposures), layout->exposures.length);
+    box->cluster.host_count = layout->hosts;
+    box->cluster.usable_bytes = layout->usable_bytes;
+    box->cluster.used_bytes = layout->used_bytes;
+    box->cluster.chains_advised = layout->chains_advised;
 }
 
 /* A follower knows no alarms, and its answer must not pass for good health. */
@@ -237,6 +249,7 @@ static void take_masters(struct wait *wait, const struct call_end *end)
     take_certificates(box, reply);
     take_certificate_uses(box, reply);
     keep_spaces(box, reply);
+    take_layout(box, &reply->layout);
     take_quotas(box, reply);
     cluster->features = reply->features;
     cluster->features_text = keep_text(box, reply->features_text);
@@ -295,6 +308,10 @@ static void take_nodes(struct box *box, const struct cl_map *map)
         };
     if (cluster->node_count > 1)
         qsort(cluster->nodes, cluster->node_count, sizeof *cluster->nodes, compare_nodes);
+    cluster->placements =
+        wire_backing_alloc(box->memory, (cluster->node_count + 1) * sizeof *cluster->placements);
+    for (size_t i = 0; i < cluster->node_count; i++)
+        cluster->placements[i] = (struct catena_placement){.host = ""};
     for (uint32_t i = 0; i < box->space_count; i++) {
         const struct catena_node key = {.node = box->spaces[i].node};
         struct catena_node *found = bsearch(&key, cluster->nodes, cluster->node_count,
@@ -303,6 +320,12 @@ static void take_nodes(struct box *box, const struct cl_map *map)
             continue;
         found->space_total = box->spaces[i].total;
         found->space_free = box->spaces[i].free;
+        cluster->placements[found - cluster->nodes] = (struct catena_placement){
+            .host = keep_text(box, box->spaces[i].host),
+            .weight = box->spaces[i].weight,
+            .is_weight_set = box->spaces[i].is_weight_set,
+            .used_percent = box->spaces[i].used_percent,
+        };
     }
 }
 
@@ -355,6 +378,18 @@ static void take_chains(struct box *box, const struct cl_map *map)
     }
 }
 
+static void take_exposures(struct box *box)
+{
+    struct catena_cluster *cluster = &box->cluster;
+    cluster->exposures =
+        wire_backing_alloc(box->memory, (cluster->chain_count + 1) * sizeof *cluster->exposures);
+    for (size_t i = 0; i < cluster->chain_count; i++) {
+        bool is_known = i < box->exposures.length && box->exposures.data[i] <= WIRE_EXPOSURE_HOST;
+        cluster->exposures[i] =
+            is_known ? (enum catena_exposure)box->exposures.data[i] : CATENA_EXPOSURE_NONE;
+    }
+}
+
 static void take_map(struct wait *wait, const struct call_end *end)
 {
     if (end->result->err != ERR_OK)
@@ -364,6 +399,7 @@ static void take_map(struct wait *wait, const struct call_end *end)
     box->cluster.version = end->map->version;
     take_nodes(box, end->map);
     take_chains(box, end->map);
+    take_exposures(box);
 }
 
 static struct box *box_new(void)

@@ -141,6 +141,7 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_BUCKET_VERSIONING:
         cm_op_bucket_versioning(core, request);
         break;
+    case WIRE_ADMIN_NODE_WEIGHT:
     case WIRE_ADMIN_STATUS:
         IMPOSSIBLE("answered by cm_admin_start");
     }
