@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/args.h"
+#include "base/system/directory_entry.h"
 #include "base/system/directory_lock.h"
 #include "base/system/file.h"
 #include "base/system/host.h"
@@ -25,8 +26,7 @@ static char *path_of(const char *directory, const char *name)
 /* What a start that died before it had an identity may leave behind. */
 static bool is_own_leftover(const char *name)
 {
-    static const char *const own[] = {".",     "..",       "catena.lock", "identity.new",
-                                      "ready", "ready.tmp"};
+    static const char *const own[] = {"catena.lock", "identity.new", "ready", "ready.tmp"};
     for (size_t i = 0; i < ARRAY_COUNT(own); i++)
         if (strcmp(name, own[i]) == 0)
             return true;
@@ -45,7 +45,7 @@ static enum err check_empty(const char *directory, char *ret_text, size_t text_s
     enum err err = ERR_OK;
     const struct dirent *entry;
     while (err == ERR_OK && (entry = readdir(handle)) != NULL) {
-        if (is_own_leftover(entry->d_name))
+        if (directory_entry_is_builtin(entry->d_name) || is_own_leftover(entry->d_name))
             continue;
         text_format(ret_text, text_size,
                     "the directory %s holds something else (\"%.100s\") and no Catena "

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/contract.h"
+#include "base/secret_mode.h"
 #include "base/tls/limits.h"
 
 enum { FILE_BYTES_MAX = 65536 };
@@ -256,7 +257,7 @@ static bool is_private(int fd, struct text *error)
         text_append(error, "is not a regular file");
         return false;
     }
-    if ((facts.st_mode & 077) != 0) {
+    if (!secret_mode_is_safe(facts.st_mode, facts.st_uid == geteuid())) {
         text_append(error,
                     "is accessible to other users (mode %04o) and holds a private key: chmod 600 "
                     "it, and renew it if others may have read it",

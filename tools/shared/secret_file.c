@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/secret_mode.h"
+
 /* -1: errno says why. */
 static ssize_t read_all(int fd, uint8_t *content, size_t size)
 {
@@ -37,7 +39,7 @@ bool secret_file_read(const char *path, struct secret_file *ret_file, struct tex
         text_append(error, "%s: %s", path, strerror(errno));
     else if (!S_ISREG(status.st_mode))
         text_append(error, "%s: not a regular file", path);
-    else if ((status.st_mode & 077) != 0)
+    else if (!secret_mode_is_safe(status.st_mode, status.st_uid == geteuid()))
         text_append(error, "%s: %s %s", path, advice, path);
     else if ((length = read_all(fd, file.bytes, SECRET_FILE_MAX + 1)) < 0)
         text_append(error, "%s: %s", path, strerror(errno));

@@ -1,4 +1,4 @@
-/* Files with secrets: read whole, and only if nobody but their owner may read or write them. */
+/* Files with secrets: read whole, and only if their mode is safe (base/secret_mode.h). */
 #ifndef CATENA_TOOLS_SHARED_SECRET_FILE_H
 #define CATENA_TOOLS_SHARED_SECRET_FILE_H
 

@@ -25,3 +25,4 @@ if(NOT CATENA_SANITIZE) # it preloads a library
   integration_script(disk_hangs disk_hangs.sh 120 ${bin})
   integration_script(hard_disk hard_disk.sh 400 long ${bin})
 endif()
+integration_script(real_host real_host.sh 120 ${bin})

@@ -125,7 +125,7 @@ for host in 1 2 3; do
     for name in master node; do
         cp "$root/root/ca/$name-$host.pem" "$work/host-$host/etc/$name.pem"
     done
-    configure $host master -e "s/^id = .*/id = $host/; s/^advertise = .*/advertise = 10.0.0.$host:7000/; /^cluster = /d" \
+    configure $host master -e "s/^id = .*/id = $host/; s/^advertise = .*/advertise = 10.0.0.$host:7000/" \
         -e 's/^# (bootstrap = ).*/\1true/; s/^# (certificate = )/\1/; s/^# (tls = )/\1/'
     configure $host node -e "s/^id = .*/id = $host/; s/^advertise = .*/advertise = 10.0.0.$host:7100/" \
         -e 's/^# (certificate = )/\1/; s/^# (tls = )/\1/'

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system/directory_entry.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/local.h"
 #include "tools/catena/common/progress.h"
@@ -164,9 +165,8 @@ static bool is_empty_directory(const char *dir)
     struct dirent **entries = NULL;
     int found = scandir(dir, &entries, NULL, NULL);
     for (int i = 0; i < found; i++) {
-        count += strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0 &&
-                 strcmp(entries[i]->d_name, "lock") != 0 &&
-                 strcmp(entries[i]->d_name, "lost+found") != 0;
+        count += !directory_entry_is_builtin(entries[i]->d_name) &&
+                 strcmp(entries[i]->d_name, "lock") != 0;
         free(entries[i]);
     }
     free(entries);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/system/directory_entry.h"
 #include "tools/chaos/host/command.h"
 
 static const char prefix[] = "catena-chaos-";
@@ -65,8 +66,7 @@ static bool is_empty(const char *dir)
     struct dirent *entry = NULL;
     bool is_found = false;
     while (directory != NULL && (entry = readdir(directory)) != NULL)
-        is_found =
-            is_found || (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0);
+        is_found = is_found || !directory_entry_is_builtin(entry->d_name);
     if (directory != NULL)
         (void)closedir(directory);
     return !is_found;

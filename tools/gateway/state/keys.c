@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/secret_mode.h"
 #include "tools/gateway/s3/checksum.h"
 #include "tools/gateway/text/encode.h"
 
@@ -232,7 +233,7 @@ bool gw_keys_load(const char *path, struct gw_keys **ret_keys, struct text *erro
         text_append(error, "%s: %s", path, strerror(errno));
     } else if (!S_ISREG(status.st_mode) || status.st_size > FILE_MAX) {
         text_append(error, "%s: not a regular file of at most 4 MiB", path);
-    } else if ((status.st_mode & 077) != 0) {
+    } else if (!secret_mode_is_safe(status.st_mode, status.st_uid == geteuid())) {
         text_append(error, "%s: other users can read or write it; run chmod 600 %s", path, path);
     } else if (!read_all(fd, &status, &content, &length)) {
         text_append(error, "%s: %s", path, strerror(errno));

@@ -108,6 +108,9 @@ START_TEST(a_file_that_others_can_read_is_refused)
     close(fd);
     ck_assert(gw_keys_load(path, &keys, &error));
     gw_keys_free(keys);
+    ck_assert_int_eq(chmod(path, 0440), 0);
+    ck_assert(gw_keys_load(path, &keys, &error));
+    gw_keys_free(keys);
     ck_assert_int_eq(chmod(path, 0640), 0);
     ck_assert(!gw_keys_load(path, &keys, &error));
     ck_assert_ptr_nonnull(strstr(text_cstr(&error), "chmod 600"));
