@@ -7,14 +7,14 @@
 #include "base/text.h"
 
 /* Garbage, as a percentage of the live bytes. Collection begins below the bounds of 25 and 10. */
-enum { GARBAGE_PERCENT_MAX = 25, LOAD_PERCENT = 20, REST_PERCENT = 9 };
+enum { GARBAGE_PERCENT_MAX = 25, LOAD_PERCENT = 20, REST_PERCENT = 8 };
 enum { UNFREED_PERCENT = 5 }; /* that may be copied before a segment is unlinked */
 /* So many segments of garbage are always allowed under load: they often die without being copied.
  */
 enum { LOAD_SEGMENTS = 2 };
 /* A segment is collected only if 1/share of it is garbage. The average one is, whenever the
  * percentage above is exceeded. */
-enum { SHARE_EMPTY = 1, SHARE_CHEAP = 2, SHARE_LOAD = 8, SHARE_REST = 13 };
+enum { SHARE_EMPTY = 1, SHARE_CHEAP = 2, SHARE_LOAD = 8, SHARE_REST = 14 };
 enum { SHARE_OF_FULL_DISK = 32 }; /* as the owner sets it */
 enum { SEAL_SHARE = 64 }; /* an open segment is sealed early for this share of a segment's size */
 
