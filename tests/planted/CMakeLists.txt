@@ -6,17 +6,11 @@ if(CATENA_PLANTED)
 
   # What tests/planted/run calls, and nothing else of the tree.
   add_custom_target(planted)
-  add_dependencies(planted planted_list
-      chain_rules chain_update chain_reconfigure chain_join chain_objects chain_golden chain_random
-      chain_multipart chain_multi_faults chain_restamp chain_versions chain_split chain_rescue chain_tokens chain_sums chain_difference chain_counts chain_quota
-      chain_retention chain_history chain_locks chain_append chain_sessions chain_chunk_repair chain_record_repair
-      plan_next plan_validate plan_row plan_walk plan_enumerate
-      cm_admin cm_beat cm_bucket_config cm_damage cm_features cm_golden cm_keeping cm_keys cm_marks cm_moves cm_power cm_publish cm_quotas cm_snapshot cm_swap cm_walk test_server
-      test_raft_election test_raft_follow test_raft_membership test_raft_random test_raft_read
-      test_raft_replicate test_raft_snapshot test_raft_storage test_raft_transfer
-      test_cl_ask test_cl_get test_cl_list test_cl_map test_cl_random test_cl_route test_cl_session test_cl_update
-      cn_row listing_skip listing_pages
-      catena-sim)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS suites.txt)
+  file(STRINGS suites.txt suites REGEX "^[a-z]")
+  list(TRANSFORM suites REPLACE "^(directed|random) [a-z]+ " "")
+  string(REPLACE " " ";" suites "${suites}")
+  add_dependencies(planted planted_list ${suites})
 
   # The first suite that sees each one, from fixed seeds; and the whole hunt with fresh seeds.
   add_test(NAME planted_quick
