@@ -36,6 +36,12 @@ const struct catena_master *view_master(const struct catena_cluster *cluster, ui
     return NULL;
 }
 
+bool view_awaits_first_features(const struct catena_cluster *cluster)
+{
+    return cluster->features == 0 && cluster->features_text != NULL &&
+           cluster->features_text[0] != '\0';
+}
+
 bool view_node_is_alive(const struct catena_node *node)
 {
     return strcmp(node->state, "alive") == 0;

@@ -14,6 +14,9 @@ bool view_chain_serves(const struct catena_cluster *cluster, const struct catena
 bool view_chain_lives(const struct catena_cluster *cluster, const struct catena_chain *chain);
 const struct catena_node *view_node(const struct catena_cluster *cluster, uint32_t node);
 const struct catena_master *view_master(const struct catena_cluster *cluster, uint32_t master);
+/* A new cluster has no feature level until just after its chains were created, and refuses
+ * versioning and much else until then. */
+bool view_awaits_first_features(const struct catena_cluster *cluster);
 bool view_node_is_alive(const struct catena_node *node);
 /* NULL if the node is not drained. */
 const struct catena_drain *view_drain(const struct catena_cluster *cluster, uint32_t node);

@@ -180,11 +180,14 @@ enum cli_exit up_wait_until_it_serves(struct up *up, struct catena_cluster **ret
                 serves_since = now;
                 up->deadline_ms = now + 2 * FULL_LENGTH_MS;
             }
-            if (view_is_healthy(&health) || now - serves_since >= FULL_LENGTH_MS) {
+            bool has_features = up->cluster.is_founded || !view_awaits_first_features(cluster);
+            if ((view_is_healthy(&health) && has_features) ||
+                now - serves_since >= FULL_LENGTH_MS) {
                 *ret_cluster = cluster;
                 return CLI_OK;
             }
-            missing = "every chain to have all its replicas";
+            missing = has_features ? "every chain to have all its replicas"
+                                   : "the feature level to be enabled";
         }
         up_wait_for(up, missing);
         catena_cluster_free(cluster);
