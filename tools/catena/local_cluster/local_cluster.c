@@ -14,6 +14,7 @@
 #include "base/system/process.h"
 #include "tools/catena/common/json_member.h"
 #include "tools/catena/common/local.h"
+#include "tools/catena/common/progress.h"
 
 const char *local_role_name(enum local_role role)
 {
@@ -89,7 +90,12 @@ bool local_pid_wait(pid_t pid, const char *dir, unsigned wait_ms)
         return true;
     }
     struct pollfd wait = {.fd = fd, .events = POLLIN};
-    int ready = poll(&wait, 1, (int)wait_ms);
+    uint64_t deadline_ms = clock_ms() + wait_ms;
+    int ready;
+    do { /* Ctrl-C is not a timeout, after which `down` would kill the process */
+        uint64_t now_ms = clock_ms();
+        ready = poll(&wait, 1, now_ms < deadline_ms ? (int)(deadline_ms - now_ms) : 0);
+    } while (ready < 0 && errno == EINTR);
     (void)close(fd);
     return ready == 1;
 }
