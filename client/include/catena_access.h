@@ -51,6 +51,10 @@ CATENA_API enum catena_status catena_access_key_create(struct catena_client *cli
 CATENA_API enum catena_status catena_access_key_rotate(struct catena_client *client, const char *id,
                                                        bool keep_old,
                                                        struct catena_access_key *ret_key);
+/* Like catena_access_key_rotate(), with a secret that the caller has chosen. */
+CATENA_API enum catena_status catena_access_key_secret_set(struct catena_client *client,
+                                                           const char *id, const char *secret,
+                                                           bool keep_old);
 /* Sets the key's rights on these buckets; CATENA_RIGHT_NONE takes them away. Others stay. */
 CATENA_API enum catena_status catena_access_key_grant(struct catena_client *client, const char *id,
                                                       const struct catena_grant *grants,

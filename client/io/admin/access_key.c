@@ -214,6 +214,21 @@ enum catena_status catena_access_key_rotate(struct catena_client *client, const 
     return status;
 }
 
+enum catena_status catena_access_key_secret_set(struct catena_client *client, const char *id,
+                                                const char *secret, bool keep_old)
+{
+    char unused[SECRET_CHARACTERS + 1];
+    struct wire_access_key record = {0};
+    enum catena_status status = check_id(client, id);
+    if (status == CATENA_OK && (secret == NULL || secret[0] == '\0'))
+        status = fail_text(CATENA_INVALID, "secret must not be NULL or empty");
+    if (status == CATENA_OK)
+        status = secret_choose(secret, unused, &record.secret);
+    if (status == CATENA_OK)
+        status = change(client, WIRE_ADMIN_KEY_ROTATE, id, keep_old ? 1 : 0, &record);
+    return status;
+}
+
 enum catena_status catena_access_key_grant(struct catena_client *client, const char *id,
                                            const struct catena_grant *grants, size_t grant_count)
 {
