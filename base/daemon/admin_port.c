@@ -65,13 +65,28 @@ static void answer_text(struct visitor *visitor, const char *status, const char 
     answer(visitor, status, "text/plain; charset=utf-8", slice_of_text(text));
 }
 
-static void answer_ready(struct admin_port *port, struct visitor *visitor)
+static const char health_path[] = "/health/";
+
+static bool is_check(const struct admin_port *port, const char *path)
+{
+    if (strncmp(path, health_path, strlen(health_path)) != 0)
+        return false;
+    const char *name = path + strlen(health_path);
+    for (size_t i = 0; i < port->options.check_count; i++)
+        if (strcmp(name, port->options.checks[i]) == 0)
+            return true;
+    return strcmp(name, "ready") == 0;
+}
+
+static void answer_check(struct admin_port *port, struct visitor *visitor, const char *name)
 {
     struct text why;
     text_init(&why);
-    bool is_ready = port->options.is_ready(port->options.context, &why);
-    text_append(&why, is_ready ? "ready\n" : "\n");
-    answer_text(visitor, is_ready ? "200 OK" : "503 Service Unavailable", text_cstr(&why));
+    bool passes = strcmp(name, "ready") == 0
+                      ? port->options.is_ready(port->options.context, &why)
+                      : port->options.passes(port->options.context, name, &why);
+    text_append(&why, "%s\n", passes ? name : "");
+    answer_text(visitor, passes ? "200 OK" : "503 Service Unavailable", text_cstr(&why));
     text_release(&why);
 }
 
@@ -110,8 +125,8 @@ static void answer_request(struct admin_port *port, struct visitor *visitor)
         answer_text(visitor, "405 Method Not Allowed", "only GET and HEAD\n");
     else if (strcmp(path, "/health/live") == 0)
         answer_text(visitor, "200 OK", "live\n");
-    else if (strcmp(path, "/health/ready") == 0)
-        answer_ready(port, visitor);
+    else if (is_check(port, path))
+        answer_check(port, visitor, path + strlen(health_path));
     else if (strcmp(path, "/metrics") == 0)
         answer_metrics(port, visitor);
     else

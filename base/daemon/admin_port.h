@@ -22,6 +22,10 @@ struct admin_port_options {
     bool (*is_ready)(void *context, struct text *why); /* false: says why not, without line feed */
     void (*print)(void *context, struct text *out);    /* with metrics.h */
     void *context;
+    /* Optional: the names of more checks, at /health/NAME. `passes` works like `is_ready`. */
+    const char *const *checks;
+    size_t check_count;
+    bool (*passes)(void *context, const char *name, struct text *why);
 };
 
 /* The log names the address. NULL: ret_text says why, and of which option. */

@@ -26,7 +26,8 @@ function(integration_script name script timeout)
     list(PREPEND script ${lib}/sanitized.sh)
   endif()
   add_test(NAME ${name} COMMAND ${script} ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} SKIP_RETURN_CODE 77
+                       ENVIRONMENT_MODIFICATION CATENA_SERVER=set:off) # or commands would find any server of this host
 endfunction()
 
 foreach(folder lib chaos cli cluster disks library mount release s3 tls)

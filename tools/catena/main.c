@@ -9,13 +9,13 @@
 #include "tools/catena/common/update.h"
 
 static const struct cli_command *const commands[] = {
-    &command_up,      &command_down,       &command_mb,      &command_rb,        &command_ls,
-    &command_put,     &command_get,        &command_cat,     &command_stat,      &command_rm,
-    &command_cp,      &command_mv,         &command_sync,    &command_du,        &command_uploads,
-    &command_presign, &command_status,     &command_locate,  &command_admin,     &command_version,
-    &command_cert,    &command_versioning, &command_restore, &command_retention, &command_hold,
-    &command_lock,    &command_append,     &command_tail,    &command_watch,     &command_mirror,
-    &command_mount,
+    &command_server,    &command_health,  &command_up,      &command_down,       &command_mb,
+    &command_rb,        &command_ls,      &command_put,     &command_get,        &command_cat,
+    &command_stat,      &command_rm,      &command_cp,      &command_mv,         &command_sync,
+    &command_du,        &command_uploads, &command_presign, &command_status,     &command_locate,
+    &command_admin,     &command_version, &command_cert,    &command_versioning, &command_restore,
+    &command_retention, &command_hold,    &command_lock,    &command_append,     &command_tail,
+    &command_watch,     &command_mirror,  &command_mount,
 };
 
 enum { COMMAND_COUNT = sizeof commands / sizeof commands[0] };

@@ -51,6 +51,9 @@ static enum cli_exit run(struct cli *cli)
     size_t count = 1;
     if (cli->is_json)
         return cli_error(cli, CLI_USAGE, "mount prints no JSON: leave out --json");
+    enum cli_exit found = cli_find_server(cli);
+    if (found != CLI_OK)
+        return found;
     if (cli->masters != NULL)
         words[count++] = cli_format("--masters=%s", cli->masters);
     if (cli->timeout_ms != 0)

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "tools/catena/common/server_socket.h"
 #include "tools/shared/json.h"
 
 void *cli_realloc(void *old, size_t bytes)
@@ -271,14 +272,52 @@ const char *cli_value(const struct cli *cli, const char *name)
     return NULL;
 }
 
+static enum cli_exit use_server(struct cli *cli, const struct text *report)
+{
+    const char *masters = server_report_get(report, "masters");
+    const char *certificate = server_report_get(report, "certificate");
+    if (masters == NULL || masters[0] == '\0' || certificate == NULL)
+        return cli_error(cli, CLI_UNREACHABLE,
+                         "the server on this host has no cluster yet: catena health says why");
+    if (getenv("CATENA_CERTIFICATE") == NULL && access(certificate, R_OK) != 0 && errno == EACCES)
+        return cli_error(cli, CLI_FAILED,
+                         "cannot read %s: run this command as the server's user or as root, or "
+                         "use --certificate",
+                         certificate);
+    if (setenv("CATENA_MASTERS", masters, 1) != 0 ||
+        setenv("CATENA_CERTIFICATE", certificate, 0) != 0)
+        return cli_error(cli, CLI_FAILED, "out of memory");
+    cli->masters = getenv("CATENA_MASTERS");
+    return CLI_OK;
+}
+
+enum cli_exit cli_find_server(struct cli *cli)
+{
+    struct text report;
+    enum cli_exit exit = CLI_OK;
+    if (cli->masters != NULL && cli->masters[0] != '\0')
+        return CLI_OK;
+    text_init(&report);
+    enum server_search search = server_socket_ask(&report);
+    if (search == SERVER_FOUND)
+        exit = use_server(cli, &report);
+    else if (search == SERVER_UNUSABLE)
+        exit = cli_error(cli, CLI_UNREACHABLE, "%s", text_cstr(&report));
+    text_release(&report);
+    return exit;
+}
+
 enum cli_exit cli_open(struct cli *cli)
 {
     if (cli->client != NULL)
         return CLI_OK;
+    enum cli_exit exit = cli_find_server(cli);
+    if (exit != CLI_OK)
+        return exit;
     if (cli->masters == NULL || cli->masters[0] == '\0')
         return cli_error(cli, CLI_USAGE,
                          "no masters given: use --masters HOST:PORT,... or set CATENA_MASTERS "
-                         "(catena up prints the line for it)");
+                         "(catena up prints the line for it), or start catena server on this host");
     struct catena_options options = CATENA_OPTIONS_INIT;
     options.masters = cli->masters;
     options.timeout_ms = cli->timeout_ms;

@@ -39,7 +39,7 @@ struct cli_option {
     const char *help;
 };
 
-enum { CLI_OPTIONS_MAX = 16 };
+enum { CLI_OPTIONS_MAX = 32 };
 enum { CLI_TIMEOUT_DEFAULT_MS = 30000 }; /* the library's */
 /* What the masters take. */
 enum { CLI_REPLICAS_MAX = 7, CLI_CHAINS_DEFAULT = 64, CLI_CHAINS_MAX = 65536 };
@@ -108,6 +108,9 @@ const char *cli_value(const struct cli *cli, const char *name);
 /* Servers are away or busy: the same call may succeed later. */
 bool cli_is_outage(enum catena_status status);
 
+/* If no masters are given, takes those of this host's `catena server`, and its certificate. It is
+ * no error if none runs. Prints other errors. */
+enum cli_exit cli_find_server(struct cli *cli);
 /* Connects, once; prints the error if it cannot. */
 enum cli_exit cli_open(struct cli *cli);
 

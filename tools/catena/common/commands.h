@@ -4,6 +4,8 @@
 
 #include "tools/catena/common/cli.h"
 
+extern const struct cli_command command_server;
+extern const struct cli_command command_health;
 extern const struct cli_command command_up;
 extern const struct cli_command command_down;
 extern const struct cli_command command_mb;

@@ -1,0 +1,48 @@
+/* One supervised daemon: it is started, restarted with a growing delay, and stopped. Its output is
+ * relayed to standard error, with its name in each line. The caller serializes all calls. */
+#ifndef CATENA_TOOLS_CATENA_SERVER_CHILD_H
+#define CATENA_TOOLS_CATENA_SERVER_CHILD_H
+
+#include "tools/catena/local_cluster/local_cluster.h"
+#include "tools/catena/server/words.h"
+
+enum { CHILD_READY_FD = 3, CHILD_LINE_BYTES = 4096 };
+
+struct child {
+    /* What the caller wants. */
+    enum local_role role;
+    char name[24];          /* "node-3" */
+    struct words arguments; /* for the next start */
+    bool is_wanted;
+    uint32_t restarts_wanted; /* a change restarts the process */
+
+    /* The running process. */
+    pid_t pid; /* 0: none */
+    int output_fd;
+    int ready_fd;
+    bool is_ready;
+    uint32_t restarts_done;
+    uint64_t started_ms;
+    uint64_t kill_ms;  /* it has got SIGTERM, and gets SIGKILL then; 0: it has not */
+    struct text line;  /* output since the last line feed */
+    struct text error; /* its last error message */
+
+    /* Earlier processes. */
+    bool was_ready;
+    int exit_status;   /* of the last one; -1 after a signal */
+    uint32_t failures; /* unexpected exits since one last ran for a while */
+    uint64_t failures_total;
+    uint64_t next_start_ms;
+};
+
+void child_init(struct child *child, enum local_role role);
+/* Starts, stops or kills the process as needed, and returns when to call again at the latest. The
+ * process is killed when the calling thread ends. */
+uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_ms);
+/* Call these when the descriptor is readable. */
+void child_read_output(struct child *child);
+void child_read_ready(struct child *child);
+void child_exited(struct child *child, int wait_status, uint64_t now_ms);
+void child_release(struct child *child);
+
+#endif

@@ -1,0 +1,112 @@
+/* server: runs everything that a host needs, in the foreground (D87). */
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/daemon/daemon.h"
+#include "base/daemon/log.h"
+#include "base/system/listener.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/local_cluster/local_start.h"
+#include "tools/catena/server/report.h"
+#include "tools/catena/server/supervisor.h"
+
+enum { PORT_ATTEMPTS = 20, PORT_RETRY_MS = 50 };
+
+/* Fails before a cluster is created. The children of a killed server need a moment to go. */
+static bool check_port(const struct server *server, enum server_option option, struct text *error)
+{
+    const char *address = server->settings.values[option];
+    if (address == NULL)
+        return true;
+    for (unsigned i = 0; i < PORT_ATTEMPTS; i++) {
+        text_clear(error);
+        int fd = listener_open(address, 1, error);
+        if (fd >= 0)
+            return close(fd) == 0;
+        (void)poll(NULL, 0, PORT_RETRY_MS);
+    }
+    return fail_because(error, "; choose another address with --%s", server_options[option].name);
+}
+
+static enum cli_exit serve(const struct cli *cli, struct server *server, struct text *error)
+{
+    const struct server_settings *settings = &server->settings;
+    struct admin_port *port = NULL;
+    bool has_gateway = settings->values[SERVER_S3_LISTEN] != NULL;
+    enum cli_exit exit = local_find_binaries(cli, has_gateway, &server->binaries);
+    if (exit != CLI_OK)
+        return exit;
+    bool can_start =
+        volumes_open(&server->volumes, &settings->directories, settings->allows_same_disk, error) &&
+        check_port(server, SERVER_S3_LISTEN, error) &&
+        (!has_gateway || check_port(server, SERVER_ADMIN_LISTEN, error));
+    if (can_start && settings->values[SERVER_HEALTH_LISTEN] != NULL) {
+        port = report_open_port(server, error);
+        can_start = port != NULL;
+    }
+    if (!can_start)
+        return cli_error(cli, CLI_FAILED, "%s", text_cstr(error));
+    bool has_stopped = supervisor_run(server);
+    if (server->exit != CLI_OK)
+        exit = cli_error(cli, server->exit, "%s", text_cstr(&server->failure));
+    if (!has_stopped)
+        _exit((int)cli_error(cli, CLI_FAILED,
+                             "the shutdown took longer than --stop-timeout, so the remaining "
+                             "processes are killed; acknowledged writes are safe"));
+    admin_port_close(port);
+    if (exit == CLI_OK)
+        log_event(LOG_LEVEL_INFO, "server_stopped");
+    return exit;
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    struct server server = {0};
+    struct text error;
+    enum cli_exit exit = CLI_OK;
+    supervisor_prepare();
+    daemon_arenas_bound();
+    text_init(&error);
+    /* They may be for another cluster. */
+    (void)unsetenv("CATENA_MASTERS");
+    (void)unsetenv("CATENA_CERTIFICATE");
+    if (server_settings_read(cli, &server.settings, &error)) {
+        server_init(&server);
+        exit = serve(cli, &server, &error);
+        server_release(&server);
+    } else {
+        exit = cli_error(cli, CLI_USAGE, "%s", text_cstr(&error));
+    }
+    server_settings_release(&server.settings);
+    text_release(&error);
+    return exit;
+}
+
+const struct cli_command command_server = {
+    .name = "server",
+    .operands = "DIR...",
+    .summary = "Run everything that this host needs, in the foreground",
+    .details =
+        "Runs one storage node for each DIR (one per disk), an S3 gateway, and a master if the "
+        "cluster needs one here.\n"
+        "Restarts processes that die, logs to standard error, and shuts down gracefully on SIGTERM "
+        "or Ctrl-C.\n"
+        "Other catena commands on this host find the server by themselves.\n"
+        "\n"
+        "Each option --NAME can also be set by the variable CATENA_NAME, or by a file that "
+        "CATENA_NAME_FILE names.\n"
+        "Secrets: CATENA_ROOT_SECRET, CATENA_ACCESS_KEYS, CATENA_CLUSTER_SECRET. Directories: "
+        "CATENA_DIRS.\n"
+        "Options of the daemons: CATENA_MASTER_OPTIONS, CATENA_NODE_OPTIONS, "
+        "CATENA_GATEWAY_OPTIONS.\n"
+        "\n"
+        "    CATENA_ROOT_KEY=admin CATENA_ROOT_SECRET=a-long-secret CATENA_BUCKETS=uploads catena "
+        "server /data\n",
+    .operands_min = 0,
+    .operands_max = -1,
+    .options = server_options,
+    .option_count = SERVER_OPTIONS,
+    .list_options = 1U << SERVER_BUCKETS | 1U << SERVER_PEERS,
+    .run = run,
+};

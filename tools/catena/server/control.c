@@ -1,0 +1,408 @@
+#include "tools/catena/server/control.h"
+
+#include <stdlib.h>
+
+#include "base/backup.h"
+#include "base/daemon/args.h"
+#include "base/daemon/log.h"
+#include "base/features.h"
+#include "base/system/clock.h"
+#include "base/system/condition.h"
+#include "tools/catena/admin/stop.h"
+#include "tools/catena/common/progress.h"
+#include "tools/catena/server/launch.h"
+#include "tools/catena/server/report.h"
+#include "tools/shared/cluster_view.h"
+
+enum {
+    CALL_MS = 3000,
+    POLL_MIN_MS = 20, /* right after a process has started or ended */
+    POLL_MAX_MS = 1000,
+    CHAINS_PER_POLL_MS = 8, /* each poll costs the leader a pass over all chains */
+    QUIET_WAIT_MS = 2000,   /* a shorter wait is not logged */
+    STRAGGLERS_MS = 15000,  /* how long a restart waits for the last nodes and chains */
+    START_ATTEMPTS = 3,
+    BACKUP_EVERY_MS = 60000,
+};
+
+struct control {
+    struct server *server;
+    struct peers_options options;
+    struct peers *peers;
+    struct peers_plan plan;
+    uint32_t reloads_done;
+    struct catena_client *client;
+    struct catena_cluster *view; /* NULL: no master has answered in this round */
+
+    /* The children at the start of this round, before the view was fetched. */
+    uint64_t changes;
+    bool is_master_down;
+    bool are_nodes_starting;
+    bool is_gateway_ready;
+
+    /* Steps of the start, in their order. None is undone. */
+    bool has_plan;
+    uint64_t leader_seen_ms;
+    bool is_declared;
+    bool wants_gateway;
+    bool was_ready;
+    bool has_caught_up;
+
+    uint64_t changed_ms;
+    uint64_t waiting_since_ms;
+    struct text logged_wait;
+    uint64_t backup_due_ms;
+    uint64_t backup_index;
+};
+
+static void set_text(struct text *text, const char *value)
+{
+    text_clear(text);
+    text_append(text, "%s", value == NULL ? "" : value);
+}
+
+/* Stops the server, and returns false. */
+static bool fail(struct control *control, const struct text *why)
+{
+    server_lock(control->server);
+    server_stop(control->server, CLI_FAILED, text_cstr(why));
+    server_unlock(control->server);
+    return false;
+}
+
+/* ---- the children ---- */
+
+/* A process that has never come up ends the server, unless the cluster can serve without it. */
+static bool is_hopeless(const struct control *control, const struct child *child)
+{
+    const struct volumes *volumes = &control->server->volumes;
+    bool has_substitute =
+        control->options.peers != NULL || (child->role == LOCAL_NODE && volumes->count > 1);
+    if (child->was_ready || child->pid != 0 || child->exit_status <= 0)
+        return false;
+    return child->exit_status == ARGS_EXIT_USAGE ||
+           (child->failures >= START_ATTEMPTS &&
+            (child->role == LOCAL_GATEWAY || !volumes->has_served || !has_substitute));
+}
+
+/* False: the server is shutting down. */
+static bool observe_children(struct control *control)
+{
+    struct server *server = control->server;
+    server_lock(server);
+    if (control->changes != server->changes)
+        control->changed_ms = clock_ms();
+    control->changes = server->changes;
+    control->is_master_down = !server->children[SERVER_MASTER].is_ready;
+    control->is_gateway_ready = server->children[SERVER_GATEWAY].is_ready;
+    control->are_nodes_starting = false;
+    for (size_t i = 0; i < server->child_count; i++) {
+        const struct child *child = &server->children[i];
+        if (child->role == LOCAL_NODE && child->is_wanted && !child->is_ready &&
+            child->failures < START_ATTEMPTS)
+            control->are_nodes_starting = true;
+        if (!is_hopeless(control, child))
+            continue;
+        char *why = cli_format("%s cannot start (exit status %d): %s", child->name,
+                               child->exit_status, text_cstr(&child->error));
+        server_stop(server, child->exit_status == ARGS_EXIT_USAGE ? CLI_USAGE : CLI_FAILED, why);
+        free(why);
+    }
+    bool is_running = server->stop_deadline_ms == 0;
+    server_unlock(server);
+    return is_running;
+}
+
+static bool apply_plan(struct control *control)
+{
+    struct server *server = control->server;
+    struct text error;
+    text_init(&error);
+    bool is_stored =
+        volumes_store(&server->volumes, &control->plan, &error) || fail(control, &error);
+    text_release(&error);
+    if (!is_stored)
+        return false;
+    server_lock(server);
+    launch_plan(server, &control->plan, control->wants_gateway);
+    server->wants_reload = server->wants_reload || control->reloads_done != control->plan.reloads;
+    control->reloads_done = control->plan.reloads;
+    set_text(&server->masters, control->plan.masters);
+    set_text(&server->certificate, control->plan.operator_certificate);
+    server_unlock(server);
+    server_wake_supervisor(server);
+    return true;
+}
+
+/* ---- the cluster ---- */
+
+static void fetch_view(struct control *control)
+{
+    struct catena_options options = CATENA_OPTIONS_INIT;
+    options.masters = control->plan.masters;
+    options.certificate = control->plan.operator_certificate;
+    options.timeout_ms = CALL_MS;
+    catena_cluster_free(control->view);
+    control->view = NULL;
+    if (control->is_master_down && control->plan.master.id != 0 &&
+        strchr(options.masters, ',') == NULL)
+        return; /* the call could only time out */
+    if (control->client == NULL && catena_open(&options, &control->client) != CATENA_OK)
+        return;
+    if (catena_cluster_get(control->client, &control->view) == CATENA_OK)
+        return;
+    catena_close(control->client); /* the plan may know newer addresses */
+    control->client = NULL;
+}
+
+static bool is_alone(const struct control *control)
+{
+    return control->view != NULL && health_is_alone(control->view, &control->plan);
+}
+
+/* With one master, the other disks' replicas are of use only together with a backup of it. */
+static void back_up_master(struct control *control)
+{
+    void *bytes = NULL;
+    size_t length = 0;
+    struct backup backup;
+    if (control->view->master_count > 1 ||
+        catena_admin_backup(control->client, &bytes, &length) != CATENA_OK)
+        return;
+    control->backup_due_ms = clock_ms() + BACKUP_EVERY_MS;
+    if (backup_open(slice_of(bytes, length), &backup) == ERR_OK &&
+        backup.index != control->backup_index &&
+        volumes_store_backup(&control->server->volumes, slice_of(bytes, length)))
+        control->backup_index = backup.index;
+    explicit_bzero(bytes, length);
+    free(bytes);
+}
+
+/* Ends two waits of the masters that only an operator could end otherwise. */
+static void resume_cluster(const struct control *control)
+{
+    /* Our own planned stop waits for nodes whose directories are gone. */
+    if (control->view->stop == CATENA_STOP_DONE && is_alone(control) &&
+        view_health(control->view).nodes_not_alive > 0)
+        (void)catena_admin_start(control->client);
+    /* After an interrupted first start, the masters take the first level for an upgrade. */
+    if (control->view->chain_count > 0 && view_awaits_first_features(control->view))
+        (void)catena_admin_set(control->client, "features", FEATURES_KNOWN);
+}
+
+static bool wait_for(struct text *why, const char *what)
+{
+    return what == NULL || fail_because(why, "%s", what);
+}
+
+/* The gateway starts last, so that an open S3 port means a complete cluster. But a cluster with
+ * data must not withhold all of it because one part is missing. */
+static bool enter_service(struct control *control, struct text *why)
+{
+    struct server *server = control->server;
+    struct view_health health = view_health(control->view);
+    bool is_first = !server->volumes.has_served;
+    if (!health.has_leader || control->leader_seen_ms == 0)
+        control->leader_seen_ms = clock_ms();
+    bool is_patient = clock_ms() < control->leader_seen_ms + STRAGGLERS_MS;
+    if (is_patient && health.has_leader && control->are_nodes_starting)
+        return wait_for(why, "the nodes to register");
+    if (health.has_leader)
+        resume_cluster(control);
+    if (!wait_for(why, health_serving(control->view)))
+        return false;
+    if (is_patient && health.chains_down + health.chains_frozen > 0)
+        return wait_for(why, "every chain to serve");
+    control->is_declared =
+        declared_apply(&server->settings.declared, control->client, is_first, why);
+    if (!control->is_declared && (is_first || is_patient))
+        return false;
+    server->volumes.has_served = true;
+    control->wants_gateway = true;
+    return apply_plan(control) && control->is_declared;
+}
+
+/* One round. False: the host is not ready, and `why` says what it waits for. */
+static bool advance(struct control *control, struct text *why)
+{
+    enum peers_outcome outcome = PEERS_OK;
+    if (control->has_plan) {
+        fetch_view(control);
+        outcome = peers_step(control->peers, control->view == NULL ? NULL : control->client,
+                             control->view, &control->plan, why);
+    } else {
+        outcome = peers_plan(control->peers, &control->plan, why);
+        control->has_plan = outcome == PEERS_OK;
+    }
+    if (outcome == PEERS_FAILED)
+        return fail(control, why);
+    if (!control->has_plan || !apply_plan(control) || outcome == PEERS_WAITING)
+        return false;
+    text_clear(why);
+    if (control->view == NULL)
+        return wait_for(why, "a master to answer");
+    if (!control->is_declared && !enter_service(control, why))
+        return false;
+    if (clock_ms() >= control->backup_due_ms)
+        back_up_master(control);
+    if (control->server->settings.values[SERVER_S3_LISTEN] != NULL && !control->is_gateway_ready)
+        return wait_for(why, "the gateway to serve");
+    return wait_for(why, health_serving(control->view));
+}
+
+/* ---- health ---- */
+
+static void publish_waiting(struct control *control, const char *what)
+{
+    char quoted[1024];
+    server_lock(control->server);
+    set_text(&control->server->waits_for[HEALTH_READY], what);
+    server_unlock(control->server);
+    if (control->waiting_since_ms == 0)
+        control->waiting_since_ms = clock_ms();
+    if (clock_ms() < control->waiting_since_ms + QUIET_WAIT_MS ||
+        strcmp(what, text_cstr(&control->logged_wait)) == 0)
+        return;
+    set_text(&control->logged_wait, what);
+    log_warning("server_waiting", "for=%s", log_quote(slice_of_text(what), quoted, sizeof quoted));
+}
+
+static void publish_ready(struct control *control)
+{
+    struct server *server = control->server;
+    const char *s3 = server->settings.values[SERVER_S3_LISTEN];
+    const char *behind =
+        control->has_caught_up ? NULL : health_caught_up(control->view, &control->plan);
+    control->has_caught_up = behind == NULL;
+    server_lock(server);
+    set_text(&server->waits_for[HEALTH_READY], NULL);
+    set_text(&server->waits_for[HEALTH_STARTED], behind);
+    set_text(&server->waits_for[HEALTH_REPLICATED], control->are_nodes_starting
+                                                        ? "the nodes to register"
+                                                        : health_replicated(control->view));
+    if (!control->was_ready || control->logged_wait.length > 0)
+        log_info("server_ready", "s3=%s cluster=%s", s3 == NULL ? "off" : s3,
+                 control->view->cluster);
+    server_unlock(server);
+    if (!control->was_ready)
+        report_to_systemd("READY=1");
+    control->was_ready = true;
+    control->waiting_since_ms = 0;
+    text_clear(&control->logged_wait);
+}
+
+/* ---- shutdown ---- */
+
+static void stop_role(struct server *server, enum local_role role)
+{
+    server_lock(server);
+    for (size_t i = 0; i < server->child_count; i++)
+        if (server->children[i].role == role)
+            server->children[i].is_wanted = false;
+    server_wake_supervisor(server);
+    for (size_t i = 0; i < server->child_count; i++)
+        while (server->children[i].role == role && server->children[i].pid != 0)
+            (void)pthread_cond_wait(&server->changed, &server->mutex);
+    server_unlock(server);
+}
+
+/* R49: all replicas end equal, so that any of them can start its chain again. */
+static bool quiesce(struct control *control)
+{
+    struct cli cli = {.client = control->client};
+    struct stop_end end;
+    back_up_master(control);
+    bool is_done =
+        stop_cluster(&cli, control->server->settings.stop_timeout_ms / 4, &end) == STOP_DONE;
+    free(end.why);
+    return is_done;
+}
+
+static void shut_down(struct control *control)
+{
+    struct server *server = control->server;
+    report_to_systemd("STOPPING=1");
+    stop_role(server, LOCAL_GATEWAY);
+    /* Without a planned stop, a lone master would remove one node after the other from the chains,
+     * and only the last could start them again. */
+    if (is_alone(control) && !(control->was_ready && quiesce(control)) && server->volumes.count > 1)
+        stop_role(server, LOCAL_MASTER);
+    stop_role(server, LOCAL_NODE);
+    stop_role(server, LOCAL_MASTER);
+}
+
+/* ---- the thread ---- */
+
+static void describe_host(const struct server *server, struct peers_options *options)
+{
+    const struct server_settings *settings = &server->settings;
+    const struct volumes *volumes = &server->volumes;
+    *options = (struct peers_options){
+        .peers = settings->values[SERVER_PEERS],
+        .secret = settings->values[SERVER_CLUSTER_SECRET],
+        .advertise = settings->values[SERVER_ADVERTISE],
+        .host = settings->values[SERVER_HOST],
+        .port = (uint16_t)settings->cluster_port,
+        .chains = settings->chains,
+        .replicas = settings->replicas,
+        .cluster = volumes->cluster,
+        .has_served = volumes->has_served,
+        .home = volumes->items[volumes->home].directory,
+        .has_master = volume_has_master(&volumes->items[volumes->home]),
+        .restore = settings->values[SERVER_RESTORE],
+        .disk_count = volumes->count,
+    };
+    for (size_t i = 0; i < volumes->count; i++)
+        options->disks[i] = (struct peers_disk){.directory = volumes->items[i].directory,
+                                                .node_id = volumes->items[i].record.node};
+}
+
+/* Rounds slow down as the last change of a process recedes. */
+static void pause_between_rounds(const struct control *control)
+{
+    struct server *server = control->server;
+    uint64_t pause_ms = POLL_MIN_MS + (clock_ms() - control->changed_ms) / 16;
+    if (pause_ms > POLL_MAX_MS)
+        pause_ms = POLL_MAX_MS;
+    if (control->view != NULL)
+        pause_ms += control->view->chain_count / CHAINS_PER_POLL_MS;
+    uint64_t deadline_us = clock_deadline_us(pause_ms * 1000);
+    server_lock(server);
+    while (server->changes == control->changes &&
+           condition_wait_until(&server->changed, &server->mutex, deadline_us))
+        continue;
+    server_unlock(server);
+}
+
+void *control_run(void *context)
+{
+    struct server *server = context;
+    struct control control = {.server = server, .changed_ms = clock_ms()};
+    struct text why;
+    text_init(&why);
+    text_init(&control.logged_wait);
+    describe_host(server, &control.options);
+    control.peers = peers_open(&control.options, &why);
+    if (control.peers == NULL)
+        (void)fail(&control, &why);
+    while (observe_children(&control)) {
+        text_clear(&why);
+        if (advance(&control, &why))
+            publish_ready(&control);
+        else
+            publish_waiting(&control, why.length > 0 ? text_cstr(&why) : "the cluster");
+        pause_between_rounds(&control);
+    }
+    shut_down(&control);
+    catena_cluster_free(control.view);
+    catena_close(control.client);
+    if (control.peers != NULL)
+        peers_close(control.peers);
+    text_release(&control.logged_wait);
+    text_release(&why);
+    server_lock(server);
+    server->is_control_done = true;
+    server_unlock(server);
+    server_wake_supervisor(server);
+    return NULL;
+}

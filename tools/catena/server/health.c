@@ -1,0 +1,83 @@
+#include "tools/catena/server/health.h"
+
+#include "tools/shared/cluster_view.h"
+
+const char *const health_names[HEALTH_CHECKS] = {"live", "ready", "started", "replicated"};
+
+enum health_check health_find(const char *name)
+{
+    enum health_check check = HEALTH_LIVE;
+    while (check < HEALTH_CHECKS && strcmp(name, health_names[check]) != 0)
+        check++;
+    return check;
+}
+
+static bool is_local(const struct peers_plan *plan, uint32_t node)
+{
+    for (size_t i = 0; i < PEERS_DISKS_MAX; i++)
+        if (plan->nodes[i].id == node)
+            return true;
+    return false;
+}
+
+static bool has_other_node(const struct catena_cluster *view, const struct peers_plan *plan,
+                           bool is_alive)
+{
+    for (size_t i = 0; i < view->node_count; i++)
+        if (!is_local(plan, view->nodes[i].node) && view_node_is_alive(&view->nodes[i]) == is_alive)
+            return true;
+    return false;
+}
+
+const char *health_serving(const struct catena_cluster *view)
+{
+    struct view_health health = view_health(view);
+    if (!health.has_leader)
+        return "the masters to elect a leader";
+    if (!health.has_chains)
+        return "the chains to be created";
+    if (view_awaits_first_features(view))
+        return "the feature level to be enabled";
+    if (view->stop == CATENA_STOP_DONE)
+        return "the end of the planned stop (catena admin start)";
+    return health.chains_down == view->chain_count ? "the chains to serve" : NULL;
+}
+
+static bool waits_for_host(const struct catena_chain *chain, const struct peers_plan *plan,
+                           bool is_other_node_down)
+{
+    if (view_serving_count(chain) >= chain->replicas)
+        return false;
+    /* The masters do not say which node a chain will get next. If all others are up, assume that it
+     * is one of ours. */
+    return !is_other_node_down ||
+           (view_has_joiner(chain) && is_local(plan, chain->members[chain->member_count - 1].node));
+}
+
+const char *health_caught_up(const struct catena_cluster *view, const struct peers_plan *plan)
+{
+    const struct catena_master *master = view_master(view, plan->master.id);
+    bool is_other_node_down = has_other_node(view, plan, false);
+    if (master != NULL && !master->is_reachable)
+        return "this host's master to rejoin";
+    for (size_t i = 0; i < view->chain_count; i++)
+        if (waits_for_host(&view->chains[i], plan, is_other_node_down))
+            return "this host's replicas to catch up";
+    return NULL;
+}
+
+const char *health_replicated(const struct catena_cluster *view)
+{
+    struct view_health health = view_health(view);
+    if (health.masters_unreachable > 0)
+        return "every master to be reachable";
+    if (health.chains_down + health.chains_short > 0)
+        return "every chain to have all its replicas";
+    return NULL;
+}
+
+bool health_is_alone(const struct catena_cluster *view, const struct peers_plan *plan)
+{
+    return view->master_count == 1 && view->masters[0].master == plan->master.id &&
+           !has_other_node(view, plan, true);
+}

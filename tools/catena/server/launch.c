@@ -1,0 +1,87 @@
+#include "tools/catena/server/launch.h"
+
+static void add_option(struct child *child, const char *name, const char *value)
+{
+    if (value != NULL)
+        words_add(&child->arguments, "--%s=%s", name, value);
+}
+
+static void begin(const struct server *server, struct child *child)
+{
+    words_release(&child->arguments);
+    words_add(&child->arguments, "%s/catena-%s", server->binaries, local_role_name(child->role));
+    words_add(&child->arguments, "--ready-fd=%d", CHILD_READY_FD);
+}
+
+/* The user's options come last, and so override ours. */
+static void finish(const struct server *server, struct child *child)
+{
+    const struct words *options = &server->settings.daemon_options[child->role];
+    for (size_t i = 0; i < options->count; i++)
+        words_add(&child->arguments, "%s", options->items[i]);
+}
+
+static void add_metrics_port(const struct server_settings *settings, struct child *child,
+                             size_t offset)
+{
+    const char *address = settings->values[SERVER_METRICS_LISTEN];
+    if (address != NULL)
+        words_add(&child->arguments, "--admin-listen=%.*s:%zu",
+                  (int)(strrchr(address, ':') - address), address,
+                  settings->metrics_port == 0 ? 0 : settings->metrics_port + offset);
+}
+
+/* A master or a node. */
+static void plan_daemon(const struct server *server, const struct peers_plan *plan,
+                        struct child *child, size_t volume)
+{
+    char cluster[UUID_TEXT_SIZE];
+    bool is_node = child->role == LOCAL_NODE;
+    const struct peers_process *process = is_node ? &plan->nodes[volume] : &plan->master;
+    const char *role = local_role_name(child->role);
+    child->is_wanted = process->id != 0;
+    child->restarts_wanted = process->restarts;
+    if (!child->is_wanted)
+        return;
+    text_format(child->name, sizeof child->name, "%s-%u", role, process->id);
+    begin(server, child);
+    words_add(&child->arguments, "--id=%u", process->id);
+    words_add(&child->arguments, "--dir=%s/%s", server->volumes.items[volume].directory, role);
+    add_option(child, "cluster", uuid_format(&plan->cluster, cluster));
+    add_option(child, "log-level", server->settings.values[SERVER_LOG_LEVEL]);
+    add_metrics_port(&server->settings, child, is_node ? 1 + volume : 0);
+    if (is_node) {
+        add_option(child, "host", plan->host);
+        add_option(child, "zone", server->settings.values[SERVER_ZONE]);
+    }
+    for (size_t i = 0; process->arguments[i] != NULL; i++)
+        words_add(&child->arguments, "%s", process->arguments[i]);
+    finish(server, child);
+}
+
+static void plan_gateway(const struct server *server, const struct peers_plan *plan,
+                         struct child *child)
+{
+    const struct server_settings *settings = &server->settings;
+    const char *admin = settings->values[SERVER_ADMIN_LISTEN];
+    child->is_wanted = true;
+    text_format(child->name, sizeof child->name, "gateway");
+    begin(server, child);
+    words_add(&child->arguments, "--state=%s/gateway",
+              server->volumes.items[server->volumes.home].directory);
+    words_add(&child->arguments, "--drain=%ums", settings->stop_timeout_ms / 2);
+    add_option(child, "masters", plan->masters);
+    add_option(child, "certificate", plan->gateway_certificate);
+    add_option(child, "listen", settings->values[SERVER_S3_LISTEN]);
+    add_option(child, "admin-listen", admin == NULL ? "" : admin);
+    finish(server, child);
+}
+
+void launch_plan(struct server *server, const struct peers_plan *plan, bool with_gateway)
+{
+    plan_daemon(server, plan, &server->children[SERVER_MASTER], server->volumes.home);
+    for (size_t i = 0; i < server->volumes.count; i++)
+        plan_daemon(server, plan, &server->children[SERVER_NODES + i], i);
+    if (with_gateway && server->settings.values[SERVER_S3_LISTEN] != NULL)
+        plan_gateway(server, plan, &server->children[SERVER_GATEWAY]);
+}

@@ -1,0 +1,89 @@
+#include "tools/catena/server/server.h"
+
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "tools/catena/common/progress.h"
+
+void server_init(struct server *server)
+{
+    server->child_count = SERVER_NODES + server->settings.directories.count;
+    server->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    (void)pthread_mutex_init(&server->mutex, NULL);
+    (void)pthread_cond_init(&server->changed, NULL);
+    child_init(&server->children[SERVER_MASTER], LOCAL_MASTER);
+    child_init(&server->children[SERVER_GATEWAY], LOCAL_GATEWAY);
+    for (size_t i = SERVER_NODES; i < server->child_count; i++)
+        child_init(&server->children[i], LOCAL_NODE);
+    text_init(&server->failure);
+    text_init(&server->masters);
+    text_init(&server->certificate);
+    for (size_t i = 0; i < HEALTH_CHECKS; i++)
+        text_init(&server->waits_for[i]);
+    text_append(&server->waits_for[HEALTH_READY], "the processes to start");
+}
+
+void server_release(struct server *server)
+{
+    for (size_t i = 0; i < server->child_count; i++)
+        child_release(&server->children[i]);
+    for (size_t i = 0; i < HEALTH_CHECKS; i++)
+        text_release(&server->waits_for[i]);
+    text_release(&server->failure);
+    text_release(&server->masters);
+    text_release(&server->certificate);
+    (void)pthread_cond_destroy(&server->changed);
+    (void)pthread_mutex_destroy(&server->mutex);
+    (void)close(server->wake_fd);
+    volumes_close(&server->volumes);
+    free(server->binaries);
+}
+
+void server_lock(struct server *server)
+{
+    (void)pthread_mutex_lock(&server->mutex);
+}
+
+void server_unlock(struct server *server)
+{
+    (void)pthread_mutex_unlock(&server->mutex);
+}
+
+void server_wake_supervisor(const struct server *server)
+{
+    (void)eventfd_write(server->wake_fd, 1);
+}
+
+void server_wake_control(struct server *server)
+{
+    server->changes++;
+    (void)pthread_cond_broadcast(&server->changed);
+}
+
+void server_stop(struct server *server, enum cli_exit exit, const char *failure)
+{
+    if (server->stop_deadline_ms != 0)
+        return;
+    server->stop_deadline_ms = clock_ms() + server->settings.stop_timeout_ms;
+    server->exit = exit;
+    if (exit != CLI_OK)
+        text_append(&server->failure, "%s", failure);
+    server_wake_control(server);
+    server_wake_supervisor(server);
+}
+
+bool server_check(const struct server *server, enum health_check check, struct text *why)
+{
+    const struct child *gateway = &server->children[SERVER_GATEWAY];
+    if (check == HEALTH_LIVE)
+        return true;
+    if (server->stop_deadline_ms != 0)
+        return fail_because(why, "shutting down");
+    if (server->waits_for[HEALTH_READY].length > 0)
+        check = HEALTH_READY;
+    else if (gateway->is_wanted && !gateway->is_ready)
+        return fail_because(why, "waiting for the gateway to restart");
+    return server->waits_for[check].length == 0 ||
+           fail_because(why, "waiting for %s", text_cstr(&server->waits_for[check]));
+}

@@ -1,0 +1,344 @@
+#include "tools/catena/server/volumes.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "base/daemon/log.h"
+#include "base/system/directory_lock.h"
+#include "base/system/file.h"
+#include "tools/catena/common/cli.h"
+#include "tools/catena/common/json_member.h"
+#include "tools/catena/common/server_socket.h"
+
+enum { RECORD_FORMAT = 1, RECORD_SIZE = 4096, QUOTED_SIZE = 512 };
+
+static const char *path_in(const char *directory, const char *name, char path[PATH_MAX])
+{
+    return text_format(path, PATH_MAX, "%s/%s", directory, name);
+}
+
+static bool contains(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+    return access(path_in(directory, name, path), F_OK) == 0;
+}
+
+static const char *quoted(const struct volume *volume, char text[QUOTED_SIZE])
+{
+    return log_quote(slice_of_text(volume->directory), text, QUOTED_SIZE);
+}
+
+bool volume_has_master(const struct volume *volume)
+{
+    return contains(volume->directory, "master/identity");
+}
+
+/* ---- the volume file ---- */
+
+static const char *format_record(const struct volume_record *record, char text[RECORD_SIZE])
+{
+    char cluster[UUID_TEXT_SIZE];
+    return text_format(text, RECORD_SIZE,
+                       "{\"format\": %d, \"cluster\": \"%s\", \"node\": %u, \"home_node\": %u, "
+                       "\"generation\": %u, \"served\": %s}\n",
+                       RECORD_FORMAT, uuid_format(&record->cluster, cluster), record->node,
+                       record->home_node, record->generation,
+                       record->has_served ? "true" : "false");
+}
+
+static bool parse_number(const cJSON *object, const char *key, uint32_t *ret_number)
+{
+    uint64_t number = 0;
+    bool is_valid = json_member_number(object, key, UINT32_MAX, &number);
+    *ret_number = (uint32_t)number;
+    return is_valid;
+}
+
+static bool parse_record(struct slice contents, struct volume_record *record)
+{
+    char *text = cli_format("%.*s", (int)contents.length, (const char *)contents.data);
+    cJSON *object = json_parse(text);
+    const char *cluster = json_member_text(object, "cluster");
+    uint32_t format = 0;
+    bool is_valid = parse_number(object, "format", &format) && format == RECORD_FORMAT &&
+                    cluster != NULL && uuid_parse(cluster, &record->cluster) &&
+                    parse_number(object, "node", &record->node) && record->node != 0 &&
+                    parse_number(object, "home_node", &record->home_node) &&
+                    parse_number(object, "generation", &record->generation) &&
+                    cJSON_IsBool(json_member(object, "served"));
+    record->has_served = cJSON_IsTrue(json_member(object, "served"));
+    cJSON_Delete(object);
+    free(text);
+    return is_valid;
+}
+
+static bool read_record(struct volume *volume, struct text *error)
+{
+    char path[PATH_MAX];
+    struct buf *contents = NULL;
+    enum err err = file_read(path_in(volume->directory, "volume", path), RECORD_SIZE, &contents);
+    if (err == ERR_NOT_FOUND)
+        return true;
+    if (err != ERR_OK)
+        return fail_because(error, "cannot read %s as user %u: %s", path, geteuid(), err_text(err));
+    bool is_valid = parse_record(buf_slice(contents), &volume->record);
+    buf_unref(contents);
+    return is_valid || fail_because(error,
+                                    "%s is corrupt, or from a newer release: repair it (see "
+                                    "docs/server.md), or start without this directory",
+                                    path);
+}
+
+/* ---- one directory ---- */
+
+/* Not from the file system, and not from a first start that was interrupted. */
+static int is_foreign(const struct dirent *entry)
+{
+    static const char *const harmless[] = {"lost+found", "catena.lock", "host", "volume.new",
+                                           SERVER_SOCKET_NAME};
+    for (size_t i = 0; i < sizeof harmless / sizeof harmless[0]; i++)
+        if (strcmp(entry->d_name, harmless[i]) == 0)
+            return false;
+    return entry->d_name[0] != '.';
+}
+
+static bool check_is_empty(const char *directory, struct text *error)
+{
+    struct dirent **entries = NULL;
+    if (contains(directory, "cluster.json"))
+        return fail_because(error, "%s holds a local cluster: start it with catena up --dir %s",
+                            directory, directory);
+    if (contains(directory, "node/identity"))
+        return fail_because(error,
+                            "%s holds a node but no file `volume`: run it with catena-node, or "
+                            "restore that file (see docs/server.md)",
+                            directory);
+    int count = scandir(directory, &entries, is_foreign, alphasort);
+    if (count < 0)
+        return fail_because(error, "cannot list %s: %s", directory, strerror(errno));
+    if (count > 0)
+        text_append(error, "%s holds other files, such as %s: choose an empty directory", directory,
+                    entries[0]->d_name);
+    for (int i = 0; i < count; i++)
+        free(entries[i]);
+    free(entries);
+    return count == 0;
+}
+
+static bool resolve(struct volume *volume, const char *directory, struct text *error)
+{
+    enum err err = directory[0] == '\0' ? ERR_INVALID : directory_make(directory);
+    if (err != ERR_OK)
+        return fail_because(error, "cannot create the directory \"%s\" as user %u: %s", directory,
+                            geteuid(), err_text(err));
+    volume->directory = realpath(directory, NULL);
+    if (volume->directory != NULL && access(directory, R_OK | W_OK | X_OK) == 0)
+        return true;
+    if (errno == EACCES)
+        return fail_because(error, "user %u may not write to %s: run chown -R %u:%u on it",
+                            geteuid(), directory, geteuid(), getegid());
+    return fail_because(error, "cannot write to %s: %s; repair the volume, or start without it",
+                        directory, strerror(errno));
+}
+
+static bool lock_and_read(struct volume *volume, struct text *error)
+{
+    char text[PATH_MAX + 256] = "the path of a directory is too long";
+    if (!contains(volume->directory, "volume") && !check_is_empty(volume->directory, error))
+        return false;
+    if (directory_lock_take(volume->directory, &volume->lock, text, sizeof text) != ERR_OK)
+        return fail_because(error, "%s", text);
+    return read_record(volume, error);
+}
+
+/* ---- pairs of directories ---- */
+
+static bool is_within(const char *inner, const char *outer)
+{
+    size_t length = strlen(outer);
+    return strncmp(inner, outer, length) == 0 && (inner[length] == '\0' || inner[length] == '/');
+}
+
+static bool check_distinct(const struct volume *a, const struct volume *b, struct text *error)
+{
+    if (!is_within(a->directory, b->directory) && !is_within(b->directory, a->directory))
+        return true;
+    return fail_because(error, "%s and %s overlap: name each disk once", a->directory,
+                        b->directory);
+}
+
+/* A name that directories of one file system share, and those of one disk's partitions. */
+static const char *disk_of(const struct volume *volume, char name[PATH_MAX])
+{
+    char link[64];
+    struct stat status;
+    if (stat(volume->directory, &status) != 0)
+        return volume->directory;
+    text_format(link, sizeof link, "/sys/dev/block/%u:%u", major(status.st_dev),
+                minor(status.st_dev));
+    if (realpath(link, name) == NULL)
+        return text_format(name, PATH_MAX, "%s", link);
+    if (contains(name, "partition"))
+        *strrchr(name, '/') = '\0';
+    return name;
+}
+
+static bool check_disks(const struct volume *a, const struct volume *b, struct text *error)
+{
+    char one[PATH_MAX];
+    char other[PATH_MAX];
+    if (strcmp(disk_of(a, one), disk_of(b, other)) != 0)
+        return true;
+    if (a->record.node == 0 || b->record.node == 0)
+        return fail_because(error,
+                            "%s and %s are on the same disk, so their replicas would be lost "
+                            "together. Is a disk not mounted? Name one directory per disk, or use "
+                            "--allow-same-disk for a test",
+                            a->directory, b->directory);
+    log_warning("same_disk", "directory=%s other=%s", quoted(a, one), quoted(b, other));
+    return true;
+}
+
+static bool check_records(const struct volume *a, const struct volume *b, struct text *error)
+{
+    char one[UUID_TEXT_SIZE];
+    char other[UUID_TEXT_SIZE];
+    if (a->record.node == 0 || b->record.node == 0)
+        return true;
+    if (!uuid_equal(&a->record.cluster, &b->record.cluster))
+        return fail_because(error,
+                            "%s belongs to cluster %s, but %s to cluster %s: name the directories "
+                            "of only one cluster",
+                            a->directory, uuid_format(&a->record.cluster, one), b->directory,
+                            uuid_format(&b->record.cluster, other));
+    if (a->record.node == b->record.node)
+        return fail_because(error, "%s and %s both hold node %u: leave out the older copy",
+                            a->directory, b->directory, a->record.node);
+    return true;
+}
+
+static bool check_pairs(const struct volumes *volumes,
+                        bool (*check)(const struct volume *, const struct volume *, struct text *),
+                        struct text *error)
+{
+    for (size_t i = 0; i < volumes->count; i++)
+        for (size_t j = i + 1; j < volumes->count; j++)
+            if (!check(&volumes->items[i], &volumes->items[j], error))
+                return false;
+    return true;
+}
+
+/* ---- all directories ---- */
+
+static bool find_home(struct volumes *volumes, struct text *error)
+{
+    struct volume_record newest = {0};
+    for (size_t i = 0; i < volumes->count; i++) {
+        const struct volume_record *record = &volumes->items[i].record;
+        volumes->has_served = volumes->has_served || record->has_served;
+        if (record->node != 0 && (newest.node == 0 || record->generation > newest.generation))
+            newest = *record;
+    }
+    volumes->cluster = newest.cluster;
+    volumes->home_node = newest.home_node;
+    volumes->generation = newest.generation;
+    for (volumes->home = 0; volumes->home < volumes->count; volumes->home++)
+        if (newest.home_node != 0 && volumes->items[volumes->home].record.node == newest.home_node)
+            return true;
+    for (volumes->home = 0; volumes->home < volumes->count; volumes->home++)
+        if (!volume_has_master(&volumes->items[volumes->home]))
+            return true;
+    return fail_because(error,
+                        "%s/master is outdated: add the directory of node %u, which has the "
+                        "current master, or move the outdated one away",
+                        volumes->items[0].directory, newest.home_node);
+}
+
+bool volumes_open(struct volumes *volumes, const struct words *directories, bool allows_same_disk,
+                  struct text *error)
+{
+    *volumes = (struct volumes){.count = directories->count};
+    for (size_t i = 0; i < volumes->count; i++)
+        if (!resolve(&volumes->items[i], directories->items[i], error))
+            return false;
+    if (!check_pairs(volumes, check_distinct, error))
+        return false;
+    for (size_t i = 0; i < volumes->count; i++)
+        if (!lock_and_read(&volumes->items[i], error))
+            return false;
+    return check_pairs(volumes, check_records, error) &&
+           (allows_same_disk || check_pairs(volumes, check_disks, error)) &&
+           find_home(volumes, error);
+}
+
+static bool store_record(struct volume *volume, const struct volume_record *record,
+                         struct text *error)
+{
+    char text[RECORD_SIZE];
+    char stored[RECORD_SIZE];
+    char path[PATH_MAX];
+    if (strcmp(format_record(record, text), format_record(&volume->record, stored)) == 0)
+        return true;
+    enum err err = file_write(path_in(volume->directory, "volume", path), slice_of_text(text));
+    if (err != ERR_OK)
+        return fail_because(error, "cannot write %s: %s", path, err_text(err));
+    if (volume->record.node == 0)
+        log_info("directory_added", "directory=%s node=%u", quoted(volume, text), record->node);
+    volume->record = *record;
+    return true;
+}
+
+bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struct text *error)
+{
+    const struct volume *home = &volumes->items[volumes->home];
+    uint32_t home_node = plan->nodes[volumes->home].id;
+    if (home_node == 0)
+        home_node = home->record.node;
+    /* An absent home may return until a master is about to start in its successor. */
+    if (plan->master.id != 0 && home_node != volumes->home_node) {
+        volumes->home_node = home_node;
+        volumes->generation++;
+    }
+    struct volume_record record = {
+        .cluster = plan->cluster,
+        .home_node = volumes->home_node,
+        .generation = volumes->generation,
+        .has_served = volumes->has_served,
+    };
+    for (size_t i = 0; i < volumes->count; i++) {
+        record.node = plan->nodes[i].id != 0 ? plan->nodes[i].id : volumes->items[i].record.node;
+        if (record.node != 0 && !store_record(&volumes->items[i], &record, error))
+            return false;
+    }
+    return true;
+}
+
+bool volumes_store_backup(const struct volumes *volumes, struct slice backup)
+{
+    bool is_stored = true;
+    for (size_t i = 0; i < volumes->count; i++) {
+        char path[PATH_MAX];
+        const struct volume *volume = &volumes->items[i];
+        enum err err = file_write(path_in(volume->directory, VOLUME_BACKUP_NAME, path), backup);
+        if (err != ERR_OK)
+            log_warning("master_backup_failed", "directory=%s error=\"%s\"", quoted(volume, path),
+                        err_text(err));
+        is_stored = is_stored && err == ERR_OK;
+    }
+    return is_stored;
+}
+
+void volumes_close(struct volumes *volumes)
+{
+    for (size_t i = 0; i < volumes->count; i++) {
+        directory_lock_free(volumes->items[i].lock);
+        free(volumes->items[i].directory);
+    }
+    volumes->count = 0;
+}
