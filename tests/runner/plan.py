@@ -47,8 +47,10 @@ def all_three(cores):
 
 # The slowest tests under each sanitizer. The default run has them in the release tree only.
 SLOW_ASAN = (
-    "^(test_kv_(.*journal|clone|divided|full_disk|torn|values_(collect|counts))|test_raft_random|cm_(jobs|patience|walk)"
-    "|chain_(jobs|join_disks|multi_faults|multipart|random|split|sums)|sim_seed_.+)$"
+    "^(test_kv_(.*journal|clone|divided|full_disk|torn|values_(collect|counts))|test_(cl|raft)_random"
+    "|cm_(command|jobs|keys|moves|old_copies|patience|walk)|base_map|gw_lifecycle_scan|placement_rebalance"
+    "|chain_(catch_up|difference|jobs|join_disks|multi_faults|multipart|quota|random|rescue|split|sums)"
+    "|sim_check_linear|sim_seed_.+)$"
 )
 SLOW_TSAN = (
     "^test_kv_(clone|divided|full_disk|torn|journal|journal_held|values_(collect|counts)"

@@ -14,7 +14,7 @@ integration_script(up_shapes up_shapes.sh 300 long ${bin})
 integration_script(cli_files cli_files.sh 300 ${bin} ${helpers}/catena_meddled)
 integration_script(cli_dry_run on_local_cluster.sh 300 long ${bin} cli_dry_run.py)
 integration_script(put_interrupted put_interrupted.sh 300 ${bin})
-integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 1000 64)
+integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 300 64)
 set_tests_properties(tree_roundtrip PROPERTIES COST 300)
 integration_script(tree_roundtrip_full tree_roundtrip.sh 900 long ${bin} 10000 1024)
 

@@ -18,12 +18,14 @@ integration_program(hostile_peer hostile_peer.c LIBS catena_test_lib catena_wire
 integration_script(bad_input bad_input.sh 300 ${bin} ${helpers}/hostile_peer)
 integration_script(repair_rate repair_rate.sh 300 long ${bin})
 
-foreach(test any_replica links masters_moved metrics nodes_change quotas_events reload restore_pauses)
+foreach(test any_replica links masters_moved metrics quotas_events reload)
   integration_script(${test} ${test}.sh 300 ${bin})
 endforeach()
-integration_script(masters_change masters_change.sh 300 long ${bin})
-integration_script(masters_restored masters_restored.sh 300 long ${bin})
+foreach(test masters_change masters_restored nodes_change restore_pauses)
+  integration_script(${test} ${test}.sh 300 long ${bin})
+endforeach()
 integration_script(busy_restart busy_restart.sh 900 long ${bin})
+set_tests_properties(busy_restart PROPERTIES RUN_SERIAL ON) # it makes its own load
 integration_script(catch_up catch_up.sh 600 long ${bin})
 
 # Under a steady load.
@@ -39,5 +41,5 @@ integration_script(rescue_restored rescue.sh 300 long ${bin} ${helpers}/rescue_p
 if(NOT CATENA_SANITIZE) # a sanitizer's runtime must be the first library that is loaded
   add_library(few_threads MODULE few_threads.c)
   target_link_libraries(few_threads PRIVATE ${CMAKE_DL_LIBS})
-  integration_script(few_threads few_threads.sh 120 ${bin} $<TARGET_FILE:few_threads>)
+  integration_script(few_threads few_threads.sh 120 long ${bin} $<TARGET_FILE:few_threads>)
 endif()
