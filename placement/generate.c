@@ -10,8 +10,7 @@
 struct pool {
     struct pl_node *nodes; /* by id */
     uint32_t count;
-    uint32_t *domains;
-    uint32_t domains_count;
+    struct pl_topology topology;
     uint32_t length; /* of rows */
 };
 
@@ -36,14 +35,13 @@ static void pool_init(struct pool *pool, const struct pl_node *nodes, uint32_t c
     for (uint32_t i = 1; i < pool->count; i++)
         PRE(pool->nodes[i].id != pool->nodes[i - 1].id);
     pool->length = replicas < pool->count ? replicas : pool->count;
-    pool->domains = pl_alloc(pool->count, sizeof(uint32_t));
-    pool->domains_count = pl_zone_domains(pool->nodes, pool->count, pool->length, pool->domains);
+    pl_topology_init(&pool->topology, pool->nodes, pool->count, pool->length);
 }
 
 static void pool_release(struct pool *pool)
 {
     mem_free(pool->nodes);
-    mem_free(pool->domains);
+    pl_topology_release(&pool->topology);
 }
 
 /* Rotation works when all nodes weigh the same and all domains are of one size: then the ring takes
@@ -51,19 +49,19 @@ static void pool_release(struct pool *pool)
  * in one. Returns the ring (indices), or NULL. */
 static uint32_t *make_ring(const struct pool *pool)
 {
-    uint32_t domains = pool->domains_count;
+    uint32_t domains = pool->topology.domains_count;
     uint32_t *sizes = pl_alloc(domains, sizeof(uint32_t));
     bool even = pool->count % domains == 0;
     for (uint32_t i = 0; i < pool->count; i++) {
         even = even && pool->nodes[i].weight == pool->nodes[0].weight;
-        sizes[pool->domains[i]]++;
+        sizes[pool->topology.domains[i]]++;
     }
     for (uint32_t d = 0; d < domains; d++)
         even = even && sizes[d] == pool->count / domains;
     memset(sizes, 0, domains * sizeof(uint32_t));
     uint32_t *ring = even ? pl_alloc(pool->count, sizeof(uint32_t)) : NULL;
     for (uint32_t i = 0; i < pool->count && even; i++) {
-        uint32_t d = pool->domains[i];
+        uint32_t d = pool->topology.domains[i];
         ring[sizes[d]++ * domains + d] = i;
     }
     mem_free(sizes);
@@ -74,12 +72,13 @@ static uint32_t *make_ring(const struct pool *pool)
 static uint32_t rotate(const struct pool *pool, uint32_t chains, uint32_t *rows)
 {
     uint32_t rounds = chains / pool->count;
-    if (pool->length < 2 || rounds == 0)
+    if (pool->length < 2 || rounds == 0 || pool->topology.has_wide_groups)
         return 0;
     uint32_t *ring = make_ring(pool);
     if (ring == NULL)
         return 0;
-    uint32_t modulus = pool->domains_count < pool->count ? pool->domains_count : 1;
+    uint32_t modulus =
+        pool->topology.domains_count < pool->count ? pool->topology.domains_count : 1;
     struct pl_blocks *blocks = pl_alloc(1, sizeof(*blocks));
     pl_blocks_find(pool->count, pool->length, rounds < PL_BLOCKS_MAX ? rounds : PL_BLOCKS_MAX,
                    modulus, blocks);
@@ -93,25 +92,38 @@ static uint32_t rotate(const struct pool *pool, uint32_t chains, uint32_t *rows)
     return rounds * pool->count;
 }
 
+static int compare_keys(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a;
+    uint64_t right = *(const uint64_t *)b;
+    return left < right ? -1 : left > right;
+}
+
 /* McNaughton's wrap-around: members listed domain by domain and dealt to the rows in turn. A domain
- * has at most one member per row in the list, and these are consecutive, so no row gets two. */
+ * has at most one member per row in the list, and these are consecutive, so no row gets two. For
+ * the same reason no row gets all its members from one group. */
 static void deal(const struct pool *pool, uint32_t chains, uint32_t *rows)
 {
     uint32_t *quota = pl_alloc(pool->count, sizeof(uint32_t));
     uint64_t slots = (uint64_t)chains * pool->length;
-    pl_quota(pool->nodes, pool->count, pool->domains, pool->domains_count, slots, chains, NULL,
-             quota);
+    pl_quota(&pool->topology, chains, NULL, quota);
+    uint64_t *list = pl_alloc(pool->count, sizeof(*list));
+    for (uint32_t i = 0; i < pool->count; i++)
+        list[i] = ((uint64_t)pool->topology.groups[i] * BOUND_NODES + pool->topology.domains[i]) *
+                      BOUND_NODES +
+                  i;
+    qsort(list, pool->count, sizeof(*list), compare_keys);
     uint64_t dealt = 0;
-    for (uint32_t d = 0; d < pool->domains_count; d++) {
-        for (uint32_t i = 0; i < pool->count; i++) {
-            for (uint32_t k = 0; pool->domains[i] == d && k < quota[i]; k++, dealt++) {
-                uint64_t row = dealt % chains;
-                /* Turned by the row's number, so that no role falls to one domain. */
-                uint64_t role = (dealt / chains + row) % pool->length;
-                rows[row * pool->length + role] = i;
-            }
+    for (uint32_t at = 0; at < pool->count; at++) {
+        uint32_t i = (uint32_t)(list[at] % BOUND_NODES);
+        for (uint32_t k = 0; k < quota[i]; k++, dealt++) {
+            uint64_t row = dealt % chains;
+            /* Turned by the row's number, so that no role falls to one domain. */
+            uint64_t role = (dealt / chains + row) % pool->length;
+            rows[row * pool->length + role] = i;
         }
     }
+    mem_free(list);
     POST(dealt == slots);
     mem_free(quota);
 }
@@ -137,10 +149,10 @@ static void count_pairs(struct spread *s, uint32_t from, uint32_t to)
 static bool row_accepts(const struct spread *s, const uint32_t *row, uint32_t at, uint32_t node)
 {
     for (uint32_t i = 0; i < s->pool->length; i++) {
-        if (i != at && s->pool->domains[row[i]] == s->pool->domains[node])
+        if (i != at && s->pool->topology.domains[row[i]] == s->pool->topology.domains[node])
             return false;
     }
-    return true;
+    return !pl_topology_confines(&s->pool->topology, row, row[at], node);
 }
 
 /* Half the change of the sum of squared pair loads when `in` replaces the member at `at`. */

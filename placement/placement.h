@@ -7,8 +7,9 @@
  *
  * A *map* is a flat array of node ids: row c is members[c * replicas .. c * replicas + replicas),
  * head first, 0 = no member (only at the end of a row). A node's *zone* is a path of failure
- * domains, widest first, separated by '/': "room1/rack7". An empty zone shares nothing with any
- * other. Weight 0: the node takes no new member. */
+ * domains, widest first, separated by '/': "room1/rack7". An empty zone is shared with no
+ * other node. The node's host is one more level below its zone (R71). Weight 0: the node takes no
+ * new member. */
 #ifndef CATENA_PLACEMENT_PLACEMENT_H
 #define CATENA_PLACEMENT_PLACEMENT_H
 
@@ -22,6 +23,7 @@ struct pl_node {
     uint32_t id; /* > 0, distinct */
     struct slice zone;
     uint32_t weight; /* relative capacity */
+    uint64_t host;   /* equal for the nodes of one host; 0: hosts are not considered */
 };
 
 /* ---- key -> chain (hash.c) ---- */
@@ -54,6 +56,19 @@ uint32_t pl_split_ancestor(uint32_t founded, uint32_t chain, uint32_t splits);
 
 /* How many leading components two zone paths share; 0 when either is empty. */
 uint32_t pl_zone_shared(struct slice a, struct slice b);
+/* The same for two nodes, plus one if they have the same zone and the same host. */
+uint32_t pl_shared_levels(const struct pl_node *a, const struct pl_node *b);
+
+/* ---- shares (quota.c) ---- */
+
+/* How many of the chains each node holds after rebalancing, if it holds current[i] now. */
+void pl_shares(const struct pl_node *nodes, uint32_t count, uint32_t replicas, uint32_t chains,
+               const uint32_t *current, uint32_t *ret_shares);
+/* How many bytes of objects fit if node i can hold bytes[i] and replicas are kept apart as by
+ * pl_generate. An upper bound, because it assumes arbitrarily small chains. Nodes of weight 0 do
+ * not count. The sum of `bytes` is below 2^60. */
+uint64_t pl_capacity(const struct pl_node *nodes, uint32_t count, uint32_t replicas,
+                     const uint64_t *bytes);
 
 /* ---- base blocks (blocks.c) ---- */
 
@@ -82,6 +97,7 @@ void pl_blocks_find(uint32_t nodes, uint32_t replicas, uint32_t count_max, uint3
 /* Writes chains * replicas ids. Rows have min(replicas, nodes of weight > 0) members. Every role is
  * held equally often by servers of equal weight, to within one; two members of a row never share a
  * zone while there are at least `replicas` zones (else: the next level of the path, and so on).
+ * If there are several zones or hosts but too few for that, no row lies entirely in one of them.
  * chains, replicas, count > 0; replicas <= BOUND_CHAIN_MEMBERS; count <= BOUND_NODES. All rows
  * are empty when no node has weight. */
 void pl_generate(const struct pl_node *nodes, uint32_t count, uint32_t replicas, uint32_t chains,
@@ -103,13 +119,16 @@ void pl_balance(const struct pl_node *nodes, uint32_t count, uint32_t replicas, 
 
 struct pl_candidate {
     struct pl_node node;
-    uint64_t load; /* chains that it is a member or joiner of */
-    bool has_data; /* of this chain: it came back and needs only what changed */
+    uint64_t load;    /* chains that it is a member or joiner of */
+    bool has_data;    /* of this chain: it came back and needs only what changed */
+    bool lacks_space; /* the chain would nearly fill its disk */
+    bool is_busy;     /* it cannot take a resync now, but will soon */
 };
 
-/* The candidates that are not members, best first: fewest shared zone levels with the members
- * (deepest first), then those that have data, then least load relative to weight, then spread by
- * (chain, node). Nodes of weight 0 are left out. ret_ids has room for count. Returns how many. */
+/* The candidates that are not members, best first: those with space, then fewest shared levels with
+ * the members (deepest first), then those that have data, then least load relative to weight, then
+ * spread by (chain, node). Left out are nodes of weight 0, busy ones, and those so much worse than
+ * a busy one that the chain should wait for it. ret_ids has room for count. Returns how many. */
 uint32_t pl_rank_candidates(uint32_t chain, const struct pl_candidate *candidates, uint32_t count,
                             const struct pl_node *members, uint32_t members_count,
                             uint32_t *ret_ids);
@@ -129,16 +148,28 @@ struct pl_step {
     uint32_t order[BOUND_CHAIN_MEMBERS];
 };
 
+/* What the disks allow (R72). The first two arrays are parallel to the nodes. */
+struct pl_space {
+    const uint32_t *members_max; /* a node with more members gives some away */
+    const uint64_t *spare_bytes; /* the chains that move to a node add up to at most this */
+    const uint64_t *chain_bytes; /* [chains], each > 0 */
+    bool is_drain_only;          /* plan only moves away from nodes of weight 0 */
+};
+
 /* The next moves towards balance for a map whose rows are full, with the nodes that may hold
  * members (others, and those of weight 0, are emptied). When none is left every node holds its
  * share by weight to within one, and no zone is shared that need not be. No plan needs fewer moves
  * than *ret_moves_least (what the counts alone demand); this one needs at most 1.05 times that,
  * rounded up, where zones leave a free choice. Rows that are not full are left alone. Nodes
  * furthest above their share give first. Writes and returns at most steps_max steps; after them,
- * ask again: a large map is not planned to the end, so that a master can ask while it works. */
+ * ask again: a large map is not planned to the end, so that a master can ask while it works.
+ *
+ * `space` may be NULL. It takes precedence over weights. If a node has to give members away and
+ * only a domain that the row already uses has space, they go there, unless the whole row would then
+ * lie in one domain. */
 uint32_t pl_moves(const struct pl_node *nodes, uint32_t count, uint32_t replicas, uint32_t chains,
-                  const uint32_t *members, struct pl_step *ret_steps, uint32_t steps_max,
-                  uint32_t *ret_moves_least);
+                  const uint32_t *members, const struct pl_space *space, struct pl_step *ret_steps,
+                  uint32_t steps_max, uint32_t *ret_moves_least);
 
 /* ---- roles (reorder.c) ---- */
 

@@ -88,10 +88,14 @@ static void give_remainders(struct filling *f, uint64_t left, const uint64_t *re
     mem_free(given);
 }
 
-void pl_quota(const struct pl_node *nodes, uint32_t count, const uint32_t *domains,
-              uint32_t domains_count, uint64_t slots, uint32_t chains, const uint32_t *current,
-              uint32_t *ret_quota)
+/* Shares `slots` by the weights in `nodes`, with at most `chains` for each domain. */
+static void share_slots(const struct pl_topology *topology, const struct pl_node *nodes,
+                        uint64_t slots, uint32_t chains, const uint32_t *current,
+                        uint32_t *ret_quota)
 {
+    uint32_t count = topology->count;
+    const uint32_t *domains = topology->domains;
+    uint32_t domains_count = topology->domains_count;
     struct filling f = {nodes, count, domains, domains_count, chains, NULL, NULL, NULL};
     f.domain_weight = pl_alloc(domains_count, sizeof(*f.domain_weight));
     f.domain_slots = pl_alloc(domains_count, sizeof(*f.domain_slots));
@@ -119,4 +123,161 @@ void pl_quota(const struct pl_node *nodes, uint32_t count, const uint32_t *domai
     mem_free(f.domain_slots);
     mem_free(f.domain_is_full);
     mem_free(rest);
+}
+
+/* The most that one group may hold of `amount` chains or bytes, counting each replica. */
+static uint64_t group_max(const struct pl_topology *topology, uint64_t amount)
+{
+    return topology->has_wide_groups ? (topology->replicas - 1) * amount : amount;
+}
+
+/* The group whose quotas would put whole rows into it, or PL_NONE. There is at most one. */
+static uint32_t overfull_group(const struct pl_topology *topology, uint32_t chains,
+                               const uint32_t *quota)
+{
+    uint64_t *slots = pl_alloc(topology->groups_count, sizeof(*slots));
+    uint32_t found = PL_NONE;
+    for (uint32_t i = 0; i < topology->count; i++) {
+        slots[topology->groups[i]] += quota[i];
+        if (slots[topology->groups[i]] > group_max(topology, chains))
+            found = topology->groups[i];
+    }
+    mem_free(slots);
+    return found;
+}
+
+void pl_quota(const struct pl_topology *topology, uint32_t chains, const uint32_t *current,
+              uint32_t *ret_quota)
+{
+    share_slots(topology, topology->nodes, (uint64_t)chains * topology->replicas, chains, current,
+                ret_quota);
+    uint32_t overfull = overfull_group(topology, chains, ret_quota);
+    if (overfull == PL_NONE)
+        return;
+    /* That group gets all members of each row but one, and the other groups share the last. */
+    struct pl_node *inside = pl_alloc(topology->count, sizeof(*inside));
+    struct pl_node *outside = pl_alloc(topology->count, sizeof(*outside));
+    uint32_t *outside_quota = pl_alloc(topology->count, sizeof(*outside_quota));
+    for (uint32_t i = 0; i < topology->count; i++)
+        (topology->groups[i] == overfull ? inside : outside)[i] = topology->nodes[i];
+    share_slots(topology, inside, group_max(topology, chains), chains, current, ret_quota);
+    share_slots(topology, outside, chains, chains, current, outside_quota);
+    for (uint32_t i = 0; i < topology->count; i++)
+        ret_quota[i] += outside_quota[i];
+    mem_free(inside);
+    mem_free(outside);
+    mem_free(outside_quota);
+}
+
+/* ---- limits ---- */
+
+struct limiting {
+    const struct pl_topology *topology;
+    uint32_t chains;
+    uint32_t *quota;
+    uint64_t *domain_slots;
+    uint64_t *group_slots;
+    uint64_t unassigned;
+};
+
+/* Assigns slots one by one to the node with the least quota for its weight, up to its ceiling. */
+static void assign_up_to(struct limiting *l, const uint32_t *ceilings)
+{
+    const struct pl_topology *t = l->topology;
+    for (; l->unassigned > 0; l->unassigned--) {
+        uint32_t best = PL_NONE;
+        for (uint32_t i = 0; i < t->count; i++) {
+            if (l->quota[i] >= ceilings[i] || t->nodes[i].weight == 0 ||
+                l->domain_slots[t->domains[i]] >= l->chains ||
+                l->group_slots[t->groups[i]] >= group_max(t, l->chains))
+                continue;
+            if (best == PL_NONE || (l->quota[i] + 1ull) * t->nodes[best].weight <
+                                       (l->quota[best] + 1ull) * t->nodes[i].weight)
+                best = i;
+        }
+        if (best == PL_NONE)
+            return;
+        l->quota[best]++;
+        l->domain_slots[t->domains[best]]++;
+        l->group_slots[t->groups[best]]++;
+    }
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+void pl_quota_limit(const struct pl_topology *topology, uint32_t chains, const uint32_t *current,
+                    const uint32_t *limits, uint32_t *quota)
+{
+    struct limiting l = {.topology = topology,
+                         .chains = chains,
+                         .quota = quota,
+                         .domain_slots = pl_alloc(topology->domains_count, sizeof(uint64_t)),
+                         .group_slots = pl_alloc(topology->groups_count, sizeof(uint64_t))};
+    uint32_t *keepable = pl_alloc(topology->count, sizeof(*keepable));
+    for (uint32_t i = 0; i < topology->count; i++) {
+        uint32_t allowed = (uint32_t)smaller(quota[i], limits[i]);
+        l.unassigned += quota[i] - allowed;
+        quota[i] = allowed;
+        l.domain_slots[topology->domains[i]] += allowed;
+        l.group_slots[topology->groups[i]] += allowed;
+        keepable[i] = (uint32_t)smaller(current[i], limits[i]);
+    }
+    assign_up_to(&l, keepable); /* first where nothing has to move */
+    assign_up_to(&l, limits);
+    assign_up_to(&l, current);
+    for (uint32_t i = 0; i < topology->count; i++) {
+        uint64_t stays = current[i] > quota[i] ? smaller(current[i] - quota[i], l.unassigned) : 0;
+        quota[i] += (uint32_t)stays;
+        l.unassigned -= stays;
+    }
+    mem_free(keepable);
+    mem_free(l.domain_slots);
+    mem_free(l.group_slots);
+}
+
+/* ---- estimates for status ---- */
+
+void pl_shares(const struct pl_node *nodes, uint32_t count, uint32_t replicas, uint32_t chains,
+               const uint32_t *current, uint32_t *ret_shares)
+{
+    struct pl_topology topology;
+    pl_topology_init(&topology, nodes, count, replicas);
+    pl_quota(&topology, chains, current, ret_shares);
+    pl_topology_release(&topology);
+}
+
+/* Whether all replicas of that many bytes fit. */
+static bool data_fits(const struct pl_topology *topology, const uint64_t *bytes, uint64_t data)
+{
+    uint64_t *in_domain = pl_alloc(topology->domains_count, sizeof(*in_domain));
+    uint64_t *in_group = pl_alloc(topology->groups_count, sizeof(*in_group));
+    uint64_t placed = 0;
+    for (uint32_t i = 0; i < topology->count; i++) {
+        uint64_t *domain = &in_domain[topology->domains[i]];
+        uint64_t *group = &in_group[topology->groups[i]];
+        uint64_t allowed = smaller(data - *domain, group_max(topology, data) - *group);
+        uint64_t taken = topology->nodes[i].weight == 0 ? 0 : smaller(bytes[i], allowed);
+        *domain += taken;
+        *group += taken;
+        placed += taken;
+    }
+    mem_free(in_domain);
+    mem_free(in_group);
+    return placed >= data * topology->replicas;
+}
+
+uint64_t pl_capacity(const struct pl_node *nodes, uint32_t count, uint32_t replicas,
+                     const uint64_t *bytes)
+{
+    PRE(replicas > 0 && replicas <= BOUND_CHAIN_MEMBERS);
+    struct pl_topology topology;
+    pl_topology_init(&topology, nodes, count, replicas);
+    uint64_t capacity = 0;
+    for (uint64_t bit = 1ull << 59; bit > 0; bit >>= 1)
+        capacity += data_fits(&topology, bytes, capacity + bit) ? bit : 0;
+    pl_topology_release(&topology);
+    return capacity;
 }

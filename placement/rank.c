@@ -18,13 +18,28 @@ static int order(uint64_t a, uint64_t b)
     return a < b ? -1 : a > b;
 }
 
+static int compare_safety(const struct rated *a, const struct rated *b)
+{
+    int by = order(a->candidate->lacks_space, b->candidate->lacks_space);
+    if (by == 0)
+        by = order(a->shared_deepest, b->shared_deepest);
+    return by != 0 ? by : order(a->shared_sum, b->shared_sum);
+}
+
+/* Whether the chain should wait for a busy node instead of taking one of lower rank. All nodes take
+ * resyncs at the same rate, so without waiting a small disk would get as many as a large one. */
+static bool is_worth_waiting_for(const struct rated *busy, const struct rated *instead)
+{
+    uint64_t weight = instead->candidate->node.weight;
+    return compare_safety(busy, instead) < 0 ||
+           (!instead->candidate->has_data && busy->candidate->node.weight > weight + weight / 4);
+}
+
 static int compare_rated(const void *left, const void *right)
 {
     const struct rated *a = left;
     const struct rated *b = right;
-    int by = order(a->shared_deepest, b->shared_deepest);
-    if (by == 0)
-        by = order(a->shared_sum, b->shared_sum);
+    int by = compare_safety(a, b);
     if (by == 0)
         by = order(b->candidate->has_data, a->candidate->has_data);
     if (by == 0) /* (load + 1) / weight: what it would carry, by capacity */
@@ -61,14 +76,18 @@ uint32_t pl_rank_candidates(uint32_t chain, const struct pl_candidate *candidate
         one->candidate = &candidates[i];
         one->spread = hash_bytes(slice_of(identity, sizeof(identity)), 0);
         for (uint32_t m = 0; m < members_count; m++) {
-            uint32_t shared = pl_zone_shared(node->zone, members[m].zone);
+            uint32_t shared = pl_shared_levels(node, &members[m]);
             one->shared_sum += shared;
             one->shared_deepest = shared > one->shared_deepest ? shared : one->shared_deepest;
         }
     }
     qsort(rated, rated_count, sizeof(*rated), compare_rated);
-    for (uint32_t i = 0; i < rated_count; i++)
-        ret_ids[i] = rated[i].candidate->node.id;
+    uint32_t taken = 0;
+    for (uint32_t i = 0; i < rated_count; i++) {
+        bool waits = rated[0].candidate->is_busy && is_worth_waiting_for(&rated[0], &rated[i]);
+        if (!rated[i].candidate->is_busy && !waits)
+            ret_ids[taken++] = rated[i].candidate->node.id;
+    }
     mem_free(rated);
-    return rated_count;
+    return taken;
 }

@@ -10,7 +10,7 @@
 struct work {
     struct pl_node *nodes;
     uint32_t count;
-    uint32_t *domains;
+    struct pl_topology topology;
     uint32_t replicas;
     uint32_t *rows;     /* as planned so far */
     uint32_t *original; /* as given */
@@ -18,7 +18,11 @@ struct work {
     uint32_t rows_count;
     uint32_t *quota;
     uint32_t *held;
-    uint32_t *pairs; /* count * count */
+    uint32_t *pairs;              /* count * count */
+    const struct pl_space *space; /* may be NULL */
+    uint32_t *members_max;
+    uint64_t *spare_bytes; /* that the plan so far leaves to each node */
+    uint64_t searched_rows;
     struct pl_step *steps;
     uint32_t steps_max;
     uint32_t steps_count;
@@ -72,7 +76,13 @@ static void work_init(struct work *w, const struct pl_node *nodes, uint32_t coun
     }
     map_release(&index);
     memcpy(w->original, w->rows, slots * sizeof(uint32_t));
-    w->domains = pl_alloc(w->count, sizeof(uint32_t));
+    pl_topology_init(&w->topology, w->nodes, w->count, replicas);
+    w->members_max = pl_alloc(w->count, sizeof(uint32_t));
+    w->spare_bytes = pl_alloc(w->count, sizeof(uint64_t));
+    for (uint32_t i = 0; i < count && w->space != NULL; i++) {
+        w->members_max[i] = nodes[i].weight == 0 ? 0 : w->space->members_max[i];
+        w->spare_bytes[i] = w->space->spare_bytes[i];
+    }
     w->quota = pl_alloc(w->count, sizeof(uint32_t));
     w->held = pl_alloc(w->count, sizeof(uint32_t));
     w->pairs = pl_alloc((size_t)w->count * w->count, sizeof(uint32_t));
@@ -84,7 +94,9 @@ static void work_release(struct work *w)
     mem_free(w->rows);
     mem_free(w->original);
     mem_free(w->chain_of);
-    mem_free(w->domains);
+    pl_topology_release(&w->topology);
+    mem_free(w->members_max);
+    mem_free(w->spare_bytes);
     mem_free(w->quota);
     mem_free(w->held);
     mem_free(w->pairs);
@@ -115,16 +127,42 @@ static int32_t position_of(const struct work *w, const uint32_t *row, uint32_t n
     return -1;
 }
 
-/* May `to` replace the member `from` of the row? */
-static bool row_accepts(const struct work *w, const uint32_t *row, uint32_t from, uint32_t to)
+static bool is_newcomer(const struct work *w, uint32_t row_number, uint32_t node)
+{
+    return position_of(w, w->original + (size_t)row_number * w->replicas, node) < 0;
+}
+
+/* What has to be copied to the node for it to be in the row. */
+static uint64_t bytes_to_copy(const struct work *w, uint32_t row_number, uint32_t node)
+{
+    if (w->space == NULL || !is_newcomer(w, row_number, node))
+        return 0;
+    return w->space->chain_bytes[w->chain_of[row_number]];
+}
+
+/* Whether a member other than `from`, and that stays, is in the domain of `to`. */
+static bool shares_domain(const struct work *w, const uint32_t *row, uint32_t from, uint32_t to)
 {
     for (uint32_t i = 0; i < w->replicas; i++) {
-        if (row[i] == to)
-            return false;
-        if (row[i] != from && w->nodes[row[i]].weight > 0 && w->domains[row[i]] == w->domains[to])
-            return false;
+        if (row[i] != from && w->nodes[row[i]].weight > 0 &&
+            w->topology.domains[row[i]] == w->topology.domains[to])
+            return true;
     }
-    return w->nodes[to].weight > 0;
+    return false;
+}
+
+static bool can_take(const struct work *w, uint32_t row_number, uint32_t to)
+{
+    return w->nodes[to].weight > 0 && position_of(w, row_at(w, row_number), to) < 0 &&
+           bytes_to_copy(w, row_number, to) <= w->spare_bytes[to];
+}
+
+/* May `to` replace the member `from` of the row? */
+static bool row_accepts(const struct work *w, uint32_t row_number, uint32_t from, uint32_t to)
+{
+    const uint32_t *row = row_at(w, row_number);
+    return can_take(w, row_number, to) && !shares_domain(w, row, from, to) &&
+           !pl_topology_confines(&w->topology, row, from, to);
 }
 
 /* How much the pair loads suffer: what `to` already shares with those that stay. */
@@ -138,11 +176,6 @@ static uint64_t cost_of_move(const struct work *w, const uint32_t *row, uint32_t
     return cost;
 }
 
-static bool is_newcomer(const struct work *w, uint32_t row_number, uint32_t node)
-{
-    return position_of(w, w->original + (size_t)row_number * w->replicas, node) < 0;
-}
-
 /* The new member joins as tail, the others keep their order. */
 static void move(struct work *w, uint32_t row_number, uint32_t from, uint32_t to)
 {
@@ -153,6 +186,8 @@ static void move(struct work *w, uint32_t row_number, uint32_t from, uint32_t to
     for (uint32_t i = (uint32_t)at; i + 1 < w->replicas; i++)
         row[i] = row[i + 1];
     row[w->replicas - 1] = to;
+    w->spare_bytes[to] -= bytes_to_copy(w, row_number, to);
+    w->spare_bytes[from] += bytes_to_copy(w, row_number, from);
     count_row(w, row, 1);
 }
 
@@ -172,7 +207,7 @@ static uint32_t best_row(const struct work *w, uint32_t from, uint32_t to, int32
     uint64_t best_cost = UINT64_MAX;
     for (uint32_t r = 0; r < w->rows_count; r++) {
         const uint32_t *row = row_at(w, r);
-        if (position_of(w, row, from) < 0 || !row_accepts(w, row, from, to))
+        if (position_of(w, row, from) < 0 || !row_accepts(w, r, from, to))
             continue;
         int32_t growth = plan_growth(w, r, from, to);
         if (growth > best_growth)
@@ -210,6 +245,9 @@ static uint32_t neediest(const struct work *w, uint32_t from, int32_t growth_max
 }
 
 enum { BUDGET_MAX = 3 };
+/* Where space is short, many searches fail, and each visits every state. This bounds the rows that
+ * one plan searches for indirect moves, so that a master keeps sending heartbeats. */
+enum { SEARCHED_ROWS_MAX = 4000000 };
 
 /* A search for hand-overs from -> x -> ... -> y, y below its quota, that let the plan grow by at
  * most `budget` moves. A state is a node and what is left of the budget on arrival there. */
@@ -231,6 +269,8 @@ static uint32_t expand(struct work *w, struct handover_search *search, uint32_t 
     uint32_t node = state / (BUDGET_MAX + 1);
     int32_t budget = (int32_t)(state % (BUDGET_MAX + 1));
     uint32_t end = neediest(w, node, budget);
+    if (end == PL_NONE && w->space != NULL)
+        w->searched_rows += (uint64_t)w->count * w->rows_count;
     for (uint32_t to = 0; to < w->count; to++) {
         if (w->nodes[to].weight == 0 || to == node || (end != PL_NONE && to != end))
             continue;
@@ -265,6 +305,11 @@ static void hand_over(struct work *w, const struct handover_search *search, uint
     }
 }
 
+static bool is_exhausted(const struct work *w)
+{
+    return w->searched_rows > SEARCHED_ROWS_MAX + (uint64_t)w->count * w->rows_count * BUDGET_MAX;
+}
+
 /* One member less on `from`. Breadth first: one move when one is enough. */
 static bool relieve(struct work *w, uint32_t from, int32_t budget)
 {
@@ -276,13 +321,49 @@ static bool relieve(struct work *w, uint32_t from, int32_t budget)
     uint32_t end = PL_NONE;
     search.queue[search.queued++] = start;
     search.came_from[start] = start;
-    for (uint32_t done = 0; done < search.queued && end == PL_NONE; done++)
+    for (uint32_t done = 0; done < search.queued && end == PL_NONE; done++) {
         end = expand(w, &search, search.queue[done]);
+        if (is_exhausted(w))
+            break;
+    }
     if (end != PL_NONE)
         hand_over(w, &search, end);
     mem_free(search.came_from);
     mem_free(search.queue);
     return end != PL_NONE;
+}
+
+static int64_t deficit(const struct work *w, uint32_t node)
+{
+    return (int64_t)w->quota[node] - w->held[node];
+}
+
+/* The node furthest below its quota that may replace `from`; PL_NONE if none may. */
+static uint32_t best_substitute(const struct work *w, uint32_t row_number, uint32_t from)
+{
+    uint32_t best = PL_NONE;
+    for (uint32_t to = 0; to < w->count; to++) {
+        if ((best == PL_NONE || deficit(w, to) > deficit(w, best)) &&
+            row_accepts(w, row_number, from, to))
+            best = to;
+    }
+    return best;
+}
+
+/* If the row lies in one group, its most loaded member goes elsewhere. Returns the moves. */
+static uint32_t widen_row(struct work *w, uint32_t row_number)
+{
+    const uint32_t *row = row_at(w, row_number);
+    if (!w->topology.has_wide_groups || !pl_topology_confines(&w->topology, row, PL_NONE, row[0]))
+        return 0;
+    uint32_t from = row[0];
+    for (uint32_t i = 1; i < w->replicas; i++)
+        from = deficit(w, row[i]) < deficit(w, from) ? row[i] : from;
+    uint32_t to = best_substitute(w, row_number, from);
+    if (to == PL_NONE)
+        return 0;
+    move(w, row_number, from, to);
+    return 1;
 }
 
 /* Two members of one domain: one has to go. Counts as one move that cannot be avoided. */
@@ -294,18 +375,11 @@ static uint32_t mend_row(struct work *w, uint32_t row_number)
             const uint32_t *row = row_at(w, row_number);
             uint32_t a = row[i];
             uint32_t b = row[j];
-            if (w->domains[a] != w->domains[b] || w->nodes[a].weight == 0 ||
+            if (w->topology.domains[a] != w->topology.domains[b] || w->nodes[a].weight == 0 ||
                 w->nodes[b].weight == 0)
                 continue;
             uint32_t from = w->held[b] > w->quota[b] && w->held[a] <= w->quota[a] ? b : a;
-            uint32_t to = PL_NONE;
-            for (uint32_t k = 0; k < w->count; k++) {
-                if (!row_accepts(w, row, from, k))
-                    continue;
-                if (to == PL_NONE ||
-                    (int64_t)w->quota[k] - w->held[k] > (int64_t)w->quota[to] - w->held[to])
-                    to = k;
-            }
+            uint32_t to = best_substitute(w, row_number, from);
             if (to == PL_NONE)
                 continue;
             move(w, row_number, from, to);
@@ -314,7 +388,7 @@ static uint32_t mend_row(struct work *w, uint32_t row_number)
             break;
         }
     }
-    return mended;
+    return mended + widen_row(w, row_number);
 }
 
 static uint32_t excess(const struct work *w)
@@ -364,11 +438,53 @@ static void plan_some_moves(struct work *w, uint32_t moves_max, uint32_t *ret_mo
     bool *given_up = pl_alloc(w->count, sizeof(*given_up));
     for (uint32_t moves = 0; moves < 2 * moves_max; moves++) {
         uint32_t from = heaviest(w, given_up);
-        if (from == PL_NONE)
+        if (from == PL_NONE || is_exhausted(w))
             break;
         given_up[from] = !relieve_cheaply(w, from);
     }
     mem_free(given_up);
+}
+
+/* The node with space that shares least with the rest of the row; PL_NONE if there is none. */
+static uint32_t best_refuge(const struct work *w, uint32_t row_number, uint32_t from)
+{
+    const uint32_t *row = row_at(w, row_number);
+    bool is_confined = pl_topology_confines(&w->topology, row, from, from);
+    uint32_t best = PL_NONE;
+    bool best_shares = true;
+    for (uint32_t to = 0; to < w->count; to++) {
+        if (w->held[to] >= w->members_max[to] || !can_take(w, row_number, to) ||
+            (!is_confined && pl_topology_confines(&w->topology, row, from, to)))
+            continue;
+        bool shares = shares_domain(w, row, from, to);
+        if (best == PL_NONE ||
+            (shares == best_shares ? deficit(w, to) > deficit(w, best) : !shares)) {
+            best = to;
+            best_shares = shares;
+        }
+    }
+    return best;
+}
+
+/* Moves members from nodes above their limit straight to wherever there is space. Returns the
+ * moves. */
+static uint32_t evacuate(struct work *w)
+{
+    uint32_t moves = 0;
+    for (uint32_t r = 0; r < w->rows_count; r++) {
+        for (uint32_t i = 0; i < w->replicas; i++) {
+            uint32_t from = row_at(w, r)[i];
+            bool must_give = w->space->is_drain_only ? w->nodes[from].weight == 0
+                                                     : w->held[from] > w->members_max[from];
+            uint32_t to = must_give ? best_refuge(w, r, from) : PL_NONE;
+            if (to == PL_NONE)
+                continue;
+            move(w, r, from, to);
+            moves++;
+            break;
+        }
+    }
+    return moves;
 }
 
 static struct pl_step *next_step(struct work *w)
@@ -377,25 +493,36 @@ static struct pl_step *next_step(struct work *w)
     return number < w->steps_max ? &w->steps[number] : &w->beyond;
 }
 
-/* The moves are the difference between the rows as given and as planned. */
+/* Emits steps that turn `members` into the planned row, and applies them to it. A step pairs only
+ * nodes that have the same entry in `kinds`, unless that is NULL. */
+static void emit_pairs(struct work *w, uint32_t row_number, uint32_t *members,
+                       const uint32_t *kinds)
+{
+    const uint32_t *row = row_at(w, row_number);
+    for (uint32_t i = 0; i < w->replicas; i++) {
+        for (uint32_t k = 0; k < w->replicas && position_of(w, row, members[i]) < 0; k++) {
+            if (position_of(w, members, row[k]) >= 0 ||
+                (kinds != NULL && kinds[row[k]] != kinds[members[i]]))
+                continue;
+            *next_step(w) = (struct pl_step){.kind = PL_STEP_MOVE,
+                                             .chain = w->chain_of[row_number],
+                                             .from = w->nodes[members[i]].id,
+                                             .to = w->nodes[row[k]].id};
+            members[i] = row[k];
+        }
+    }
+}
+
+/* The moves are the difference between the rows as given and as planned. A new member replaces the
+ * one of its own domain, so that the two do not share it between two moves of one row. */
 static void emit_moves(struct work *w)
 {
     for (uint32_t r = 0; r < w->rows_count; r++) {
-        const uint32_t *row = row_at(w, r);
-        const uint32_t *before = w->original + (size_t)r * w->replicas;
-        uint32_t next_new = 0;
-        for (uint32_t i = 0; i < w->replicas; i++) {
-            if (position_of(w, row, before[i]) >= 0)
-                continue;
-            while (!is_newcomer(w, r, row[next_new]))
-                next_new++;
-            struct pl_step *step = next_step(w);
-            memset(step, 0, sizeof(*step));
-            step->kind = PL_STEP_MOVE;
-            step->chain = w->chain_of[r];
-            step->from = w->nodes[before[i]].id;
-            step->to = w->nodes[row[next_new++]].id;
-        }
+        uint32_t members[BOUND_CHAIN_MEMBERS];
+        memcpy(members, w->original + (size_t)r * w->replicas, w->replicas * sizeof(members[0]));
+        emit_pairs(w, r, members, w->topology.domains);
+        emit_pairs(w, r, members, w->topology.groups);
+        emit_pairs(w, r, members, NULL);
     }
 }
 
@@ -406,19 +533,24 @@ static void work_begin(struct work *w, const struct pl_node *nodes, uint32_t cou
     work_init(w, nodes, count, replicas, chains, members);
     for (uint32_t r = 0; r < w->rows_count; r++)
         count_row(w, row_at(w, r), 1);
-    uint32_t domains = pl_zone_domains(w->nodes, w->count, replicas, w->domains);
-    pl_quota(w->nodes, w->count, w->domains, domains, (uint64_t)w->rows_count * replicas,
-             w->rows_count, w->held, w->quota);
+    pl_quota(&w->topology, w->rows_count, w->held, w->quota);
+    if (w->space != NULL)
+        pl_quota_limit(&w->topology, w->rows_count, w->held, w->members_max, w->quota);
 }
 
 uint32_t pl_moves(const struct pl_node *nodes, uint32_t count, uint32_t replicas, uint32_t chains,
-                  const uint32_t *members, struct pl_step *ret_steps, uint32_t steps_max,
-                  uint32_t *ret_moves_least)
+                  const uint32_t *members, const struct pl_space *space, struct pl_step *ret_steps,
+                  uint32_t steps_max, uint32_t *ret_moves_least)
 {
-    struct work w = {.steps = ret_steps, .steps_max = steps_max};
+    struct work w = {.space = space, .steps = ret_steps, .steps_max = steps_max};
     work_begin(&w, nodes, count, replicas, chains, members);
-    plan_some_moves(&w, steps_max, ret_moves_least);
+    if (space == NULL || !space->is_drain_only)
+        plan_some_moves(&w, steps_max, ret_moves_least);
     emit_moves(&w);
+    if (w.steps_count == 0 && space != NULL) {
+        *ret_moves_least = evacuate(&w);
+        emit_moves(&w);
+    }
     work_release(&w);
     return w.steps_count < steps_max ? w.steps_count : steps_max;
 }

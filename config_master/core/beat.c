@@ -22,6 +22,8 @@
 #include "config_master/core/leader/replan.h"
 #include "config_master/core/leader/reports.h"
 #include "config_master/core/leader/rescue.h"
+#include "config_master/core/leader/space.h"
+#include "config_master/core/leader/topology.h"
 #include "config_master/core/status/jobs.h"
 
 enum { SPACE_PERIOD_US = 10000000 };
@@ -67,8 +69,7 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
     live->space_total = beat->space_total;
     live->space_free = beat->space_free;
     live->is_full = beat->is_full;
-    live->data_bytes = beat->data_bytes;
-    live->old_copies = beat->old_copies;
+    cm_space_heard(core, live, beat);
     live->features = beat->features;
     live->certificate_end_s = beat->certificate_end_s;
     live->certificate = beat->certificate;
@@ -102,6 +103,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
         return; /* a last word that was under way when its process died */
     note_beat(core, conn, live, beat);
     note_space(core, live, node);
+    cm_topology_heard(core, live, node, &beat->profile);
     struct wire_member member = {.node = beat->node, .incarnation = beat->incarnation};
     cm_activation_heard(core, member);
     for (uint32_t i = 0; i < beat->chains_count; i++)

@@ -25,6 +25,7 @@
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/quotas.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/leader/swap.h"
@@ -318,6 +319,17 @@ static void on_maintenance(void *context, uint32_t id)
     core->short_due = true;
 }
 
+static void on_placement(void *context, uint32_t id)
+{
+    struct cm_core *core = context;
+    const struct cm_node *node = cm_state_node(core->state, id);
+    if (!core->is_leader)
+        return;
+    TRACE(&core->options.trace, "node-placement node=%u capacity_bytes=%llu weight_override=%u", id,
+          (unsigned long long)node->profile.capacity, node->weight_override);
+    cm_moves_disturbed(core);
+}
+
 static void on_link(void *context, uint32_t link)
 {
     struct cm_core *core = context;
@@ -372,6 +384,7 @@ static void on_apply(struct cm_core *core, const struct cm_event *event)
                                          .on_features = on_features,
                                          .on_drain = on_drain,
                                          .on_maintenance = on_maintenance,
+                                         .on_placement = on_placement,
                                          .on_bucket = on_bucket,
                                          .on_chains = on_chains,
                                          .context = core};
@@ -483,6 +496,8 @@ static void on_tick(struct cm_core *core)
     cm_disks_tick(core);
     cm_patience_tick(core);
     cm_replan_tick(core);
+    if (cm_space_tick(core))
+        cm_moves_changed(core);
     cm_moves_tick(core);
     cm_swap_tick(core);
     cm_marks_tick(core);

@@ -151,6 +151,7 @@ void master_figures_told(struct figures *figures, const struct wire_message *mes
     *status = (struct figures_status){
         .has_alarms = reply->text.length > 0,
         .has_notices = reply->notices.length > 0,
+        .layout = reply->layout,
         .moves = reply->moves.under_way + reply->moves.left,
         .moves_left_bytes = reply->moves.bytes_left,
         .old_copies = reply->moves.old_copies,
@@ -160,6 +161,7 @@ void master_figures_told(struct figures *figures, const struct wire_message *mes
         .quotas_reached = reply->quotas_reached,
         .is_stopped = reply->stop != WIRE_STOP_NONE,
     };
+    status->layout.exposures = (struct slice){0};
     for (uint32_t i = 0; i < reply->scrubs_count; i++)
         status->damaged += reply->scrubs[i].damaged;
     figures->next.has_status = true;

@@ -32,6 +32,7 @@ struct figures_chains {
 struct figures_status {
     bool has_alarms;
     bool has_notices;
+    struct wire_layout layout; /* without its exposures */
     uint64_t damaged;
     uint64_t moves;
     uint64_t moves_left_bytes;

@@ -164,8 +164,25 @@ static void print_cluster(const struct figures_copy *copy, struct text *out)
     print_jobs(&copy->cluster, out);
 }
 
+static void print_layout(const struct wire_layout *layout, struct text *out)
+{
+    metrics_one(out, "catena_cluster_hosts", "gauge", layout->hosts,
+                "Hosts with a node that is not drained.");
+    metrics_one(out, "catena_cluster_chains_exposed", "gauge", layout->chains_exposed,
+                "Chains with all replicas on one host, or in one of several zones.");
+    metrics_one(out, "catena_cluster_chains_advised", "gauge", layout->chains_advised,
+                "Number of chains to split to if the cluster has outgrown its chains, else 0.");
+    metrics_one(out, "catena_cluster_usable_bytes", "gauge", layout->usable_bytes,
+                "Estimated capacity for objects after replication; 0 if unknown.");
+    metrics_one(out, "catena_cluster_used_bytes", "gauge", layout->used_bytes,
+                "Estimated size of the stored data, counting one replica.");
+    metrics_one(out, "catena_cluster_nodes_nearly_full", "gauge", layout->nodes_nearly_full,
+                "Nodes that use at least 80 percent of their usable space.");
+}
+
 static void print_status(const struct figures_status *status, struct text *out)
 {
+    print_layout(&status->layout, out);
     metrics_one(out, "catena_cluster_alarm", "gauge", status->has_alarms,
                 "1 if the cluster has an alarm; catena status describes it.");
     metrics_one(

@@ -14,6 +14,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/workload/topic.h"
 #include "tests/sim/workload/workload.h"
@@ -157,6 +158,8 @@ static void live(struct world *world, struct outcome *outcome)
         return;
     }
     outcome->quiet_after_us = world->now_us - healed_at;
+    if (world->options.hosts)
+        hosts_verify(world);
     workload_read_all(world->workload);
     if (!run_until(world, is_idle, QUIET_US))
         world_fail(world, "the last reads are under way for ever");
@@ -242,6 +245,7 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
     options.versions = wanted.versions || (seed % 3 == 1 && !is_regression(seed));
     options.readers = wanted.readers;
     options.alone = wanted.alone;
+    options.hosts = wanted.hosts || (seed % 67 < 21 && !is_regression(seed));
     options.topic =
         wanted.topic != NULL || is_regression(seed) ? wanted.topic : topic_of_seed(seed);
     options.short_history = options.topic != NULL && seed % 23 < 10;
@@ -471,6 +475,7 @@ static int usage(void)
         "     --readers: all members read, now and then, in every world\n"
         "     --alone: no master reaches one of the clients in every world\n"
         "     --drains: nodes are drained and come again in every world\n"
+        "     --hosts: nodes share hosts and have unequal disks in every world\n"
         "     --versions: a bucket keeps versions in every world\n"
         "     --topic retention|history|locks|appends: that workload in every world\n"
         "     --ledger FILE: append what was hit by what\n"
@@ -552,6 +557,8 @@ int main(int argc, char **argv)
             print = true;
         else if (strcmp(argv[i], "--drains") == 0)
             wanted.drains = true;
+        else if (strcmp(argv[i], "--hosts") == 0)
+            wanted.hosts = true;
         else if (strcmp(argv[i], "--stops") == 0)
             wanted.stops = true;
         else if (strcmp(argv[i], "--splits") == 0)

@@ -76,6 +76,7 @@ struct sim_options {
     bool drains;           /* D31: nodes are drained and come again, whatever the seed says */
     bool versions;         /* D47: a bucket keeps versions */
     bool alone;            /* R52: no master reaches a client, whatever the seed says */
+    bool hosts;            /* R71, R72: nodes share hosts and have unequal disks (hosts.h) */
     uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */
@@ -108,6 +109,7 @@ struct sim_kill_plan {
 };
 
 struct world {
+    uint32_t crowded_node; /* hosts_verify() has filled its disk; 0: none */
     struct sim_options options;
     uint64_t now_us;
     uint64_t sequence;

@@ -12,6 +12,7 @@
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 
@@ -83,6 +84,8 @@ static void send_master(struct sim_node *node, const struct wire_message *messag
 {
     wire_message_release(&node->last);
     wire_message_copy(message, &node->last);
+    if (message->type == WIRE_HEARTBEAT && node->process->world->options.hosts)
+        hosts_report(node->process, &node->last.u.heartbeat);
     node->last_sent = 0;
     if (node->leader != 0 && node->process->local_us < node->confirmed_until_us)
         pass_to(node, node->leader);

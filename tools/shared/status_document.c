@@ -132,6 +132,10 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
     json_text(&json, "notices", cluster->notices == NULL ? "" : cluster->notices);
     json_number(&json, "features", cluster->features);
     json_text(&json, "features_text", cluster->features_text == NULL ? "" : cluster->features_text);
+    json_number(&json, "hosts", cluster->host_count);
+    json_number(&json, "usable_bytes", cluster->usable_bytes);
+    json_number(&json, "used_bytes", cluster->used_bytes);
+    json_number(&json, "chains_advised", cluster->chains_advised);
     json_number(&json, "time_ms", cluster->time_ms);
     json_bool(&json, "tls_only", cluster->tls_only);
     json_text(&json, "plain_text", cluster->plain_text == NULL ? "" : cluster->plain_text);
@@ -175,6 +179,10 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
         json_number(&json, "incarnation", node->incarnation);
         json_number(&json, "space_total", node->space_total);
         json_number(&json, "space_free", node->space_free);
+        json_text(&json, "host", cluster->placements[i].host);
+        json_number(&json, "weight", cluster->placements[i].weight);
+        json_bool(&json, "is_weight_set", cluster->placements[i].is_weight_set);
+        json_number(&json, "used_percent", cluster->placements[i].used_percent);
         const struct catena_drain *drain = view_drain(cluster, node->node);
         json_bool(&json, "is_draining", drain != NULL);
         if (drain != NULL)
@@ -183,6 +191,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
         json_end(&json);
     }
     json_end(&json);
+    static const char *const exposures[] = {"none", "shared-host", "zone", "host"};
     json_array(&json, "chains");
     for (size_t i = 0; i < cluster->chain_count; i++) {
         const struct catena_chain *chain = &cluster->chains[i];
@@ -192,6 +201,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
         json_number(&json, "replicas", chain->replicas);
         json_bool(&json, "serves", view_chain_serves(cluster, chain));
         json_bool(&json, "is_frozen", chain->is_frozen);
+        json_text(&json, "exposure", exposures[cluster->exposures[i]]);
         view_json_members(&json, chain);
         const struct catena_trouble *trouble = view_trouble(cluster, chain->chain);
         if (trouble != NULL) {

@@ -23,6 +23,7 @@
 #include "config_master/core/admin/op_node_drain.h"
 #include "config_master/core/admin/op_node_maintenance.h"
 #include "config_master/core/admin/op_node_remove.h"
+#include "config_master/core/admin/op_node_weight.h"
 #include "config_master/core/admin/op_quota.h"
 #include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/admin/op_session_open.h"
@@ -142,6 +143,8 @@ static void request_start(struct cm_core *core, struct cm_request *request)
         cm_op_bucket_versioning(core, request);
         break;
     case WIRE_ADMIN_NODE_WEIGHT:
+        cm_op_node_weight(core, request);
+        break;
     case WIRE_ADMIN_STATUS:
         IMPOSSIBLE("answered by cm_admin_start");
     }
@@ -191,7 +194,7 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_BUCKET_HISTORY);
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_NODE_WEIGHT);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)

@@ -17,6 +17,7 @@
 #include "config_master/core/admin/op_node_drain.h"
 #include "config_master/core/admin/op_node_maintenance.h"
 #include "config_master/core/admin/op_node_remove.h"
+#include "config_master/core/admin/op_node_weight.h"
 #include "config_master/core/admin/op_quota.h"
 #include "config_master/core/admin/op_session_open.h"
 #include "config_master/core/admin/op_setting_set.h"
@@ -24,6 +25,7 @@
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/apply_nodes.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/node_profile.h"
 
 static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
 {
@@ -79,6 +81,9 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_NODE_MAINTENANCE:
         cm_apply_node_maintenance(apply, item, &answer);
         break;
+    case CM_ITEM_NODE_WEIGHT:
+        cm_apply_node_weight(apply, item, &answer);
+        break;
     case CM_ITEM_CHAINS_SPLIT:
         cm_apply_chains_split(apply, item, &answer);
         break;
@@ -102,6 +107,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_ROWS:
     case CM_ITEM_BAD_LINK:
     case CM_ITEM_NODE_SPACE:
+    case CM_ITEM_NODE_PROFILE:
     case CM_ITEM_CHAIN_MARKS:
     case CM_ITEM_TIME:
         IMPOSSIBLE("not an administrative item");
@@ -138,6 +144,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_NODE_SPACE:
         cm_apply_node_space(apply, item);
         break;
+    case CM_ITEM_NODE_PROFILE:
+        cm_apply_node_profile(apply, item);
+        break;
     case CM_ITEM_CHAIN_MARKS:
         cm_apply_chain_marks(apply, item);
         break;
@@ -162,6 +171,7 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_FEATURES:
     case CM_ITEM_NODE_DRAIN:
     case CM_ITEM_NODE_MAINTENANCE:
+    case CM_ITEM_NODE_WEIGHT:
     case CM_ITEM_CHAINS_SPLIT:
     case CM_ITEM_QUOTA_SET:
     case CM_ITEM_CERTIFICATE_REVOKE:

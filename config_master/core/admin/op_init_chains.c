@@ -5,6 +5,7 @@
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/topology.h"
 #include "config_master/core/state/apply_chains.h"
 #include "config_master/core/state/apply_context.h"
 #include "placement/placement.h"
@@ -20,8 +21,7 @@ static uint32_t living_nodes(const struct cm_core *core, struct pl_node *ret_nod
         if (live == NULL || live->beat_us == 0 || !live->was_alive || node->weight == 0 ||
             node->is_draining)
             continue;
-        ret_nodes[count] = (struct pl_node){
-            .id = node->id, .zone = slice_of_text(node->zone), .weight = node->weight};
+        ret_nodes[count] = cm_topology_node(core, node);
         ret_members[count] =
             (struct wire_member){.node = node->id, .incarnation = node->incarnation};
         count++;
@@ -106,6 +106,7 @@ void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
         return;
     struct pl_node nodes[BOUND_NODES];
     struct cm_item item = {.kind = CM_ITEM_INIT_CHAINS};
+    cm_topology_weigh(core);
     uint32_t nodes_count = living_nodes(core, nodes, item.u.init_chains.nodes);
     if (nodes_count == 0) {
         cm_request_reply(core, request, ERR_NOT_READY, 0, 0,

@@ -7,7 +7,6 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/features.h"
 #include "config_master/core/leader/node_start.h"
-#include "config_master/core/leader/publish.h"
 #include "config_master/core/leader/quotas.h"
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/split.h"
@@ -15,6 +14,7 @@
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/status/alarms.h"
 #include "config_master/core/status/cut_links.h"
+#include "config_master/core/status/layout.h"
 #include "config_master/core/status/outlook.h"
 
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)
@@ -37,10 +37,10 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
     cm_tls_only_status(core, message);
     if (core->is_leader) {
         cm_outlook_status(core, message);
-        cm_publish_spaces(core, message);
         cm_cut_links_status(core, message);
         cm_quotas_status(core, message);
         cm_start_status(core, message);
+        cm_layout_status(core, message);
         reply->time_ms = core->state->time_ms;
     }
     struct text alarms;

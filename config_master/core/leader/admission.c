@@ -53,6 +53,8 @@ static const char *what_is_wrong(const struct cm_conn *conn, const struct wire_h
         return "the node's advertised address is missing or not text";
     if (beat->zone.length > BOUND_NAME_BYTES || !text_is_clean(beat->zone))
         return "the node's zone is too long or not text";
+    if (beat->profile.host.length > BOUND_NAME_BYTES || !text_is_clean(beat->profile.host))
+        return "the node's host is too long or not text";
     return NULL;
 }
 

@@ -38,6 +38,10 @@ struct cm_chain_book {
     uint64_t told_epoch;
     char alarm[128];       /* why a member halted the chain, or whose history differs (R27) */
     bool is_alarm_of_halt; /* `alarm` is the reason of a halt, and ends with it */
+    uint64_t bytes_least;  /* a cancelled move has shown that the chain is this large (R72) */
+    uint64_t bytes_least_until_us;
+    uint64_t target_used; /* space used on the target when this leader ordered the latest move */
+    uint32_t target;      /* that node; 0: none */
     struct cm_seen seen[CM_SEEN];
     struct cm_chain_jobs jobs;
 };

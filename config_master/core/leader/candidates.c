@@ -8,6 +8,8 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/space.h"
+#include "config_master/core/leader/topology.h"
 #include "placement/placement.h"
 
 /* Copies of moves are counted apart: repairs do not wait for them. */
@@ -38,6 +40,8 @@ void cm_candidates_begin(struct cm_core *core)
             count(core, row->members[j], has_joiner && j + 1 == row->members_count, is_move);
         count(core, row->joiner, has_joiner, is_move);
     }
+    cm_topology_weigh(core);
+    cm_space_count(core);
 }
 
 void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row)
@@ -47,6 +51,9 @@ void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row)
     if (tail != NULL)
         tail->joins++;
     count(core, row->joiner, true, false);
+    struct cm_live *joiner = cm_live(core, row->joiner.node);
+    if (joiner != NULL)
+        cm_space_claim(core, joiner, row->chain);
 }
 
 /* Alive as far as we heard ourselves, past its re-admission delay, and not told to leave. */
@@ -71,6 +78,7 @@ bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, ui
         return false;
     tail->moves++;
     live->moves++;
+    cm_space_claim(core, live, row->chain);
     return true;
 }
 
@@ -95,12 +103,6 @@ bool cm_candidates_have_room(struct cm_core *core, const struct plan_row *row)
     return false;
 }
 
-static struct pl_node to_placement(const struct cm_node *node)
-{
-    return (struct pl_node){
-        .id = node->id, .zone = slice_of_text(node->zone), .weight = node->weight};
-}
-
 static bool reports_data(const struct cm_core *core, uint32_t chain, const struct cm_node *node)
 {
     for (uint32_t i = 0; i < CM_SEEN; i++) {
@@ -110,6 +112,33 @@ static bool reports_data(const struct cm_core *core, uint32_t chain, const struc
                    !cm_marks_is_rolled_back(core, chain, seen);
     }
     return false;
+}
+
+/* A node that has a stale or partial replica needs space only for the difference. */
+static bool lacks_space(struct cm_core *core, uint32_t chain, uint32_t node)
+{
+    const struct cm_live *live = cm_live(core, node);
+    const struct cm_seen *seen = cm_seen_find(core, chain, node);
+    bool has_replica = live != NULL && live->old_copies > 0 && seen != NULL &&
+                       seen->member.incarnation == live->incarnation &&
+                       (seen->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_SYNCING)) != 0;
+    return !has_replica && cm_space_chain_bytes(core, chain) >
+                               cm_space_spare_bytes(core, live, CM_SPACE_LEAVE_PERCENT);
+}
+
+/* A full disk blocks the puts of all its chains. A repair risks that only for a chain that is in
+ * danger, or whose own disks are about as full. */
+bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row, uint32_t node)
+{
+    if (row->members_count < 2 || row->members_count < row->write_floor ||
+        !lacks_space(core, row->chain, node))
+        return false;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_live *member = cm_live(core, row->members[i].node);
+        if (member != NULL && cm_space_used_percent(member) >= CM_SPACE_WARN_PERCENT)
+            return false;
+    }
+    return true;
 }
 
 uint32_t cm_candidates(struct cm_core *core, const struct plan_row *row, uint32_t *ret_nodes,
@@ -135,7 +164,7 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
     for (uint32_t i = 0; i < row->members_count; i++) {
         const struct cm_node *node = cm_state_node(state, row->members[i].node);
         if (node != NULL)
-            members[members_count++] = to_placement(node);
+            members[members_count++] = cm_topology_node(core, node);
     }
     _Static_assert(sizeof(struct pl_candidate) < 128, "candidates of all nodes fit the stack");
     struct pl_candidate candidates[BOUND_NODES];
@@ -145,14 +174,18 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
         const struct cm_node *node = state->nodes[i];
         const struct cm_live *live = cm_live(core, node->id);
         if ((only != NULL && !cm_patience_is_for(only, node->id)) || !may_join(core, node, live) ||
-            live->joins >= core->options.joins_per_node_max ||
             cm_link_is_cut(core, tail_id, node->id) ||
             cm_link_is_remembered(core, tail_id, node->id))
             continue;
-        candidates[candidates_count++] =
-            (struct pl_candidate){.node = to_placement(node),
-                                  .load = live->load,
-                                  .has_data = reports_data(core, row->chain, node)};
+        if (only == NULL && cm_candidates_is_too_small(core, row, node->id))
+            continue;
+        candidates[candidates_count++] = (struct pl_candidate){
+            .node = cm_topology_node(core, node),
+            .load = live->load,
+            .has_data = reports_data(core, row->chain, node),
+            .lacks_space = lacks_space(core, row->chain, node->id),
+            .is_busy = live->joins >= core->options.joins_per_node_max,
+        };
     }
     uint32_t ranked =
         pl_rank_candidates(row->chain, candidates, candidates_count, members, members_count, ids);

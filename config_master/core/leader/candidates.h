@@ -6,7 +6,7 @@
 #include "config_master/core/leader/patience.h"
 #include "config_master/plan/chain_plan.h"
 
-/* Counts memberships and copies under way; once before a planning run. */
+/* Counts memberships, copies under way, weights and space; once before a planning run. */
 void cm_candidates_begin(struct cm_core *core);
 /* A copy is about to begin between the row's tail and its joiner. */
 void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row);
@@ -16,6 +16,9 @@ uint32_t cm_candidates(struct cm_core *core, const struct plan_row *row, uint32_
 /* The same of those in `only`; NULL: of all. */
 uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
                              const struct cm_wait *only, uint32_t *ret_nodes, uint32_t most);
+
+/* Whether the chain stays under-replicated rather than fill that node's disk (R72). */
+bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row, uint32_t node);
 
 /* False: a copy of the chain can surely not begin now, for its tail or everybody else has enough of
  * them. */

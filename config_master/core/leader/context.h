@@ -172,6 +172,11 @@ struct cm_core {
     uint64_t disk_proof_us; /* what they stored before this proves nothing */
     uint64_t disk_usual_us; /* what a batch takes on half of the disks at most */
 
+    /* Disk space (space.c). */
+    uint64_t chain_bytes; /* mean size of a replica, as of the latest cm_space_count() */
+    uint64_t space_due_us;
+    uint64_t space_digest; /* of the limits that moves were last planned with */
+
     /* Chains (books.c, patience.c). */
     struct cm_chain_book *books; /* [state->chain_capacity] */
     uint32_t book_count;

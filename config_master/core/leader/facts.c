@@ -12,6 +12,7 @@
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/leader/swap.h"
@@ -143,6 +144,7 @@ static void add_move(struct cm_core *core, const struct cm_chain *chain, struct 
 {
     uint32_t to = 0;
     facts->input.evict = cm_moves_leaver(core, chain->active.chain, &to);
+    facts->input.cancel_joiner = cm_space_cancels_move(core, chain->active.chain);
     if (to == 0 || cm_chain_is_short(chain))
         return;
     facts->candidates[0] = to;

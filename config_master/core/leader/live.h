@@ -5,6 +5,7 @@
 
 #include "config_master/core/cm_core.h"
 #include "config_master/core/leader/job_progress.h"
+#include "config_master/core/state/cm_state.h"
 
 /* A node or link that has behaved for so many times its last delay begins anew. */
 enum { CM_EVIDENCE_AGE = 10 };
@@ -27,6 +28,22 @@ struct cm_disk {
     uint64_t batch_us;      /* what a batch takes lately, 0: there was none */
     uint64_t slow_since_us; /* far slower than those of the others since then, 0: it is not */
     bool is_logged_bad;     /* the last event `disk-state` said that it hangs or is slow */
+};
+
+/* A node's disk space in bytes (space.c). */
+struct cm_space {
+    /* From its latest heartbeat. */
+    bool is_known;
+    uint64_t free;
+    uint64_t reserve;
+    bool is_records_disk_low;
+    uint64_t reclaiming_until_us; /* it has deleted a stale replica, whose space returns slowly */
+    /* As of the latest cm_space_count(). */
+    uint64_t used;            /* by replicas, including stale ones */
+    uint64_t usable;          /* `used`, plus the free space above the reserve */
+    uint64_t incoming;        /* the chains that are being copied to it */
+    uint32_t members;         /* chains in which it serves */
+    uint32_t members_planned; /* the same once all running resyncs and moves are done */
 };
 
 /* The latest process that was refused under the id of a node (node_start.c). */
@@ -89,6 +106,11 @@ struct cm_live {
     struct cm_pretender pretender;
     bool obeys_others; /* masters that were restored later (R47) */
     struct cm_disk disk;
+    struct cm_space space;
+    struct cm_node_profile profile; /* from its latest heartbeat, if has_profile */
+    bool has_profile;
+    uint64_t profile_due_us;         /* it is not proposed again before */
+    uint32_t auto_weight;            /* as of the latest cm_topology_weigh(); 0: it has none */
     struct wire_set_aside set_aside; /* as the node said last (R62) */
     struct cm_refusal refusal;
     struct cm_node_jobs jobs;

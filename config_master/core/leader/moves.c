@@ -8,7 +8,9 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/replan.h"
+#include "config_master/core/leader/space.h"
 #include "config_master/core/leader/split.h"
+#include "config_master/core/leader/topology.h"
 #include "placement/placement.h"
 
 enum { CM_MOVES_AWAY_US = 300000000 }; /* how long rebalancing waits for a node that is away */
@@ -147,9 +149,7 @@ static uint32_t nodes_that_hold(const struct cm_core *core, struct pl_node *ret_
         const struct cm_node *node = core->state->nodes[i];
         if (!cm_is_alive(core, node->id))
             continue;
-        ret_nodes[count++] = (struct pl_node){.id = node->id,
-                                              .zone = slice_of_text(node->zone),
-                                              .weight = node->is_draining ? 0 : node->weight};
+        ret_nodes[count++] = cm_topology_node(core, node);
         *ret_is_drain = *ret_is_drain || (node->is_draining &&
                                           cm_state_memberships(core->state, node->id, NULL) > 0);
     }
@@ -183,8 +183,26 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
     uint32_t *members = mem_calloc((size_t)chains * replicas, sizeof *members);
     for (uint32_t i = 0; i < chains; i++)
         row_to_be(core, i, members + (size_t)i * replicas);
-    uint32_t count = pl_moves(nodes, nodes_count, replicas, chains, members, moves->plan,
-                              CM_MOVES_PLANNED, &moves->left);
+    uint32_t members_max[BOUND_NODES];
+    uint64_t spare_bytes[BOUND_NODES];
+    uint64_t *chain_bytes = mem_calloc(chains, sizeof *chain_bytes);
+    bool is_limited = false;
+    for (uint32_t i = 0; i < nodes_count; i++) {
+        const struct cm_live *live = cm_live(core, nodes[i].id);
+        members_max[i] = cm_space_members_max(core, live);
+        spare_bytes[i] = cm_space_spare_bytes(core, live, CM_SPACE_FILL_PERCENT);
+        is_limited = is_limited || cm_space_is_limited(core, live);
+    }
+    for (uint32_t i = 0; i < chains; i++)
+        chain_bytes[i] = cm_space_chain_bytes(core, i);
+    const struct pl_space space = {.members_max = members_max,
+                                   .spare_bytes = spare_bytes,
+                                   .chain_bytes = chain_bytes,
+                                   .is_drain_only = !is_calm};
+    uint32_t count =
+        pl_moves(nodes, nodes_count, replicas, chains, members, is_limited ? &space : NULL,
+                 moves->plan, CM_MOVES_PLANNED, &moves->left);
+    mem_free(chain_bytes);
     mem_free(members);
     for (uint32_t i = 0; i < count; i++) {
         if (is_calm || leaves_a_drained_node(core, &moves->plan[i]))
@@ -224,30 +242,32 @@ static void make_plan(struct cm_core *core)
 
 uint32_t cm_moves_expected(const struct cm_core *core)
 {
-    uint64_t places = (uint64_t)core->state->chain_count * core->state->replicas;
-    uint64_t weights = 0;
-    uint64_t missing = 0;
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        weights += cm_is_alive(core, node->id) && !node->is_draining ? node->weight : 0;
-    }
     if (cm_split_is_running(core) || !core->moves.is_due || core->options.settle_us == 0 ||
-        !cm_moves_are_on(core) || weights == 0)
+        !cm_moves_are_on(core) || core->state->chain_count == 0)
         return 0;
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         if (core->state->chains[i].active.members_count < core->state->replicas)
             return 0; /* what is missing is no move */
     }
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_node *node = core->state->nodes[i];
-        const struct cm_live *live = map_get(&core->lives, node->id);
-        if (live == NULL || !live->was_alive || node->is_draining)
-            continue;
-        uint64_t share = places * node->weight / weights;
-        share = share < core->state->chain_count ? share : core->state->chain_count;
-        missing += share > live->load ? share - live->load : 0;
+    bool is_drain = false;
+    struct pl_node nodes[BOUND_NODES];
+    uint32_t loads[BOUND_NODES];
+    uint32_t shares[BOUND_NODES];
+    uint32_t count = nodes_that_hold(core, nodes, &is_drain);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cm_live *live = map_get(&core->lives, nodes[i].id);
+        if (live == NULL)
+            return 0; /* this leader has only just begun */
+        loads[i] = live->load;
     }
-    return (uint32_t)missing;
+    pl_shares(nodes, count, core->state->replicas, core->state->chain_count, loads, shares);
+    uint32_t missing = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t limit = cm_space_members_max(core, map_get(&core->lives, nodes[i].id));
+        uint32_t share = shares[i] < limit ? shares[i] : limit;
+        missing += share > loads[i] ? share - loads[i] : 0;
+    }
+    return missing;
 }
 
 static uint32_t under_way(const struct cm_core *core)
@@ -269,7 +289,6 @@ static void order_some(struct cm_core *core)
     struct cm_moves *moves = &core->moves;
     uint32_t room = CM_MOVES - (moves->under_way < CM_MOVES ? moves->under_way : CM_MOVES);
     uint32_t kept = 0;
-    cm_candidates_begin(core);
     for (uint32_t i = 0; i < moves->plan_count; i++) {
         const struct pl_step step = moves->plan[i];
         const struct cm_chain *chain = &core->state->chains[step.chain];
@@ -278,6 +297,12 @@ static void order_some(struct cm_core *core)
         if (is_free && (!cm_row_has_node(&chain->active, step.from) ||
                         cm_row_has_node(&chain->active, step.to)))
             continue; /* done, or overtaken */
+        if (is_free &&
+            cm_space_chain_bytes(core, step.chain) >
+                cm_space_spare_bytes(core, cm_live(core, step.to), CM_SPACE_FILL_PERCENT)) {
+            core->space_digest = 0; /* the target has filled up meanwhile: plan again */
+            continue;
+        }
         if (is_free && moves->ordered_count < room &&
             cm_candidates_may_move(core, &chain->active, step.to, moves_per_node(core))) {
             moves->ordered[moves->ordered_count++] =
@@ -322,6 +347,7 @@ void cm_moves_tick(struct cm_core *core)
         moves->look_us = core->now_us + core->options.silence_us;
         return;
     }
+    cm_candidates_begin(core);
     if (moves->plan_count == 0)
         make_plan(core);
     order_some(core);

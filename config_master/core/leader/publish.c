@@ -36,20 +36,6 @@ static void fill_node(const struct cm_core *core, const struct cm_node *node,
     }
 }
 
-void cm_publish_spaces(const struct cm_core *core, struct wire_message *message)
-{
-    struct wire_node_space *spaces =
-        cm_message_alloc(message, (core->state->node_count + 1) * sizeof *spaces);
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        struct wire_node_info info;
-        fill_node(core, core->state->nodes[i], &info);
-        spaces[i] = (struct wire_node_space){
-            .node = info.node, .total = info.space_total, .free = info.space_free};
-    }
-    message->u.admin_reply.spaces = spaces;
-    message->u.admin_reply.spaces_count = core->state->node_count;
-}
-
 /* How many elements of a change list are newer, counted up to `most`. */
 static uint32_t count_chains(const struct cm_state *state, uint64_t from, uint32_t most)
 {

@@ -14,9 +14,6 @@
 /* The most that one page of a map holds, and the most pages that one step sends. */
 enum { CM_PAGE_ROWS = 512, CM_PAGE_NODES = 256, CM_PAGE_BUCKETS = 512, CM_PAGES_PER_STEP = 32 };
 
-/* Puts the nodes' current free space into the answer to STATUS. A client's map has it only as of
- * each node's last change. */
-void cm_publish_spaces(const struct cm_core *core, struct wire_message *message);
 void cm_publish_changed(struct cm_core *core);
 /* Chains came, or the state is another one: maps that are half sent begin again. */
 void cm_publish_again(struct cm_core *core);

@@ -15,6 +15,12 @@ void cm_apply_on_node(struct cm_apply *apply, uint32_t node, bool is_registered)
         apply->observer->on_node(apply->observer->context, node, is_registered);
 }
 
+void cm_apply_on_placement(struct cm_apply *apply, uint32_t node)
+{
+    if (apply->observer != NULL && apply->observer->on_placement != NULL)
+        apply->observer->on_placement(apply->observer->context, node);
+}
+
 void cm_apply_on_bucket(struct cm_apply *apply, uint64_t bucket)
 {
     if (apply->observer != NULL && apply->observer->on_bucket != NULL)

@@ -16,6 +16,7 @@ struct cm_observer {
     void (*on_features)(void *context);
     void (*on_drain)(void *context, uint32_t node);
     void (*on_maintenance)(void *context, uint32_t node);
+    void (*on_placement)(void *context, uint32_t node); /* its host or weight has changed */
     void (*on_bucket)(void *context, uint64_t bucket);
     void (*on_chains)(void *context); /* there are more, or are to be */
     void *context;
@@ -30,6 +31,7 @@ struct cm_apply {
 /* Each of these tells the observer. */
 void cm_apply_on_row(struct cm_apply *apply, uint32_t chain, unsigned change_kind);
 void cm_apply_on_node(struct cm_apply *apply, uint32_t node, bool is_registered);
+void cm_apply_on_placement(struct cm_apply *apply, uint32_t node);
 void cm_apply_on_bucket(struct cm_apply *apply, uint64_t bucket);
 void cm_apply_on_chains(struct cm_apply *apply);
 /* answer->err and its text. */

@@ -60,6 +60,14 @@ struct cm_node_history {
     uint32_t disk_count;
 };
 
+/* What a node reported for placement (node_profile.h). All zero if it reported nothing. */
+struct cm_node_profile {
+    char host[BOUND_NAME_BYTES + 1]; /* empty: the host in the node's address */
+    bool is_weight_auto;
+    uint64_t volume;   /* equal for nodes that share a file system */
+    uint64_t capacity; /* of that file system, in bytes */
+};
+
 struct cm_node {
     struct list_node change; /* in cm_state.node_changes */
     uint32_t id;
@@ -82,6 +90,8 @@ struct cm_node {
     /* What was left of its maintenance when it was written down last; 0: it is in none (D35). */
     uint32_t maintenance_s;
     struct cm_node_history history;
+    struct cm_node_profile profile;
+    uint32_t weight_override; /* set by an operator; 0: none */
 };
 
 struct cm_chain {

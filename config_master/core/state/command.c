@@ -276,6 +276,17 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_u32(writer, item->u.node_maintenance.node);
         cm_write_u32(writer, item->u.node_maintenance.seconds);
         break;
+    case CM_ITEM_NODE_PROFILE:
+        cm_write_u32(writer, item->u.node_profile.node);
+        cm_write_bytes(writer, item->u.node_profile.host);
+        cm_write_u8(writer, item->u.node_profile.is_weight_auto ? 1 : 0);
+        cm_write_u64(writer, item->u.node_profile.volume);
+        cm_write_u64(writer, item->u.node_profile.capacity);
+        break;
+    case CM_ITEM_NODE_WEIGHT:
+        cm_write_u32(writer, item->u.node_weight.node);
+        cm_write_u32(writer, item->u.node_weight.weight);
+        break;
     case CM_ITEM_CHAINS_SPLIT:
         cm_write_u32(writer, item->u.chains_split.chains);
         cm_write_u32(writer, item->u.chains_split.wanted);
@@ -442,6 +453,17 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.node_maintenance.node = cm_read_u32(body);
         item->u.node_maintenance.seconds = cm_read_u32(body);
         break;
+    case CM_ITEM_NODE_PROFILE:
+        item->u.node_profile.node = cm_read_u32(body);
+        item->u.node_profile.host = cm_read_bytes(body, BOUND_NAME_BYTES);
+        item->u.node_profile.is_weight_auto = cm_read_bool(body);
+        item->u.node_profile.volume = cm_read_u64(body);
+        item->u.node_profile.capacity = cm_read_u64(body);
+        break;
+    case CM_ITEM_NODE_WEIGHT:
+        item->u.node_weight.node = cm_read_u32(body);
+        item->u.node_weight.weight = cm_read_u32(body);
+        break;
     case CM_ITEM_CHAINS_SPLIT:
         item->u.chains_split.chains = cm_read_u32(body);
         item->u.chains_split.wanted = cm_read_u32(body);
@@ -488,7 +510,7 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           kind == CM_ITEM_CHAIN_RESTART ||
+           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_NODE_WEIGHT) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
 }
 

@@ -101,6 +101,8 @@ enum cm_item_kind {
     CM_ITEM_BUCKET_HISTORY = 30,
     CM_ITEM_TIME = 31,
     CM_ITEM_CHAIN_RESTART = 34, /* CHAIN_FORGET with the position of the copy (R62) */
+    CM_ITEM_NODE_PROFILE = 35,
+    CM_ITEM_NODE_WEIGHT = 36,
 };
 
 struct cm_item {
@@ -216,6 +218,17 @@ struct cm_item {
             uint32_t node;
             uint32_t seconds; /* that are left; 0: it is over */
         } node_maintenance;
+        struct {
+            uint32_t node;
+            struct slice host;
+            bool is_weight_auto;
+            uint64_t volume;
+            uint64_t capacity;
+        } node_profile;
+        struct {
+            uint32_t node;
+            uint32_t weight; /* 0 removes the override */
+        } node_weight;
         struct {
             uint32_t chains; /* as many as there are */
             uint32_t wanted;

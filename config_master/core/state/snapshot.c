@@ -7,6 +7,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/codec.h"
 #include "config_master/core/state/node_history.h"
+#include "config_master/core/state/node_profile.h"
 #include "config_master/core/state/restarts.h"
 
 /* 1: without marks (R34). Each later one has a section more, and is written only when there is
@@ -24,6 +25,7 @@ enum snapshot_format {
     SNAPSHOT_TRUST = 12,      /* whom the cluster trusts, if that ever changed (D42) */
     SNAPSHOT_KEEPING = 13,    /* object lock, its time, and histories, if there are any (R54-R56) */
     SNAPSHOT_LEVEL_6 = 14,    /* the state that feature level 6 adds */
+    SNAPSHOT_PROFILES = 15,   /* hosts, capacities and weight overrides (D90) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -501,6 +503,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (!cm_profiles_are_empty(state))
+        return SNAPSHOT_PROFILES;
     if (!cm_history_is_empty(state))
         return SNAPSHOT_LEVEL_6;
     if (cm_restarts_chain_count(state) != 0)
@@ -576,6 +580,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_history_write(&writer, state);
     if (format >= SNAPSHOT_LEVEL_6)
         cm_restarts_write(&writer, state);
+    if (format >= SNAPSHOT_PROFILES)
+        cm_profiles_write(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -687,6 +693,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_history_read(reader, state);
     if (format >= SNAPSHOT_LEVEL_6 && !reader->failed)
         cm_restarts_read(reader, state);
+    if (format >= SNAPSHOT_PROFILES && !reader->failed)
+        cm_profiles_read(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -695,7 +703,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_LEVEL_6)
+    if (format == 0 || format > SNAPSHOT_PROFILES)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)

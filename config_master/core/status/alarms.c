@@ -12,6 +12,7 @@
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/status/certificates.h"
 #include "config_master/core/status/jobs.h"
+#include "config_master/core/status/layout.h"
 
 enum {
     ALARM_BYTES_MAX = 900, /* of a status reply's text */
@@ -130,6 +131,7 @@ static const struct source sources[] = {
     {.of_cluster = cm_start_print_unheard},
     /* Chains. */
     {.of_chain = print_chain},
+    {.of_cluster = cm_layout_print},
     /* Background jobs. */
     {.of_cluster = cm_jobs_print_stuck},
     {.of_node = cm_jobs_print_overdue},

@@ -88,16 +88,19 @@ struct reserves {
     uint32_t ready;
     uint32_t draining;
     uint32_t down;
+    uint32_t too_small;
 };
 
-static struct reserves find_reserves(const struct cm_core *core, const struct plan_row *row)
+static struct reserves find_reserves(struct cm_core *core, const struct plan_row *row)
 {
-    struct reserves found = {0, 0, 0};
+    struct reserves found = {0};
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         uint32_t *kind = node->is_draining             ? &found.draining
                          : cm_is_alive(core, node->id) ? &found.ready
                                                        : &found.down;
+        if (kind == &found.ready && cm_candidates_is_too_small(core, row, node->id))
+            kind = &found.too_small;
         if (*kind == 0 && !cm_row_has_node(row, node->id))
             *kind = node->id;
     }
@@ -117,7 +120,7 @@ static uint32_t find_substitute(struct cm_core *core, const struct plan_row *row
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         if (cm_is_alive(core, node->id) && !node->is_draining && !cm_row_has_node(row, node->id) &&
-            !cm_patience_is_for(wait, node->id))
+            !cm_patience_is_for(wait, node->id) && !cm_candidates_is_too_small(core, row, node->id))
             return node->id; /* it is busy at the moment */
     }
     return 0;
@@ -305,7 +308,9 @@ static void explain_short(struct cm_core *core, uint32_t chain, struct wire_mess
         trouble->next = slice_of_text("a resync starts as soon as a node has capacity for it");
     } else {
         trouble->next =
-            slice_of_text("it stays under-replicated: no other node can take a replica");
+            slice_of_text(reserves.too_small != 0
+                              ? "it stays under-replicated: no other node has space for a replica"
+                              : "it stays under-replicated: no other node can take a replica");
         trouble->advice =
             is_refused(core, reserves.down) ? advise_refused(core, message, reserves.down)
             : reserves.down != 0

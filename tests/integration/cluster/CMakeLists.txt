@@ -24,6 +24,7 @@ endforeach()
 foreach(test masters_change masters_restored nodes_change restore_pauses)
   integration_script(${test} ${test}.sh 300 long ${bin})
 endforeach()
+integration_script(host_placement host_placement.sh 300 ${bin})
 integration_script(busy_restart busy_restart.sh 900 long ${bin})
 set_tests_properties(busy_restart PROPERTIES RUN_SERIAL ON) # it makes its own load
 integration_script(catch_up catch_up.sh 600 long ${bin})

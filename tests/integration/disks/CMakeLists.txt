@@ -7,6 +7,7 @@ endforeach()
 foreach(kind inline chunked)
   integration_script(full_disk_values_${kind} full_disk_recovers.sh 600 long ${bin} ${kind} values)
 endforeach()
+integration_script(full_disk_avoided full_disk_avoided.sh 400 long ${bin})
 integration_script(full_disk_corrupt full_disk_corrupt.sh 600 long ${bin} 7)
 integration_script(full_disk_corrupt_tables full_disk_corrupt.sh 600 long ${bin} 6)
 

@@ -4,12 +4,13 @@
 static struct pl_candidate candidate(uint32_t id, const char *zone, uint32_t weight, uint64_t load,
                                      bool has_data)
 {
-    return (struct pl_candidate){{id, slice_of_text(zone), weight}, load, has_data};
+    return (struct pl_candidate){
+        .node = {id, slice_of_text(zone), weight, 0}, .load = load, .has_data = has_data};
 }
 
 START_TEST(distinct_zones_come_first_then_data_then_load)
 {
-    struct pl_node members[2] = {{1, slice_of_text("a/1"), 1}, {2, slice_of_text("b/1"), 1}};
+    struct pl_node members[2] = {{1, slice_of_text("a/1"), 1, 0}, {2, slice_of_text("b/1"), 1, 0}};
     struct pl_candidate candidates[] = {
         candidate(1, "a/1", 1, 0, true), /* a member */
         candidate(3, "a/1", 1, 0, true), /* shares a rack */

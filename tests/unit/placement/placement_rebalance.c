@@ -55,16 +55,17 @@ static uint32_t apply_all(uint32_t count, enum pl_step_kind kind, uint32_t repli
 static struct result rebalance_within(uint32_t replicas, uint32_t chains, uint32_t slack_percent)
 {
     struct result result = {0, 0, 0};
-    result.moves = apply_all(
-        pl_moves(f.nodes, f.count, replicas, chains, members, steps, STEPS_MAX, &result.least),
-        PL_STEP_MOVE, replicas);
+    result.moves = apply_all(pl_moves(f.nodes, f.count, replicas, chains, members, NULL, steps,
+                                      STEPS_MAX, &result.least),
+                             PL_STEP_MOVE, replicas);
     result.orders =
         apply_all(pl_reorder(replicas, chains, members, steps, STEPS_MAX), PL_STEP_ORDER, replicas);
     pl_balance(f.nodes, f.count, replicas, chains, members, &balance);
     ck_assert(fixture_rows_are_sound(members, chains, replicas, replicas, BOUND_NODES));
     ck_assert_uint_le(result.moves, (result.least * (100 + slack_percent) + 99) / 100);
     uint32_t rest = 0;
-    ck_assert_uint_eq(pl_moves(f.nodes, f.count, replicas, chains, members, steps, 1, &rest), 0);
+    ck_assert_uint_eq(pl_moves(f.nodes, f.count, replicas, chains, members, NULL, steps, 1, &rest),
+                      0);
     ck_assert_uint_eq(pl_reorder(replicas, chains, members, steps, 1), 0);
     return result;
 }
@@ -178,7 +179,7 @@ START_TEST(short_rows_are_left_alone)
     pl_generate(f.nodes, 5, 3, 10, members);
     members[5] = 0;
     uint32_t least = 0;
-    uint32_t count = pl_moves(f.nodes, 5, 3, 10, members, steps, STEPS_MAX, &least);
+    uint32_t count = pl_moves(f.nodes, 5, 3, 10, members, NULL, steps, STEPS_MAX, &least);
     for (uint32_t i = 0; i < count; i++)
         ck_assert_uint_ne(steps[i].chain, 1);
 }
@@ -195,14 +196,14 @@ START_TEST(moves_in_portions_cost_no_more)
         uint32_t least = 0;
         uint32_t first_least = 0;
         uint32_t moves = 0;
-        uint32_t count = pl_moves(f.nodes, n + 2, 3, 96, members, steps, 8, &first_least);
+        uint32_t count = pl_moves(f.nodes, n + 2, 3, 96, members, NULL, steps, 8, &first_least);
         while (count > 0) {
             ck_assert_uint_le(count, 8);
             for (uint32_t i = 0; i < count; i++)
                 ck_assert(steps[i].kind == PL_STEP_MOVE && apply(&steps[i], 3));
             moves += count;
             ck_assert_uint_le(moves, (first_least * 105 + 99) / 100);
-            count = pl_moves(f.nodes, n + 2, 3, 96, members, steps, 8, &least);
+            count = pl_moves(f.nodes, n + 2, 3, 96, members, NULL, steps, 8, &least);
         }
         ck_assert_uint_eq(least, 0);
         pl_balance(f.nodes, f.count, 3, 96, members, &balance);

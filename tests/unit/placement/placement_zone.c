@@ -25,7 +25,7 @@ static uint32_t domains_of(const char *const *zones, uint32_t count, uint32_t wa
 {
     struct pl_node nodes[8];
     for (uint32_t i = 0; i < count; i++)
-        nodes[i] = (struct pl_node){i + 1, slice_of_text(zones[i]), 1};
+        nodes[i] = (struct pl_node){i + 1, slice_of_text(zones[i]), 1, 0};
     return pl_zone_domains(nodes, count, wanted, ret_domains);
 }
 

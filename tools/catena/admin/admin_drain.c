@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "tools/catena/admin/moves_view.h"
 #include "tools/catena/common/name.h"
@@ -68,24 +69,53 @@ static enum catena_status wait_until_empty(struct cli *cli, uint32_t node)
     }
 }
 
-enum catena_status admin_drain_run(struct cli *cli, uint32_t node,
+enum cli_exit admin_drain_check(struct cli *cli, const struct node_set *set)
+{
+    if (set->host == NULL)
+        return CLI_OK; /* the masters check each single node */
+    struct catena_cluster *cluster = NULL;
+    enum catena_status status = catena_cluster_get(cli->client, &cluster);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot get the cluster's state");
+    uint32_t replicas = cluster->chain_count == 0 ? 0 : cluster->chains[0].replicas;
+    uint32_t left = 0;
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        const struct catena_node *node = &cluster->nodes[i];
+        if (strcmp(cluster->placements[i].host, set->host) != 0 && view_node_is_alive(node) &&
+            view_drain(cluster, node->node) == NULL)
+            left++;
+    }
+    catena_cluster_free(cluster);
+    if (left >= replicas)
+        return CLI_OK;
+    return cli_error(cli, CLI_USAGE,
+                     "admin node-drain: without host %s, %" PRIu32
+                     " node(s) would be left for chains of %" PRIu32 " replicas: add nodes first",
+                     set->host, left, replicas);
+}
+
+/* All nodes are drained before any is waited for, so that no replica moves between them. */
+enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
                                    const struct admin_drain_options *options)
 {
-    uint32_t chains = 0;
-    uint64_t bytes = 0;
-    enum catena_status status = catena_admin_node_drain_ask(cli->client, node, &chains, &bytes);
-    if (status == CATENA_OK && !options->asks)
-        status = catena_admin_node_drain(cli->client, node);
-    if (status != CATENA_OK)
-        return status;
-    if (!options->asks)
-        cli_done(cli, "node %" PRIu32 " is being drained", node);
-    if (options->waits && !options->asks) {
-        status = wait_until_empty(cli, node);
-        chains = 0;
-        bytes = 0;
+    uint32_t chains[BOUND_NODES] = {0};
+    uint64_t bytes[BOUND_NODES] = {0};
+    enum catena_status status = CATENA_OK;
+    for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++)
+        status = catena_admin_node_drain_ask(cli->client, set->nodes[i], &chains[i], &bytes[i]);
+    for (uint32_t i = 0; i < set->count && status == CATENA_OK && !options->asks; i++) {
+        status = catena_admin_node_drain(cli->client, set->nodes[i]);
+        if (status == CATENA_OK)
+            cli_done(cli, "node %" PRIu32 " is being drained", set->nodes[i]);
     }
-    if (status == CATENA_OK)
-        print_plan(cli, node, chains, bytes, !options->asks);
+    for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++) {
+        if (options->waits && !options->asks) {
+            status = wait_until_empty(cli, set->nodes[i]);
+            chains[i] = 0;
+            bytes[i] = 0;
+        }
+        if (status == CATENA_OK)
+            print_plan(cli, set->nodes[i], chains[i], bytes[i], !options->asks);
+    }
     return status;
 }

@@ -2,6 +2,7 @@
 #ifndef CATENA_TOOLS_CATENA_ADMIN_DRAIN_H
 #define CATENA_TOOLS_CATENA_ADMIN_DRAIN_H
 
+#include "tools/catena/admin/node_set.h"
 #include "tools/catena/common/cli.h"
 
 struct admin_drain_options {
@@ -9,8 +10,10 @@ struct admin_drain_options {
     bool waits; /* until the node is empty */
 };
 
-/* Drains the node. CATENA_OK: what was asked for is printed; else the caller reports the error. */
-enum catena_status admin_drain_run(struct cli *cli, uint32_t node,
+/* Refuses a host without which too few nodes would be left, before any of its nodes is drained. */
+enum cli_exit admin_drain_check(struct cli *cli, const struct node_set *set);
+/* Drains the nodes. CATENA_OK: what was asked for is printed; else the caller reports the error. */
+enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
                                    const struct admin_drain_options *options);
 
 #endif

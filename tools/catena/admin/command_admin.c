@@ -16,6 +16,7 @@
 #include "tools/catena/admin/admin_scrub.h"
 #include "tools/catena/admin/admin_split.h"
 #include "tools/catena/admin/moves_view.h"
+#include "tools/catena/admin/node_set.h"
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/commands.h"
 #include "tools/shared/cluster_view.h"
@@ -233,56 +234,81 @@ static enum cli_exit run_node_remove(struct cli *cli)
 
 static enum cli_exit run_node_drain(struct cli *cli)
 {
-    uint32_t node = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
+    struct node_set set;
+    enum cli_exit exit = node_set_open(cli, &set);
     if (exit == CLI_OK)
-        exit = cli_open(cli);
+        exit = admin_drain_check(cli, &set);
     if (exit != CLI_OK)
         return exit;
     const struct admin_drain_options drain = {
         .asks = cli->values[ADMIN_DRY_RUN] != NULL,
         .waits = cli->values[ADMIN_WAIT] != NULL,
     };
-    enum catena_status status = admin_drain_run(cli, node, &drain);
-    return status == CATENA_OK ? CLI_OK : fail(cli, status, &(struct named){.node = node});
+    enum catena_status status = admin_drain_run(cli, &set, &drain);
+    return status == CATENA_OK ? CLI_OK : fail(cli, status, &(struct named){.node = set.nodes[0]});
+}
+
+/* Calls `call` for the node that the first operand names, or for each node of that host. */
+static enum cli_exit run_on_nodes(struct cli *cli, uint64_t value,
+                                  enum catena_status (*call)(struct catena_client *, uint32_t,
+                                                             uint64_t))
+{
+    struct node_set set;
+    enum cli_exit exit = node_set_open(cli, &set);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = CATENA_OK;
+    for (uint32_t i = 0; i < set.count && status == CATENA_OK; i++)
+        status = call(cli->client, set.nodes[i], value);
+    return finish(cli, status, (struct named){.node = set.nodes[0]});
+}
+
+static enum catena_status undrain(struct catena_client *client, uint32_t node, uint64_t unused)
+{
+    (void)unused;
+    return catena_admin_node_undrain(client, node);
 }
 
 static enum cli_exit run_node_undrain(struct cli *cli)
 {
-    uint32_t node = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
-    if (exit == CLI_OK)
-        exit = cli_open(cli);
-    if (exit != CLI_OK)
-        return exit;
-    return finish(cli, catena_admin_node_undrain(cli->client, node), (struct named){.node = node});
+    return run_on_nodes(cli, 0, undrain);
 }
 
-enum { CLI_DELETE_AFTER_MAX = 30 * 86400, CLI_AWAY_MAX = 7 * 86400 };
+enum { CLI_DELETE_AFTER_MAX = 30 * 86400, CLI_AWAY_MAX = 7 * 86400, CLI_WEIGHT_MAX = 1000000 };
+
+static enum catena_status set_weight(struct catena_client *client, uint32_t node, uint64_t weight)
+{
+    return catena_admin_node_weight(client, node, (uint32_t)weight);
+}
+
+static enum cli_exit run_node_weight(struct cli *cli)
+{
+    uint64_t weight = 0;
+    const char *text = cli->operand_count < 3 ? "" : cli->operands[2];
+    if (strcmp(text, "default") != 0 &&
+        (!cli_parse_u64(text, CLI_WEIGHT_MAX, &weight) || weight == 0))
+        return cli_error(cli, CLI_USAGE,
+                         "admin node-weight: give a node or host, then a weight from 1 to %d or "
+                         "\"default\"; to empty a node, use node-drain",
+                         CLI_WEIGHT_MAX);
+    return run_on_nodes(cli, weight, set_weight);
+}
 
 static enum cli_exit run_maintenance(struct cli *cli)
 {
-    uint32_t node = 0;
     uint32_t time_ms = 0;
-    enum cli_exit exit = number_operand(cli, 1, "node id", 1, &node);
-    const char *time = cli->operand_count < 3 ? NULL : cli->operands[2];
-    if (exit == CLI_OK && time == NULL)
-        exit = cli_error(cli, CLI_USAGE,
+    const char *time = cli->operand_count < 3 ? "0" : cli->operands[2];
+    if (cli->operand_count == 2)
+        return cli_error(cli, CLI_USAGE,
                          "admin maintenance: the duration is missing: for example 2h or 30m, or 0 "
                          "to end maintenance");
-    else if (exit == CLI_OK && strcmp(time, "0") != 0 &&
-             (!cli_parse_duration_ms(time, &time_ms) || time_ms < 1000 ||
-              time_ms > CLI_AWAY_MAX * UINT64_C(1000)))
-        exit = cli_error(cli, CLI_USAGE,
+    if (strcmp(time, "0") != 0 && (!cli_parse_duration_ms(time, &time_ms) || time_ms < 1000 ||
+                                   time_ms > CLI_AWAY_MAX * UINT64_C(1000)))
+        return cli_error(cli, CLI_USAGE,
                          "admin maintenance: %s: a time of 1s to 168h is required, such as 2h or "
                          "30m; 0 ends maintenance",
                          time);
-    if (exit == CLI_OK)
-        exit = cli_open(cli);
-    if (exit != CLI_OK)
-        return exit;
-    return finish(cli, catena_admin_node_maintenance(cli->client, node, time_ms / 1000),
-                  (struct named){.node = node});
+    return run_on_nodes(cli, time_ms / 1000, catena_admin_node_maintenance);
 }
 
 /* What the masters take; NULL if `name` is none of these or `value` is in its range. */
@@ -419,6 +445,7 @@ static const struct {
     {"transfer-leader", 2, run_transfer_leader},
     {"node-drain", 2, run_node_drain},
     {"node-undrain", 2, run_node_undrain},
+    {"node-weight", 3, run_node_weight},
     {"node-remove", 2, run_node_remove},
     {"maintenance", 3, run_maintenance},
     {"stop", 1, stop_run},
@@ -465,11 +492,12 @@ const struct cli_command command_admin = {
         "directory)\n"
         "  master-remove ID                   remove a master\n"
         "  transfer-leader ID                 make another master the leader (0: any)\n"
-        "  node-drain ID [--wait]             move all its replicas to other nodes; --dry-run: "
+        "  node-drain ID|HOST [--wait]        move all its replicas to other nodes; --dry-run: "
         "estimate\n"
-        "  node-undrain ID                    let a drained node hold replicas again\n"
+        "  node-undrain ID|HOST               let a drained node hold replicas again\n"
+        "  node-weight ID|HOST N|default      override the weight: a node's share of the data\n"
         "  node-remove ID                     remove a node that is down or drained\n"
-        "  maintenance NODE TIME              plan an absence: delay re-replication of its chains\n"
+        "  maintenance ID|HOST TIME           plan an absence: delay re-replication of its chains\n"
         "                                     for TIME (2h, 30m); 0 ends maintenance\n"
         "  stop                               quiesce every chain before a shutdown of the "
         "cluster\n"

@@ -7,6 +7,7 @@
 #include "base/tls/certificate.h"
 #include "tools/catena/admin/admin_quota.h"
 #include "tools/catena/admin/admin_split.h"
+#include "tools/catena/admin/layout_view.h"
 #include "tools/catena/admin/moves_view.h"
 #include "tools/catena/admin/scrub_view.h"
 #include "tools/catena/common/commands.h"
@@ -36,6 +37,9 @@ static void print_chain(const struct catena_cluster *cluster, const struct caten
     else if (view_serving_count(chain) < chain->replicas)
         (void)printf("  -- %zu of %" PRIu32 " replicas", view_serving_count(chain),
                      chain->replicas);
+    const char *exposure = view_exposure(cluster, chain);
+    if (exposure != NULL)
+        (void)printf("  -- %s", exposure);
     if (chain->is_frozen)
         (void)printf(cluster->stop == CATENA_STOP_NONE ? "  -- quiesced" : "  -- stopped");
     (void)printf("\n");
@@ -134,6 +138,7 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
     if (plain_clients[0] != '\0')
         (void)printf("tls      plaintext clients, which tls-only would cut off: %s\n",
                      plain_clients);
+    view_print_layout(cluster);
     view_print_moves(cluster);
     view_print_split(cluster);
     (void)printf("masters\n");
@@ -154,6 +159,7 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
                      node->node, node->address, node->pid, node->state,
                      show_bytes(node->space_free, available), show_bytes(node->space_total, total),
                      node->zone[0] != '\0' ? "  zone " : "", node->zone);
+        view_print_placement(cluster, i);
         if (drain != NULL && drain->chains > 0)
             (void)printf("  draining: %" PRIu32 " chains to go", drain->chains);
         else if (drain != NULL)
@@ -170,7 +176,7 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
         const struct catena_chain *chain = &cluster->chains[i];
         bool is_odd = !view_chain_serves(cluster, chain) || chain->is_frozen ||
                       view_serving_count(chain) < chain->replicas;
-        if (all_chains || is_odd)
+        if (all_chains || is_odd || view_exposure(cluster, chain) != NULL)
             print_chain(cluster, chain);
     }
 }

@@ -89,8 +89,8 @@ groups:
         expr: catena_cluster_notice > 0
         labels: {severity: warning}
         annotations:
-          summary: A node started on an empty directory
-          description: catena status names it. Unless its disk was replaced, check that the disk is mounted.
+          summary: A node is running out of space, or started on an empty directory
+          description: catena status names it, and says what to do.
       - alert: CatenaDiskFillsUp
         expr: >-
           (catena_node_disk_free_bytes - catena_node_disk_reserve_bytes) / catena_node_disk_size_bytes < 0.1

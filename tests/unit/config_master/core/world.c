@@ -484,8 +484,8 @@ struct world_node *world_add_node(struct world *world, uint32_t id)
  * so (R22). */
 static bool joiner_is_synced(struct world *world, const struct world_node *tail, uint32_t chain)
 {
-    if (!tail->syncs || !tail->is_tail[chain] || tail->is_cut || tail->is_rotten[chain] ||
-        chain >= cm_core_state(world->core)->chain_count)
+    if (!tail->syncs || world->is_copying[chain] || !tail->is_tail[chain] || tail->is_cut ||
+        tail->is_rotten[chain] || chain >= cm_core_state(world->core)->chain_count)
         return false;
     const struct plan_row *row = world_row(world, chain);
     if (row->joiner.node == 0 || row->epoch != tail->epochs[chain])
@@ -592,7 +592,10 @@ void world_beat(struct world *world, struct world_node *node)
         .disk_done_ms =
             node->disk_done_us == 0 ? 0 : (world->now_us - node->disk_done_us) / 1000 + 1,
         .disk_us = node->disk_us,
-        .old_copies = node->old_epoch == 0 ? 0 : 1,
+        .profile = node->profile,
+        .zone = slice_of_text(node->zone == NULL ? "" : node->zone),
+        .data_bytes = node->data_bytes,
+        .old_copies = node->stale_replicas + (node->old_epoch == 0 ? 0 : 1),
         .old_chain = node->old_chain,
         .old_epoch = node->old_epoch,
     };

@@ -55,6 +55,10 @@ struct world_node {
     bool has_no_space;
     uint64_t space_total; /* 0: it does not say */
     uint64_t space_free;
+    struct wire_node_profile profile;
+    const char *zone; /* NULL: none */
+    uint64_t data_bytes;
+    uint32_t stale_replicas;        /* besides old_chain */
     uint64_t disk_since_us;         /* its disk hangs since then; 0: it does not */
     bool is_idle;                   /* it has nothing to store, unless it is asked */
     uint64_t disk_done_us;          /* its disk stored something then */
@@ -115,12 +119,13 @@ struct world {
     uint64_t index;
     uint64_t term;
     bool is_leader;
-    bool grants;        /* the Raft lease holds */
-    bool is_beating;    /* inside a heartbeat that news have brought */
-    bool holds_log;     /* proposals wait for world_commit() */
-    bool is_old_client; /* programs that connect are of an older release */
-    bool holds_reads;   /* leadership is not confirmed */
-    struct text story;  /* what happened, since the last world_story() */
+    bool grants;                   /* the Raft lease holds */
+    bool is_beating;               /* inside a heartbeat that news have brought */
+    bool holds_log;                /* proposals wait for world_commit() */
+    bool is_old_client;            /* programs that connect are of an older release */
+    bool holds_reads;              /* leadership is not confirmed */
+    bool is_copying[WORLD_CHAINS]; /* the chain's joiner is not synced, whatever `syncs` says */
+    struct text story;             /* what happened, since the last world_story() */
     struct world_node nodes[WORLD_NODES];
     uint32_t node_count;
     uint64_t next_conn;

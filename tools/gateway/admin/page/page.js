@@ -286,7 +286,7 @@ function showTables(state) {
   const scrubs = new Map(state.scrubs.map((scrub) => [scrub.node, scrub]));
   byId('nodes').tBodies[0].replaceChildren(...state.nodes.map((node) => {
     const scrub = scrubs.get(node.id);
-    return row(`${node.id}`, node.address, nodeState(node), diskCell(node), element('td', `${count.get(node.id) || 0}`, 'number'), node.zone || '–',
+    return row(`${node.id}`, node.address, nodeState(node), diskCell(node), element('td', `${count.get(node.id) || 0}`, 'number'), node.zone || '–', node.host || '–',
       scrub && scrub.last_ended_ms > 0 ? time(scrub.last_ended_ms) : '–');
   }));
   byId('masters').tBodies[0].replaceChildren(...state.masters.map((master) => row(`${master.id}`, master.address,

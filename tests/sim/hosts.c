@@ -1,0 +1,128 @@
+#include "tests/sim/hosts.h"
+
+#include "chainnode/core/cn_core.h"
+#include "config_master/core/state/cm_state.h"
+
+enum {
+    REPLICA_BYTES = 1 << 20,
+    CHAINS_MAX = 64,
+    CROWDED_US = 2000000,
+    STEP_US = 20000,
+    PATIENCE_US = 120000000
+};
+
+static uint64_t mix(const struct world *world, uint64_t number)
+{
+    struct prng prng;
+    prng_init(&prng, world->options.seed * 1000003 + number);
+    return prng_below(&prng, UINT32_MAX);
+}
+
+static uint32_t host_of(const struct world *world, uint32_t node)
+{
+    return node % (2 + (uint32_t)(mix(world, 0) % 2));
+}
+
+static bool is_crowded(const struct world *world, uint32_t node)
+{
+    uint64_t period = world->now_us / CROWDED_US;
+    bool has_faults = period >= 2 && period <= 2 + world->options.duration_us / CROWDED_US;
+    return node == world->crowded_node || (has_faults && mix(world, period << 8 | node) % 5 == 0);
+}
+
+void hosts_report(struct sim_process *node, struct wire_heartbeat *beat)
+{
+    static const char *const names[] = {"a", "b", "c"};
+    const struct world *world = node->world;
+    uint64_t replicas = beat->old_copies;
+    for (uint32_t chain = 0; chain < CHAINS_MAX; chain++) {
+        struct cn_chain_view view;
+        if (cn_core_view(sim_node_core(node), chain, &view) && view.role != CN_ROLE_NONE)
+            replicas++;
+    }
+    uint64_t capacity = (1 + mix(world, node->id) % 4) * 1024 * REPLICA_BYTES;
+    beat->data_bytes = replicas * REPLICA_BYTES;
+    beat->profile = (struct wire_node_profile){
+        .host = slice_of_text(names[host_of(world, node->id)]),
+        .is_weight_auto = true,
+        .capacity = capacity,
+        .reserve =
+            node->id == world->crowded_node ? capacity : 0, /* stale replicas free too little */
+        .free = is_crowded(world, node->id) ? 1 : capacity - beat->data_bytes,
+    };
+}
+
+static bool takes_replicas(const struct cm_node *node)
+{
+    return node->state == WIRE_NODE_ALIVE && !node->is_draining;
+}
+
+static bool is_spread(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    unsigned all = 0;
+    for (uint32_t i = 0; i < state->node_count; i++)
+        all |= takes_replicas(state->nodes[i]) ? 1U << host_of(world, state->nodes[i]->id) : 0;
+    for (uint32_t chain = 0; chain < state->chain_count; chain++) {
+        const struct plan_row *row = &state->chains[chain].active;
+        unsigned used = 0;
+        for (uint32_t i = 0; i < row->members_count; i++)
+            used |= 1U << host_of(world, row->members[i].node);
+        if (used != all && (uint32_t)__builtin_popcount(used) < row->replicas)
+            return false;
+    }
+    return true;
+}
+
+/* A member that another node of its host could replace, or 0. */
+static uint32_t find_replaceable(struct world *world)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    const struct plan_row *row = &state->chains[0].active;
+    for (uint32_t i = 0; i < state->node_count; i++) {
+        const struct cm_node *other = state->nodes[i];
+        for (uint32_t k = 0; k < row->members_count; k++) {
+            if (takes_replicas(other) && !cm_row_has_node(row, other->id) &&
+                host_of(world, other->id) == host_of(world, row->members[k].node))
+                return row->members[k].node;
+        }
+    }
+    return 0;
+}
+
+/* Runs until the cluster is quiet, and the crowded node has at most `held_max` replicas or,
+ * if there is none, the chains are spread. */
+static bool reaches(struct world *world, uint32_t held_max)
+{
+    struct text missing;
+    text_init(&missing);
+    bool is_reached = false;
+    for (uint64_t end_us = world->now_us + PATIENCE_US;
+         !is_reached && !world->failed && world->now_us < end_us;) {
+        world_run_until(world, world->now_us + STEP_US);
+        is_reached = verify_is_quiet(world, &missing) &&
+                     (world->crowded_node == 0
+                          ? is_spread(world)
+                          : cm_state_memberships(verify_leader_state(world), world->crowded_node,
+                                                 NULL) <= held_max);
+    }
+    text_release(&missing);
+    return is_reached;
+}
+
+void hosts_verify(struct world *world)
+{
+    if (!reaches(world, 0)) {
+        world_fail(world, "R71: a chain stays on fewer hosts than it could use");
+        return;
+    }
+    uint32_t node = find_replaceable(world);
+    if (node == 0)
+        return;
+    uint32_t held = cm_state_memberships(verify_leader_state(world), node, NULL);
+    world_trace(world, "fault: other files fill the disk of node %u", node);
+    world->crowded_node = node;
+    if (!reaches(world, held - 1))
+        world_fail(world, "R72: no replica leaves the full disk of node %u", node);
+    world->crowded_node = 0;
+}

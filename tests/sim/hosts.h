@@ -1,0 +1,16 @@
+/* Worlds whose nodes share hosts and have unequal disks (R71, R72), and their oracle.
+ *
+ * Only the reports are simulated: each replica counts as one fixed size, and now and then other
+ * files leave a disk almost no space. Nothing here draws from the world's random numbers. */
+#ifndef CATENA_TESTS_SIM_HOSTS_H
+#define CATENA_TESTS_SIM_HOSTS_H
+
+#include "tests/sim/sim.h"
+
+/* Adds what the node's driver knows to its heartbeat. */
+void hosts_report(struct sim_process *node, struct wire_heartbeat *beat);
+/* For a healed world. Fails it unless all chains spread over the hosts, and a replica leaves a disk
+ * that fills up. */
+void hosts_verify(struct world *world);
+
+#endif
