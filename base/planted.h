@@ -204,6 +204,8 @@
     X(D47_LIST_WITHOUT_NULL, "D47", "chain", "a listing leaves a key's null version out")                \
     X(R71_HOST_IGNORED, "R71", "master", "replicas are placed without regard to hosts")                  \
     X(R72_SPACE_IGNORED, "R72", "master", "replicas move to a disk that they fill")                      \
+    X(R69_SILENT_HOST_IS_NEW, "R69", "peers", "a cluster is created although a listed host does not answer") \
+    X(R70_LOST_MASTER_RESTARTED, "R70", "peers", "a master that lost its disk starts again under its id") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -4,7 +4,7 @@ set(threaded daemon store transport config_master/server config_master/io chainn
 foreach(area base system tls daemon store lib wire transport placement
              config_master/plan config_master/raft config_master/core config_master/server config_master/io
              config_master/restore
-             chainnode/core chainnode/io client cli faults gateway chaos mount)
+             chainnode/core chainnode/io client cli peers faults gateway chaos mount)
   set(area_label)
   if(area IN_LIST threaded)
     set(area_label threaded)

@@ -15,6 +15,9 @@ enum { DELETE_AFTER_MAX_S = 30 * 86400, REPLACE_AFTER_MAX_S = 7 * 86400 };
 /* At a lower rate, resyncs that take turns could wait long enough to count as stuck. */
 enum { REPAIR_RATE_MIN = 1 << 20 };
 
+/* It only rises, so a joining `catena server` that sets it has the number to itself (R70). */
+static const char HOST_NUMBER[] = "host-number";
+
 static const struct {
     const char *name;
     uint64_t least;
@@ -33,6 +36,7 @@ static const struct {
     {"repair-rate", REPAIR_RATE_MIN, 1ULL << 40,
      "bytes per second that each node reads for resyncs; or 0 for no limit"},
     {CM_TLS_ONLY_SETTING, 0, 1, "whether every server refuses plaintext connections"},
+    {HOST_NUMBER, 1, 9999, "the highest number that a host has claimed"},
 };
 
 /* Masters below that level refuse it when they apply it, and would differ. */
@@ -46,6 +50,8 @@ static uint32_t level_of(struct slice name)
         return FEATURES_ANY_REPLICA;
     if (slice_equal(name, slice_of_text(CM_TLS_ONLY_SETTING)))
         return FEATURES_TRUST;
+    if (slice_equal(name, slice_of_text(HOST_NUMBER)))
+        return FEATURES_HOSTS;
     return slice_equal(name, slice_of_text("rebalance")) ||
                    slice_equal(name, slice_of_text("delete-after"))
                ? FEATURES_MOVES
@@ -134,6 +140,11 @@ void cm_apply_setting_set(struct cm_apply *apply, const struct cm_item *item,
 {
     struct slice name = item->u.setting_set.name;
     bool is_stop = slice_equal(name, slice_of_text(CM_STOP_SETTING));
+    if (slice_equal(name, slice_of_text(HOST_NUMBER)) &&
+        item->u.setting_set.value <= cm_state_setting(apply->state, HOST_NUMBER, 0)) {
+        cm_answer_refuse(answer, ERR_CONDITION, "that host number is taken");
+        return;
+    }
     if (is_stop) {
         cm_apply_stop(apply->state, item->u.setting_set.value, answer);
     } else if (!setting_is_valid(name, item->u.setting_set.value) ||

@@ -1,74 +1,106 @@
-/* A single host, on loopback. */
+/* Opening and closing: the options, the stored state and the join port. */
 #include "tools/catena/peers/peers.h"
 
-#include <stdlib.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
+#include "base/system/clock.h"
 #include "base/system/host.h"
-#include "tools/catena/common/cli.h"
+#include "base/system/listener.h"
+#include "tools/catena/peers/plan.h"
 
-enum { FIRST_ID = 101, REPLICAS = 3 };
+enum { SECRET_LENGTH_MIN = 16, JOIN_BACKLOG = 128 };
 
-struct peers {
-    const struct peers_options *options;
-    char master[32];
-    char numbered_master[48];
-};
+static bool parse_options(struct peers *peers, struct text *why)
+{
+    const struct peers_options *options = peers->options;
+    if (!peer_list_parse(options->peers, options->port, &peers->survey.list, why))
+        return false;
+    if (options->advertise != NULL &&
+        (!peer_parse(slice_of_text(options->advertise), options->port, &peers->advertised) ||
+         peers->advertised.port != options->port)) {
+        text_append(why,
+                    "--advertise: \"%s\" is not the name or IP address of one host; the port is "
+                    "set by --cluster-port",
+                    options->advertise);
+        return false;
+    }
+    if (options->secret == NULL ? peers->survey.list.count > 0
+                                : strlen(options->secret) < SECRET_LENGTH_MIN) {
+        text_append(why,
+                    "a cluster needs a secret of at least %d characters: set CATENA_CLUSTER_SECRET "
+                    "to the same random value on every host (openssl rand -hex 32)",
+                    SECRET_LENGTH_MIN);
+        return false;
+    }
+    return true;
+}
+
+/* True if a socket that listens on [::] accepts both IPv6 and IPv4. */
+static bool has_dual_stack(void)
+{
+    int is_ipv6_only = 1;
+    socklen_t size = sizeof is_ipv6_only;
+    int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0) {
+        (void)getsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_ipv6_only, &size);
+        (void)close(fd);
+    }
+    return is_ipv6_only == 0;
+}
+
+/* A cluster on loopback addresses opens no port to the network. */
+static const char *join_host(const struct peers *peers)
+{
+    const struct peer_list *list = &peers->survey.list;
+    if (peer_name_is_loopback(peers->advertised.name))
+        return peers->advertised.name;
+    if (list->count > 0 && peer_name_is_loopback(list->items[0].name) &&
+        strcmp(list->items[0].name, list->items[list->count - 1].name) == 0)
+        return list->items[0].name;
+    return peers->has_dual_stack ? "[::]" : "0.0.0.0";
+}
+
+static bool start_greeter(struct peers *peers, struct text *why)
+{
+    char address[PEER_ADDRESS_SIZE];
+    text_format(address, sizeof address, "%s:%d", join_host(peers),
+                peers->options->port + PEERS_PORT_JOIN);
+    int listener = listener_open(address, JOIN_BACKLOG, why);
+    if (listener < 0) {
+        text_append(why, "; stop the program that uses the port, or change --cluster-port");
+        return false;
+    }
+    const struct greeting greeting = host_greeting(peers);
+    peers->greeter =
+        greeter_start(listener, peers->options->secret, &peers->survey.list, &greeting, why);
+    return peers->greeter != NULL;
+}
 
 struct peers *peers_open(const struct peers_options *options, struct text *why)
 {
-    if (options->peers != NULL || options->secret != NULL || options->restore != NULL ||
-        (options->has_served && !options->has_master)) {
-        text_append(why, "only a single host that has its master is supported");
+    struct peers *peers = mem_calloc(1, sizeof *peers);
+    peers->options = options;
+    peers->process = uuid_random();
+    peers->has_dual_stack = has_dual_stack();
+    peers->master_id = host_master_id(options->home);
+    peers->is_master_initialized = host_master_is_initialized(options->home);
+    if (!parse_options(peers, why) || !host_state_load(options, &peers->state, why) ||
+        (options->secret != NULL && !start_greeter(peers, why))) {
+        peers_close(peers);
         return NULL;
     }
-    struct peers *peers = cli_alloc(sizeof *peers);
-    peers->options = options;
-    text_format(peers->master, sizeof peers->master, "127.0.0.1:%u", options->port);
-    text_format(peers->numbered_master, sizeof peers->numbered_master, "%d=%s", FIRST_ID,
-                peers->master);
+    peers->opened_us = clock_boot_us();
     return peers;
-}
-
-enum peers_outcome peers_plan(struct peers *peers, struct peers_plan *plan, struct text *why)
-{
-    const struct peers_options *options = peers->options;
-    uint32_t next = FIRST_ID;
-    (void)why;
-    *plan = (struct peers_plan){
-        .cluster = uuid_is_zero(&options->cluster) ? uuid_random() : options->cluster,
-        .host = options->host,
-        .masters = peers->master,
-        .operator_certificate = "",
-        .master = {.id = FIRST_ID,
-                   .arguments = {"--listen", peers->master, "--masters", peers->numbered_master,
-                                 options->has_served ? NULL : "--bootstrap"}},
-    };
-    for (size_t i = 0; i < options->disk_count; i++)
-        next = options->disks[i].node_id >= next ? options->disks[i].node_id + 1 : next;
-    for (size_t i = 0; i < options->disk_count; i++)
-        plan->nodes[i] = (struct peers_process){
-            .id = options->disks[i].node_id != 0 ? options->disks[i].node_id : next++,
-            .arguments = {"--masters", peers->master}};
-    return PEERS_OK;
-}
-
-enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
-                              const struct catena_cluster *view, struct peers_plan *plan,
-                              struct text *why)
-{
-    const struct peers_options *options = peers->options;
-    uint32_t replicas = options->disk_count < REPLICAS ? (uint32_t)options->disk_count : REPLICAS;
-    (void)plan;
-    if (view == NULL || view->chain_count > 0 || view->node_count < options->disk_count ||
-        catena_admin_init_chains(
-            client, options->chains != 0 ? options->chains : CLI_CHAINS_DEFAULT,
-            options->replicas != 0 ? options->replicas : replicas) == CATENA_OK)
-        return PEERS_OK;
-    text_append(why, "the chains to be created (%s)", catena_error_text());
-    return PEERS_WAITING;
 }
 
 void peers_close(struct peers *peers)
 {
-    free(peers);
+    if (peers == NULL)
+        return;
+    greeter_stop(peers->greeter);
+    certificate_free(peers->authority);
+    host_plan_release(peers);
+    mem_free(peers);
 }

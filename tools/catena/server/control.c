@@ -348,7 +348,6 @@ static void describe_host(const struct server *server, struct peers_options *opt
         .cluster = volumes->cluster,
         .has_served = volumes->has_served,
         .home = volumes->items[volumes->home].directory,
-        .has_master = volume_has_master(&volumes->items[volumes->home]),
         .restore = settings->values[SERVER_RESTORE],
         .disk_count = volumes->count,
     };

@@ -207,6 +207,28 @@ START_TEST(another_leader_knows_the_level)
 }
 END_TEST
 
+static enum err claim_host_number(uint64_t number)
+{
+    static uint64_t nonce = 9000;
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, number, 0, "host-number", ++nonce);
+    return world_reply_err(&world);
+}
+
+START_TEST(a_host_number_needs_its_level_and_is_granted_once)
+{
+    tell_masters(FEATURES_HOSTS - 1);
+    world_start(&world, 3, 4);
+    ck_assert_int_eq(claim_host_number(2), ERR_UNSUPPORTED);
+    tell_masters(FEATURES_KNOWN);
+    world_run(&world, 2 * SETTLE_US);
+    ck_assert_int_eq(claim_host_number(3), ERR_OK);
+    ck_assert_int_eq(claim_host_number(3), ERR_CONDITION);
+    ck_assert_int_eq(claim_host_number(2), ERR_CONDITION);
+    ck_assert_int_eq(claim_host_number(4), ERR_OK);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_features");
@@ -221,6 +243,7 @@ int main(void)
     tcase_add_test(tcase, an_older_node_is_sent_away_afterwards);
     tcase_add_test(tcase, snapshots_stay_readable_until_it_is_on);
     tcase_add_test(tcase, another_leader_knows_the_level);
+    tcase_add_test(tcase, a_host_number_needs_its_level_and_is_granted_once);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -1,0 +1,148 @@
+#include "base/tls/shared_key.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <string.h>
+
+#include "base/buf.h"
+
+/* These constants are part of the protocol: hosts with different ones cannot talk. */
+enum { KEY_BYTES = 32, STRETCH_ROUNDS = 100000 };
+static const unsigned char IDENTITY[] = "catena cluster secret 1";
+static const unsigned char AES_128_GCM_SHA256[] = {0x13, 0x01};
+
+struct shared_key {
+    unsigned char bytes[KEY_BYTES];
+    SSL_CTX *context;
+};
+
+static SSL_SESSION *session_of_key(SSL *ssl)
+{
+    const struct shared_key *key = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    const SSL_CIPHER *cipher = SSL_CIPHER_find(ssl, AES_128_GCM_SHA256);
+    SSL_SESSION *session = SSL_SESSION_new();
+    if (session != NULL && cipher != NULL &&
+        SSL_SESSION_set1_master_key(session, key->bytes, sizeof key->bytes) == 1 &&
+        SSL_SESSION_set_cipher(session, cipher) == 1 &&
+        SSL_SESSION_set_protocol_version(session, TLS1_3_VERSION) == 1)
+        return session;
+    SSL_SESSION_free(session);
+    return NULL;
+}
+
+static int offer_key(SSL *ssl, const EVP_MD *digest, const unsigned char **ret_identity,
+                     size_t *ret_length, SSL_SESSION **ret_session)
+{
+    (void)digest; /* there is only one cipher suite */
+    *ret_identity = IDENTITY;
+    *ret_length = sizeof IDENTITY - 1;
+    *ret_session = session_of_key(ssl);
+    return *ret_session != NULL;
+}
+
+static int find_key(SSL *ssl, const unsigned char *identity, size_t length,
+                    SSL_SESSION **ret_session)
+{
+    bool is_ours = length == sizeof IDENTITY - 1 && memcmp(identity, IDENTITY, length) == 0;
+    *ret_session = is_ours ? session_of_key(ssl) : NULL;
+    return 1;
+}
+
+struct shared_key *shared_key_new(const char *secret)
+{
+    struct shared_key *key = mem_calloc(1, sizeof *key);
+    key->context = SSL_CTX_new(TLS_method());
+    if (key->context == NULL ||
+        PKCS5_PBKDF2_HMAC(secret, -1, IDENTITY, sizeof IDENTITY - 1, STRETCH_ROUNDS, EVP_sha256(),
+                          sizeof key->bytes, key->bytes) != 1 ||
+        SSL_CTX_set_min_proto_version(key->context, TLS1_3_VERSION) != 1 ||
+        SSL_CTX_set_ciphersuites(key->context, "TLS_AES_128_GCM_SHA256") != 1 ||
+        SSL_CTX_set_num_tickets(key->context, 0) != 1 ||
+        SSL_CTX_set_app_data(key->context, key) != 1) {
+        ERR_clear_error();
+        shared_key_free(key);
+        return NULL;
+    }
+    SSL_CTX_clear_options(key->context, SSL_OP_ALLOW_NO_DHE_KEX);
+    SSL_CTX_set_session_cache_mode(key->context, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_psk_use_session_callback(key->context, offer_key);
+    SSL_CTX_set_psk_find_session_callback(key->context, find_key);
+    return key;
+}
+
+void shared_key_free(struct shared_key *key)
+{
+    if (key == NULL)
+        return;
+    SSL_CTX_free(key->context);
+    OPENSSL_cleanse(key->bytes, sizeof key->bytes);
+    mem_free(key);
+}
+
+static bool may_retry(SSL *ssl, int result, const struct shared_key_socket *socket)
+{
+    int error = SSL_get_error(ssl, result);
+    return (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) &&
+           socket->wait(socket->context, socket->fd,
+                        error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT);
+}
+
+static enum shared_key_outcome shake_hands(SSL *ssl, const struct shared_key_socket *socket)
+{
+    int result;
+    do
+        result = socket->is_dialed ? SSL_connect(ssl) : SSL_accept(ssl);
+    while (result != 1 && may_retry(ssl, result, socket));
+    /* A server that ignores the key and shows any certificate completes the handshake too. */
+    if (result == 1)
+        return SSL_session_reused(ssl) == 1 ? SHARED_KEY_OK : SHARED_KEY_FAILED;
+    /* OpenSSL 3.0 answers a wrong key with illegal_parameter; RFC 8446 asks for decrypt_error. */
+    int reason = ERR_GET_REASON(ERR_peek_error());
+    return reason == SSL_R_BINDER_DOES_NOT_VERIFY || reason == SSL_R_TLSV1_ALERT_DECRYPT_ERROR ||
+                   reason == SSL_R_SSLV3_ALERT_ILLEGAL_PARAMETER
+               ? SHARED_KEY_WRONG_SECRET
+               : SHARED_KEY_FAILED;
+}
+
+static bool send_string(SSL *ssl, const struct shared_key_socket *socket, const char *string)
+{
+    size_t written = 0;
+    while (SSL_write_ex(ssl, string, strlen(string) + 1, &written) != 1)
+        if (!may_retry(ssl, 0, socket))
+            return false;
+    return true;
+}
+
+static bool receive_string(SSL *ssl, const struct shared_key_socket *socket, char *string,
+                           size_t size)
+{
+    size_t length = 0;
+    while (length == 0 || string[length - 1] != '\0') {
+        size_t more = 0;
+        if (length == size)
+            return false;
+        if (SSL_read_ex(ssl, string + length, size - length, &more) == 1)
+            length += more;
+        else if (!may_retry(ssl, 0, socket))
+            return false;
+    }
+    return true;
+}
+
+enum shared_key_outcome shared_key_exchange(const struct shared_key *key,
+                                            const struct shared_key_socket *socket,
+                                            const char *ours, char *ret_theirs, size_t size)
+{
+    ERR_clear_error();
+    SSL *ssl = SSL_new(key->context);
+    enum shared_key_outcome outcome = SHARED_KEY_FAILED;
+    if (ssl != NULL && SSL_set_fd(ssl, socket->fd) == 1)
+        outcome = shake_hands(ssl, socket);
+    if (outcome == SHARED_KEY_OK &&
+        !(send_string(ssl, socket, ours) && receive_string(ssl, socket, ret_theirs, size)))
+        outcome = SHARED_KEY_FAILED;
+    SSL_free(ssl);
+    ERR_clear_error();
+    return outcome;
+}

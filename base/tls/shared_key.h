@@ -1,0 +1,34 @@
+/* TLS 1.3 between two parties that share a secret and have no certificates yet (D88).
+ *
+ * The secret is stretched with PBKDF2 (RFC 8018) and used as an external pre-shared key with an
+ * ephemeral key exchange (RFC 8446, 2.2), so a secret that leaks later does not reveal recorded
+ * sessions. An eavesdropper can test guesses of the secret offline. Safe from any thread. */
+#ifndef CATENA_BASE_TLS_SHARED_KEY_H
+#define CATENA_BASE_TLS_SHARED_KEY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct shared_key;
+
+/* NULL: OpenSSL lacks an algorithm. */
+struct shared_key *shared_key_new(const char *secret);
+void shared_key_free(struct shared_key *key);
+
+struct shared_key_socket {
+    int fd; /* connected and non-blocking; the caller closes it, and handles SIGPIPE */
+    bool is_dialed;
+    /* Waits for POLLIN or POLLOUT. False abandons the exchange. */
+    bool (*wait)(void *context, int fd, short events);
+    void *context;
+};
+
+enum shared_key_outcome { SHARED_KEY_OK, SHARED_KEY_WRONG_SECRET, SHARED_KEY_FAILED };
+
+/* Each side sends one string and receives the other's, which must fit in `size` bytes with its
+ * NUL. Nothing is sent before the peer has proved that it knows the secret. */
+enum shared_key_outcome shared_key_exchange(const struct shared_key *key,
+                                            const struct shared_key_socket *socket,
+                                            const char *ours, char *ret_theirs, size_t size);
+
+#endif

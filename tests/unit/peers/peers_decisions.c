@@ -1,0 +1,218 @@
+/* The pure parts of tools/catena/peers, case by case. */
+#include "base/contract.h"
+#include "tests/unit/base/suite.h"
+#include "tools/catena/peers/founding.h"
+#include "tools/catena/peers/membership.h"
+
+enum { PORT = 7000, OURS = 1, THEIRS = 2 };
+enum answer {
+    PENDING,
+    SILENT,
+    WRONG_SECRET,
+    SELF,
+    NEW,
+    OTHER_LIST,
+    STATELESS,
+    FOUNDER,
+    MEMBER,
+    FOREIGN,
+    ANSWERS
+};
+
+static struct survey survey;
+static struct host_state state;
+static struct text why;
+static struct founding_facts start;
+
+static void hear(size_t index, enum answer answer)
+{
+    static const enum contact_status statuses[] = {CONTACT_PENDING, CONTACT_FAILED,
+                                                   CONTACT_WRONG_SECRET, CONTACT_SELF};
+    struct contact *contact = &survey.contacts[index];
+    struct greeting *greeting = &contact->greeting;
+    *contact = (struct contact){.status = answer <= SELF ? statuses[answer] : CONTACT_ANSWERED,
+                                .local_name = "10.0.0.9"};
+    greeting->process.bytes[0] = answer == SELF ? UINT8_MAX : (uint8_t)(index + 1);
+    text_format(greeting->peers, sizeof greeting->peers, "%s",
+                answer == OTHER_LIST ? "a:7000" : survey.list.text);
+    if (answer >= STATELESS)
+        greeting->state.cluster.bytes[0] = answer == FOREIGN ? THEIRS : OURS;
+    if (answer >= FOUNDER)
+        greeting->state.phase = answer == FOUNDER ? HOST_FOUNDING : HOST_MEMBER;
+}
+
+static void begin(enum host_phase phase, enum answer a, enum answer b, enum answer c)
+{
+    PRE(peer_list_parse("a,b,c", PORT, &survey.list, &why));
+    survey.caller.state.phase = HOST_NEW;
+    state = (struct host_state){.phase = phase, .name = "a", .number = phase != HOST_NEW};
+    state.cluster.bytes[0] = phase == HOST_NEW ? 0 : OURS;
+    start = (struct founding_facts){.state = &state, .survey = &survey, .has_listened = true};
+    hear(0, a);
+    hear(1, b);
+    hear(2, c);
+}
+
+static enum founding_action decide(void)
+{
+    const struct greeting *member = NULL;
+    text_clear(&why);
+    return founding_decide(&start, &member, &why);
+}
+
+static void expect(enum founding_action action, const char *words)
+{
+    ck_assert_int_eq(decide(), action);
+    ck_assert_msg(strstr(text_cstr(&why), words) != NULL, "%s", text_cstr(&why));
+}
+
+START_TEST(a_list_is_the_same_however_it_is_written)
+{
+    ck_assert(peer_list_parse("C, [FD00::1]:8000,a:7000,", PORT, &survey.list, &why));
+    ck_assert_str_eq(survey.list.text, "[fd00::1]:8000,a:7000,c:7000");
+    static const char *const bad[] = {
+        "a,A",     "a:",       "a:0",      "a:65535", "a:+1", ":1",
+        "fd00::1", "[fd00::1", "http://a", "0.0.0.0", "--a",  "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q"};
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++)
+        ck_assert_msg(!peer_list_parse(bad[i], PORT, &survey.list, &why), "%s", bad[i]);
+}
+END_TEST
+
+START_TEST(of_all_combinations_of_answers_one_creates_a_cluster)
+{
+    for (unsigned n = 0; n < ANSWERS * ANSWERS * ANSWERS; n++) {
+        enum answer a = n % ANSWERS, b = n / ANSWERS % ANSWERS, c = n / ANSWERS / ANSWERS;
+        int members = (a == MEMBER) + (b == MEMBER) + (c == MEMBER);
+        int foreign = (a == FOREIGN) + (b == FOREIGN) + (c == FOREIGN);
+        bool is_first = a == SELF && b == NEW && c == NEW;
+        begin(HOST_NEW, a, b, c);
+        if ((members > 0) != (foreign > 0))
+            ck_assert_int_eq(decide(), FOUNDING_JOIN);
+        else
+            ck_assert_int_eq(decide(), is_first ? FOUNDING_CREATE : FOUNDING_WAIT);
+        state.cluster.bytes[0] = OURS; /* only its state files are lost */
+        ck_assert_int_eq(decide(), foreign > 1   ? FOUNDING_REFUSE
+                                   : members > 0 ? FOUNDING_JOIN
+                                                 : FOUNDING_WAIT);
+        state.phase = HOST_FOUNDING;
+        ck_assert_int_eq(decide() == FOUNDING_CREATE, is_first);
+        state.phase = HOST_MEMBER;
+        ck_assert_int_eq(decide(), foreign > 1 ? FOUNDING_REFUSE : FOUNDING_RESUME);
+    }
+}
+END_TEST
+
+START_TEST(a_waiting_host_says_what_is_wrong)
+{
+    begin(HOST_NEW, SELF, WRONG_SECRET, OTHER_LIST);
+    expect(FOUNDING_WAIT, "b:7000 has a different cluster secret");
+    expect(FOUNDING_WAIT, "c:7000 has a different peer list (a:7000; here: a:7000,b:7000,c:7000)");
+    begin(HOST_NEW, SELF, NEW, SELF);
+    expect(FOUNDING_WAIT, "c:7000 is the same host as a");
+    begin(HOST_NEW, SELF, MEMBER, FOREIGN);
+    expect(FOUNDING_WAIT, "c:7000 belongs to another cluster");
+}
+END_TEST
+
+START_TEST(an_unlisted_member_prevents_a_second_cluster)
+{
+    begin(HOST_NEW, SELF, NEW, NEW);
+    start.has_listened = false;
+    expect(FOUNDING_WAIT, "existing cluster");
+    start.has_listened = true;
+    survey.caller.state = (struct host_state){.phase = HOST_MEMBER, .cluster = {{OURS}}};
+    expect(FOUNDING_JOIN, "");
+}
+END_TEST
+
+START_TEST(a_lost_master_is_restored_only_on_request_and_beside_no_other)
+{
+    begin(HOST_MEMBER, SELF, MEMBER, SILENT);
+    start.wants_restore = true;
+    expect(FOUNDING_RESUME, "");
+    survey.contacts[1].greeting.master_id = 201;
+    expect(FOUNDING_REFUSE, "still runs a master");
+    start.has_master = true;
+    expect(FOUNDING_RESUME, "");
+
+    begin(HOST_MEMBER, SELF, NEW, NEW);
+    survey.list.count = 0;
+    state.name[0] = '\0';
+    expect(FOUNDING_REFUSE, "--restore");
+    state.phase = HOST_NEW;
+    expect(FOUNDING_RECOVER, "");
+}
+END_TEST
+
+START_TEST(a_host_changes_its_name_only_on_evidence)
+{
+    begin(HOST_MEMBER, SILENT, MEMBER, MEMBER);
+    ck_assert_str_eq(survey_own_name(&survey, "a"), "a");
+    ck_assert_str_eq(survey_own_name(&survey, "b"), "10.0.0.9");
+    ck_assert_str_eq(survey_own_name(&survey, "10.0.0.8"), "10.0.0.9");
+    hear(0, SELF);
+    ck_assert_str_eq(survey_own_name(&survey, "10.0.0.9"), "a");
+    begin(HOST_MEMBER, SILENT, SILENT, SILENT);
+    survey.called_as[0] = 'x';
+    ck_assert_str_eq(survey_own_name(&survey, "10.0.0.8"), "10.0.0.8");
+    ck_assert_str_eq(survey_own_name(&survey, ""), "x");
+}
+END_TEST
+
+START_TEST(a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id)
+{
+    struct catena_master masters[] = {{201, "b:7000", true, true, 0},
+                                      {301, "c:7000", false, true, 0},
+                                      {101, "a:7000", false, false, 0}};
+    struct catena_node nodes[] = {{.node = 102, .state = "alive"},
+                                  {.node = 201, .state = "alive"},
+                                  {.node = 301, .state = "alive"}};
+    struct catena_cluster view = {
+        .masters = masters, .master_count = 3, .nodes = nodes, .node_count = 3};
+    struct membership_facts facts = {
+        .state = &state, .survey = &survey, .view = &view, .self = {"a", PORT}};
+    uint32_t id = 0;
+    survey.list.count = 0;
+    state = (struct host_state){.number = 1, .last_master_id = 101};
+    ck_assert(membership_master_change(&facts, &id) == MEMBERSHIP_REMOVE_MASTER && id == 101);
+    view.master_count = 2;
+    ck_assert(membership_master_change(&facts, &id) == MEMBERSHIP_START_MASTER && id == 102);
+    facts.master_id = id;
+    ck_assert(membership_master_change(&facts, &id) == MEMBERSHIP_ADD_MASTER && id == 102);
+    view.master_count = 1;
+    view.node_count = 2; /* two hosts keep one master */
+    ck_assert_int_eq(membership_master_change(&facts, &id), MEMBERSHIP_NOTHING);
+    ck_assert_uint_eq(host_next_id(1, 199), 101);
+}
+END_TEST
+
+START_TEST(replicas_grow_once_and_never_against_the_operator)
+{
+    struct catena_node nodes[] = {{.node = 101, .state = "alive"},
+                                  {.node = 102, .state = "alive"},
+                                  {.node = 201, .state = "alive"},
+                                  {.node = 301, .state = "alive"},
+                                  {.node = 401, .state = "alive"}};
+    static const uint32_t expected[] = {0, 2, 3, 3, 3};
+    struct catena_cluster view = {.nodes = nodes, .chain_count = 1};
+    struct membership_facts facts = {.state = &state, .view = &view};
+    state = (struct host_state){.number = HOST_NUMBER_FOUNDER};
+    for (size_t i = 0; i < ARRAY_COUNT(nodes); i++) {
+        view.node_count = i + 1;
+        ck_assert_uint_eq(membership_grown_to(&facts), expected[i]);
+    }
+    facts.replicas = 1;
+    ck_assert_uint_eq(membership_grown_to(&facts), 0);
+    facts.replicas = 0;
+    state.grown_to = 3;
+    ck_assert_uint_eq(membership_grown_to(&facts), 0);
+}
+END_TEST
+
+SUITE_MAIN("peers_decisions", a_list_is_the_same_however_it_is_written,
+           of_all_combinations_of_answers_one_creates_a_cluster, a_waiting_host_says_what_is_wrong,
+           an_unlisted_member_prevents_a_second_cluster,
+           a_lost_master_is_restored_only_on_request_and_beside_no_other,
+           a_host_changes_its_name_only_on_evidence,
+           a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id,
+           replicas_grow_once_and_never_against_the_operator)

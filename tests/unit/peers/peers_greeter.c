@@ -1,0 +1,120 @@
+/* Greetings over real sockets on loopback, and the TLS beneath them. */
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/system/listener.h"
+#include "base/tls/shared_key.h"
+#include "tests/unit/base/suite.h"
+#include "tests/unit/tls/certificates.h"
+#include "tools/catena/peers/greeter.h"
+#include "tools/catena/peers/peers.h"
+
+static const char SECRET[] = "the secret of this test";
+static struct survey survey;
+static struct text why;
+
+static int listen_as(struct peer *ret_peer)
+{
+    char address[PEER_ADDRESS_SIZE];
+    int fd = listener_open("127.0.0.1:0", 16, &why);
+    ck_assert_int_ge(fd, 0);
+    ck_assert(
+        peer_parse(slice_of_text(listener_address(fd, address, sizeof address)), 0, ret_peer));
+    ret_peer->port -= PEERS_PORT_JOIN;
+    return fd;
+}
+
+/* The timeout of the test is the deadline. */
+static void await_status(struct greeter *greeter, size_t index, enum contact_status status)
+{
+    for (greeter_get_survey(greeter, &survey); survey.contacts[index].status != status;
+         greeter_get_survey(greeter, &survey))
+        (void)poll(NULL, 0, 5);
+}
+
+START_TEST(only_hosts_with_the_secret_get_the_authority)
+{
+    static struct peer_list list = {.count = 4};
+    static const struct greeting greetings[] = {
+        {.process = {{1}}},
+        {.process = {{2}},
+         .state = {.phase = HOST_MEMBER, .cluster = {{7}}, .number = 1, .authority = "key\n"}},
+        {.process = {{3}}},
+    };
+    int fds[4]; /* the last one never answers */
+    struct greeter *greeters[3];
+    for (size_t i = 0; i < 4; i++)
+        fds[i] = listen_as(&list.items[i]);
+    for (size_t i = 0; i < 3; i++) {
+        greeters[i] = greeter_start(fds[i], i < 2 ? SECRET : "another", &list, &greetings[i], &why);
+        ck_assert_ptr_nonnull(greeters[i]);
+    }
+    await_status(greeters[0], 0, CONTACT_SELF);
+    await_status(greeters[0], 2, CONTACT_WRONG_SECRET);
+    await_status(greeters[0], 3, CONTACT_FAILED);
+    await_status(greeters[0], 1, CONTACT_ANSWERED);
+    ck_assert_str_eq(survey.contacts[1].greeting.state.authority, "key\n");
+    ck_assert_str_eq(survey.contacts[1].local_name, "127.0.0.1");
+    await_status(greeters[2], 1, CONTACT_WRONG_SECRET);
+    ck_assert_str_eq(survey.contacts[1].greeting.state.authority, "");
+    ck_assert_str_eq(survey.caller.state.authority, "");
+    for (size_t i = 0; i < 3; i++)
+        greeter_stop(greeters[i]);
+    close(fds[3]);
+}
+END_TEST
+
+struct ordinary_server {
+    SSL *ssl;
+    size_t received;
+};
+
+/* Runs the server whenever the client waits for it. */
+static bool serve(void *context, int fd, short events)
+{
+    struct ordinary_server *server = context;
+    char bytes[64];
+    size_t length = 0;
+    if (SSL_read_ex(server->ssl, bytes, sizeof bytes, &length) == 1)
+        server->received += length;
+    return poll(&(struct pollfd){.fd = fd, .events = events}, 1, 0) == 1;
+}
+
+START_TEST(a_server_with_a_certificate_instead_of_the_secret_is_sent_nothing)
+{
+    struct certificates certificates;
+    certificates_init(&certificates, 1);
+    SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+    struct text pem = certificates_issue(&certificates, CERTIFICATE_NODE, 1, 0, 3600);
+    struct certificate *certificate = certificate_parse(text_cstr(&pem), &why);
+    ck_assert_int_eq(SSL_CTX_use_cert_and_key(context, certificate->own, certificate->key, NULL, 1),
+                     1);
+    int fds[2];
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
+    struct ordinary_server server = {.ssl = SSL_new(context)};
+    SSL_set_fd(server.ssl, fds[1]);
+    SSL_set_accept_state(server.ssl);
+
+    char reply[64];
+    struct shared_key *key = shared_key_new(SECRET);
+    const struct shared_key_socket socket = {
+        .fd = fds[0], .is_dialed = true, .wait = serve, .context = &server};
+    ck_assert_int_eq(shared_key_exchange(key, &socket, "key", reply, sizeof reply),
+                     SHARED_KEY_FAILED);
+    (void)serve(&server, fds[0], POLLIN);
+    ck_assert(SSL_is_init_finished(server.ssl));
+    ck_assert_uint_eq(server.received, 0);
+
+    shared_key_free(key);
+    SSL_free(server.ssl);
+    SSL_CTX_free(context);
+    certificate_free(certificate);
+    text_release(&pem);
+    certificates_release(&certificates);
+}
+END_TEST
+
+SUITE_MAIN("peers_greeter", only_hosts_with_the_secret_get_the_authority,
+           a_server_with_a_certificate_instead_of_the_secret_is_sent_nothing)

@@ -1,0 +1,168 @@
+#include "tools/catena/peers/founding.h"
+
+#include "base/planted.h"
+
+static bool is_member(const struct greeting *greeting)
+{
+    return greeting != NULL && greeting->state.phase == HOST_MEMBER;
+}
+
+/* A member of that cluster, or of any if it is zero. */
+static const struct greeting *find_member(const struct survey *survey, const struct uuid *cluster)
+{
+    for (size_t i = 0; i <= survey->list.count; i++) {
+        const struct greeting *greeting = survey_greeting(survey, i);
+        if (is_member(greeting) &&
+            (uuid_is_zero(cluster) || uuid_equal(cluster, &greeting->state.cluster)))
+            return greeting;
+    }
+    return NULL;
+}
+
+static size_t count_members(const struct survey *survey, const struct uuid *cluster)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < survey->list.count; i++) {
+        const struct greeting *greeting = survey_greeting(survey, i);
+        count += is_member(greeting) && uuid_equal(cluster, &greeting->state.cluster);
+    }
+    return count;
+}
+
+/* Describes a listed member of another cluster that has at least that many listed members. */
+static bool describe_other_cluster(const struct survey *survey, const struct uuid *cluster,
+                                   size_t members, const char *preface, struct text *why)
+{
+    for (size_t i = 0; i < survey->list.count; i++) {
+        const struct greeting *greeting = survey_greeting(survey, i);
+        if (is_member(greeting) && !uuid_equal(cluster, &greeting->state.cluster) &&
+            count_members(survey, &greeting->state.cluster) >= members) {
+            text_append(why, "%s: ", preface);
+            return survey_describe_problem(survey, i, cluster, why);
+        }
+    }
+    return false;
+}
+
+static bool describe_problems(const struct founding_facts *facts, struct text *why)
+{
+    const struct survey *survey = facts->survey;
+    bool has_any = false;
+    struct text problem;
+    text_init(&problem);
+    for (size_t i = 0; i < survey->list.count; i++) {
+        if (PLANTED(R69_SILENT_HOST_IS_NEW) && survey->contacts[i].status == CONTACT_FAILED)
+            continue;
+        text_clear(&problem);
+        if (!survey_describe_problem(survey, i, &facts->state->cluster, &problem))
+            continue;
+        text_append(why, "%s%s", has_any ? "; " : "the other hosts: ", text_cstr(&problem));
+        has_any = true;
+    }
+    text_release(&problem);
+    return has_any;
+}
+
+static bool may_create(const struct founding_facts *facts, struct text *why)
+{
+    const struct survey *survey = facts->survey;
+    char address[PEER_ADDRESS_SIZE];
+    if (describe_problems(facts, why))
+        return false;
+    if (survey->list.count > 0 && survey->contacts[0].status != CONTACT_SELF) {
+        text_append(why, "%s to create the cluster", peer_address(survey->list.items, 0, address));
+        return false;
+    }
+    for (size_t i = 0; i < survey->list.count; i++) {
+        const struct greeting *greeting = survey_greeting(survey, i);
+        if (greeting != NULL && !uuid_is_zero(&greeting->state.cluster)) {
+            text_append(why, "%s, whose directories belong to a cluster, to start it",
+                        peer_address(&survey->list.items[i], 0, address));
+            return false;
+        }
+    }
+    if (!facts->has_listened)
+        text_append(why, "a moment, in case an existing cluster knows this host");
+    return facts->has_listened;
+}
+
+static enum founding_action decide_with_lost_state(const struct founding_facts *facts,
+                                                   struct text *why)
+{
+    if (facts->survey->list.count <= 1 && survey_is_complete(facts->survey) &&
+        (facts->survey->list.count == 0 || facts->survey->contacts[0].status == CONTACT_SELF) &&
+        facts->has_listened)
+        return FOUNDING_RECOVER;
+    text_append(why, "another host of this cluster, because host/state is missing or corrupt in "
+                     "every directory");
+    return FOUNDING_WAIT;
+}
+
+/* --restore may have been left among the options, or given to every host. */
+static enum founding_action decide_restore(const struct founding_facts *facts, struct text *why)
+{
+    if (facts->state->phase != HOST_MEMBER) {
+        text_append(
+            why,
+            "--restore needs a data directory of the cluster: use it on a host that still has one");
+        return FOUNDING_REFUSE;
+    }
+    for (size_t i = 0; i <= facts->survey->list.count; i++) {
+        const struct greeting *greeting = survey_greeting(facts->survey, i);
+        if (is_member(greeting) && greeting->master_id != 0 &&
+            uuid_equal(&greeting->state.cluster, &facts->state->cluster)) {
+            text_append(why,
+                        "--restore: %s still runs a master. If most masters work, leave out "
+                        "--restore; otherwise stop that host and move its master/ directory aside",
+                        greeting->state.name);
+            return FOUNDING_REFUSE;
+        }
+    }
+    if (!facts->has_listened)
+        text_append(why, "a moment, in case another host still runs a master");
+    return facts->has_listened ? FOUNDING_RESUME : FOUNDING_WAIT;
+}
+
+static enum founding_action decide_resume(const struct founding_facts *facts, struct text *why)
+{
+    bool was_always_alone = facts->state->name[0] == '\0';
+    if (facts->has_master || !was_always_alone)
+        return FOUNDING_RESUME;
+    text_append(why, "no directory holds the master of this cluster: mount the missing disk, or if "
+                     "it is lost, start once with --restore and a backup of the master");
+    return FOUNDING_REFUSE;
+}
+
+enum founding_action founding_decide(const struct founding_facts *facts,
+                                     const struct greeting **ret_member, struct text *why)
+{
+    const struct host_state *state = facts->state;
+    const struct survey *survey = facts->survey;
+    bool has_cluster = !uuid_is_zero(&state->cluster);
+    if (has_cluster && describe_other_cluster(
+                           survey, &state->cluster, survey->list.count / 2 + 1,
+                           "the data directories are not of the cluster of most listed hosts", why))
+        return FOUNDING_REFUSE;
+    if (facts->wants_restore && !facts->has_master)
+        return decide_restore(facts, why);
+    if (state->phase == HOST_MEMBER)
+        return decide_resume(facts, why);
+
+    const struct greeting *member = find_member(survey, &state->cluster);
+    if (state->phase == HOST_FOUNDING) {
+        /* The state may be an outdated copy, from a disk that missed the change to HOST_MEMBER. */
+        if (member != NULL || facts->has_served)
+            return FOUNDING_RESUME;
+        return facts->has_master || may_create(facts, why) ? FOUNDING_CREATE : FOUNDING_WAIT;
+    }
+    if (member != NULL) {
+        if (!has_cluster && describe_other_cluster(survey, &member->state.cluster, 1,
+                                                   "the listed hosts to agree on one cluster", why))
+            return FOUNDING_WAIT;
+        *ret_member = member;
+        return FOUNDING_JOIN;
+    }
+    if (has_cluster)
+        return decide_with_lost_state(facts, why);
+    return may_create(facts, why) ? FOUNDING_CREATE : FOUNDING_WAIT;
+}

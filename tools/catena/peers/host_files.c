@@ -1,0 +1,192 @@
+#include "tools/catena/peers/host_files.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/daemon/log.h"
+#include "base/system/file.h"
+#include "base/tls/issue.h"
+
+enum { DAY_S = 86400, IDENTITY_BYTES_MAX = 1024 };
+
+static const char *state_path(const char *directory, char out[PATH_MAX])
+{
+    return text_format(out, PATH_MAX, "%s/host/state", directory);
+}
+
+static enum err write_host_file(const char *directory, const char *path, const struct text *text)
+{
+    char parent[PATH_MAX];
+    enum err err = directory_make(text_format(parent, sizeof parent, "%s/host", directory));
+    return err != ERR_OK ? err : file_write(path, slice_of_text(text_cstr(text)));
+}
+
+static void log_state_error(const char *event, const char *path, enum err err)
+{
+    char quoted[PATH_MAX];
+    log_warning(event, "file=%s err=%s", log_quote(slice_of_text(path), quoted, sizeof quoted),
+                err_name(err));
+}
+
+static enum err read_state(const char *directory, struct host_state *ret_state)
+{
+    char path[PATH_MAX];
+    struct buf *bytes = NULL;
+    /* Kubernetes makes every file of a volume accessible to the pod's group. */
+    (void)chmod(state_path(directory, path), 0600);
+    enum err err = file_read(path, HOST_TEXT_SIZE, &bytes);
+    if (err == ERR_TOO_LARGE || (err == ERR_OK && !host_state_decode(buf_slice(bytes), ret_state)))
+        err = ERR_CORRUPT;
+    buf_unref(bytes);
+    if (err != ERR_OK && err != ERR_NOT_FOUND)
+        log_state_error("host_state_unreadable", path, err);
+    return err;
+}
+
+bool host_state_load(const struct peers_options *options, struct host_state *ret_state,
+                     struct text *why)
+{
+    const char *first = NULL;
+    const char *unreadable = NULL;
+    *ret_state = (struct host_state){.cluster = options->cluster};
+    for (size_t i = 0; i < options->disk_count; i++) {
+        const struct peers_disk *disk = &options->disks[i];
+        struct host_state copy = {.cluster = options->cluster, .number = disk->node_id / HOST_IDS};
+        enum err err = read_state(disk->directory, &copy);
+        if (err != ERR_OK && err != ERR_NOT_FOUND && err != ERR_CORRUPT)
+            unreadable = disk->directory;
+        if (copy.number == 0)
+            continue;
+        bool is_foreign = first != NULL && !uuid_equal(&copy.cluster, &ret_state->cluster);
+        if (is_foreign || (first != NULL && copy.number != ret_state->number)) {
+            text_append(why,
+                        "%s and %s belong to different %s: leave out the one that is not this "
+                        "host's, or replace it with an empty directory",
+                        first, disk->directory, is_foreign ? "clusters" : "hosts of the cluster");
+            return false;
+        }
+        if (first == NULL || copy.sequence > ret_state->sequence)
+            *ret_state = copy;
+        first = first == NULL ? disk->directory : first;
+    }
+    if (ret_state->phase != HOST_NEW || unreadable == NULL)
+        return true;
+    text_append(why, "cannot read %s/host/state: check its owner, and the disk", unreadable);
+    return false;
+}
+
+static bool has_copy(const char *directory, const struct text *encoded)
+{
+    char path[PATH_MAX];
+    struct buf *bytes = NULL;
+    bool is_same = file_read(state_path(directory, path), HOST_TEXT_SIZE, &bytes) == ERR_OK &&
+                   slice_equal(buf_slice(bytes), slice_of_text(text_cstr(encoded)));
+    buf_unref(bytes);
+    return is_same;
+}
+
+bool host_state_store(const struct peers_options *options, struct host_state *state,
+                      struct text *why)
+{
+    char path[PATH_MAX] = "";
+    enum err err = ERR_OK;
+    bool is_stored = false;
+    struct text encoded;
+    text_init(&encoded);
+    host_state_encode(state, &encoded);
+    for (size_t i = 0; i < options->disk_count && !is_stored; i++)
+        is_stored = has_copy(options->disks[i].directory, &encoded);
+    if (!is_stored) {
+        state->sequence++;
+        host_state_encode(state, &encoded);
+    }
+    for (size_t i = 0; i < options->disk_count; i++) {
+        const char *directory = options->disks[i].directory;
+        if (has_copy(directory, &encoded))
+            continue;
+        err = write_host_file(directory, state_path(directory, path), &encoded);
+        if (err == ERR_OK)
+            is_stored = true;
+        else if (is_stored || i + 1 < options->disk_count)
+            log_state_error("host_state_not_written", path, err);
+    }
+    text_release(&encoded);
+    if (!is_stored)
+        text_append(why, "cannot write %s: %s", path, err_text(err));
+    return is_stored;
+}
+
+uint32_t host_master_id(const char *home)
+{
+    static const char key[] = "\nid=";
+    char path[PATH_MAX];
+    char lines[IDENTITY_BYTES_MAX + 1] = "";
+    struct buf *bytes = NULL;
+    text_format(path, sizeof path, "%s/master/identity", home);
+    if (file_read(path, IDENTITY_BYTES_MAX, &bytes) != ERR_OK)
+        return 0;
+    memcpy(lines, bytes->data, bytes->length);
+    buf_unref(bytes);
+    const char *line = strstr(lines, key);
+    return line == NULL ? 0 : (uint32_t)strtoul(line + strlen(key), NULL, 10);
+}
+
+bool host_master_is_initialized(const char *home)
+{
+    char path[PATH_MAX];
+    return access(text_format(path, sizeof path, "%s/master/founded", home), F_OK) == 0;
+}
+
+const char *host_certificate_path(const char *directory, enum certificate_role role,
+                                  char out[PATH_MAX])
+{
+    return text_format(out, PATH_MAX, "%s/host/%s.pem", directory, certificate_role_name(role));
+}
+
+/* For how long the file remains valid for that holder; 0: it is not. */
+static int64_t seconds_left(const struct certificate *authority, const char *path,
+                            const struct certificate_name *holder, int64_t now_s)
+{
+    char reason[256];
+    struct certificate_name name;
+    struct text ignored;
+    text_init(&ignored);
+    struct certificate *found = certificate_read(path, &ignored);
+    bool is_valid =
+        found != NULL &&
+        certificate_judge(authority, found->own, false, now_s, &name, reason, sizeof reason) &&
+        name.role == holder->role && name.number == holder->number;
+    int64_t left_s = is_valid ? found->ends_s - now_s : 0;
+    certificate_free(found);
+    text_release(&ignored);
+    return left_s;
+}
+
+enum host_renewal host_certificate_renew(const struct certificate *authority, const char *directory,
+                                         enum certificate_role role, uint32_t number, int64_t now_s,
+                                         struct text *why)
+{
+    const struct certificate_name holder = {
+        .cluster = authority->name.cluster, .role = role, .number = number};
+    char path[PATH_MAX];
+    struct stat status;
+    if (stat(host_certificate_path(directory, role, path), &status) == 0 &&
+        (status.st_mode & 077) != 0)
+        (void)chmod(path, 0600);
+    int64_t left_s = seconds_left(authority, path, &holder, now_s);
+    if (left_s >= (int64_t)HOST_CERTIFICATE_RENEW_DAYS * DAY_S)
+        return HOST_RENEWAL_NOT_DUE;
+
+    struct text pem;
+    text_init(&pem);
+    bool is_issued = issue_certificate(authority, &holder, slice_of_text(""), now_s,
+                                       (int64_t)HOST_CERTIFICATE_DAYS * DAY_S, &pem, why);
+    enum err err = is_issued ? write_host_file(directory, path, &pem) : ERR_OK;
+    text_release(&pem);
+    if (is_issued && err == ERR_OK)
+        return HOST_RENEWAL_DONE;
+    if (is_issued)
+        text_append(why, "cannot write %s: %s", path, err_text(err));
+    return left_s > 0 ? HOST_RENEWAL_POSTPONED : HOST_RENEWAL_FAILED;
+}

@@ -1,0 +1,42 @@
+/* The files under DIR/host/: a copy of the host's state in every directory, and certificates. */
+#ifndef CATENA_TOOLS_CATENA_HOST_FILES_H
+#define CATENA_TOOLS_CATENA_HOST_FILES_H
+
+#include <limits.h>
+
+#include "base/tls/certificate.h"
+#include "tools/catena/peers/host_state.h"
+#include "tools/catena/peers/types.h"
+
+enum { HOST_CERTIFICATE_DAYS = 90, HOST_CERTIFICATE_RENEW_DAYS = 60 };
+
+/* Reads the newest intact copy; without one, the state is HOST_NEW. False: the directories belong
+ * to different hosts or clusters, or a copy exists and none can be read; `why` says which. */
+bool host_state_load(const struct peers_options *options, struct host_state *ret_state,
+                     struct text *why);
+/* Brings every copy up to date, and writes none that is. False: no directory has this state. */
+bool host_state_store(const struct peers_options *options, struct host_state *state,
+                      struct text *why);
+
+/* The id in the master's directory; 0: there is none. */
+uint32_t host_master_id(const char *home);
+/* True once the master has created its Raft log. */
+bool host_master_is_initialized(const char *home);
+
+const char *host_certificate_path(const char *directory, enum certificate_role role,
+                                  char out[PATH_MAX]);
+
+enum host_renewal {
+    HOST_RENEWAL_NOT_DUE,
+    HOST_RENEWAL_DONE,
+    HOST_RENEWAL_POSTPONED, /* the file cannot be replaced, but is still valid; see `why` */
+    HOST_RENEWAL_FAILED,    /* there is no valid certificate; see `why` */
+};
+
+/* Issues the certificate if it is missing, unusable or has less than HOST_CERTIFICATE_RENEW_DAYS
+ * left. */
+enum host_renewal host_certificate_renew(const struct certificate *authority, const char *directory,
+                                         enum certificate_role role, uint32_t number, int64_t now_s,
+                                         struct text *why);
+
+#endif

@@ -1,0 +1,260 @@
+#include "tools/catena/peers/membership.h"
+
+#include "base/features.h"
+#include "base/planted.h"
+#include "tools/catena/peers/types.h"
+
+static uint32_t lower(size_t a, uint32_t b)
+{
+    return a < b ? (uint32_t)a : b;
+}
+
+static bool is_usable(const struct catena_cluster *view, const struct catena_node *node)
+{
+    for (size_t i = 0; i < view->drain_count; i++)
+        if (view->drains[i].node == node->node)
+            return false;
+    return strcmp(node->state, "alive") == 0;
+}
+
+static size_t count_usable_nodes(const struct catena_cluster *view, uint32_t host)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < view->node_count; i++)
+        count += view->nodes[i].node / HOST_IDS == host && is_usable(view, &view->nodes[i]);
+    return count;
+}
+
+static size_t count_all_usable_nodes(const struct catena_cluster *view)
+{
+    size_t nodes = 0;
+    for (size_t i = 0; i < view->node_count; i++)
+        nodes += is_usable(view, &view->nodes[i]);
+    return nodes;
+}
+
+/* The lowest host number above `after` that has a usable node; 0: none. */
+static uint32_t next_live_host(const struct catena_cluster *view, uint32_t after)
+{
+    uint32_t next = 0;
+    for (size_t i = 0; i < view->node_count; i++) {
+        uint32_t host = view->nodes[i].node / HOST_IDS;
+        if (host > after && (next == 0 || host < next) && is_usable(view, &view->nodes[i]))
+            next = host;
+    }
+    return next;
+}
+
+static uint32_t count_live_hosts(const struct catena_cluster *view, uint32_t limit)
+{
+    uint32_t count = 0;
+    for (uint32_t host = next_live_host(view, 0); host != 0 && count < limit;
+         host = next_live_host(view, host))
+        count++;
+    return count;
+}
+
+static bool has_master(const struct catena_cluster *view, uint32_t host)
+{
+    for (size_t i = 0; i < view->master_count; i++)
+        if (view->masters[i].master / HOST_IDS == host)
+            return true;
+    return false;
+}
+
+static uint32_t leader_of(const struct catena_cluster *view)
+{
+    for (size_t i = 0; i < view->master_count; i++)
+        if (view->masters[i].is_leader)
+            return view->masters[i].master;
+    return 0;
+}
+
+static bool leads(const struct membership_facts *facts)
+{
+    return facts->master_id != 0 && leader_of(facts->view) == facts->master_id;
+}
+
+static bool is_own_address(const struct membership_facts *facts, size_t offset, const char *address)
+{
+    char own[PEER_ADDRESS_SIZE];
+    return strcmp(peer_address(&facts->self, offset, own), address) == 0;
+}
+
+static bool has_joined(const struct membership_facts *facts, const struct contact *contact)
+{
+    const struct greeting *greeting = &contact->greeting;
+    return contact->status == CONTACT_SELF ||
+           (contact->status == CONTACT_ANSWERED && greeting->state.phase == HOST_MEMBER &&
+            uuid_equal(&greeting->state.cluster, &facts->state->cluster) &&
+            count_usable_nodes(facts->view, greeting->state.number) >= greeting->disk_count);
+}
+
+/* The listed hosts, from the first, that have joined with all their nodes. */
+static size_t count_joined(const struct membership_facts *facts)
+{
+    size_t count = 0;
+    while (count < facts->survey->list.count && has_joined(facts, &facts->survey->contacts[count]))
+        count++;
+    return count;
+}
+
+/* By the view, not by greetings, so that all hosts reach the same answer. */
+static bool is_listed(const struct membership_facts *facts, uint32_t host)
+{
+    const struct peer_list *list = &facts->survey->list;
+    char address[PEER_ADDRESS_SIZE];
+    for (size_t i = 0; i < facts->view->node_count; i++) {
+        const struct catena_node *node = &facts->view->nodes[i];
+        for (size_t j = 0; node->node / HOST_IDS == host && j < list->count; j++)
+            if (strcmp(node->address, peer_address(&list->items[j], PEERS_PORT_NODES, address)) ==
+                0)
+                return true;
+    }
+    return false;
+}
+
+static uint32_t first_without_master(const struct membership_facts *facts, bool must_be_listed)
+{
+    uint32_t host = next_live_host(facts->view, 0);
+    while (host != 0 &&
+           (has_master(facts->view, host) || (must_be_listed && !is_listed(facts, host))))
+        host = next_live_host(facts->view, host);
+    return host;
+}
+
+/* Hosts take turns by number, the listed ones first. Two hosts keep one master, because two masters
+ * would need both. */
+static bool is_next_master(const struct membership_facts *facts)
+{
+    const struct catena_cluster *view = facts->view;
+    if (view->master_count >= MEMBERSHIP_MASTERS ||
+        count_live_hosts(view, MEMBERSHIP_MASTERS) < MEMBERSHIP_MASTERS)
+        return false;
+    uint32_t host = first_without_master(facts, true);
+    /* In a new cluster, the listed hosts are about to join. */
+    if (host == 0 && (view->chain_count > 0 || count_joined(facts) == facts->survey->list.count))
+        host = first_without_master(facts, false);
+    return host == facts->state->number;
+}
+
+enum membership_change membership_master_change(const struct membership_facts *facts,
+                                                uint32_t *ret_id)
+{
+    const struct catena_cluster *view = facts->view;
+    if (leader_of(view) == 0 || count_usable_nodes(view, facts->state->number) == 0)
+        return MEMBERSHIP_NOTHING;
+    for (size_t i = 0; i < view->master_count; i++) {
+        const struct catena_master *master = &view->masters[i];
+        bool was_here = master->master / HOST_IDS == facts->state->number ||
+                        is_own_address(facts, PEERS_PORT_MASTER, master->address);
+        if (was_here && master->master != facts->master_id && !master->is_reachable) {
+            *ret_id = master->master;
+            return PLANTED(R70_LOST_MASTER_RESTARTED) ? MEMBERSHIP_START_MASTER
+                                                      : MEMBERSHIP_REMOVE_MASTER;
+        }
+    }
+    if (!is_next_master(facts))
+        return MEMBERSHIP_NOTHING;
+    if (facts->master_id == 0) {
+        *ret_id = host_next_id(facts->state->number, facts->state->last_master_id);
+        return MEMBERSHIP_START_MASTER;
+    }
+    *ret_id = facts->master_id;
+    return MEMBERSHIP_ADD_MASTER;
+}
+
+/* A host that lost all its disks has a new number. Its old nodes are known by their addresses. */
+static bool is_former_number(const struct membership_facts *facts, uint32_t host)
+{
+    const struct catena_cluster *view = facts->view;
+    if (host == 0 || host > facts->state->number || count_usable_nodes(view, host) > 0)
+        return false;
+    for (size_t i = 0; i < view->node_count; i++) {
+        if (view->nodes[i].node / HOST_IDS != host)
+            continue;
+        for (size_t disk = 0; disk < facts->disk_count; disk++)
+            if (is_own_address(facts, PEERS_PORT_NODES + disk, view->nodes[i].address))
+                return true;
+    }
+    return false;
+}
+
+bool membership_is_replaced(const struct membership_facts *facts, const struct catena_node *node)
+{
+    const struct catena_cluster *view = facts->view;
+    /* Removal starts re-replication, so the new disks have to be there to receive it. */
+    if (strcmp(node->state, "down") != 0 ||
+        count_usable_nodes(view, facts->state->number) < facts->disk_count)
+        return false;
+    for (size_t disk = 0; disk < facts->disk_count; disk++)
+        if (facts->node_ids[disk] == node->node)
+            return false;
+    uint32_t host = node->node / HOST_IDS;
+    return host == facts->state->number || is_former_number(facts, host);
+}
+
+bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret_chains,
+                             uint32_t *ret_replicas, struct text *why)
+{
+    const struct catena_cluster *view = facts->view;
+    const struct survey *survey = facts->survey;
+    size_t joined = count_joined(facts);
+    if (joined < survey->list.count) { /* R69 */
+        char address[PEER_ADDRESS_SIZE];
+        text_append(why, "%s to join", peer_address(&survey->list.items[joined], 0, address));
+        return false;
+    }
+    const char *missing = NULL;
+    if (count_usable_nodes(view, facts->state->number) < facts->disk_count)
+        missing = "the nodes of this host to register";
+    else if (survey->list.count >= MEMBERSHIP_MASTERS && view->master_count < MEMBERSHIP_MASTERS)
+        missing = "three masters";
+    else if (!leads(facts))
+        missing = "the leader's host to create the chains";
+    if (missing != NULL) {
+        text_append(why, "%s", missing);
+        return false;
+    }
+    size_t nodes = count_all_usable_nodes(view);
+    uint32_t chains = lower(nodes * MEMBERSHIP_CHAINS_PER_NODE, MEMBERSHIP_CHAINS_MAX);
+    if (chains < MEMBERSHIP_CHAINS_MIN)
+        chains = MEMBERSHIP_CHAINS_MIN;
+    *ret_chains = facts->chains != 0 ? facts->chains : chains;
+    *ret_replicas = facts->replicas != 0 ? facts->replicas : lower(nodes, MEMBERSHIP_REPLICAS);
+    return true;
+}
+
+uint32_t membership_grown_to(const struct membership_facts *facts)
+{
+    if (facts->state->number != HOST_NUMBER_FOUNDER || facts->replicas != 0 ||
+        facts->view->chain_count == 0)
+        return 0;
+    uint32_t nodes = lower(count_all_usable_nodes(facts->view), MEMBERSHIP_REPLICAS);
+    return nodes > 1 && nodes > facts->state->grown_to ? nodes : 0;
+}
+
+bool membership_is_growing(const struct membership_facts *facts)
+{
+    const struct catena_cluster *view = facts->view;
+    if (count_usable_nodes(view, facts->state->number) == 0)
+        return true;
+    return count_live_hosts(view, MEMBERSHIP_MASTERS) == MEMBERSHIP_MASTERS &&
+           (view->master_count < MEMBERSHIP_MASTERS ||
+            (facts->replicas == 0 && view->chains[0].replicas < MEMBERSHIP_REPLICAS));
+}
+
+bool membership_wants_tls_only(const struct membership_facts *facts)
+{
+    return leads(facts) && !facts->view->tls_only && facts->view->features >= FEATURES_TRUST;
+}
+
+uint32_t membership_free_number(const struct catena_cluster *view)
+{
+    uint32_t id = HOST_NUMBER_FOUNDER * HOST_IDS;
+    for (size_t i = 0; i < view->node_count; i++)
+        id = view->nodes[i].node > id ? view->nodes[i].node : id;
+    for (size_t i = 0; i < view->master_count; i++)
+        id = view->masters[i].master > id ? view->masters[i].master : id;
+    return id / HOST_IDS + 1;
+}

@@ -1,0 +1,57 @@
+/* What a running host changes in its cluster: masters, nodes, chains and replicas (R70). Pure.
+ *
+ * Each decision follows from the current view, so it is simply made again after a crash or a failed
+ * request. A view may be outdated. That is safe, because the masters refuse a change that would
+ * cost them their quorum or a chain its data. */
+#ifndef CATENA_TOOLS_CATENA_MEMBERSHIP_H
+#define CATENA_TOOLS_CATENA_MEMBERSHIP_H
+
+#include "client/include/catena.h"
+#include "tools/catena/peers/survey.h"
+
+enum {
+    MEMBERSHIP_MASTERS = 3,
+    MEMBERSHIP_REPLICAS = 3,
+    MEMBERSHIP_CHAINS_PER_NODE = 16,
+    MEMBERSHIP_CHAINS_MIN = 64,
+    MEMBERSHIP_CHAINS_MAX = 256,
+};
+
+struct membership_facts {
+    const struct host_state *state;
+    const struct survey *survey;
+    const struct catena_cluster *view;
+    struct peer self;
+    uint32_t master_id;       /* of the master whose directory is on this host; 0: none */
+    const uint32_t *node_ids; /* in the order of the disks */
+    size_t disk_count;
+    uint32_t chains;   /* --chains; 0: not given */
+    uint32_t replicas; /* --replicas; 0: not given */
+};
+
+enum membership_change {
+    MEMBERSHIP_NOTHING,
+    MEMBERSHIP_REMOVE_MASTER, /* this host ran it, and has lost its directory */
+    MEMBERSHIP_START_MASTER,  /* on an empty directory, without a vote */
+    MEMBERSHIP_ADD_MASTER,
+};
+
+enum membership_change membership_master_change(const struct membership_facts *facts,
+                                                uint32_t *ret_id);
+/* True if this host ran that node of the view on a disk that it no longer has. */
+bool membership_is_replaced(const struct membership_facts *facts, const struct catena_node *node);
+/* For a cluster without chains: true if this host should create them now. Otherwise `why`
+ * completes "waiting for ...". */
+bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret_chains,
+                             uint32_t *ret_replicas, struct text *why);
+/* The replication factor that the cluster has newly grown into; 0: none. It is returned until it is
+ * stored as `grown_to`, and never again, so that an operator can lower it afterwards. */
+uint32_t membership_grown_to(const struct membership_facts *facts);
+/* For a cluster with chains: true while it lacks the masters or replicas that its hosts allow. */
+bool membership_is_growing(const struct membership_facts *facts);
+/* True if this host should turn on the setting tls-only. */
+bool membership_wants_tls_only(const struct membership_facts *facts);
+/* The lowest host number above all that the view shows. */
+uint32_t membership_free_number(const struct catena_cluster *view);
+
+#endif

@@ -1,0 +1,181 @@
+/* The first plan: carries out what founding.h decides, and gives ids to new disks. */
+#include "base/daemon/log.h"
+#include "base/system/clock.h"
+#include "base/system/host.h"
+#include "base/tls/issue.h"
+#include "tools/catena/peers/founding.h"
+#include "tools/catena/peers/membership.h"
+#include "tools/catena/peers/peers.h"
+#include "tools/catena/peers/plan.h"
+
+enum { CLAIM_TIMEOUT_MS = 2000, GROWTH_WAIT_US = 20000000 };
+
+static int64_t now_s(void)
+{
+    return (int64_t)(clock_wall_ms() / 1000);
+}
+
+static bool make_authority(struct host_state *next, struct text *why)
+{
+    struct text pem;
+    text_init(&pem);
+    bool is_made = issue_authority(&next->cluster, now_s(), &pem, why);
+    text_format(next->authority, sizeof next->authority, "%s", text_cstr(&pem));
+    text_release(&pem);
+    return is_made;
+}
+
+static bool create(struct host_state *next, struct text *why)
+{
+    if (next->phase == HOST_FOUNDING)
+        return true;
+    next->phase = HOST_FOUNDING;
+    next->cluster = uuid_random();
+    next->number = HOST_NUMBER_FOUNDER;
+    return make_authority(next, why);
+}
+
+/* The masters accept each number once (R70). One whose reply is lost just stays unused. */
+static enum catena_status claim_number(struct catena_client *client, uint32_t *ret_number)
+{
+    struct catena_cluster *view = NULL;
+    enum catena_status status = catena_cluster_get(client, &view);
+    if (status != CATENA_OK)
+        return status;
+    *ret_number = membership_free_number(view);
+    catena_cluster_free(view);
+    while ((status = catena_admin_set(client, "host-number", *ret_number)) ==
+           CATENA_CONDITION_FAILED)
+        ++*ret_number;
+    return status;
+}
+
+static enum peers_outcome join(struct peers *peers, const struct greeting *member,
+                               struct host_state *next, struct text *why)
+{
+    next->cluster = member->state.cluster;
+    memcpy(next->authority, member->state.authority, sizeof next->authority);
+    memcpy(next->masters, member->state.masters, sizeof next->masters);
+    if (next->number != 0)
+        return PEERS_OK;
+    if (!host_use_authority(peers, next->authority, why) ||
+        host_certificate_renew(peers->authority, peers->options->home, CERTIFICATE_OPERATOR, 0,
+                               now_s(), why) == HOST_RENEWAL_FAILED)
+        return PEERS_FAILED;
+
+    char masters[HOST_MASTERS_SIZE];
+    char path[PATH_MAX];
+    struct catena_client *client = NULL;
+    struct catena_options options = CATENA_OPTIONS_INIT;
+    host_find_masters(peers, next->masters, masters);
+    options.masters = masters;
+    options.certificate = host_certificate_path(peers->options->home, CERTIFICATE_OPERATOR, path);
+    options.timeout_ms = CLAIM_TIMEOUT_MS;
+    enum catena_status status = catena_open(&options, &client);
+    if (status == CATENA_OK)
+        status = claim_number(client, &next->number);
+    if (status != CATENA_OK)
+        text_append(why, "the masters of the existing cluster to admit this host (%s)",
+                    catena_error_text());
+    catena_close(client);
+    peers->growth_until_us = clock_boot_us() + GROWTH_WAIT_US;
+    return status == CATENA_OK ? PEERS_OK : PEERS_WAITING;
+}
+
+static enum peers_outcome enter_cluster(struct peers *peers, bool has_listened,
+                                        struct host_state *next, struct text *why)
+{
+    const struct founding_facts facts = {
+        .state = &peers->state,
+        .survey = &peers->survey,
+        .has_master = peers->is_master_initialized,
+        .has_served = peers->options->has_served,
+        .has_listened = has_listened,
+        .wants_restore = peers->options->restore != NULL,
+    };
+    const struct greeting *member = NULL;
+    enum founding_action action = founding_decide(&facts, &member, why);
+    if (action != FOUNDING_CREATE)
+        next->phase = HOST_MEMBER;
+    switch (action) {
+    case FOUNDING_WAIT:
+        return PEERS_WAITING;
+    case FOUNDING_REFUSE:
+        return PEERS_FAILED;
+    case FOUNDING_CREATE:
+        return create(next, why) ? PEERS_OK : PEERS_FAILED;
+    case FOUNDING_JOIN:
+        return join(peers, member, next, why);
+    case FOUNDING_RECOVER:
+        log_warning("authority_replaced", "text=\"host/state is lost in every directory\"");
+        return make_authority(next, why) ? PEERS_OK : PEERS_FAILED;
+    case FOUNDING_RESUME:
+        break;
+    }
+    return PEERS_OK;
+}
+
+static void assign_ids(struct peers *peers, struct host_state *next)
+{
+    const struct peers_options *options = peers->options;
+    for (size_t i = 0; i < options->disk_count; i++)
+        peers->node_ids[i] = options->disks[i].node_id;
+    for (size_t i = 0; i < options->disk_count; i++) {
+        while (peers->node_ids[i] == 0) {
+            next->last_node_id = host_next_id(next->number, next->last_node_id);
+            if (!host_has_node(peers, next->last_node_id))
+                peers->node_ids[i] = next->last_node_id;
+        }
+    }
+    if (peers->master_id == 0 && peers->is_master_initialized)
+        peers->master_id = next->last_master_id; /* the master reports its damaged identity file */
+    if (peers->master_id == 0 && (next->phase == HOST_FOUNDING || options->restore != NULL))
+        peers->master_id = next->last_master_id = host_next_id(next->number, next->last_master_id);
+    if (next->last_master_id == 0)
+        next->last_master_id = peers->master_id;
+}
+
+/* The failure domain is chosen once. An address that was merely discovered makes a bad one, because
+ * another host may get it later. */
+static void assign_names(const struct peers *peers, struct host_state *next)
+{
+    text_format(next->name, sizeof next->name, "%s", host_current_name(peers));
+    bool is_given = peers->advertised.name[0] != '\0';
+    for (size_t i = 0; i < peers->survey.list.count; i++) {
+        is_given = is_given || peers->survey.contacts[i].status == CONTACT_SELF;
+    }
+    if (peers->options->host != NULL)
+        text_format(next->domain, sizeof next->domain, "%s", peers->options->host);
+    else if (next->domain[0] == '\0' && is_given && !peer_name_is_loopback(next->name))
+        text_format(next->domain, sizeof next->domain, "%s", next->name);
+    else if (next->domain[0] == '\0')
+        text_format(next->domain, sizeof next->domain, "host-%u", next->number);
+}
+
+enum peers_outcome peers_plan(struct peers *peers, struct peers_plan *plan, struct text *why)
+{
+    bool has_listened =
+        peers->greeter == NULL || clock_boot_us() - peers->opened_us >= GREETER_ROUND_MS * 1000ULL;
+    if (peers->greeter != NULL)
+        greeter_get_survey(peers->greeter, &peers->survey);
+    if (!has_listened && !survey_is_complete(&peers->survey)) {
+        text_append(why, "the other hosts");
+        return PEERS_WAITING;
+    }
+    struct host_state next = peers->state;
+    enum peers_outcome outcome = enter_cluster(peers, has_listened, &next, why);
+    if (outcome != PEERS_OK)
+        return outcome;
+    bool is_new = uuid_is_zero(&peers->state.cluster);
+    assign_ids(peers, &next);
+    assign_names(peers, &next);
+    if (!host_use_authority(peers, next.authority, why) || !host_commit(peers, &next, why) ||
+        !host_certify(peers, why))
+        return PEERS_FAILED;
+    char cluster[UUID_TEXT_SIZE];
+    if (is_new)
+        log_info(next.phase == HOST_FOUNDING ? "cluster_created" : "cluster_joined",
+                 "cluster=%s host_number=%u", uuid_format(&next.cluster, cluster), next.number);
+    host_plan_fill(peers, plan);
+    return PEERS_OK;
+}

@@ -1,0 +1,225 @@
+/* A running host: carries out what membership.h decides, and keeps its own state current. */
+#include "base/daemon/log.h"
+#include "base/features.h"
+#include "base/system/clock.h"
+#include "tools/catena/peers/membership.h"
+#include "tools/catena/peers/peers.h"
+#include "tools/catena/peers/plan.h"
+
+/* The library retries a refused removal until its timeout, which holds up the other steps. */
+enum { REMOVAL_RETRY_US = 30000000 };
+
+/* A failure is logged, and the change is decided again at the next step. */
+static bool try_commit(struct peers *peers, struct host_state *next)
+{
+    struct text why;
+    text_init(&why);
+    bool is_stored = host_commit(peers, next, &why);
+    host_warn(peers, TOPIC_STATE, "host_state_not_written", text_cstr(&why));
+    text_release(&why);
+    return is_stored;
+}
+
+static bool succeeded(struct peers *peers, enum host_topic topic, enum catena_status status)
+{
+    host_warn(peers, topic, "cluster_change_postponed",
+              status == CATENA_OK ? "" : catena_error_text());
+    return status == CATENA_OK;
+}
+
+static void warn_about_hosts(struct peers *peers)
+{
+    const struct survey *survey = &peers->survey;
+    struct text problem;
+    text_init(&problem);
+    for (size_t i = 0; i < survey->list.count; i++) {
+        text_clear(&problem);
+        (void)survey_describe_problem(survey, i, &peers->state.cluster, &problem);
+        host_warn(peers, TOPIC_PEERS + i, "peer_problem", text_cstr(&problem));
+    }
+    text_release(&problem);
+    if (survey->list.count <= 1 && survey->caller.state.phase == HOST_MEMBER &&
+        uuid_equal(&survey->caller.state.cluster, &peers->state.cluster))
+        host_warn(peers, TOPIC_UNLISTED, "peer_problem",
+                  "other hosts have joined: add them to --peers before this host starts again, or "
+                  "it may create a new cluster after losing its disks");
+}
+
+static void follow_name(struct peers *peers)
+{
+    struct host_state next = peers->state;
+    text_format(next.name, sizeof next.name, "%s", host_current_name(peers));
+    const struct peer before = host_self(peers);
+    if (strcmp(next.name, peers->state.name) == 0 || !try_commit(peers, &next) ||
+        strcmp(next.name, before.name) == 0)
+        return;
+    log_info("address_changed", "from=%s to=%s", before.name, next.name);
+    peers->restarts++;
+}
+
+/* A view also shows that the founder's master has its log, so that others may join (R69). */
+static void remember_masters(struct peers *peers, const struct catena_cluster *view)
+{
+    struct host_state next = peers->state;
+    next.phase = HOST_MEMBER;
+    size_t used = 0;
+    for (size_t i = 0; i < view->master_count; i++)
+        used += strlen(text_format(next.masters + used, sizeof next.masters - used, "%s%s",
+                                   i == 0 ? "" : ",", view->masters[i].address));
+    if (next.phase != peers->state.phase || strcmp(next.masters, peers->state.masters) != 0)
+        (void)try_commit(peers, &next);
+}
+
+static void start_master(struct peers *peers, uint32_t id)
+{
+    struct host_state next = peers->state;
+    next.last_master_id = peers->master_id = id;
+    if (try_commit(peers, &next))
+        peers->certificates_due_us = clock_boot_us();
+    else
+        peers->master_id = 0;
+}
+
+static void change_masters(struct peers *peers, struct catena_client *client,
+                           const struct membership_facts *facts)
+{
+    char address[PEER_ADDRESS_SIZE];
+    uint32_t id = 0;
+    switch (membership_master_change(facts, &id)) {
+    case MEMBERSHIP_NOTHING:
+        break;
+    case MEMBERSHIP_REMOVE_MASTER:
+        if (succeeded(peers, TOPIC_MASTER, catena_admin_master_remove(client, id)))
+            log_info("lost_master_removed", "master=%u", id);
+        break;
+    case MEMBERSHIP_START_MASTER:
+        start_master(peers, id);
+        break;
+    case MEMBERSHIP_ADD_MASTER:
+        peer_address(&facts->self, PEERS_PORT_MASTER, address);
+        if (peers->is_master_initialized &&
+            succeeded(peers, TOPIC_MASTER, catena_admin_master_add(client, id, address)))
+            log_info("master_added", "master=%u address=%s", id, address);
+        break;
+    }
+}
+
+/* Highest id first: the lowest is the one whose address most surely identifies a former host. */
+static void remove_replaced_nodes(struct peers *peers, struct catena_client *client,
+                                  const struct membership_facts *facts)
+{
+    char refusal[512] = "";
+    if (clock_boot_us() < peers->removals_due_us)
+        return;
+    for (size_t i = facts->view->node_count; i-- > 0;) {
+        const struct catena_node *node = &facts->view->nodes[i];
+        if (!membership_is_replaced(facts, node))
+            continue;
+        if (catena_admin_node_remove(client, node->node) == CATENA_OK)
+            log_info("lost_node_removed", "node=%u", node->node);
+        else
+            text_format(refusal, sizeof refusal,
+                        "the disk of node %u is missing; check that it is mounted (%s)", node->node,
+                        catena_error_text());
+    }
+    if (refusal[0] != '\0')
+        peers->removals_due_us = clock_boot_us() + REMOVAL_RETRY_US;
+    host_warn(peers, TOPIC_NODES, "cluster_change_postponed", refusal);
+}
+
+static void grow_replicas(struct peers *peers, struct catena_client *client,
+                          const struct membership_facts *facts)
+{
+    struct host_state next = peers->state;
+    next.grown_to = membership_grown_to(facts);
+    if (next.grown_to == 0)
+        return;
+    if (facts->view->chains[0].replicas < next.grown_to) {
+        if (!succeeded(peers, TOPIC_REPLICAS, catena_admin_set(client, "replicas", next.grown_to)))
+            return;
+        log_info("replicas_raised", "replicas=%u", next.grown_to);
+    }
+    (void)try_commit(peers, &next);
+}
+
+static void create_chains(struct catena_client *client, const struct membership_facts *facts,
+                          struct text *why)
+{
+    uint32_t chains = 0;
+    uint32_t replicas = 0;
+    /* Hosts cannot join below this level, and they have to join before there are chains. */
+    if (facts->survey->list.count > 1 && facts->view->features < FEATURES_HOSTS)
+        (void)catena_admin_set(client, "features", FEATURES_KNOWN);
+    if (!membership_first_chains(facts, &chains, &replicas, why))
+        return;
+    text_append(why, "the chains to be created");
+    if (catena_admin_init_chains(client, chains, replicas) == CATENA_OK)
+        log_info("chains_created", "chains=%u replicas=%u", chains, replicas);
+    else
+        text_append(why, " (%s)", catena_error_text());
+}
+
+static enum peers_outcome reconcile(struct peers *peers, struct catena_client *client,
+                                    const struct catena_cluster *view, struct text *why)
+{
+    const struct membership_facts facts = {
+        .state = &peers->state,
+        .survey = &peers->survey,
+        .view = view,
+        .self = host_self(peers),
+        .master_id = peers->master_id,
+        .node_ids = peers->node_ids,
+        .disk_count = peers->options->disk_count,
+        .chains = peers->options->chains,
+        .replicas = peers->options->replicas,
+    };
+    remember_masters(peers, view);
+    if (peers->state.phase != HOST_MEMBER) {
+        text_append(why, "a writable data directory");
+        return PEERS_WAITING;
+    }
+    change_masters(peers, client, &facts);
+    remove_replaced_nodes(peers, client, &facts);
+    grow_replicas(peers, client, &facts);
+    /* Refused while a server is down. Every process refuses plaintext by its options anyway. */
+    if (membership_wants_tls_only(&facts))
+        (void)catena_admin_set(client, "tls-only", 1);
+    if (view->chain_count == 0) {
+        create_chains(client, &facts, why);
+        return PEERS_WAITING;
+    }
+    /* Once the new hosts are ready, an orchestrator may restart the first one. */
+    if (clock_boot_us() < peers->growth_until_us && membership_is_growing(&facts)) {
+        text_append(why, "the cluster to add masters and replicas");
+        return PEERS_WAITING;
+    }
+    peers->growth_until_us = 0;
+    return PEERS_OK;
+}
+
+enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
+                              const struct catena_cluster *view, struct peers_plan *plan,
+                              struct text *why)
+{
+    enum peers_outcome outcome = PEERS_WAITING;
+    if (peers->greeter != NULL) {
+        greeter_get_survey(peers->greeter, &peers->survey);
+        warn_about_hosts(peers);
+        follow_name(peers);
+    }
+    if (view != NULL)
+        outcome = reconcile(peers, client, view, why);
+    else if (peers->master_id == 0 && peers->state.last_master_id != 0)
+        text_append(why, "the masters. This host's master is missing: mount its disk, or use "
+                         "--restore if most masters are lost");
+    else
+        text_append(why, "the masters");
+    if (clock_boot_us() >= peers->certificates_due_us) {
+        struct text logged;
+        text_init(&logged);
+        (void)host_certify(peers, &logged);
+        text_release(&logged);
+    }
+    host_plan_fill(peers, plan);
+    return outcome;
+}
