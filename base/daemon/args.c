@@ -4,9 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/daemon/quotes.h"
 
 enum { LINE_BYTES_MAX = 4096 };
 
@@ -37,8 +40,11 @@ static const struct unit size_units[] = {
     {"M", 1048576},
     {"G", 1073741824},
     {"T", 1099511627776ull},
+    {"Ki", 1024},
+    {"Mi", 1048576},
+    {"Gi", 1073741824},
+    {"Ti", 1099511627776ull},
     {"KB", 1000},
-    {"kB", 1000},
     {"MB", 1000000},
     {"GB", 1000000000},
     {"TB", 1000000000000ull},
@@ -64,19 +70,39 @@ static bool parse_digits(const char *text, uint64_t *ret_value, const char **ret
     return true;
 }
 
+/* 0.DIGITS times factor, rounded down. From the last digit on, so that it cannot overflow. */
+static uint64_t fraction_of(uint64_t factor, const char *digits, size_t count)
+{
+    uint64_t amount = 0;
+    while (count-- > 0)
+        amount = (amount + (uint64_t)(digits[count] - '0') * factor) / 10;
+    return amount;
+}
+
+/* "64MiB", "1.5G", "1.5 G". */
 static bool parse_with_unit(const char *text, const struct unit *units, size_t unit_count,
-                            uint64_t *ret_value)
+                            int (*compare)(const char *, const char *), uint64_t *ret_value)
 {
     uint64_t value;
     const char *rest;
     if (!parse_digits(text, &value, &rest))
         return false;
+    const char *decimals = rest + 1;
+    size_t decimal_count = *rest == '.' ? strspn(decimals, "0123456789") : 0;
+    if (decimal_count > 0)
+        rest = decimals + decimal_count;
+    if (rest[0] == ' ' && rest[1] != '\0')
+        rest++;
     for (size_t i = 0; i < unit_count; i++) {
-        if (strcmp(rest, units[i].name) != 0)
+        if (compare(rest, units[i].name) != 0)
             continue;
-        if (value > UINT64_MAX / units[i].factor)
+        uint64_t fraction = fraction_of(units[i].factor, decimals, decimal_count);
+        if (value > (UINT64_MAX - fraction) / units[i].factor)
             return false;
-        *ret_value = value * units[i].factor;
+        /* "1.000" bytes may mean a thousand, and a value rounded to 0 would often mean no limit. */
+        if (decimal_count > 0 && (units[i].factor == 1 || (value == 0 && fraction == 0)))
+            return false;
+        *ret_value = value * units[i].factor + fraction;
         return true;
     }
     return false;
@@ -98,12 +124,13 @@ bool args_parse_duration(const char *text, uint64_t *ret_us)
         *ret_us = 0;
         return true;
     }
-    return parse_with_unit(text, duration_units, ARRAY_COUNT(duration_units), ret_us);
+    /* Case matters here: "1M" could be meant as a month. */
+    return parse_with_unit(text, duration_units, ARRAY_COUNT(duration_units), strcmp, ret_us);
 }
 
 bool args_parse_size(const char *text, uint64_t *ret_bytes)
 {
-    return parse_with_unit(text, size_units, ARRAY_COUNT(size_units), ret_bytes);
+    return parse_with_unit(text, size_units, ARRAY_COUNT(size_units), strcasecmp, ret_bytes);
 }
 
 bool args_parse_bool(const char *text, bool *ret_value)
@@ -111,8 +138,8 @@ bool args_parse_bool(const char *text, bool *ret_value)
     static const char *const yes[] = {"true", "yes", "on", "1"};
     static const char *const no[] = {"false", "no", "off", "0"};
     for (size_t i = 0; i < ARRAY_COUNT(yes); i++) {
-        if (strcmp(text, yes[i]) == 0 || strcmp(text, no[i]) == 0) {
-            *ret_value = strcmp(text, yes[i]) == 0;
+        if (strcasecmp(text, yes[i]) == 0 || strcasecmp(text, no[i]) == 0) {
+            *ret_value = strcasecmp(text, yes[i]) == 0;
             return true;
         }
     }
@@ -273,9 +300,29 @@ static char *trim(char *text)
     return text;
 }
 
+/* If the value in this line is quoted, where it ends; otherwise the start of the line. */
+static char *skip_quoted_value(char *line)
+{
+    char *value = line + strcspn(line, "=#");
+    if (*value != '=')
+        return line;
+    value += 1 + strspn(value + 1, " \t");
+    char *end = value + quotes_span(slice_of_text(value));
+    char next = end[strspn(end, " \t\r\n")];
+    return next == '\0' || next == '#' ? end : line;
+}
+
+/* Releases before 0.4.0 took `dir = "data"` literally, and stored data under a name with quotes. If
+ * that name exists it stays in use: the server would otherwise start on an empty directory. */
+static const char *unquoted(char *value)
+{
+    bool is_literal = quotes_span(slice_of_text(value)) == 0 || access(value, F_OK) == 0;
+    return is_literal ? value : quotes_strip_in_place(value);
+}
+
 static void cut_comment(char *line)
 {
-    for (char *at = line; *at != '\0'; at++) {
+    for (char *at = skip_quoted_value(line); *at != '\0'; at++) {
         if (*at == '#' && (at == line || at[-1] == ' ' || at[-1] == '\t')) {
             *at = '\0';
             return;
@@ -297,7 +344,7 @@ static bool file_line(const struct args_spec *spec, struct args *args, char *lin
         return false;
     }
     *equals = '\0';
-    char *value = trim(equals + 1);
+    const char *value = unquoted(trim(equals + 1));
     key = trim(key);
     size_t index = option_find(spec, key, strlen(key));
     if (index == spec->option_count) {

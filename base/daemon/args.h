@@ -5,8 +5,8 @@
  * the flags the last one wins; in a file a key may stand only once.
  *
  * File syntax: one `key = value` per line; `#` at the start of a line or after a blank begins a
- * comment; blanks around key and value are dropped. Unknown keys and bad values are errors that
- * name file and line.
+ * comment; blanks around key and value are dropped, and so are quotes around a value (quotes.h).
+ * Unknown keys and bad values are errors that name file and line.
  *
  * A bool flag takes no separate value: --flag is true, --flag=false is false.
  *
@@ -27,8 +27,8 @@ enum args_kind {
     ARGS_U32,      /* value: uint32_t * */
     ARGS_U64,      /* value: uint64_t * */
     ARGS_DURATION, /* value: uint64_t *, microseconds; "250us" "100ms" "1s" "5m" "24h" "7d" */
-    ARGS_SIZE,     /* value: uint64_t *, bytes; "4096" "64KiB" "64MiB" "2GiB" "1TiB" */
-    ARGS_BOOL,     /* value: bool *; "true" "false" (also yes no on off 1 0) */
+    ARGS_SIZE,     /* value: uint64_t *, bytes; "4096" "64KiB" "64MiB" "1.5G" "1TiB" */
+    ARGS_BOOL,     /* value: bool *; "true" "false" (also yes no on off 1 0), in any case */
 };
 
 enum { ARGS_EXIT_USAGE = 2 };

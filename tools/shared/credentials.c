@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/daemon/quotes.h"
 #include "tools/shared/secret_file.h"
 
 static const char too_long[] = "an access key and its secret have at most 128 characters each, "
@@ -47,6 +48,8 @@ static const char *take_line(struct slice line, struct credentials *credentials)
         return NULL;
     struct slice name = trim(slice_of(line.data, name_length));
     struct slice value = trim(slice_of(line.data + name_length + 1, line.length - name_length - 1));
+    if (line.data[name_length] == '=') /* lines with a colon are printed by catena, verbatim */
+        value = quotes_strip(value);
     bool is_good = true;
     if (is_word(name, "aws_access_key_id") || is_word(name, "access key"))
         is_good = take(value, credentials->access_key);

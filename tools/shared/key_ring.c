@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 #include <stdlib.h>
 
+#include "base/daemon/quotes.h"
 #include "tools/shared/secret_file.h"
 
 enum { KEY_RING_MAX = 256, HEX_LENGTH = 64, BASE64_LENGTH = 44 };
@@ -58,6 +59,7 @@ static const char *take_line(struct slice line, struct key_ring *ring)
         line = slice_of(line.data + 1, line.length - 1);
     if (line.length == 0 || line.data[0] == '#')
         return NULL;
+    line = quotes_strip(line);
     if (ring->count == KEY_RING_MAX)
         return "more than 256 keys";
     struct key *key = &ring->keys[ring->count];

@@ -10,7 +10,7 @@ struct key_ring;
 
 /* False: error says what is wrong, and never what the keys are. */
 bool key_ring_parse(struct slice content, struct key_ring **ret_ring, struct text *error);
-/* Also refuses a file that others than its owner can read or write. */
+/* Also refuses a file with an unsafe mode (base/secret_mode.h). */
 bool key_ring_load(const char *path, struct key_ring **ret_ring, struct text *error);
 /* Overwrites the keys. NULL is fine. */
 void key_ring_free(struct key_ring *ring);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# A cluster as an operator sets it up: every directory is the root of a new volume, and every secret has mode 0440.
+# A cluster as an operator sets it up: every directory is the root of a new volume, secrets have mode 0440, and
+# values are quoted.
 #
 #   real_host.sh BIN
 set -uo pipefail
@@ -14,10 +15,10 @@ done
 master=127.0.0.1:$(free_port) s3=127.0.0.1:$(free_port)
 export CATENA_MASTERS=$master CATENA_CERTIFICATE=$work/operator.pem
 
-echo 'key USER a-long-secret *:owner' >keys
-printf 'aws_access_key_id = USER\naws_secret_access_key = a-long-secret\n' >credentials
-openssl rand -hex 32 >encryption-keys
-echo "target hook http://$s3/unused token=abc" >targets
+echo 'key "USER" "a-long-secret" "*:owner"' >keys
+printf 'aws_access_key_id = "USER"\naws_secret_access_key = a-long-secret\n' >credentials
+echo "'$(openssl rand -hex 32)'" >encryption-keys
+echo "target hook 'http://$s3/unused' token='a b' ca='operator.pem'" >targets
 chmod 440 ./*.pem keys credentials encryption-keys targets
 
 # configure PROGRAM LINE...: writes PROGRAM.conf, the packaged example with these lines in place of its own.
@@ -29,10 +30,10 @@ configure() {
         printf '%s\n' "$@"
     } >"$program.conf"
 }
-configure master "dir = $work/master" "listen = $master" "advertise = $master" "masters = 1=$master" \
-    "bootstrap = true" "certificate = master-1.pem"
-configure node "dir = $work/node" "values-dir = $work/values" "listen = 127.0.0.1:0" "advertise =" \
-    "masters = $master" "certificate = node-1.pem"
+configure master "dir = '$work/master'" "listen = $master" "advertise = $master" "masters = 1=$master" \
+    "bootstrap = TRUE" "certificate = master-1.pem"
+configure node "dir = '$work/node'" "values-dir = $work/values" "listen = 127.0.0.1:0" "advertise = ''" \
+    "masters = $master" "certificate = node-1.pem" "cache = 1.5G"
 configure gateway "masters = $master" "listen = $s3" "admin-listen = 127.0.0.1:0" "state = $work/state" \
     "certificate = gateway-1.pem" "keys = keys" "encryption-keys = encryption-keys" "notify-targets = targets"
 

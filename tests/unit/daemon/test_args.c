@@ -282,7 +282,7 @@ START_TEST(units_are_exact_and_overflow_is_refused)
     ck_assert(args_parse_duration("5m", &v) && v == 300000000);
     ck_assert(args_parse_duration("24h", &v) && v == 86400000000ull);
     ck_assert(args_parse_duration("0", &v) && v == 0);
-    ck_assert(!args_parse_duration("1.5s", &v));
+    ck_assert(args_parse_duration("1.5s", &v) && v == 1500000);
     ck_assert(!args_parse_duration("s", &v));
     ck_assert(!args_parse_duration("99999999999999d", &v));
     ck_assert(args_parse_size("2GiB", &v) && v == 2ull << 30);
@@ -293,6 +293,50 @@ START_TEST(units_are_exact_and_overflow_is_refused)
     ck_assert(args_parse_u64("18446744073709551615", &v) && v == UINT64_MAX);
     ck_assert(!args_parse_u64("18446744073709551616", &v));
     ck_assert(!args_parse_u64("", &v));
+}
+END_TEST
+
+START_TEST(sizes_have_fractions_and_units_in_any_case)
+{
+    static const char *const bad[] = {"1.5", "1.000",   "1.G", ".5G",   "1,5G",        "1.5.5G",
+                                      "1e3", "0.0001K", "1 ",  "-1.5G", "18446744.1TB"};
+    uint64_t v = 0;
+    ck_assert(args_parse_size("1.5G", &v) && v == 3u << 29);
+    ck_assert(args_parse_size("0.1 gb", &v) && v == 100000000);
+    ck_assert(args_parse_size("512Mi", &v) && v == 512u << 20);
+    ck_assert(args_parse_size("1kB", &v) && v == 1000);
+    ck_assert(args_parse_size("16777215.999999999999999999999T", &v) && v == UINT64_MAX);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+        ck_assert_msg(!args_parse_size(bad[i], &v), "%s", bad[i]);
+    ck_assert(!args_parse_duration("1M", &v));
+}
+END_TEST
+
+START_TEST(quotes_in_a_file_are_not_part_of_the_value)
+{
+    write_file("listen = \" a #b\" # \"c\"\r\nid='5'\nsingle = \"TRUE\"\n# count = '1'\n");
+    ck_assert_int_eq(parse("--config", path, NULL, NULL, NULL), ARGS_RUN);
+    ck_assert_str_eq(values.listen, " a #b");
+    ck_assert(values.id == 5 && values.single && values.count == 7);
+    write_file("listen = 'a # it's open\n");
+    ck_assert_int_eq(parse("--config", path, NULL, NULL, NULL), ARGS_RUN);
+    ck_assert_str_eq(values.listen, "'a");
+    ck_assert_int_eq(parse("--listen", "'a'", NULL, NULL, NULL), ARGS_RUN);
+    ck_assert_str_eq(values.listen, "'a'");
+}
+END_TEST
+
+START_TEST(an_existing_name_with_quotes_stays_in_use)
+{
+    char name[32];
+    char line[64];
+    text_format(name, sizeof name, "\"%s\"", strrchr(path, '/') + 1);
+    write_file(text_format(line, sizeof line, "listen = %s\n", name));
+    ck_assert(chdir("/tmp") == 0 && symlink(".", name) == 0);
+    enum args_outcome outcome = parse("--config", path, NULL, NULL, NULL);
+    (void)unlink(name);
+    ck_assert_int_eq(outcome, ARGS_RUN);
+    ck_assert_str_eq(values.listen, name);
 }
 END_TEST
 
@@ -315,6 +359,9 @@ int main(void)
     tcase_add_test(tcase, help_and_version_print_and_do_not_run);
     tcase_add_test(tcase, required_option_must_be_given);
     tcase_add_test(tcase, units_are_exact_and_overflow_is_refused);
+    tcase_add_test(tcase, sizes_have_fractions_and_units_in_any_case);
+    tcase_add_test(tcase, quotes_in_a_file_are_not_part_of_the_value);
+    tcase_add_test(tcase, an_existing_name_with_quotes_stays_in_use);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

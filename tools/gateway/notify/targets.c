@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/daemon/quotes.h"
 #include "tools/gateway/text/encode.h"
 #include "tools/shared/secret_file.h"
 
@@ -43,12 +44,12 @@ static bool is_url(const char *text)
     return is_good;
 }
 
-static bool take(char *field, size_t size, const char *value)
+static bool take(char *field, size_t size, const char *written)
 {
-    size_t length = strlen(value);
-    if (field[0] != '\0' || length == 0 || length >= size)
+    struct slice value = quotes_strip(slice_of_text(written));
+    if (field[0] != '\0' || value.length == 0 || value.length >= size)
         return false;
-    memcpy(field, value, length);
+    memcpy(field, value.data, value.length);
     return true;
 }
 
@@ -65,13 +66,8 @@ static bool take_option(struct gw_target *target, const char *word)
 /* "" at the end of the line, and in a comment. */
 static const char *next_word(char **rest)
 {
-    const char *word = "";
-    while (*word == '\0' && *rest != NULL)
-        word = strsep(rest, " \t\r");
-    if (*word != '#')
-        return word;
-    *rest = NULL;
-    return "";
+    char *word = quotes_next_word(rest);
+    return word == NULL ? "" : quotes_strip_in_place(word);
 }
 
 /* Returns what is wrong, or NULL. */

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/daemon/quotes.h"
 #include "base/secret_mode.h"
 #include "tools/gateway/s3/checksum.h"
 #include "tools/gateway/text/encode.h"
@@ -90,14 +91,8 @@ static bool parse_grant(const char *word, struct gw_key *key)
 /* NULL: no more words in the line. */
 static char *next_word(char **cursor)
 {
-    *cursor += strspn(*cursor, " \t\r");
-    if (**cursor == '\0' || **cursor == '#')
-        return NULL;
-    char *word = *cursor;
-    *cursor += strcspn(*cursor, " \t\r");
-    if (**cursor != '\0')
-        *(*cursor)++ = '\0';
-    return word;
+    char *word = quotes_next_word(cursor);
+    return word == NULL ? NULL : quotes_strip_in_place(word);
 }
 
 /* What is wrong with the line, or NULL. */
@@ -110,10 +105,13 @@ static const char *parse_line(char *line, struct gw_keys *keys)
     if (strcmp(word, "key") != 0)
         return "a line begins with \"key\"";
     const char *name = next_word(&cursor);
-    const char *secret = next_word(&cursor);
-    if (name == NULL || secret == NULL)
+    const char *written = quotes_next_word(&cursor);
+    if (name == NULL || written == NULL)
         return "access key and secret are missing";
-    if (strlen(name) > NAME_MAX_BYTES || strlen(secret) < SECRET_MIN || strlen(secret) > SECRET_MAX)
+    struct slice secret = quotes_strip(slice_of_text(written));
+    if (secret.length < SECRET_MIN)
+        secret = slice_of_text(written); /* long enough only with its quotes, if at all */
+    if (strlen(name) > NAME_MAX_BYTES || secret.length < SECRET_MIN || secret.length > SECRET_MAX)
         return "an access key has at most 128 characters, a secret 8 to 128";
     for (size_t i = 0; i < keys->count; i++) {
         if (strcmp(keys->keys[i].name, name) == 0)
@@ -123,7 +121,11 @@ static const char *parse_line(char *line, struct gw_keys *keys)
     if (keys->keys == NULL)
         abort();
     struct gw_key *key = &keys->keys[keys->count++];
-    *key = (struct gw_key){.name = gw_copy(name), .secret = gw_copy(secret)};
+    *key =
+        (struct gw_key){.name = gw_copy(name), .secret = gw_copy_bytes(secret.data, secret.length)};
+    /* Before 0.4.0 the quotes were part of the secret, and clients may still sign with them. */
+    if (secret.length != strlen(written))
+        key->old_secret = gw_copy(written);
     while ((word = next_word(&cursor)) != NULL) {
         if (!parse_grant(word, key))
             return "a right is BUCKET:read, BUCKET:write or BUCKET:owner";

@@ -1,4 +1,4 @@
-/* Access keys: from the masters, or from a file that only its owner may read.
+/* Access keys: from the masters, or from a secret file (base/secret_mode.h).
  *
  * In the file, one key per line; # begins a comment:
  *

@@ -122,6 +122,21 @@ START_TEST(a_file_that_others_can_read_is_refused)
 }
 END_TEST
 
-SUITE_MAIN("gw_keys", rights_are_per_bucket,
+START_TEST(a_quoted_secret_is_valid_with_and_without_its_quotes)
+{
+    struct gw_keys *keys = NULL;
+    struct text error;
+    text_init(&error);
+    ck_assert(gw_keys_parse(slice_of_text("key 'A' \"long-secret\" '*:read'\n"), &keys, &error));
+    const struct gw_key *key = gw_keys_find(keys, "A");
+    ck_assert_str_eq(gw_key_secret(key, 0), "long-secret");
+    ck_assert_str_eq(gw_key_secret(key, 1), "\"long-secret\"");
+    ck_assert_int_eq(gw_key_right(key, "any"), GW_RIGHT_READ);
+    gw_keys_free(keys);
+    text_release(&error);
+}
+END_TEST
+
+SUITE_MAIN("gw_keys", a_quoted_secret_is_valid_with_and_without_its_quotes, rights_are_per_bucket,
            keys_of_the_masters_have_both_secrets_until_the_old_one_ends, every_key_of_many_is_found,
            bad_lines_are_refused_without_showing_a_secret, a_file_that_others_can_read_is_refused)
