@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "client/core/cl_core.h"
 #include "client/include/catena.h"
+#include "client/io/direct.h"
 #include "client/io/known.h"
 #include "client/io/memory.h"
 #include "wire/transport/links.h"
@@ -67,7 +68,8 @@ struct catena_client {
     uint32_t window_bytes;
     uint32_t requests_max;
     bool knows_encrypted;
-    uint64_t host_user; /* for direct reads; 0: none */
+    uint64_t host_user;                          /* for direct reads; 0: none */
+    struct direct_backoff direct_backoffs[1024]; /* indexed by peer, modulo their number */
     void (*round_ended)(void *context);
     void *round_context;
     char **addresses;

@@ -13,7 +13,22 @@ static inline bool direct_is_offered(const struct wire_message *message)
     return message->type == WIRE_CHUNK && message->u.chunk.place.file.length > 0;
 }
 
+enum { DIRECT_FAILURES_MAX = 32, DIRECT_PAUSE_CHUNKS = 4096 };
+
+/* A node's files can be out of reach although host and user match: a sandbox forbids openat2, the
+ * node is in another container, or its file system lacks RWF_NOWAIT. Each offer then wastes a round
+ * trip. So after DIRECT_FAILURES_MAX such offers in a row, the next DIRECT_PAUSE_CHUNKS requests
+ * ask for none. Initially all zero. */
+struct direct_backoff {
+    uint16_t failures;
+    uint16_t paused_chunks;
+};
+
+/* Whether a request should ask for the chunk's place. Call it once for each request. */
+bool direct_should_ask(struct direct_backoff *backoff);
+
 /* True: the offer has become the chunk. False: *ret_again is the request for its bytes. */
-bool direct_read(struct wire_message *offer, struct wire_message *ret_again);
+bool direct_read(struct direct_backoff *backoff, struct wire_message *offer,
+                 struct wire_message *ret_again);
 
 #endif

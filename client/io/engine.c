@@ -89,6 +89,11 @@ static void tell_certificate(struct catena_client *client, struct wire_watch *wa
     watch->certificate = name.serial;
 }
 
+static struct direct_backoff *backoff_of(struct catena_client *client, uint32_t peer)
+{
+    return &client->direct_backoffs[peer % ARRAY_COUNT(client->direct_backoffs)];
+}
+
 /* False: the next one is the end of a call, which this thread must not call back. */
 static bool run_effects(struct catena_client *client, bool may_call_back)
 {
@@ -106,7 +111,8 @@ static bool run_effects(struct catena_client *client, bool may_call_back)
         case CL_EFFECT_SEND:
             if (effect->message.type == WIRE_WATCH)
                 tell_certificate(client, &effect->message.u.watch);
-            else if (effect->message.type == WIRE_CHUNK_GET)
+            else if (effect->message.type == WIRE_CHUNK_GET &&
+                     direct_should_ask(backoff_of(client, effect->peer)))
                 effect->message.u.chunk_get.host_user = client->host_user;
             /* A lost message is legal: the core hears of the connection's end. */
             (void)links_send(client->links, effect->peer, &effect->message);
@@ -186,7 +192,8 @@ static bool drain_queues(struct catena_client *client, bool may_call_back)
 static bool complete(struct catena_client *client, uint32_t peer, struct wire_message *message)
 {
     struct wire_message again;
-    if (client->host_user == 0 || !direct_is_offered(message) || direct_read(message, &again))
+    if (client->host_user == 0 || !direct_is_offered(message) ||
+        direct_read(backoff_of(client, peer), message, &again))
         return true;
     (void)links_send(client->links, peer, &again);
     return false;

@@ -15,6 +15,7 @@ enum { OFFSET = 4, LENGTH = 13 };
 
 static char directory[100];
 static char path[160];
+static struct direct_backoff backoff;
 
 /* Of a new file with that name, with everything else as a node would say it. */
 static struct wire_message offer_of(const char *name)
@@ -39,7 +40,7 @@ static void expect_asked_again(struct wire_message *offer)
 {
     struct wire_message again;
     ck_assert(direct_is_offered(offer));
-    ck_assert(!direct_read(offer, &again));
+    ck_assert(!direct_read(&backoff, offer, &again));
     const struct wire_chunk_get *get = &again.u.chunk_get;
     ck_assert(again.type == WIRE_CHUNK_GET && get->host_user == 0);
     ck_assert(get->request == 5 && get->index == 6 && get->chain == 3 && get->upload.low == 22);
@@ -64,7 +65,7 @@ START_TEST(a_place_becomes_the_chunk)
         expect_asked_again(&offer);
         return;
     }
-    ck_assert(direct_read(&offer, &again));
+    ck_assert(direct_read(&backoff, &offer, &again));
     ck_assert(slice_equal(buf_slice(offer.payload), slice_of_text("chunk")));
     ck_assert_uint_ne(offer.u.chunk.checksum, 0);
     buf_unref(offer.payload);
@@ -101,5 +102,34 @@ START_TEST(other_files_are_not_read)
 }
 END_TEST
 
-SUITE_MAIN("direct", a_place_becomes_the_chunk, what_is_gone_short_or_different_is_asked_for_again,
-           other_files_are_not_read)
+/* How many of so many requests ask for a place, if each that does gets this offer. */
+static unsigned count_asked(struct wire_message *offer, unsigned requests)
+{
+    struct wire_message again;
+    unsigned asked = 0;
+    for (unsigned i = 0; i < requests; i++) {
+        if (direct_should_ask(&backoff)) {
+            asked++;
+            (void)direct_read(&backoff, offer, &again);
+        }
+    }
+    return asked;
+}
+
+START_TEST(asking_pauses_while_files_are_out_of_reach)
+{
+    struct wire_message offer = offer_of("0001.seg");
+    backoff = (struct direct_backoff){0};
+    offer.u.chunk.place.file = slice_of_text("/another-container/0001.seg");
+    ck_assert_uint_eq(count_asked(&offer, DIRECT_FAILURES_MAX + DIRECT_PAUSE_CHUNKS),
+                      DIRECT_FAILURES_MAX);
+    ck_assert_uint_eq(count_asked(&offer, 1 + DIRECT_PAUSE_CHUNKS), 1);
+    offer.u.chunk.place.file = slice_of_text(path);
+    ck_assert_uint_eq(count_asked(&offer, 100), can_read_without_waiting() ? 100 : 1);
+    buf_unref(offer.payload);
+    temp_directory_remove(directory);
+}
+END_TEST
+
+SUITE_MAIN("direct", asking_pauses_while_files_are_out_of_reach, a_place_becomes_the_chunk,
+           what_is_gone_short_or_different_is_asked_for_again, other_files_are_not_read)
