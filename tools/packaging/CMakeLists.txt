@@ -1,6 +1,6 @@
 # Debian packages of what `cmake --install` installs (tools/build-packages, docs/install.md). Files that only packages have
 # are in components of their own kind: EXCLUDE_FROM_ALL.
-set(units catena-master.service catena-node.service catena-gateway.service)
+set(units catena-server.service catena-master.service catena-node.service catena-node@.service catena-gateway.service)
 
 # The units name the programs where the package has them. Manual pages and changelogs are compressed, as Debian wants it.
 install(CODE "
@@ -75,7 +75,7 @@ package(client catena net "object store: command line"
         DEPENDS media-types RECOMMENDS "catena-server${cipher}" SUGGESTS catena-mount)
 package(server catena-server net "object store: servers"
         "${what}This package contains the master, the storage node and the S3 gateway,\nwith their systemd units."
-        DEPENDS "adduser, catena" RECOMMENDS "ca-certificates${cipher}")
+        DEPENDS "adduser, catena, procps" RECOMMENDS "ca-certificates${cipher}") # procps: the units reload with /bin/kill
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
                                               ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client library"

@@ -20,9 +20,9 @@ for program in catena catena-master catena-node catena-bench catena-chaos catena
     grep -q "^\.Nm $program\$" "$source/docs/man/$program.1" || complain "docs/man/$program.1 is of something else"
 done
 command -v systemd-analyze >/dev/null || skip_part "systemd-analyze is not installed"
-for program in catena-master catena-node catena-gateway; do
+for program in catena-master catena-node catena-node@ catena-gateway catena-server; do
     [ -e "$prefix/share/doc/catena/$program.service" ] || complain "the unit of $program is not installed"
-    [ -e "$prefix/share/doc/catena/$program.conf.example" ] || complain "the example of $program is not installed"
+    compgen -G "$prefix/share/doc/catena/${program%@}.*.example" >/dev/null || complain "the example of $program is not installed"
     ! command -v systemd-analyze >/dev/null || {
         sed "s|/usr/local/bin|$prefix/bin|" "$prefix/share/doc/catena/$program.service" >"$work/$program.service"
         { systemd-analyze verify "$work/$program.service" 2>&1 || echo "Failed"; } >"$work/unit.log"
