@@ -79,6 +79,11 @@ def integration(minutes, summary, folders, parallel, packages="test"):
     return Part(minutes, summary, [Step(f"long tests of {', '.join(folders)}", "release", selection, parallel)], packages)
 
 
+def platform(minutes, summary, tests):
+    """Tests of tests/integration/platforms. They build trees of their own, on all cores."""
+    return Part(minutes, summary, [Step(summary, "release", f"-R ^platform_({tests})$", alone)], "platforms")
+
+
 def soak(number):
     step = Step(f"soak {number}", "release", f"-R {SOAKS}{number}$", all_three)
     return Part(48, "catena-chaos with single faults, pairs and events; random operations on mounts", [step])
@@ -96,6 +101,9 @@ PARTS = {
     "s3": integration(35, "all S3 clients; the gateway under load and while nodes are killed", ["s3"], few_wait),
     "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),
     "releases": integration(25, "Debian packages, benchmarks, upgrades from every release", ["release"], few_wait, "bench"),
+    "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13"),
+    "newest": platform(20, "unit tests with the newest gcc, RocksDB and nng", "newest"),
+    "arm64": platform(40, "unit tests for arm64 under qemu-user", "arm64"),
     "sim": Part(40, "an hour of simulated clusters; determinism across compilers", [Step("simulator", "release", "-L ^long$ -R ^sim_")]),
     "models": Part(20, "exhaustive models and scenarios with larger bounds", [
         Step("large models and scenarios", "release", "-L ^long$ -L ^(model|scenario)$"),
