@@ -2,3 +2,11 @@
 catena_sources(sources .)
 add_library(catena_store STATIC ${sources})
 target_link_libraries(catena_store PUBLIC catena_daemon PRIVATE ${ROCKSDB_LIBRARY} Threads::Threads)
+
+include(CheckLibraryExists)
+check_library_exists(${ROCKSDB_LIBRARY} rocksdb_delete_file "" CATENA_HAS_ROCKSDB_DELETE_FILE)
+if(CATENA_HAS_ROCKSDB_DELETE_FILE)
+  set_source_files_properties(rocksdb/kv_tables.c PROPERTIES COMPILE_DEFINITIONS KV_HAS_DELETE_FILE)
+else()
+  message(WARNING "This RocksDB cannot delete single SST files, which matters on full disks: see docs/install.md, Platforms")
+endif()

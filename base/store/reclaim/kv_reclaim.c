@@ -343,7 +343,8 @@ static void delete_dead_tables(struct pass *pass, const struct kv_tables *tables
             continue;
         if (table->level > 0) /* in the next pass a compaction may fit, or this file can go */
             atomic_store(&reclaim->has_news, true);
-        if (!are_deletions_final(reclaim) || !kv_headroom_claim_manifest(reclaim->headroom))
+        if (!kv_table_can_delete || !are_deletions_final(reclaim) ||
+            !kv_headroom_claim_manifest(reclaim->headroom))
             return;
         kv_table_delete(reclaim->db, table);
     }

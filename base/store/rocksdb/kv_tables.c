@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
+#include "base/contract.h"
 #include "base/store/rocksdb/kv_rocksdb_internal.h"
 
 static int compare_tables(const void *a, const void *b)
@@ -81,10 +82,26 @@ struct buf *kv_table_end(const struct kv_table *table)
     return end;
 }
 
+#ifdef KV_HAS_DELETE_FILE
+const bool kv_table_can_delete = true;
+
 void kv_table_delete(struct kv_rocksdb *db, const struct kv_table *table)
 {
     rocksdb_delete_file(db->handle, table->name);
 }
+#else
+/* rocksdb_delete_file_in_range_cf is no substitute. It also takes the range's files in other
+ * levels, which may hold tombstones that are still needed, or records written since the caller
+ * looked. */
+const bool kv_table_can_delete = false;
+
+void kv_table_delete(struct kv_rocksdb *db, const struct kv_table *table)
+{
+    (void)db;
+    (void)table;
+    IMPOSSIBLE("this RocksDB cannot delete a file");
+}
+#endif
 
 /* `below` lies at the next level, or deeper, and does not end before `table` begins. */
 static bool has_reached(const struct kv_table *below, const struct kv_table *table)

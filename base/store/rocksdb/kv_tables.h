@@ -31,6 +31,8 @@ struct kv_tables kv_tables_of(const struct kv_tables *tables, unsigned family);
 uint64_t kv_tables_bytes(const struct kv_tables *tables);
 /* The key after the file's last one. The caller unrefs it. */
 struct buf *kv_table_end(const struct kv_table *table);
+/* Whether kv_table_delete may be called: new versions of RocksDB lack the function. */
+extern const bool kv_table_can_delete;
 /* Deletes the file with all its records. RocksDB does nothing unless the file is in the last level
  * and is not being compacted (DBImpl::DeleteFile). */
 void kv_table_delete(struct kv_rocksdb *db, const struct kv_table *table);
