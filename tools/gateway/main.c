@@ -142,7 +142,7 @@ static enum args_outcome read_options(struct options *options, int argc, char **
         {"certificate", ARGS_STRING, &options->identity, "", 0, 4096, false, "FILE",
          "this gateway's cluster certificate (catena cert issue); default: CATENA_CERTIFICATE"},
         {"keys", ARGS_STRING, &options->keys, "", 0, 4096, false, "FILE",
-         "file of access keys in addition to the masters'; must be readable only by its owner"},
+         "file of access keys in addition to the masters'; mode 0600 or 0440"},
         {"encryption-keys", ARGS_STRING, &options->encryption_keys, "", 0, 4096, false, "FILE",
          "file of keys for encryption at rest (SSE-S3), one per line; the first encrypts new "
          "objects, the others decrypt older ones"},
@@ -192,7 +192,7 @@ static enum args_outcome read_options(struct options *options, int argc, char **
          "answer requests with 503 while the audit log cannot be written"},
         {"notify-targets", ARGS_STRING, &options->notify_targets, "", 0, 4096, false, "FILE",
          "file of webhooks for bucket notifications, one `target NAME URL` per line; must be "
-         "readable only by its owner"},
+         "of mode 0600 or 0440"},
         {"direct-reads", ARGS_BOOL, &options->reads_directly, "true", 0, 0, false, NULL,
          "read large values directly from the files of a node with the same host and user"},
         {"workers", ARGS_U32, &options->workers, "64", 1, 1024, false, NULL,
