@@ -98,7 +98,9 @@ static enum cli_exit run(struct cli *cli)
     struct view view = {0};
     struct catena_cluster *cluster = NULL;
     struct catena_process *processes = NULL;
-    enum cli_exit exit = CLI_OK;
+    enum cli_exit exit = cli_find_server(cli);
+    if (exit != CLI_OK)
+        return exit;
     if (cli->masters != NULL && cli->masters[0] != '\0') {
         exit = cli_open(cli);
         if (exit != CLI_OK)

@@ -14,9 +14,8 @@
 enum { PORT_ATTEMPTS = 20, PORT_RETRY_MS = 50 };
 
 /* Fails before a cluster is created. The children of a killed server need a moment to go. */
-static bool check_port(const struct server *server, enum server_option option, struct text *error)
+static bool check_port(const char *address, enum server_option option, struct text *error)
 {
-    const char *address = server->settings.values[option];
     if (address == NULL)
         return true;
     for (unsigned i = 0; i < PORT_ATTEMPTS; i++) {
@@ -26,7 +25,20 @@ static bool check_port(const struct server *server, enum server_option option, s
             return close(fd) == 0;
         (void)poll(NULL, 0, PORT_RETRY_MS);
     }
-    return fail_because(error, "; choose another address with --%s", server_options[option].name);
+    return fail_because(error, "; choose another with --%s", server_options[option].name);
+}
+
+static bool check_ports(const struct server_settings *settings, struct text *error)
+{
+    char master[32];
+    char *const *values = settings->values;
+    const char *host = values[SERVER_CLUSTER_SECRET] == NULL ? "127.0.0.1" : "";
+    text_format(master, sizeof master, "%s:%u", host, settings->cluster_port);
+    return check_port(values[SERVER_S3_LISTEN], SERVER_S3_LISTEN, error) &&
+           (values[SERVER_S3_LISTEN] == NULL ||
+            check_port(values[SERVER_ADMIN_LISTEN], SERVER_ADMIN_LISTEN, error)) &&
+           check_port(values[SERVER_HEALTH_LISTEN], SERVER_HEALTH_LISTEN, error) &&
+           check_port(master, SERVER_CLUSTER_PORT, error);
 }
 
 static enum cli_exit serve(const struct cli *cli, struct server *server, struct text *error)
@@ -39,8 +51,7 @@ static enum cli_exit serve(const struct cli *cli, struct server *server, struct 
         return exit;
     bool can_start =
         volumes_open(&server->volumes, &settings->directories, settings->allows_same_disk, error) &&
-        check_port(server, SERVER_S3_LISTEN, error) &&
-        (!has_gateway || check_port(server, SERVER_ADMIN_LISTEN, error));
+        check_ports(settings, error);
     if (can_start && settings->values[SERVER_HEALTH_LISTEN] != NULL) {
         port = report_open_port(server, error);
         can_start = port != NULL;

@@ -264,6 +264,8 @@ static void publish_waiting(struct control *control, const char *what)
         strcmp(what, text_cstr(&control->logged_wait)) == 0)
         return;
     set_text(&control->logged_wait, what);
+    report_to_systemd(text_format(quoted, sizeof quoted, "STATUS=waiting for %.*s",
+                                  (int)strcspn(what, "\n"), what));
     log_warning("server_waiting", "for=%s", log_quote(slice_of_text(what), quoted, sizeof quoted));
 }
 
@@ -273,6 +275,7 @@ static void publish_ready(struct control *control)
     const char *s3 = server->settings.values[SERVER_S3_LISTEN];
     const char *behind =
         control->has_caught_up ? NULL : health_caught_up(control->view, &control->plan);
+    bool is_news = !control->was_ready || control->logged_wait.length > 0;
     control->has_caught_up = behind == NULL;
     server_lock(server);
     set_text(&server->waits_for[HEALTH_READY], NULL);
@@ -280,12 +283,12 @@ static void publish_ready(struct control *control)
     set_text(&server->waits_for[HEALTH_REPLICATED], control->are_nodes_starting
                                                         ? "the nodes to register"
                                                         : health_replicated(control->view));
-    if (!control->was_ready || control->logged_wait.length > 0)
+    if (is_news)
         log_info("server_ready", "s3=%s cluster=%s", s3 == NULL ? "off" : s3,
                  control->view->cluster);
     server_unlock(server);
-    if (!control->was_ready)
-        report_to_systemd("READY=1");
+    if (is_news)
+        report_to_systemd("READY=1\nSTATUS=ready");
     control->was_ready = true;
     control->waiting_since_ms = 0;
     text_clear(&control->logged_wait);

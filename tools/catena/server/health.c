@@ -43,15 +43,22 @@ const char *health_serving(const struct catena_cluster *view)
     return health.chains_down == view->chain_count ? "the chains to serve" : NULL;
 }
 
-static bool waits_for_host(const struct catena_chain *chain, const struct peers_plan *plan,
-                           bool is_other_node_down)
+static bool waits_for_host(const struct catena_cluster *view, const struct catena_chain *chain,
+                           const struct peers_plan *plan, bool is_other_node_down)
 {
-    if (view_serving_count(chain) >= chain->replicas)
+    size_t serving = view_serving_count(chain);
+    bool is_here = false;
+    for (size_t i = 0; i < serving; i++)
+        is_here = is_here || is_local(plan, chain->members[i].node);
+    if (is_here && !view_chain_serves(view, chain) && view_chain_lives(view, chain))
+        return true; /* it is failing over, perhaps from this host's previous process */
+    if (serving >= chain->replicas || (is_here && view->host_count >= chain->replicas))
         return false;
+    if (view_has_joiner(chain))
+        return is_local(plan, chain->members[serving].node);
     /* The masters do not say which node a chain will get next. If all others are up, assume that it
      * is one of ours. */
-    return !is_other_node_down ||
-           (view_has_joiner(chain) && is_local(plan, chain->members[chain->member_count - 1].node));
+    return !is_other_node_down;
 }
 
 const char *health_caught_up(const struct catena_cluster *view, const struct peers_plan *plan)
@@ -61,7 +68,7 @@ const char *health_caught_up(const struct catena_cluster *view, const struct pee
     if (master != NULL && !master->is_reachable)
         return "this host's master to rejoin";
     for (size_t i = 0; i < view->chain_count; i++)
-        if (waits_for_host(&view->chains[i], plan, is_other_node_down))
+        if (waits_for_host(view, &view->chains[i], plan, is_other_node_down))
             return "this host's replicas to catch up";
     return NULL;
 }

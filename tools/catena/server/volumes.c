@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/daemon/log.h"
+#include "base/system/directory_entry.h"
 #include "base/system/directory_lock.h"
 #include "base/system/file.h"
 #include "tools/catena/common/cli.h"
@@ -100,12 +101,11 @@ static bool read_record(struct volume *volume, struct text *error)
 /* Not from the file system, and not from a first start that was interrupted. */
 static int is_foreign(const struct dirent *entry)
 {
-    static const char *const harmless[] = {"lost+found", "catena.lock", "host", "volume.new",
-                                           SERVER_SOCKET_NAME};
+    static const char *const harmless[] = {"catena.lock", "host", "volume.new", SERVER_SOCKET_NAME};
     for (size_t i = 0; i < sizeof harmless / sizeof harmless[0]; i++)
         if (strcmp(entry->d_name, harmless[i]) == 0)
             return false;
-    return entry->d_name[0] != '.';
+    return entry->d_name[0] != '.' && !directory_entry_is_builtin(entry->d_name);
 }
 
 static bool check_is_empty(const char *directory, struct text *error)

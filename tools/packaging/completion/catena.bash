@@ -1,4 +1,4 @@
-# Completion for bash: what --help names, files, and names in the cluster that CATENA_MASTERS leads to.
+# Completion for bash: what --help names, files, and names in the cluster.
 _catena() {
     local current=${COMP_WORDS[COMP_CWORD]} command= word edit
     [[ $1 != *catena ]] || for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -12,12 +12,12 @@ _catena() {
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         case $command in
+        health) mapfile -t COMPREPLY < <(compgen -W 'live ready started replicated' -- "$current") ;;
         append | cat | cp | du | get | hold | locate | lock | ls | mirror | mount | mv | presign | put | rb | restore | retention | rm | stat | sync | tail | uploads | versioning | watch)
             # Buckets first; then what is in one, a directory at a time.
             word= edit='s|$|/|'
             [[ $current != */* ]] || { word=${current%%/*} && edit="s|^|$word/|"; }
-            mapfile -t -O ${#COMPREPLY[@]} COMPREPLY < <([ -z "$CATENA_MASTERS" ] ||
-                "$1" ls --timeout 1 --limit 1000 ${word:+"$current"} 2>/dev/null | sed "$edit" |
+            mapfile -t -O ${#COMPREPLY[@]} COMPREPLY < <("$1" ls --timeout 1 --limit 1000 ${word:+"$current"} 2>/dev/null | sed "$edit" |
                 while IFS= read -r word; do [[ $word != "$current"* ]] || printf '%s\n' "$word"; done)
             ;;
         esac

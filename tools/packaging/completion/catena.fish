@@ -1,4 +1,4 @@
-# Completion for fish: what --help names, files, and the buckets of the cluster that CATENA_MASTERS leads to.
+# Completion for fish: what --help names, files, and the buckets of the cluster.
 function __catena_options
     set -l words (commandline -opc)
     set -l commands (string match -v -- '-*' $words[2..])
@@ -9,5 +9,6 @@ for program in catena catena-master catena-node catena-gateway catena-bench
     complete -c $program -n 'string match -q -- "-*" (commandline -ct)' -a '(__catena_options)'
 end
 complete -c catena -n __fish_use_subcommand -f -a "(catena --help | string replace -rf '^  ([a-z]+) +([A-Z].*)' '\$1\t\$2')"
-complete -c catena -n '__fish_seen_subcommand_from append cat cp du get hold locate lock ls mirror mount mv presign put rb restore retention rm stat sync tail uploads versioning watch; and set -q CATENA_MASTERS' \
+complete -c catena -n '__fish_seen_subcommand_from append cat cp du get hold locate lock ls mirror mount mv presign put rb restore retention rm stat sync tail uploads versioning watch' \
     -a '(catena ls --timeout 1 2>/dev/null | string replace -r "\$" /)'
+complete -c catena -n '__fish_seen_subcommand_from health' -f -a 'live ready started replicated'

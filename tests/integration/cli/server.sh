@@ -1,0 +1,359 @@
+#!/usr/bin/env bash
+# server.sh BIN CASE...: `catena server` on one host. The test has its own network and mounts, so it uses the default
+# ports, and its commands can find no other server.
+set -u
+# shellcheck source=tests/integration/lib/skip.sh
+. "$(dirname "$0")/../lib/skip.sh"
+if [ "${INSIDE:-}" != yes ]; then
+    namespaces=-nm
+    unshare "$namespaces" true 2>/dev/null || namespaces=-rnm
+    unshare "$namespaces" true 2>/dev/null || no_namespaces
+    INSIDE=yes exec unshare "$namespaces" "$0" "$@"
+fi
+# shellcheck source=tests/integration/lib/daemons.sh
+. "$(dirname "$0")/../lib/daemons.sh"
+ip link set lo up
+unset "${!CATENA_@}" "${!AWS_@}" NOTIFY_SOCKET HTTP_PROXY http_proxy
+export PATH=$bin:$PATH AWS_EC2_METADATA_DISABLED=true AWS_DEFAULT_REGION=us-east-1
+
+# ---- helpers: each case runs in a directory of its own ----
+
+launch() {
+    "$@" >out 2>log &
+    pid_of[server]=$!
+}
+await() { catena health -q "$1" --wait 60 || die "$(tail -n 5 log)"; }
+serve() {
+    launch catena server --chains 4 --buckets data "$@"
+    await ready
+}
+crash() {
+    kill -KILL "${pid_of[server]}"
+    { wait "${pid_of[server]}"; } 2>/dev/null
+}
+must() { "$@" >/dev/null || complain "line ${BASH_LINENO[0]}: $*"; }
+is() { [ "$2" = "$1" ] || complain "line ${BASH_LINENO[0]}: \"$2\" instead of \"$1\""; }
+http() { curl -s -o /dev/null -w '%{http_code}' --max-time 30 "$@"; }
+s3() { # ID:SECRET PATH CURL_OPTION...
+    http --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -u "$1" "127.0.0.1:8333/$2" "${@:3}"
+}
+child() { sed -nE "s/.* event=process_started name=$1[-0-9]* pid=//p" log | tail -n 1; }
+is_replaced() { [ "$(child "$1")" != "$2" ]; }
+disk() { # DIR SIZE
+    mkdir -p "$1"
+    mount -t tmpfs -o "size=${2:-1g}" tmpfs "$1" || skip "tmpfs cannot be mounted here"
+    mounts+=("$PWD/$1")
+}
+wipe() { find "$1" -mindepth 1 -delete; }
+store_files() {
+    mkdir -p files
+    head -c 2000000 /dev/urandom | split -b 100000 - files/
+    must catena cp -qr files catena:data/files
+}
+check_files() {
+    rm -rf back
+    { catena cp -qr catena:data/files back && diff -r files back; } || complain "line ${BASH_LINENO[0]}: data differs"
+}
+
+# ---- cases ----
+
+# readme_example N: the commands of the README's Nth example.
+readme_example() { awk -v n="$1" '/^    / { count += !inside; if (count == n) print } { inside = /^    / }' "$repository/README.md"; }
+
+case_readme() {
+    local commands
+    mkdir pictures
+    head -c 100000 /dev/urandom | tee cat.jpg >pictures/cat.jpg
+    echo '{}' >state.json
+    ln -s /bin/true make-thumbnails
+    launch bash -c "exec env $(readme_example 1 | sed 's| /data$| ./data|;t;d')"
+    await ready
+    commands=$(readme_example 2)
+    if ! command -v aws >/dev/null; then
+        skip_part "aws is not installed"
+        commands=$(grep -v '^ *aws ' <<<"$commands")
+    fi
+    must bash -ec "$commands"
+    must cmp cat.jpg copy.jpg
+    is 200 "$(s3 admin:a-long-secret uploads/state.json)"
+    must catena status --check
+    stop server
+    is "" "$(grep -l a-long-secret out log)"
+    refused 1 'no catena server' catena health live
+}
+
+case_bad_options() {
+    refused 2 'directory is required' catena server
+    refused 2 'CATENA_CHAINS.*a number' env CATENA_CHAINS=many catena server d
+    refused 2 'HOST:PORT' catena server --s3-listen 9000 d
+    refused 2 '8 to 128' env CATENA_ROOT_SECRET=short catena server d
+    refused 2 'both set' env CATENA_ROOT_SECRET=a-long-secret CATENA_ROOT_SECRET_FILE=f catena server d
+    refused 2 'absent' env CATENA_ROOT_SECRET_FILE=absent catena server d
+    install -m 600 /dev/null empty
+    refused 2 '8 to 128' catena server --root-secret-file empty d
+    refused 2 'bucket "Photos"' catena server --buckets Photos d
+    refused 2 'NAME:versioning' catena server --buckets photos:public d
+    refused 2 'key 2 .*twice' env CATENA_ACCESS_KEYS='app secret-one *:read; app secret-two *:read' catena server d
+    refused 2 'key 1 ' env CATENA_ACCESS_KEYS='app secret-one photos:all' catena server d
+    refused 2 'manages this option' catena server --node-option id=3 d
+    must test ! -e d
+}
+
+case_restarts() {
+    local role pid check
+    serve d --metrics-listen 127.0.0.1:8340
+    store_files
+    for role in node master gateway node; do
+        pid=$(child "$role")
+        kill -KILL "$pid"
+        until_true 30 "the $role is restarted" is_replaced "$role" "$pid"
+        await replicated
+        check_files
+    done
+    await replicated
+    for check in live ready started replicated; do is 200 "$(http "127.0.0.1:8335/health/$check")"; done
+    is 404 "$(http 127.0.0.1:8335/health/other)"
+    is 200200 "$(http 127.0.0.1:8340/metrics)$(http 127.0.0.1:8341/metrics)"
+    kill -HUP "${pid_of[server]}"
+    for role in node master gateway; do until_true 30 "the $role reloads" grep -E "process=$role.* event=[a-z_]*reloaded" log; done
+    is 4 "$(curl -s 127.0.0.1:8335/metrics | awk '/^catena_server_process_failures/ { n += $2 } END { print n }')"
+
+    kill -STOP "$(child master)"
+    until_true 30 "a hanging master is noticed" bash -c '! catena health'
+    is 503200 "$(http 127.0.0.1:8335/health/ready)$(http 127.0.0.1:8335/health/live)"
+    kill -CONT "$(child master)"
+    await ready
+
+    crash
+    serve d
+    check_files
+    crash
+    for role in node master gateway; do until_true 30 "the $role dies with the server" is_gone "$(child "$role")"; done
+}
+
+case_killed_early() {
+    local event line
+    mkfifo events
+    for event in directory_added process_started founded node-registered chains-initialized access_key_created bucket_created; do
+        rm -rf a b
+        catena server --chains 4 --buckets data:object-lock --allow-same-disk a b >out 2>events &
+        pid_of[server]=$!
+        while read -r -t 60 line || die "no $event"; do [[ $line != *" event=$event "* ]] || break; done <events
+        crash
+        serve --buckets data:object-lock --allow-same-disk a b
+        await replicated
+        must catena put -q --legal-hold log data/log
+        must status_is '(.nodes | length) == 2'
+        stop server
+    done
+}
+
+# As in a container: PID 1, a user without a home or a passwd entry, no environment, and only the volume writable.
+case_pid_1() {
+    local pid as_user=(setpriv --reuid 54321 --regid 54321 --clear-groups env -i)
+    "${as_user[@]}" true 2>/dev/null || { skip_part "another user needs root" && return; }
+    chmod 755 "$work"
+    mkdir bin closed
+    cp "$bin"/catena{,-master,-node,-gateway} bin
+    refused 1 'user 54321 may not write.*chown' "${as_user[@]}" bin/catena server closed
+    refused 1 'cannot create' "${as_user[@]}" bin/catena server closed/d
+    disk d
+    mkdir -m 700 d/lost+found
+    # shellcheck disable=SC2016 # the inner shell expands them
+    launch unshare -pf --mount-proc --kill-child bash -ec \
+        'for m in / "$(stat -c %m /tmp)"; do mount -o remount,bind,ro "$m"; done; exec "$@"' - \
+        setpriv --pdeathsig KILL "${as_user[@]:1}" bin/catena server --chains 4 --buckets data d
+    must "${as_user[@]}" bin/catena health --wait 60
+    must "${as_user[@]}" bin/catena put log data/log
+    refused 2 'no masters' catena ls # another user's server is used only on request
+    CATENA_SERVER=d must catena stat data/log
+    pid=$(pgrep -P "${pid_of[server]}")
+    kill -KILL "$(pgrep -P "$pid" catena-node)" # its worker becomes an orphan
+    until_true 30 "the node has died" grep process_exited log
+    CATENA_SERVER=d must catena stat data/log
+    until_true 10 "no zombie is left" bash -c "! pgrep -P $pid -r Z"
+    kill -TERM "$pid"
+    must wait "${pid_of[server]}"
+}
+
+case_ports() {
+    serve a
+    refused 1 'in use by process' catena server a
+    refused 1 '8333.*--s3-listen' catena server b
+    refused 1 '8334.*--admin-listen' catena server --s3-listen :9000 b
+    refused 1 '8335.*--health-listen' catena server --s3-listen off b
+    must test ! -e b/volume
+    refused 1 '^catena: .*7000.*--cluster-port' catena server --s3-listen off --health-listen off b
+    must catena status --check
+    stop server
+    refused 2 '^catena: node.*colour' catena server --node-option colour=red b
+    refused 2 '^catena: gateway.*colour' env CATENA_GATEWAY_OPTIONS='region=x colour=red' catena server b
+    serve b
+    store_files
+    stop server
+    serve b --cluster-port 7100
+    check_files
+    stop server
+}
+
+case_stops() {
+    local upload
+    CATENA_ROOT_SECRET=a-long-secret serve d
+    head -c 400000 /dev/urandom >slow
+    s3 admin:a-long-secret data/slow -v -T slow -H 'Expect: 100-continue' --limit-rate 200k >answer 2>trace &
+    upload=$!
+    until_true 30 "the upload has begun" grep '100 Continue' trace
+    stop server
+    wait "$upload"
+    is 200 "$(<answer)"
+
+    launch catena server d
+    await live
+    stop server
+
+    serve d --stop-timeout 1s
+    must catena stat data/slow
+    kill -STOP "$(child node)"
+    kill -TERM "${pid_of[server]}"
+    wait "${pid_of[server]}"
+    is 1 $?
+    must grep 'longer than --stop-timeout' log
+    until_true 30 "the hanging node is killed" is_gone "$(child node)"
+}
+
+case_discovery() {
+    serve a
+    pid_of[first]=${pid_of[server]}
+    CATENA_SERVER=b serve b --buckets other --s3-listen off --health-listen off --cluster-port 7100
+    refused 6 '2 servers.*CATENA_SERVER' catena ls
+    CATENA_SERVER=b must catena ls other
+    CATENA_SERVER=a refused 3 'other' catena ls other
+    stop server
+    CATENA_SERVER=b refused 6 'no catena server' catena ls
+    CATENA_SERVER=off refused 2 'no masters' catena ls
+    must catena ls data
+    is 2 "$(catena version | grep -cE '^ *(master|node) +[0-9]')"
+    stop first
+}
+
+case_keys() {
+    local secret
+    serve d
+    secret=$(sed -n 's/^secret: //p' out)
+    stop server
+    (umask 077 && echo first-secret >root && printf '# comment\napp semi;colon data:write,kept:read\r\n' >keys)
+    echo kept:object-lock >buckets
+    CATENA_DIRS=d CATENA_ZONE='' CATENA_BUCKETS_FILE=buckets CATENA_ACCESS_KEYS_FILE=keys launch catena server
+    await ready
+    is "" "$(<out)"
+    is 200 "$(s3 "admin:$secret" data)"
+    is 200200 "$(s3 'app:semi;colon' data/x -T root)$(s3 'app:semi;colon' kept)"
+    stop server
+
+    CATENA_ROOT_SECRET_FILE=root CATENA_ACCESS_KEYS='app next-secret data:read' serve d
+    is 403200 "$(s3 "admin:$secret" data)$(s3 admin:first-secret kept)"
+    is 403200 "$(s3 'app:semi;colon' data/x)$(s3 app:next-secret data/x)"
+    is 403403 "$(s3 app:next-secret data/x -T root)$(s3 app:next-secret kept)"
+    is 0 "$(grep -c next-secret "/proc/$(child gateway)/environ")"
+    must catena admin key revoke admin
+    must catena admin key revoke app
+    stop server
+    serve d
+    is "" "$(<out)"
+    stop server
+}
+
+case_complete_at_once() {
+    local i
+    for i in 1 2 3 4; do
+        serve "$i" --s3-listen off
+        must catena append -q - data/log <<<line
+        must catena mb --object-lock kept
+        stop server
+    done
+}
+
+case_bad_directories() {
+    disk a && disk b && disk readonly
+    mount -o remount,ro readonly
+    mkdir used && touch used/letter file && ln -s a link
+    refused 1 'same disk' catena server one two
+    refused 1 'overlap' catena server a link
+    refused 1 'overlap' catena server one one/below
+    refused 1 'other files, such as letter' catena server used
+    is letter "$(ls used)"
+    refused 1 'cannot create' catena server file
+    refused 1 'read-only' catena server a readonly
+    serve b && stop server
+    serve a && store_files && stop server
+    refused 1 'belongs to cluster' catena server a b
+    cp -a a copy
+    refused 1 'both hold node' catena server a copy
+    truncate -s 20 copy/volume
+    refused 1 'volume is corrupt' catena server copy
+    rm copy/volume
+    refused 1 'no file .volume' catena server copy
+    serve a && check_files && stop server
+}
+
+has_replicas() { status_is "(.nodes | length) == $1 and all(.chains[]; .members | length == $1)" && catena status --check; }
+
+case_disks_change() {
+    disk a && disk b && disk c
+    serve a && store_files && stop server
+    say "added"
+    serve b c a
+    until_true 90 "three replicas" has_replicas 3
+    stop server
+    say "reordered"
+    serve c a b && await replicated && check_files && stop server
+    say "missing"
+    serve a c && check_files && store_files
+    refused 1 'all its replicas' catena health replicated
+    stop server
+    say "back"
+    serve a b c && await replicated && check_files && stop server
+    say "broken"
+    echo garbage >c/node/identity
+    serve a b c && check_files && stop server
+    say "replaced"
+    wipe c
+    serve a b c && await replicated && check_files
+    until_true 120 "the old node is gone" has_replicas 3
+    stop server
+}
+
+case_master_lost() {
+    disk a && disk b && disk c
+    CATENA_ROOT_SECRET=a-long-secret serve a b c
+    store_files && stop server
+    refused 1 '--restore .*master.backup' catena server b c
+    serve a b c && await replicated && check_files && stop server
+    wipe a
+    refused 1 '--restore .*master.backup' catena server a b c
+    serve --restore b/master.backup a b c
+    await replicated && check_files
+    is 200 "$(s3 admin:a-long-secret data/files/aa)"
+    stop server
+    serve a b c && check_files && stop server
+}
+
+case_full_disk() {
+    local i=0
+    disk d 300m
+    serve d && store_files
+    head -c 8000000 /dev/urandom >large
+    while catena put -q large "data/large/$i" 2>error; do i=$((i + 1)); done
+    must grep -i space error
+    stop server
+    serve d --node-option purge-grace=1s && check_files
+    must catena rm -qr data/large
+    until_true 120 "puts work again" catena put large data/again
+    stop server
+}
+
+for name in "${@:2}"; do
+    say "$name"
+    mkdir "$work/$name" && cd "$work/$name" || exit 1
+    HOME=$PWD "case_$name"
+done

@@ -1,0 +1,116 @@
+#include "tools/catena/server/health.h"
+
+#include "tests/unit/base/suite.h"
+
+/* Three hosts with a node each. This host has node 3 and master 3. */
+static const struct peers_plan plan = {.master = {.id = 3}, .nodes = {{.id = 3}}};
+static struct catena_member members[3];
+static struct catena_node nodes[3];
+static struct catena_master masters[3];
+static struct catena_chain chains[2];
+static struct catena_cluster view;
+
+static void make_healthy(void)
+{
+    for (uint32_t i = 0; i < 3; i++) {
+        members[i] = (struct catena_member){.node = i + 1, .role = "middle"};
+        nodes[i] = (struct catena_node){.node = i + 1, .state = "alive"};
+        masters[i] =
+            (struct catena_master){.master = i + 1, .is_leader = i == 0, .is_reachable = true};
+    }
+    chains[0] = chains[1] =
+        (struct catena_chain){.replicas = 3, .members = members, .member_count = 3};
+    view = (struct catena_cluster){.masters = masters,
+                                   .master_count = 3,
+                                   .nodes = nodes,
+                                   .node_count = 3,
+                                   .chains = chains,
+                                   .chain_count = 2,
+                                   .features = 1};
+    ck_assert_ptr_null(health_serving(&view));
+    ck_assert_ptr_null(health_caught_up(&view, &plan));
+    ck_assert_ptr_null(health_replicated(&view));
+}
+
+START_TEST(host_is_ready_while_any_chain_serves)
+{
+    make_healthy();
+    chains[0].member_count = 0;
+    ck_assert_ptr_null(health_serving(&view));
+    ck_assert_ptr_nonnull(health_replicated(&view));
+    chains[1].member_count = 0;
+    ck_assert_ptr_nonnull(health_serving(&view));
+}
+END_TEST
+
+START_TEST(only_the_first_feature_level_is_waited_for)
+{
+    make_healthy();
+    view.features_text = "the next level waits for node 2";
+    ck_assert_ptr_null(health_serving(&view));
+    view.features = 0;
+    ck_assert_ptr_nonnull(health_serving(&view));
+}
+END_TEST
+
+START_TEST(restarted_host_has_to_rejoin_its_chains_and_the_quorum)
+{
+    make_healthy();
+    chains[1].member_count = 2;
+    ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
+    make_healthy();
+    masters[2].is_reachable = false;
+    ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
+    ck_assert_ptr_nonnull(health_replicated(&view));
+}
+END_TEST
+
+START_TEST(host_waits_for_its_own_resync_but_not_for_a_host_that_is_down)
+{
+    make_healthy();
+    nodes[0].state = "down";
+    chains[0] = chains[1] =
+        (struct catena_chain){.replicas = 3, .members = members + 1, .member_count = 2};
+    ck_assert_ptr_null(health_caught_up(&view, &plan));
+    ck_assert_ptr_nonnull(health_replicated(&view));
+    members[2].role = "joiner";
+    ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
+}
+END_TEST
+
+START_TEST(host_does_not_wait_for_the_resync_of_another)
+{
+    make_healthy();
+    view.host_count = 3;
+    chains[0] = (struct catena_chain){.replicas = 3, .members = members + 1, .member_count = 2};
+    ck_assert_ptr_null(health_caught_up(&view, &plan));
+}
+END_TEST
+
+START_TEST(replica_of_the_previous_process_does_not_count)
+{
+    make_healthy();
+    nodes[2].incarnation++;
+    ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
+}
+END_TEST
+
+START_TEST(host_is_not_alone_while_another_has_a_master_or_a_live_node)
+{
+    make_healthy();
+    nodes[0].state = nodes[1].state = "down";
+    ck_assert(!health_is_alone(&view, &plan));
+    view.masters = masters + 2;
+    view.master_count = 1;
+    ck_assert(health_is_alone(&view, &plan));
+    nodes[1].state = "alive";
+    ck_assert(!health_is_alone(&view, &plan));
+}
+END_TEST
+
+SUITE_MAIN("server_health", host_does_not_wait_for_the_resync_of_another,
+           replica_of_the_previous_process_does_not_count, host_is_ready_while_any_chain_serves,
+           only_the_first_feature_level_is_waited_for,
+           restarted_host_has_to_rejoin_its_chains_and_the_quorum,
+           host_waits_for_its_own_resync_but_not_for_a_host_that_is_down,
+           host_is_not_alone_while_another_has_a_master_or_a_live_node)
