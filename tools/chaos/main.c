@@ -102,6 +102,10 @@ static int command_run_cluster(int argc, char *const *argv)
          .kind = ARGS_BOOL,
          .value = &options.with_pairs,
          .help = "inject most faults in pairs"},
+        {.name = "server",
+         .kind = ARGS_BOOL,
+         .value = &options.with_server,
+         .help = "run catena server on every host; needs network namespaces"},
         CLUSTER_OPTIONS(options),
     };
     const struct args_spec spec = {
@@ -310,6 +314,10 @@ static int command_explain(const char *name)
         (void)printf("Needs namespaces.\n");
     if ((nemesis->needs & NEEDS_TLS) != 0)
         (void)printf("Needs --tls.\n");
+    if ((nemesis->needs & NEEDS_SERVER) != 0)
+        (void)printf("Needs --server.\n");
+    else if (nemesis_suits_server(nemesis))
+        (void)printf("Also works with --server.\n");
     if ((nemesis->needs & NEEDS_NAMING) != 0)
         (void)printf("Done only when it is named.\n");
     return 0;

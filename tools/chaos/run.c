@@ -54,12 +54,20 @@ static void say(const char *format, ...)
     va_end(arguments);
 }
 
+static bool suits_hosts(const struct run *run, const struct nemesis *nemesis)
+{
+    return run->options->with_server ? nemesis_suits_server(nemesis)
+                                     : (nemesis->needs & NEEDS_SERVER) == 0;
+}
+
 /* What this machine or this run lacks for it; NULL: nothing. */
 static const char *missing_for(const struct run *run, const struct nemesis *nemesis)
 {
     const struct rig *rig = &run->rig;
     if (nemesis == NULL)
         return NULL;
+    if (!suits_hosts(run, nemesis))
+        return rig->with_server ? "not possible with --server" : "needs --server";
     if ((nemesis->needs & NEEDS_NAMESPACES) != 0 && !run->with_namespaces)
         return "needs network namespaces";
     if ((nemesis->needs & NEEDS_SMALL_DISK) != 0 && rig->small == NULL)
@@ -95,7 +103,8 @@ static bool is_asked_for(const struct run *run, const struct nemesis *nemesis)
 {
     const struct run_options *options = run->options;
     return options->only[0] != '\0' ||
-           !(((nemesis->needs & NEEDS_OLDER) != 0 && options->older[0] == '\0') ||
+           !(!suits_hosts(run, nemesis) ||
+             ((nemesis->needs & NEEDS_OLDER) != 0 && options->older[0] == '\0') ||
              ((nemesis->needs & NEEDS_CURRENT) != 0 && options->older[0] != '\0') ||
              ((nemesis->needs & NEEDS_TLS) != 0 && !options->with_tls) ||
              ((nemesis->needs & NEEDS_GATEWAYS) != 0 && options->workloads[0] != '\0'));
@@ -320,6 +329,8 @@ static void tell_repeat(struct run *run)
         text_append(&command, " --only %s", options->only);
     if (options->with_pairs)
         text_append(&command, " --pairs");
+    if (options->with_server)
+        text_append(&command, " --server");
     if (options->with_tls)
         text_append(&command, " --tls");
     if (options->workloads[0] != '\0')
@@ -406,6 +417,7 @@ static int run_inside(void *context)
     place_path(&run->place, "hosts", hosts, sizeof hosts);
     (void)text_format(bin, sizeof bin, "%s", run->options->bin);
     (void)text_format(rig->older, sizeof rig->older, "%s", run->options->older);
+    rig->with_server = run->options->with_server;
     rig->with_tls = run->options->with_tls;
     for (size_t i = 0; i < run->chosen_count; i++) {
         const struct strike *next = &run->chosen[i];
@@ -418,7 +430,8 @@ static int run_inside(void *context)
         rig_close(rig);
         return is_network && run->with_namespaces ? STATUS_NO_NETWORK : RUN_IMPOSSIBLE;
     }
-    say("a cluster of %u masters, %u nodes and %u clients, %s", RIG_MASTERS, RIG_NODES, RIG_CLIENTS,
+    say("a cluster of %u masters, %u nodes and %u clients, %s", RIG_MASTERS, rig_node_count(rig),
+        RIG_CLIENTS,
         run->with_namespaces ? "each on a network of its own" : "on loopback with a proxy");
     int status = run_cluster(run);
     if (status == RUN_BAD || status == RUN_IMPOSSIBLE)
@@ -439,7 +452,7 @@ static int run_somewhere(struct run *run)
                    status != STATUS_NO_NETWORK;
     if (!is_done && why.length > 0)
         say("catena-chaos: %s", text_cstr(&why));
-    if (!is_done && strcmp(run->options->network, "namespaces") == 0)
+    if (!is_done && (run->options->with_server || strcmp(run->options->network, "namespaces") == 0))
         status = RUN_IMPOSSIBLE;
     else if (!is_done) {
         run->with_namespaces = false;
@@ -472,6 +485,10 @@ bool run_check_options(const struct run_options *options, struct text *why)
         text_append(why, "catena-master and catena-node have to be in %s", servers);
     else if (options->with_tls && !command_is_in(options->bin, "catena"))
         text_append(why, "--tls needs the program catena in %s", options->bin);
+    else if (options->with_server && (options->older[0] != '\0' || strcmp(network, "proxy") == 0))
+        text_append(why, "--server cannot be combined with --older or --network proxy");
+    else if (options->with_server && !command_is_in(options->bin, "catena"))
+        text_append(why, "--server needs the program catena in %s", options->bin);
     return why->length == 0 && offer_check(options->workloads, why);
 }
 

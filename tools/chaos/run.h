@@ -19,8 +19,9 @@ struct run_options {
     uint64_t seed;
     const char *workloads; /* as offer_is_wanted() takes them */
     bool with_tls;
-    uint32_t pace;   /* of the clients, in percent */
-    bool with_pairs; /* also two harms at once */
+    bool with_server; /* the hosts run `catena server` */
+    uint32_t pace;    /* of the clients, in percent */
+    bool with_pairs;  /* also two harms at once */
 };
 
 /* Exit status: 0 all promises held, 1 one was broken, 2 the run could not be made, 130 somebody

@@ -8,6 +8,8 @@ integration_script(chaos chaos.sh 400 ${bin} held --seed 1 --pace 25
                    --only kill-worker,kill-host,cut-link,pause-long,kill-all,kill-leader)
 set_tests_properties(chaos PROPERTIES COST 500)
 integration_script(chaos_gateway chaos_gateway.sh 200 long ${bin})
+integration_script(chaos_server chaos.sh 600 long ${bin} held --server --seed 1 --pace 10
+                   --only kill-children,kill-supervisor,power-cut-host,cut-host,disk-wiped,power-cut-all,restart-rolling)
 integration_script(chaos_notices chaos.sh 400 long ${bin} broken --only disk-lies)
 
 # An S3 server that breaks one promise at a time. The checker must notice each.

@@ -6,6 +6,7 @@ set -u
 bin=${1:?usage: chaos.sh BIN held|broken ARGUMENT...}
 wanted=$([ "$2" = held ] && echo 0 || echo 1)
 shift 2
+[[ " $* " != *" --server "* ]] || unshare -rn true 2>/dev/null || no_namespaces
 dir=$(mktemp -d "${TMPDIR:-/tmp}/chaos-test-XXXXXX")
 "$bin/catena-chaos" run --dir "$dir/run" "$@" | tee "$dir/output"
 status=${PIPESTATUS[0]}

@@ -136,6 +136,10 @@ pid_t host_worker(const struct host *host)
 
 void host_signal(struct host *host, int number)
 {
+    if (host->is_server) {
+        host_signal_tree(host, number);
+        return;
+    }
     pid_t worker = host_worker(host);
     if (host->pid > 0)
         (void)kill(host->pid, number);

@@ -12,7 +12,7 @@
 
 enum host_kind { HOST_MASTER, HOST_NODE, HOST_GATEWAY, HOST_CLIENT };
 
-enum { HOST_ARGUMENTS_MAX = 24, HOST_PATH_BYTES = 512 };
+enum { HOST_ARGUMENTS_MAX = 24, HOST_PATH_BYTES = 512, HOST_TREE_MAX = 16 };
 
 struct disk_control;
 
@@ -27,7 +27,10 @@ struct host {
     bool is_expected_to_end;               /* somebody killed or stopped it */
     bool is_taken_away;                    /* its disk is lost: only who did that starts it again */
     bool has_bad_disk;                     /* it may end over that, whoever has started it */
-    bool is_new; /* its disk was wiped, and the cluster has not been whole since */
+    bool is_new;        /* its disk was wiped, and the cluster has not been whole since */
+    bool is_server;     /* it runs `catena server` */
+    uint32_t master_id; /* in the cluster; 0: it has no master */
+    uint32_t node_id;   /* in the cluster; 0: it has no node */
     uint32_t starts;
     int status;  /* of the last that ended, as by waitpid */
     char **argv; /* owned; NULL: the run does without this host */
@@ -43,7 +46,11 @@ bool host_start(struct host *host, const struct network *network, const char *la
                 struct text *why);
 /* A node's worker, which does the work; the process itself for others. 0: none. */
 pid_t host_worker(const struct host *host);
-/* To the process, and to its worker. */
+/* The process and its descendants, parents first. Returns how many. */
+size_t host_tree(const struct host *host, pid_t pids[HOST_TREE_MAX]);
+/* After SIGKILL, returns when all have ended. */
+void host_signal_tree(const struct host *host, int number);
+/* To the process, and to its worker; to the whole tree of a `catena server`. */
 void host_signal(struct host *host, int number);
 /* From now on it gets no more than that of `resource` (RLIMIT_...). False: it has ended.
  * *ret_former (may be NULL) is what it may have had before. */

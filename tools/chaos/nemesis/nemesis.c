@@ -85,6 +85,7 @@
     X(chain_restarted)                                                                             \
     X(bucket_recreated)                                                                            \
     X(new_certificates)                                                                            \
+    X(kill_children)                                                                               \
     X(disk_lies)                                                                                   \
     X(nothing)
 
@@ -105,6 +106,27 @@ size_t nemesis_index(const struct nemesis *nemesis)
     while (nemeses[index] != nemesis)
         index++;
     return index;
+}
+
+/* These act on links or on whole hosts. The others need a host with a single daemon, or do by hand
+ * what the server does itself. */
+bool nemesis_suits_server(const struct nemesis *nemesis)
+{
+    static const struct nemesis *const suitable[] = {
+        &nemesis_kill_children,  &nemesis_kill_supervisor, &nemesis_kill_host,
+        &nemesis_kill_leader,    &nemesis_kill_all,        &nemesis_kill_client,
+        &nemesis_kill_gateway,   &nemesis_pause_short,     &nemesis_pause_long,
+        &nemesis_pause_leader,   &nemesis_power_cut_host,  &nemesis_power_cut_all,
+        &nemesis_power_cut_torn, &nemesis_restart_rolling, &nemesis_disk_wiped,
+        &nemesis_disk_hang,      &nemesis_disk_lies,       &nemesis_cut_host,
+        &nemesis_cut_one_way,    &nemesis_cut_link,        &nemesis_cut_halves,
+        &nemesis_cut_all_5s,     &nemesis_split_client,    &nemesis_lose_packets,
+        &nemesis_chains_split,   &nemesis_nothing,
+    };
+    for (size_t i = 0; i < sizeof suitable / sizeof *suitable; i++)
+        if (suitable[i] == nemesis)
+            return true;
+    return false;
 }
 
 const struct nemesis *nemesis_find(const char *name)

@@ -23,7 +23,8 @@ enum nemesis_needs {
     /* Leaves some data with a single copy, which a fault that loses a disk could destroy: it is
      * paired only with the events of events.h. */
     NEEDS_EVENT = 2048,
-    NEEDS_LEAD = 4096, /* always the first fault of a pair, also of a pair of events */
+    NEEDS_LEAD = 4096,   /* always the first fault of a pair, also of a pair of events */
+    NEEDS_SERVER = 8192, /* hosts that run `catena server` */
 };
 
 struct nemesis {
@@ -48,6 +49,8 @@ extern const size_t nemeses_count;
 enum { NEMESES_MAX = 128 };
 /* Its position in `nemeses`. */
 size_t nemesis_index(const struct nemesis *nemesis);
+/* Whether it works on hosts that run `catena server`. */
+bool nemesis_suits_server(const struct nemesis *nemesis);
 /* NULL: there is none of that name. */
 const struct nemesis *nemesis_find(const char *name);
 

@@ -141,6 +141,14 @@ struct host *rig_node(struct rig *rig, uint32_t id)
     return &rig->hosts[RIG_MASTERS + id - 1];
 }
 
+struct host *rig_host_of_node(struct rig *rig, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+        if (rig->hosts[i].node_id == node_id)
+            return &rig->hosts[i];
+    return rig_node(rig, 1);
+}
+
 struct host *rig_gateway(struct rig *rig, uint32_t id)
 {
     return &rig->hosts[RIG_SERVERS + id - 1];

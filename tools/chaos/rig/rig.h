@@ -60,6 +60,7 @@ struct rig {
     struct history_writer history; /* open before rig_open() */
     bool is_under_way;             /* everybody has started, and was answered */
     bool with_tls;                 /* set before rig_open() */
+    bool with_server;              /* set before rig_open(): see rig_server.c */
     uint32_t level;                /* of features, at the start */
 };
 
@@ -103,6 +104,8 @@ struct host *rig_master(struct rig *rig, uint32_t id);
 struct host *rig_node(struct rig *rig, uint32_t id);
 struct host *rig_gateway(struct rig *rig, uint32_t id);
 struct host *rig_client(struct rig *rig, uint32_t id);
+/* By the id that the cluster uses; the first node if no host has that one. */
+struct host *rig_host_of_node(struct rig *rig, uint32_t node_id);
 /* One that serves: a member of some chain. */
 struct host *rig_any_node(struct rig *rig);
 /* The one that leads; any if nobody says. */
@@ -204,6 +207,16 @@ void rig_keep_status(struct rig *rig, const char *reason);
 bool rig_drain(struct rig *rig, const struct host *node);
 /* The node is lost and the masters forget it; a new one takes its number, and gets chains. */
 void rig_replace_node(struct rig *rig, struct host *node);
+
+/* ---- hosts that run `catena server` (rig_server.c) ---- */
+/* The nodes are on the last so many servers. */
+uint32_t rig_node_count(const struct rig *rig);
+/* Starts the hosts of --peers, and takes certificates for the gateways and clients from them. */
+bool rig_start_peers(struct rig *rig);
+/* Starts the other hosts, once the first ones have a master each. */
+bool rig_join_others(struct rig *rig);
+/* Updates master_id and node_id of the hosts. */
+void rig_learn_ids(struct rig *rig, const struct catena_cluster *cluster);
 
 /* ---- certificates (rig_certificates.c) ---- */
 /* An authority, one for each server and gateway, and an operator's for us and the clients. */

@@ -104,7 +104,12 @@ static void name_hosts(struct rig *rig)
         host->index = i;
         host->kind = (enum host_kind)kind;
         host->id = 1 + i - firsts[kind];
-        (void)text_format(host->name, sizeof host->name, "%s-%u", kinds[host->kind], host->id);
+        host->is_server = rig->with_server && i < RIG_SERVERS;
+        host->master_id = host->kind == HOST_MASTER ? host->id : 0;
+        host->node_id = host->kind == HOST_NODE ? host->id : 0;
+        (void)text_format(host->name, sizeof host->name, "%s-%u",
+                          host->is_server ? "server" : kinds[host->kind],
+                          host->is_server ? i + 1 : host->id);
         (void)text_format(host->dir, sizeof host->dir, "%s/%s", rig->dir, host->name);
     }
 }
@@ -152,6 +157,11 @@ static bool make_chains(struct rig *rig)
         text_append(&rig->trouble, "the chains cannot be made: %s", catena_error_text());
         return false;
     }
+    return true;
+}
+
+static bool wait_until_whole(struct rig *rig)
+{
     struct text why;
     text_init(&why);
     bool is_whole = rig_wait_whole(rig, 0, START_LIMIT_US, &why) != 0;
@@ -228,7 +238,7 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
         text_append(&rig->trouble, "%s/../lib/catena/chaos-layer.so is missing", rig->bin);
         return false;
     }
-    if (!make_disks(rig, with_namespaces))
+    if (!make_disks(rig, with_namespaces && !rig->with_server))
         return false;
     if (!network_open(&rig->network, RIG_SPARE + 1, with_namespaces, &rig->trouble))
         return false;
@@ -236,18 +246,21 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
         text_append(&rig->trouble, "no UUID: %s", strerror(errno));
         return false;
     }
-    if (rig->with_tls)
+    if (rig->with_tls && !rig->with_server)
         rig_issue_certificates(rig);
     text_init(&founders);
     text_init(&masters);
     list_masters(rig, true, &founders);
     list_masters(rig, false, &masters);
     (void)text_format(rig->masters, sizeof rig->masters, "%s", text_cstr(&masters));
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES && !rig->is_broken; i++) {
+    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES && !rig->with_server && !rig->is_broken; i++) {
         set_server_command(rig, &rig->hosts[i], text_cstr(&founders));
         rig_start(rig, &rig->hosts[i]);
     }
     text_release(&founders);
     text_release(&masters);
-    return !rig->is_broken && open_client(rig) && make_chains(rig) && wait_for_level(rig);
+    bool is_formed = rig->with_server
+                         ? rig_start_peers(rig) && open_client(rig) && rig_join_others(rig)
+                         : !rig->is_broken && open_client(rig) && make_chains(rig);
+    return is_formed && wait_until_whole(rig) && wait_for_level(rig);
 }

@@ -16,17 +16,23 @@ static bool is_whole(const struct catena_member *member)
 static bool compare(struct rig *rig, const struct catena_cluster *cluster, uint64_t *rows,
                     struct text *why)
 {
-    const char *directories[RIG_NODES];
-    for (uint32_t id = 1; id <= RIG_NODES; id++)
-        directories[id - 1] = rig_node(rig, id)->dir;
-    struct replicas *replicas = replicas_open(directories, RIG_NODES, why);
+    char paths[RIG_SERVERS][HOST_PATH_BYTES + 8];
+    const char *directories[RIG_SERVERS];
+    uint32_t count = rig_node_count(rig);
+    uint32_t first = RIG_SERVERS - count;
+    for (uint32_t i = 0; i < count; i++)
+        directories[i] = text_format(paths[i], sizeof paths[i], "%s%s", rig->hosts[first + i].dir,
+                                     rig->with_server ? "/node" : "");
+    struct replicas *replicas = replicas_open(directories, count, why);
     bool is_equal = replicas != NULL;
     for (size_t i = 0; is_equal && i < cluster->chain_count; i++) {
         const struct catena_chain *chain = &cluster->chains[i];
         for (size_t m = 1; is_equal && m < chain->member_count; m++)
             is_equal = !is_whole(&chain->members[m]) ||
-                       replicas_compare(replicas, chain->chain, chain->members[0].node - 1,
-                                        chain->members[m].node - 1, rows, why);
+                       replicas_compare(
+                           replicas, chain->chain,
+                           rig_host_of_node(rig, chain->members[0].node)->index - first,
+                           rig_host_of_node(rig, chain->members[m].node)->index - first, rows, why);
     }
     replicas_close(replicas);
     return is_equal;

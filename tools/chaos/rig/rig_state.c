@@ -12,7 +12,10 @@ enum { SCRUB_LIMIT_US = 60000000, SCRUB_RATE = 200 << 20 };
 struct catena_cluster *rig_ask(struct rig *rig)
 {
     struct catena_cluster *cluster = NULL;
-    return catena_cluster_get(rig->client, &cluster) == CATENA_OK ? cluster : NULL;
+    if (catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+        return NULL;
+    rig_learn_ids(rig, cluster);
+    return cluster;
 }
 
 static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
@@ -26,9 +29,9 @@ static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
     return false;
 }
 
-static bool cluster_is_whole(const struct catena_cluster *cluster, struct text *why)
+static bool cluster_is_whole(const struct catena_cluster *cluster, uint32_t nodes, struct text *why)
 {
-    if (cluster->master_count != RIG_MASTERS || cluster->node_count != RIG_NODES) {
+    if (cluster->master_count != RIG_MASTERS || cluster->node_count != nodes) {
         text_append(why, "there are %zu masters and %zu nodes", cluster->master_count,
                     cluster->node_count);
         return false;
@@ -65,7 +68,7 @@ static bool rig_is_whole(struct rig *rig, struct text *why)
         text_append(why, "the masters do not answer: %s", catena_error_text());
         return false;
     }
-    bool is_whole = cluster_is_whole(cluster, why);
+    bool is_whole = cluster_is_whole(cluster, rig_node_count(rig), why);
     catena_cluster_free(cluster);
     return is_whole;
 }
@@ -124,13 +127,14 @@ bool rig_strike_beside_first(struct rig *rig)
 struct host *rig_leader(struct rig *rig)
 {
     struct catena_cluster *cluster = rig_ask(rig);
-    uint32_t leader = 1 + (uint32_t)prng_below(&rig->prng, RIG_MASTERS);
+    struct host *leader = rig_master(rig, 1 + (uint32_t)prng_below(&rig->prng, RIG_MASTERS));
     for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++) {
-        if (cluster->masters[i].is_leader)
-            leader = cluster->masters[i].master;
+        for (uint32_t h = 0; cluster->masters[i].is_leader && h < RIG_SERVERS; h++)
+            if (rig->hosts[h].master_id == cluster->masters[i].master)
+                leader = &rig->hosts[h];
     }
     catena_cluster_free(cluster);
-    return rig_master(rig, leader);
+    return leader;
 }
 
 /* With four nodes for three replicas, one that was away may serve nothing for a while. */
@@ -145,7 +149,7 @@ struct host *rig_any_node(struct rig *rig)
             node = chain->members[prng_below(&rig->prng, chain->member_count)].node;
     }
     catena_cluster_free(cluster);
-    return rig_node(rig, node);
+    return rig_host_of_node(rig, node);
 }
 
 void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_next)
@@ -158,8 +162,8 @@ void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_nex
             &cluster->chains[prng_below(&rig->prng, cluster->chain_count)];
         if (chain->member_count > 1) {
             size_t at = prng_below(&rig->prng, chain->member_count - 1);
-            *ret_head = rig_node(rig, chain->members[at].node);
-            *ret_next = rig_node(rig, chain->members[at + 1].node);
+            *ret_head = rig_host_of_node(rig, chain->members[at].node);
+            *ret_next = rig_host_of_node(rig, chain->members[at + 1].node);
         }
     }
     catena_cluster_free(cluster);

@@ -12,15 +12,18 @@ enum { TOLD_LIMIT_US = 10000000, TICK_US = 50000 };
 static bool is_away(const struct catena_cluster *cluster, const struct host *host)
 {
     char name[32];
-    for (size_t i = 0; host->kind == HOST_MASTER && i < cluster->master_count; i++) {
-        if (cluster->masters[i].master == host->id)
-            return !cluster->masters[i].is_reachable;
-    }
-    for (size_t i = 0; i < cluster->node_count; i++) {
-        if (cluster->nodes[i].node == host->id && strcmp(cluster->nodes[i].state, "alive") != 0)
+    for (size_t i = 0; i < cluster->master_count; i++) {
+        if (cluster->masters[i].master == host->master_id && !cluster->masters[i].is_reachable)
             return true;
     }
-    (void)text_format(name, sizeof name, "node %u", host->id);
+    if (host->node_id == 0)
+        return false;
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        if (cluster->nodes[i].node == host->node_id &&
+            strcmp(cluster->nodes[i].state, "alive") != 0)
+            return true;
+    }
+    (void)text_format(name, sizeof name, "node %u", host->node_id);
     for (size_t i = 0; i < cluster->trouble_count; i++) {
         if (strstr(cluster->troubles[i].why, name) != NULL)
             return true;
@@ -80,11 +83,12 @@ static bool is_anybody_without_masters(const struct rig *rig)
 static bool names_link(const struct rig *rig, const char *why, uint64_t lasted_us)
 {
     char words[64];
-    for (uint32_t low = 1; low <= RIG_NODES; low++) {
-        for (uint32_t high = low + 1; high <= RIG_NODES; high++) {
-            const char *at = strstr(why, text_format(words, sizeof words,
-                                                     "between nodes %u and %u failed ", low, high));
-            if (at != NULL && is_broken(rig, RIG_MASTERS + low - 1, RIG_MASTERS + high - 1) &&
+    for (uint32_t low = 0; low < RIG_SERVERS; low++) {
+        for (uint32_t high = 0; high < RIG_SERVERS; high++) {
+            const char *at =
+                strstr(why, text_format(words, sizeof words, "between nodes %u and %u failed ",
+                                        rig->hosts[low].node_id, rig->hosts[high].node_id));
+            if (at != NULL && is_broken(rig, low, high) &&
                 strtoull(at + strlen(words), NULL, 10) <= lasted_us / 1000000)
                 return true;
         }
@@ -142,10 +146,10 @@ static void watch_look(struct rig *rig, struct watch *watch)
         watch->is_told |= names_link(rig, cluster->troubles[i].why, lasted_us);
     for (uint32_t i = 0; i < RIG_SERVERS; i++) {
         const struct host *host = &rig->hosts[i];
-        bool is_silent = host->kind == HOST_MASTER && is_away(cluster, host);
-        for (size_t n = 0; host->kind == HOST_NODE && n < cluster->node_count; n++)
-            is_silent |=
-                cluster->nodes[n].node == host->id && strcmp(cluster->nodes[n].state, "alive") != 0;
+        bool is_silent = host->master_id != 0 && is_away(cluster, host);
+        for (size_t n = 0; n < cluster->node_count; n++)
+            is_silent |= cluster->nodes[n].node == host->node_id &&
+                         strcmp(cluster->nodes[n].state, "alive") != 0;
         watch->is_told |= is_silent && has_broken_link(rig, i, RIG_SERVERS);
         watch->is_told |=
             i < RIG_MASTERS && has_broken_link(rig, i, RIG_MASTERS) && !has_leader(cluster);
