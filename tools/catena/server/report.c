@@ -28,16 +28,16 @@ static void print_metrics(void *context, struct text *out)
     struct text why;
     text_init(&why);
     server_lock(server);
-    metrics_begin(out, "catena_server_health", "gauge", "1 if the health check passes.");
+    const char *name = "catena_server_health";
+    metrics_begin(out, name, "gauge", "1 if the health check passes.");
     for (enum health_check check = HEALTH_READY; check < HEALTH_CHECKS; check++)
-        metrics_add(out, "catena_server_health", server_check(server, check, &why), "check=\"%s\"",
+        metrics_add(out, name, server_check(server, check, &why), "check=\"%s\"",
                     health_names[check]);
-    metrics_begin(out, "catena_server_process_failures_total", "counter",
-                  "Unexpected exits of a supervised process.");
+    name = "catena_server_process_failures_total";
+    metrics_begin(out, name, "counter", "Unexpected exits of a supervised process.");
     for (size_t i = 0; i < server->child_count; i++)
         if (server->children[i].is_wanted)
-            metrics_add(out, "catena_server_process_failures_total",
-                        server->children[i].failures_total, "process=\"%s\"",
+            metrics_add(out, name, server->children[i].failures_total, "process=\"%s\"",
                         server->children[i].name);
     server_unlock(server);
     text_release(&why);
