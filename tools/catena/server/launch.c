@@ -53,6 +53,9 @@ static void plan_daemon(const struct server *server, const struct peers_plan *pl
     if (is_node) {
         add_option(child, "host", plan->host);
         add_option(child, "zone", server->settings.values[SERVER_ZONE]);
+    } else if (server->settings.values[SERVER_CLUSTER_SECRET] == NULL) {
+        /* No other master can join, so a random election timeout would only delay the start. */
+        add_option(child, "election-max", "320ms");
     }
     for (size_t i = 0; process->arguments[i] != NULL; i++)
         words_add(&child->arguments, "%s", process->arguments[i]);

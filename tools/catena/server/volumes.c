@@ -174,7 +174,7 @@ static bool check_distinct(const struct volume *a, const struct volume *b, struc
 }
 
 /* A name that directories of one file system share, and those of one disk's partitions. */
-static const char *disk_of(const struct volume *volume, char name[PATH_MAX])
+static const char *disk_of(const struct volume *volume, char disk[PATH_MAX])
 {
     char link[64];
     struct stat status;
@@ -182,11 +182,11 @@ static const char *disk_of(const struct volume *volume, char name[PATH_MAX])
         return volume->directory;
     text_format(link, sizeof link, "/sys/dev/block/%u:%u", major(status.st_dev),
                 minor(status.st_dev));
-    if (realpath(link, name) == NULL)
-        return text_format(name, PATH_MAX, "%s", link);
-    if (contains(name, "partition"))
-        *strrchr(name, '/') = '\0';
-    return name;
+    if (realpath(link, disk) == NULL)
+        return text_format(disk, PATH_MAX, "%s", link);
+    if (contains(disk, "partition"))
+        *strrchr(disk, '/') = '\0';
+    return disk;
 }
 
 static bool check_disks(const struct volume *a, const struct volume *b, struct text *error)
