@@ -49,6 +49,8 @@ EVENT_SECTIONS = {
 INDIRECT_LOGGERS = {
     "base/daemon/log.c",
     "config_master/io/start.c",
+    "tools/catena/peers/host.c",
+    "tools/catena/peers/host_files.c",
     "tools/gateway/lifecycle/lifecycle_worker.c",
     "tools/gateway/main.c",
     "tools/gateway/state/keys_refresh.c",
@@ -173,8 +175,13 @@ def events_of(sources: dict[str, str], path: str) -> Iterator[tuple[str, str, li
     """The name, level and fields of each event that a file logs."""
     code = sources[path]
     for function, arguments in calls(code, "log_(?:error|warning|info|debug)"):
-        name, text = strings(arguments)[:2]
-        yield name, function.removeprefix("log_"), keys(text)
+        if path in INDIRECT_LOGGERS and arguments.startswith("event,"):
+            continue
+        names = strings(arguments.split(",")[0])  # two, if a condition chooses the event
+        for name in names or [arguments]:
+            yield name, function.removeprefix("log_"), keys(strings(arguments)[len(names)])
+    for function, arguments in calls(code, "host_warn|log_state_error"):
+        yield strings(arguments)[0], "warning", ["text"] if function == "host_warn" else ["file", "err"]
     for function, arguments in calls(code, "log_event|move_log"):
         if level := re.match(r"\s*LOG_LEVEL_(\w+)", arguments):
             for name in strings(arguments):

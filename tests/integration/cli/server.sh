@@ -148,6 +148,26 @@ case_killed_early() {
     done
 }
 
+# The state after a crash between the creation of the chains and the node's first write.
+forget_chains() {
+    crash
+    until_true 30 "the node is gone" flock -n d/node/catena.lock true
+    rm -r d/node
+    sed -i 's/"served": true/"served": false/' d/volume
+}
+
+case_chains_never_stored() {
+    launch catena server --chains 4 d
+    await ready
+    forget_chains
+    serve d && store_files
+    say "with a bucket, this is data loss and needs an operator"
+    forget_chains
+    launch catena server d
+    refused 1 'chains to serve' catena health --wait 10
+    stop server
+}
+
 # As in a container: PID 1, a user without a home or a passwd entry, no environment, and only the volume writable.
 case_pid_1() {
     local pid as_user=(setpriv --reuid 54321 --regid 54321 --clear-groups env -i)
@@ -329,13 +349,16 @@ case_master_lost() {
     store_files && stop server
     refused 1 '--restore .*master.backup' catena server b c
     serve a b c && await replicated && check_files && stop server
+    cp -a a former
     wipe a
     refused 1 '--restore .*master.backup' catena server a b c
     serve --restore b/master.backup a b c
     await replicated && check_files
     is 200 "$(s3 admin:a-long-secret data/files/aa)"
     stop server
-    serve a b c && check_files && stop server
+    say "the disk with the former master returns"
+    serve a b c && store_files && stop server
+    serve former a b c && await replicated && check_files && stop server
 }
 
 case_full_disk() {

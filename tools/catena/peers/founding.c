@@ -129,7 +129,7 @@ static enum founding_action decide_resume(const struct founding_facts *facts, st
     if (facts->has_master || !was_always_alone)
         return FOUNDING_RESUME;
     text_append(why, "no directory holds the master of this cluster: mount the missing disk, or if "
-                     "it is lost, start once with --restore and a backup of the master");
+                     "it is lost, start once with --restore DIR/master.backup");
     return FOUNDING_REFUSE;
 }
 

@@ -5,11 +5,11 @@
 #include "base/backup.h"
 #include "base/daemon/args.h"
 #include "base/daemon/log.h"
-#include "base/features.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/progress.h"
+#include "tools/catena/server/first_start.h"
 #include "tools/catena/server/launch.h"
 #include "tools/catena/server/report.h"
 #include "tools/shared/cluster_view.h"
@@ -48,6 +48,7 @@ struct control {
     bool was_ready;
     bool has_caught_up;
 
+    uint64_t resume_due_ms;
     uint64_t changed_ms;
     uint64_t waiting_since_ms;
     struct text logged_wait;
@@ -178,16 +179,15 @@ static void back_up_master(struct control *control)
     free(bytes);
 }
 
-/* Ends two waits of the masters that only an operator could end otherwise. */
-static void resume_cluster(const struct control *control)
+/* Ends waits of the masters that only an operator could end otherwise. */
+static void resume_cluster(struct control *control)
 {
     /* Our own planned stop waits for nodes whose directories are gone. */
     if (control->view->stop == CATENA_STOP_DONE && is_alone(control) &&
         view_health(control->view).nodes_not_alive > 0)
         (void)catena_admin_start(control->client);
-    /* After an interrupted first start, the masters take the first level for an upgrade. */
-    if (control->view->chain_count > 0 && view_awaits_first_features(control->view))
-        (void)catena_admin_set(control->client, "features", FEATURES_KNOWN);
+    if (!control->server->volumes.has_served)
+        first_start_resume(control->client, control->view, &control->resume_due_ms);
 }
 
 static bool wait_for(struct text *why, const char *what)
