@@ -57,6 +57,12 @@ add_host() {
     done
 }
 
+# add_ipv6 HOST NUMBER
+add_ipv6() {
+    on "$1" sh -c 'echo 0 >/proc/sys/net/ipv6/conf/all/disable_ipv6' &&
+        on "$1" ip addr add "fd79::$2/64" dev cable nodad
+}
+
 # The same command on every host.
 boot() {
     local host
@@ -91,7 +97,8 @@ shut_down() {
 
 erase() { find "$@" -mindepth 1 -delete; }
 at() { CATENA_SERVER=$work/$1/1 on "$1" "$catena" "${@:2}"; }
-logs() { until_true 60 "$1 logs /$2/" grep -E -- "$2" "$work/$1.log"; }
+has_logged() { grep -E -- "$2" "$work/$1.log" || ! sleep 0.3; }
+logs() { until_true 60 "$1 logs /$2/" has_logged "$@"; }
 
 ready() {
     local host

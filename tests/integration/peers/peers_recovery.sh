@@ -28,6 +28,19 @@ await a "[.certificates[] | select(.number == 101 and .until_s >= $EPOCHSECONDS 
 stop_writing
 [ "$(grep -c event=process_started "$work/a.log")" = 3 ] || complain "a process was restarted"
 
+say "a host starts without its disk mounted, and then with it"
+shut_down a
+mount -t tmpfs -o size=1G,mode=700 bare "$work/a/1"
+boot a
+await c 'all(.masters[], .nodes[]; .id != 101)'
+settled c 4
+write_batch a || die "a PUT failed"
+shut_down a
+umount "$work/a/1"
+boot a
+await c '[.masters[], .nodes[] | select(.id == 101)] | length == 2'
+settled c 4
+
 say "two names swap their addresses, and the unlisted host gets another"
 power_off a b d
 set_address a 2
@@ -81,4 +94,16 @@ CATENA_RESTORE=$work/backup CATENA_MASTER_OPTIONS+=" without=$lost" boot c
 ready a b c d
 settled c 4
 has_all_objects d
+
+say "the cluster moves to IPv6"
+shut_down a b c d
+if add_ipv6 a 1 && add_ipv6 b 2 && add_ipv6 c 3 && add_ipv6 d 4; then
+    CATENA_PEERS="[fd79::1],[fd79::2],$subnet.23" boot a b c d
+    await c 'any(.nodes[]; .address == "[fd79::1]:7002")'
+    settled c 4
+    ready d
+    has_all_objects d
+else
+    skip_part "IPv6 is not available here"
+fi
 only_one_cluster_was_created

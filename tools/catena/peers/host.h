@@ -13,6 +13,7 @@ enum host_topic {
     TOPIC_MASTER,
     TOPIC_NODES,
     TOPIC_REPLICAS,
+    TOPIC_NAME,
     TOPIC_UNLISTED,
     TOPIC_PEERS,
 };

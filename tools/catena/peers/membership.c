@@ -168,7 +168,7 @@ enum membership_change membership_master_change(const struct membership_facts *f
 static bool is_former_number(const struct membership_facts *facts, uint32_t host)
 {
     const struct catena_cluster *view = facts->view;
-    if (host == 0 || host > facts->state->number || count_usable_nodes(view, host) > 0)
+    if (host == 0 || count_usable_nodes(view, host) > 0)
         return false;
     for (size_t i = 0; i < view->node_count; i++) {
         if (view->nodes[i].node / HOST_IDS != host)

@@ -1,4 +1,6 @@
 /* A running host: carries out what membership.h decides, and keeps its own state current. */
+#include <netdb.h>
+
 #include "base/daemon/log.h"
 #include "base/features.h"
 #include "base/system/clock.h"
@@ -45,13 +47,35 @@ static void warn_about_hosts(struct peers *peers)
                   "it may create a new cluster after losing its disks");
 }
 
+static bool resolves(const char *name)
+{
+    struct addrinfo *found = NULL;
+    if (name[0] == '[')
+        return true;
+    if (getaddrinfo(name, NULL, NULL, &found) != 0)
+        return false;
+    freeaddrinfo(found);
+    return true;
+}
+
 static void follow_name(struct peers *peers)
 {
     struct host_state next = peers->state;
     text_format(next.name, sizeof next.name, "%s", host_current_name(peers));
     const struct peer before = host_self(peers);
-    if (strcmp(next.name, peers->state.name) == 0 || !try_commit(peers, &next) ||
-        strcmp(next.name, before.name) == 0)
+    if (strcmp(next.name, peers->state.name) == 0)
+        return;
+    /* This host's own processes use the name too, and must not lose each other. */
+    if (!resolves(next.name)) {
+        char text[2 * PEER_NAME_SIZE];
+        text_format(text, sizeof text,
+                    "another host calls this one %s, which does not resolve here: correct that, or "
+                    "set --advertise",
+                    next.name);
+        host_warn(peers, TOPIC_NAME, "peer_problem", text);
+        return;
+    }
+    if (!try_commit(peers, &next) || strcmp(next.name, before.name) == 0)
         return;
     log_info("address_changed", "from=%s to=%s", before.name, next.name);
     peers->restarts++;
