@@ -26,7 +26,7 @@ if [ "$2" = unnamed ]; then
     say "a name that only the joining host knows is not adopted, and that host can start again"
     echo "$subnet.2 alias" >"$work/names-of-a"
     # shellcheck disable=SC2016 # the inner shell expands them
-    CATENA_PEERS=alias nsenter -t "${network_of[a]}" -n unshare -pf --kill-child --mount-proc \
+    CATENA_PEERS="alias" nsenter -t "${network_of[a]}" -n unshare -pf --kill-child --mount-proc \
         sh -c 'mount --bind "$1" /etc/hosts && exec "$2" server "$3"' sh "$work/names-of-a" "$catena" "$work/a/1" \
         2>>"$work/a.log" &
     pid_of["a"]=$!

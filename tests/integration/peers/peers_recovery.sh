@@ -18,9 +18,8 @@ write_batch a || die "a PUT failed"
 
 say "certificates that are about to expire are renewed without a restart"
 start_writing a
-(umask 077 && sed '1,/^$/d' "$work/a/1/host/state" >"$work/authority.pem")
 for role in master node; do
-    (cd "$work" && "$catena" cert issue "$role" 101 --days 20 >/dev/null) || die "cert issue"
+    "$catena" cert issue "$role" 101 --days 20 --authority "$work/a/1/host/state" --dir "$work" -q || die "cert issue"
     cp -p "$work/$role-101.pem" "$work/a/1/host/short.pem"
     mv "$work/a/1/host/short.pem" "$work/a/1/host/$role.pem"
 done
@@ -105,5 +104,15 @@ if add_ipv6 a 1 && add_ipv6 b 2 && add_ipv6 c 3 && add_ipv6 d 4; then
     has_all_objects d
 else
     skip_part "IPv6 is not available here"
+    boot a b c d
+    settled c 4
 fi
+
+say "a host with a master is removed, and the unlisted host takes over"
+at a admin node-drain c --wait >/dev/null || die "node-drain"
+master=$(jq '.masters[] | select(.address | test("[.]23:")).id' "$work/status")
+shut_down c
+until_true 30 "its node is removed" at a admin node-remove $((master / 100 * 100 + 1))
+at a admin master-remove "$master" >/dev/null || die "master-remove"
+settled a 3
 only_one_cluster_was_created

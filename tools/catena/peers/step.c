@@ -9,7 +9,7 @@
 #include "tools/catena/peers/plan.h"
 
 /* The library retries a refused removal until its timeout, which holds up the other steps. */
-enum { REMOVAL_RETRY_US = 30000000 };
+enum { REMOVAL_RETRY_US = 10000000 };
 
 /* A failure is logged, and the change is decided again at the next step. */
 static bool try_commit(struct peers *peers, struct host_state *next)
