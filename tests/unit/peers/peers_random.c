@@ -34,6 +34,7 @@ struct host {
     uint32_t master_id;      /* on its first disk */
     uint32_t node_id;        /* on its first disk */
     bool is_up;
+    bool is_cut_off; /* its greetings to and from other hosts fail */
     bool has_plan;
     bool has_view;
     struct survey survey;
@@ -101,6 +102,7 @@ static void drop(struct member *members, size_t *count, uint32_t id)
 static void crash(struct host *host)
 {
     host->is_up = host->has_plan = host->has_view = false;
+    host->is_cut_off = prng_once_in(&world.prng, 3);
     host->survey.caller.state.phase = HOST_NEW;
     for (size_t i = 0; i < LISTED; i++)
         host->survey.contacts[i].status = CONTACT_PENDING;
@@ -128,7 +130,8 @@ static void greet(struct host *host, size_t index)
     struct host *other = &world.hosts[index];
     struct contact *contact = &host->survey.contacts[index];
     contact->status = CONTACT_FAILED;
-    if (!other->is_up || (!world.is_calm && prng_once_in(&world.prng, 5)))
+    bool is_cut = other != host && (host->is_cut_off || other->is_cut_off);
+    if (!other->is_up || (!world.is_calm && (is_cut || prng_once_in(&world.prng, 5))))
         return;
     contact->status = other == host ? CONTACT_SELF : CONTACT_ANSWERED;
     fill_greeting(other, &contact->greeting);
@@ -303,6 +306,8 @@ static void random_event(bool loses_disks)
         lose_disks(host);
     else if (draw < 4)
         crash(host);
+    else if (draw < 14)
+        host->is_cut_off = false;
     else if (draw < 100)
         greet(host, draw % LISTED);
     else if (draw < 140)
