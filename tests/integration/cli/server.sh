@@ -231,6 +231,14 @@ case_stops() {
     await live
     stop server
 
+    say "without a master, the gateway is not waited for"
+    serve d --stop-timeout 10m
+    kill -STOP "$(child master)" "$(child gateway)"
+    kill -TERM "${pid_of[server]}"
+    until_true 60 "the gateway is killed" is_gone "$(child gateway)"
+    kill -CONT "$(child master)"
+    must wait "${pid_of[server]}"
+
     serve d --stop-timeout 1s
     must catena stat data/slow
     kill -STOP "$(child node)"

@@ -178,6 +178,12 @@ uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_
     return child->kill_ms;
 }
 
+void child_hurry(struct child *child, uint64_t now_ms)
+{
+    if (child->kill_ms != 0)
+        child->kill_ms = now_ms;
+}
+
 void child_exited(struct child *child, int wait_status, uint64_t now_ms)
 {
     bool is_signal = WIFSIGNALED(wait_status);

@@ -39,6 +39,8 @@ void child_init(struct child *child, enum local_role role);
 /* Starts, stops or kills the process as needed, and returns when to call again at the latest. The
  * process is killed when the calling thread ends. */
 uint64_t child_tend(struct child *child, uint64_t now_ms, uint32_t stop_timeout_ms);
+/* If the process has got SIGTERM, the next child_tend() kills it. */
+void child_hurry(struct child *child, uint64_t now_ms);
 /* Call these when the descriptor is readable. */
 void child_read_output(struct child *child);
 void child_read_ready(struct child *child);

@@ -21,6 +21,8 @@ enum {
     CHAINS_PER_POLL_MS = 8, /* each poll costs the leader a pass over all chains */
     QUIET_WAIT_MS = 2000,   /* a shorter wait is not logged */
     STRAGGLERS_MS = 15000,  /* how long a restart waits for the last nodes and chains */
+    DRAIN_POLL_US = 500000,
+    LEADERLESS_MS = 2500, /* longer than an election */
     START_ATTEMPTS = 3,
     BACKUP_EVERY_MS = 60000,
 };
@@ -296,17 +298,43 @@ static void publish_ready(struct control *control)
 
 /* ---- shutdown ---- */
 
-static void stop_role(struct server *server, enum local_role role)
+/* False: one of them still runs after that time. */
+static bool stop_role_within(struct server *server, enum local_role role, uint64_t timeout_us)
 {
+    uint64_t deadline_us = clock_deadline_us(timeout_us);
+    bool is_in_time = true;
     server_lock(server);
     for (size_t i = 0; i < server->child_count; i++)
         if (server->children[i].role == role)
             server->children[i].is_wanted = false;
     server_wake_supervisor(server);
     for (size_t i = 0; i < server->child_count; i++)
-        while (server->children[i].role == role && server->children[i].pid != 0)
-            (void)pthread_cond_wait(&server->changed, &server->mutex);
+        while (is_in_time && server->children[i].role == role && server->children[i].pid != 0)
+            is_in_time = condition_wait_until(&server->changed, &server->mutex, deadline_us);
     server_unlock(server);
+    return is_in_time;
+}
+
+static void stop_role(struct server *server, enum local_role role)
+{
+    (void)stop_role_within(server, role, UINT64_MAX);
+}
+
+/* Without a leader, as on the last host of a cluster to stop, requests can only time out. */
+static void stop_gateway(struct control *control)
+{
+    struct server *server = control->server;
+    uint64_t leader_seen_ms = clock_ms();
+    while (!stop_role_within(server, LOCAL_GATEWAY, DRAIN_POLL_US)) {
+        fetch_view(control);
+        if (control->view != NULL && view_health(control->view).has_leader)
+            leader_seen_ms = clock_ms();
+        if (clock_ms() < leader_seen_ms + LEADERLESS_MS)
+            continue;
+        server_lock(server);
+        child_hurry(&server->children[SERVER_GATEWAY], clock_ms());
+        server_unlock(server);
+    }
 }
 
 /* R49: all replicas end equal, so that any of them can start its chain again. */
@@ -325,7 +353,7 @@ static void shut_down(struct control *control)
 {
     struct server *server = control->server;
     report_to_systemd("STOPPING=1");
-    stop_role(server, LOCAL_GATEWAY);
+    stop_gateway(control);
     /* Without a planned stop, a lone master would remove one node after the other from the chains,
      * and only the last could start them again. */
     if (is_alone(control) && !(control->was_ready && quiesce(control)) && server->volumes.count > 1)
