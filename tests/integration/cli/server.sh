@@ -101,7 +101,7 @@ case_bad_options() {
 
 case_restarts() {
     local role pid check
-    serve d --metrics-listen 127.0.0.1:8340
+    serve d --metrics-listen :8340
     store_files
     for role in node master gateway node; do
         pid=$(child "$role")
@@ -278,7 +278,7 @@ case_keys() {
     is 200200 "$(s3 'app:semi;colon' data/x -T root)$(s3 'app:semi;colon' kept)"
     stop server
 
-    CATENA_ROOT_SECRET_FILE=root CATENA_ACCESS_KEYS='app next-secret data:read' serve d
+    CATENA_ROOT_SECRET_FILE=root CATENA_ACCESS_KEYS='app "next-secret" data:read' serve d
     is 403200 "$(s3 "admin:$secret" data)$(s3 admin:first-secret kept)"
     is 403200 "$(s3 'app:semi;colon' data/x)$(s3 app:next-secret data/x)"
     is 403403 "$(s3 app:next-secret data/x -T root)$(s3 app:next-secret kept)"

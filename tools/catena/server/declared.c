@@ -8,6 +8,7 @@
 #include "base/bounds.h"
 #include "base/bucket_name.h"
 #include "base/daemon/log.h"
+#include "base/daemon/quotes.h"
 #include "base/grants.h"
 #include "tools/catena/common/cli.h"
 #include "tools/catena/server/words.h"
@@ -92,7 +93,7 @@ static struct slice next_field(const char **at, const char *ends)
     struct slice field = slice_of(*at, strcspn(*at, ends));
     *at += field.length;
     *at += strspn(*at, " \t\r");
-    return field;
+    return quotes_strip(field);
 }
 
 bool declared_parse_keys(struct declared *declared, const char *text, struct text *error)
