@@ -23,6 +23,8 @@ struct work {
     uint32_t *members_max;
     uint64_t *spare_bytes; /* that the plan so far leaves to each node */
     uint64_t searched_rows;
+    uint32_t listed_node; /* whose rows are in `listed`; PL_NONE after each move */
+    uint32_t *listed;
     struct pl_step *steps;
     uint32_t steps_max;
     uint32_t steps_count;
@@ -54,6 +56,8 @@ static void work_init(struct work *w, const struct pl_node *nodes, uint32_t coun
     w->original = pl_alloc(slots, sizeof(uint32_t));
     w->chain_of = pl_alloc(chains, sizeof(uint32_t));
     w->replicas = replicas;
+    w->listed = pl_alloc(chains, sizeof(uint32_t));
+    w->listed_node = PL_NONE;
     for (uint32_t i = 0; i < count; i++) {
         w->nodes[w->count] = nodes[i];
         void *before = map_put(&index, nodes[i].id, as_value(w->count++));
@@ -94,6 +98,7 @@ static void work_release(struct work *w)
     mem_free(w->rows);
     mem_free(w->original);
     mem_free(w->chain_of);
+    mem_free(w->listed);
     pl_topology_release(&w->topology);
     mem_free(w->members_max);
     mem_free(w->spare_bytes);
@@ -151,6 +156,11 @@ static bool shares_domain(const struct work *w, const uint32_t *row, uint32_t fr
     return false;
 }
 
+static bool is_full(const struct work *w, uint32_t node)
+{
+    return w->space != NULL && w->spare_bytes[node] == 0;
+}
+
 static bool can_take(const struct work *w, uint32_t row_number, uint32_t to)
 {
     return w->nodes[to].weight > 0 && position_of(w, row_at(w, row_number), to) < 0 &&
@@ -161,7 +171,7 @@ static bool can_take(const struct work *w, uint32_t row_number, uint32_t to)
 static bool row_accepts(const struct work *w, uint32_t row_number, uint32_t from, uint32_t to)
 {
     const uint32_t *row = row_at(w, row_number);
-    return can_take(w, row_number, to) && !shares_domain(w, row, from, to) &&
+    return !shares_domain(w, row, from, to) && can_take(w, row_number, to) &&
            !pl_topology_confines(&w->topology, row, from, to);
 }
 
@@ -186,6 +196,7 @@ static void move(struct work *w, uint32_t row_number, uint32_t from, uint32_t to
     for (uint32_t i = (uint32_t)at; i + 1 < w->replicas; i++)
         row[i] = row[i + 1];
     row[w->replicas - 1] = to;
+    w->listed_node = PL_NONE;
     w->spare_bytes[to] -= bytes_to_copy(w, row_number, to);
     w->spare_bytes[from] += bytes_to_copy(w, row_number, from);
     count_row(w, row, 1);
@@ -198,16 +209,29 @@ static int32_t plan_growth(const struct work *w, uint32_t row_number, uint32_t f
     return (is_newcomer(w, row_number, to) ? 1 : 0) - (is_newcomer(w, row_number, from) ? 1 : 0);
 }
 
+/* The numbers of the held[node] rows that the node is in. Valid until the next call or move. */
+static const uint32_t *rows_of(struct work *w, uint32_t node)
+{
+    for (uint32_t r = 0, count = 0; node != w->listed_node && r < w->rows_count; r++) {
+        if (position_of(w, row_at(w, r), node) >= 0)
+            w->listed[count++] = r;
+    }
+    w->listed_node = node;
+    return w->listed;
+}
+
 /* The row of `from` that takes `to` with the least growth of the plan (at most `growth_max`), then
  * at the least cost; PL_NONE if none does. */
-static uint32_t best_row(const struct work *w, uint32_t from, uint32_t to, int32_t growth_max)
+static uint32_t best_row(struct work *w, uint32_t from, uint32_t to, int32_t growth_max)
 {
     uint32_t best = PL_NONE;
     int32_t best_growth = growth_max;
     uint64_t best_cost = UINT64_MAX;
-    for (uint32_t r = 0; r < w->rows_count; r++) {
+    const uint32_t *rows = rows_of(w, from);
+    for (uint32_t i = 0; i < w->held[from]; i++) {
+        uint32_t r = rows[i];
         const uint32_t *row = row_at(w, r);
-        if (position_of(w, row, from) < 0 || !row_accepts(w, r, from, to))
+        if (!row_accepts(w, r, from, to))
             continue;
         int32_t growth = plan_growth(w, r, from, to);
         if (growth > best_growth)
@@ -224,7 +248,7 @@ static uint32_t best_row(const struct work *w, uint32_t from, uint32_t to, int32
 
 /* The node furthest below its quota that can take a member over from `from`; PL_NONE if none can.
  */
-static uint32_t neediest(const struct work *w, uint32_t from, int32_t growth_max)
+static uint32_t neediest(struct work *w, uint32_t from, int32_t growth_max)
 {
     bool *refused = pl_alloc(w->count, sizeof(*refused));
     uint32_t best = PL_NONE;
@@ -247,7 +271,7 @@ static uint32_t neediest(const struct work *w, uint32_t from, int32_t growth_max
 enum { BUDGET_MAX = 3 };
 /* Where space is short, many searches fail, and each visits every state. This bounds the rows that
  * one plan searches for indirect moves, so that a master keeps sending heartbeats. */
-enum { SEARCHED_ROWS_MAX = 4000000 };
+enum { SEARCHED_ROWS_MAX = 2000000 };
 
 /* A search for hand-overs from -> x -> ... -> y, y below its quota, that let the plan grow by at
  * most `budget` moves. A state is a node and what is left of the budget on arrival there. */
@@ -270,7 +294,7 @@ static uint32_t expand(struct work *w, struct handover_search *search, uint32_t 
     int32_t budget = (int32_t)(state % (BUDGET_MAX + 1));
     uint32_t end = neediest(w, node, budget);
     if (end == PL_NONE && w->space != NULL)
-        w->searched_rows += (uint64_t)w->count * w->rows_count;
+        w->searched_rows += w->rows_count + (uint64_t)w->count * w->held[node];
     for (uint32_t to = 0; to < w->count; to++) {
         if (w->nodes[to].weight == 0 || to == node || (end != PL_NONE && to != end))
             continue;
@@ -307,7 +331,7 @@ static void hand_over(struct work *w, const struct handover_search *search, uint
 
 static bool is_exhausted(const struct work *w)
 {
-    return w->searched_rows > SEARCHED_ROWS_MAX + (uint64_t)w->count * w->rows_count * BUDGET_MAX;
+    return w->searched_rows > SEARCHED_ROWS_MAX;
 }
 
 /* One member less on `from`. Breadth first: one move when one is enough. */
@@ -343,7 +367,7 @@ static uint32_t best_substitute(const struct work *w, uint32_t row_number, uint3
 {
     uint32_t best = PL_NONE;
     for (uint32_t to = 0; to < w->count; to++) {
-        if ((best == PL_NONE || deficit(w, to) > deficit(w, best)) &&
+        if (!is_full(w, to) && (best == PL_NONE || deficit(w, to) > deficit(w, best)) &&
             row_accepts(w, row_number, from, to))
             best = to;
     }
