@@ -86,7 +86,7 @@ static void excuse_late_disks(struct cm_core *core)
     for (uint32_t i = 0; i < core->accusation_count; i++) {
         struct cm_accusation *one = &core->accusations[i];
         const struct cm_live *accused = cm_live(core, one->to);
-        if (accused != NULL && cm_disk_is_late(accused))
+        if (accused != NULL && cm_disk_is_late(accused) && !PLANTED(R68_LATE_DISK_ACCUSED))
             one->first_us = core->now_us;
     }
 }
