@@ -100,6 +100,7 @@ PARTS = {
     "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks"], half_wait),
     "s3": integration(35, "all S3 clients; the gateway under load and while nodes are killed", ["s3"], few_wait),
     "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),
+    "containers": integration(30, "the container image, the Compose files and the Helm chart", ["containers"], alone, "containers"),
     "releases": integration(25, "Debian packages, benchmarks, upgrades from every release", ["release"], few_wait, "bench"),
     "systems": platform(20, "the units under systemd; tools/quickstart on Debian 13", "systemd|debian_13"),
     "newest": platform(20, "unit tests with the newest gcc, RocksDB and nng", "newest"),

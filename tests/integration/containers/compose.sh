@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# Runs a Compose file of tools/packaging/container, unchanged, with docker-compose on Podman's Docker API.
+#
+#   compose.sh IMAGES one-host|three-containers|three-hosts
+set -uo pipefail
+. "$(dirname "$0")/engine.sh"
+load_native_image
+example=$2
+cp "$repository/tools/packaging/container/$example/compose.yaml" "$work/"
+cd "$work" || exit 1
+cat >.env <<END
+CATENA_ROOT_SECRET=$AWS_SECRET_ACCESS_KEY
+CATENA_BUCKETS=uploads
+CATENA_CLUSTER_SECRET=a-long-cluster-secret
+CATENA_PEERS=192.0.2.1,192.0.2.2,192.0.2.3
+END
+
+start_engine() { # HOST [COMMAND_PREFIX...]
+    "${@:2}" podman system service --time 0 "unix:///run/$1.sock" >"$work/engine-$1.log" 2>&1 &
+    until_true 30 "the engine of $1 listens" test -S "/run/$1.sock"
+}
+compose() { # HOST ARGUMENT...
+    docker-compose --host "unix:///run/$1.sock" --project-name "$1" "${@:2}" 2>>"$work/compose.log" ||
+        die "docker-compose ${*:2}: $(tail -n 5 "$work/compose.log")"
+}
+container() { compose "$1" ps -q "$2"; }
+
+one_host() {
+    start_engine host
+    refused 1 CATENA_ROOT_SECRET env CATENA_ROOT_SECRET= docker-compose --host unix:///run/host.sock config
+    compose host up -d
+    wait_healthy "$(container host catena)"
+    upload 127.0.0.1:8333
+    say "down and up"
+    compose host down
+    compose host up -d
+    wait_healthy "$(container host catena)"
+    verify 127.0.0.1:8333
+}
+
+three_containers() {
+    start_engine host
+    compose host up -d
+    wait_healthy "$(container host catena-1)"
+    wait_replicated "$(container host catena-1)" 3
+    upload 127.0.0.1:8333
+    say "one container is killed"
+    compose host kill catena-1
+    add_files degraded 20
+    upload 127.0.0.1:8433
+    verify 127.0.0.1:8533
+    say "down and up"
+    compose host down
+    compose host up -d
+    wait_healthy "$(container host catena-1)"
+    wait_replicated "$(container host catena-1)" 3
+    verify 127.0.0.1:8333
+}
+
+# Each host is a network namespace with an engine of its own.
+three_hosts() {
+    local i
+    ip link add lan up type bridge
+    ip address add 192.0.2.254/24 dev lan
+    for i in 3 2 1; do
+        ip netns add "host$i"
+        ip link add "port$i" up master lan type veth peer name eth0 netns "host$i"
+        printf '%s\n' "address add 192.0.2.$i/24 dev eth0" "link set eth0 up" "link set lo up" | ip -n "host$i" -batch -
+        start_engine "host$i" nsenter "--net=/run/netns/host$i"
+        compose "host$i" up -d
+    done
+    wait_healthy "$(container host1 catena)"
+    wait_replicated "$(container host1 catena)" 3
+    upload 192.0.2.1:8333
+    say "the first host loses its volume"
+    compose host1 down --volumes
+    add_files degraded 20
+    upload 192.0.2.2:8333
+    compose host1 up -d
+    wait_healthy "$(container host1 catena)"
+    wait_replicated "$(container host1 catena)" 3
+    say "it has replaced its master and replicas, so another host may fail"
+    compose host2 kill
+    verify 192.0.2.1:8333
+}
+
+add_files first 20
+case "$example" in
+one-host) one_host ;;
+three-containers) three_containers ;;
+three-hosts) three_hosts ;;
+esac
+say "ok"

@@ -1,0 +1,7 @@
+apiVersion: v2
+name: catena
+description: A strongly consistent, S3-compatible object store
+type: application
+version: 0.4.0
+appVersion: 0.4.0
+kubeVersion: ">=1.25.0-0"
