@@ -74,20 +74,19 @@ static bool is_spread(struct world *world)
     return true;
 }
 
-/* A member that another node of its host could replace, or 0. */
-static uint32_t find_replaceable(struct world *world)
+/* Whether the node is in the first chain, and another node of its host could take its place. */
+static bool is_replaceable(struct world *world, uint32_t node)
 {
     const struct cm_state *state = verify_leader_state(world);
-    const struct plan_row *row = &state->chains[0].active;
+    if (state == NULL || !cm_row_has_node(&state->chains[0].active, node))
+        return false;
     for (uint32_t i = 0; i < state->node_count; i++) {
         const struct cm_node *other = state->nodes[i];
-        for (uint32_t k = 0; k < row->members_count; k++) {
-            if (takes_replicas(other) && !cm_row_has_node(row, other->id) &&
-                host_of(world, other->id) == host_of(world, row->members[k].node))
-                return row->members[k].node;
-        }
+        if (takes_replicas(other) && !cm_row_has_node(&state->chains[0].active, other->id) &&
+            host_of(world, other->id) == host_of(world, node))
+            return true;
     }
-    return 0;
+    return false;
 }
 
 /* Runs until the cluster is quiet, and the crowded node has at most `held_max` replicas or,
@@ -116,13 +115,16 @@ void hosts_verify(struct world *world)
         world_fail(world, "R71: a chain stays on fewer hosts than it could use");
         return;
     }
-    uint32_t node = find_replaceable(world);
+    uint32_t node = world->options.nodes;
+    while (node > 0 && !is_replaceable(world, node))
+        node--;
     if (node == 0)
         return;
     uint32_t held = cm_state_memberships(verify_leader_state(world), node, NULL);
     world_trace(world, "fault: other files fill the disk of node %u", node);
     world->crowded_node = node;
-    if (!reaches(world, held - 1))
+    /* A drain that is still running may take the spare node first. */
+    if (!reaches(world, held - 1) && is_replaceable(world, node))
         world_fail(world, "R72: no replica leaves the full disk of node %u", node);
     world->crowded_node = 0;
 }
