@@ -24,6 +24,13 @@ compose() { # HOST ARGUMENT...
         die "docker-compose ${*:2}: $(tail -n 5 "$work/compose.log")"
 }
 container() { compose "$1" ps -q "$2"; }
+# wait_for_cluster HOST SERVICE: asks that host's engine, because `podman exec` takes its own network for the host's.
+wait_for_cluster() {
+    local id
+    id=$(container "$@")
+    CONTAINER_HOST=unix:///run/$1.sock wait_healthy "$id"
+    CONTAINER_HOST=unix:///run/$1.sock wait_replicated "$id" 3
+}
 
 one_host() {
     start_engine host
@@ -41,8 +48,7 @@ one_host() {
 three_containers() {
     start_engine host
     compose host up -d
-    wait_healthy "$(container host catena-1)"
-    wait_replicated "$(container host catena-1)" 3
+    wait_for_cluster host catena-1
     upload 127.0.0.1:8333
     say "one container is killed"
     compose host kill catena-1
@@ -52,8 +58,7 @@ three_containers() {
     say "down and up"
     compose host down
     compose host up -d
-    wait_healthy "$(container host catena-1)"
-    wait_replicated "$(container host catena-1)" 3
+    wait_for_cluster host catena-1
     verify 127.0.0.1:8333
 }
 
@@ -69,16 +74,14 @@ three_hosts() {
         start_engine "host$i" nsenter "--net=/run/netns/host$i"
         compose "host$i" up -d
     done
-    wait_healthy "$(container host1 catena)"
-    wait_replicated "$(container host1 catena)" 3
+    wait_for_cluster host1 catena
     upload 192.0.2.1:8333
     say "the first host loses its volume"
     compose host1 down --volumes
     add_files degraded 20
     upload 192.0.2.2:8333
     compose host1 up -d
-    wait_healthy "$(container host1 catena)"
-    wait_replicated "$(container host1 catena)" 3
+    wait_for_cluster host1 catena
     say "it has replaced its master and replicas, so another host may fail"
     compose host2 kill
     verify 192.0.2.1:8333
