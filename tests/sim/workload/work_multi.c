@@ -317,6 +317,7 @@ static void begin_restamp(struct job *job)
     }
     job->op.kind = LINEAR_PUT;
     job->op.value = job->value = multi_value_new(&multi.books, job->key);
+    multi.books.values[job->value].takes_any_content = job->op.condition == WIRE_CONDITION_EXISTS;
     restamp.meta = meta_of(job);
     submit(job, &restamp, update_done);
 }

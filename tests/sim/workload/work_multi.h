@@ -38,7 +38,8 @@ struct multi_part {
 struct multi_value {
     uint32_t key;
     struct origin version;
-    uint64_t content; /* see multi_content(); 0: not known */
+    uint64_t content;       /* see multi_content(); 0: not known */
+    bool takes_any_content; /* it replaced only the metadata, of whichever object was there */
 };
 
 struct multi_books {

@@ -130,7 +130,9 @@ void multi_note_version(struct multi_books *books, uint32_t number, struct origi
 void multi_note_content(struct multi_books *books, uint32_t number, uint64_t content)
 {
     struct multi_value *value = &books->values[number];
-    if (value->content != 0 && content != 0 && value->content != content)
+    /* If chain-restart-from gave up such an update, its retry applies to an older object. */
+    bool may_differ = value->takes_any_content && books->world->has_lost_updates;
+    if (value->content != 0 && content != 0 && value->content != content && !may_differ)
         world_fail(books->world, "value %u of m-%u holds the bytes of another", number, value->key);
     if (content != 0)
         value->content = content;
