@@ -15,6 +15,10 @@ metrics: {serviceMonitor: {enabled: true}}
 END
 as_key() { AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY=$(secret catena "key-$1") s3 -o /dev/null -w '%{http_code}' "${@:2}" 2>/dev/null; }
 evict() { api "pods/$1/eviction" --json '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "'"$1"'"}}' 2>&1; }
+probe() {
+    local host
+    host=$(address "$1") && curl -s --fail-with-body --max-time 10 "http://$host:8335$2"
+}
 has_no_pods() { api pods | jq -e '.items == []'; }
 is_pending() { api "pods/$1" | jq -e '.status.phase == "Pending"'; }
 
@@ -42,13 +46,16 @@ podman exec catena-0 catena admin set repair-rate 1MiB >/dev/null || die "cannot
 touch "$work/hold-catena-2"
 release --set image.tag=next
 until_true 120 "catena-2 has stopped" paced is_pending catena-2
-add_files missed 20
+head -c 100M /dev/urandom >"$work/tree/missed" # a resync of 100 s, until the limit is lifted
 upload "$(service)"
 grep -q 'disruption budget' <<<"$(evict catena-0)" || die "a second pod can be evicted"
 refused 1 'only 2 of 3 pods' helm upgrade --reuse-values catena "$chart"
 rm "$work/hold-catena-2"
-until_true 180 "catena-2 is ready" grep -x 'ready catena-2' "$work/events"
-has_status catena-2 '.degraded.chains_short == 0' >/dev/null || complain "catena-2 was ready before it had caught up"
+until_true 180 "catena-2 serves" paced probe catena-2 /health/ready
+readiness=$(api pods/catena-2 | jq -r '.spec.containers[0].readinessProbe.httpGet.path')
+grep -q 'catch up' <<<"$(probe catena-2 "$readiness")" || die "the readiness probe does not wait for the resync"
+grep -q 'disruption budget' <<<"$(evict catena-0)" || die "a second pod can be evicted during the resync"
+podman exec catena-0 catena admin set repair-rate 0 >/dev/null || die "cannot lift the limit"
 rolled_out
 stop_writer
 printf 'stopping catena-%s\nstarted catena-%s\nready catena-%s\n' 2 2 2 1 1 1 0 0 0 | diff - "$work/events" ||
@@ -68,7 +75,6 @@ until_true 120 "two pods are ready" paced has_endpoints 2
 verify "$(service)"
 
 say "the evicted pod returns with empty volumes"
-podman exec catena-1 catena admin set repair-rate 0 >/dev/null
 rm -r "$work"/claims/data-?-catena-0 "$work/hold-catena-0"
 rolled_out
 wait_replicated catena-0 6
