@@ -24,4 +24,9 @@ configure "$tree" -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DC
     -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64
 
 ninja -C "$tree" -j "$jobs" -k 0 catena catena-{master,node,gateway,mount}
-run_tests "$tree" -L '^unit$' -LE '^(long|scenario)$' -E '^cost_instructions$'
+# These start other arm64 programs, which needs binfmt_misc, or create a namespace, which qemu's own threads may prevent.
+impossible='cost_instructions|chaos_disk|test_client_example|test_kv_full_disk'
+# Each test case is a new process, for which qemu translates RocksDB or OpenSSL again. test_kv_view still covers RocksDB.
+slow='test_kv_(rocksdb|torn|values.*|rebuild|clone|ranges|rotten|divided|.*journal|journal_(checkpoint|held))|fault_store_.*'
+slow+='|test_transport_tls|.*_(random|walk)|cm_(jobs|patience)|chain_.*'
+run_tests "$tree" -L '^unit$' -LE '^(long|scenario)$' -E "^($impossible|$slow)\$"

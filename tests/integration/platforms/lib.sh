@@ -23,6 +23,7 @@ import pathlib, sys, tree
 build = pathlib.Path(sys.argv[1])
 print(*tree.targets_for(build, tree.tests_of(build, sys.argv[2])))' "$1" "${*:2}" | xargs -r ninja -C "$1" -j "$jobs" -k 0
     ctest --test-dir "$1" -j "$jobs" --output-on-failure --no-tests=error "${@:2}"
+    sed -n '/^SKIPPED: /p' "$1/Testing/Temporary/LastTest.log" # for tests/run to count
 }
 
 # make_root SUITE OPTION...: a minimal Debian in $root, which is deleted when the test ends.

@@ -8,7 +8,7 @@
 
 enum { PARTS_MAX = 6 };
 
-static uint8_t key[SEAL_KEY_BYTES] = "a key of thirty-two bytes, yes..";
+static uint8_t key[SEAL_KEY_BYTES] = "a key of thirty-two bytes, yes.";
 
 struct value {
     uint8_t *plain;

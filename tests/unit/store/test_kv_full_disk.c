@@ -429,8 +429,13 @@ int main(void)
     tcase_add_test(tcase, a_compaction_that_failed_is_tried_again);
     tcase_add_test(tcase, what_was_deleted_before_a_restart_is_found);
     tcase_add_test(tcase, mostly_live_segments_are_collected_only_when_space_is_short);
-    tcase_add_test(tcase, files_without_a_live_record_go_although_no_compaction_fits);
-    tcase_add_test(tcase, deletions_free_space_beside_a_corrupt_table);
+    if (kv_table_can_delete) {
+        tcase_add_test(tcase, files_without_a_live_record_go_although_no_compaction_fits);
+        tcase_add_test(tcase, deletions_free_space_beside_a_corrupt_table);
+    } else {
+        (void)puts("SKIPPED: this RocksDB cannot delete single SST files");
+        (void)fflush(stdout);
+    }
     tcase_add_test(tcase, a_corrupt_table_is_replaced_without_room_for_a_copy_of_the_store);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);

@@ -19,7 +19,7 @@ struct record {
     uint8_t bytes[RECORD_BYTES];
 };
 
-static const uint8_t key[16] = "sixteen bytes ..";
+static const uint8_t key[16] = "sixteen bytes .";
 
 static EVP_CIPHER_CTX *open_cipher(const char *provider, bool is_sending)
 {
