@@ -29,8 +29,8 @@ wait_replicated catena-0 6
 AWS_SECRET_ACCESS_KEY=$(secret catena root-secret)
 add_files first 20
 upload "$(service)"
-s3 "http://$(service)/documents?versioning=" | grep -q Enabled || complain "documents has no versioning"
-s3 "http://$(service)/audit?object-lock=" | grep -q Enabled || complain "audit has no object lock"
+s3 "http://$(service)/documents?versioning=" | grep Enabled >/dev/null || complain "documents has no versioning"
+s3 "http://$(service)/audit?object-lock=" | grep Enabled >/dev/null || complain "audit has no object lock"
 [ "$(as_key app -T "$0" "http://$(service)/uploads/a")" = 200 ] || complain "app cannot write to uploads"
 [ "$(as_key app -T "$0" "http://$(service)/documents/a")" = 403 ] || complain "app can write to documents"
 [ "$(as_key backup "http://$(service)/uploads/a")" = 200 ] || complain "backup cannot read"
