@@ -186,19 +186,100 @@ START_TEST(a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id)
 }
 END_TEST
 
+#define GB UINT64_C(1000000000)
+
+/* A cluster whose only replica is on node 101. */
+struct growth {
+    struct catena_node nodes[5];
+    struct catena_placement placements[5];
+    struct catena_member member;
+    struct catena_chain chain;
+    struct catena_cluster view;
+};
+
+static struct catena_node *add_disk(struct growth *growth, uint32_t id, uint64_t bytes)
+{
+    static const char *const hosts[] = {"", "a", "b", "c", "d"};
+    size_t i = growth->view.node_count++;
+    growth->placements[i] = (struct catena_placement){.host = hosts[id / HOST_IDS], .weight = 100};
+    growth->nodes[i] = (struct catena_node){
+        .node = id, .state = "alive", .zone = "", .space_total = bytes, .space_free = bytes};
+    return &growth->nodes[i];
+}
+
+static struct membership_facts begin_growth(struct growth *growth, uint64_t used_bytes)
+{
+    *growth = (struct growth){
+        .member = {.node = 101, .role = "single"},
+        .chain = {.replicas = 1, .members = &growth->member, .member_count = 1},
+        .view = {.master_count = 3,
+                 .nodes = growth->nodes,
+                 .placements = growth->placements,
+                 .chains = &growth->chain,
+                 .chain_count = 1,
+                 .usable_bytes = 8000 * GB,
+                 .used_bytes = used_bytes},
+    };
+    add_disk(growth, 101, 8000 * GB)->space_free -= used_bytes;
+    state = (struct host_state){.number = HOST_NUMBER_FOUNDER};
+    return (struct membership_facts){.state = &state, .view = &growth->view};
+}
+
+START_TEST(replicas_grow_only_as_far_as_the_data_fits)
+{
+    static const struct {
+        uint32_t disks[3][2]; /* node, GB */
+        uint32_t grown_to;
+        uint32_t lacks_space_for;
+    } cases[] = {
+        {{{102, 2000}}, 0, 2},
+        {{{102, 5882}}, 0, 2},
+        {{{102, 5883}}, 2, 0},
+        {{{102, 3000}, {103, 3000}}, 2, 3},
+        {{{102, 8000}, {201, 2000}}, 0, 3}, /* each chain needs the second host */
+        {{{201, 2000}, {301, 2000}}, 0, 3},
+        {{{201, 8000}, {202, 8000}, {301, 2000}}, 2, 3},
+        {{{201, 8000}, {301, 3000}, {302, 3000}}, 3, 0},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        struct growth growth;
+        const struct membership_facts facts = begin_growth(&growth, 5000 * GB);
+        for (size_t j = 0; j < 3 && cases[i].disks[j][0] != 0; j++)
+            add_disk(&growth, cases[i].disks[j][0], cases[i].disks[j][1] * GB);
+        ck_assert_msg(membership_grown_to(&facts) == cases[i].grown_to, "case %zu", i);
+        ck_assert_uint_eq(membership_lacks_space_for(&facts), cases[i].lacks_space_for);
+    }
+}
+END_TEST
+
+START_TEST(replicas_wait_for_space_but_readiness_does_not)
+{
+    struct growth growth;
+    const struct membership_facts facts = begin_growth(&growth, 5000 * GB);
+    add_disk(&growth, 201, 8000 * GB);
+    add_disk(&growth, 301, 8000 * GB)->space_free = 1000 * GB; /* it holds other files */
+    ck_assert(membership_grown_to(&facts) == 2 && membership_is_growing(&facts));
+    state.grown_to = growth.chain.replicas = 2;
+    ck_assert(membership_grown_to(&facts) == 0 && !membership_is_growing(&facts));
+    growth.nodes[2].space_free = 7000 * GB;
+    ck_assert(membership_grown_to(&facts) == 3 && membership_is_growing(&facts));
+
+    growth.view.used_bytes = 0; /* the node with the data has not reported yet */
+    ck_assert(membership_grown_to(&facts) == 0 && membership_lacks_space_for(&facts) == 0);
+    growth.chain.replicas = 3; /* set by the operator, who may lower it again */
+    ck_assert_uint_eq(membership_grown_to(&facts), 3);
+}
+END_TEST
+
 START_TEST(replicas_grow_once_and_never_against_the_operator)
 {
-    struct catena_node nodes[] = {{.node = 101, .state = "alive"},
-                                  {.node = 102, .state = "alive"},
-                                  {.node = 201, .state = "alive"},
-                                  {.node = 301, .state = "alive"},
-                                  {.node = 401, .state = "alive"}};
-    static const uint32_t expected[] = {0, 2, 3, 3, 3};
-    struct catena_cluster view = {.nodes = nodes, .chain_count = 1};
-    struct membership_facts facts = {.state = &state, .view = &view};
-    state = (struct host_state){.number = HOST_NUMBER_FOUNDER};
+    static const uint32_t nodes[] = {102, 201, 301, 401};
+    static const uint32_t expected[] = {2, 3, 3, 3};
+    struct growth growth;
+    struct membership_facts facts = begin_growth(&growth, GB);
+    ck_assert_uint_eq(membership_grown_to(&facts), 0);
     for (size_t i = 0; i < ARRAY_COUNT(nodes); i++) {
-        view.node_count = i + 1;
+        add_disk(&growth, nodes[i], 8000 * GB);
         ck_assert_uint_eq(membership_grown_to(&facts), expected[i]);
     }
     facts.replicas = 1;
@@ -213,6 +294,7 @@ SUITE_MAIN("peers_decisions", a_list_is_the_same_however_it_is_written,
            of_all_combinations_of_answers_one_creates_a_cluster, a_waiting_host_says_what_is_wrong,
            an_unlisted_member_prevents_a_second_cluster,
            a_lost_master_is_restored_only_on_request_and_beside_no_other,
-           a_host_changes_its_name_only_on_evidence,
+           a_host_changes_its_name_only_on_evidence, replicas_grow_only_as_far_as_the_data_fits,
+           replicas_wait_for_space_but_readiness_does_not,
            a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id,
            replicas_grow_once_and_never_against_the_operator)

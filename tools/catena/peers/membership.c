@@ -1,7 +1,9 @@
 #include "tools/catena/peers/membership.h"
 
 #include "base/features.h"
+#include "base/hash.h"
 #include "base/planted.h"
+#include "placement/placement.h"
 #include "tools/catena/peers/types.h"
 
 static uint32_t lower(size_t a, uint32_t b)
@@ -225,7 +227,60 @@ bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret
     return true;
 }
 
-uint32_t membership_grown_to(const struct membership_facts *facts)
+/* Not after a restart or an election, until the nodes that hold the data have reported. Even an
+ * empty store has a size. */
+static bool is_space_known(const struct catena_cluster *view)
+{
+    return view->usable_bytes != 0 && view->used_bytes != 0;
+}
+
+/* Its free space plus its share of the data, so that other files on the disk do not count. The view
+ * lacks the node's reserve, which has to fit above MEMBERSHIP_FILL_PERCENT. */
+static uint64_t node_capacity(const struct catena_cluster *view, const struct catena_node *node)
+{
+    uint64_t bytes = node->space_free;
+    for (size_t i = 0; i < view->chain_count; i++)
+        for (size_t j = 0; j < view->chains[i].member_count; j++)
+            if (view->chains[i].members[j].node == node->node &&
+                strcmp(view->chains[i].members[j].role, "joiner") != 0)
+                bytes += view->used_bytes / view->chain_count;
+    const uint64_t limit = (UINT64_C(1) << 59) / BOUND_NODES; /* for pl_capacity */
+    bytes = bytes < node->space_total ? bytes : node->space_total;
+    return bytes < limit ? bytes : limit;
+}
+
+static bool data_fits(const struct catena_cluster *view, uint32_t replicas)
+{
+    struct pl_node nodes[BOUND_NODES];
+    uint64_t bytes[BOUND_NODES];
+    uint32_t count = 0;
+    if (!is_space_known(view))
+        return false;
+    for (size_t i = 0; i < view->node_count && count < BOUND_NODES; i++) {
+        if (!is_usable(view, &view->nodes[i]))
+            continue;
+        nodes[count] = (struct pl_node){
+            .id = view->nodes[i].node,
+            .zone = slice_of_text(view->nodes[i].zone),
+            .weight = view->placements[i].weight,
+            .host = hash_bytes(slice_of_text(view->placements[i].host), 0) | 1,
+        };
+        bytes[count++] = node_capacity(view, &view->nodes[i]);
+    }
+    return count >= replicas && view->used_bytes <= pl_capacity(nodes, count, replicas, bytes) /
+                                                        100 * MEMBERSHIP_FILL_PERCENT;
+}
+
+/* The highest replication factor up to `wanted` that is in effect already, or has room. */
+static uint32_t replicas_with_room(const struct catena_cluster *view, uint32_t wanted)
+{
+    while (wanted > view->chains[0].replicas && !data_fits(view, wanted))
+        wanted--;
+    return wanted;
+}
+
+/* The replication factor that the number of nodes newly allows; 0: none. */
+static uint32_t replicas_wanted(const struct membership_facts *facts)
 {
     if (facts->state->number != HOST_NUMBER_FOUNDER || facts->replicas != 0 ||
         facts->view->chain_count == 0)
@@ -234,14 +289,31 @@ uint32_t membership_grown_to(const struct membership_facts *facts)
     return nodes > 1 && nodes > facts->state->grown_to ? nodes : 0;
 }
 
+uint32_t membership_grown_to(const struct membership_facts *facts)
+{
+    uint32_t wanted = replicas_wanted(facts);
+    uint32_t replicas = wanted == 0 ? 0 : replicas_with_room(facts->view, wanted);
+    return replicas > 1 && replicas > facts->state->grown_to ? replicas : 0;
+}
+
+uint32_t membership_lacks_space_for(const struct membership_facts *facts)
+{
+    uint32_t wanted = replicas_wanted(facts);
+    if (wanted == 0 || !is_space_known(facts->view))
+        return 0;
+    return replicas_with_room(facts->view, wanted) < wanted ? wanted : 0;
+}
+
 bool membership_is_growing(const struct membership_facts *facts)
 {
     const struct catena_cluster *view = facts->view;
     if (count_usable_nodes(view, facts->state->number) == 0)
         return true;
+    uint32_t expected =
+        is_space_known(view) ? replicas_with_room(view, MEMBERSHIP_REPLICAS) : MEMBERSHIP_REPLICAS;
     return count_live_hosts(view, MEMBERSHIP_MASTERS) == MEMBERSHIP_MASTERS &&
            (view->master_count < MEMBERSHIP_MASTERS ||
-            (facts->replicas == 0 && view->chains[0].replicas < MEMBERSHIP_REPLICAS));
+            (facts->replicas == 0 && view->chains[0].replicas < expected));
 }
 
 bool membership_wants_tls_only(const struct membership_facts *facts)

@@ -12,6 +12,7 @@
 enum {
     MEMBERSHIP_MASTERS = 3,
     MEMBERSHIP_REPLICAS = 3,
+    MEMBERSHIP_FILL_PERCENT = 85, /* of the capacity that the data may take with more replicas */
     MEMBERSHIP_CHAINS_PER_NODE = 16,
     MEMBERSHIP_CHAINS_MIN = 64,
     MEMBERSHIP_CHAINS_MAX = 256,
@@ -47,7 +48,9 @@ bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret
 /* The replication factor that the cluster has newly grown into; 0: none. It is returned until it is
  * stored as `grown_to`, and never again, so that an operator can lower it afterwards. */
 uint32_t membership_grown_to(const struct membership_facts *facts);
-/* For a cluster with chains: true while it lacks the masters or replicas that its hosts allow. */
+/* The replication factor that the cluster would grow into if its data fit; 0: none. */
+uint32_t membership_lacks_space_for(const struct membership_facts *facts);
+/* For a cluster with chains: true while it lacks masters or replicas that its hardware allows. */
 bool membership_is_growing(const struct membership_facts *facts);
 /* True if this host should turn on the setting tls-only. */
 bool membership_wants_tls_only(const struct membership_facts *facts);

@@ -151,13 +151,29 @@ static void remove_replaced_nodes(struct peers *peers, struct catena_client *cli
     host_warn(peers, TOPIC_NODES, "cluster_change_postponed", refusal);
 }
 
+static void warn_about_space(struct peers *peers, const struct membership_facts *facts)
+{
+    char text[320] = "";
+    uint32_t wanted = membership_lacks_space_for(facts);
+    uint32_t current = wanted == 0 ? 0 : facts->view->chains[0].replicas;
+    if (wanted != 0)
+        text_format(text, sizeof text,
+                    "the cluster keeps %u replica(s) of each object, because %u would fill a disk "
+                    "beyond %d %%: add or enlarge disks, on the smallest host first, or delete "
+                    "objects. To stay at %u, start this host with --replicas %u",
+                    current, wanted, MEMBERSHIP_FILL_PERCENT, current, current);
+    host_warn(peers, TOPIC_SPACE, "replicas_not_raised", text);
+}
+
 static void grow_replicas(struct peers *peers, struct catena_client *client,
                           const struct membership_facts *facts)
 {
     struct host_state next = peers->state;
     next.grown_to = membership_grown_to(facts);
-    if (next.grown_to == 0)
+    if (next.grown_to == 0) {
+        warn_about_space(peers, facts);
         return;
+    }
     if (facts->view->chains[0].replicas < next.grown_to) {
         if (!succeeded(peers, TOPIC_REPLICAS, catena_admin_set(client, "replicas", next.grown_to)))
             return;
