@@ -98,21 +98,22 @@ static void add_master_addresses(struct peers *peers, struct peers_process *mast
 }
 
 /* A restore waits for every node, except those of the disks that this host no longer has. */
-static void add_restore(struct peers *peers, struct peers_process *master)
+static void add_restore(struct peers *peers, struct peers_plan *plan)
 {
     struct text lost;
     text_init(&lost);
     for (uint32_t id = host_next_id(peers->state.number, 0); id <= peers->state.last_node_id; id++)
         if (!host_has_node(peers, id))
             text_append(&lost, "%s%u", lost.length == 0 ? "" : ",", id);
-    add(peers, master, "--restore", peers->options->restore);
-    if (lost.length > 0)
-        add(peers, master, "--without", text_cstr(&lost));
+    add(peers, &plan->master, "--restore", peers->options->restore);
+    plan->is_restoring = true;
+    plan->lost_nodes = keep(peers, text_cstr(&lost));
     text_release(&lost);
 }
 
-static void fill_master(struct peers *peers, struct peers_process *master)
+static void fill_master(struct peers *peers, struct peers_plan *plan)
 {
+    struct peers_process *master = &plan->master;
     master->id = peers->master_id;
     add_network(peers, master, PEERS_PORT_MASTER, peers->options->home, CERTIFICATE_MASTER);
     add_master_addresses(peers, master, peers->state.phase == HOST_FOUNDING);
@@ -124,7 +125,7 @@ static void fill_master(struct peers *peers, struct peers_process *master)
     if (peers->state.phase == HOST_FOUNDING)
         add(peers, master, "--bootstrap", NULL);
     else if (peers->options->restore != NULL)
-        add_restore(peers, master);
+        add_restore(peers, plan);
     else
         add(peers, master, "--join", NULL);
 }
@@ -145,7 +146,7 @@ void host_plan_fill(struct peers *peers, struct peers_plan *ret_plan)
     ret_plan->gateway_certificate =
         keep(peers, host_certificate_path(options->home, CERTIFICATE_GATEWAY, path));
     if (peers->master_id != 0)
-        fill_master(peers, &ret_plan->master);
+        fill_master(peers, ret_plan);
     for (size_t i = 0; i < options->disk_count; i++) {
         struct peers_process *node = &ret_plan->nodes[i];
         node->id = peers->node_ids[i];

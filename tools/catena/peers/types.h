@@ -46,6 +46,8 @@ struct peers_plan {
     const char *masters; /* "host:port,...", for clients and the gateway */
     const char *operator_certificate;
     const char *gateway_certificate;
+    bool is_restoring;      /* the master starts from a backup */
+    const char *lost_nodes; /* if so, "id,..." of the disks that this host no longer has */
     struct peers_process master;
     struct peers_process nodes[PEERS_DISKS_MAX]; /* in the order of the disks */
     uint32_t reloads;                            /* an increase sends SIGHUP to every process */

@@ -13,12 +13,39 @@ static void begin(const struct server *server, struct child *child)
     words_add(&child->arguments, "--ready-fd=%d", CHILD_READY_FD);
 }
 
+/* The value of the master's option --without; NULL for any other option. */
+static const char *lost_nodes_in(const char *option)
+{
+    static const char prefix[] = "--without=";
+    return strncmp(option, prefix, strlen(prefix)) == 0 ? option + strlen(prefix) : NULL;
+}
+
+/* The master takes a single list, and only together with --restore. */
+static void add_lost_nodes(const struct server *server, const struct peers_plan *plan,
+                           struct child *child)
+{
+    const struct words *options = &server->settings.daemon_options[LOCAL_MASTER];
+    struct words nodes = {0};
+    struct text list;
+    text_init(&list);
+    words_split(&nodes, plan->lost_nodes, ",");
+    for (size_t i = 0; i < options->count; i++)
+        words_split(&nodes, lost_nodes_in(options->items[i]), ",");
+    for (size_t i = 0; i < nodes.count; i++)
+        text_append(&list, "%s%s", i == 0 ? "" : ",", nodes.items[i]);
+    if (nodes.count > 0)
+        add_option(child, "without", text_cstr(&list));
+    text_release(&list);
+    words_release(&nodes);
+}
+
 /* The user's options come last, and so override ours. */
 static void finish(const struct server *server, struct child *child)
 {
     const struct words *options = &server->settings.daemon_options[child->role];
     for (size_t i = 0; i < options->count; i++)
-        words_add(&child->arguments, "%s", options->items[i]);
+        if (child->role != LOCAL_MASTER || lost_nodes_in(options->items[i]) == NULL)
+            words_add(&child->arguments, "%s", options->items[i]);
 }
 
 static void add_metrics_port(const struct server_settings *settings, struct child *child,
@@ -61,6 +88,8 @@ static void plan_daemon(const struct server *server, const struct peers_plan *pl
     }
     for (size_t i = 0; process->arguments[i] != NULL; i++)
         words_add(&child->arguments, "%s", process->arguments[i]);
+    if (!is_node && plan->is_restoring)
+        add_lost_nodes(server, plan, child);
     finish(server, child);
 }
 
