@@ -277,8 +277,17 @@ bool volumes_open(struct volumes *volumes, const struct words *directories, bool
            find_home(volumes, error);
 }
 
+/* A directory in service may keep an outdated file, like one that was left out. At worst it lets a
+ * former home start a master that the others have removed. A restore removes no master, so there
+ * only these files keep the former one from serving again. */
+static bool is_record_required(const struct volumes *volumes, size_t index,
+                               const struct peers_plan *plan)
+{
+    return index == volumes->home || !volumes->items[index].record.has_served || plan->is_restoring;
+}
+
 static bool store_record(struct volume *volume, const struct volume_record *record,
-                         struct text *error)
+                         bool is_required, struct text *error)
 {
     char text[RECORD_SIZE];
     char stored[RECORD_SIZE];
@@ -286,8 +295,15 @@ static bool store_record(struct volume *volume, const struct volume_record *reco
     if (strcmp(format_record(record, text), format_record(&volume->record, stored)) == 0)
         return true;
     enum err err = file_write(path_in(volume->directory, "volume", path), slice_of_text(text));
-    if (err != ERR_OK)
-        return fail_because(error, "cannot write %s: %s", path, err_text(err));
+    if (err != ERR_OK && is_required)
+        return fail_because(error, "cannot write %s: %s; repair the volume, or start without it",
+                            path, err_text(err));
+    if (err != ERR_OK && !volume->is_outdated)
+        log_warning("directory_not_updated", "directory=%s error=\"%s\"", quoted(volume, text),
+                    err_text(err));
+    volume->is_outdated = err != ERR_OK;
+    if (volume->is_outdated)
+        return true;
     if (volume->record.node == 0)
         log_info("directory_added", "directory=%s node=%u", quoted(volume, text), record->node);
     volume->record = *record;
@@ -313,7 +329,8 @@ bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struc
     };
     for (size_t i = 0; i < volumes->count; i++) {
         record.node = plan->nodes[i].id != 0 ? plan->nodes[i].id : volumes->items[i].record.node;
-        if (record.node != 0 && !store_record(&volumes->items[i], &record, error))
+        if (record.node != 0 &&
+            !store_record(&volumes->items[i], &record, is_record_required(volumes, i, plan), error))
             return false;
     }
     return true;

@@ -26,6 +26,7 @@ struct volume {
     char *directory; /* absolute, without symbolic links */
     struct directory_lock *lock;
     struct volume_record record; /* as stored; zero: the directory is new */
+    bool is_outdated;            /* the last write of the record failed */
 };
 
 struct volumes {
@@ -43,7 +44,8 @@ struct volumes {
 bool volumes_open(struct volumes *volumes, const struct words *directories, bool allows_same_disk,
                   struct text *error);
 bool volume_has_master(const struct volume *volume);
-/* Brings the volume files up to date with the plan and with `volumes->has_served`. */
+/* Brings the volume files up to date with the plan and with `volumes->has_served`. False: the
+ * plan must not run. A failed write that the plan can do without is retried by the next call. */
 bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struct text *error);
 /* Writes a backup of the master into every directory. Logs failures. */
 bool volumes_store_backup(const struct volumes *volumes, struct slice backup);
