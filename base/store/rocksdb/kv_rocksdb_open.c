@@ -342,7 +342,8 @@ static enum err add_marker(struct kv_rocksdb *db, const char *name,
     rocksdb_options_destroy(options);
     if (message == NULL)
         return ERR_OK;
-    rocksdb_column_family_handle_destroy(*marker); /* RocksDB returns one even so */
+    if (*marker != NULL) /* after an error, RocksDB 7 returns a handle and RocksDB 11 does not */
+        rocksdb_column_family_handle_destroy(*marker);
     *marker = NULL;
     (void)kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
     return ERR_DISK_LOST;
