@@ -5,6 +5,7 @@
  * repaired by its chains. The linker (--wrap) lets the N-th allocation fail, N = 1, 2, 3 ... until
  * none does, in a child. */
 #include <check.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -64,6 +65,12 @@ struct ending {
     char said[512];
 };
 
+/* If the signal killed the child, qemu-user would add a line of its own to standard error. */
+static void exit_on_signal(int number)
+{
+    _exit(128 + number);
+}
+
 static void run_child(uint64_t n, struct ending *ret_ending)
 {
     int ends[2];
@@ -72,6 +79,7 @@ static void run_child(uint64_t n, struct ending *ret_ending)
     ck_assert_int_ge(child, 0);
     if (child == 0) {
         (void)dup2(ends[1], STDERR_FILENO);
+        (void)signal(SIGABRT, exit_on_signal);
         fail_at = n;
         allocations = 0;
         work();
@@ -102,7 +110,7 @@ START_TEST(running_out_of_memory_anywhere_ends_the_process_with_one_line)
                           strstr(ending.said, "out of memory") != NULL,
                       "allocation %llu: %s", (unsigned long long)n, ending.said);
         ck_assert_ptr_eq(strchr(ending.said, '\n'), strrchr(ending.said, '\n'));
-        ck_assert(WIFSIGNALED(ending.status) || WEXITSTATUS(ending.status) != 0);
+        ck_assert(WIFEXITED(ending.status) && WEXITSTATUS(ending.status) == 128 + SIGABRT);
         deaths++;
         step = 1 + n / 100; /* the first hundred one by one, then more coarsely */
     }

@@ -552,6 +552,8 @@ START_TEST(no_policy_takes_long_to_judge)
                      GW_VERDICT_NONE);
 #ifdef CATENA_SANITIZED
     (void)begin; /* instrumented code is several times slower: the release build checks the time */
+#elif defined(CATENA_EMULATED)
+    ck_assert_int_lt((clock() - begin) / (CLOCKS_PER_SEC / 1000), 2500);
 #else
     ck_assert_int_lt((clock() - begin) / (CLOCKS_PER_SEC / 1000), 500);
 #endif

@@ -245,8 +245,8 @@ START_TEST(a_heartbeat_repeats_few_of_many_removals)
 }
 END_TEST
 
-/* The largest there is; a sanitizer sees the same in a smaller one. */
-#ifdef CATENA_SANITIZED
+/* The largest there is; a sanitizer or an emulator sees the same in a smaller one. */
+#if defined(CATENA_SANITIZED) || defined(CATENA_EMULATED)
 enum { MANY_CHAINS = 8192 };
 #else
 enum { MANY_CHAINS = 65536 };
