@@ -4,9 +4,16 @@
 START_TEST(only_an_enclosing_pair_is_stripped)
 {
     static const char *const cases[][2] = {
-        {"\"a\"", "a"},   {"'a\"b'", "a\"b"}, {"''", ""},
-        {"", ""},         {"'", "'"},         {"'a", "'a"},
-        {"'a\"", "'a\""}, {"a'b'", "a'b'"},   {"'a','b'", "'a','b'"},
+        {"\"a\"", "a"},
+        {"'a\"b'", "a\"b"},
+        {"''", ""},
+        {"", ""},
+        {"'", "'"},
+        {"'a", "'a"},
+        {"'a\"", "'a\""},
+        {"a'b'", "a'b'"},
+        {"'a','b'", "'a','b'"},
+        {"'\"a\"'", "\"a\""},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         ck_assert_msg(
