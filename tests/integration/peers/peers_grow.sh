@@ -9,13 +9,14 @@ set -uo pipefail
 # The first host is not the first of the later list. With three disks, all its replicas are on one host.
 if [ "$2" = named ]; then
     add_host b 2 1G 2G 4G
-    CATENA_PEERS=b boot b
+    first_list=b
     disks=3
 else
     add_host b 2 1G
-    CATENA_PEERS='' boot b
+    first_list=''
     disks=1
 fi
+CATENA_PEERS=$first_list boot b
 add_host a 1 4G
 add_host c 3 4G
 ready b
@@ -41,15 +42,46 @@ boot c
 ready a c
 settled b $((disks + 2))
 stop_writing
-logs b "add them to --peers"
+logs b "peers_not_listed.*--peers b,a,c"
+refused 0 "warning: .*--peers b,a,c" env CATENA_SERVER="$work/b/1" "$catena" status
 [ "$2" != named ] || [ "$(grep -c event=process_started "$work/b.log")" = 5 ] || complain "a process was restarted"
+
+if [ "$2" = unnamed ]; then
+    say "without the secret, it serves and warns"
+    shut_down b
+    CATENA_PEERS='' CATENA_CLUSTER_SECRET='' boot b
+    logs b "peers_not_listed.*--peers b,a,c and the cluster secret"
+    ready b
+    settled b 3
+    has_all_objects b
+fi
 
 say "the first host is lost, and comes back empty with its old command"
 power_off b
 write_batch c || die "a PUT failed"
 has_all_objects a
 erase "$work"/b/*
-if [ "$2" = named ]; then CATENA_PEERS=b boot b; else CATENA_PEERS='' boot b; fi
+CATENA_PEERS=$first_list boot b
 await a 'all(.masters[], .nodes[]; .id > 200)'
 settled a $((disks + 2))
 only_one_cluster_was_created
+
+say "it comes back empty while it is cut off, and stops serving its new cluster when the others reach it"
+power_off b
+erase "$work"/b/*
+for number in 1 3; do on b ip route add unreachable "$subnet.$number"; done
+CATENA_PEERS=$first_list boot b
+ready b
+at b put -q - data/stray <<<stray || die "put"
+for number in 1 3; do on b ip route del unreachable "$subnet.$number"; done
+logs b "level=error event=second_cluster"
+has_no_gateway() { [ -z "$(on b ss -Hltn 'sport = 8333')" ]; }
+until_true 30 "the gateway has stopped" has_no_gateway
+refused 1 "second cluster" env CATENA_SERVER="$work/b/1" "$catena" health
+[ "$(at b get -q data/stray -)" = stray ] || complain "the new object cannot be copied out"
+shut_down b
+erase "$work"/b/*
+boot b
+ready b
+settled a $((disks + 2))
+has_all_objects b

@@ -290,7 +290,48 @@ START_TEST(replicas_grow_once_and_never_against_the_operator)
 }
 END_TEST
 
-SUITE_MAIN("peers_decisions", a_list_is_the_same_however_it_is_written,
+START_TEST(only_a_cluster_with_a_master_here_suspends_a_single_host)
+{
+    begin(HOST_MEMBER, SELF, SILENT, SILENT);
+    survey.caller = (struct greeting){
+        .state = {.phase = HOST_MEMBER, .cluster = {{THEIRS}}, .masters = "b:7000,a:7000"},
+        .dialed = "alias"};
+    ck_assert(!founding_is_second_cluster(&state, &survey, PORT));
+    survey.list.count = 1;
+    ck_assert(founding_is_second_cluster(&state, &survey, PORT));
+    ck_assert(!founding_is_second_cluster(&state, &survey, PORT + 100));
+    state.name[0] = '\0';
+    ck_assert(!founding_is_second_cluster(&state, &survey, PORT));
+    survey.caller.dialed[1] = '\0';
+    ck_assert(founding_is_second_cluster(&state, &survey, PORT));
+    survey.caller.state.cluster = state.cluster;
+    ck_assert(!founding_is_second_cluster(&state, &survey, PORT));
+}
+END_TEST
+
+START_TEST(a_member_that_lists_no_other_host_is_given_a_list)
+{
+    struct catena_node nodes[] = {{.node = 101, .address = "a:7002"},
+                                  {.node = 202, .address = "b:8003"},
+                                  {.node = 203, .address = "b:8002"}};
+    struct catena_cluster view = {.nodes = nodes, .node_count = 1};
+    const struct membership_facts facts = {
+        .state = &state, .survey = &survey, .view = &view, .self = {"a", PORT}};
+    begin(HOST_MEMBER, SELF, SILENT, SILENT);
+    survey.list.count = 1;
+    text_clear(&why);
+    ck_assert(!membership_lacks_peers(&facts, &why));
+    view.node_count = 3;
+    ck_assert(membership_lacks_peers(&facts, &why));
+    ck_assert_str_eq(text_cstr(&why), "a,b:8000");
+    hear(0, MEMBER);
+    ck_assert(!membership_lacks_peers(&facts, &why));
+}
+END_TEST
+
+SUITE_MAIN("peers_decisions", only_a_cluster_with_a_master_here_suspends_a_single_host,
+           a_member_that_lists_no_other_host_is_given_a_list,
+           a_list_is_the_same_however_it_is_written,
            of_all_combinations_of_answers_one_creates_a_cluster, a_waiting_host_says_what_is_wrong,
            an_unlisted_member_prevents_a_second_cluster,
            a_lost_master_is_restored_only_on_request_and_beside_no_other,

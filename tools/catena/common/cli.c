@@ -276,6 +276,9 @@ static enum cli_exit use_server(struct cli *cli, const struct text *report)
 {
     const char *masters = server_report_get(report, "masters");
     const char *certificate = server_report_get(report, "certificate");
+    const char *warning = server_report_get(report, "warning");
+    if (warning != NULL && warning[0] != '\0' && !cli->is_quiet && !cli->is_json)
+        cli_warn(cli, "%s", warning);
     if (masters == NULL || masters[0] == '\0' || certificate == NULL)
         return cli_error(cli, CLI_UNREACHABLE,
                          "the server on this host has no cluster yet: catena health says why");

@@ -89,9 +89,7 @@ static bool may_create(const struct founding_facts *facts, struct text *why)
 static enum founding_action decide_with_lost_state(const struct founding_facts *facts,
                                                    struct text *why)
 {
-    if (facts->survey->list.count <= 1 && survey_is_complete(facts->survey) &&
-        (facts->survey->list.count == 0 || facts->survey->contacts[0].status == CONTACT_SELF) &&
-        facts->has_listened)
+    if (survey_is_solitary(facts->survey) && facts->has_listened)
         return FOUNDING_RECOVER;
     text_append(why, "another host of this cluster, because host/state is missing or corrupt in "
                      "every directory");
@@ -165,4 +163,24 @@ enum founding_action founding_decide(const struct founding_facts *facts,
     if (has_cluster)
         return decide_with_lost_state(facts, why);
     return may_create(facts, why) ? FOUNDING_CREATE : FOUNDING_WAIT;
+}
+
+bool founding_is_second_cluster(const struct host_state *state, const struct survey *survey,
+                                uint16_t port)
+{
+    const struct greeting *caller = survey_greeting(survey, survey->list.count);
+    if (caller == NULL || !survey_is_solitary(survey) ||
+        uuid_equal(&caller->state.cluster, &state->cluster))
+        return false;
+    const char *const names[] = {caller->dialed, state->name};
+    struct peer_list masters;
+    struct peer self;
+    struct text ignored;
+    text_init(&ignored);
+    (void)peer_list_parse(caller->state.masters, port, &masters, &ignored);
+    text_release(&ignored);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (peer_parse(slice_of_text(names[i]), port, &self) && peer_list_has(&masters, &self))
+            return true;
+    return false;
 }

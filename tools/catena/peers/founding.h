@@ -31,5 +31,10 @@ enum founding_action {
 
 enum founding_action founding_decide(const struct founding_facts *facts,
                                      const struct greeting **ret_member, struct text *why);
+/* An empty host that lists no other cannot know of a cluster that is silent, and creates one. True
+ * if that has happened here: a member of another cluster with the same secret expects one of its
+ * masters at this host's address. A host that merely lists this one by mistake does not. */
+bool founding_is_second_cluster(const struct host_state *state, const struct survey *survey,
+                                uint16_t port);
 
 #endif

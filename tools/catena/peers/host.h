@@ -16,6 +16,7 @@ enum host_topic {
     TOPIC_REPLICAS,
     TOPIC_NAME,
     TOPIC_UNLISTED,
+    TOPIC_DISKS,
     TOPIC_PEERS,
 };
 
@@ -39,6 +40,8 @@ struct peers {
     uint64_t growth_until_us; /* a new host is not ready while the cluster grows, until then */
     uint64_t removals_due_us;
     uint64_t warnings[TOPIC_PEERS + PEER_LIST_MAX]; /* hashes of their texts */
+    struct text warning;                            /* see struct peers_plan */
+    bool is_second_cluster;                         /* stays true until the server stops */
 
     char **strings; /* of the current plan */
     size_t string_count;

@@ -321,6 +321,49 @@ bool membership_wants_tls_only(const struct membership_facts *facts)
     return leads(facts) && !facts->view->tls_only && facts->view->features >= FEATURES_TRUST;
 }
 
+static void suggest_host(struct peer_list *hosts, const char *address, uint16_t port_offset)
+{
+    struct peer host;
+    if (hosts->count == PEER_LIST_MAX || !peer_parse(slice_of_text(address), 0, &host))
+        return;
+    host.port = (uint16_t)(host.port - port_offset);
+    if (!peer_list_has(hosts, &host))
+        hosts->items[hosts->count++] = host;
+}
+
+/* The node with the lowest port of a host is that of its first directory. */
+static bool is_first_of_host(const struct catena_cluster *view, const struct catena_node *node)
+{
+    for (size_t i = 0; i < view->node_count; i++)
+        if (view->nodes[i].node / HOST_IDS == node->node / HOST_IDS &&
+            strverscmp(view->nodes[i].address, node->address) < 0)
+            return false;
+    return true;
+}
+
+bool membership_lacks_peers(const struct membership_facts *facts, struct text *list)
+{
+    const struct catena_cluster *view = facts->view;
+    struct peer_list hosts = {.items = {facts->self}, .count = 1};
+    if (!survey_is_solitary(facts->survey))
+        return false;
+    for (size_t i = 0; i < view->master_count; i++)
+        if (view->masters[i].master / HOST_IDS != facts->state->number)
+            suggest_host(&hosts, view->masters[i].address, PEERS_PORT_MASTER);
+    for (size_t i = 0; i < view->node_count && hosts.count < MEMBERSHIP_MASTERS; i++) {
+        const struct catena_node *node = &view->nodes[i];
+        if (node->node > HOST_IDS && node->node / HOST_IDS != facts->state->number &&
+            is_first_of_host(view, node))
+            suggest_host(&hosts, node->address, PEERS_PORT_NODES);
+    }
+    for (size_t i = 0; hosts.count > 1 && i < hosts.count; i++) {
+        text_append(list, "%s%s", i == 0 ? "" : ",", hosts.items[i].name);
+        if (hosts.items[i].port != facts->self.port)
+            text_append(list, ":%u", hosts.items[i].port);
+    }
+    return hosts.count > 1;
+}
+
 uint32_t membership_free_number(const struct catena_cluster *view)
 {
     uint32_t id = HOST_NUMBER_FOUNDER * HOST_IDS;

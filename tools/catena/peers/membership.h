@@ -54,6 +54,9 @@ uint32_t membership_lacks_space_for(const struct membership_facts *facts);
 bool membership_is_growing(const struct membership_facts *facts);
 /* True if this host should turn on the setting tls-only. */
 bool membership_wants_tls_only(const struct membership_facts *facts);
+/* True if the cluster has other hosts but this one lists none, so that R69 does not protect it.
+ * Then appends a value for --peers to `list`. */
+bool membership_lacks_peers(const struct membership_facts *facts, struct text *list);
 /* The lowest host number above all that the view shows. */
 uint32_t membership_free_number(const struct catena_cluster *view);
 

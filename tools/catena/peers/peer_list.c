@@ -81,6 +81,14 @@ bool peer_list_parse(const char *text, uint16_t default_port, struct peer_list *
     return true;
 }
 
+bool peer_list_has(const struct peer_list *list, const struct peer *peer)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (compare(&list->items[i], peer) == 0)
+            return true;
+    return false;
+}
+
 char *peer_address(const struct peer *peer, size_t offset, char out[PEER_ADDRESS_SIZE])
 {
     return text_format(out, PEER_ADDRESS_SIZE, "%s:%zu", peer->name, peer->port + offset);

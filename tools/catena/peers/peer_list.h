@@ -28,6 +28,7 @@ bool peer_parse(struct slice text, uint16_t default_port, struct peer *ret_peer)
 /* NULL is the empty list. False: `why` has the error. */
 bool peer_list_parse(const char *text, uint16_t default_port, struct peer_list *ret_list,
                      struct text *why);
+bool peer_list_has(const struct peer_list *list, const struct peer *peer);
 /* Writes HOST:PORT for the peer's port plus the offset, and returns `out`. */
 char *peer_address(const struct peer *peer, size_t offset, char out[PEER_ADDRESS_SIZE]);
 bool peer_name_is_loopback(const char *name);

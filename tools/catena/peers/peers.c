@@ -82,6 +82,7 @@ struct peers *peers_open(const struct peers_options *options, struct text *why)
 {
     struct peers *peers = mem_calloc(1, sizeof *peers);
     peers->options = options;
+    text_init(&peers->warning);
     peers->process = uuid_random();
     peers->has_dual_stack = has_dual_stack();
     peers->master_id = host_master_id(options->home);
@@ -102,5 +103,6 @@ void peers_close(struct peers *peers)
     greeter_stop(peers->greeter);
     certificate_free(peers->authority);
     host_plan_release(peers);
+    text_release(&peers->warning);
     mem_free(peers);
 }

@@ -13,8 +13,9 @@
 
 enum peers_outcome {
     PEERS_OK,
-    PEERS_WAITING, /* `why` says for what: "host b to answer" */
-    PEERS_FAILED,  /* `why` says what is wrong and what to do; the server stops */
+    PEERS_WAITING,   /* `why` says for what: "host b to answer" */
+    PEERS_SUSPENDED, /* like PEERS_WAITING, and the gateway must not run any more */
+    PEERS_FAILED,    /* `why` says what is wrong and what to do; the server stops */
 };
 
 struct peers;

@@ -140,6 +140,7 @@ void host_plan_fill(struct peers *peers, struct peers_plan *ret_plan)
     *ret_plan = (struct peers_plan){.cluster = peers->state.cluster,
                                     .host = peers->state.domain,
                                     .masters = keep(peers, masters),
+                                    .warning = keep(peers, text_cstr(&peers->warning)),
                                     .reloads = peers->reloads};
     ret_plan->operator_certificate =
         keep(peers, host_certificate_path(options->home, CERTIFICATE_OPERATOR, path));

@@ -4,6 +4,7 @@
 #include "base/daemon/log.h"
 #include "base/features.h"
 #include "base/system/clock.h"
+#include "tools/catena/peers/founding.h"
 #include "tools/catena/peers/membership.h"
 #include "tools/catena/peers/peers.h"
 #include "tools/catena/peers/plan.h"
@@ -40,11 +41,52 @@ static void warn_about_hosts(struct peers *peers)
         host_warn(peers, TOPIC_PEERS + i, "peer_problem", text_cstr(&problem));
     }
     text_release(&problem);
-    if (survey->list.count <= 1 && survey->caller.state.phase == HOST_MEMBER &&
-        uuid_equal(&survey->caller.state.cluster, &peers->state.cluster))
-        host_warn(peers, TOPIC_UNLISTED, "peer_problem",
-                  "other hosts have joined: add them to --peers before this host starts again, or "
-                  "it may create a new cluster after losing its disks");
+}
+
+/* Only a warning: refusing to start would turn the next reboot into an outage (D89). */
+static void warn_about_list(struct peers *peers, const struct membership_facts *facts)
+{
+    struct text list;
+    text_init(&list);
+    text_clear(&peers->warning);
+    if (membership_lacks_peers(facts, &list))
+        text_append(&peers->warning,
+                    "this host lists no other host of its cluster, so it could create a second "
+                    "cluster after losing its disks: restart its server with --peers %s%s",
+                    text_cstr(&list),
+                    peers->options->secret == NULL ? " and the cluster secret" : "");
+    host_warn(peers, TOPIC_UNLISTED, "peers_not_listed", text_cstr(&peers->warning));
+    text_release(&list);
+}
+
+static void warn_about_replicas(struct peers *peers, const struct catena_cluster *view)
+{
+    char text[256] = "";
+    if (view->chain_count > 0 && view->chains[0].replicas > view->node_count)
+        text_format(text, sizeof text,
+                    "%u replicas need as many disks, but the cluster has %zu, so it stays "
+                    "under-replicated: add disks or hosts, or run catena admin set replicas %zu",
+                    view->chains[0].replicas, view->node_count, view->node_count);
+    host_warn(peers, TOPIC_DISKS, "too_few_disks", text);
+}
+
+static void detect_second_cluster(struct peers *peers)
+{
+    const struct host_state *other = &peers->survey.caller.state;
+    char cluster[UUID_TEXT_SIZE];
+    char quoted[2048];
+    if (peers->is_second_cluster ||
+        !founding_is_second_cluster(&peers->state, &peers->survey, peers->options->port))
+        return;
+    peers->is_second_cluster = true;
+    text_clear(&peers->warning);
+    text_append(&peers->warning,
+                "this host has created a second cluster, and has stopped serving S3: %s knows it "
+                "as a member of cluster %s. Copy out any new objects, then restart it with all "
+                "hosts in --peers, on its original disks or empty ones (see docs/cluster.md)",
+                other->name, uuid_format(&other->cluster, cluster));
+    log_error("second_cluster", "text=%s",
+              log_quote(slice_of_text(text_cstr(&peers->warning)), quoted, sizeof quoted));
 }
 
 static bool resolves(const char *name)
@@ -218,6 +260,8 @@ static enum peers_outcome reconcile(struct peers *peers, struct catena_client *c
         text_append(why, "a writable data directory");
         return PEERS_WAITING;
     }
+    warn_about_list(peers, &facts);
+    warn_about_replicas(peers, view);
     change_masters(peers, client, &facts);
     remove_replaced_nodes(peers, client, &facts);
     grow_replicas(peers, client, &facts);
@@ -246,8 +290,11 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
         greeter_get_survey(peers->greeter, &peers->survey);
         warn_about_hosts(peers);
         follow_name(peers);
+        detect_second_cluster(peers);
     }
-    if (view != NULL)
+    if (peers->is_second_cluster)
+        text_append(why, "an operator: %s", text_cstr(&peers->warning));
+    else if (view != NULL)
         outcome = reconcile(peers, client, view, why);
     else if (peers->master_id == 0 && peers->state.last_master_id != 0)
         text_append(why, "the masters. This host's master is missing: mount its disk, or use "
@@ -261,5 +308,5 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
         text_release(&logged);
     }
     host_plan_fill(peers, plan);
-    return outcome;
+    return peers->is_second_cluster ? PEERS_SUSPENDED : outcome;
 }

@@ -8,6 +8,12 @@ bool survey_is_complete(const struct survey *survey)
     return true;
 }
 
+bool survey_is_solitary(const struct survey *survey)
+{
+    return survey->list.count == 0 ||
+           (survey->list.count == 1 && survey->contacts[0].status == CONTACT_SELF);
+}
+
 const struct greeting *survey_greeting(const struct survey *survey, size_t index)
 {
     if (index == survey->list.count)

@@ -30,6 +30,8 @@ struct survey {
 };
 
 bool survey_is_complete(const struct survey *survey);
+/* True if the list names no other host. */
+bool survey_is_solitary(const struct survey *survey);
 /* The greeting of listed host `index`, or the caller's for list.count. NULL: none, or our own. */
 const struct greeting *survey_greeting(const struct survey *survey, size_t index);
 /* The name by which other hosts reach this one, given its name so far; "": not known. */

@@ -44,6 +44,7 @@ struct peers_plan {
     struct uuid cluster;
     const char *host;    /* the failure domain of the nodes */
     const char *masters; /* "host:port,...", for clients and the gateway */
+    const char *warning; /* for every command on this host; "": none */
     const char *operator_certificate;
     const char *gateway_certificate;
     bool is_restoring;      /* the master starts from a backup */

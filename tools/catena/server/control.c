@@ -130,6 +130,7 @@ static bool apply_plan(struct control *control)
     launch_plan(server, &control->plan, control->wants_gateway);
     server->wants_reload = server->wants_reload || control->reloads_done != control->plan.reloads;
     control->reloads_done = control->plan.reloads;
+    set_text(&server->warning, control->plan.warning);
     set_text(&server->masters, control->plan.masters);
     set_text(&server->certificate, control->plan.operator_certificate);
     server_unlock(server);
@@ -238,7 +239,9 @@ static bool advance(struct control *control, struct text *why)
     }
     if (outcome == PEERS_FAILED)
         return fail(control, why);
-    if (!control->has_plan || !apply_plan(control) || outcome == PEERS_WAITING)
+    if (outcome == PEERS_SUSPENDED)
+        control->wants_gateway = false;
+    if (!control->has_plan || !apply_plan(control) || outcome != PEERS_OK)
         return false;
     text_clear(why);
     if (control->view == NULL)

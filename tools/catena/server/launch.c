@@ -98,7 +98,6 @@ static void plan_gateway(const struct server *server, const struct peers_plan *p
 {
     const struct server_settings *settings = &server->settings;
     const char *admin = settings->values[SERVER_ADMIN_LISTEN];
-    child->is_wanted = true;
     text_format(child->name, sizeof child->name, "gateway");
     begin(server, child);
     words_add(&child->arguments, "--state=%s/gateway",
@@ -116,6 +115,8 @@ void launch_plan(struct server *server, const struct peers_plan *plan, bool with
     plan_daemon(server, plan, &server->children[SERVER_MASTER], server->volumes.home);
     for (size_t i = 0; i < server->volumes.count; i++)
         plan_daemon(server, plan, &server->children[SERVER_NODES + i], i);
-    if (with_gateway && server->settings.values[SERVER_S3_LISTEN] != NULL)
-        plan_gateway(server, plan, &server->children[SERVER_GATEWAY]);
+    struct child *gateway = &server->children[SERVER_GATEWAY];
+    gateway->is_wanted = with_gateway && server->settings.values[SERVER_S3_LISTEN] != NULL;
+    if (gateway->is_wanted)
+        plan_gateway(server, plan, gateway);
 }

@@ -70,6 +70,7 @@ void report_answer(const struct server *server, int listener)
         return;
     text_init(&report);
     text_init(&why);
+    server_report_add(&report, "warning", text_cstr(&server->warning));
     server_report_add(&report, "masters", text_cstr(&server->masters));
     server_report_add(&report, "certificate", text_cstr(&server->certificate));
     for (enum health_check check = HEALTH_LIVE; check < HEALTH_CHECKS; check++) {

@@ -19,6 +19,7 @@ void server_init(struct server *server)
     text_init(&server->failure);
     text_init(&server->masters);
     text_init(&server->certificate);
+    text_init(&server->warning);
     for (size_t i = 0; i < HEALTH_CHECKS; i++)
         text_init(&server->waits_for[i]);
     text_append(&server->waits_for[HEALTH_READY], "the processes to start");
@@ -33,6 +34,7 @@ void server_release(struct server *server)
     text_release(&server->failure);
     text_release(&server->masters);
     text_release(&server->certificate);
+    text_release(&server->warning);
     (void)pthread_cond_destroy(&server->changed);
     (void)pthread_mutex_destroy(&server->mutex);
     (void)close(server->wake_fd);

@@ -38,6 +38,7 @@ struct server {
     struct text waits_for[HEALTH_CHECKS]; /* empty: the check passes */
     struct text masters;                  /* for commands on this host; empty: not known yet */
     struct text certificate;
+    struct text warning; /* for commands on this host to print; empty: none */
 };
 
 /* After the settings were read. */
