@@ -351,6 +351,20 @@ case_disks_change() {
     stop server
 }
 
+case_node_removed() {
+    serve --replicas 1 --allow-same-disk a b
+    must catena admin node-drain 102 --wait
+    must catena admin node-remove 102
+    until_true 30 "the node has ended" grep 'process_exited name=node-102' log
+    must catena health started
+    refused 1 node-102 catena health replicated
+    stop server
+    serve --replicas 1 a b
+    refused 1 node-102 catena health started
+    stop server
+    serve --replicas 1 a && await started && await replicated && stop server
+}
+
 case_master_lost() {
     disk a && disk b && disk c
     CATENA_ROOT_SECRET=a-long-secret serve a b c

@@ -116,3 +116,12 @@ until_true 30 "its node is removed" at a admin node-remove $((master / 100 * 100
 at a admin master-remove "$master" >/dev/null || die "master-remove"
 settled a 3
 only_one_cluster_was_created
+
+say "the removed host is not healthy when it starts again"
+: >"$work/c.log"
+boot c
+logs c event=server_ready
+for check in ready started replicated; do
+    refused 1 "waiting for node-[0-9]+ to start" env CATENA_SERVER="$work/c/1" "$catena" health "$check"
+done
+at c health -q live || complain "the host is not live"

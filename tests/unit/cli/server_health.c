@@ -1,6 +1,7 @@
 #include "tools/catena/server/health.h"
 
 #include "tests/unit/base/suite.h"
+#include "tools/catena/server/server.h"
 
 /* Three hosts with a node each. This host has node 3 and master 3. */
 static const struct peers_plan plan = {.master = {.id = 3}, .nodes = {{.id = 3}}};
@@ -9,6 +10,7 @@ static struct catena_node nodes[3];
 static struct catena_master masters[3];
 static struct catena_chain chains[2];
 static struct catena_cluster view;
+static char text[HEALTH_TEXT_SIZE];
 
 static void make_healthy(void)
 {
@@ -29,7 +31,7 @@ static void make_healthy(void)
                                    .features = 1};
     ck_assert_ptr_null(health_serving(&view));
     ck_assert_ptr_null(health_caught_up(&view, &plan));
-    ck_assert_ptr_null(health_replicated(&view));
+    ck_assert_ptr_null(health_replicated(&view, text));
 }
 
 START_TEST(host_is_ready_while_any_chain_serves)
@@ -37,7 +39,7 @@ START_TEST(host_is_ready_while_any_chain_serves)
     make_healthy();
     chains[0].member_count = 0;
     ck_assert_ptr_null(health_serving(&view));
-    ck_assert_ptr_nonnull(health_replicated(&view));
+    ck_assert_ptr_nonnull(health_replicated(&view, text));
     chains[1].member_count = 0;
     ck_assert_ptr_nonnull(health_serving(&view));
 }
@@ -61,7 +63,8 @@ START_TEST(restarted_host_has_to_rejoin_its_chains_and_the_quorum)
     make_healthy();
     masters[2].is_reachable = false;
     ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
-    ck_assert_ptr_nonnull(health_replicated(&view));
+    masters[2].address = "c:7000";
+    ck_assert_str_eq(health_replicated(&view, text), "master 3 at c:7000 to be reachable");
 }
 END_TEST
 
@@ -72,7 +75,7 @@ START_TEST(host_waits_for_its_own_resync_but_not_for_a_host_that_is_down)
     chains[0] = chains[1] =
         (struct catena_chain){.replicas = 3, .members = members + 1, .member_count = 2};
     ck_assert_ptr_null(health_caught_up(&view, &plan));
-    ck_assert_ptr_nonnull(health_replicated(&view));
+    ck_assert_ptr_nonnull(health_replicated(&view, text));
     members[2].role = "joiner";
     ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
 }
@@ -108,7 +111,39 @@ START_TEST(host_is_not_alone_while_another_has_a_master_or_a_live_node)
 }
 END_TEST
 
-SUITE_MAIN("server_health", host_does_not_wait_for_the_resync_of_another,
+/* The checks before `first` pass, and the others name the node. */
+static void expect_first_failure(const struct server *server, enum health_check first)
+{
+    for (enum health_check check = HEALTH_LIVE; check < HEALTH_CHECKS; check++) {
+        struct text why;
+        text_init(&why);
+        ck_assert_int_eq(server_check(server, check, &why), check < first);
+        ck_assert(check < first || strstr(text_cstr(&why), "node-3") != NULL);
+        text_release(&why);
+    }
+}
+
+START_TEST(node_that_does_not_run_fails_the_checks_that_depend_on_it)
+{
+    static struct server server = {.settings.directories.count = 2};
+    struct child *local = &server.children[SERVER_NODES];
+    server_init(&server);
+    text_clear(&server.waits_for[HEALTH_READY]);
+    text_format(local[0].name, sizeof local[0].name, "node-3");
+    local[0].is_wanted = local[1].is_wanted = true;
+    expect_first_failure(&server, HEALTH_READY);
+    local[0].is_ready = local[1].is_ready = true;
+    expect_first_failure(&server, HEALTH_CHECKS);
+    local[0].is_ready = false;
+    expect_first_failure(&server, HEALTH_REPLICATED);
+    text_append(&server.waits_for[HEALTH_STARTED], "the nodes to register");
+    expect_first_failure(&server, HEALTH_STARTED);
+    server_release(&server);
+}
+END_TEST
+
+SUITE_MAIN("server_health", node_that_does_not_run_fails_the_checks_that_depend_on_it,
+           host_does_not_wait_for_the_resync_of_another,
            replica_of_the_previous_process_does_not_count, host_is_ready_while_any_chain_serves,
            only_the_first_feature_level_is_waited_for,
            restarted_host_has_to_rejoin_its_chains_and_the_quorum,

@@ -67,14 +67,15 @@ const struct cli_command command_health = {
     .name = "health",
     .operands = "[live|ready|started|replicated]",
     .summary = "Check the catena server of this host",
-    .details = "Exits with 0 if the check passes, and with 1 if not.\n"
-               "  live        the server responds\n"
-               "  ready       it serves requests (the default)\n"
-               "  started     it is ready, and its replicas have caught up since its start\n"
-               "  replicated  it is ready, every chain has all its replicas, and every master is "
-               "reachable\n"
-               "If several servers run on this host, set CATENA_SERVER to a data directory of "
-               "one.\n",
+    .details =
+        "Exits with 0 if the check passes, and with 1 if not.\n"
+        "  live        the server responds\n"
+        "  ready       it serves requests and runs a node (the default)\n"
+        "  started     it is ready, and all its nodes have caught up since its start\n"
+        "  replicated  all its nodes run, every chain has all its replicas, and every master is "
+        "reachable\n"
+        "If several servers run on this host, set CATENA_SERVER to a data directory of "
+        "one.\n",
     .operands_min = 0,
     .operands_max = 1,
     .options = options,

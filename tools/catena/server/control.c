@@ -40,6 +40,7 @@ struct control {
     uint64_t changes;
     bool is_master_down;
     bool are_nodes_starting;
+    bool is_node_absent; /* it is starting, or keeps failing */
     bool is_gateway_ready;
 
     /* Steps of the start, in their order. None is undone. */
@@ -98,6 +99,7 @@ static bool observe_children(struct control *control)
     control->changes = server->changes;
     control->is_master_down = !server->children[SERVER_MASTER].is_ready;
     control->is_gateway_ready = server->children[SERVER_GATEWAY].is_ready;
+    control->is_node_absent = server_absent_node(server) != NULL;
     control->are_nodes_starting = false;
     for (size_t i = 0; i < server->child_count; i++) {
         const struct child *child = &server->children[i];
@@ -278,16 +280,18 @@ static void publish_ready(struct control *control)
 {
     struct server *server = control->server;
     const char *s3 = server->settings.values[SERVER_S3_LISTEN];
-    const char *behind =
-        control->has_caught_up ? NULL : health_caught_up(control->view, &control->plan);
+    const char *absent = control->is_node_absent ? "the nodes to register" : NULL;
+    const char *behind = NULL;
+    char text[HEALTH_TEXT_SIZE];
+    if (!control->has_caught_up)
+        behind = absent != NULL ? absent : health_caught_up(control->view, &control->plan);
     bool is_news = !control->was_ready || control->logged_wait.length > 0;
     control->has_caught_up = behind == NULL;
     server_lock(server);
     set_text(&server->waits_for[HEALTH_READY], NULL);
     set_text(&server->waits_for[HEALTH_STARTED], behind);
-    set_text(&server->waits_for[HEALTH_REPLICATED], control->are_nodes_starting
-                                                        ? "the nodes to register"
-                                                        : health_replicated(control->view));
+    set_text(&server->waits_for[HEALTH_REPLICATED],
+             absent != NULL ? absent : health_replicated(control->view, text));
     if (is_news)
         log_info("server_ready", "s3=%s cluster=%s", s3 == NULL ? "off" : s3,
                  control->view->cluster);

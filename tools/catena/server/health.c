@@ -73,11 +73,13 @@ const char *health_caught_up(const struct catena_cluster *view, const struct pee
     return NULL;
 }
 
-const char *health_replicated(const struct catena_cluster *view)
+const char *health_replicated(const struct catena_cluster *view, char text[HEALTH_TEXT_SIZE])
 {
     struct view_health health = view_health(view);
-    if (health.masters_unreachable > 0)
-        return "every master to be reachable";
+    for (size_t i = 0; i < view->master_count; i++)
+        if (!view->masters[i].is_reachable)
+            return text_format(text, HEALTH_TEXT_SIZE, "master %u at %s to be reachable",
+                               view->masters[i].master, view->masters[i].address);
     if (health.chains_down + health.chains_short > 0)
         return "every chain to have all its replicas";
     return NULL;

@@ -1,11 +1,13 @@
 /* The health checks of a host, as pure functions of the cluster's state. Each function returns what
- * its check waits for, as a constant that follows "waiting for", or NULL if it passes. */
+ * its check waits for, as a text that follows "waiting for", or NULL if it passes. */
 #ifndef CATENA_TOOLS_CATENA_SERVER_HEALTH_H
 #define CATENA_TOOLS_CATENA_SERVER_HEALTH_H
 
 #include "tools/catena/peers/peers.h"
 
 enum health_check { HEALTH_LIVE, HEALTH_READY, HEALTH_STARTED, HEALTH_REPLICATED, HEALTH_CHECKS };
+
+enum { HEALTH_TEXT_SIZE = 320 };
 
 extern const char *const health_names[HEALTH_CHECKS];
 
@@ -16,8 +18,8 @@ enum health_check health_find(const char *name);
 const char *health_serving(const struct catena_cluster *view);
 /* No chain, and no quorum, is weakened because this host has yet to catch up. */
 const char *health_caught_up(const struct catena_cluster *view, const struct peers_plan *plan);
-/* Every chain has all its replicas, and every master is reachable. */
-const char *health_replicated(const struct catena_cluster *view);
+/* Every chain has all its replicas, and every master is reachable. May return `text`. */
+const char *health_replicated(const struct catena_cluster *view, char text[HEALTH_TEXT_SIZE]);
 /* The only master and all live nodes are on this host, so the cluster stops with it. */
 bool health_is_alone(const struct catena_cluster *view, const struct peers_plan *plan);
 

@@ -75,9 +75,30 @@ void server_stop(struct server *server, enum cli_exit exit, const char *failure)
     server_wake_supervisor(server);
 }
 
+const struct child *server_absent_node(const struct server *server)
+{
+    for (size_t i = SERVER_NODES; i < server->child_count; i++)
+        if (server->children[i].is_wanted && !server->children[i].is_ready)
+            return &server->children[i];
+    return NULL;
+}
+
+/* `ready` and `started` route requests. One failed disk in each host must not take all of them out
+ * of service, but a start that loses a node must stop a rolling upgrade (D92). */
+static bool tolerates_absent_node(const struct server *server, enum health_check check)
+{
+    if (check == HEALTH_REPLICATED || server->waits_for[check].length > 0)
+        return false;
+    for (size_t i = SERVER_NODES; i < server->child_count; i++)
+        if (server->children[i].is_ready)
+            return true;
+    return false;
+}
+
 bool server_check(const struct server *server, enum health_check check, struct text *why)
 {
     const struct child *gateway = &server->children[SERVER_GATEWAY];
+    const struct child *node = server_absent_node(server);
     if (check == HEALTH_LIVE)
         return true;
     if (server->stop_deadline_ms != 0)
@@ -86,6 +107,9 @@ bool server_check(const struct server *server, enum health_check check, struct t
         check = HEALTH_READY;
     else if (gateway->is_wanted && !gateway->is_ready)
         return fail_because(why, "waiting for the gateway to restart");
+    else if (node != NULL && !tolerates_absent_node(server, check))
+        return fail_because(why, "waiting for %s to start%s", node->name,
+                            node->failures > 0 ? "; the server's log says why it has failed" : "");
     return server->waits_for[check].length == 0 ||
            fail_because(why, "waiting for %s", text_cstr(&server->waits_for[check]));
 }

@@ -53,6 +53,8 @@ void server_wake_supervisor(const struct server *server);
 void server_wake_control(struct server *server);
 /* Only the first call counts. `failure` is ignored with CLI_OK. */
 void server_stop(struct server *server, enum cli_exit exit, const char *failure);
+/* A node that should run but does not; NULL: none. */
+const struct child *server_absent_node(const struct server *server);
 /* False: appends the reason to `why`. */
 bool server_check(const struct server *server, enum health_check check, struct text *why);
 
