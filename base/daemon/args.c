@@ -432,6 +432,7 @@ struct flags {
     struct text *text;
     int argc;
     char *const *argv;
+    bool wants_check;
 };
 
 static enum args_outcome flags_bad(const struct flags *flags, const char *format,
@@ -517,6 +518,9 @@ static enum args_outcome flags_walk(struct flags *flags, enum pass pass)
         } else if (strcmp(argument, "--version") == 0) {
             args_print_version(flags->spec->program, flags->text);
             return ARGS_HELP;
+        } else if (flags->spec->has_config && strcmp(argument, "--check-options") == 0) {
+            flags->wants_check = true;
+            continue;
         } else if (strncmp(argument, "--", 2) != 0) {
             text_append(flags->text, "%s: unknown option %s; see %s --help", flags->spec->program,
                         argument, flags->spec->program);
@@ -565,7 +569,7 @@ enum args_outcome args_parse(const struct args_spec *spec, int argc, char *const
     ret_args->operands = mem_calloc((size_t)argc + 1, sizeof *ret_args->operands);
     uint8_t *seen = mem_calloc(spec->option_count + 1, 1);
     uint8_t *seen_in_file = mem_calloc(spec->option_count + 1, 1);
-    struct flags flags = {spec, ret_args, seen, text, argc, argv};
+    struct flags flags = {spec, ret_args, seen, text, argc, argv, false};
     defaults_set(spec, ret_args, text);
     enum args_outcome outcome = flags_walk(&flags, PASS_CONFIG);
     if (outcome == ARGS_RUN && ret_args->config != NULL &&
@@ -575,13 +579,14 @@ enum args_outcome args_parse(const struct args_spec *spec, int argc, char *const
         outcome = flags_walk(&flags, PASS_VALUES);
     for (size_t i = 0; i < spec->option_count; i++)
         seen[i] |= seen_in_file[i];
-    if (outcome == ARGS_RUN)
+    ret_args->is_checked = outcome == ARGS_RUN && flags.wants_check;
+    if (outcome == ARGS_RUN && !flags.wants_check)
         outcome = required_check(spec, seen, text);
     if (outcome == ARGS_RUN)
         text_clear(text);
     mem_free(seen);
     mem_free(seen_in_file);
-    return outcome;
+    return ret_args->is_checked ? ARGS_HELP : outcome;
 }
 
 void args_release(struct args *args)
@@ -630,11 +635,13 @@ void args_print_usage(const struct args_spec *spec, struct text *text)
         usage_option(text, option->name, value_name, option->help,
                      option->kind == ARGS_BOOL ? NULL : option->initial);
     }
-    if (spec->has_config)
+    if (spec->has_config) {
         usage_option(text, "config", "FILE",
                      "read options from `name = value` lines in this file;\n"
                      "command-line flags override it",
                      NULL);
+        usage_option(text, "check-options", NULL, "check each given option and exit", NULL);
+    }
     usage_option(text, "help", NULL, "print this help and exit", NULL);
     usage_option(text, "version", NULL, "print the version and exit", NULL);
     if (spec->footer != NULL)

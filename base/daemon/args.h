@@ -51,14 +51,14 @@ struct args_spec {
     const char *operands; /* in the usage: "BUCKET/KEY FILE"; NULL if none are allowed */
     const char *footer;   /* last lines of the usage, may be NULL */
     uint32_t operands_max;
-    bool has_config; /* adds --config FILE */
+    bool has_config; /* adds --config FILE and --check-options */
     const struct args_option *options;
     size_t option_count;
 };
 
 enum args_outcome {
     ARGS_RUN,  /* all values are set */
-    ARGS_HELP, /* --help or --version: text to standard output, exit 0 */
+    ARGS_HELP, /* --help, --version or --check-options: text to standard output, exit 0 */
     ARGS_BAD,  /* text (one line, no newline) to standard error, exit ARGS_EXIT_USAGE */
 };
 
@@ -68,6 +68,7 @@ struct args {
     const char **operands; /* point into argv */
     uint32_t operand_count;
     const char *config;          /* the file that was read, or NULL */
+    bool is_checked;             /* ARGS_HELP is due to --check-options; the given values are set */
     struct args_string *strings; /* owns what ARGS_STRING values point to */
 };
 

@@ -48,7 +48,7 @@ for program in catena-master catena-node catena-gateway catena-bench catena-chao
     example=tools/packaging/etc/$program.conf.example
     [ -e "$example" ] || continue
     keys=$(sed -nE 's/^(# )?([a-z][a-z0-9-]+) =( .*)?$/--\2/p' "$example")
-    options=$(grep -vwE -- '--(help|version|config|ready-fd|foreground-single|lifecycle-day)' <<<"$options")
+    options=$(grep -vwE -- '--(help|version|config|check-options|ready-fd|foreground-single|lifecycle-day)' <<<"$options")
     compare "$example" "$options" "$keys" "$(grep -vx -- --ready-fd <<<"$keys")"
 
     # What an option is without being set, as the program says it.

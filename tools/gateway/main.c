@@ -390,6 +390,13 @@ static bool load_targets(struct daemon *daemon, struct text *error)
     return path[0] == '\0' || gw_targets_load(daemon->gateway.targets, path, error);
 }
 
+static bool load_options(struct daemon *daemon, struct text *error)
+{
+    return check_options(&daemon->options, error) &&
+           http_proxies_parse(daemon->options.trusted_proxies, &daemon->proxies, error) &&
+           load_keys(daemon, error) && load_ring(daemon, error) && load_targets(daemon, error);
+}
+
 static bool start_notifier(struct daemon *daemon)
 {
     struct gateway *gateway = &daemon->gateway;
@@ -525,10 +532,8 @@ static bool start(struct daemon *daemon, struct text *error)
 {
     const struct options *options = &daemon->options;
     struct pems pems;
-    if (!check_options(options, error) ||
-        !http_proxies_parse(options->trusted_proxies, &daemon->proxies, error) ||
-        !load_keys(daemon, error) || !load_ring(daemon, error) || !load_targets(daemon, error) ||
-        !open_audit(daemon, error) || !open_cluster(daemon, error) || !open_identity(daemon, error))
+    if (!load_options(daemon, error) || !open_audit(daemon, error) ||
+        !open_cluster(daemon, error) || !open_identity(daemon, error))
         return false;
     daemon->gateway.overview = gw_overview_new(daemon->gateway.client);
     daemon->keys_refresh = gw_keys_refresh_start(&daemon->gateway);
@@ -719,6 +724,17 @@ static void stop(struct daemon *daemon)
     free(gateway->cache.buckets);
 }
 
+/* --check-options: what can be checked without a cluster, a port or a write. */
+static bool can_start(struct daemon *daemon, struct text *error)
+{
+    struct pems pems = {0};
+    set_memory(&daemon->options);
+    init_gateway(daemon);
+    bool is_good = load_options(daemon, error) && read_pems(daemon, &pems, error);
+    release_pems(&pems);
+    return is_good;
+}
+
 int main(int argc, char **argv)
 {
     static struct daemon daemon;
@@ -727,6 +743,8 @@ int main(int argc, char **argv)
     sigset_t signals;
     text_init(&text);
     enum args_outcome outcome = read_options(&daemon.options, argc, argv, &args, &text);
+    if (args.is_checked && !can_start(&daemon, &text))
+        outcome = ARGS_BAD;
     if (outcome != ARGS_RUN) {
         (void)fprintf(outcome == ARGS_HELP ? stdout : stderr, "%s%s", text_cstr(&text),
                       outcome == ARGS_HELP ? "" : "\n");

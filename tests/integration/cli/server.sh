@@ -96,7 +96,33 @@ case_bad_options() {
     refused 2 'key 2 .*twice' env CATENA_ACCESS_KEYS='app secret-one *:read; app secret-two *:read' catena server d
     refused 2 'key 1 ' env CATENA_ACCESS_KEYS='app secret-one photos:all' catena server d
     refused 2 'manages this option' catena server --node-option id=3 d
+    refused 2 'at least 16' catena server --peers 127.0.0.1 d
+    refused 2 'at least 16' env CATENA_CLUSTER_SECRET=short catena server d
+    refused 2 'not HOST or' catena server --peers a/b d
+    refused 2 'advertise' catena server --advertise a/b d
+    refused 2 '^catena: master.*settle' catena server --master-option settle=soon d
+    refused 2 '^catena: node.*colour' catena server --node-option colour=red d
+    refused 2 '^catena: gateway.*colour' env CATENA_GATEWAY_OPTIONS='region=x colour=red' catena server d
+    refused 2 'sigv2 must be' catena server --gateway-option sigv2=maybe d
+    refused 2 'absent: No such' env CATENA_GATEWAY_OPTIONS='tls-cert=absent tls-key=absent' catena server d
+    refused 2 's3-listen and --admin-listen both use port 8334' catena server --s3-listen :8334 d
+    refused 2 'cluster-port takes 7000 to 7002' catena server --s3-listen :7002 d
+    refused 2 'metrics-listen takes 8332 to 8333' catena server --metrics-listen 0.0.0.0:8332 d
     must test ! -e d
+}
+
+case_warnings() {
+    local link=tcp://127.0.0.1:8333
+    CATENA_ROOT_SECERT=a-long-secret CATENA_SERVICE_HOST=127.0.0.1 CATENA_SERVICE_PORT_S3=8333 CATENA_PORT=$link \
+        CATENA_PORT_8333_TCP_PROTO=tcp CATENA_CLUSTER_PORT=$link CATENA_ZONE=z CATENA_GATEWAY_OPTIONS=region=x \
+        serve --replicas 3 --health-listen 127.0.0.2:8334 d
+    is 1 "$(grep -c unknown_variable log)"
+    must grep 'unknown_variable .*CATENA_ROOT_SECERT.* similar=CATENA_ROOT_SECRET$' log
+    is 0 "$(grep -c a-long-secret log)"
+    must grep 'level=warning event=too_few_disks .*set replicas 1' log
+    must catena admin set replicas 1
+    await replicated
+    stop server
 }
 
 case_restarts() {
@@ -206,8 +232,7 @@ case_ports() {
     refused 1 '^catena: .*7000.*--cluster-port' catena server --s3-listen off --health-listen off b
     must catena status --check
     stop server
-    refused 2 '^catena: node.*colour' catena server --node-option colour=red b
-    refused 2 '^catena: gateway.*colour' env CATENA_GATEWAY_OPTIONS='region=x colour=red' catena server b
+    refused 1 '^catena: gateway cannot start' catena server --gateway-option audit-log=absent/log b
     serve b
     store_files
     stop server
@@ -279,6 +304,8 @@ case_keys() {
     stop server
 
     CATENA_ROOT_SECRET_FILE=root CATENA_ACCESS_KEYS='app "next-secret" data:read' serve d
+    is 2 "$(grep -c 'level=warning event=access_key_secret_replaced' log)"
+    must grep 'level=warning event=access_key_grants_replaced id=app' log
     is 403200 "$(s3 "admin:$secret" data)$(s3 admin:first-secret kept)"
     is 403200 "$(s3 'app:semi;colon' data/x)$(s3 app:next-secret data/x)"
     is 403403 "$(s3 app:next-secret data/x -T root)$(s3 app:next-secret kept)"
@@ -310,7 +337,8 @@ case_bad_directories() {
     refused 1 'overlap' catena server one one/below
     refused 1 'other files, such as letter' catena server used
     is letter "$(ls used)"
-    refused 1 'cannot create' catena server file
+    refused 1 'not a directory' catena server file
+    refused 1 'below a file' catena server file/d
     refused 1 'read-only' catena server a readonly
     serve b && stop server
     serve a && store_files && stop server

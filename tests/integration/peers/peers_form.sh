@@ -7,7 +7,7 @@ set -uo pipefail
 . "$(dirname "$0")/hosts.sh"
 
 add_host c 3 1G
-CATENA_CLUSTER_SECRET=short refused 1 "secret of at least 16 characters" "$catena" server "$work/c/1"
+CATENA_CLUSTER_SECRET=short refused 2 "secret of at least 16 characters" "$catena" server "$work/c/1"
 boot c
 logs c "a:7000 does not answer .the name does not resolve"
 

@@ -12,21 +12,21 @@
 
 enum { SECRET_LENGTH_MIN = 16, JOIN_BACKLOG = 128 };
 
-static bool parse_options(struct peers *peers, struct text *why)
+static bool parse_options(const struct peers_options *options, struct peer_list *ret_list,
+                          struct peer *ret_advertised, struct text *why)
 {
-    const struct peers_options *options = peers->options;
-    if (!peer_list_parse(options->peers, options->port, &peers->survey.list, why))
+    if (!peer_list_parse(options->peers, options->port, ret_list, why))
         return false;
     if (options->advertise != NULL &&
-        (!peer_parse(slice_of_text(options->advertise), options->port, &peers->advertised) ||
-         peers->advertised.port != options->port)) {
+        (!peer_parse(slice_of_text(options->advertise), options->port, ret_advertised) ||
+         ret_advertised->port != options->port)) {
         text_append(why,
                     "--advertise: \"%s\" is not the name or IP address of one host; the port is "
                     "set by --cluster-port",
                     options->advertise);
         return false;
     }
-    if (options->secret == NULL ? peers->survey.list.count > 0
+    if (options->secret == NULL ? ret_list->count > 0
                                 : strlen(options->secret) < SECRET_LENGTH_MIN) {
         text_append(why,
                     "a cluster needs a secret of at least %d characters: set CATENA_CLUSTER_SECRET "
@@ -35,6 +35,13 @@ static bool parse_options(struct peers *peers, struct text *why)
         return false;
     }
     return true;
+}
+
+bool peers_check_options(const struct peers_options *options, struct text *why)
+{
+    struct peer_list list;
+    struct peer advertised;
+    return parse_options(options, &list, &advertised, why);
 }
 
 /* True if a socket that listens on [::] accepts both IPv6 and IPv4. */
@@ -87,7 +94,8 @@ struct peers *peers_open(const struct peers_options *options, struct text *why)
     peers->has_dual_stack = has_dual_stack();
     peers->master_id = host_master_id(options->home);
     peers->is_master_initialized = host_master_is_initialized(options->home);
-    if (!parse_options(peers, why) || !host_state_load(options, &peers->state, why) ||
+    if (!parse_options(options, &peers->survey.list, &peers->advertised, why) ||
+        !host_state_load(options, &peers->state, why) ||
         (options->secret != NULL && !start_greeter(peers, why))) {
         peers_close(peers);
         return NULL;

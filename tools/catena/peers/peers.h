@@ -20,6 +20,8 @@ enum peers_outcome {
 
 struct peers;
 
+/* Checks `peers`, `secret` and `advertise`, given `port`. False: `why` has the error. */
+bool peers_check_options(const struct peers_options *options, struct text *why);
 /* The options must outlive the result. NULL: `why` has the error. */
 struct peers *peers_open(const struct peers_options *options, struct text *why);
 /* Makes the first plan. Blocks for a few seconds at most. The caller stores the cluster and the

@@ -1,45 +1,14 @@
 /* server: runs everything that a host needs, in the foreground (D87). */
-#include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/daemon/daemon.h"
 #include "base/daemon/log.h"
-#include "base/system/listener.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/local_cluster/local_start.h"
+#include "tools/catena/server/preflight.h"
 #include "tools/catena/server/report.h"
 #include "tools/catena/server/supervisor.h"
-
-enum { PORT_ATTEMPTS = 20, PORT_RETRY_MS = 50 };
-
-/* Fails before a cluster is created. The children of a killed server need a moment to go. */
-static bool check_port(const char *address, enum server_option option, struct text *error)
-{
-    if (address == NULL)
-        return true;
-    for (unsigned i = 0; i < PORT_ATTEMPTS; i++) {
-        text_clear(error);
-        int fd = listener_open(address, 1, error);
-        if (fd >= 0)
-            return close(fd) == 0;
-        (void)poll(NULL, 0, PORT_RETRY_MS);
-    }
-    return fail_because(error, "; choose another with --%s", server_options[option].name);
-}
-
-static bool check_ports(const struct server_settings *settings, struct text *error)
-{
-    char master[32];
-    char *const *values = settings->values;
-    const char *host = values[SERVER_CLUSTER_SECRET] == NULL ? "127.0.0.1" : "";
-    text_format(master, sizeof master, "%s:%u", host, settings->cluster_port);
-    return check_port(values[SERVER_S3_LISTEN], SERVER_S3_LISTEN, error) &&
-           (values[SERVER_S3_LISTEN] == NULL ||
-            check_port(values[SERVER_ADMIN_LISTEN], SERVER_ADMIN_LISTEN, error)) &&
-           check_port(values[SERVER_HEALTH_LISTEN], SERVER_HEALTH_LISTEN, error) &&
-           check_port(master, SERVER_CLUSTER_PORT, error);
-}
 
 static enum cli_exit serve(const struct cli *cli, struct server *server, struct text *error)
 {
@@ -49,9 +18,11 @@ static enum cli_exit serve(const struct cli *cli, struct server *server, struct 
     enum cli_exit exit = local_find_binaries(cli, has_gateway, &server->binaries);
     if (exit != CLI_OK)
         return exit;
+    if (!preflight_settings(settings, server->binaries, error))
+        return cli_error(cli, CLI_USAGE, "%s", text_cstr(error));
     bool can_start =
         volumes_open(&server->volumes, &settings->directories, settings->allows_same_disk, error) &&
-        check_ports(settings, error);
+        preflight_ports(settings, error);
     if (can_start && settings->values[SERVER_HEALTH_LISTEN] != NULL) {
         port = report_open_port(server, error);
         can_start = port != NULL;

@@ -191,9 +191,15 @@ static enum catena_status update_key(struct catena_client *client,
                                      const struct catena_access_key *present)
 {
     enum catena_status status = CATENA_OK;
-    bool is_changed = wanted->secret[0] != '\0' && strcmp(wanted->secret, present->secret) != 0;
-    if (is_changed)
+    bool is_changed = false;
+    if (wanted->secret[0] != '\0' && strcmp(wanted->secret, present->secret) != 0) {
         status = catena_access_key_secret_set(client, wanted->id, wanted->secret, false);
+        if (status == CATENA_OK)
+            log_warning("access_key_secret_replaced",
+                        "id=%s text=\"the previous secret no longer works on any host; declare the "
+                        "same one on all hosts\"",
+                        wanted->id);
+    }
     /* Present grants first, so that removals make room for additions. */
     for (size_t i = 0; i < present->grant_count + wanted->grant_count && status == CATENA_OK; i++) {
         struct catena_grant grant = i < present->grant_count
@@ -206,7 +212,7 @@ static enum catena_status update_key(struct catena_client *client,
         is_changed = true;
     }
     if (is_changed && status == CATENA_OK)
-        log_info("access_key_updated", "id=%s", wanted->id);
+        log_warning("access_key_grants_replaced", "id=%s", wanted->id);
     return status;
 }
 

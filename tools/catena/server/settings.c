@@ -1,29 +1,35 @@
 #include "tools/catena/server/settings.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/daemon/args.h"
 #include "base/daemon/log.h"
 #include "base/system/file.h"
+#include "tools/catena/common/similar.h"
 #include "tools/catena/peers/peers.h"
 #include "tools/shared/secret_file.h"
 
 const struct cli_option server_options[SERVER_OPTIONS] = {
     {"s3-listen", 0, "HOST:PORT", "address for S3 clients, or off (default :8333, all addresses)"},
     {"root-key", 0, "ID", "access key that owns all buckets (default admin)"},
-    {"root-secret-file", 0, "FILE", "secret of the root key; default: generated, and printed once"},
+    {"root-secret-file", 0, "FILE",
+     "secret of the root key, 8 to 128 characters; default: generated, and printed once"},
     {"buckets", 0, "NAME,...", "buckets to create: NAME, NAME:versioning or NAME:object-lock"},
     {"access-keys-file", 0, "FILE", "more access keys, one `ID SECRET BUCKET:RIGHT,...` per line"},
     {"peers", 0, "HOST,...", "hosts of the cluster; default: only this one"},
-    {"cluster-secret-file", 0, "FILE", "secret that all hosts of the cluster share"},
+    {"cluster-secret-file", 0, "FILE",
+     "secret that all hosts of the cluster share, at least 16 characters"},
     {"cluster-port", 0, "PORT", "first port for traffic within the cluster (default 7000)"},
     {"advertise", 0, "HOST", "name or address at which other hosts reach this one"},
     {"host", 0, "NAME", "name of this host as a failure domain"},
     {"zone", 0, "NAME", "failure domain above the host, such as a rack"},
     {"chains", 0, "NUMBER", "chains of a new cluster"},
-    {"replicas", 0, "NUMBER", "replicas of each chain; default: up to 3, as the hardware allows"},
+    {"replicas", 0, "NUMBER",
+     "replicas of a new cluster; default: up to 3, as the hardware allows"},
     {"admin-listen", 0, "HOST:PORT",
      "the gateway's admin page and metrics, or off (default 127.0.0.1:8334)"},
     {"health-listen", 0, "HOST:PORT", "health checks over HTTP, or off (default 127.0.0.1:8335)"},
@@ -70,10 +76,57 @@ static const char *variable_of(enum server_option option, char variable[VARIABLE
     return variable;
 }
 
+/* Kubernetes sets these for each Service of the namespace. One named catena-cluster even yields
+ * CATENA_CLUSTER_PORT=tcp://ADDRESS:PORT. */
+static bool is_service_link(const char *name, const char *value)
+{
+    return fnmatch("*_SERVICE_HOST", name, 0) == 0 || fnmatch("*_SERVICE_PORT*", name, 0) == 0 ||
+           fnmatch("*_PORT_[0-9]*_*", name, 0) == 0 ||
+           (fnmatch("*_PORT", name, 0) == 0 && strstr(value, "://") != NULL);
+}
+
 static const char *get_variable(const char *name)
 {
     const char *value = getenv(name);
-    return value == NULL || value[0] == '\0' ? NULL : value;
+    return value == NULL || value[0] == '\0' || is_service_link(name, value) ? NULL : value;
+}
+
+/* The value may be a secret, so it is not logged. */
+static void warn_if_unknown(const char *name, const struct words *known)
+{
+    char quoted[2 * VARIABLE_SIZE];
+    const char *nearest = "none";
+    unsigned least = SIMILAR_FAR;
+    for (size_t i = 0; i < known->count; i++) {
+        unsigned distance = similar_distance(strchr(name, '_'), strchr(known->items[i], '_'));
+        if (strcmp(name, known->items[i]) == 0)
+            return;
+        if (distance < least) {
+            least = distance;
+            nearest = known->items[i];
+        }
+    }
+    log_warning("unknown_variable", "name=%s similar=%s",
+                log_quote(slice_of_text(name), quoted, sizeof quoted), nearest);
+}
+
+static void warn_about_variables(void)
+{
+    char name[VARIABLE_SIZE];
+    struct words known = {0};
+    words_split(&known, "CATENA_DIRS CATENA_DIRS_FILE CATENA_SERVER CATENA_FENCE CATENA_IMAGE",
+                " ");
+    for (enum server_option option = 0; option < SERVER_OPTIONS; option++) {
+        words_add(&known, "%s", variable_of(option, name));
+        words_add(&known, "%s_FILE", name);
+    }
+    for (char **entry = environ; *entry != NULL; entry++) {
+        char *given = cli_format("%.*s", (int)strcspn(*entry, "="), *entry);
+        if (fnmatch("CATENA_*", given, 0) == 0 && get_variable(given) != NULL)
+            warn_if_unknown(given, &known);
+        free(given);
+    }
+    words_release(&known);
 }
 
 static bool take_contents(const char *path, struct slice contents, char **ret_value,
@@ -258,6 +311,7 @@ bool server_settings_read(const struct cli *cli, struct server_settings *setting
 {
     char **values = settings->values;
     *settings = (struct server_settings){0};
+    warn_about_variables(); /* first, because a misspelled one may explain an error */
     for (enum server_option option = 0; option < SERVER_OPTIONS; option++)
         if (!read_value(cli, option, &values[option], error))
             return false;

@@ -134,6 +134,11 @@ static bool check_is_empty(const char *directory, struct text *error)
 static bool resolve(struct volume *volume, const char *directory, struct text *error)
 {
     enum err err = directory[0] == '\0' ? ERR_INVALID : directory_make(directory);
+    if (err == ERR_EXISTS)
+        return fail_because(error,
+                            "%s is not a directory, or lies below a file: name a directory, such "
+                            "as the mount point of a disk",
+                            directory);
     if (err != ERR_OK)
         return fail_because(error, "cannot create the directory \"%s\" as user %u: %s", directory,
                             geteuid(), err_text(err));
