@@ -31,7 +31,8 @@ refused 2 'host.*blank' "$bin/catena-node" --id 9 --dir "$work/x" --masters "$CA
 refused 2 'neither auto nor' "$bin/catena-node" --id 9 --dir "$work/x" --masters "$CATENA_MASTERS" --weight 0
 
 say "maintenance and weights"
-admin maintenance 127.0.0.3 1h
+TZ=XYZ-2 refused 0 'of 127.0.0.3 lasts until ..:.. XYZ' "$catena" admin maintenance 127.0.0.3 1h
+[ "$(<"$work/stdout")" = "done" ] || complain "maintenance prints $(<"$work/stdout")"
 expect "the host is in maintenance" '[.nodes[] | select(.maintenance_ms > 0).id] == [3, 4]'
 admin maintenance host:127.0.0.3 0
 admin node-weight 1 300
@@ -48,7 +49,10 @@ admin node-weight 1 default
 expect "the override is gone" '.nodes[0].weight == 100 and all(.nodes[]; .state == "alive")'
 
 say "drain"
-admin node-drain third --wait
+refused 0 'warning: .*2 host.s. for 3 replicas' "$catena" admin node-drain third --dry-run
+[ -z "$(admin node-drain 5 2>&1)" ] || complain "a warning, although the host keeps a node"
+refused 0 'warning: .*2 host' "$catena" admin node-drain 6 --dry-run
+refused 0 'warning: .*2 host' "$catena" admin node-drain third --wait
 until_true 60 "every chain is on both remaining hosts" on_hosts 2
 refused 2 'without host 127.0.0.2, 2 node' "$catena" admin node-drain 127.0.0.2
 expect "the refusal has drained nothing" '[.nodes[] | select(.is_draining).id] == [5, 6]'

@@ -60,6 +60,11 @@ say "the first host is lost, and comes back empty with its old command"
 power_off b
 write_batch c || die "a PUT failed"
 has_all_objects a
+await a 'all(.chains[]; .members | length == 2) and any(.masters[]; .is_reachable == false)'
+at a status >"$work/text"
+[ "$(grep -cE 'master 101 at b:7000|and 4 more degraded|2 of 3 replicas$' "$work/text")" = 10 ] ||
+    complain "status: $(<"$work/text")"
+[ "$(at a status --chains | grep -c '2 of 3 replicas$')" = 12 ] || complain "--chains leaves chains out"
 erase "$work"/b/*
 CATENA_PEERS=$first_list boot b
 await a 'all(.masters[], .nodes[]; .id > 200)'

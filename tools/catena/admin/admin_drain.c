@@ -94,6 +94,60 @@ enum cli_exit admin_drain_check(struct cli *cli, const struct node_set *set)
                      set->host, left, replicas);
 }
 
+static bool is_in_set(const struct node_set *set, uint32_t node)
+{
+    for (uint32_t i = 0; set != NULL && i < set->count; i++)
+        if (set->nodes[i] == node)
+            return true;
+    return false;
+}
+
+/* The hosts or zones that can take replicas, up to the replication factor. `without` may be NULL.
+ */
+static uint32_t count_domains(const struct catena_cluster *cluster, bool of_zones,
+                              const struct node_set *without)
+{
+    const char *names[BOUND_NODES];
+    uint32_t count = 0;
+    for (size_t i = 0; i < cluster->node_count && count < cluster->chains[0].replicas; i++) {
+        const struct catena_node *node = &cluster->nodes[i];
+        const char *name = of_zones ? node->zone : cluster->placements[i].host;
+        bool is_new = view_node_is_alive(node) && view_drain(cluster, node->node) == NULL &&
+                      !is_in_set(without, node->node);
+        for (uint32_t j = 0; j < count && is_new && name[0] != '\0'; j++)
+            is_new = strcmp(names[j], name) != 0;
+        if (is_new)
+            names[count++] = name;
+    }
+    return count;
+}
+
+static bool warn_about_domains(const struct cli *cli, const struct catena_cluster *cluster,
+                               bool of_zones, const struct node_set *set)
+{
+    const char *kind = of_zones ? "zone" : "host";
+    uint32_t left = count_domains(cluster, of_zones, set);
+    if (left == count_domains(cluster, of_zones, NULL))
+        return false;
+    cli_warn(cli,
+             "this drain leaves %" PRIu32 " %s(s) for %" PRIu32
+             " replicas, so the failure of one %s would take %s replicas of a chain: add a %s, or "
+             "keep this one (node-undrain cancels a drain)",
+             left, kind, cluster->chains[0].replicas, kind, left == 1 ? "all" : "several", kind);
+    return true;
+}
+
+static enum catena_status warn_about_spread(struct cli *cli, const struct node_set *set)
+{
+    struct catena_cluster *cluster = NULL;
+    enum catena_status status = catena_cluster_get(cli->client, &cluster);
+    if (status == CATENA_OK && cluster->chain_count > 0 &&
+        !warn_about_domains(cli, cluster, false, set))
+        (void)warn_about_domains(cli, cluster, true, set);
+    catena_cluster_free(cluster);
+    return status;
+}
+
 /* All nodes are drained before any is waited for, so that no replica moves between them. */
 enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
                                    const struct admin_drain_options *options)
@@ -103,6 +157,8 @@ enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
     enum catena_status status = CATENA_OK;
     for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++)
         status = catena_admin_node_drain_ask(cli->client, set->nodes[i], &chains[i], &bytes[i]);
+    if (status == CATENA_OK)
+        status = warn_about_spread(cli, set);
     for (uint32_t i = 0; i < set->count && status == CATENA_OK && !options->asks; i++) {
         status = catena_admin_node_drain(cli->client, set->nodes[i]);
         if (status == CATENA_OK)

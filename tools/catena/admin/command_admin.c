@@ -308,7 +308,18 @@ static enum cli_exit run_maintenance(struct cli *cli)
                          "admin maintenance: %s: a time of 1s to 168h is required, such as 2h or "
                          "30m; 0 ends maintenance",
                          time);
-    return run_on_nodes(cli, time_ms / 1000, catena_admin_node_maintenance);
+    enum cli_exit exit = run_on_nodes(cli, time_ms / 1000, catena_admin_node_maintenance);
+    if (exit != CLI_OK || cli->is_json)
+        return exit;
+    char end[SHOW_CLOCK_SIZE];
+    if (time_ms == 0)
+        cli_note(cli, "the maintenance of %s is over", cli->operands[1]);
+    else
+        cli_note(cli,
+                 "the maintenance of %s lasts until %s; if you stop it, its chains wait that long "
+                 "before they are re-replicated",
+                 cli->operands[1], show_clock_in(time_ms, end));
+    return CLI_OK;
 }
 
 /* What the masters take; NULL if `name` is none of these or `value` is in its range. */

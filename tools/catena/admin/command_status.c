@@ -17,6 +17,7 @@
 #include "tools/shared/status_document.h"
 
 enum { STATUS_CHAINS, STATUS_CHECK };
+enum { DEGRADED_LISTED_MAX = 8 };
 
 static const struct cli_option options[] = {
     {"chains", 'c', NULL, "list every chain, not only those that are degraded"},
@@ -43,6 +44,25 @@ static void print_chain(const struct catena_cluster *cluster, const struct caten
     if (chain->is_frozen)
         (void)printf(cluster->stop == CATENA_STOP_NONE ? "  -- quiesced" : "  -- stopped");
     (void)printf("\n");
+}
+
+/* One absent node degrades many chains alike. Those that are down or exposed are never left out. */
+static void print_chains(const struct catena_cluster *cluster, bool all_chains)
+{
+    size_t degraded = 0;
+    (void)printf("chains   %zu\n", cluster->chain_count);
+    for (size_t i = 0; i < cluster->chain_count; i++) {
+        const struct catena_chain *chain = &cluster->chains[i];
+        bool is_listed = all_chains || !view_chain_serves(cluster, chain) ||
+                         view_exposure(cluster, chain) != NULL;
+        if (!is_listed && (chain->is_frozen || view_serving_count(chain) < chain->replicas))
+            is_listed = ++degraded <= DEGRADED_LISTED_MAX;
+        if (is_listed)
+            print_chain(cluster, chain);
+    }
+    if (degraded > DEGRADED_LISTED_MAX)
+        (void)printf("         and %zu more degraded chain(s): catena status --chains lists all\n",
+                     degraded - DEGRADED_LISTED_MAX);
 }
 
 static void print_degraded(const struct catena_cluster *cluster, const struct view_health *health)
@@ -73,6 +93,10 @@ static void print_degraded(const struct catena_cluster *cluster, const struct vi
                      "is possible\n");
     if (health->masters_unreachable > 0)
         (void)printf("         %zu master(s) unreachable\n", health->masters_unreachable);
+    for (size_t i = 0; i < cluster->master_count; i++)
+        if (!cluster->masters[i].is_reachable)
+            (void)printf("           master %" PRIu32 " at %s\n", cluster->masters[i].master,
+                         cluster->masters[i].address);
     if (health->nodes_not_alive > 0)
         (void)printf("         %zu node(s) not alive\n", health->nodes_not_alive);
     if (health->chains_down > 0)
@@ -171,14 +195,7 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
         (void)printf("\n");
     }
     view_print_scrubs(cluster);
-    (void)printf("chains   %zu\n", cluster->chain_count);
-    for (size_t i = 0; i < cluster->chain_count; i++) {
-        const struct catena_chain *chain = &cluster->chains[i];
-        bool is_odd = !view_chain_serves(cluster, chain) || chain->is_frozen ||
-                      view_serving_count(chain) < chain->replicas;
-        if (all_chains || is_odd || view_exposure(cluster, chain) != NULL)
-            print_chain(cluster, chain);
-    }
+    print_chains(cluster, all_chains);
 }
 
 static enum cli_exit run(struct cli *cli)
@@ -215,7 +232,8 @@ const struct cli_command command_status = {
     .name = "status",
     .operands = "",
     .summary = "Show masters, nodes, chains, and what is degraded",
-    .details = "Only chains that are not healthy are listed; --chains lists all.\n",
+    .details = "Lists the chains that are down or badly spread, and the first few degraded ones; "
+               "--chains lists all.\n",
     .operands_min = 0,
     .operands_max = 0,
     .options = options,

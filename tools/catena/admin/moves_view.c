@@ -27,7 +27,7 @@ const char *show_clock_in(uint64_t ms, char out[SHOW_CLOCK_SIZE])
     struct tm parts;
     bool is_soon = ms < 86400000;
     if (localtime_r(&then, &parts) == NULL ||
-        strftime(out, SHOW_CLOCK_SIZE, is_soon ? "%H:%M" : "%Y-%m-%d %H:%M", &parts) == 0)
+        strftime(out, SHOW_CLOCK_SIZE, is_soon ? "%H:%M %Z" : "%Y-%m-%d %H:%M %Z", &parts) == 0)
         (void)snprintf(out, SHOW_CLOCK_SIZE, "?");
     return out;
 }

@@ -4,11 +4,11 @@
 
 #include "tools/catena/common/cli.h"
 
-enum { SHOW_DURATION_SIZE = 40, SHOW_CLOCK_SIZE = 24 };
+enum { SHOW_DURATION_SIZE = 40, SHOW_CLOCK_SIZE = 40 };
 
 /* "3 h 20 min", "12 min", "40 s" */
 const char *show_duration(uint64_t seconds, char out[SHOW_DURATION_SIZE]);
-/* "14:05", of the local clock; with the date if that is more than a day away. */
+/* "14:05 CET", of the local clock; with the date if that is more than a day away. */
 const char *show_clock_in(uint64_t ms, char out[SHOW_CLOCK_SIZE]);
 /* One line; nothing if nothing moves or is to. */
 void view_print_moves(const struct catena_cluster *cluster);
