@@ -103,7 +103,7 @@ has_journal() { # it begins with a write
 until_true 60 "the store has a journal" has_journal
 is_converted() { has_journal && grep -qsaF "first 150" "$work"/node-1/store/values/*.seg; }
 until_true 60 "a small value of the older release is in the value log" is_converted
-older_node 'newer release'
+if [ "$level" -lt 7 ]; then older_node 'newer release'; else older_node 'older release'; fi # stores have the format of level 7
 whole "$old" "after an older node was refused, seen by the older client"
 stop master-1
 refused 1 'newer software' "$old/catena-master" --id 1 --dir "$work/master-1" --listen "${address_of[master-1]}" \
