@@ -548,7 +548,7 @@ static bool start(struct daemon *daemon, struct text *error)
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
         daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||
         !start_notifier(daemon)) {
-        text_append(error, "cannot start its threads: lower --workers, or raise the limit "
+        text_append(error, "cannot start its threads: raise the limit "
                            "(TasksMax of the service, pids.max, ulimit -u)");
         return false;
     }

@@ -1,7 +1,7 @@
 foreach(name gw_encode gw_http_time)
   catena_unit_test(${name} LIBS catena_gateway_text)
 endforeach()
-foreach(name http/gw_crowd http/gw_http_head http/gw_http_server http/gw_http_tls http/gw_pace http/gw_turns)
+foreach(name http/gw_crowd http/gw_http_head http/gw_http_server http/gw_http_tls http/gw_pace http/gw_pool http/gw_turns)
   catena_unit_test(${name} LIBS catena_gateway_http)
 endforeach()
 foreach(name gw_actions gw_aws_chunked gw_checksum gw_condition gw_cors gw_form gw_host gw_lifecycle gw_meta gw_multipart gw_notification gw_policy gw_post_policy gw_range gw_route gw_settings gw_sigv2
@@ -29,5 +29,5 @@ catena_unit_test(gw_bucket_terms LIBS catena_gateway_tables
                  SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/state/bucket_configs.c ${CMAKE_SOURCE_DIR}/tools/gateway/state/ticker.c)
 
 # The HTTP engine, and the state that its threads share.
-set_property(TEST gw_crowd gw_http_server gw_http_tls gw_pace gw_turns gw_audit gw_bucket_config gw_bucket_terms gw_conditional
+set_property(TEST gw_crowd gw_http_server gw_http_tls gw_pace gw_pool gw_turns gw_audit gw_bucket_config gw_bucket_terms gw_conditional
                   gw_file_watch gw_keys gw_log gw_md5 gw_metrics gw_signing_keys APPEND PROPERTY LABELS threaded)

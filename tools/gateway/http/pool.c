@@ -16,11 +16,14 @@ struct gw_pool {
     bool is_ending;
     pthread_t *threads;
     uint32_t thread_count;
+    uint32_t threads_max;
+    uint32_t unfinished; /* jobs that are queued or running */
 };
 
-static struct gw_job *take(struct gw_pool *pool)
+static struct gw_job *take(struct gw_pool *pool, bool has_finished_one)
 {
     pthread_mutex_lock(&pool->mutex);
+    pool->unfinished -= has_finished_one ? 1 : 0;
     while (pool->first == NULL && pool->waiting == 0 && !pool->is_ending)
         pthread_cond_wait(&pool->is_filled, &pool->mutex);
     struct gw_job *job = pool->first;
@@ -40,10 +43,27 @@ static void *work(void *context)
 {
     (void)pthread_setname_np(pthread_self(), "http-worker");
     struct gw_pool *pool = context;
-    struct gw_job *job;
-    while ((job = take(pool)) != NULL)
+    for (struct gw_job *job = take(pool, false); job != NULL; job = take(pool, true))
         job->run(job);
     return NULL;
+}
+
+static bool add_thread(struct gw_pool *pool)
+{
+    if (pthread_create(&pool->threads[pool->thread_count], NULL, work, pool) != 0)
+        return false;
+    pool->thread_count++;
+    return true;
+}
+
+/* Call with the mutex held. If the system refuses a thread, the job waits for a running one. */
+static void announce_job(struct gw_pool *pool)
+{
+    pool->unfinished++;
+    if (pool->unfinished > pool->thread_count && pool->thread_count < pool->threads_max &&
+        !pool->is_ending)
+        (void)add_thread(pool);
+    pthread_cond_signal(&pool->is_filled);
 }
 
 struct gw_pool *gw_pool_new(uint32_t threads)
@@ -53,12 +73,10 @@ struct gw_pool *gw_pool_new(uint32_t threads)
     pthread_cond_init(&pool->is_filled, NULL);
     pool->turns = gw_turns_new();
     pool->threads = gw_zalloc(threads * sizeof *pool->threads);
-    for (uint32_t i = 0; i < threads; i++) {
-        if (pthread_create(&pool->threads[i], NULL, work, pool) != 0) {
-            gw_pool_free(pool);
-            return NULL;
-        }
-        pool->thread_count++;
+    pool->threads_max = threads;
+    if (!add_thread(pool)) {
+        gw_pool_free(pool);
+        return NULL;
     }
     return pool;
 }
@@ -72,7 +90,7 @@ void gw_pool_submit(struct gw_pool *pool, struct gw_job *job)
     else
         pool->last->next = job;
     pool->last = job;
-    pthread_cond_signal(&pool->is_filled);
+    announce_job(pool);
     pthread_mutex_unlock(&pool->mutex);
 }
 
@@ -81,7 +99,7 @@ void gw_pool_submit_in_turn(struct gw_pool *pool, struct gw_job *job, const stru
     pthread_mutex_lock(&pool->mutex);
     gw_turns_add(pool->turns, turn, job);
     pool->waiting++;
-    pthread_cond_signal(&pool->is_filled);
+    announce_job(pool);
     pthread_mutex_unlock(&pool->mutex);
 }
 

@@ -1,4 +1,4 @@
-/* A fixed number of threads that run jobs in the order they come: what may block (calls of the
+/* A bounded number of threads that run jobs in the order they come: what may block (calls of the
  * client library) runs here, never on the threads that serve sockets. The queue is intrusive and
  * bounded by the number of jobs that exist. */
 #ifndef CATENA_TOOLS_GATEWAY_HTTP_POOL_H
@@ -16,7 +16,7 @@ struct gw_job {
 
 struct gw_pool;
 
-/* NULL if the threads cannot be started. */
+/* Starts one thread, and up to `threads` when jobs need them. NULL if the first cannot start. */
 struct gw_pool *gw_pool_new(uint32_t threads);
 /* The job may be submitted again from its own run(). Any thread. */
 void gw_pool_submit(struct gw_pool *pool, struct gw_job *job);
