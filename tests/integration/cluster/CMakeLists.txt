@@ -2,11 +2,9 @@
 
 # These measure how long a failover takes, so they run alone.
 integration_program(must_show must_show.c ${lib}/cluster.c ${lib}/history.c ${lib}/workload.c LIBS catena_static Threads::Threads)
-foreach(scenario race swap-roles)
-  integration_script(must_show_${scenario} ${helpers}/must_show 420 ${bin} ${scenario})
-  set_tests_properties(must_show_${scenario} PROPERTIES RUN_SERIAL ON)
-endforeach()
-foreach(scenario kill-roles kill-all pause-tail) # the test `chaos` injects the same faults in every run
+integration_script(must_show_race ${helpers}/must_show 420 ${bin} race)
+set_tests_properties(must_show_race PROPERTIES RUN_SERIAL ON)
+foreach(scenario kill-roles kill-all pause-tail swap-roles) # the test `chaos` kills and pauses nodes in every run
   integration_script(must_show_${scenario} ${helpers}/must_show 420 long ${bin} ${scenario})
   set_tests_properties(must_show_${scenario} PROPERTIES RUN_SERIAL ON)
 endforeach()
@@ -18,10 +16,10 @@ integration_program(hostile_peer hostile_peer.c LIBS catena_test_lib catena_wire
 integration_script(bad_input bad_input.sh 300 ${bin} ${helpers}/hostile_peer)
 integration_script(repair_rate repair_rate.sh 300 long ${bin})
 
-foreach(test any_replica links masters_moved metrics quotas_events reload)
+foreach(test any_replica links metrics reload)
   integration_script(${test} ${test}.sh 300 ${bin})
 endforeach()
-foreach(test masters_change masters_restored nodes_change restore_pauses)
+foreach(test masters_change masters_moved masters_restored nodes_change quotas_events restore_pauses)
   integration_script(${test} ${test}.sh 300 long ${bin})
 endforeach()
 integration_script(host_placement host_placement.sh 300 ${bin})

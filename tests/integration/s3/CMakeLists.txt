@@ -16,7 +16,7 @@ integration_script(s3_lifecycle_resume s3_lifecycle_resume.sh 200 long ${bin})
 integration_script(s3_website_level s3_website_level.sh 200 long ${bin})
 
 # Keys, policies and quotas.
-integration_script(admin_keys admin_keys.sh 300 ${bin})
+integration_script(admin_keys admin_keys.sh 300 long ${bin})
 integration_script(s3_access s3_access.sh 200 ${bin})
 integration_script(s3_policy_context s3_policy_context.sh 200 ${bin})
 integration_script(s3_policy_level s3_policy_level.sh 200 long ${bin})
@@ -25,7 +25,7 @@ integration_script(quotas quotas.sh 300 ${bin})
 # Real clients. Every run has those whose requests differ most; the AWS command lines are slow, and use the same releases of
 # botocore as boto3. s3_clients_all also compares the table in docs/s3-clients.md.
 set(table ${CMAKE_SOURCE_DIR}/docs/s3-clients.md)
-integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} boto3 sdk-js rclone curl)
+integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} boto3 rclone curl)
 integration_script(s3_clients_all s3_clients.sh 900 long ${bin} ${table})
 integration_script(s3_versioned_clients s3_versioned_clients.sh 900 long ${bin})
 integration_script(s3_terraform s3_terraform.sh 900 long ${bin})
@@ -38,7 +38,7 @@ integration_script(s3_notify_while_killed s3_features.sh 400 long ${bin} kills)
 
 # Under load.
 integration_script(s3_memory s3_long.sh 2400 long ${bin} soak 20)
-integration_script(s3_many s3_many.sh 300 ${bin} short)
+integration_script(s3_many s3_many.sh 300 long ${bin} short)
 integration_script(s3_many_uploads s3_many.sh 1500 long ${bin})
 set_tests_properties(s3_many s3_many_uploads PROPERTIES RUN_SERIAL ON)
 integration_script(s3_copy_5gb s3_long.sh 1200 long ${bin} copy)
