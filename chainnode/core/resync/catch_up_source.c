@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/chunks/references.h"
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -232,6 +233,18 @@ static bool was_sent(const struct cn_core *core, struct cn_catch_up *run, unsign
     return map_put(&run->sent, high, check) == check;
 }
 
+/* The joining replica may have purged a released upload that is still here. If it got a chunk of
+ * that upload back without the PURGE record, it would keep the chunk forever. */
+static bool add_release(struct cn_core *core, struct cn_chain *chain, struct slice chunk_key)
+{
+    struct cn_chunk_name name;
+    if (!cn_chunk_name_of(chunk_key, &name) || !cn_is_released(core, chain->id, name.upload))
+        return true;
+    struct cn_key key = cn_key_upload(chain->id, name.upload);
+    return was_sent(core, chain->source.catch_up, CN_FAMILY_PURGE, cn_key_slice(&key)) ||
+           add_record(core, chain, CN_FAMILY_PURGE, cn_key_slice(&key));
+}
+
 /* A chunk in doubt is sent as a range, because its absence here does delete it. */
 static bool add_next_key(struct cn_core *core, struct cn_chain *chain)
 {
@@ -243,7 +256,7 @@ static bool add_next_key(struct cn_core *core, struct cn_chain *chain)
     if (run->keys.end.length == 0)
         return was_sent(core, run, family, key) || add_record(core, chain, family, key);
     begin_range(run, family, key, run->keys.end);
-    return true;
+    return family != CN_FAMILY_CHUNKS || add_release(core, chain, key);
 }
 
 /* ---- the log ---- */

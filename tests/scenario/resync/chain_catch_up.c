@@ -257,6 +257,27 @@ static void commit_at_the_tail_only(void)
     ck_assert_uint_lt(world_view(world, 1, 0).committed, world_view(world, 3, 0).committed);
 }
 
+START_TEST(a_second_catch_up_brings_no_purged_chunk_back_for_good)
+{
+    commit_at_the_tail_only();
+    leave(1, "23");
+    expect(world_delete(world, 0, "late"), ERR_OK);
+    offer(1, "23");
+    ck_assert(world->rows[0].is_synced);
+    /* Only node 1 runs long enough to purge the chunk. */
+    world_crash(world, 2, SIZE_MAX);
+    world_crash(world, 3, SIZE_MAX);
+    world_advance(world, PURGED_US);
+    ck_assert(!has_chunk(1, 2));
+    world_start(world, 3);
+    reconfigure("3");
+    join(1, "3", WIRE_RESYNC_RETURNED);
+    world_advance(world, PURGED_US);
+    ck_assert(!has_chunk(3, 2));
+    ck_assert(!has_chunk(1, 2));
+}
+END_TEST
+
 START_TEST(after_a_power_cut_each_replica_catches_up_from_the_one_before)
 {
     commit_at_the_tail_only();
@@ -539,6 +560,7 @@ int main(void)
         writes_during_a_catch_up_arrive,
         uncommitted_entries_and_their_chunks_are_dropped,
         an_interrupted_catch_up_resumes_from_another_source,
+        a_second_catch_up_brings_no_purged_chunk_back_for_good,
         after_a_power_cut_each_replica_catches_up_from_the_one_before,
         an_overflow_of_the_log_leads_to_a_full_resync,
         a_split_leads_to_a_full_resync,
