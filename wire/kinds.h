@@ -134,8 +134,9 @@ enum {
                                   neighbour's, in this epoch, and they agree */
     WIRE_REPORT_ROTTEN = 128u, /* the sender's own rows do not give its sum, or cannot be read */
     WIRE_REPORT_TWIN = 256u,   /* the sender has the upper half of the chain as another one (R50) */
-    WIRE_REPORT_CORRUPT = 512u, /* the sender has corrupt chunks that are not repaired yet (R59) */
-    WIRE_REPORT_LOST = 1024u,   /* no running node has some of the sender's corrupt pieces */
+    WIRE_REPORT_CORRUPT = 512u,  /* the sender has corrupt chunks that are not repaired yet (R59) */
+    WIRE_REPORT_LOST = 1024u,    /* no running node has some of the sender's corrupt pieces */
+    WIRE_REPORT_BLOCKED = 2048u, /* the sender cannot join until an operator acts (R62) */
 };
 
 /* What an item of DAMAGE_LISTED is. */

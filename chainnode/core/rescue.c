@@ -128,6 +128,16 @@ static void end_job(struct cn_core *core)
     core->rescue.is_look_due = true;
 }
 
+static void note_blocked(const struct cn_core *core, struct cn_chain *chain)
+{
+    const struct cn_set_aside *aside = cn_set_aside_moving(core, chain->id);
+    bool is_blocked = (aside != NULL && (aside->copy.flags & WIRE_COPY_UNREADABLE) != 0) ||
+                      (core->is_full && cn_role_must_wait(core, chain, CN_ROLE_JOINER));
+    if (is_blocked != chain->is_blocked)
+        cn_chain_changed(chain);
+    chain->is_blocked = is_blocked;
+}
+
 static void look_at(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_rescue *rescue = &core->rescue;
@@ -144,6 +154,7 @@ static void look_at(struct cn_core *core, struct cn_chain *chain)
     if ((is_to_be_made || cn_is_ahead_of_restart(core, chain, &restart)) &&
         cn_set_aside_moving(core, chain->id) == NULL)
         rescue->waiting++;
+    note_blocked(core, chain);
 }
 
 void cn_rescue_look(struct cn_core *core)

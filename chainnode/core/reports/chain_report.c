@@ -6,8 +6,8 @@
 
 bool cn_chain_has_report(const struct cn_chain *chain)
 {
-    return !chain->is_half &&
-           (chain->role != CN_ROLE_NONE || chain->is_on_disk || chain->is_halted);
+    return !chain->is_half && (chain->role != CN_ROLE_NONE || chain->is_on_disk ||
+                               chain->is_halted || chain->is_blocked);
 }
 
 /* R39. If this copy started the chain alone, those that are whole would be out of date before the
@@ -45,6 +45,8 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_HOLDS;
     if (cn_twin_is_whole(core, chain))
         flags |= WIRE_REPORT_TWIN;
+    if (chain->role == CN_ROLE_NONE && chain->is_blocked)
+        flags |= WIRE_REPORT_BLOCKED;
     return flags;
 }
 

@@ -8,6 +8,7 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
 #include "placement/placement.h"
@@ -58,11 +59,12 @@ void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row)
 
 /* Alive as far as we heard ourselves, past its re-admission delay, and not told to leave. */
 static bool may_join(const struct cm_core *core, const struct cm_node *node,
-                     const struct cm_live *live)
+                     const struct cm_live *live, uint32_t chain)
 {
     return live != NULL && live->was_alive && live->beat_us != 0 && live->is_reported &&
            live->incarnation == node->incarnation && core->now_us >= live->readmit_us &&
-           !node->is_draining && !cm_disk_is_bad(core, live);
+           !node->is_draining && !cm_disk_is_bad(core, live) &&
+           !cm_rescue_blocks(core, node->id, chain);
 }
 
 bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, uint32_t to,
@@ -72,7 +74,7 @@ bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, ui
     struct cm_live *tail = cm_live(core, tail_id);
     struct cm_live *live = cm_live(core, to);
     const struct cm_node *node = cm_state_node(core->state, to);
-    if (node == NULL || tail == NULL || !may_join(core, node, live) || live->is_full ||
+    if (node == NULL || tail == NULL || !may_join(core, node, live, row->chain) || live->is_full ||
         tail->moves >= moves_max || live->moves >= moves_max || cm_link_is_cut(core, tail_id, to) ||
         cm_link_is_remembered(core, tail_id, to))
         return false;
@@ -173,8 +175,8 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
     for (uint32_t i = 0; i < state->node_count; i++) {
         const struct cm_node *node = state->nodes[i];
         const struct cm_live *live = cm_live(core, node->id);
-        if ((only != NULL && !cm_patience_is_for(only, node->id)) || !may_join(core, node, live) ||
-            cm_link_is_cut(core, tail_id, node->id) ||
+        if ((only != NULL && !cm_patience_is_for(only, node->id)) ||
+            !may_join(core, node, live, row->chain) || cm_link_is_cut(core, tail_id, node->id) ||
             cm_link_is_remembered(core, tail_id, node->id))
             continue;
         if (only == NULL && cm_candidates_is_too_small(core, row, node->id))

@@ -4,12 +4,14 @@
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/replan.h"
 
 enum { NAMED_MAX = 4 };
 
 struct stale_copy {
-    uint64_t incarnation; /* that reported it */
-    struct origin position;
+    uint64_t incarnation;   /* that reported it */
+    struct origin position; /* none unless the copy is complete and intact */
+    bool is_blocked;
 };
 
 static uint64_t key_of(uint32_t node, uint32_t chain)
@@ -21,12 +23,22 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
                         const struct wire_chain_report *report)
 {
     uint64_t key = key_of(beat->node, report->chain);
-    mem_free(map_remove(&core->stale_copies, key));
-    if ((report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_ROTTEN)) != WIRE_REPORT_HOLDS ||
-        report->chain >= core->state->chain_count)
+    bool is_intact =
+        (report->flags & (WIRE_REPORT_HOLDS | WIRE_REPORT_ROTTEN)) == WIRE_REPORT_HOLDS;
+    bool is_blocked = (report->flags & WIRE_REPORT_BLOCKED) != 0;
+    struct stale_copy *copy = map_remove(&core->stale_copies, key);
+    bool was_blocked = copy != NULL && copy->is_blocked;
+    mem_free(copy);
+    if (report->chain >= core->state->chain_count)
         return;
-    struct stale_copy *copy = mem_alloc(sizeof *copy);
-    *copy = (struct stale_copy){beat->incarnation, report->applied};
+    if (is_blocked != was_blocked)
+        cm_replan_chain(core, report->chain);
+    if (!is_intact && !is_blocked)
+        return;
+    copy = mem_alloc(sizeof *copy);
+    *copy = (struct stale_copy){.incarnation = beat->incarnation,
+                                .position = is_intact ? report->applied : (struct origin){0},
+                                .is_blocked = is_blocked};
     (void)map_put(&core->stale_copies, key, copy);
 }
 
@@ -34,6 +46,8 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
 {
     if (beat->beat == 0)
         return; /* a pulse has no news */
+    if (live->set_aside.flags != beat->set_aside.flags)
+        cm_replan_all(core);
     live->set_aside = beat->set_aside;
     for (uint32_t i = 0; i < beat->chains_count; i++)
         note_report(core, beat, &beat->chains[i]);
@@ -45,6 +59,16 @@ struct origin cm_rescue_position(const struct cm_core *core, const struct cm_nod
     const struct stale_copy *copy = map_get(&core->stale_copies, key_of(node->id, chain));
     return copy != NULL && copy->incarnation == node->incarnation ? copy->position
                                                                   : (struct origin){0};
+}
+
+/* A node stops reporting a chain of which it has nothing, so its summary has to agree. */
+bool cm_rescue_blocks(const struct cm_core *core, uint32_t node, uint32_t chain)
+{
+    const struct cm_live *live = map_get(&core->lives, node);
+    if (live == NULL || live->set_aside.flags == 0)
+        return false;
+    const struct stale_copy *copy = map_get(&core->stale_copies, key_of(node, chain));
+    return copy != NULL && copy->incarnation == live->incarnation && copy->is_blocked;
 }
 
 static bool is_undecided(const struct wire_set_aside *aside)

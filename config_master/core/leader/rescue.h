@@ -13,6 +13,8 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
  * incomplete or corrupt, or the node has not said. */
 struct origin cm_rescue_position(const struct cm_core *core, const struct cm_node *node,
                                  uint32_t chain);
+/* The node cannot join the chain: corruption or a full disk stops the work on its stale copy. */
+bool cm_rescue_blocks(const struct cm_core *core, uint32_t node, uint32_t chain);
 /* Alarms: a few sentences, however many nodes and chains are concerned. */
 void cm_rescue_print(const struct cm_core *core, struct text *text);
 

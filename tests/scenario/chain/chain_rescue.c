@@ -265,6 +265,7 @@ START_TEST(on_a_full_disk_the_copy_waits_untouched)
     ck_assert_int_eq(copy_on(1, 0, 0).state, WIRE_COPY_WAITING);
     ck_assert_uint_eq(copy_on(1, 0, 0).flags, WIRE_COPY_NO_SPACE);
     ck_assert(!world_view(world, 1, 0).is_others);
+    ck_assert_uint_ne(world->nodes[1].flags[0] & WIRE_REPORT_BLOCKED, 0);
     set_full(1, false);
     world_advance(world, SETTLE_US);
     ck_assert(world->rows[0].is_synced);
@@ -291,12 +292,14 @@ START_TEST(an_unreadable_record_is_not_overwritten_before_an_operator_discards_i
     ck_assert_uint_eq(copy.flags, WIRE_COPY_UNREADABLE | WIRE_COPY_INCOMPLETE);
     ck_assert_uint_eq(copy.objects, LOST - 1);
     ck_assert_int_eq(world_view(world, 1, 0).role, CN_ROLE_NONE);
+    ck_assert_uint_ne(world->nodes[1].flags[0] & WIRE_REPORT_BLOCKED, 0);
     ck_assert_int_eq(ask(1, order_for(copy, WIRE_RESCUE_NEXT))->type, WIRE_RESCUED);
     ck_assert_int_eq(ask(1, order_for(copy, WIRE_RESCUE_RECOVERED))->type, WIRE_REFUSED);
     ck_assert_int_eq(ask(1, order_for(copy, WIRE_RESCUE_DISCARD))->type, WIRE_RESCUED);
     world_advance(world, SETTLE_US);
     ck_assert(world->rows[0].is_synced);
     ck_assert_uint_eq(copy_on(1, 0, 0).number, 0);
+    ck_assert_uint_eq(world->nodes[1].flags[0] & WIRE_REPORT_BLOCKED, 0);
     world_free(world);
 }
 END_TEST

@@ -110,7 +110,31 @@ START_TEST(the_oldest_restarts_are_merged_so_that_more_is_set_aside)
 }
 END_TEST
 
-SUITE_MAIN("cm_rescue", later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
+START_TEST(a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner)
+{
+    world_init(&world);
+    world_start(&world, 5, 1);
+    world.is_copying[0] = true;
+    world_kill(&world, world_row(&world, 0)->members[0].node);
+    world_run(&world, 5000000);
+    uint32_t first = world_row(&world, 0)->joiner.node;
+    ck_assert_uint_ne(first, 0);
+    world_node(&world, first)->is_blocked[0] = true;
+    world_run(&world, 3000000);
+    uint32_t second = world_row(&world, 0)->joiner.node;
+    ck_assert(second != 0 && second != first);
+    world_node(&world, second)->is_blocked[0] = true;
+    world_run(&world, 3000000);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 0);
+    world_node(&world, first)->is_blocked[0] = false;
+    world_run(&world, 3000000);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, first);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_rescue", a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
+           later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_corrupt_copy_vouches_for_no_position,
            a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records,
            the_oldest_restarts_are_merged_so_that_more_is_set_aside)

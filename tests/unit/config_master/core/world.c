@@ -508,6 +508,7 @@ void world_beat(struct world *world, struct world_node *node)
 {
     struct wire_chain_report reports[WORLD_CHAINS];
     struct wire_link_report links[WORLD_CHAINS];
+    struct wire_set_aside set_aside = {0};
     uint32_t reports_count = 0;
     uint32_t links_count = 0;
     const struct cm_state *state = cm_core_state(world->core);
@@ -525,6 +526,10 @@ void world_beat(struct world *world, struct world_node *node)
             flags |= WIRE_REPORT_TWIN;
         if (node->is_halted[i])
             flags |= WIRE_REPORT_HALTED;
+        if (node->is_blocked[i]) {
+            flags |= WIRE_REPORT_BLOCKED;
+            set_aside.flags = WIRE_COPY_UNREADABLE;
+        }
         if (node->is_damaged[i])
             flags |= WIRE_REPORT_DAMAGED;
         if (node->has_lost_chunks[i])
@@ -566,6 +571,7 @@ void world_beat(struct world *world, struct world_node *node)
         .full_report = node->is_full,
         .chains = reports,
         .chains_count = reports_count,
+        .set_aside = set_aside,
         .links = links,
         .links_count = links_count,
         .echo = node->challenge,

@@ -49,6 +49,7 @@ struct world_node {
     bool is_halted[WORLD_CHAINS];
     bool is_damaged[WORLD_CHAINS];      /* it cannot read a row that it has to copy */
     bool has_lost_chunks[WORLD_CHAINS]; /* no running node has them (R59) */
+    bool is_blocked[WORLD_CHAINS];      /* its stale copy cannot be set aside (R62) */
     bool is_rotten[WORLD_CHAINS];       /* it has found damage in its rows (R39) */
     bool proves;                        /* in each epoch, that its other rows are whole */
     uint64_t proven[WORLD_CHAINS];      /* or: in this epoch only */
