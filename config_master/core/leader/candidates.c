@@ -57,14 +57,17 @@ void cm_candidates_count_join(struct cm_core *core, const struct plan_row *row)
         cm_space_claim(core, joiner, row->chain);
 }
 
-/* Alive as far as we heard ourselves, past its re-admission delay, and not told to leave. */
+/* Alive as far as we heard ourselves, past its re-admission delay, not told to leave, and reachable
+ * from the tail. */
 static bool may_join(const struct cm_core *core, const struct cm_node *node,
-                     const struct cm_live *live, uint32_t chain)
+                     const struct cm_live *live, const struct plan_row *row)
 {
+    uint32_t tail = row->members[row->members_count - 1].node;
     return live != NULL && live->was_alive && live->beat_us != 0 && live->is_reported &&
            live->incarnation == node->incarnation && core->now_us >= live->readmit_us &&
            !node->is_draining && !cm_disk_is_bad(core, live) &&
-           !cm_rescue_blocks(core, node->id, chain);
+           !cm_rescue_blocks(core, node->id, row->chain) && !cm_link_is_cut(core, tail, node->id) &&
+           !cm_link_is_remembered(core, tail, node->id);
 }
 
 bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, uint32_t to,
@@ -74,9 +77,8 @@ bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, ui
     struct cm_live *tail = cm_live(core, tail_id);
     struct cm_live *live = cm_live(core, to);
     const struct cm_node *node = cm_state_node(core->state, to);
-    if (node == NULL || tail == NULL || !may_join(core, node, live, row->chain) || live->is_full ||
-        tail->moves >= moves_max || live->moves >= moves_max || cm_link_is_cut(core, tail_id, to) ||
-        cm_link_is_remembered(core, tail_id, to))
+    if (node == NULL || tail == NULL || !may_join(core, node, live, row) || live->is_full ||
+        tail->moves >= moves_max || live->moves >= moves_max)
         return false;
     tail->moves++;
     live->moves++;
@@ -128,19 +130,56 @@ static bool lacks_space(struct cm_core *core, uint32_t chain, uint32_t node)
                                cm_space_spare_bytes(core, live, CM_SPACE_LEAVE_PERCENT);
 }
 
+/* The chain already spans several hosts, and the node is on one of them. */
+static bool adds_no_host(const struct cm_core *core, const struct plan_row *row, uint32_t id)
+{
+    struct slice host = cm_topology_host(core, cm_state_node(core->state, id));
+    uint32_t shared = 0;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct cm_node *member = cm_state_node(core->state, row->members[i].node);
+        shared += member != NULL && slice_equal(cm_topology_host(core, member), host) ? 1 : 0;
+    }
+    return shared > 0 && shared < row->members_count;
+}
+
 /* A full disk blocks the puts of all its chains. A repair risks that only for a chain that is in
- * danger, or whose own disks are about as full. */
+ * danger, or whose own disks are about as full. Hosts do not fill up to replace a lost host. */
 bool cm_candidates_is_too_small(struct cm_core *core, const struct plan_row *row, uint32_t node)
 {
     if (row->members_count < 2 || row->members_count < row->write_floor ||
         !lacks_space(core, row->chain, node))
         return false;
+    if (adds_no_host(core, row, node))
+        return true;
     for (uint32_t i = 0; i < row->members_count; i++) {
         const struct cm_live *member = cm_live(core, row->members[i].node);
         if (member != NULL && cm_space_used_percent(member) >= CM_SPACE_WARN_PERCENT)
             return false;
     }
     return true;
+}
+
+/* The chain may be larger than assumed. Its next target needs twice the space that this one has
+ * used up, so that it does not fill one disk after the other. */
+bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *row)
+{
+    if (row->joiner.node == 0 || !cm_space_is_full(core, row->joiner.node) ||
+        row->members_count >= row->replicas || cm_patience(core, row->chain).count > 0)
+        return false;
+    uint64_t bytes = 2 * cm_space_copied_bytes(core, row);
+    if (bytes < cm_space_chain_bytes(core, row->chain))
+        bytes = cm_space_chain_bytes(core, row->chain) - 1;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_node *node = core->state->nodes[i];
+        const struct cm_live *live = cm_live(core, node->id);
+        if (may_join(core, node, live, row) && !cm_row_has_node(row, node->id) &&
+            cm_topology_node(core, node).weight > 0 &&
+            cm_space_spare_bytes(core, live, CM_SPACE_LEAVE_PERCENT) > bytes) {
+            cm_space_assume_bytes(core, row->chain, bytes);
+            return true;
+        }
+    }
+    return false;
 }
 
 uint32_t cm_candidates(struct cm_core *core, const struct plan_row *row, uint32_t *ret_nodes,
@@ -176,8 +215,7 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
         const struct cm_node *node = state->nodes[i];
         const struct cm_live *live = cm_live(core, node->id);
         if ((only != NULL && !cm_patience_is_for(only, node->id)) ||
-            !may_join(core, node, live, row->chain) || cm_link_is_cut(core, tail_id, node->id) ||
-            cm_link_is_remembered(core, tail_id, node->id))
+            !may_join(core, node, live, row))
             continue;
         if (only == NULL && cm_candidates_is_too_small(core, row, node->id))
             continue;
@@ -185,7 +223,8 @@ uint32_t cm_candidates_among(struct cm_core *core, const struct plan_row *row,
             .node = cm_topology_node(core, node),
             .load = live->load,
             .has_data = reports_data(core, row->chain, node),
-            .lacks_space = lacks_space(core, row->chain, node->id),
+            .lacks_space =
+                lacks_space(core, row->chain, node->id) || cm_space_is_full(core, node->id),
             .is_busy = live->joins >= core->options.joins_per_node_max,
         };
     }

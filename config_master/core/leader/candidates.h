@@ -27,5 +27,7 @@ bool cm_candidates_have_room(struct cm_core *core, const struct plan_row *row);
 /* Whether a move of the chain to that node may begin now; if so, it is counted. */
 bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, uint32_t to,
                             uint32_t moves_max);
+/* True if the target of the chain's repair is full, and another node has space for the chain. */
+bool cm_candidates_replace_joiner(struct cm_core *core, const struct plan_row *row);
 
 #endif

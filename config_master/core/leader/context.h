@@ -71,6 +71,7 @@ struct cm_moves {
     uint32_t done;         /* since begun_us */
     uint64_t begun_us;     /* 0: nothing moves */
     const char *waits_for; /* why nothing is begun, for people; NULL: nothing keeps it */
+    bool is_drain_blocked; /* a drained node has replicas that no other node can take */
 };
 
 struct cm_watch {

@@ -217,7 +217,8 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
     add_report(core, number, row->members[0], WIRE_REPORT_DRAINED, &input->drained);
     input->order = cm_swap_order(core, number, &input->order_count);
     add_move(core, chain, facts);
-    if (row->joiner.node != 0 && cm_rescue_blocks(core, row->joiner.node, number))
+    if (row->joiner.node != 0 && (cm_rescue_blocks(core, row->joiner.node, number) ||
+                                  cm_candidates_replace_joiner(core, row)))
         input->cancel_joiner = true;
     input->any_replica = cm_state_setting(core->state, "any-replica", 0) != 0;
     input->write_floor = (uint32_t)cm_state_setting(core->state, "write-floor", 1);

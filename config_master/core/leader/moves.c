@@ -233,6 +233,11 @@ static void make_plan(struct cm_core *core)
         return;
     }
     plan_anew(core, nodes, nodes_count, has_settled && !is_away);
+    if (is_drain && !is_away && moves->plan_count == 0 && moves->under_way == 0) {
+        moves->is_drain_blocked = true;
+        moves->waits_for = "no node can take the replicas of a drained node";
+        moves->look_us = core->now_us + core->options.lease_us;
+    }
     if (moves->plan_count > 0 || !is_away)
         return;
     moves->waits_for = "a node is away; start it, or remove it if it is gone permanently";
@@ -336,6 +341,7 @@ void cm_moves_tick(struct cm_core *core)
     moves->ordered_count = 0; /* what the planner has not taken by now, it cannot take */
     moves->under_way = under_way(core);
     moves->waits_for = NULL;
+    moves->is_drain_blocked = false;
     if (core->state->features < FEATURES_MOVES) {
         moves->is_due = false;
         moves->plan_count = 0;

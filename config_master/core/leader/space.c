@@ -155,6 +155,29 @@ void cm_space_claim(struct cm_core *core, struct cm_live *live, uint32_t chain)
     core->books[chain].target_used = live->space.used;
 }
 
+bool cm_space_is_full(struct cm_core *core, uint32_t node)
+{
+    const struct cm_live *live = cm_live(core, node);
+    return cm_space_is_limited(core, live) && live->is_full;
+}
+
+uint64_t cm_space_copied_bytes(struct cm_core *core, const struct plan_row *row)
+{
+    const struct cm_chain_book *book = &core->books[row->chain];
+    const struct cm_live *target = cm_live(core, row->joiner.node);
+    return target == NULL || book->target != target->node
+               ? 0
+               : minus(target->space.used, book->target_used);
+}
+
+void cm_space_assume_bytes(struct cm_core *core, uint32_t chain, uint64_t bytes)
+{
+    struct cm_chain_book *book = &core->books[chain];
+    book->target = 0;
+    book->bytes_least = bytes;
+    book->bytes_least_until_us = core->now_us + SIZE_MEMORY_US;
+}
+
 bool cm_space_cancels_move(struct cm_core *core, uint32_t chain)
 {
     const struct plan_row *row = &core->state->chains[chain].active;
@@ -166,9 +189,7 @@ bool cm_space_cancels_move(struct cm_core *core, uint32_t chain)
     if (!is_too_full(core, target))
         return false;
     if (book->target == target->node) {
-        book->target = 0;
-        book->bytes_least = minus(target->space.used, book->target_used);
-        book->bytes_least_until_us = core->now_us + SIZE_MEMORY_US;
+        cm_space_assume_bytes(core, chain, cm_space_copied_bytes(core, row));
         TRACE(&core->options.trace, "move-cancelled chain=%u node=%u used_percent=%u", chain,
               target->node, cm_space_used_percent(target));
     }
@@ -203,7 +224,8 @@ bool cm_space_tick(struct cm_core *core)
     }
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
         digest += core->now_us < core->books[i].bytes_least_until_us ? 1 : 0;
-        if (cm_space_cancels_move(core, i))
+        uint32_t joiner = core->state->chains[i].active.joiner.node;
+        if (joiner != 0 && (cm_space_cancels_move(core, i) || cm_space_is_full(core, joiner)))
             cm_replan_chain(core, i);
     }
     bool has_changed = digest != core->space_digest;

@@ -10,6 +10,7 @@
 #define CATENA_CONFIG_MASTER_CORE_LEADER_SPACE_H
 
 #include "config_master/core/leader/live.h"
+#include "config_master/plan/chain_plan.h"
 
 enum { CM_SPACE_WARN_PERCENT = 80, CM_SPACE_FILL_PERCENT = 85, CM_SPACE_LEAVE_PERCENT = 90 };
 
@@ -34,5 +35,11 @@ uint32_t cm_space_members_max(const struct cm_core *core, const struct cm_live *
 void cm_space_claim(struct cm_core *core, struct cm_live *live, uint32_t chain);
 /* Whether the chain's move has to be cancelled, because it is filling its target. */
 bool cm_space_cancels_move(struct cm_core *core, uint32_t chain);
+/* The node has reached its reserve, and placement takes its space into account. */
+bool cm_space_is_full(struct cm_core *core, uint32_t node);
+/* How much the joining node has grown since the resync began; 0 if this leader did not start it. */
+uint64_t cm_space_copied_bytes(struct cm_core *core, const struct plan_row *row);
+/* After a cancelled resync: for a day, the chain counts as at least this large. */
+void cm_space_assume_bytes(struct cm_core *core, uint32_t chain, uint64_t bytes);
 
 #endif

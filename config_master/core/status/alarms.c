@@ -132,6 +132,7 @@ static const struct source sources[] = {
     /* Chains. */
     {.of_chain = print_chain},
     {.of_cluster = cm_layout_print},
+    {.of_cluster = cm_layout_print_drain},
     /* Background jobs. */
     {.of_cluster = cm_jobs_print_stuck},
     {.of_node = cm_jobs_print_overdue},

@@ -94,6 +94,16 @@ void cm_layout_print(const struct cm_core *core, struct text *text)
                 advice);
 }
 
+void cm_layout_print_drain(const struct cm_core *core, struct text *text)
+{
+    if (core->moves.is_drain_blocked)
+        text_append(
+            text,
+            "a drain cannot finish, because no other node can take its replicas and stay within %u "
+            "%% of its space: add disks, delete objects, or run catena admin node-undrain. ",
+            CM_SPACE_FILL_PERCENT);
+}
+
 static void fill_exposures(const struct cm_core *core, const struct domains *domains,
                            struct wire_message *message)
 {

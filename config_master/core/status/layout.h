@@ -10,5 +10,7 @@
 void cm_layout_status(struct cm_core *core, struct wire_message *message);
 /* The alarm about chains that lie in one host or zone although there are several. */
 void cm_layout_print(const struct cm_core *core, struct text *text);
+/* The alarm about a drain that finds no space. */
+void cm_layout_print_drain(const struct cm_core *core, struct text *text);
 
 #endif

@@ -391,7 +391,62 @@ START_TEST(a_drain_goes_where_there_is_space)
 }
 END_TEST
 
-SUITE_MAIN("cm_placement", the_first_placement_respects_hosts_and_capacities,
+START_TEST(a_drain_without_space_raises_an_alarm_until_a_disk_is_added)
+{
+    begin();
+    add_nodes("abcd", 26000);
+    create_chains(3);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 1, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run(20);
+    ck_assert_uint_gt(held_by(1), 0);
+    ck_assert(contains(status()->text, "a drain cannot finish"));
+    add_nodes("e", 26000);
+    run(20);
+    ck_assert_uint_eq(held_by(1), 0);
+    ck_assert_uint_eq(status()->text.length, 0);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(two_hosts_do_not_fill_up_to_replace_the_third)
+{
+    begin();
+    add_nodes("aabbcc", 17000);
+    create_chains(3);
+    world_kill(&world, 5);
+    world_kill(&world, 6);
+    ck_assert_uint_gt(run(30), 0);
+    for (uint32_t node = 1; node <= 4; node++)
+        ck_assert_uint_le(disks[node].peak_bytes, 15300);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_repair_leaves_a_full_disk_for_one_that_is_large_enough)
+{
+    begin();
+    add_nodes("ab", LARGE);
+    create_chains(2);
+    set("rebalance", 0);
+    add_nodes("c", 30000);
+    sizes[0] = 400000;
+    world_kill(&world, 2);
+    run(15);
+    ck_assert(world_node(&world, 3)->has_no_space);
+    add_nodes("d", 30000);
+    run(3);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 3);
+    add_nodes("e", LARGE);
+    run(3);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 5);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_placement", a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
+           two_hosts_do_not_fill_up_to_replace_the_third,
+           a_repair_leaves_a_full_disk_for_one_that_is_large_enough,
+           the_first_placement_respects_hosts_and_capacities,
            more_replicas_go_to_other_hosts_by_capacity,
            chains_on_one_of_several_hosts_raise_an_alarm_until_they_are_spread,
            chains_in_one_of_two_zones_are_reported_and_spread,
