@@ -79,7 +79,7 @@ static void run_child(uint64_t n, struct ending *ret_ending)
     ck_assert_int_ge(child, 0);
     if (child == 0) {
         (void)dup2(ends[1], STDERR_FILENO);
-        (void)signal(SIGABRT, exit_on_signal);
+        (void)sigaction(SIGABRT, &(struct sigaction){.sa_handler = exit_on_signal}, NULL);
         fail_at = n;
         allocations = 0;
         work();
