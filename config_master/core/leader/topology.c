@@ -60,6 +60,15 @@ struct slice cm_topology_host(const struct cm_core *core, const struct cm_node *
                         : slice_of(node->address, (size_t)(port - node->address));
 }
 
+struct slice cm_topology_zone(const struct cm_node *node)
+{
+    const char *zone = node->zone;
+    size_t length = strlen(zone);
+    bool is_quoted =
+        length >= 2 && (zone[0] == '"' || zone[0] == '\'') && zone[length - 1] == zone[0];
+    return is_quoted ? slice_of(zone + 1, length - 2) : slice_of(zone, length);
+}
+
 void cm_topology_volumes(const struct cm_core *core, struct cm_volume ret_volumes[BOUND_NODES])
 {
     const struct cm_state *state = core->state;
@@ -135,7 +144,7 @@ struct pl_node cm_topology_node(const struct cm_core *core, const struct cm_node
     bool has_host = cm_topology_is_on(core) && !PLANTED(R71_HOST_IGNORED);
     return (struct pl_node){
         .id = node->id,
-        .zone = slice_of_text(node->zone),
+        .zone = cm_topology_zone(node),
         .weight = weight_of(core, node),
         .host = has_host ? hash_bytes(cm_topology_host(core, node), 0) | 1 : 0,
     };

@@ -16,6 +16,8 @@ void cm_topology_heard(struct cm_core *core, struct cm_live *live, const struct 
 bool cm_topology_is_on(const struct cm_core *core);
 /* Valid until the next step. */
 struct slice cm_topology_host(const struct cm_core *core, const struct cm_node *node);
+/* Without enclosing quotes, which nodes before 0.4.0 take over from their configuration files. */
+struct slice cm_topology_zone(const struct cm_node *node);
 
 /* The nodes on one file system. */
 struct cm_volume {

@@ -28,7 +28,7 @@ static struct domains count_domains(const struct cm_core *core)
         if (node->is_draining)
             continue;
         first = first == NULL ? node : first;
-        uint32_t shared = pl_zone_shared(slice_of_text(first->zone), slice_of_text(node->zone));
+        uint32_t shared = pl_zone_shared(cm_topology_zone(first), cm_topology_zone(node));
         if (shared < domains.common_levels)
             domains.common_levels = shared;
         (void)map_put(&hosts, hash_bytes(cm_topology_host(core, node), 0), node);
@@ -50,9 +50,9 @@ static enum wire_exposure exposure_of(const struct cm_core *core, const struct d
         const struct cm_node *node = cm_state_node(core->state, row->members[i].node);
         if (node == NULL)
             return WIRE_EXPOSURE_NONE;
-        zone = i == 0 ? slice_of_text(node->zone) : zone;
+        zone = i == 0 ? cm_topology_zone(node) : zone;
         is_one_zone =
-            is_one_zone && pl_zone_shared(zone, slice_of_text(node->zone)) > domains->common_levels;
+            is_one_zone && pl_zone_shared(zone, cm_topology_zone(node)) > domains->common_levels;
         struct slice host = cm_topology_host(core, node);
         uint32_t at = 0;
         while (at < host_count && !slice_equal(hosts[at], host))

@@ -234,6 +234,19 @@ START_TEST(chains_in_one_of_two_zones_are_reported_and_spread)
 }
 END_TEST
 
+START_TEST(a_zone_that_an_older_node_reports_in_quotes_is_the_same_zone)
+{
+    begin();
+    add_nodes("abcd", LARGE);
+    const char *zones[] = {"left", "\"left\"", "'left'", "right"};
+    for (uint32_t i = 0; i < 4; i++)
+        world.nodes[i].zone = zones[i];
+    create_chains(2);
+    ck_assert_uint_eq(held_by(4), CHAINS);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(an_upgraded_cluster_moves_only_from_level_8_on_and_gradually)
 {
     begin();
@@ -450,6 +463,7 @@ SUITE_MAIN("cm_placement", a_drain_without_space_raises_an_alarm_until_a_disk_is
            more_replicas_go_to_other_hosts_by_capacity,
            chains_on_one_of_several_hosts_raise_an_alarm_until_they_are_spread,
            chains_in_one_of_two_zones_are_reported_and_spread,
+           a_zone_that_an_older_node_reports_in_quotes_is_the_same_zone,
            an_upgraded_cluster_moves_only_from_level_8_on_and_gradually,
            weights_and_hosts_survive_the_leader_and_a_snapshot,
            an_explicit_weight_stays_and_a_shared_file_system_counts_once,
