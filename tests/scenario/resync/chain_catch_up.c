@@ -259,21 +259,28 @@ static void commit_at_the_tail_only(void)
 
 START_TEST(a_second_catch_up_brings_no_purged_chunk_back_for_good)
 {
-    commit_at_the_tail_only();
-    leave(1, "23");
+    /* Node 2 logs the upload, so node 1 drops its pending entries instead of replaying them. */
+    leave(3, "12");
+    expect(world_put(world, 0, "first", "v"), ERR_OK);
+    world->is_link_cut[2][1] = true;
+    (void)world_stage(world, 0, "late", 2, 0, "bytes");
+    (void)world_publish(world, 0, "late", 2, 1, 5, 5);
+    world_run(world);
+    world->is_link_cut[2][1] = false;
+    leave(1, "2");
     expect(world_delete(world, 0, "late"), ERR_OK);
-    offer(1, "23");
+    offer(1, "2");
     ck_assert(world->rows[0].is_synced);
     /* Only node 1 runs long enough to purge the chunk. */
     world_crash(world, 2, SIZE_MAX);
-    world_crash(world, 3, SIZE_MAX);
     world_advance(world, PURGED_US);
     ck_assert(!has_chunk(1, 2));
-    world_start(world, 3);
-    reconfigure("3");
-    join(1, "3", WIRE_RESYNC_RETURNED);
+    world_start(world, 2);
+    reconfigure("2");
+    ck_assert(has_chunk(2, 2));
+    join(1, "2", WIRE_RESYNC_RETURNED);
     world_advance(world, PURGED_US);
-    ck_assert(!has_chunk(3, 2));
+    ck_assert(!has_chunk(2, 2));
     ck_assert(!has_chunk(1, 2));
 }
 END_TEST
