@@ -235,6 +235,7 @@ struct cn_chain_view {
     bool is_giving_up;   /* an operator has given up its lost records; not verified since (R64) */
     bool is_restorable;  /* other nodes have the records that a rewrite of the store drops (R60) */
     bool is_tainted; /* an update has replaced a corrupt record, so the sum can verify no repair */
+    bool is_blocked; /* corruption or a full disk keeps the stale copy from being set aside */
 };
 
 bool cn_core_view(const struct cn_core *core, uint32_t chain, struct cn_chain_view *ret_view);

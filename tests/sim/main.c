@@ -97,10 +97,12 @@ static bool is_repaired(struct world *world)
     return is_quiet(world) && corruption_is_repaired(world, &missing);
 }
 
-/* Promise 7: one scrub is enough, and no operator is needed. */
+/* Promise 7: one scrub is enough, and no operator is needed, except to finish a
+ * chain-restart-from. */
 static bool heals(struct world *world)
 {
-    if (!run_until(world, is_quiet, QUIET_US))
+    if (!run_until(world, is_quiet, QUIET_US) &&
+        !(faults_restart_blocked(world) && run_until(world, is_quiet, QUIET_US)))
         return false;
     if (!events_include(COVERAGE_CORRUPTION))
         return true;

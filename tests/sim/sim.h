@@ -394,6 +394,9 @@ const struct cl_map *sim_client_map(const struct sim_process *process);
 void faults_begin(struct world *world);
 /* Everything up, connected and unpaused; good weather. No fault afterwards. */
 void faults_end(struct world *world);
+/* The operator restarts each node that could not read a copy to set it aside. False: there is none.
+ */
+bool faults_restart_blocked(struct world *world);
 /* A doomed process dies; its host with it if so said. It starts again after a while. */
 void faults_bury(struct sim_process *process, bool with_host);
 

@@ -363,15 +363,13 @@ static void answered(void *context, const struct cl_effect *done)
 
 /* A copy that cannot be set aside whole keeps its node out of the chain until the operator discards
  * the unreadable records. */
-static void discard_unreadable(struct world *world, const struct plan_row *row)
+static void discard_unreadable(struct world *world, const struct plan_row *row, uint32_t id)
 {
-    if (row->restarts_count == 0 || row->joiner.node == 0)
-        return;
-    struct sim_process *node = process_find(world, SIM_NODE, row->joiner.node);
+    struct sim_process *node = process_find(world, SIM_NODE, id);
     struct cn_chain_view view;
     bool has_discarded = false;
     if (sim_node_core(node) == NULL || !cn_core_view(sim_node_core(node), row->chain, &view) ||
-        view.role != CN_ROLE_NONE || view.epoch != row->epoch)
+        view.role != CN_ROLE_NONE || !view.is_blocked)
         return;
     for (uint32_t i = 0; i < corruption.count; i++) {
         const struct piece *piece = &corruption.pieces[i];
@@ -396,7 +394,8 @@ static void look_for_lost_records(struct world *world, void *subject, uint64_t n
         uint32_t head = state->chains[c].active.members[0].node;
         const struct cn_core *core = sim_node_core(process_find(world, SIM_NODE, head));
         struct cn_chain_view view;
-        discard_unreadable(world, &state->chains[c].active);
+        for (uint32_t id = 1; id <= world->options.nodes; id++)
+            discard_unreadable(world, &state->chains[c].active, id);
         if (core == NULL || !cn_core_view(core, c, &view) || view.role != CN_ROLE_SINGLE ||
             !view.is_tainted || !view.has_lost)
             continue;

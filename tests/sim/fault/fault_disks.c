@@ -137,6 +137,29 @@ void fault_short_walks(struct world *world)
         fault_kill_node(fault_pick(world, SIM_NODE), false, 1000000);
 }
 
+static bool is_blocked(const struct cn_core *core)
+{
+    struct cn_chain_view view;
+    for (uint32_t c = 0; core != NULL && c < SIM_CHAINS_MAX; c++)
+        if (cn_core_view(core, c, &view) && view.is_blocked)
+            return true;
+    return false;
+}
+
+bool faults_restart_blocked(struct world *world)
+{
+    bool has_restarted = false;
+    for (uint32_t id = 1; id <= world->options.nodes; id++) {
+        struct sim_process *node = process_find(world, SIM_NODE, id);
+        if (!is_blocked(sim_node_core(node)))
+            continue;
+        world_trace(world, "operator: restart %s, whose disk is readable again", node->name);
+        fault_kill_node(node, false, 1000000);
+        has_restarted = true;
+    }
+    return has_restarted;
+}
+
 static uint64_t applied_at(const struct sim_process *node, uint32_t chain)
 {
     struct cn_chain_view view;
