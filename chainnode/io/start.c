@@ -451,6 +451,7 @@ static enum err start_network(struct worker *worker)
     node->masters = masters_new(node->transport, &masters);
     const struct links_options peers = {
         .tag_base = NODE_TAG_PEERS,
+        .id_max = UINT32_MAX,
         .dial_timeout_ms = 1000,
         .redial_min_ms = 10,
         .redial_max_ms = 500,

@@ -220,6 +220,8 @@ static void handle_event(struct catena_client *client, struct transport_event *n
     case LINKS_DOWN_REFUSED:
         client->has_links_due = true;
         event.kind = CL_EVENT_PEER_DOWN;
+        if (network->kind == TRANSPORT_OPENED)
+            event.err = ERR_UNREACHABLE;
         (void)step(client, &event, true);
         break;
     case LINKS_NOTHING:
@@ -446,6 +448,7 @@ enum err engine_start(struct catena_client *client)
         .dial_timeout_ms = 2000,
         .redial_min_ms = 10,
         .redial_max_ms = 500,
+        .id_max = CL_PEER_MASTER - 1,
         .seed = random_u64(),
     };
     client->transport = transport_new(&options);

@@ -7,6 +7,8 @@
 #include "config_master/io/plain.h"
 #include "config_master/io/rights.h"
 
+enum { WRONG_ID_WARNING_US = 60000000 };
+
 static void on_link(struct master *master, const struct transport_event *event, uint32_t peer,
                     enum links_change change)
 {
@@ -14,16 +16,17 @@ static void on_link(struct master *master, const struct transport_event *event, 
     char quoted[512];
     if (change == LINKS_UP) {
         log_info("master_up", "master=%u", peer);
-        if (event->message.u.hello.id == peer)
-            master_found(master, peer);
-        else
-            master_look_elsewhere(master, peer);
+        master_found(master, peer);
         out.kind = SERVER_EVENT_LINK_UP;
         out.hello = &event->message.u.hello;
         master_step(master, &out);
     } else if (change == LINKS_DOWN || change == LINKS_DOWN_REFUSED) {
         log_debug("master_down", "master=%u text=%s", peer,
                   log_quote(slice_of_text(event->text), quoted, sizeof quoted));
+        if (event->kind == TRANSPORT_OPENED && master->now_us >= master->wrong_id_due_us) {
+            master->wrong_id_due_us = master->now_us + WRONG_ID_WARNING_US;
+            log_warning("master_wrong_id", "master=%u found=%u", peer, event->message.u.hello.id);
+        }
         out.kind = SERVER_EVENT_LINK_DOWN;
         master_step(master, &out);
         master_look_elsewhere(master, peer);

@@ -45,7 +45,8 @@ struct master {
     struct server *server;
     struct server_effects effects;
     uint64_t now_us;
-    enum raft_role role; /* last logged */
+    uint64_t wrong_id_due_us; /* the next warning master_wrong_id is not logged before */
+    enum raft_role role;      /* last logged */
     uint32_t leader;
     uint64_t term;
     uint64_t trust_version; /* that the transport obeys (D42) */

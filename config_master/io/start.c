@@ -397,6 +397,7 @@ static enum err start_network(struct process *process)
         .dial_timeout_ms = 500,
         .redial_min_ms = 10,
         .redial_max_ms = 250,
+        .id_max = UINT32_MAX,
         .seed = random_seed(),
     };
     master->links = links_new(master->transport, &links);

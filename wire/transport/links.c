@@ -197,6 +197,12 @@ static enum links_change on_opened(struct links *links, struct link *link,
         transport_close(links->transport, event->conn); /* another one was faster */
         return LINKS_NOTHING;
     }
+    uint32_t id = event->message.u.hello.id;
+    if (link->peer <= links->options.id_max && id != 0 && id != link->peer) {
+        transport_close(links->transport, event->conn);
+        schedule(links, link, now_us);
+        return LINKS_DOWN;
+    }
     link->conn = event->conn;
     link->up_since_us = now_us;
     return LINKS_UP;

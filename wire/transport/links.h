@@ -20,6 +20,9 @@ struct links_options {
     uint32_t redial_min_ms;
     uint32_t redial_max_ms;
     uint64_t seed;
+    /* Peers up to this number are server ids. If a server with another id answers, the attempt has
+     * failed: its host name may still resolve to an address that another host has taken over. */
+    uint32_t id_max;
 };
 
 /* DOWN: an open link was lost, or an attempt failed. DOWN_REFUSED: an attempt was refused by the

@@ -146,7 +146,10 @@ static bool take_hello(struct conn *conn, struct wire_message *message)
     event->conn = conn->id;
     event->tag = conn->tag;
     event->is_dialed = conn->is_dialed;
-    if (!conn->is_dialed)
+    if (conn->is_dialed)
+        text_format(event->text, sizeof event->text, "the server at this address has id %u",
+                    message->u.hello.id);
+    else
         conn_name_origin(conn, event->text, sizeof event->text);
     conn_secure_name(conn, event);
     event->message = *message;

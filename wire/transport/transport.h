@@ -69,7 +69,7 @@ struct transport_event {
                                     release. OPENED: the payload is what the peer's certificate
                                     grants (base/grants.h), NULL: what its role may */
     char text[160];              /* CLOSED, FAILED: for people. OPENED, accepted: where it comes
-                                    from, "host:port" */
+                                    from, "host:port". OPENED, dialed: who answered */
 };
 
 struct transport *transport_new(const struct transport_options *options);

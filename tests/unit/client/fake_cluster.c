@@ -547,7 +547,7 @@ struct fake_cluster *fake_cluster_new(void)
         .hello = {.wire_version = WIRE_VERSION,
                   .cluster = {.bytes = {7, 7, 7}},
                   .role = WIRE_ROLE_NODE,
-                  .id = 1},
+                  .id = 0}, /* it plays the master and both nodes */
         .connections_max = 64,
         .queue_bytes_max = 256u * 1024 * 1024,
         .frame_payload_bytes_max = BOUND_FRAME_PAYLOAD_BYTES,

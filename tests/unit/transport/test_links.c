@@ -79,6 +79,37 @@ START_TEST(link_comes_up_and_sends)
 }
 END_TEST
 
+static struct transport *listen_as(uint32_t id, const char *wanted, char ret_address[64])
+{
+    char why[160];
+    struct transport_options server_options = harness_options();
+    server_options.hello.id = id;
+    struct transport *server = transport_new(&server_options);
+    ck_assert_int_eq(transport_listen(server, wanted, ret_address, 64, why, sizeof why), ERR_OK);
+    return server;
+}
+
+START_TEST(another_server_at_the_address_is_not_taken_for_the_peer)
+{
+    char address[64];
+    char again[64];
+    struct links_options checking = options;
+    checking.id_max = PEER;
+    links_free(links);
+    links = links_new(transport, &checking);
+    struct transport *server = listen_as(PEER + 1, "127.0.0.1:0", address);
+    links_set(links, PEER, address);
+    ck_assert_int_eq(next_change(), LINKS_DOWN);
+    ck_assert(!links_is_up(links, PEER));
+    transport_free(server);
+    server = listen_as(PEER, address, again);
+    now_us = links_tick(links, now_us);
+    (void)links_tick(links, now_us);
+    ck_assert_int_eq(next_change(), LINKS_UP);
+    transport_free(server);
+}
+END_TEST
+
 START_TEST(refused_peer_is_redialed_with_growing_bounded_delay)
 {
     char address[64];
@@ -295,6 +326,7 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, link_comes_up_and_sends);
+    tcase_add_test(tcase, another_server_at_the_address_is_not_taken_for_the_peer);
     tcase_add_test(tcase, refused_peer_is_redialed_with_growing_bounded_delay);
     tcase_add_test(tcase, lost_peer_is_redialed_and_comes_back);
     tcase_add_test(tcase, dial_without_an_answer_is_not_waited_for_alone);
