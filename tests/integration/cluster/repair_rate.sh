@@ -10,6 +10,7 @@ mib=1048576
 
 copied() { page "node-$1" /metrics | awk -v way="\"$2\"" '/^catena_node_copied_bytes_total/ && index($1, way) { print $2 }'; }
 has_sent() { [ "$(copied "$1" out)" -ge "$2" ]; }
+has_copied() { [ $(($(copied "$1" out) + $(copied "$1" in))) -ge "$2" ]; }
 
 found 1
 for id in 1 2 3 4 5; do start_node "$id" --admin-listen 127.0.0.1:0; done
@@ -34,12 +35,11 @@ done
 "$catena" admin set repair-rate 0 >/dev/null || die "set repair-rate"
 until_true 120 "all chains have three replicas" \
     status_is 'all(.chains[]; [.members[] | select(.role != "joiner" and .node != 5)] | length == 3)'
+# An even share is 14 MiB each way. Both ways count towards --joins-per-node, so a busy source receives less.
+# The metrics lag behind the status.
 for id in 1 2 3 4; do
-    sent=$(copied "$id" out)
-    received=$(copied "$id" in)
-    say "node $id has sent $sent bytes and received $received"
-    # An even share is 14 MiB each way. Both ways count towards --joins-per-node, so a busy source receives less.
-    [ "$sent" -ge $((5 * mib)) ] || complain "node $id has sent too little"
-    [ $((sent + received)) -ge $((14 * mib)) ] || complain "node $id has done less than half of its share"
+    until_true 10 "node $id has sent a third of its share" has_sent "$id" $((5 * mib))
+    until_true 10 "node $id has done half of its share" has_copied "$id" $((14 * mib))
+    say "node $id has sent $(copied "$id" out) bytes and received $(copied "$id" in)"
 done
 all_alive
