@@ -72,7 +72,7 @@ static enum err write_out(struct kv_journal *journal, bool wait, char *ret_text,
 
 static enum err checkpoint(struct kv_journal *journal, char *ret_text, size_t text_size)
 {
-    if (!kv_headroom_claim_flush(journal->headroom)) {
+    if (!kv_headroom_claim_flush(journal->headroom, kv_held_bytes(journal->held))) {
         /* The segment goes on until the tables fit. */
         journal->table_bytes = 0;
         journal->checkpoint_at =
@@ -118,7 +118,8 @@ static enum err full_checkpoint(struct kv_journal *journal, char *ret_text, size
 {
     (void)pthread_mutex_lock(&journal->writing);
     enum err err = explain(journal_sync(journal->log), "cannot be synced", ret_text, text_size);
-    if (err == ERR_OK && !kv_headroom_claim_flush(journal->headroom)) {
+    if (err == ERR_OK &&
+        !kv_headroom_claim_flush(journal->headroom, kv_held_bytes(journal->held))) {
         err = ERR_NO_SPACE;
         if (ret_text != NULL)
             text_format(ret_text, text_size,

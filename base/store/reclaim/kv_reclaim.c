@@ -229,7 +229,7 @@ static bool claim_compaction(struct pass *pass)
 static bool flush(struct pass *pass)
 {
     struct kv_reclaim *reclaim = pass->reclaim;
-    if (!kv_headroom_claim_flush(reclaim->headroom))
+    if (!kv_headroom_claim_flush(reclaim->headroom, 0))
         return false;
     if (kv_journal_guard(reclaim->journal)) /* the next write reports a failure */
         pass->is_flushed = kv_rocksdb_flush(reclaim->db, pass->family, NULL, 0) == ERR_OK;

@@ -22,6 +22,8 @@ enum {
     COMPACTION_BYTES_MAX = 25 * TABLE_BYTES_MAX,
     MANIFEST_TABLES = 16,
     WAL_TABLES = 8,
+    MANIFEST_STEP_BYTES = 64 << 10,
+    TABLE_OVERHEAD_BYTES = 8 << 10, /* a file's footer, and the rest of its last disk block */
 
     /* Every few flushes rewrite the base level, and without their values they are only about 1 MiB
      * each (D79). */
@@ -120,7 +122,7 @@ static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint
         .compaction_bytes_max = headroom->compaction_bytes_max,
         .wal_bytes_max = smaller(wal_bytes_max, WAL_TABLES * table_bytes),
         .manifest_bytes_max = MANIFEST_TABLES * table_bytes,
-        .manifest_preallocation_bytes = STEP_BYTES / 4,
+        .manifest_preallocation_bytes = MANIFEST_STEP_BYTES,
     };
 }
 
@@ -369,10 +371,12 @@ bool kv_headroom_claim(struct kv_headroom *headroom, uint64_t bytes)
     return fits;
 }
 
-bool kv_headroom_claim_flush(struct kv_headroom *headroom)
+bool kv_headroom_claim_flush(struct kv_headroom *headroom, uint64_t added_bytes)
 {
-    return kv_headroom_claim(
-        headroom, kv_rocksdb_property_sum(headroom->db, "rocksdb.cur-size-all-mem-tables"));
+    uint64_t memory = kv_rocksdb_property_sum(headroom->db, "rocksdb.cur-size-all-mem-tables");
+    uint64_t overhead =
+        (uint64_t)headroom->family_count * TABLE_OVERHEAD_BYTES + MANIFEST_STEP_BYTES;
+    return kv_headroom_claim(headroom, memory + added_bytes + overhead);
 }
 
 bool kv_headroom_claim_manifest(struct kv_headroom *headroom)

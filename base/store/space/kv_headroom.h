@@ -50,8 +50,8 @@ bool kv_headroom_admit(struct kv_headroom *headroom, uint64_t bytes);
 /* Work that writes so many bytes is about to begin: releases ballast for it. False: it does not
  * fit and must not begin. */
 bool kv_headroom_claim(struct kv_headroom *headroom, uint64_t bytes);
-/* The same for a flush of all families. */
-bool kv_headroom_claim_flush(struct kv_headroom *headroom);
+/* The same for a flush of all families, whose memtables first grow by `added_bytes`. */
+bool kv_headroom_claim_flush(struct kv_headroom *headroom, uint64_t added_bytes);
 /* The same for a record in RocksDB's manifest. */
 bool kv_headroom_claim_manifest(struct kv_headroom *headroom);
 /* The most that a claim would be granted now. */

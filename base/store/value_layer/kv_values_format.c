@@ -86,7 +86,8 @@ enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text
 {
     if (values->is_upgraded)
         return ERR_OK;
-    if (!kv_headroom_claim_flush(values->headroom) || !kv_headroom_claim_manifest(values->headroom))
+    if (!kv_headroom_claim_flush(values->headroom, 0) ||
+        !kv_headroom_claim_manifest(values->headroom))
         return ERR_BUSY;
     unsigned family = 0;
     while (!kv_values_has(values, family))

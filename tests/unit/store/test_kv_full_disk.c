@@ -264,6 +264,26 @@ START_TEST(a_flush_that_does_not_fit_is_put_off)
 }
 END_TEST
 
+/* While another program takes space, no more ballast is released than the flush has claimed. */
+START_TEST(a_flush_claims_space_for_the_records_that_are_held_back)
+{
+    const struct kv_store_family held[] = {{.name = "records", .often_replaced = true},
+                                           families[1]};
+    char text[300] = "";
+    options.families = held;
+    reopen();
+    reopen();
+    change(RECORDS, 0, 6, 1, true);
+    ck_assert_uint_eq(kv_ballast_resize(directory, MIB), MIB);
+    leave_free(MIB / 4);
+    kv_headroom_tend(store->headroom);
+    leave_free(0);
+    ck_assert_msg(kv_store_flush(store, text, sizeof text) == ERR_OK, "%s", text);
+    ck_assert_uint_gt(table_bytes(), 6ULL * VALUE_BYTES);
+    options.families = families;
+}
+END_TEST
+
 START_TEST(the_work_follows_what_was_deleted)
 {
     resize_disk("size=128m");
@@ -425,6 +445,7 @@ int main(void)
     tcase_add_test(tcase, the_ballast_carries_deletions_on_a_disk_without_a_free_byte);
     tcase_add_test(tcase, a_program_that_takes_all_that_is_released_leaves_room_for_deletions);
     tcase_add_test(tcase, a_flush_that_does_not_fit_is_put_off);
+    tcase_add_test(tcase, a_flush_claims_space_for_the_records_that_are_held_back);
     tcase_add_test(tcase, the_work_follows_what_was_deleted);
     tcase_add_test(tcase, a_compaction_that_failed_is_tried_again);
     tcase_add_test(tcase, what_was_deleted_before_a_restart_is_found);
