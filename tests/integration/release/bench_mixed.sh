@@ -49,7 +49,7 @@ section "bad options"
 bad "$bin/catena-bench" --only mixed
 says 'needs its operations'
 bad "$bin/catena-bench" --only mixed --mix range --size 1KiB
-says 'must not exceed'
+says 'ranges need larger objects'
 bad "$bin/catena-bench" --only mixed --mix put --once --keys 5 --skip 5
 says 'less than --keys'
 [ "$failures" -eq 0 ]
