@@ -288,12 +288,17 @@ static void fault(void)
     }
 }
 
-/* Without a whole copy among those that serve a chain waits for an operator. */
+/* Without an intact copy among those that serve or are about to, the masters cannot repair a chain:
+ * the nodes do that (R60), or an operator. */
 static bool is_lost(uint32_t chain)
 {
-    const struct plan_row *row = world_row(&world, chain);
-    for (uint32_t i = 0; i < row->serving_count; i++)
-        if (!world_node(&world, row->serving[i].node)->is_rotten[chain])
+    const struct cm_chain *state = &cm_core_state(world.core)->chains[chain];
+    const struct wire_member *kept =
+        state->has_decided ? state->decided.members : state->active.serving;
+    uint32_t count =
+        state->has_decided ? state->decided.members_count : state->active.serving_count;
+    for (uint32_t i = 0; i < count; i++)
+        if (!world_node(&world, kept[i].node)->is_rotten[chain])
             return false;
     return true;
 }
