@@ -24,8 +24,10 @@ static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
     const struct cn_chunk_name name = {update->chain, chunk.upload, chunk.first};
     uint64_t checksum;
     enum err err = cn_chunk_read_bytes(&core->kv, name, ret_payload, &checksum);
+    if (err == ERR_NOT_FOUND)
+        err = ERR_CORRUPT;
     if (err != ERR_CORRUPT || chain->row.members_count != 1)
-        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+        return err;
     /* R59. A replica that starts its chain alone forwards the entry to nobody. */
     *ret_payload = buf_new(0);
     chain->hollow_lsn = update->origin.lsn;

@@ -311,7 +311,7 @@ START_TEST(a_split_goes_past_bad_chunks_and_a_replica_from_before_it_repairs_bot
 }
 END_TEST
 
-START_TEST(a_replica_with_a_bad_chunk_in_its_log_can_start_the_chain)
+static void restart_with_pending_chunk(void (*harm)(uint32_t node, unsigned object, uint32_t index))
 {
     world->nodes[3].is_paused = true;
     world_stage(world, 0, key_of(OBJECTS), FIRST_UPLOAD + OBJECTS, 0, "cccc");
@@ -320,7 +320,7 @@ START_TEST(a_replica_with_a_bad_chunk_in_its_log_can_start_the_chain)
     for (uint32_t node = 1; node <= 3; node++)
         world_crash(world, node, 0);
     world_lose_messages(world);
-    damage(1, OBJECTS, 0);
+    harm(1, OBJECTS, 0);
     for (uint32_t node = 1; node <= 3; node++)
         world_restart(world, node);
     reconfigure("1");
@@ -328,6 +328,17 @@ START_TEST(a_replica_with_a_bad_chunk_in_its_log_can_start_the_chain)
     world_advance(world, 2000000);
     assert_intact("14");
     ck_assert(read_chunk(1, OBJECTS, 0) == ERR_OK && read_chunk(4, OBJECTS, 0) == ERR_OK);
+}
+
+START_TEST(a_replica_with_a_bad_chunk_in_its_log_can_start_the_chain)
+{
+    restart_with_pending_chunk(damage);
+}
+END_TEST
+
+START_TEST(a_replica_that_lacks_a_chunk_of_its_log_can_start_the_chain)
+{
+    restart_with_pending_chunk(drop);
 }
 END_TEST
 
@@ -408,6 +419,7 @@ int main(void)
         a_missing_chunk_is_fetched_or_gets_a_placeholder,
         a_split_goes_past_bad_chunks_and_a_replica_from_before_it_repairs_both_halves,
         a_replica_with_a_bad_chunk_in_its_log_can_start_the_chain,
+        a_replica_that_lacks_a_chunk_of_its_log_can_start_the_chain,
         a_full_node_repairs_when_it_has_space_again,
         more_bad_chunks_than_the_list_holds_are_repaired_in_rounds,
         below_the_level_only_a_replica_whose_chunks_were_read_is_proven,
