@@ -248,10 +248,17 @@ class Slow(Case):
         mount = self.mount()
         (mount / "old").write_text("old")
         put(self.bucket, "unmarked/f")
-        space, filling = os.statvfs(WORK / "node-1"), WORK / "node-1/filling"
+        filling = WORK / "node-1/filling"
+
+        def is_filled():  # fails if the node takes space meanwhile
+            with open(filling, "wb") as file:
+                space = os.statvfs(filling)
+                os.posix_fallocate(file.fileno(), 0, space.f_bavail * space.f_frsize - 18 * MIB)
+            return True
+
         self.addCleanup(until, "there is space", lambda: (mount / "new").write_text("new"))
         self.addCleanup(filling.unlink)
-        run("fallocate", "-l", str(space.f_bavail * space.f_frsize - 18 * MIB), filling)
+        until("the disk is full", is_filled)
         self.write_until(errno.ENOSPC, mount)
         with fails(errno.ENOSPC):
             (mount / "old").write_bytes(bytes(MIB))
