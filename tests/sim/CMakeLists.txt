@@ -34,7 +34,8 @@ set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
 # In 4757523090 a scan of the last replica misses records, which are deleted before the repair.
 # In 3101647733 a change of metadata is retried after chain-restart-from has given it up.
 # In 4974634917 a passing read error blocks the only node that could join.
-foreach(seed 4974634917 3101647733 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671 4757523090)
+# In 3806597834 the node of a chain-restart-from dies before its row is active.
+foreach(seed 3806597834 4974634917 3101647733 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671 4757523090)
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()

@@ -97,8 +97,8 @@ static const struct plan_row *newest_row(const struct cm_chain *chain)
     return chain->has_decided ? &chain->decided : &chain->active;
 }
 
-/* The chosen node died before it took the chain over, and has no complete copy to start it with by
- * itself (R33). */
+/* The chosen node died before it took the chain over. It cannot start the chain by itself (R33) if
+ * its row never became active, or if it has no complete copy. */
 static bool needs_another_order(struct world *world, const struct cm_chain *chain)
 {
     const struct plan_row *row = newest_row(chain);
@@ -107,6 +107,8 @@ static bool needs_another_order(struct world *world, const struct cm_chain *chai
     if (chain->mark_since == 0 || row->members_count != 1 || sim_node_core(node) == NULL ||
         node->hello.incarnation == row->members[0].incarnation)
         return false;
+    if (chain->has_decided && !cm_row_has_node(&chain->active, node->id))
+        return true;
     return !cn_core_view(sim_node_core(node), row->chain, &view) || view.is_syncing ||
            view.applied.lsn == 0;
 }
