@@ -35,7 +35,9 @@ set_tests_properties(sim PROPERTIES TIMEOUT 600 LABELS sim COST 1000)
 # In 3101647733 a change of metadata is retried after chain-restart-from has given it up.
 # In 4974634917 a passing read error blocks the only node that could join.
 # In 3806597834 the node of a chain-restart-from dies before its row is active.
-foreach(seed 3806597834 4974634917 3101647733 7000000631 7000001532 1049904666 4207355572 4207356030 8100100671 4757523090)
+# In 3806611225 an old and a new leader tell a node of a quota in turn.
+foreach(seed 3806611225 3806597834 4974634917 3101647733 7000000631 7000001532 1049904666
+             4207355572 4207356030 8100100671 4757523090)
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()

@@ -137,6 +137,7 @@ static void begin_term(struct cn_core *core, uint64_t term)
 {
     struct cn_quotas *quotas = &core->quotas;
     quotas->term = term;
+    quotas->term_beat = core->beat;
     quotas->heard = 0;
     quotas->used = 0;
     quotas->has_leftovers = true;
@@ -221,6 +222,10 @@ void cn_quotas_heard(struct cn_core *core, const struct wire_beat_reply *reply)
     /* An answer has only what changed since its own heartbeat. One that was overtaken would take
      * back what is never told again: a quota would be forgotten here. */
     if (reply->beat <= quotas->replied)
+        return;
+    /* Two leaders may answer in turn. An earlier heartbeat may have named this one's term, so its
+     * answer may have only changes, and a term has to begin with all quotas. */
+    if (reply->quotas_term != quotas->term && reply->beat <= quotas->term_beat)
         return;
     quotas->replied = reply->beat;
     if (reply->quotas_term != quotas->term)

@@ -83,6 +83,7 @@ struct cn_quotas {
     uint64_t term;
     uint64_t heard;     /* all changes of that leader up to this one */
     uint64_t used;      /* and what was told by then is told up to this one */
+    uint64_t term_beat; /* the last heartbeat that was sent before `term` changed */
     uint64_t replied;   /* the newest heartbeat that a leader has answered */
     bool has_more;      /* than the last heartbeat had room for, or could tell */
     bool are_heads_new; /* of chains: what they have was told by others */

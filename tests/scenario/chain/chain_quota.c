@@ -400,6 +400,27 @@ START_TEST(a_late_answer_of_the_former_leader_ends_no_quota)
 }
 END_TEST
 
+START_TEST(two_leaders_that_answer_in_turn_end_no_quota)
+{
+    limit(1, 0);
+    assert_outcome(world, settled(world_put(world, 0, "a", "1")), ERR_OK);
+    master.is_silent = true;
+    world_advance(world, 100000);
+    const struct wire_heartbeat first = master.last_of_head;
+    world_advance(world, 100000);
+    const struct wire_heartbeat second = master.last_of_head;
+    ck_assert_uint_gt(second.beat, first.beat);
+    master.term = 8;
+    answer(1, &first);
+    master.is_named = false; /* each leader believes that the node knows the quota */
+    master.term = 7;
+    answer(1, &second);
+    master.term = 8;
+    master.is_silent = false;
+    assert_over(world_put(world, 0, "b", "1"));
+}
+END_TEST
+
 /* The new leader has no figure of chain 1, whose replicas are down. */
 START_TEST(a_full_bucket_stays_full_under_a_leader_that_misses_a_chain)
 {
@@ -604,6 +625,7 @@ int main(void)
     tcase_add_test(tests, a_new_head_knows_what_the_chain_has);
     tcase_add_test(tests, a_new_leader_is_told_everything_and_the_old_word_holds_meanwhile);
     tcase_add_test(tests, a_late_answer_of_the_former_leader_ends_no_quota);
+    tcase_add_test(tests, two_leaders_that_answer_in_turn_end_no_quota);
     tcase_add_test(tests, a_full_bucket_stays_full_under_a_leader_that_misses_a_chain);
     tcase_add_test(tests, a_restarted_head_waits_for_the_usage_of_all_chains_but_not_forever);
     tcase_add_test(tests, a_full_bucket_stays_full_through_three_splits);
