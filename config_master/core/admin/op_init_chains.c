@@ -4,6 +4,7 @@
 #include "base/contract.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/features.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/topology.h"
 #include "config_master/core/state/apply_chains.h"
@@ -118,6 +119,8 @@ void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
     item.u.init_chains.replicas = (uint32_t)request->b;
     item.u.init_chains.write_floor = (uint32_t)floor;
     item.u.init_chains.members_each = request->b < nodes_count ? (uint32_t)request->b : nodes_count;
+    /* First in the log, so that whoever sees the chains can use every feature. */
+    cm_features_enable_now(core);
     propose(core, request, nodes, &item);
 }
 

@@ -52,6 +52,20 @@ static uint64_t due_us(const struct cm_core *core)
     return core->features_since_us + (is_founding ? 0 : core->options.features_settle_us);
 }
 
+static void propose(struct cm_core *core, uint32_t level)
+{
+    struct cm_item item = {.kind = CM_ITEM_FEATURES};
+    item.u.features.level = level;
+    core->features_proposal = cm_propose_item(core, &item);
+}
+
+void cm_features_enable_now(struct cm_core *core)
+{
+    uint32_t level = cm_features_level_of_all(core, NULL);
+    if (level > core->state->features)
+        propose(core, level);
+}
+
 void cm_features_tick(struct cm_core *core)
 {
     if (core->state->features >= FEATURES_KNOWN || core->state->chain_count == 0)
@@ -63,11 +77,8 @@ void cm_features_tick(struct cm_core *core)
     }
     if (core->features_since_us == 0)
         core->features_since_us = core->now_us;
-    if (core->features_proposal != 0 || core->now_us < due_us(core))
-        return;
-    struct cm_item item = {.kind = CM_ITEM_FEATURES};
-    item.u.features.level = level;
-    core->features_proposal = cm_propose_item(core, &item);
+    if (core->features_proposal == 0 && core->now_us >= due_us(core))
+        propose(core, level);
 }
 
 void cm_features_proposed(struct cm_core *core, uint64_t id)

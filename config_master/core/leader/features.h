@@ -15,6 +15,8 @@
  * those that are behind this release. */
 uint32_t cm_features_level_of_all(const struct cm_core *core, struct text *waits);
 void cm_features_reset(struct cm_core *core);
+/* Proposes the level that every server supports, without the wait: for a new cluster. */
+void cm_features_enable_now(struct cm_core *core);
 void cm_features_tick(struct cm_core *core);
 void cm_features_proposed(struct cm_core *core, uint64_t id);
 /* What the next level waits for; nothing when there is none. */
