@@ -88,6 +88,8 @@ void rig_close(struct rig *rig);
 uint64_t rig_wait_whole(struct rig *rig, uint64_t since_us, uint64_t limit_us, struct text *why);
 /* What `catena status` shows. NULL: the masters do not answer; the test goes on and asks again. */
 struct catena_cluster *rig_ask(struct rig *rig);
+/* A condition for rig_until: no chain is waiting to be split. */
+bool rig_is_split_done(struct rig *rig, void *unused);
 /* Does the second harm if nobody has waited so far. */
 void rig_strike_beside(struct rig *rig);
 /* The same, and waits until the cluster is whole: for harms that no cluster is promised to survive

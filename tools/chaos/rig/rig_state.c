@@ -18,6 +18,15 @@ struct catena_cluster *rig_ask(struct rig *rig)
     return cluster;
 }
 
+bool rig_is_split_done(struct rig *rig, void *unused)
+{
+    struct catena_cluster *cluster = rig_ask(rig);
+    bool is_done = cluster != NULL && cluster->chains_wanted <= cluster->chain_count;
+    (void)unused;
+    catena_cluster_free(cluster);
+    return is_done;
+}
+
 static bool chain_is_whole(const struct catena_chain *chain, struct text *why)
 {
     size_t serving = 0;

@@ -27,6 +27,12 @@ static bool prepare(struct rig *rig)
     const struct catena_object_lock lock = {
         .is_on = true, .mode = CATENA_RETENTION_COMPLIANCE, .days = 1};
     uint32_t nodes[RIG_NODES];
+    /* A split would move some of the objects to a chain that loses nothing. */
+    if (!rig_until(rig, LIMIT_US, rig_is_split_done, NULL)) {
+        rig_say(rig, "an earlier split is not finished");
+        rig_decline(rig);
+        return false;
+    }
     for (size_t i = 0; i < OBJECTS; i++)
         objects[i] = probe_new(i == LOCKED ? locked_bucket : bucket, "rescue",
                                prng_once_in(&rig->prng, 2) ? SMALL_BYTES : LARGE_BYTES);

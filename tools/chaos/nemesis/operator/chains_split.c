@@ -23,20 +23,11 @@ static bool are_there(struct rig *rig, void *wanted)
     return count_chains(rig) >= *(uint32_t *)wanted;
 }
 
-static bool is_finished(struct rig *rig, void *unused)
-{
-    struct catena_cluster *cluster = rig_ask(rig);
-    bool is_done = cluster != NULL && cluster->chains_wanted <= cluster->chain_count;
-    (void)unused;
-    catena_cluster_free(cluster);
-    return is_done;
-}
-
 /* The other event may hold a split up, but only while it lasts. */
 static void check(struct rig *rig)
 {
     if (rig->is_pair_of_events)
-        (void)rig_expect(rig, PROMISE_ORDERS, rig_until(rig, 2 * LIMIT_US, is_finished, NULL),
+        (void)rig_expect(rig, PROMISE_ORDERS, rig_until(rig, 2 * LIMIT_US, rig_is_split_done, NULL),
                          "a split was not finished two minutes after the faults had ended");
 }
 
