@@ -52,8 +52,22 @@ static void empty(struct worker *worker)
     catena_list_release(&list);
 }
 
+static bool has_silent_head(const struct catena_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->node_count; i++) {
+        if (strcmp(cluster->nodes[i].state, "alive") == 0)
+            continue;
+        for (size_t k = 0; k < cluster->chain_count; k++) {
+            const struct catena_chain *chain = &cluster->chains[k];
+            if (chain->member_count > 0 && chain->members[0].node == cluster->nodes[i].node)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* Heads learn from the leading master that the bucket is full, so the time that they have for it
- * begins again with each new leader. */
+ * begins again with each new leader, and does not run while one of them is cut off from it. */
 static void note_leader(struct worker *worker)
 {
     struct catena_cluster *cluster = NULL;
@@ -61,9 +75,9 @@ static void note_leader(struct worker *worker)
     (void)catena_cluster_get(worker->load->client, &cluster);
     for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++)
         term = cluster->masters[i].is_leader ? cluster->term : term;
-    catena_cluster_free(cluster);
-    if (term == 0 || term != own.term)
+    if (term == 0 || term != own.term || has_silent_head(cluster))
         own.led_us = clock_monotonic_us();
+    catena_cluster_free(cluster);
     own.term = term;
 }
 
