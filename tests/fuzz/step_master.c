@@ -477,9 +477,12 @@ static void settle(struct master *master)
         struct cm_event event = {
             .kind = CM_EVENT_CONNECTED, .conn = master->conns[i], .hello = &hello};
         step(master, &event);
-        if (i < 4)
-            beat(master, i + 1, 8);
-        drain(master);
+        /* The first heartbeat registers a node, and the second one reports its disk. */
+        for (unsigned k = 0; k < 2; k++) {
+            if (i < 4)
+                beat(master, i + 1, 8);
+            drain(master);
+        }
     }
     struct wire_message message = {.type = WIRE_ADMIN};
     message.u.admin =

@@ -382,7 +382,8 @@ static void settle(struct master *master)
                                                       .full_report = true};
         event = (struct server_event){
             .kind = SERVER_EVENT_RECEIVE, .conn = master->conns[i], .message = &message};
-        step(master, &event);
+        step(master, &event); /* registers the node */
+        step(master, &event); /* reports its disk */
     }
     hello.role = WIRE_ROLE_CLIENT;
     master->conns[4] = master->next_conn++;

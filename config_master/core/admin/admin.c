@@ -319,6 +319,10 @@ void cm_admin_tick(struct cm_core *core)
     cm_backup_tick(core);
     LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
+        if (request->phase == CM_PHASE_REPORTS) {
+            cm_op_init_chains(core, request);
+            continue;
+        }
         if (core->now_us < request->deadline_us)
             continue;
         if (request->phase == CM_PHASE_QUOTA)

@@ -11,6 +11,8 @@
 #include "config_master/core/state/apply_context.h"
 #include "placement/placement.h"
 
+enum { REPORTS_WAIT_US = 5000000 };
+
 /* Living, registered nodes; returns how many. */
 static uint32_t living_nodes(const struct cm_core *core, struct pl_node *ret_nodes,
                              struct wire_member *ret_members)
@@ -80,6 +82,30 @@ static bool refuse_old_data(struct cm_core *core, struct cm_request *request)
     return false;
 }
 
+/* A node counts as alive once it has registered. Its data and its feature level are known only
+ * after a later heartbeat. True: the request waits for that, or was refused. */
+static bool wait_for_reports(struct cm_core *core, struct cm_request *request)
+{
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        uint32_t id = core->state->nodes[i]->id;
+        const struct cm_live *live = map_get(&core->lives, id);
+        if (!cm_is_alive(core, id) || (live != NULL && live->is_reported))
+            continue;
+        if (request->phase != CM_PHASE_REPORTS) {
+            request->phase = CM_PHASE_REPORTS;
+            request->deadline_us = core->now_us + REPORTS_WAIT_US;
+        } else if (core->now_us >= request->deadline_us) {
+            cm_request_reply(core, request, ERR_NOT_READY, 0, 0,
+                             "node %u has not reported what its disk holds; check its log, and "
+                             "try again",
+                             id);
+        }
+        return true;
+    }
+    request->deadline_us = UINT64_MAX;
+    return false;
+}
+
 void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
 {
     if (core->state->chain_count > 0) {
@@ -103,7 +129,7 @@ void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
                          (unsigned)floor, (unsigned)request->b);
         return;
     }
-    if (refuse_old_data(core, request))
+    if (refuse_old_data(core, request) || wait_for_reports(core, request))
         return;
     struct pl_node nodes[BOUND_NODES];
     struct cm_item item = {.kind = CM_ITEM_INIT_CHAINS};

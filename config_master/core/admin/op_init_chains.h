@@ -8,6 +8,7 @@
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/cm_state.h"
 
+/* Call it again at each tick while the request is in CM_PHASE_REPORTS. */
 void cm_op_init_chains(struct cm_core *core, struct cm_request *request);
 void cm_apply_init_chains(struct cm_apply *apply, const struct cm_item *item,
                           struct cm_answer *answer);

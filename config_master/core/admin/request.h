@@ -16,6 +16,7 @@ enum cm_request_phase {
     CM_PHASE_HEADS,    /* a bucket has changed; waits for all heads (R37) */
     CM_PHASE_TELLING,  /* waits until nodes have heard of it */
     CM_PHASE_QUOTA,    /* the same of a quota (R51) */
+    CM_PHASE_REPORTS,  /* waits until every living node has said what its disk holds */
 };
 
 /* An administrative request under way. */

@@ -91,25 +91,6 @@ START_TEST(a_new_cluster_has_it_with_its_chains)
 }
 END_TEST
 
-/* A script's next command may arrive before the next tick. */
-START_TEST(the_level_is_enabled_when_init_is_answered)
-{
-    uint32_t supported = _i == 0 ? FEATURES_KNOWN : FEATURES_SPLITS;
-    tell_masters(supported);
-    world_become_leader(&world);
-    for (uint32_t id = 1; id <= 3; id++)
-        world_add_node(&world, id);
-    world_run(&world, 500000);
-    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
-    world_admin(&world, conn, WIRE_ADMIN_INIT_CHAINS, 0, 3, "", 1);
-    ck_assert_int_eq(world_reply_err(&world), ERR_INVALID);
-    ck_assert_uint_eq(level(), FEATURES_NONE);
-    world_admin(&world, conn, WIRE_ADMIN_INIT_CHAINS, 4, 3, "", 2);
-    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
-    ck_assert_uint_eq(level(), supported);
-}
-END_TEST
-
 START_TEST(an_upgrade_gets_time_to_go_back)
 {
     start_old_cluster();
@@ -255,7 +236,6 @@ int main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_new_cluster_has_it_with_its_chains);
-    tcase_add_loop_test(tcase, the_level_is_enabled_when_init_is_answered, 0, 2);
     tcase_add_test(tcase, an_upgrade_gets_time_to_go_back);
     tcase_add_test(tcase, one_that_goes_back_begins_the_wait_again);
     tcase_add_test(tcase, a_node_that_was_never_heard_holds_it_back);

@@ -542,6 +542,7 @@ static struct wire_message beat_of_node(void)
                                                   .address = slice_of_text("node1:7100"),
                                                   .weight = 1,
                                                   .pid = 5,
+                                                  .full_report = true,
                                                   .features = FEATURES_KNOWN};
     return message;
 }
