@@ -13,7 +13,7 @@
 #include "tools/chaos/host/disk.h"
 #include "tools/chaos/rig/rig.h"
 
-enum { SNAPSHOT_TRIES = 3, STARTS = 4, TICK_US = 250000, TICKS = 12 };
+enum { SNAPSHOT_TRIES = 3, STARTS = 4, TICK_US = 250000, TICKS = 12, READY_TICKS = 160 };
 enum { SIGNAL_STATUS_BASE = 128 }; /* how a node's supervisor tells of its worker's signal */
 
 static void run(struct rig *rig, const char *const *arguments)
@@ -174,12 +174,15 @@ void rig_expect_no_crash(struct rig *rig, const struct host *host)
                      "%s crashed instead of saying why it ends, see %s.log", host->name, host->dir);
 }
 
-/* It stays up for three seconds. */
+/* It stays up for three seconds after it is ready: opening a store can take longer than that. */
 static bool stays(struct rig *rig, struct host *host)
 {
-    for (int tick = 0; tick < TICKS && host->pid > 0; tick++) {
+    char ready[HOST_PATH_BYTES + 8];
+    (void)text_format(ready, sizeof ready, "%s/ready", host->dir);
+    for (int tick = 0, up = 0; tick < READY_TICKS && up < TICKS && host->pid > 0; tick++) {
         if (!rig_wait(rig, TICK_US))
             return true;
+        up += access(ready, F_OK) == 0;
     }
     return host->pid > 0;
 }
