@@ -36,7 +36,7 @@ static void refuse(struct cn_core *core, const struct cn_event *event, enum err 
 /* ---- the list of copies ---- */
 
 /* From the stored counts (R46): current objects, and the bytes of all versions. */
-static void count_objects(const struct cn_core *core, const struct cn_chain *chain,
+static void count_objects(struct cn_core *core, const struct cn_chain *chain,
                           struct wire_copy *copy)
 {
     struct cn_key from = cn_key_count(chain->id, 0);
@@ -54,12 +54,15 @@ static void count_objects(const struct cn_core *core, const struct cn_chain *cha
         copy->bytes += count.bytes;
     }
     bool is_empty = !chain->content.is_relative && chain->content.sum.rows == 0;
-    if (kv_scan_end(&rows) != ERR_OK || chain->is_syncing || (chain->counts.id == 0 && !is_empty))
+    enum err err = kv_scan_end(&rows);
+    if (err != ERR_OK && err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
+    if (err != ERR_OK || chain->is_syncing || (chain->counts.id == 0 && !is_empty))
         copy->flags |= WIRE_COPY_UNCOUNTED;
 }
 
 /* A copy from before a split still has the keys that were copied out of it. */
-static void subtract_shares(const struct cn_core *core, const struct cn_chain *chain,
+static void subtract_shares(struct cn_core *core, const struct cn_chain *chain,
                             struct wire_copy *copy)
 {
     uint32_t splits = cn_copy_splits(core, chain);
@@ -85,7 +88,7 @@ static void subtract_shares(const struct cn_core *core, const struct cn_chain *c
 
 /* False: the node serves the chain from an intact replica, or has nothing of it that is not listed
  * as set aside. */
-static bool describe_stale(const struct cn_core *core, const struct cn_chain *chain,
+static bool describe_stale(struct cn_core *core, const struct cn_chain *chain,
                            struct wire_copy *ret_copy)
 {
     if (chain == NULL || (cn_is_serving(chain) && !chain->proof.is_rotten) || chain->is_half ||
