@@ -29,10 +29,10 @@ static void check_manifest(struct slice bytes)
     uint64_t size = 0;
     size_t used = 0;
     while ((err = wire_manifest_next(&manifest, &part)) == ERR_OK) {
-        uint8_t again[WIRE_PART_BYTES_MAX];
+        uint8_t again[WIRE_PART_BYTES_MAX + WIRE_GROWN_CHUNK_BYTES];
         size_t length = wire_part_encode(&part, again);
         PRE(used + length <= bytes.length && memcmp(again, bytes.data + used, length) == 0);
-        PRE(part.size <= (uint64_t)part.chunk_count * part.chunk_bytes);
+        PRE(part.size <= (uint64_t)part.chunk_count * part.chunk_bytes + part.tail.length);
         used += length;
         size += part.size;
     }
