@@ -38,7 +38,7 @@ uint32_t page_share(const struct op *op, const struct list_part *part)
 static uint32_t refill_limit(const struct op *op, const struct list_part *part, uint32_t merged)
 {
     uint32_t limit = limit_of(op);
-    if (op->scan->refills >= ESTIMATED_REFILLS || merged < part->limit)
+    if (op->scan->refills >= ESTIMATED_REFILLS || merged == 0 || merged < part->limit)
         return limit;
     uint32_t estimate = 2 * part->limit * limit / merged;
     uint32_t room = part->limit + limit - merged;

@@ -75,12 +75,12 @@ void cm_topology_volumes(const struct cm_core *core, struct cm_volume ret_volume
     struct map sums; /* volume -> the entry of its first node */
     map_init(&sums);
     for (uint32_t i = 0; i < state->node_count; i++) {
+        ret_volumes[i] = (struct cm_volume){0};
         const struct cm_live *live = map_get(&core->lives, state->nodes[i]->id);
         uint64_t id = profile_of(core, state->nodes[i])->volume;
         struct cm_volume *sum = map_get(&sums, id);
         if (sum == NULL) {
             sum = &ret_volumes[i];
-            *sum = (struct cm_volume){0};
             if (id != 0)
                 (void)map_put(&sums, id, sum);
         }
