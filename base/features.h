@@ -106,7 +106,16 @@
 /* Placement knows the host and the capacity of each node. */
 #define FEATURES_HOSTS 8u
 
+/* A bucket's owner can write a version with its original time and the id it had at its source. */
+#define FEATURES_IMPORT 9u
+
+/* Access keys have policies, expiry dates, a time of last use and the admin right. */
+#define FEATURES_KEY_POLICIES 9u
+
+/* The data key of a stored version can be wrapped again under another encryption key. */
+#define FEATURES_REWRAP 9u
+
 /* What this build can do. */
-#define FEATURES_KNOWN 8u
+#define FEATURES_KNOWN 9u
 
 #endif
