@@ -79,6 +79,7 @@ struct gw_notifier;
 struct gw_targets;
 struct post;
 struct slow;
+struct sts_session;
 struct tls;
 struct website_read;
 
@@ -195,6 +196,9 @@ struct s3 {
     bool has_judged_tags;          /* a decision rests on its object's tags: see s3_judge_found() */
     const struct gw_tags *inherited_tags; /* that a copy takes from its source; NULL: none */
     bool has_public_acl; /* it asks that everybody may read the new object, and that counts */
+    /* With temporary credentials, `key` is their parent. */
+    struct sts_session *session;            /* NULL: a permanent key, or anonymous */
+    const struct gw_policy *session_policy; /* must allow every action too; NULL: none */
     struct sigv4 sigv4;
     bool is_sigv4;
     struct gw_request presigned;    /* with the headers that came as parameters */
