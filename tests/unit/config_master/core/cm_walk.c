@@ -303,6 +303,23 @@ static bool is_lost(uint32_t chain)
     return true;
 }
 
+/* Members that kept running carry a chain on even if they are corrupt, and repair themselves from
+ * the copies of those that restarted (R60). */
+static bool are_survivors_corrupt(uint32_t chain)
+{
+    const struct plan_row *row = world_row(&world, chain);
+    uint32_t survivors = 0;
+    for (uint32_t i = 0; i < row->members_count; i++) {
+        const struct world_node *node = world_node(&world, row->members[i].node);
+        if (node->incarnation != row->members[i].incarnation)
+            continue;
+        if (!node->is_rotten[chain])
+            return false;
+        survivors++;
+    }
+    return survivors > 0;
+}
+
 static void heal(void)
 {
     world_say(&world, "* heal");
@@ -314,7 +331,7 @@ static void heal(void)
             world_restart(&world, node->id);
     }
     for (uint32_t c = 0; c < chains; c++)
-        for (uint32_t i = 0; i < world.node_count && is_lost(c); i++)
+        for (uint32_t i = 0; i < world.node_count && (is_lost(c) || are_survivors_corrupt(c)); i++)
             world.nodes[i].is_rotten[c] = false;
 }
 
