@@ -202,6 +202,7 @@ static void plan_anew(struct cm_core *core, const struct pl_node *nodes, uint32_
     uint32_t count =
         pl_moves(nodes, nodes_count, replicas, chains, members, is_limited ? &space : NULL,
                  moves->plan, CM_MOVES_PLANNED, &moves->left);
+    core->space_digest = cm_space_digest(core);
     mem_free(chain_bytes);
     mem_free(members);
     for (uint32_t i = 0; i < count; i++) {
@@ -304,10 +305,8 @@ static void order_some(struct cm_core *core)
             continue; /* done, or overtaken */
         if (is_free &&
             cm_space_chain_bytes(core, step.chain) >
-                cm_space_spare_bytes(core, cm_live(core, step.to), CM_SPACE_FILL_PERCENT)) {
-            core->space_digest = 0; /* the target has filled up meanwhile: plan again */
-            continue;
-        }
+                cm_space_spare_bytes(core, cm_live(core, step.to), CM_SPACE_FILL_PERCENT))
+            continue; /* the target has filled up meanwhile */
         if (is_free && moves->ordered_count < room &&
             cm_candidates_may_move(core, &chain->active, step.to, moves_per_node(core))) {
             moves->ordered[moves->ordered_count++] =
@@ -356,10 +355,12 @@ void cm_moves_tick(struct cm_core *core)
     cm_candidates_begin(core);
     if (moves->plan_count == 0)
         make_plan(core);
+    /* A plan may cover only part of the work, so only an empty new one ends rebalancing. */
+    if (moves->plan_count == 0)
+        note_end(core);
     order_some(core);
     if (moves->begun_us == 0 && moves->ordered_count > 0) {
         moves->begun_us = core->now_us;
         moves->done = 0;
     }
-    note_end(core);
 }

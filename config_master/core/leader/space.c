@@ -209,6 +209,19 @@ static uint64_t digest_of(const struct cm_core *core, const struct cm_live *live
     return digest;
 }
 
+uint64_t cm_space_digest(struct cm_core *core)
+{
+    uint64_t digest = 0;
+    for (uint32_t i = 0; i < core->state->node_count; i++) {
+        const struct cm_live *live = cm_live(core, core->state->nodes[i]->id);
+        if (cm_space_is_limited(core, live))
+            digest = digest * 1000003 + digest_of(core, live);
+    }
+    for (uint32_t i = 0; i < core->state->chain_count; i++)
+        digest += core->now_us < core->books[i].bytes_least_until_us ? 1 : 0;
+    return digest;
+}
+
 bool cm_space_tick(struct cm_core *core)
 {
     if (core->now_us < core->space_due_us)
@@ -216,18 +229,12 @@ bool cm_space_tick(struct cm_core *core)
     core->space_due_us =
         core->now_us + (core->moves.under_way > 0 ? core->options.heartbeat_us : CHECK_PERIOD_US);
     cm_space_count(core);
-    uint64_t digest = 0;
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        const struct cm_live *live = cm_live(core, core->state->nodes[i]->id);
-        if (cm_space_is_limited(core, live))
-            digest = digest * 1000003 + digest_of(core, live);
-    }
     for (uint32_t i = 0; i < core->state->chain_count; i++) {
-        digest += core->now_us < core->books[i].bytes_least_until_us ? 1 : 0;
         uint32_t joiner = core->state->chains[i].active.joiner.node;
         if (joiner != 0 && (cm_space_cancels_move(core, i) || cm_space_is_full(core, joiner)))
             cm_replan_chain(core, i);
     }
+    uint64_t digest = cm_space_digest(core);
     bool has_changed = digest != core->space_digest;
     core->space_digest = digest;
     return has_changed;

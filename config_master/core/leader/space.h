@@ -20,6 +20,8 @@ bool cm_space_tick(struct cm_core *core);
 
 /* Updates each node's struct cm_space; once before any of the calls below. */
 void cm_space_count(struct cm_core *core);
+/* Differs between limits that are different enough to plan moves again. */
+uint64_t cm_space_digest(struct cm_core *core);
 /* 0 if unknown; at most 100. */
 uint32_t cm_space_used_percent(const struct cm_live *live);
 /* Whether the node's space is known and restricts placement. */

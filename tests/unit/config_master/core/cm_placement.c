@@ -100,11 +100,9 @@ static void update_disk(struct world_node *node)
     node->profile.free = node->has_no_space ? 0 : node->profile.capacity - used;
 }
 
-/* Returns how many resyncs began. */
-static uint32_t run(uint32_t seconds)
+static void run_ticks(uint32_t ticks)
 {
-    text_clear(&world.story);
-    for (uint32_t tick = 0; tick < seconds * (1000000 / TICK_US); tick++) {
+    for (uint32_t tick = 0; tick < ticks; tick++) {
         memset(world.is_copying, true, sizeof world.is_copying);
         for (uint32_t i = 0; i < world.node_count; i++) {
             world.nodes[i].syncs = true;
@@ -112,6 +110,13 @@ static uint32_t run(uint32_t seconds)
         }
         world_run(&world, TICK_US);
     }
+}
+
+/* Returns how many resyncs began. */
+static uint32_t run(uint32_t seconds)
+{
+    text_clear(&world.story);
+    run_ticks(seconds * (1000000 / TICK_US));
     uint32_t count = 0;
     for (const char *at = text_cstr(&world.story); (at = strstr(at, "step=ADD_JOINER")) != NULL;
          at++)
@@ -456,7 +461,44 @@ START_TEST(a_repair_leaves_a_full_disk_for_one_that_is_large_enough)
 }
 END_TEST
 
-SUITE_MAIN("cm_placement", a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
+/* A disk that is added before the cluster has settled is not part of the drain's plan. */
+START_TEST(rebalancing_follows_a_drain)
+{
+    begin();
+    for (uint32_t i = 0; i < CHAINS; i++)
+        sizes[i] = 10000;
+    add_nodes("aaa", 100000000);
+    add_nodes("a", 5000000);
+    create_chains(3);
+    add_nodes("b", 100000000);
+    run(1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 4, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run(100);
+    ck_assert_uint_eq(held_by(4), 0);
+    expect_hosts_per_chain(2);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(chains_leave_a_disk_that_fills_further_while_one_is_leaving)
+{
+    for (uint32_t ticks = 1; ticks <= 20; ticks++) {
+        begin();
+        add_nodes("abcd", 110000);
+        create_chains(3);
+        disks[4].foreign_bytes = 90500;
+        run_ticks(ticks);
+        disks[4].foreign_bytes = 91900;
+        run(5);
+        ck_assert_uint_eq(held_by(4), 16);
+        world_release(&world);
+    }
+}
+END_TEST
+
+SUITE_MAIN("cm_placement", rebalancing_follows_a_drain,
+           chains_leave_a_disk_that_fills_further_while_one_is_leaving,
+           a_drain_without_space_raises_an_alarm_until_a_disk_is_added,
            two_hosts_do_not_fill_up_to_replace_the_third,
            a_repair_leaves_a_full_disk_for_one_that_is_large_enough,
            the_first_placement_respects_hosts_and_capacities,
