@@ -37,6 +37,6 @@ add_custom_command(OUTPUT page_files.c DEPENDS ${page_files} ${page}/embed.cmake
 
 catena_sources(sources state lifecycle response auth notify admin object ops)
 list(REMOVE_ITEM sources ${tables})
-add_executable(catena-gateway main.c service.c page_files.c ${sources})
+add_executable(catena-gateway main.c options.c service.c page_files.c ${sources})
 target_link_libraries(catena-gateway PRIVATE catena_gateway_http catena_gateway_md5 catena_gateway_tables catena_static PkgConfig::CURL)
 install(TARGETS catena-gateway COMPONENT server)
