@@ -11,6 +11,12 @@ enum { USUAL_BYTES = 500 }; /* of what is signed */
 
 void sigv4_key(const char *secret, const char *date, const char *region, uint8_t key[32])
 {
+    sigv4_service_key(secret, date, region, "s3", key);
+}
+
+void sigv4_service_key(const char *secret, const char *date, const char *region,
+                       const char *service, uint8_t key[32])
+{
     static const char prefix[] = "AWS4";
     char first[sizeof prefix + SIGV4_SECRET_MAX];
     size_t length = strlen(secret);
@@ -21,7 +27,7 @@ void sigv4_key(const char *secret, const char *date, const char *region, uint8_t
     gw_hmac_sha256(slice_of(first, sizeof prefix - 1 + length), slice_of_text(date), key);
     explicit_bzero(first, sizeof first);
     gw_hmac_sha256(slice_of(key, 32), slice_of_text(region), key);
-    gw_hmac_sha256(slice_of(key, 32), slice_of_text("s3"), key);
+    gw_hmac_sha256(slice_of(key, 32), slice_of_text(service), key);
     gw_hmac_sha256(slice_of(key, 32), slice_of_text("aws4_request"), key);
 }
 
@@ -32,6 +38,13 @@ static void append(struct text *out, const char *text)
 
 void sigv4_sign(const uint8_t key[32], const char *timestamp, const char *date, const char *region,
                 struct slice canonical, char signature[SIGV4_HEX_SIZE])
+{
+    sigv4_service_sign(key, timestamp, date, region, "s3", canonical, signature);
+}
+
+void sigv4_service_sign(const uint8_t key[32], const char *timestamp, const char *date,
+                        const char *region, const char *service, struct slice canonical,
+                        char signature[SIGV4_HEX_SIZE])
 {
     struct text to_sign;
     uint8_t digest[32];
@@ -45,7 +58,9 @@ void sigv4_sign(const uint8_t key[32], const char *timestamp, const char *date, 
     append(&to_sign, date);
     append(&to_sign, "/");
     append(&to_sign, region);
-    append(&to_sign, "/s3/aws4_request\n");
+    append(&to_sign, "/");
+    append(&to_sign, service);
+    append(&to_sign, "/aws4_request\n");
     append(&to_sign, signature);
     gw_hmac_sha256(slice_of(key, 32), slice_of(to_sign.data, to_sign.length), digest);
     gw_hex_encode(digest, sizeof digest, signature);

@@ -11,6 +11,11 @@ enum { USUAL_BYTES = 500 }; /* of a canonical request */
 static const char empty_sha256[] =
     "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
+const char *sigv4_service_name(enum sigv4_service service)
+{
+    return service == SIGV4_STS ? "sts" : "s3";
+}
+
 /* ---- canonical request ---- */
 
 struct pair {
@@ -154,8 +159,9 @@ static bool verify_form(const struct gw_request *request, const struct sigv4 *si
     text_init(&canonical);
     text_reserve(&canonical, USUAL_BYTES);
     sigv4_canonical_request(request, sigv4, as_sent, &canonical);
-    sigv4_sign(key, sigv4->timestamp, sigv4->date, sigv4->region,
-               slice_of(canonical.data, canonical.length), signature);
+    sigv4_service_sign(key, sigv4->timestamp, sigv4->date, sigv4->region,
+                       sigv4_service_name(sigv4->service),
+                       slice_of(canonical.data, canonical.length), signature);
     text_release(&canonical);
     return gw_secret_equal(signature, sigv4->signature);
 }
@@ -190,7 +196,7 @@ static bool put(char *array, size_t size, const char *value, size_t length)
     return true;
 }
 
-/* "KEY/DATE/REGION/s3/aws4_request", where KEY may hold slashes. */
+/* "KEY/DATE/REGION/SERVICE/aws4_request", where KEY may hold slashes. */
 static bool parse_credential(const char *text, size_t length, struct sigv4 *sigv4,
                              const char **ret_detail)
 {
@@ -210,8 +216,11 @@ static bool parse_credential(const char *text, size_t length, struct sigv4 *sigv
     }
     part[0] = text;
     size[0] = (size_t)(end - text);
-    if (size[3] != 2 || memcmp(part[3], "s3", 2) != 0) {
-        *ret_detail = "incorrect service; this endpoint belongs to \"s3\"";
+    bool is_sts = sigv4->service == SIGV4_STS;
+    if (!slice_equal(slice_of(part[3], size[3]),
+                     slice_of_text(sigv4_service_name(sigv4->service)))) {
+        *ret_detail = is_sts ? "incorrect service; this action belongs to \"sts\""
+                             : "incorrect service; this endpoint belongs to \"s3\"";
         return false;
     }
     if (size[4] != strlen("aws4_request") || memcmp(part[4], "aws4_request", size[4]) != 0) {
@@ -221,7 +230,7 @@ static bool parse_credential(const char *text, size_t length, struct sigv4 *sigv
     *ret_detail = "the Credential is mal-formed";
     return size[1] == 8 && put(sigv4->access_key, sizeof sigv4->access_key, part[0], size[0]) &&
            put(sigv4->date, sizeof sigv4->date, part[1], size[1]) &&
-           put(sigv4->region, sizeof sigv4->region, part[2], size[2]);
+           ((is_sts && size[2] == 0) || put(sigv4->region, sizeof sigv4->region, part[2], size[2]));
 }
 
 static bool parse_authorization(const char *header, struct sigv4 *sigv4, const char **ret_detail)
@@ -320,8 +329,8 @@ enum s3_error sigv4_read_payload(const struct gw_request *request, struct sigv4 
     return S3_InvalidRequest;
 }
 
-static enum s3_error parse_header_form(const struct gw_request *request, struct sigv4 *sigv4,
-                                       const char **ret_detail)
+static enum s3_error parse_header_form(const struct gw_request *request, const char *body_hash,
+                                       struct sigv4 *sigv4, const char **ret_detail)
 {
     if (!parse_authorization(gw_header(request, "authorization"), sigv4, ret_detail))
         return S3_AuthorizationHeaderMalformed;
@@ -339,7 +348,7 @@ static enum s3_error parse_header_form(const struct gw_request *request, struct 
         if (date == NULL || !gw_amz_time_from_any(date, sigv4->timestamp, &ignored))
             return S3_AccessDenied;
     }
-    const char *hash = gw_header(request, "x-amz-content-sha256");
+    const char *hash = body_hash != NULL ? body_hash : gw_header(request, "x-amz-content-sha256");
     if (hash == NULL) {
         *ret_detail = "missing required header for this request: x-amz-content-sha256";
         return S3_InvalidRequest;
@@ -348,8 +357,8 @@ static enum s3_error parse_header_form(const struct gw_request *request, struct 
 }
 
 static enum s3_error parse_query_form(const struct gw_request *request,
-                                      const struct gw_query *query, struct sigv4 *sigv4,
-                                      const char **ret_detail)
+                                      const struct gw_query *query, const char *body_hash,
+                                      struct sigv4 *sigv4, const char **ret_detail)
 {
     const char *algorithm = gw_query_get(query, "X-Amz-Algorithm");
     const char *credential = gw_query_get(query, "X-Amz-Credential");
@@ -379,6 +388,8 @@ static enum s3_error parse_query_form(const struct gw_request *request,
         !put(sigv4->signature, sizeof sigv4->signature, signature, strlen(signature)))
         return S3_AuthorizationQueryParametersError;
     sigv4->signed_headers = slice_of_text(names);
+    if (body_hash != NULL)
+        return parse_payload(body_hash, sigv4, ret_detail);
     const char *hash = gw_header(request, "x-amz-content-sha256");
     bool is_hash_signed = hash != NULL && is_signed(sigv4, "x-amz-content-sha256");
     if (!is_hash_signed)
@@ -404,18 +415,37 @@ static enum s3_error check_time(struct sigv4 *sigv4, int64_t now, const char **r
     return S3_OK;
 }
 
-enum s3_error sigv4_parse(const struct gw_request *request, const struct gw_query *query,
-                          int64_t now, struct sigv4 *ret_sigv4, const char **ret_detail)
+/* body_hash: NULL if the request has to state it. */
+static enum s3_error parse(const struct gw_request *request, const struct gw_query *query,
+                           enum sigv4_service service, const char *body_hash, int64_t now,
+                           struct sigv4 *ret_sigv4, const char **ret_detail)
 {
-    *ret_sigv4 = (struct sigv4){0};
+    *ret_sigv4 = (struct sigv4){.service = service};
     *ret_detail = NULL;
     enum s3_error error = sigv4_is_header(request)
-                              ? parse_header_form(request, ret_sigv4, ret_detail)
-                              : parse_query_form(request, query, ret_sigv4, ret_detail);
+                              ? parse_header_form(request, body_hash, ret_sigv4, ret_detail)
+                              : parse_query_form(request, query, body_hash, ret_sigv4, ret_detail);
     if (error != S3_OK)
         return error;
     error = check_time(ret_sigv4, now, ret_detail);
     return error != S3_OK ? error : check_signed_headers(request, ret_sigv4, ret_detail);
+}
+
+enum s3_error sigv4_parse(const struct gw_request *request, const struct gw_query *query,
+                          int64_t now, struct sigv4 *ret_sigv4, const char **ret_detail)
+{
+    return parse(request, query, SIGV4_S3, NULL, now, ret_sigv4, ret_detail);
+}
+
+enum s3_error sigv4_parse_with_body(const struct gw_request *request, const struct gw_query *query,
+                                    enum sigv4_service service, struct slice body, int64_t now,
+                                    struct sigv4 *ret_sigv4, const char **ret_detail)
+{
+    uint8_t digest[32];
+    char hash[SIGV4_HEX_SIZE];
+    gw_sha256(body, digest);
+    gw_hex_encode(digest, sizeof digest, hash);
+    return parse(request, query, service, hash, now, ret_sigv4, ret_detail);
 }
 
 /* ---- chunks ---- */

@@ -20,8 +20,12 @@ enum sigv4_payload {
     SIGV4_PAYLOAD_UNSIGNED_TRAILER,
 };
 
+enum sigv4_service { SIGV4_S3, SIGV4_STS };
+const char *sigv4_service_name(enum sigv4_service service);
+
 /* What a request says about its signature. */
 struct sigv4 {
+    enum sigv4_service service;
     bool is_presigned;
     char access_key[129];
     char date[9]; /* of the scope */
@@ -42,6 +46,11 @@ bool sigv4_is_presigned(const struct gw_query *query);
 /* Reads and checks everything that needs no secret: form, scope, dates, required signed headers. */
 enum s3_error sigv4_parse(const struct gw_request *request, const struct gw_query *query,
                           int64_t now, struct sigv4 *ret_sigv4, const char **ret_detail);
+/* The same for a request whose whole body has arrived. The signature must cover this body;
+ * x-amz-content-sha256 is neither needed nor believed. */
+enum s3_error sigv4_parse_with_body(const struct gw_request *request, const struct gw_query *query,
+                                    enum sigv4_service service, struct slice body, int64_t now,
+                                    struct sigv4 *ret_sigv4, const char **ret_detail);
 /* Of a request that is not signed so: payload, and content_sha256 if it has one. S3_InvalidRequest:
  * signed chunks, which nobody could check. */
 enum s3_error sigv4_read_payload(const struct gw_request *request, struct sigv4 *sigv4,
