@@ -7,6 +7,7 @@
 #define BOUND_BUCKET_NAME_MIN 3u
 #define BOUND_BUCKET_NAME_MAX 63u
 #define BOUND_BUCKETS 100000u
+#define BOUND_SOURCE_ID_BYTES 1024u /* of an imported version (R73) */
 #define BOUND_META_BYTES 8192u      /* client metadata with each object */
 #define BOUND_INLINE_BYTES 65536u   /* larger values are chunked */
 #define BOUND_CHUNK_BYTES 1048576u  /* one chunk */

@@ -64,7 +64,7 @@ bool meta_plain_size(struct slice meta, uint64_t *ret_size)
 }
 
 /* Kind by kind: programs write them in different orders. */
-static bool are_equal_in(struct slice a, struct slice b, unsigned kind)
+static bool keeps_kind(struct slice a, struct slice b, unsigned kind)
 {
     size_t a_offset = 0;
     size_t b_offset = 0;
@@ -73,7 +73,8 @@ static bool are_equal_in(struct slice a, struct slice b, unsigned kind)
     while (next_of_kind(a, &a_offset, kind, &a_bytes))
         if (!next_of_kind(b, &b_offset, kind, &b_bytes) || !slice_equal(a_bytes, b_bytes))
             return false;
-    return !next_of_kind(b, &b_offset, kind, &b_bytes);
+    bool may_add = kind == META_RECORD_WRAP && meta_is_sealed(a);
+    return may_add || !next_of_kind(b, &b_offset, kind, &b_bytes);
 }
 
 bool meta_keeps_content(struct slice before, struct slice after)
@@ -87,7 +88,7 @@ bool meta_keeps_content(struct slice before, struct slice after)
     is_fixed[META_RECORD_TAG] = is_fixed[META_RECORD_PRIVATE] = is_fixed[META_RECORD_PUBLIC] =
         false;
     for (unsigned kind = 0; kind <= UINT8_MAX; kind++)
-        if (is_fixed[kind] && !are_equal_in(before, after, kind))
+        if (is_fixed[kind] && !keeps_kind(before, after, kind))
             return false;
     return true;
 }

@@ -20,6 +20,7 @@ enum {
     META_RECORD_PRIVATE = 6,
     META_RECORD_SEALED = 8,
     META_RECORD_PUBLIC = 9,
+    META_RECORD_WRAP = 11, /* base/sealed_wraps.h */
     META_RECORD_MIRROR = 14,
 };
 /* Where the record SEALED has the size before encryption (tools/shared/sealed_meta.h). */
@@ -35,9 +36,9 @@ bool meta_records_find(struct slice meta, unsigned kind, struct slice *ret_bytes
 /* The size of an encrypted value before encryption. False: it is not encrypted, or the metadata is
  * damaged. */
 bool meta_plain_size(struct slice meta, uint64_t *ret_size);
-/* Do they differ in nothing but tags and ACL? All else may be needed
- * to read the value: keys that it is encrypted with lie there. Metadata of another form have to be
- * equal. */
+/* Do they differ in nothing but tags, ACL and further wraps in `after` (R74)? All else may be
+ * needed to read the value: keys that it is encrypted with lie there. Metadata of another form have
+ * to be equal. */
 bool meta_keeps_content(struct slice before, struct slice after);
 /* Whether user metadata of this name is false once the value has changed: tools would go by it, and
  * take the object for unchanged or for damaged. */

@@ -25,6 +25,7 @@ enum gw_record {
     GW_RECORD_SEALED = META_RECORD_SEALED,               /* sealed_meta.h */
     GW_RECORD_PUBLIC = META_RECORD_PUBLIC,               /* no bytes */
     GW_RECORD_PROTECTION = 10,             /* of an upload alone: mode, legal hold, u64 until_ms */
+    GW_RECORD_WRAP = META_RECORD_WRAP,     /* base/sealed_wraps.h */
     GW_RECORD_REDIRECT = 12,               /* x-amz-website-redirect-location */
     GW_RECORD_MIRROR = META_RECORD_MIRROR, /* tools/catena/mirror; others drop it */
     GW_RECORD_FILE = 15,                   /* tools/shared/file_meta.h; others drop it */

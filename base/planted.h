@@ -207,6 +207,12 @@
     X(R72_SPACE_IGNORED, "R72", "master", "replicas move to a disk that they fill")                      \
     X(R69_SILENT_HOST_IS_NEW, "R69", "peers", "a cluster is created although a listed host does not answer") \
     X(R70_LOST_MASTER_RESTARTED, "R70", "peers", "a master that lost its disk starts again under its id") \
+    X(R73_MARKER_UNSEEN, "R73", "chain", "an import takes a key with a delete marker for empty") \
+    X(R73_PENDING_UNSEEN, "R73", "chain", "an import is checked against committed versions only") \
+    X(R73_SOURCE_ID_LOST, "R73", "chain", "a change of metadata drops the source id") \
+    X(R73_LOCKED_NULL_REPLACED, "R73", "chain", "a head lets an import replace a locked null version") \
+    X(R74_WRAP_REPLACED, "R74", "chain", "a re-wrap replaces the wrap of a locked version") \
+    X(R74_WRAPS_FROM_CLIENT, "R74", "chain", "a change of metadata drops or adds wraps") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -43,7 +43,11 @@ enum wire_put_step {
                           `protection` says; all else stays (R54) */
     WIRE_PUT_APPEND,   /* the payload, or the chunks of an upload, go behind the object's bytes;
                           `size` and `checksum` are the record's (R58) */
+    WIRE_PUT_REWRAP,   /* `meta` is a new wrap of the data key of the version `multi` (R74) */
 };
+
+/* The latest time of an imported version: the end of the year 9999, as in dates of HTTP and S3. */
+#define WIRE_MTIME_MS_MAX 253402300799999ull
 
 /* What keeps a version (R54): flags. At most one of the two modes; a mode goes with a date. */
 enum {

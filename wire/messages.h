@@ -123,7 +123,8 @@ static inline bool origin_is_none(struct origin a)
     F(BYTES, meta, BOUND_META_BYTES) /* LIST with want_meta */                                     \
     F(U32, part_count, 0)                                                                          \
     F(ID128, multi, 0)     /* LIST of multipart uploads: which; of versions: wire/version_id.h */  \
-    F(U8, version_kind, 0) /* LIST of versions: WIRE_VERSION_* */
+    F(U8, version_kind, 0) /* LIST of versions: WIRE_VERSION_* */                                  \
+    F(BYTES, source_id, BOUND_SOURCE_ID_BYTES) /* LIST of versions: of an imported one (R73) */
 
 /* A part of a multipart upload that is not complete yet. */
 #define WIRE_FIELDS_part_item(F)                                                                   \
@@ -188,6 +189,13 @@ static inline bool origin_is_none(struct origin a)
     F(BYTES, lock, BOUND_KEY_BYTES) /* not empty: only while this lock of the bucket */            \
     F(ORIGIN, fence, 0)             /* is held with this token (R57) */
 
+/* A PUT or DELETE with a source id is an import (R73). It has no `condition`, and `match` is the
+ * entry that made the key's newest version or delete marker; none: the key has neither. */
+#define WIRE_IMPORT(F)                                                                             \
+    F(BYTES, source_id, BOUND_SOURCE_ID_BYTES)                                                     \
+    F(U64, mtime_ms, 0)                                                                            \
+    F(BOOL, is_null, 0) /* it makes the null version */
+
 /* client -> head */
 #define WIRE_FIELDS_put(F)                                                                         \
     F(U64, request, 0)                                                                             \
@@ -216,7 +224,8 @@ static inline bool origin_is_none(struct origin a)
     F(U64, retain_ms, 0)   /* until then, since 1970 */                                            \
     WIRE_GUARDS(F)                                                                                 \
     F(U64, session_owner, 0) /* the client's secret for its sessions (R63); 0: none */             \
-    F(U8, cause, 0)          /* enum wire_change_cause */
+    F(U8, cause, 0)          /* enum wire_change_cause */                                          \
+    WIRE_IMPORT(F)
 
 #define WIRE_FIELDS_delete(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -233,7 +242,8 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, multi, 0) /* not zero: drops this upload, not the object; THAT: wire/version_id.h */  \
     WIRE_GUARDS(F)                                                                                 \
     F(U64, session_owner, 0)                                                                       \
-    F(U8, cause, 0) /* enum wire_change_cause */
+    F(U8, cause, 0) /* enum wire_change_cause */                                                   \
+    WIRE_IMPORT(F)
 
 /* One chunk of an upload; chunks of one upload arrive in index order (any may be repeated). */
 #define WIRE_FIELDS_stage(F)                                                                       \
@@ -421,7 +431,8 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, spill_upload, 0)               /* this upload, */                                     \
     F(U32, spill_index, 0)                  /* from this one on */                                 \
     F(U64, spill_checksum, 0)                                                                      \
-    F(U64, session_owner, 0) /* not 0: the session belongs to this client from now on (R63) */
+    F(U64, session_owner, 0) /* not 0: the session belongs to this client from now on (R63) */     \
+    F(BYTES, source_id, BOUND_SOURCE_ID_BYTES) /* of the version that it carries (R73) */
 
 /* base/content_sum.h */
 #define WIRE_CONTENT_SUM(F) F(U64, sum_rows, 0) F(U64, sum_high, 0) F(U64, sum_low, 0)

@@ -9,6 +9,13 @@ static bool lifts_protection(const struct wire_put *put)
     return put->bypass || hold == WIRE_PROTECT_SET_HOLD;
 }
 
+/* An import sets a time and escapes the default retention (R73). Wraps that are added to a locked
+ * version cannot be removed (R74). */
+static bool is_for_owners(const struct wire_put *put)
+{
+    return lifts_protection(put) || put->source_id.length > 0 || put->step == WIRE_PUT_REWRAP;
+}
+
 /* Whoever holds one of these keeps all gateways from notifying (tools/gateway/notify/courier.c).
  * Not all of ".catena/": the mount locks files by their keys, also those of a home directory. */
 static bool is_reserved(const struct wire_lock *lock)
@@ -24,9 +31,10 @@ enum grant_right rights_needed(const struct wire_message *message)
     case WIRE_CHANGES:
         return GRANT_READ;
     case WIRE_PUT:
-        return lifts_protection(&message->u.put) ? GRANT_OWNER : GRANT_WRITE;
+        return is_for_owners(&message->u.put) ? GRANT_OWNER : GRANT_WRITE;
     case WIRE_DELETE:
-        return message->u.delete.bypass ? GRANT_OWNER : GRANT_WRITE;
+        return message->u.delete.bypass || message->u.delete.source_id.length > 0 ? GRANT_OWNER
+                                                                                  : GRANT_WRITE;
     case WIRE_LOCK:
         return is_reserved(&message->u.lock) ? GRANT_OWNER : GRANT_WRITE;
     case WIRE_CHUNK_GET:

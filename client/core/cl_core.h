@@ -72,6 +72,7 @@ enum cl_op_kind {
                               part = how many, checksum of the payload, size 0; protection, retain_ms
                      RESTAMP  condition, match, meta, keep_mtime, id
                      PROTECT  condition, match, id, protection, retain_ms, bypass
+                     REWRAP   condition, match, id, meta = the wrap
                      APPEND   as VALUE, without protection -> offset, size */
     CL_OP_DELETE, /* bucket, key, condition, match; multi not zero: drops that multipart upload; id
                      not none: that version; bypass, lock, fence */
@@ -147,6 +148,10 @@ struct cl_submit {
     uint64_t retain_ms;
     bool bypass;
     uint8_t cause; /* PUT, DELETE: enum wire_change_cause */
+    /* PUT (VALUE, COMPLETE), DELETE: not empty in an import, with `match` and the next two (R73) */
+    struct slice source_id;
+    uint64_t mtime_ms;
+    bool is_null;
     bool want_lock;
     struct slice lock; /* not empty: only while the lock of this key is held with `fence` */
     struct origin fence;

@@ -184,9 +184,8 @@ struct catena_op_options {
     /* Delete with `id`, catena_retention_set: retention in governance mode does not bind it. A
      * certificate with grants has to own the bucket. */
     bool bypass_governance;
-    /* Any update: an enum catena_cause (catena_watch.h), which watchers of the bucket get with the
-     * change. */
-    uint64_t cause;
+    uint64_t cause; /* any update: the enum catena_cause that watchers get (catena_watch.h) */
+    const struct catena_import *imported; /* puts, completions, deletes: see catena_import.h */
 };
 
 #define CATENA_OP_OPTIONS_INIT                                                                     \
@@ -790,9 +789,11 @@ CATENA_API enum catena_status catena_admin_scrub_stop(struct catena_client *clie
 #include "catena_append.h"     /* records that many add to one object */
 #include "catena_attributes.h" /* content type, S3 metadata, tags; copies */
 #include "catena_damage.h"     /* which objects are corrupt */
+#include "catena_import.h"     /* versions that come from another store */
 #include "catena_lock.h"       /* locks with leases and fencing tokens */
 #include "catena_rescue.h"     /* copies that are set aside after a chain was restarted */
 #include "catena_retention.h"  /* versions that nobody can remove */
+#include "catena_rewrap.h"     /* moving encrypted versions to another key */
 #include "catena_versions.h"   /* buckets that keep what is overwritten and deleted */
 #include "catena_watch.h"      /* the changes of a bucket */
 

@@ -15,6 +15,7 @@
 enum {
     OPTIONS_BEFORE_VERSIONS = offsetof(struct catena_op_options, id),
     OPTIONS_BEFORE_LOCKS = offsetof(struct catena_op_options, protection),
+    OPTIONS_BEFORE_IMPORTS = offsetof(struct catena_op_options, imported),
 };
 
 enum catena_status check_may_block(const struct catena_client *client)
@@ -38,6 +39,26 @@ static enum catena_status check_guards(const char *bucket, const struct catena_o
     return options->protection == NULL ? CATENA_OK : protection_check(bucket, options->protection);
 }
 
+static enum catena_status check_import(const char *bucket, const struct catena_op_options *options)
+{
+    _Static_assert(CATENA_SOURCE_ID_MAX == BOUND_SOURCE_ID_BYTES, "the header states the limit");
+    const struct catena_import *import = options->imported;
+    if (import->struct_size != sizeof *import)
+        return fail_text(CATENA_INVALID, "%s: begin an import with CATENA_IMPORT_INIT", bucket);
+    if (import->source_id == NULL || import->source_id[0] == '\0' ||
+        strlen(import->source_id) > CATENA_SOURCE_ID_MAX)
+        return fail_text(CATENA_INVALID, "%s: a source id has 1 to %d bytes", bucket,
+                         CATENA_SOURCE_ID_MAX);
+    if (import->mtime_ms == 0 || import->mtime_ms > WIRE_MTIME_MS_MAX)
+        return fail_text(CATENA_INVALID,
+                         "%s: the time of an import must be after 0 and before the year 10000",
+                         bucket);
+    if (options->condition != CATENA_ALWAYS || !origin_is_none(origin_of(options->id)))
+        return fail_text(CATENA_INVALID,
+                         "%s: an import takes no id, and no condition but its `after`", bucket);
+    return check_guards(bucket, options);
+}
+
 enum catena_status target_check(const char *bucket, const void *key, size_t key_length,
                                 const struct catena_op_options *options)
 {
@@ -50,6 +71,7 @@ enum catena_status target_check(const char *bucket, const void *key, size_t key_
         return fail_text(CATENA_INVALID, "%s: the key is not valid UTF-8", bucket);
     if (options != NULL && options->struct_size != sizeof *options &&
         options->struct_size != offsetof(struct catena_op_options, cause) &&
+        options->struct_size != OPTIONS_BEFORE_IMPORTS &&
         options->struct_size != OPTIONS_BEFORE_LOCKS &&
         options->struct_size != OPTIONS_BEFORE_VERSIONS)
         return fail_text(CATENA_INVALID,
@@ -63,10 +85,13 @@ enum catena_status target_check(const char *bucket, const void *key, size_t key_
     if (options != NULL && (unsigned)options->condition > CATENA_IF_EXISTS)
         return fail_text(CATENA_INVALID, "%s: unknown condition %d", bucket,
                          (int)options->condition);
-    if (options != NULL && options->struct_size == sizeof *options &&
+    if (options != NULL && options->struct_size >= OPTIONS_BEFORE_IMPORTS &&
         options->cause > CATENA_CAUSE_TEMPORARY)
         return fail_text(CATENA_INVALID, "%s: unknown cause %llu; use one of enum catena_cause",
                          bucket, (unsigned long long)options->cause);
+    if (options != NULL && options->struct_size > OPTIONS_BEFORE_IMPORTS &&
+        options->imported != NULL)
+        return check_import(bucket, options);
     if (options != NULL && options->struct_size > OPTIONS_BEFORE_LOCKS)
         return check_guards(bucket, options);
     return CATENA_OK;
@@ -92,7 +117,15 @@ void target_set_options(struct target *target, const struct catena_op_options *o
     target->lock = fence.key == NULL ? NULL : bytes_copy(fence.key, fence.key_length);
     target->lock_length = fence.key_length;
     target->fence = origin_of(fence.token);
+    mem_free(target->source_id);
+    target->source_id = NULL;
+    if (all.imported != NULL) {
+        target->import = *all.imported;
+        target->source_id = bytes_copy(all.imported->source_id, strlen(all.imported->source_id));
+        target->import.source_id = target->source_id;
+    }
     all.meta = target->meta;
+    all.imported = NULL;
     all.protection = NULL;
     all.fence = NULL;
     target->options = all;
@@ -123,6 +156,7 @@ void target_release(struct target *target)
     mem_free(target->key);
     mem_free(target->meta);
     mem_free(target->lock);
+    mem_free(target->source_id);
     *target = (struct target){0};
 }
 
@@ -160,6 +194,12 @@ void target_fill(const struct target *target, struct cl_submit *submit)
     submit->cause = (uint8_t)target->options.cause;
     submit->lock = slice_of(target->lock, target->lock_length);
     submit->fence = target->fence;
+    if (target->source_id != NULL) {
+        submit->source_id = slice_of_text(target->source_id);
+        submit->mtime_ms = target->import.mtime_ms;
+        submit->is_null = target->import.is_null;
+        submit->match = origin_of(target->import.after);
+    }
 }
 
 /* Checks, copies, takes a slot. */

@@ -15,7 +15,9 @@ struct target {
     uint8_t *lock; /* the key of options.fence */
     size_t lock_length;
     struct origin fence;
-    bool is_append; /* the value that is put is a record */
+    struct catena_import import; /* of options.imported; its source_id is the next field */
+    char *source_id;             /* NULL: it is no import */
+    bool is_append;              /* the value that is put is a record */
 };
 enum catena_status target_check(const char *bucket, const void *key, size_t key_length,
                                 const struct catena_op_options *options);

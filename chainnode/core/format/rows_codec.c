@@ -9,6 +9,7 @@ enum {
     FORMAT = 1,
     FORMAT_PARTS = 2,    /* of an object that was assembled from parts */
     FORMAT_VERSIONS = 3, /* of a bucket with versions */
+    FORMAT_IMPORTED = 4, /* the same in any bucket, with a protection and then a source id (R73) */
     STATE_BYTES = 1 + 16 + 8 + 8 + 8 + 1,
     OBJECT_FIXED_BYTES = 1 + 16 + 8 + 8 + 8 + 16 + 4 + 4 + 4,
     OBJECT_PARTS_BYTES = 4 + 16,     /* more, in FORMAT_PARTS and FORMAT_VERSIONS */
@@ -32,7 +33,7 @@ enum {
 
 _Static_assert(8 + CN_KEY_BYTES_MAX + OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD +
                        OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES + (int)BOUND_META_BYTES +
-                       (int)BOUND_PARTS * WIRE_PART_BYTES_MAX <=
+                       (int)BOUND_SOURCE_ID_BYTES + (int)BOUND_PARTS * WIRE_PART_BYTES_MAX <=
                    (int)BOUND_FRAME_PAYLOAD_BYTES,
                "the longest object row fits one range of a copy");
 
@@ -220,18 +221,26 @@ static size_t read_version(struct slice value, struct cn_object_row *row)
         row->retain_ms = bytes_get_u64(in + OBJECT_MORE_HEAD + OBJECT_MORE_BYTES + 1);
     }
     bool is_sound = (row->kind & CN_VERSION_HAS) != 0 && row->kind < 2 * CN_VERSION_SHOWN;
+    if (value.data[0] == FORMAT_IMPORTED) {
+        const size_t before = OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES;
+        if (more <= before || more - before > BOUND_SOURCE_ID_BYTES ||
+            value.length < head + OBJECT_MORE_HEAD + more)
+            return 0;
+        row->source_id = slice_of(in + OBJECT_MORE_HEAD + before, more - before);
+        is_sound = is_sound || row->kind == 0;
+    }
     return is_sound && more >= OBJECT_MORE_BYTES ? head + OBJECT_MORE_HEAD + more : 0;
 }
 
 bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
 {
     if (value.length < OBJECT_FIXED_BYTES || value.data[0] < FORMAT ||
-        value.data[0] > FORMAT_VERSIONS)
+        value.data[0] > FORMAT_IMPORTED)
         return false;
     bool has_parts = value.data[0] != FORMAT;
     size_t fixed = OBJECT_FIXED_BYTES + (has_parts ? OBJECT_PARTS_BYTES : 0);
     struct cn_object_row version = {0};
-    if (value.data[0] == FORMAT_VERSIONS && (fixed = read_version(value, &version)) == 0)
+    if (value.data[0] >= FORMAT_VERSIONS && (fixed = read_version(value, &version)) == 0)
         return false;
     const uint8_t *in = value.data + 1;
     uint32_t meta = bytes_get_u32(in + 64);
@@ -251,6 +260,7 @@ bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
         .made = version.made,
         .protection = version.protection,
         .retain_ms = version.retain_ms,
+        .source_id = version.source_id,
     };
     if (has_parts) {
         const uint8_t *more = value.data + OBJECT_FIXED_BYTES;
@@ -284,10 +294,35 @@ enum err cn_object_head_get(const struct kv *kv, struct slice key, struct buf **
     return kv_get_head(kv, CN_FAMILY_OBJECTS, key, ret_head, &rest);
 }
 
+static void put_imported_object(struct kv_batch *batch, const struct cn_entry *entry)
+{
+    const struct cn_update *update = &entry->update;
+    const struct cn_value *put = &update->put.value;
+    const struct cn_object_row row = {
+        .version = update->origin,
+        .size = put->size,
+        .checksum = put->checksum,
+        .mtime_ms = update->mtime_ms,
+        .upload = put->upload,
+        .chunk_count = put->chunk_count,
+        .chunk_bytes = put->chunk_bytes,
+        .part_count = put->part_count,
+        .multi = put->multi,
+        .meta = put->meta,
+        .source_id = update->source_id,
+    };
+    struct cn_key key = cn_key_object(update->chain, update->bucket, update->key);
+    cn_version_row_put(batch, &key, &row, entry->payload);
+}
+
 void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
     const struct cn_update *update = &entry->update;
     const struct cn_value *put = &update->put.value;
+    if (update->source_id.length > 0) {
+        put_imported_object(batch, entry);
+        return;
+    }
     uint8_t value[OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + BOUND_META_BYTES];
     value[0] = put->part_count == 0 ? FORMAT : FORMAT_PARTS;
     put_origin(value + 1, update->origin);
@@ -325,10 +360,13 @@ void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
 void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
                         const struct cn_object_row *row, struct buf *payload)
 {
-    PRE((row->kind & CN_VERSION_HAS) != 0 && row->meta.length <= BOUND_META_BYTES);
+    bool is_imported = row->source_id.length > 0;
+    bool has_protection = is_imported || row->protection != 0;
+    PRE((row->kind & CN_VERSION_HAS) != 0 || is_imported);
+    PRE(row->meta.length <= BOUND_META_BYTES && row->source_id.length <= BOUND_SOURCE_ID_BYTES);
     uint8_t value[OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD + OBJECT_MORE_BYTES +
-                  OBJECT_PROTECTION_BYTES + BOUND_META_BYTES];
-    value[0] = FORMAT_VERSIONS;
+                  OBJECT_PROTECTION_BYTES + BOUND_SOURCE_ID_BYTES + BOUND_META_BYTES];
+    value[0] = is_imported ? FORMAT_IMPORTED : FORMAT_VERSIONS;
     put_origin(value + 1, row->version);
     bytes_put_u64(value + 17, row->size);
     bytes_put_u64(value + 25, row->checksum);
@@ -341,16 +379,21 @@ void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
     bytes_put_u32(out, row->part_count);
     id128_put(out + 4, row->multi);
     out += OBJECT_PARTS_BYTES;
-    out[0] = 0;
-    out[1] = OBJECT_MORE_BYTES + (row->protection != 0 ? OBJECT_PROTECTION_BYTES : 0);
+    size_t more =
+        row->source_id.length + OBJECT_MORE_BYTES + (has_protection ? OBJECT_PROTECTION_BYTES : 0);
+    out[0] = (uint8_t)(more >> 8);
+    out[1] = (uint8_t)more;
     out[2] = row->kind;
     put_origin(out + 3, row->made);
     out += OBJECT_MORE_HEAD + OBJECT_MORE_BYTES;
-    if (row->protection != 0) {
+    if (has_protection) {
         out[0] = row->protection;
         bytes_put_u64(out + 1, row->retain_ms);
         out += OBJECT_PROTECTION_BYTES;
     }
+    if (is_imported)
+        memcpy(out, row->source_id.data, row->source_id.length);
+    out += row->source_id.length;
     if (row->meta.length > 0)
         memcpy(out, row->meta.data, row->meta.length);
     kv_batch_put(batch, CN_FAMILY_OBJECTS, cn_key_slice(key),

@@ -52,6 +52,7 @@ static void put_row(const struct place *place, const struct cn_object_state *sta
         .size = state->size,
         .checksum = state->checksum,
         .mtime_ms = state->mtime_ms,
+        .source_id = state->source_id,
         .upload = state->upload,
         .chunk_count = state->chunk_count,
         .chunk_bytes = state->chunk_bytes,

@@ -20,6 +20,12 @@ static bool is_new_value(const struct wire_put *put)
     return put->step == WIRE_PUT_VALUE || put->step == WIRE_PUT_COMPLETE;
 }
 
+/* An imported version gets exactly the protection that it had at its source (R73). */
+static bool is_import(const struct wire_put *put)
+{
+    return put->source_id.length > 0;
+}
+
 /* NULL: there is nothing wrong with the protection that it asks for. */
 static const char *problem_of(const struct cn_core *core, const struct wire_put *put)
 {
@@ -28,7 +34,7 @@ static const char *problem_of(const struct cn_core *core, const struct wire_put 
         return "only a put or a completion names the protection of its version";
     if (mode == WIRE_PROTECT_MODES || (mode == 0) != (put->retain_ms == 0))
         return "a retention has one mode and a date";
-    if (mode != 0 && put->retain_ms <= core->time_ms)
+    if (mode != 0 && put->retain_ms <= core->time_ms && !is_import(put))
         return "the date of the retention has passed, by the cluster's time (catena status)";
     return NULL;
 }
@@ -81,7 +87,7 @@ void cn_retention_assign(const struct cn_core *core, struct cn_update *update,
         replaced |= WIRE_PROTECT_HOLD;
     value->protection = (uint8_t)((value->protection & ~replaced) | (put->protection & replaced));
     const struct cn_bucket *bucket = cn_bucket(core, update->bucket);
-    if (is_new_value(put) && value->retain_ms == 0 && bucket->retention != 0) {
+    if (is_new_value(put) && value->retain_ms == 0 && bucket->retention != 0 && !is_import(put)) {
         value->protection |= bucket->retention;
         value->retain_ms = default_begins_ms(core) + (uint64_t)bucket->retention_days * DAY_MS;
     }
@@ -139,6 +145,10 @@ bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
 {
     struct cn_update *update = &admission->update;
     struct cn_protection why = {0};
+    /* Only an import can replace a null version in a bucket with object lock (R73). */
+    if ((admission->new_version & WIRE_VERSION_NULL) != 0 && admission->is_import &&
+        update->outcome == ERR_OK && !PLANTED(R73_LOCKED_NULL_REPLACED))
+        update->version_id = WIRE_ID_NULL;
     enum err err = PLANTED(R54_REMOVED_THOUGH_KEPT) ? ERR_OK : check(core, chain, update, &why);
     if (err == ERR_PROTECTED && (why.flags & WIRE_PROTECT_HOLD) == 0 && admission->conn != 0 &&
         is_about_to_end(core, why.retain_ms)) {

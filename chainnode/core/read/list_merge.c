@@ -379,6 +379,8 @@ static bool read_row(const struct merge *merge, const struct source *source,
     item->checksum = row.checksum;
     item->part_count = row.part_count;
     item->version_kind = source->version_kind;
+    if (merge->list->versions)
+        item->source_id = row.source_id;
     if (merge->list->want_meta)
         item->meta = row.meta;
     return true;
@@ -413,12 +415,14 @@ static bool take_top(struct merge *merge, struct wire_list_item *items, uint32_t
             cn_unreadable(merge->core, cn_chain_get(merge->core, top->chain), true, merge->err);
             return true;
         }
-        size_t bytes = ITEM_BYTES + item.key.length + item.meta.length;
+        size_t bytes = ITEM_BYTES + item.key.length + item.meta.length + item.source_id.length;
         if (*count == limit || (bytes > merge->bytes_left && *count > 0))
             return false;
         merge->bytes_left -= bytes < merge->bytes_left ? bytes : merge->bytes_left;
         item.key = cn_arena_keep(merge->core, item.key);
         item.meta = cn_arena_keep(merge->core, item.meta);
+        if (item.source_id.length > 0)
+            item.source_id = cn_arena_keep(merge->core, item.source_id);
         items[(*count)++] = item;
     }
     if (group > 0)

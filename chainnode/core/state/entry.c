@@ -19,10 +19,12 @@ static uint8_t *move_bytes(struct slice *bytes, uint8_t *to)
  * makes its entries from the flat form too, so that it applies exactly what its successors do. */
 static struct cn_entry *entry_of(struct wire_forward *flat, struct buf *payload)
 {
-    size_t copied = flat->key.length + flat->meta.length + flat->spill.length;
+    size_t copied =
+        flat->key.length + flat->meta.length + flat->source_id.length + flat->spill.length;
     struct cn_entry *entry = mem_calloc(1, sizeof *entry + copied);
     uint8_t *at = move_bytes(&flat->key, (uint8_t *)(entry + 1));
     at = move_bytes(&flat->meta, at);
+    at = move_bytes(&flat->source_id, at);
     (void)move_bytes(&flat->spill, at);
     cn_update_decode(flat, &entry->update);
     entry->refs = cn_update_refs_of(&entry->update);
@@ -56,6 +58,7 @@ struct cn_entry *cn_entry_new_note(const struct cn_update *update, struct buf *p
     cn_update_encode(update, &flat);
     flat.kind = WIRE_ENTRY_NOTE;
     flat.meta = slice_of(NULL, 0);
+    flat.source_id = slice_of(NULL, 0);
     return cn_entry_decode(&flat, payload);
 }
 

@@ -17,13 +17,15 @@ enum {
     FORMAT_VERSIONS = 3, /* and with a version that is older than the entry (D47) */
     FORMAT_LEVEL_5 =
         4, /* and with history, protection or an append; its spill follows the metadata */
-    FORMAT_OWNER = 5, /* and with the owner of its session (R63) */
+    FORMAT_OWNER = 5,    /* and with the owner of its session (R63) */
+    FORMAT_IMPORTED = 6, /* and with a source id, which follows the spill (R73) */
     KEY_BYTES = 4 + 8,
     FIXED_BYTES = 2 + 8 + 16 + 24 + 4 + 16 + 8 + 24 + 16 + 8 + 4 + 4,
     MORE_BYTES = 16 + 4 + 16 + 8 + 16,
     VERSIONS_BYTES = 16 + 1,
     LEVEL_5_BYTES = 2 + 28 + 17 + 16 + 32,
     OWNER_BYTES = 8,
+    IMPORTED_BYTES = 4,
 };
 
 struct reader {
@@ -61,6 +63,8 @@ static struct origin read_origin(struct reader *reader)
 /* An entry has one image. */
 static uint8_t format_of(const struct wire_forward *f)
 {
+    if (f->source_id.length > 0)
+        return FORMAT_IMPORTED;
     if (f->session_owner != 0)
         return FORMAT_OWNER;
     if ((f->flags | f->history_first | f->protection | f->time_ms | f->spill.length) != 0)
@@ -77,7 +81,8 @@ static size_t fixed_bytes(uint8_t format)
     return (size_t)FIXED_BYTES + (format >= FORMAT_MORE ? MORE_BYTES : 0) +
            (format >= FORMAT_VERSIONS ? VERSIONS_BYTES : 0) +
            (format >= FORMAT_LEVEL_5 ? LEVEL_5_BYTES : 0) +
-           (format >= FORMAT_OWNER ? OWNER_BYTES : 0);
+           (format >= FORMAT_OWNER ? OWNER_BYTES : 0) +
+           (format >= FORMAT_IMPORTED ? IMPORTED_BYTES : 0);
 }
 
 static void read_more(struct reader *reader, struct wire_forward *f)
@@ -128,7 +133,7 @@ static void name_heir(struct kv_batch *batch, const struct cn_update *update)
 bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pending_row *ret_row)
 {
     if (key.length != KEY_BYTES || value.length < FIXED_BYTES || value.data[0] < FORMAT ||
-        value.data[0] > FORMAT_OWNER)
+        value.data[0] > FORMAT_IMPORTED)
         return false;
     size_t fixed = fixed_bytes(value.data[0]);
     struct reader reader = {.at = value.data + 2};
@@ -163,12 +168,15 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pendi
         read_level_5(&reader, &f);
     if (value.data[0] >= FORMAT_OWNER)
         f.session_owner = read_u64(&reader);
-    size_t offset = fixed + (size_t)key_length + meta_length + f.spill.length;
+    if (value.data[0] >= FORMAT_IMPORTED)
+        f.source_id.length = read_u32(&reader);
+    size_t offset = fixed + (size_t)key_length + meta_length + f.spill.length + f.source_id.length;
     if (format_of(&f) != value.data[0] || value.length < offset)
         return false;
     f.key = slice_of(reader.at, key_length);
     f.meta = slice_of(reader.at + key_length, meta_length);
     f.spill.data = reader.at + key_length + meta_length;
+    f.source_id.data = f.spill.data + f.spill.length;
     if (!cn_update_can_decode(&f))
         return false;
     struct cn_pending_row row = {.flat = f,
@@ -249,7 +257,7 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     cn_entry_encode(entry, &flat);
     const struct wire_forward *f = &flat;
     uint8_t usual[FIXED_BYTES + MORE_BYTES + VERSIONS_BYTES + LEVEL_5_BYTES + OWNER_BYTES +
-                  BOUND_KEY_BYTES + BOUND_META_BYTES];
+                  IMPORTED_BYTES + BOUND_SOURCE_ID_BYTES + BOUND_KEY_BYTES + BOUND_META_BYTES];
     uint8_t *value = f->spill.length == 0 ? usual : mem_alloc(sizeof usual + f->spill.length);
     value[0] = format_of(f);
     value[1] = f->kind;
@@ -284,9 +292,12 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
         write_level_5(&writer, f);
     if (value[0] >= FORMAT_OWNER)
         write_u64(&writer, f->session_owner);
+    if (value[0] >= FORMAT_IMPORTED)
+        write_u32(&writer, (uint32_t)f->source_id.length);
     write_bytes(&writer, f->key);
     write_bytes(&writer, f->meta);
     write_bytes(&writer, f->spill);
+    write_bytes(&writer, f->source_id);
     struct cn_key key = cn_key_pending(f->chain, f->origin.lsn);
     kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
                  slice_of(value, (size_t)(writer.at - value)),

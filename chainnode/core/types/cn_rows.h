@@ -64,6 +64,7 @@ struct cn_object_row {
     struct origin made;  /* kind not 0: by this entry */
     uint8_t protection;  /* WIRE_PROTECT_* (R54) */
     uint64_t retain_ms;
+    struct slice source_id; /* empty unless it was imported (R73) */
 };
 
 /* Rows of buckets with versions (D47). The bucket's own row of a key shows its newest version, as

@@ -162,7 +162,8 @@ struct cn_update {
     /* The version that it makes, changes or deletes, with the bit of a delete marker (D47). None in
      * a bucket without versions, and unless the outcome is ERR_OK. */
     struct origin version_id;
-    uint64_t mtime_ms; /* of what it writes; that of an older value if it carries one */
+    uint64_t mtime_ms;      /* of what it writes; that of an older value if it carries one */
+    struct slice source_id; /* likewise; empty unless that version was imported (R73) */
 
     enum err outcome; /* only a NOTE has another one than ERR_OK (R10) */
     struct cn_answer answer;

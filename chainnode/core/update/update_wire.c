@@ -221,6 +221,7 @@ void cn_update_encode(const struct cn_update *update, struct wire_forward *ret_f
         .bucket = update->bucket,
         .key = update->key,
         .mtime_ms = update->mtime_ms,
+        .source_id = update->source_id,
         .outcome = update->outcome,
         .current = cn_update_current(update),
         .flags = encode_flags(update),
@@ -246,7 +247,8 @@ bool cn_update_can_decode(const struct wire_forward *flat)
     bool has_append = flat->spill.length > 0 || !id128_is_none(flat->record);
     return cn_update_kind_is_known(flat->kind) && err_is_valid(flat->outcome) &&
            flat->key.length <= BOUND_KEY_BYTES && flat->meta.length <= BOUND_META_BYTES &&
-           flat->made.lsn <= CN_LSN_MAX && (!has_append || flat->kind == WIRE_ENTRY_PUT);
+           flat->source_id.length <= BOUND_SOURCE_ID_BYTES && flat->made.lsn <= CN_LSN_MAX &&
+           (!has_append || flat->kind == WIRE_ENTRY_PUT);
 }
 
 void cn_update_decode(const struct wire_forward *flat, struct cn_update *ret_update)
@@ -260,6 +262,7 @@ void cn_update_decode(const struct wire_forward *flat, struct cn_update *ret_upd
         .bucket = flat->bucket,
         .key = flat->key,
         .mtime_ms = flat->mtime_ms,
+        .source_id = flat->source_id,
         .outcome = (enum err)flat->outcome,
         .session = flat->session,
         .seq = flat->seq,

@@ -8,6 +8,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/fence.h"
+#include "chainnode/core/write/import.h"
 #include "chainnode/core/write/quota.h"
 #include "chainnode/core/write/recv_version.h"
 #include "wire/version_id.h"
@@ -22,12 +23,13 @@ static enum err decide_object(struct cn_core *core, struct cn_chain *chain,
         cn_disk_failed(core, err);
         return err;
     }
-    err = cn_condition(admission, &newest);
+    err = admission->is_import ? cn_import_condition(core, chain, admission)
+                               : cn_condition(admission, &newest);
     if (err == ERR_CONDITION)
         update->answer.version = newest.version;
-    else if (admission->new_version != 0) /* a delete marker, whatever it hides */
+    else if (err == ERR_OK && admission->new_version != 0) /* a delete marker, whatever it hides */
         cn_keep_null_version(core, chain, admission, &newest);
-    else if (!newest.exists)
+    else if (err == ERR_OK && !newest.exists)
         err = ERR_NO_KEY;
     cn_object_state_release(&newest);
     return err;
@@ -51,7 +53,8 @@ static bool is_well_formed(const struct wire_delete *request)
     bool has_multi = !id128_is_none(request->multi) && request->condition != WIRE_CONDITION_THAT;
     return request->session != 0 && request->seq != 0 && request->seq_floor <= request->seq &&
            request->condition <= WIRE_CONDITION_THAT &&
-           !(has_multi && request->condition != WIRE_CONDITION_NONE);
+           !(has_multi &&
+             (request->condition != WIRE_CONDITION_NONE || request->source_id.length > 0));
 }
 
 /* What an object's deletion frees: deletions are always admitted, unless the disk fails. */
@@ -98,9 +101,8 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
 }
 
 /* WIRE_VERSION_* of what a deletion puts; 0 without versioning. */
-static uint8_t marker_kind(const struct cn_core *core, uint64_t bucket)
+static uint8_t marker_kind(uint8_t kind)
 {
-    uint8_t kind = cn_version_kind(core, bucket);
     return kind == 0 ? 0 : kind | WIRE_VERSION_MARKER;
 }
 
@@ -108,7 +110,7 @@ void cn_delete_own(struct cn_core *core, struct cn_chain *chain, uint64_t bucket
 {
     struct cn_admission admission = {
         .condition = WIRE_CONDITION_EXISTS,
-        .new_version = marker_kind(core, bucket),
+        .new_version = marker_kind(cn_version_kind(core, bucket)),
         .update = {.chain = chain->id, .kind = WIRE_ENTRY_DELETE, .bucket = bucket, .key = key},
     };
     order(core, chain, &admission);
@@ -147,6 +149,8 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
                                          .lsn = request->multi.low & ~WIRE_IF_OLDER_BIT};
         admission.if_older = (request->multi.low & WIRE_IF_OLDER_BIT) != 0;
     }
+    if (request->source_id.length > 0)
+        cn_import_begin(&admission, request->source_id, request->mtime_ms, request->is_null);
     if (!cn_admit_key(core, &admission))
         return;
     if (!is_well_formed(request)) {
@@ -154,10 +158,11 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
         return;
     }
     if (!has_multi && !is_that)
-        admission.new_version = marker_kind(core, request->bucket);
+        admission.new_version = marker_kind(cn_new_version_kind(core, &admission));
     struct cn_chain *chain = cn_admit_chain(core, &admission);
     if (chain == NULL || !cn_session_is_new(core, chain, &admission) ||
         !cn_admit_room(core, chain, &admission, false) ||
+        (admission.is_import && !cn_import_admits(core, &admission)) ||
         !cn_retention_admits(core, &admission, request->bypass, NULL))
         return;
     order(core, chain, &admission);

@@ -110,6 +110,8 @@ enum err cn_decide_restamp(struct cn_admission *admission, const struct cn_objec
     if (err != ERR_OK || !newest->exists)
         return err == ERR_OK ? ERR_NO_KEY : err;
     *value = cn_value_of(newest, value->meta);
+    if (!PLANTED(R73_SOURCE_ID_LOST))
+        admission->update.source_id = newest->source_id;
     admission->payload = newest->payload;
     admission->has_corrupt_value |= cn_object_state_is_corrupt(newest);
     if (keep_mtime || newest->protection != 0)

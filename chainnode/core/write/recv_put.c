@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "base/hash.h"
+#include "base/sealed_wraps.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/retention.h"
@@ -13,10 +14,12 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/write/admission.h"
 #include "chainnode/core/write/fence.h"
+#include "chainnode/core/write/import.h"
 #include "chainnode/core/write/quota.h"
 #include "chainnode/core/write/recv_append.h"
 #include "chainnode/core/write/recv_multipart.h"
 #include "chainnode/core/write/recv_version.h"
+#include "chainnode/core/write/rewrap.h"
 #include "wire/version_id.h"
 
 /* Chunks that the update consumes; no payload then. */
@@ -53,15 +56,22 @@ static enum err check_part(const struct wire_put *put, size_t payload)
 static enum err check_shape(const struct wire_put *put, struct slice payload)
 {
     unsigned step = put->step;
-    bool is_version_id = step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT;
+    bool is_version_id =
+        step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT || step == WIRE_PUT_REWRAP;
     bool has_multi = !is_version_id && !id128_is_none(put->multi);
     if (put->session == 0 || put->seq == 0 || put->seq_floor > put->seq ||
-        put->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_APPEND ||
+        put->condition > WIRE_CONDITION_EXISTS || step > WIRE_PUT_REWRAP ||
         (has_multi && wire_is_appended(put->multi)))
         return ERR_INVALID;
     bool has_chunks =
         (put->upload.high | put->upload.low | put->chunk_count | put->chunk_bytes) != 0;
     if (has_multi != (step == WIRE_PUT_OPEN || step == WIRE_PUT_PART || step == WIRE_PUT_COMPLETE))
+        return ERR_INVALID;
+    if (put->source_id.length > 0 && step != WIRE_PUT_VALUE && step != WIRE_PUT_COMPLETE)
+        return ERR_INVALID;
+    /* Without the condition, the wrap could be that of another value's data key. */
+    if (step == WIRE_PUT_REWRAP &&
+        (put->meta.length != SEALED_WRAP_BYTES || put->condition != WIRE_CONDITION_MATCH))
         return ERR_INVALID;
     switch ((enum wire_put_step)step) {
     case WIRE_PUT_VALUE:
@@ -74,6 +84,7 @@ static enum err check_shape(const struct wire_put *put, struct slice payload)
     case WIRE_PUT_RESTAMP:
     case WIRE_PUT_AMEND:
     case WIRE_PUT_PROTECT:
+    case WIRE_PUT_REWRAP:
         return has_chunks || put->part != 0 || payload.length != 0 ? ERR_INVALID : ERR_OK;
     case WIRE_PUT_APPEND:
         return put->part != 0 || put->size == 0 ? ERR_INVALID : check_value(put, payload.length);
@@ -93,21 +104,29 @@ static enum err decide_value(struct cn_core *core, const struct cn_chain *chain,
     return err;
 }
 
-/* Only the protection of the version `id` (none: the newest) changes, so its metadata stays. */
-static enum err decide_protect(struct cn_core *core, const struct cn_chain *chain,
-                               struct cn_admission *admission, struct origin id,
-                               const struct cn_object_state *newest,
-                               struct cn_object_state *ret_older)
+/* The steps that keep the value of a version, and change its metadata or protection. */
+static enum err decide_kept(struct cn_core *core, const struct cn_chain *chain,
+                            struct cn_admission *admission, const struct wire_put *put,
+                            const struct cn_object_state *newest, struct cn_object_state *ret_older)
 {
     struct cn_update *update = &admission->update;
-    enum err err = origin_is_none(id)
-                       ? cn_decide_restamp(admission, newest, true)
-                       : cn_decide_amend(core, chain, admission, id, true, newest, ret_older);
-    if (update->kind == WIRE_ENTRY_AMEND)
-        update->amend.value.meta = ret_older->meta;
-    else
-        update->put.value.meta = newest->meta;
-    return err;
+    struct origin id = wire_id_of((struct origin){put->multi.high, put->multi.low});
+    bool brings_meta = put->step == WIRE_PUT_RESTAMP || put->step == WIRE_PUT_AMEND;
+    bool keep_mtime = put->keep_mtime || !brings_meta;
+    enum err err = origin_is_none(id) && put->step != WIRE_PUT_AMEND
+                       ? cn_decide_restamp(admission, newest, keep_mtime)
+                       : cn_decide_amend(core, chain, admission, id, keep_mtime, newest, ret_older);
+    if (err != ERR_OK)
+        return err;
+    bool is_older = update->kind == WIRE_ENTRY_AMEND;
+    const struct cn_object_state *version = is_older ? ret_older : newest;
+    struct slice *meta = is_older ? &update->amend.value.meta : &update->put.value.meta;
+    if (brings_meta)
+        return cn_keep_wraps(core, version, meta);
+    if (put->step == WIRE_PUT_REWRAP)
+        return cn_rewrap(core, version, update->cluster_time_ms, put->meta, meta);
+    *meta = version->meta;
+    return ERR_OK;
 }
 
 static enum err decide(struct cn_core *core, const struct cn_chain *chain,
@@ -115,8 +134,9 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
                        const struct cn_object_state *newest, struct cn_object_state *ret_older,
                        struct buf **ret_manifest)
 {
-    struct origin id = wire_id_of((struct origin){put->multi.high, put->multi.low});
     enum err err = cn_fence_check(core, chain, admission);
+    if (err == ERR_OK && admission->is_import)
+        err = cn_import_condition(core, chain, admission);
     if (err != ERR_OK)
         return err;
     switch ((enum wire_put_step)put->step) {
@@ -129,11 +149,10 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
     case WIRE_PUT_COMPLETE:
         return cn_decide_complete(core, chain, admission, newest, ret_manifest);
     case WIRE_PUT_RESTAMP:
-        return cn_decide_restamp(admission, newest, put->keep_mtime);
     case WIRE_PUT_AMEND:
-        return cn_decide_amend(core, chain, admission, id, put->keep_mtime, newest, ret_older);
     case WIRE_PUT_PROTECT:
-        return decide_protect(core, chain, admission, id, newest, ret_older);
+    case WIRE_PUT_REWRAP:
+        return decide_kept(core, chain, admission, put, newest, ret_older);
     case WIRE_PUT_APPEND:
         err = decide_value(core, chain, admission, newest);
         return err == ERR_OK ? cn_decide_append(core, chain, admission, newest, ret_manifest) : err;
@@ -143,8 +162,9 @@ static enum err decide(struct cn_core *core, const struct cn_chain *chain,
 
 static bool needs_newest(const struct cn_core *core, const struct wire_put *put)
 {
-    return put->condition != WIRE_CONDITION_NONE || put->step == WIRE_PUT_OPEN ||
-           put->step == WIRE_PUT_APPEND || cn_step_keeps_value(put->step) ||
+    return put->condition != WIRE_CONDITION_NONE || put->source_id.length > 0 ||
+           put->step == WIRE_PUT_OPEN || put->step == WIRE_PUT_APPEND ||
+           cn_step_keeps_value(put->step) ||
            cn_bucket_versioning(core, put->bucket) != WIRE_VERSIONING_OFF ||
            cn_quota_concerns(core, put->bucket);
 }
@@ -154,7 +174,7 @@ static bool has_room(struct cn_core *core, const struct cn_chain *chain,
                      const struct cn_object_state *newest)
 {
     if (!cn_quota_concerns(core, put->bucket) || put->step == WIRE_PUT_AMEND ||
-        put->step == WIRE_PUT_PROTECT)
+        put->step == WIRE_PUT_PROTECT || put->step == WIRE_PUT_REWRAP)
         return true;
     return put->step == WIRE_PUT_RESTAMP ? cn_quota_admits(core, chain, admission, newest)
                                          : cn_version_has_room(core, chain, admission, newest);
@@ -183,7 +203,13 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
     if (manifest != NULL)
         admission->payload = manifest;
     admission->update.outcome = err;
-    if (!core->is_dead && (err != ERR_OK || has_room(core, chain, admission, put, &newest))) {
+    if (err != ERR_OK)
+        admission->update.version_id = (struct origin){0};
+    if (err == ERR_BUSY) {
+        cn_refuse(core, admission->conn, admission->request, err, NULL,
+                  "too many versions of the key were removed just now");
+    } else if (!core->is_dead &&
+               (err != ERR_OK || has_room(core, chain, admission, put, &newest))) {
         if (err == ERR_OK) {
             cn_version_of_put(core, chain, admission, put->step, &newest);
             cn_retention_assign(core, &admission->update, put);
@@ -229,10 +255,11 @@ static void set_body(struct cn_update *update, const struct wire_put *put)
 }
 
 /* By enum wire_put_step; uploads that are not complete change no object. */
-static const uint8_t change_of[WIRE_PUT_APPEND + 1] = {
+static const uint8_t change_of[WIRE_PUT_REWRAP + 1] = {
     [WIRE_PUT_VALUE] = WIRE_CHANGE_PUT,         [WIRE_PUT_COMPLETE] = WIRE_CHANGE_COMPLETED,
     [WIRE_PUT_RESTAMP] = WIRE_CHANGE_RESTAMPED, [WIRE_PUT_AMEND] = WIRE_CHANGE_RESTAMPED,
     [WIRE_PUT_PROTECT] = WIRE_CHANGE_PROTECTED, [WIRE_PUT_APPEND] = WIRE_CHANGE_APPENDED,
+    [WIRE_PUT_REWRAP] = WIRE_CHANGE_RESTAMPED,
 };
 
 /* A version never changes its bytes, and owns its chunks alone (R53). */
@@ -274,6 +301,8 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
                    .token = put->token},
     };
     set_body(&admission.update, put);
+    if (put->source_id.length > 0)
+        cn_import_begin(&admission, put->source_id, put->mtime_ms, put->is_null);
     if (!cn_admit_key(core, &admission))
         return;
     enum err err = check_shape(put, buf_slice(admission.payload));
@@ -291,6 +320,8 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
         return;
     bool is_append = put->step == WIRE_PUT_APPEND;
     if ((is_append && !may_append(core, &admission)) ||
+        (admission.is_import && !cn_import_admits(core, &admission)) ||
+        (put->step == WIRE_PUT_REWRAP && !cn_admit_level(core, &admission, FEATURES_REWRAP)) ||
         !cn_retention_admits(core, &admission, put->bypass, put))
         return;
     bool is_inline = (put->step == WIRE_PUT_VALUE || is_append) && id128_is_none(put->upload);

@@ -13,7 +13,8 @@ static const struct origin above_all = {UINT64_MAX, UINT64_MAX};
 
 bool cn_step_keeps_value(unsigned step)
 {
-    return step == WIRE_PUT_RESTAMP || step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT;
+    return step == WIRE_PUT_RESTAMP || step == WIRE_PUT_AMEND || step == WIRE_PUT_PROTECT ||
+           step == WIRE_PUT_REWRAP;
 }
 
 uint8_t cn_version_kind(const struct cn_core *core, uint64_t bucket)
@@ -29,6 +30,14 @@ uint8_t cn_version_kind(const struct cn_core *core, uint64_t bucket)
     return WIRE_VERSION_THERE; /* a later release's: what keeps most */
 }
 
+uint8_t cn_new_version_kind(const struct cn_core *core, const struct cn_admission *admission)
+{
+    uint8_t kind = cn_version_kind(core, admission->update.bucket);
+    if (kind == 0 || !admission->is_import)
+        return kind;
+    return admission->imports_null ? WIRE_VERSION_THERE | WIRE_VERSION_NULL : WIRE_VERSION_THERE;
+}
+
 /* The update carries the value of this version. `ret_value` is in its body. */
 static void take_value(struct cn_admission *admission, const struct cn_object_state *version,
                        struct cn_value *ret_value)
@@ -38,15 +47,17 @@ static void take_value(struct cn_admission *admission, const struct cn_object_st
     admission->payload = version->payload;
     admission->has_corrupt_value |= cn_object_state_is_corrupt(version);
     admission->mtime_ms = version->mtime_ms;
+    admission->update.source_id = version->source_id;
 }
 
 /* The bytes that a new value frees: in a bucket with versions those of the null version that it may
  * replace. */
 static enum err look_up_replaced(struct cn_core *core, const struct cn_chain *chain,
-                                 const struct cn_update *update,
+                                 const struct cn_admission *admission,
                                  const struct cn_object_state *newest, uint64_t *ret_size)
 {
-    uint8_t kind = cn_version_kind(core, update->bucket);
+    const struct cn_update *update = &admission->update;
+    uint8_t kind = cn_new_version_kind(core, admission);
     bool replaces_null = (kind & WIRE_VERSION_NULL) != 0;
     bool is_plain = newest->exists && newest->kind == 0;
     *ret_size = kind == 0 || (replaces_null && is_plain) ? newest->size : 0;
@@ -65,7 +76,7 @@ bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_admission *admission, const struct cn_object_state *newest)
 {
     struct cn_object_state replaced = {.exists = newest->exists};
-    enum err err = look_up_replaced(core, chain, &admission->update, newest, &replaced.size);
+    enum err err = look_up_replaced(core, chain, admission, newest, &replaced.size);
     if (err == ERR_OK)
         return cn_quota_admits(core, chain, admission, &replaced);
     cn_disk_failed(core, err);
@@ -99,7 +110,7 @@ void cn_version_of_put(struct cn_core *core, struct cn_chain *chain, struct cn_a
                        unsigned step, const struct cn_object_state *newest)
 {
     struct cn_update *update = &admission->update;
-    uint8_t kind = cn_version_kind(core, update->bucket);
+    uint8_t kind = cn_new_version_kind(core, admission);
     bool is_restamp = cn_step_keeps_value(step);
     if (update->kind != WIRE_ENTRY_PUT || (kind == 0 && !(is_restamp && newest->kind != 0)))
         return;

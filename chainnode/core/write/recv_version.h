@@ -8,6 +8,8 @@
 bool cn_step_keeps_value(unsigned step);
 /* What a new value or a delete marker is: WIRE_VERSION_*; 0 without versioning. */
 uint8_t cn_version_kind(const struct cn_core *core, uint64_t bucket);
+/* The same for this update: an import chooses whether it is the null version (R73). */
+uint8_t cn_new_version_kind(const struct cn_core *core, const struct cn_admission *admission);
 /* cn_quota_admits for a new value, or a chunk of one: what stays as an older version frees nothing.
  */
 bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,

@@ -36,6 +36,8 @@ struct cn_admission {
     struct origin fence;    /* with this token (R57) */
     uint64_t session_owner; /* who sent it (R63) */
     bool has_corrupt_value; /* it would copy a stored value that fails its checksum */
+    bool is_import;         /* `match` is then the entry that made the newest version (R73) */
+    bool imports_null;      /* the import makes the null version */
 };
 
 /* At the head: the leases of the claims to its locks, in this epoch (R57). */

@@ -47,6 +47,9 @@ static void fill_put(struct cl_core *core, const struct op *op, uint64_t epoch,
         .lock = op->in.lock,
         .fence = op->in.fence,
         .cause = op->in.cause,
+        .source_id = op->in.source_id,
+        .mtime_ms = op->in.mtime_ms,
+        .is_null = op->in.is_null,
     };
 }
 
@@ -80,6 +83,9 @@ static void fill_delete(struct cl_core *core, const struct op *op, uint64_t epoc
         .lock = op->in.lock,
         .fence = op->in.fence,
         .cause = op->in.cause,
+        .source_id = op->in.source_id,
+        .mtime_ms = op->in.mtime_ms,
+        .is_null = op->in.is_null,
     };
 }
 

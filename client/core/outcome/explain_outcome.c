@@ -78,6 +78,14 @@ bool explain_outcome(const struct op *op, const struct cl_result *result, struct
                     BOUND_LOCK_CLAIMS);
     else if (was_refused)
         return false;
+    else if (err == ERR_CONDITION && op->in.source_id.length > 0)
+        text_append(text, "the key's newest version is not the one that the import follows; list "
+                          "its versions again");
+    else if (err == ERR_INVALID && op->in.step == WIRE_PUT_REWRAP)
+        text_append(text, "the version is not encrypted under a gateway's key");
+    else if (err == ERR_TOO_LARGE && op->in.step == WIRE_PUT_REWRAP)
+        text_append(text, "the version is locked, and its metadata has no room for another wrap; "
+                          "remove tags, or keep the old key");
     else if (err == ERR_TOO_LARGE && is_append)
         text_append(text,
                     "the object has %u parts, which is the limit (each record of more than %u "

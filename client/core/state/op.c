@@ -49,7 +49,7 @@ struct op *op_new(struct cl_core *core, const struct cl_submit *submit)
     op->in = *submit;
     op->memory = mem_alloc(submit->bucket.length + submit->key.length + submit->meta.length +
                            submit->start_after.length + submit->delimiter.length +
-                           submit->text.length + submit->lock.length);
+                           submit->text.length + submit->lock.length + submit->source_id.length);
     char *cursor = op->memory;
     op->in.bucket = keep(&cursor, submit->bucket);
     op->in.key = keep(&cursor, submit->key);
@@ -58,6 +58,7 @@ struct op *op_new(struct cl_core *core, const struct cl_submit *submit)
     op->in.delimiter = keep(&cursor, submit->delimiter);
     op->in.text = keep(&cursor, submit->text);
     op->in.lock = keep(&cursor, submit->lock);
+    op->in.source_id = keep(&cursor, submit->source_id);
     op->in.payload = buf_ref(submit->payload);
     op->submitted_us = core->now_us;
     op->next_us = CL_NEVER;

@@ -20,6 +20,9 @@ static enum err check_put(const struct cl_submit *in, const char **ret_why)
         in->step != WIRE_PUT_PROTECT)
         return refuse(ret_why, ERR_INVALID,
                       "only a put or the completion of an upload takes a retention or legal hold");
+    if (in->source_id.length > 0 && in->step != WIRE_PUT_VALUE && in->step != WIRE_PUT_COMPLETE)
+        return refuse(ret_why, ERR_INVALID,
+                      "only a put, a completion or a delete can be an import");
     if (in->step == WIRE_PUT_APPEND && in->size == 0)
         return refuse(ret_why, ERR_INVALID, "a record has at least one byte");
     switch (in->step) {
@@ -46,6 +49,7 @@ static enum err check_put(const struct cl_submit *in, const char **ret_why)
     case WIRE_PUT_OPEN:
     case WIRE_PUT_RESTAMP:
     case WIRE_PUT_PROTECT:
+    case WIRE_PUT_REWRAP:
         return ERR_OK;
     case WIRE_PUT_AMEND:
         break; /* a RESTAMP with an id becomes one */
@@ -93,7 +97,7 @@ static enum err check_keyed(const struct cl_submit *in, const char **ret_why)
     if (in->meta.length > BOUND_META_BYTES)
         return refuse(ret_why, ERR_TOO_LARGE, "the metadata is larger than 8192 bytes");
     if (!origin_is_none(in->id) && in->kind == CL_OP_PUT && in->step != WIRE_PUT_RESTAMP &&
-        in->step != WIRE_PUT_PROTECT)
+        in->step != WIRE_PUT_REWRAP && in->step != WIRE_PUT_PROTECT)
         return refuse(ret_why, ERR_INVALID, "a new version gets its id from the cluster");
     if (!origin_is_none(in->id) && in->kind == CL_OP_DELETE &&
         in->condition != WIRE_CONDITION_NONE && in->condition != WIRE_CONDITION_MATCH)
@@ -158,6 +162,10 @@ uint32_t submit_features(const struct cl_submit *in)
 {
     bool is_put = in->kind == CL_OP_PUT || in->kind == CL_OP_STAGE;
     uint32_t admin_op = in->kind == CL_OP_ADMIN ? in->admin_op : 0;
+    if (in->source_id.length > 0)
+        return FEATURES_IMPORT;
+    if (is_put && in->step == WIRE_PUT_REWRAP)
+        return FEATURES_REWRAP;
     if (in->kind == CL_OP_LOCK || in->want_lock ||
         ((is_put || in->kind == CL_OP_DELETE) && !origin_is_none(in->fence)))
         return FEATURES_LOCKS;

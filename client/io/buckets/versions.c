@@ -63,6 +63,23 @@ struct pages {
     bool is_unknown; /* a node has told of objects instead */
 };
 
+/* The layout of an item is fixed, so its source id follows the NUL of its key. */
+static char *copy_key_and_source_id(const struct wire_list_item *item)
+{
+    char *both = mem_calloc(1, item->key.length + item->source_id.length + 2);
+    if (item->key.length > 0)
+        memcpy(both, item->key.data, item->key.length);
+    if (item->source_id.length > 0)
+        memcpy(both + item->key.length + 1, item->source_id.data, item->source_id.length);
+    return both;
+}
+
+const char *catena_version_source_id(const struct catena_version_item *item)
+{
+    const char *source_id = item->key + item->key_length + 1;
+    return source_id[0] == '\0' ? NULL : source_id;
+}
+
 static void add_item(struct catena_versions *all, const struct wire_list_item *from)
 {
     if ((all->count & (all->count - 1)) == 0) /* grow at powers of two */
@@ -70,7 +87,7 @@ static void add_item(struct catena_versions *all, const struct wire_list_item *f
             mem_realloc(all->items, (all->count == 0 ? 1 : all->count * 2) * sizeof *all->items);
     struct catena_version_item *item = &all->items[all->count++];
     *item = (struct catena_version_item){
-        .key = bytes_copy(from->key.data, from->key.length),
+        .key = copy_key_and_source_id(from),
         .key_length = from->key.length,
         .size = from->size,
         .version = version_of(from->version),

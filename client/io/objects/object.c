@@ -196,6 +196,26 @@ enum catena_status catena_restamp(struct catena_client *client, const char *buck
     return run_simple(client, restamp, bucket, key, key_length, options, ret_info);
 }
 
+enum catena_status catena_rewrap(struct catena_client *client, const char *bucket, const void *key,
+                                 size_t key_length, const uint8_t wrap[CATENA_WRAP_BYTES],
+                                 const struct catena_op_options *options,
+                                 struct catena_info *ret_info)
+{
+    if (ret_info != NULL)
+        *ret_info = (struct catena_info){0};
+    enum catena_status status = target_check(bucket, key, key_length, options);
+    if (status != CATENA_OK)
+        return status;
+    struct catena_op_options all = options_whole(options);
+    if (wrap == NULL || all.condition != CATENA_IF_VERSION || all.meta_length > 0)
+        return fail_text(CATENA_INVALID,
+                         "%s: a re-wrap takes a wrap, CATENA_IF_VERSION and no metadata", bucket);
+    all.meta = wrap;
+    all.meta_length = CATENA_WRAP_BYTES;
+    struct simple rewrap = {.kind = CL_OP_PUT, .step = WIRE_PUT_REWRAP};
+    return run_simple(client, rewrap, bucket, key, key_length, &all, ret_info);
+}
+
 /* ---- asynchronous ---- */
 
 struct async {

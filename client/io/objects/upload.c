@@ -146,6 +146,7 @@ static void stage_chunk(struct upload *upload, struct buf *chunk)
     /* The writer may replace its options while this call is in the queue. */
     stage->call.submit.meta = (struct slice){0};
     stage->call.submit.lock = (struct slice){0};
+    stage->call.submit.source_id = (struct slice){0};
     stage->call.submit.upload = upload->id;
     stage->call.submit.index = upload->next_index++;
     stage->call.submit.payload = chunk;
@@ -269,6 +270,7 @@ static void fill_abort(struct upload *upload, struct cl_submit *submit)
     target_fill(&upload->target, submit);
     submit->kind = CL_OP_ABORT;
     submit->meta = (struct slice){0};
+    submit->source_id = (struct slice){0};
     submit->upload = upload->id;
     submit->deadline_us = engine_now_us() + ABORT_US;
 }

@@ -1,7 +1,7 @@
 # Programs that use catena.h against a real cluster.
 
 # Retention, watches, locks and appends.
-integration_program(library_test appends.c harness.c locks.c main.c versions.c watches.c ${lib}/cluster.c ${lib}/history.c
+integration_program(library_test appends.c harness.c imports.c locks.c main.c versions.c watches.c ${lib}/cluster.c ${lib}/history.c
                     LIBS catena_client_io Threads::Threads)
 integration_script(library ${helpers}/library_test 300 ${bin} calm)
 integration_script(library_failures ${helpers}/library_test 900 long ${bin} failures)

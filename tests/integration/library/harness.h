@@ -35,7 +35,8 @@ struct test_case {
 #function, function, true                                                                  \
     }
 
-extern const struct test_case append_cases[], lock_cases[], version_cases[], watch_cases[];
+extern const struct test_case append_cases[], import_cases[], lock_cases[], version_cases[],
+    watch_cases[];
 /* locks.c: this program as a process of its own that holds a lock. Returns its exit status. */
 int paused_holder_main(const char *masters, const char *bucket);
 

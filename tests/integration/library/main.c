@@ -1,11 +1,11 @@
 /* library_test BIN calm|failures [WORD]: the cases whose names have WORD, or all. */
 #include "tests/integration/library/harness.h"
 
-static bool has_level_5(struct catena_client *client)
+static bool has_level_9(struct catena_client *client)
 {
     struct catena_cluster *map;
     OK(catena_cluster_get(client, &map));
-    bool has = map->features >= 5;
+    bool has = map->features >= 9;
     catena_cluster_free(map);
     return has;
 }
@@ -24,7 +24,7 @@ static void run_case(struct scene *scene, const struct test_case *test, unsigned
 int main(int argc, char **argv)
 {
     static const struct test_case *const lists[] = {watch_cases, lock_cases, append_cases,
-                                                    version_cases};
+                                                    version_cases, import_cases};
     if (argc == 4 && strcmp(argv[1], "--holder") == 0)
         return paused_holder_main(argv[2], argv[3]);
     if (argc < 3 || (strcmp(argv[2], "calm") != 0 && strcmp(argv[2], "failures") != 0))
@@ -35,7 +35,7 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < CLIENTS; i++)
         scene.clients[i] = cluster_client(&cluster, PATIENCE_MS);
     scene.client = scene.clients[0];
-    EVENTUALLY(has_level_5(scene.client));
+    EVENTUALLY(has_level_9(scene.client));
     unsigned count = 0;
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
         for (const struct test_case *test = lists[i]; test->name != NULL; test++)

@@ -20,7 +20,7 @@ catena_unit_test(chain_versions LIBS catena_chain_world catena_test_census)
 add_library(catena_chain_fixture STATIC lib/fixture.c)
 target_link_libraries(catena_chain_fixture PUBLIC catena_chain_world PkgConfig::CHECK)
 foreach(name chain_retention chain_history chain_locks chain_append chain_jobs chain_sessions
-             chain_chunk_repair chain_record_repair)
+             chain_chunk_repair chain_record_repair chain_import chain_rewrap)
   catena_unit_test(${name} LIBS catena_chain_fixture)
 endforeach()
 catena_unit_test(chain_rules LIBS catena_chain_world)

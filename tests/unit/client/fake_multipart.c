@@ -149,6 +149,7 @@ enum err fake_step(struct fake_cluster *c, const struct wire_message *in)
         return restamp(c, &in->u.put);
     case WIRE_PUT_VALUE:
     case WIRE_PUT_PROTECT:
+    case WIRE_PUT_REWRAP:
     case WIRE_PUT_APPEND:
     case WIRE_PUT_AMEND:
         break;

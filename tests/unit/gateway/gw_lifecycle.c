@@ -218,6 +218,8 @@ START_TEST(old_versions_end_after_their_days_but_for_the_newest_of_them)
     ck_assert_uint_eq(removal_of(version), 4ull * DAY);
     version.is_marker = true; /* one among them */
     ck_assert_uint_eq(removal_of(version), 4ull * DAY);
+    version.object.mtime_ms = 5ull * DAY; /* an import with an older time replaced it */
+    ck_assert_uint_eq(removal_of(version), 8ull * DAY);
     version.newer = 1;
     ck_assert(removal_of(version) == UINT64_MAX);
     version = (struct gw_lifecycle_version){.is_newest = true, .newer = 2};

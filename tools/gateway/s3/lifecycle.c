@@ -79,9 +79,12 @@ uint64_t gw_lifecycle_expiry(const struct gw_lifecycle *lifecycle,
 static uint64_t removal_by(const struct gw_lifecycle_rule *rule,
                            const struct gw_lifecycle_version *version, uint64_t day_ms)
 {
+    /* An imported version may be older than the one that it replaced (R73). */
+    uint64_t made_ms = version->object.mtime_ms;
+    uint64_t replaced_ms = version->replaced_ms > made_ms ? version->replaced_ms : made_ms;
     if (!version->is_newest)
         return rule->noncurrent_days > 0 && version->newer >= rule->noncurrent_kept
-                   ? after_days(version->replaced_ms, rule->noncurrent_days, day_ms)
+                   ? after_days(replaced_ms, rule->noncurrent_days, day_ms)
                    : UINT64_MAX;
     if (!version->is_marker || !version->is_alone)
         return UINT64_MAX;

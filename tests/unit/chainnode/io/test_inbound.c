@@ -441,6 +441,9 @@ START_TEST(only_an_owner_lifts_a_protection)
     const struct wire_message lifting[] = {
         {.type = WIRE_DELETE, .u.delete.bypass = true},
         {.type = WIRE_PUT, .u.put.bypass = true},
+        {.type = WIRE_PUT, .u.put.step = WIRE_PUT_REWRAP},
+        {.type = WIRE_PUT, .u.put.source_id = slice_of_text("1")},
+        {.type = WIRE_DELETE, .u.delete.source_id = slice_of_text("1")},
         {.type = WIRE_PUT, .u.put.protection = WIRE_PROTECT_SET_HOLD},
     };
     const struct wire_message holding = {
