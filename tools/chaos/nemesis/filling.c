@@ -136,6 +136,23 @@ static bool keeps_versions(struct rig *rig, void *context)
            CATENA_OK;
 }
 
+static bool sets_rebalance(struct rig *rig, void *context)
+{
+    const bool *is_on = context;
+    enum catena_status status = catena_admin_set(rig->client, "rebalance", *is_on);
+    return status == CATENA_OK || status == CATENA_UNSUPPORTED;
+}
+
+/* Rebalancing would move the replicas off a disk before it is full (R72). */
+static bool fill_in_place(struct rig *rig, struct filling *filling)
+{
+    bool is_full =
+        rig_until(rig, PROBE_LIMIT_US, sets_rebalance, &(bool){false}) && fill(rig, filling);
+    (void)rig_expect(rig, PROMISE_ORDERS, rig_until(rig, LIMIT_US, sets_rebalance, &(bool){true}),
+                     "rebalancing cannot be switched on again: %s", catena_error_text());
+    return is_full;
+}
+
 void filling_run(struct rig *rig, uint32_t first_node)
 {
     bool with_versions = prng_once_in(&rig->prng, 3);
@@ -147,7 +164,7 @@ void filling_run(struct rig *rig, uint32_t first_node)
     rig_defer_beside(rig, true);
     bool is_ready = probe_make_bucket(rig, filling.bucket) &&
                     (!with_versions || rig_until(rig, PROBE_LIMIT_US, keeps_versions, &filling));
-    bool is_full = is_ready && fill(rig, &filling);
+    bool is_full = is_ready && fill_in_place(rig, &filling);
     rig_defer_beside(rig, false);
     if (is_full) {
         rig_say(rig, "%s, %llu MiB of %s %s", first_node == 1 ? "all servers" : rig->small->name,

@@ -55,6 +55,7 @@ static void set_server_command(struct rig *rig, struct host *host, const char *f
         "--masters",
         is_master ? founders : rig->masters,
         is_master ? "--bootstrap" : "--purge-grace=5s",
+        is_master ? NULL : "--weight=100", /* by capacity, a small disk would get no replica */
         NULL,
     };
     host_set_command(host, arguments);
