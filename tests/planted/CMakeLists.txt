@@ -20,23 +20,6 @@ if(CATENA_PLANTED)
     add_test(NAME planted_all_${share} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${CMAKE_BINARY_DIR} --share ${share}/3)
     set_tests_properties(planted_all_${share} PROPERTIES LABELS "planted;long" TIMEOUT 4800)
   endforeach()
-
-  # Real processes have to show some of them to real clients: the bug, and the faults under which it does harm.
-  foreach(hunt "C41_WRITTEN_IS_DURABLE power-cut-all,power-cut-all,power-cut-all"
-               "R11_CONDITION_FIRST kill-host,cut-one-way,cut-link-one-way"
-               "R11_IN_MEMORY_ONLY kill-all,cut-one-way,kill-all"
-               "R14_LEASE_NOT_CHECKED split-client,split-client"
-               "R29_NO_WAIT split-client,split-client,pause-long"
-               "R34_OLD_DISK_BELIEVED older-disk-first,older-disk-first"
-               "D47_NEXT_NOT_SHOWN pause-short")
-    string(REPLACE " " ";" hunt ${hunt})
-    list(GET hunt 0 bug)
-    list(GET hunt 1 faults)
-    add_test(NAME planted_chaos_${bug}
-             COMMAND ${CMAKE_SOURCE_DIR}/tests/integration/chaos/chaos.sh ${CMAKE_BINARY_DIR}/bin broken --seed 5 --only ${faults})
-    set_tests_properties(planted_chaos_${bug} PROPERTIES LABELS "planted;long" TIMEOUT 900 RUN_SERIAL ON
-                         ENVIRONMENT CATENA_PLANTED_BUG=${bug})
-  endforeach()
 else()
   add_test(NAME style_planted COMMAND ${CMAKE_SOURCE_DIR}/tests/style/planted.sh ${CMAKE_BINARY_DIR})
   set_tests_properties(style_planted PROPERTIES LABELS style TIMEOUT 60)

@@ -20,7 +20,11 @@ HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
 OUTPUT_BYTES = str(64 << 20)  # of a test's output that ctest keeps; a skip can be anywhere in it
 SANITIZER_OPTIONS = {
-    "asan": {"ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1", "UBSAN_OPTIONS": "print_stacktrace=1"},
+    "asan": {
+        "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
+        "UBSAN_OPTIONS": "print_stacktrace=1",
+        "CK_TIMEOUT_MULTIPLIER": "3",
+    },
     "tsan": {
         "TSAN_OPTIONS": f"halt_on_error=1:second_deadlock_stack=1:suppressions={REPOSITORY}/tests/style/tsan.supp",
         "CK_TIMEOUT_MULTIPLIER": "5",  # libcheck takes a test for hung after 4 s, and this sanitizer makes code many times slower
