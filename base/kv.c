@@ -146,7 +146,7 @@ void kv_scan_seek(struct kv_scan *scan, struct slice key)
 enum err kv_scan_end(struct kv_scan *scan)
 {
     if (scan->err == ERR_OK)
-        scan->err = scan->kv->ops->iterator_err(scan->iterator);
+        scan->err = kv_iterator_err(scan->kv, scan->iterator);
     scan->kv->ops->iterator_free(scan->iterator);
     return scan->err;
 }

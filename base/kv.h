@@ -72,14 +72,27 @@ struct kv_ops {
 struct kv {
     const struct kv_ops *ops;
     void *context;
+    bool *has_io_error; /* if not NULL, every read below that returns ERR_IO sets it */
 };
+
+static inline enum err kv_note_err(const struct kv *kv, enum err err)
+{
+    if (err == ERR_IO && kv->has_io_error != NULL)
+        *kv->has_io_error = true;
+    return err;
+}
+
+static inline enum err kv_iterator_err(const struct kv *kv, struct kv_iterator *iterator)
+{
+    return kv_note_err(kv, kv->ops->iterator_err(iterator));
+}
 
 /* *ret_value is NULL when the key is not there, and after an error. */
 static inline enum err kv_get(const struct kv *kv, unsigned family, struct slice key,
                               struct buf **ret_value)
 {
     *ret_value = NULL;
-    return kv->ops->get(kv->context, family, key, ret_value);
+    return kv_note_err(kv, kv->ops->get(kv->context, family, key, ret_value));
 }
 
 static inline struct kv_iterator *kv_iterate(const struct kv *kv, unsigned family,
@@ -102,8 +115,8 @@ static inline enum err kv_get_head(const struct kv *kv, unsigned family, struct 
     *ret_head = NULL;
     *ret_rest = (struct kv_rest){0};
     return kv->ops->get_head != NULL
-               ? kv->ops->get_head(kv->context, family, key, ret_head, ret_rest)
-               : kv->ops->get(kv->context, family, key, ret_head);
+               ? kv_note_err(kv, kv->ops->get_head(kv->context, family, key, ret_head, ret_rest))
+               : kv_get(kv, family, key, ret_head);
 }
 
 static inline struct kv_iterator *kv_iterate_heads(const struct kv *kv, unsigned family,

@@ -68,6 +68,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     if (core->options.key_log_bytes_max == 0)
         core->options.key_log_bytes_max = CN_KEY_LOG_BYTES;
     core->kv = *kv;
+    core->kv.has_io_error = &core->has_io_error;
     core->content_seed = content_sum_seed(&options->cluster);
     prng_init(&core->prng, seed);
     list_init(&core->active);
@@ -289,6 +290,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     cn_entries_bury(core);
     if (core->is_dead)
         return;
+    uint32_t first_effect = effects->count;
     core->effects = effects;
     core->now_us = event->now_us;
     if (event->wall_ms != 0)
@@ -341,6 +343,11 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     }
     if (core->are_peers_stale && !core->is_dead)
         cn_peers_refresh(core);
+    if (core->has_io_error && !core->is_dead) {
+        /* The step may have taken an unreadable record for an absent one. */
+        cn_effects_truncate(effects, first_effect);
+        cn_disk_failed(core, ERR_IO);
+    }
 }
 
 uint64_t cn_core_deadline_us(const struct cn_core *core)

@@ -22,7 +22,7 @@ static enum err walk(const struct kv *kv, uint32_t from, uint32_t most, uint32_t
         *ret_chain = bytes_get_u32(key.data + key.length - 4);
         (*ret_count)++;
     }
-    enum err err = kv->ops->iterator_err(rows);
+    enum err err = kv_iterator_err(kv, rows);
     kv->ops->iterator_free(rows);
     return err;
 }

@@ -132,7 +132,7 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
     if (is_damaged && (used == 0 || ret_next->length == 0))
         err = ERR_CORRUPT;
     if (err == ERR_OK)
-        err = core->kv.ops->iterator_err(rows);
+        err = kv_iterator_err(&core->kv, rows);
     if (is_lenient && is_damaged && key.length < CN_KEY_BYTES_MAX)
         end_behind(key, ret_next);
     if (is_lenient && err == ERR_CORRUPT)

@@ -389,7 +389,7 @@ enum err cn_verifier_step(struct cn_verifier *verifier, uint32_t rows_max, bool 
             take_row(verifier, family, key, value);
         else if (kv_iterator_pass_damaged(&verifier->kv, verifier->rows, &key))
             take_unreadable(verifier, family, key);
-        else if ((err = verifier->kv.ops->iterator_err(verifier->rows)) == ERR_CORRUPT)
+        else if ((err = kv_iterator_err(&verifier->kv, verifier->rows)) == ERR_CORRUPT)
             err = pass_gap(verifier, family);
         else if (err == ERR_OK)
             end_family(verifier);

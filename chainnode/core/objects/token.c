@@ -28,8 +28,8 @@ static enum err read_row(struct cn_core *core, const struct cn_update *update,
     enum err err = ERR_NOT_FOUND;
     while (err != ERR_CORRUPT && core->kv.ops->iterator_next(rows, &key, &value))
         err = cn_token_row_decode(value, ret_row) ? ERR_OK : ERR_CORRUPT; /* the newest */
-    if (core->kv.ops->iterator_err(rows) != ERR_OK)
-        err = core->kv.ops->iterator_err(rows);
+    if (kv_iterator_err(&core->kv, rows) != ERR_OK)
+        err = kv_iterator_err(&core->kv, rows);
     core->kv.ops->iterator_free(rows);
     return err;
 }
@@ -82,8 +82,8 @@ void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_upda
             break;
         update->token_floor = chain->token_floor = age.lsn + 1;
     }
-    if (core->kv.ops->iterator_err(rows) != ERR_OK)
-        cn_disk_failed(core, core->kv.ops->iterator_err(rows));
+    if (kv_iterator_err(&core->kv, rows) != ERR_OK)
+        cn_disk_failed(core, kv_iterator_err(&core->kv, rows));
     core->kv.ops->iterator_free(rows);
 }
 

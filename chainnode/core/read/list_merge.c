@@ -176,7 +176,7 @@ static bool advance(struct merge *merge, struct source *source)
 {
     if (next_row(merge, source))
         return true;
-    enum err err = source->rows == NULL ? ERR_OK : merge->core->kv.ops->iterator_err(source->rows);
+    enum err err = source->rows == NULL ? ERR_OK : kv_iterator_err(&merge->core->kv, source->rows);
     if (err == ERR_OK)
         err = source->err;
     if (err == ERR_OK)

@@ -65,7 +65,7 @@ enum err cn_parts_scan(struct cn_core *core, const struct wire_parts_list *list,
         }
     }
     if (err == ERR_OK)
-        err = core->kv.ops->iterator_err(rows);
+        err = kv_iterator_err(&core->kv, rows);
     core->kv.ops->iterator_free(rows);
     if (err != ERR_OK)
         cn_unreadable(core, cn_chain_get(core, list->chain), true, err);

@@ -43,7 +43,7 @@ static void advance(struct cn_version_walk *walk, struct range *range)
         if (!range->has_row)
             walk->err = ERR_CORRUPT;
     } else if (walk->err == ERR_OK) {
-        walk->err = walk->kv->ops->iterator_err(range->rows);
+        walk->err = kv_iterator_err(walk->kv, range->rows);
     }
 }
 

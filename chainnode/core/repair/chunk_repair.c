@@ -90,10 +90,6 @@ void cn_recv_chunk_fetch(struct cn_core *core, const struct cn_event *event)
     bool has_chain = chain != NULL && chain->is_on_disk;
     struct buf *record = NULL;
     enum err err = has_chain ? cn_chunk_read(&core->kv, name, &record) : ERR_NOT_FOUND;
-    if (err != ERR_OK && err != ERR_CORRUPT && err != ERR_NOT_FOUND) {
-        cn_disk_failed(core, err); /* an empty answer would count towards a loss */
-        return;
-    }
     if (err == ERR_CORRUPT && cn_is_serving(chain))
         (void)cn_bad_add(core, chain, name.upload, name.index);
     if (err != ERR_OK)

@@ -36,7 +36,7 @@ static void refuse(struct cn_core *core, const struct cn_event *event, enum err 
 /* ---- the list of copies ---- */
 
 /* From the stored counts (R46): current objects, and the bytes of all versions. */
-static void count_objects(struct cn_core *core, const struct cn_chain *chain,
+static void count_objects(const struct cn_core *core, const struct cn_chain *chain,
                           struct wire_copy *copy)
 {
     struct cn_key from = cn_key_count(chain->id, 0);
@@ -54,15 +54,12 @@ static void count_objects(struct cn_core *core, const struct cn_chain *chain,
         copy->bytes += count.bytes;
     }
     bool is_empty = !chain->content.is_relative && chain->content.sum.rows == 0;
-    enum err err = kv_scan_end(&rows);
-    if (err != ERR_OK && err != ERR_CORRUPT)
-        cn_disk_failed(core, err);
-    if (err != ERR_OK || chain->is_syncing || (chain->counts.id == 0 && !is_empty))
+    if (kv_scan_end(&rows) != ERR_OK || chain->is_syncing || (chain->counts.id == 0 && !is_empty))
         copy->flags |= WIRE_COPY_UNCOUNTED;
 }
 
 /* A copy from before a split still has the keys that were copied out of it. */
-static void subtract_shares(struct cn_core *core, const struct cn_chain *chain,
+static void subtract_shares(const struct cn_core *core, const struct cn_chain *chain,
                             struct wire_copy *copy)
 {
     uint32_t splits = cn_copy_splits(core, chain);
@@ -88,7 +85,7 @@ static void subtract_shares(struct cn_core *core, const struct cn_chain *chain,
 
 /* False: the node serves the chain from an intact replica, or has nothing of it that is not listed
  * as set aside. */
-static bool describe_stale(struct cn_core *core, const struct cn_chain *chain,
+static bool describe_stale(const struct cn_core *core, const struct cn_chain *chain,
                            struct wire_copy *ret_copy)
 {
     if (chain == NULL || (cn_is_serving(chain) && !chain->proof.is_rotten) || chain->is_half ||
@@ -212,6 +209,7 @@ static void read_next(struct cn_core *core, const struct cn_event *event,
     struct cn_walk walk = {
         .family = CN_FAMILY_OBJECTS, .cursor = &from, .take = take_first, .context = &found};
     if (cn_walk_readable(core, ask->number, &walk) != ERR_OK) {
+        core->has_io_error = false; /* the operator is told, and may rescue the rest */
         buf_unref(found.payload);
         refuse(core, event, ERR_CORRUPT, "a record of the set-aside copy cannot be read");
         return;
@@ -231,6 +229,7 @@ static void read_chunk(struct cn_core *core, const struct cn_event *event)
     struct buf *bytes;
     uint64_t checksum;
     if (cn_chunk_read_bytes(&core->kv, name, &bytes, &checksum) != ERR_OK) {
+        core->has_io_error = false; /* the operator is told, and may rescue the rest */
         refuse(core, event, ERR_CORRUPT, "a chunk of the object is missing or corrupt");
         return;
     }

@@ -117,7 +117,7 @@ static enum err walk_to_gap(struct cn_core *core, struct cn_walk *walk, struct k
         }
         kv_gap_key_after(key, next);
     }
-    enum err err = core->kv.ops->iterator_err(rows);
+    enum err err = kv_iterator_err(&core->kv, rows);
     core->kv.ops->iterator_free(rows);
     return err;
 }

@@ -118,7 +118,7 @@ enum err cn_rows_delete_some(struct cn_core *core, uint32_t chain, unsigned fami
         memcpy(cursor->bytes, key.data, key.length);
         cursor->length = key.length;
     }
-    enum err err = core->kv.ops->iterator_err(rows);
+    enum err err = kv_iterator_err(&core->kv, rows);
     core->kv.ops->iterator_free(rows);
     *ret_more = count == ROWS_AT_ONCE;
     return err;

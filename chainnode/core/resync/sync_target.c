@@ -89,10 +89,6 @@ static void give_up_copy(struct cn_core *core, struct cn_chain *chain,
 static void load_position(struct cn_core *core, struct cn_chain *chain)
 {
     enum err err = cn_load_summary(core, chain);
-    if (err != ERR_OK && err != ERR_CORRUPT) {
-        cn_disk_failed(core, err);
-        return;
-    }
     chain->target.is_loading = false;
     chain->target.pending = chain->applied.lsn;
     cn_entries_drop(core, chain);
@@ -151,7 +147,7 @@ void cn_target_ready(struct cn_core *core, struct cn_chain *chain)
         return; /* pending entries are being replayed */
     if (chain->target.reason == WIRE_RESYNC_RETURNED)
         load_position(core, chain);
-    if (chain->is_reset_wanted || core->is_dead)
+    if (chain->is_reset_wanted)
         return;
     chain->target.state = CN_TARGET_READY;
     chain->target.ack_due = core->now_us >= chain->target.again_us;

@@ -59,7 +59,7 @@ static void next_local(struct writer *writer)
         !writer->has_local && kv_iterator_pass_damaged(kv, writer->local, &writer->local_key);
     if (writer->has_local || writer->is_damaged)
         writer->rest_length = key_after(writer->local_key, writer->rest);
-    else if (kv->ops->iterator_err(writer->local) == ERR_OK && !PLANTED(R26_NOT_DELETED))
+    else if (kv_iterator_err(kv, writer->local) == ERR_OK && !PLANTED(R26_NOT_DELETED))
         drop_rest(writer);
     if (!writer->is_damaged)
         return;
@@ -174,7 +174,7 @@ bool cn_range_write(struct cn_core *core, struct cn_chain *chain,
     writer.local = (skips_values ? kv_iterate_heads : kv_iterate)(
         &core->kv, range->items.family, range->items.from, range->items.to);
     write_rows(&writer);
-    enum err err = core->kv.ops->iterator_err(writer.local);
+    enum err err = kv_iterator_err(&core->kv, writer.local);
     core->kv.ops->iterator_free(writer.local);
     if (err == ERR_CORRUPT) {
         leave_behind(core, chain);

@@ -64,13 +64,18 @@ void cn_effects_init(struct cn_effects *effects)
     *effects = (struct cn_effects){0};
 }
 
-void cn_effects_clear(struct cn_effects *effects)
+void cn_effects_truncate(struct cn_effects *effects, uint32_t count)
 {
-    for (uint32_t i = 0; i < effects->count; i++) {
+    for (uint32_t i = count; i < effects->count; i++) {
         wire_message_release(&effects->items[i].message);
         kv_batch_free(effects->items[i].batch);
     }
-    effects->count = 0;
+    effects->count = count;
+}
+
+void cn_effects_clear(struct cn_effects *effects)
+{
+    cn_effects_truncate(effects, 0);
 }
 
 void cn_effects_release(struct cn_effects *effects)

@@ -9,6 +9,8 @@ struct slice cn_arena_keep(struct cn_core *core, struct slice bytes); /* a copy 
 void cn_arena_reset(struct cn_core *core);
 void cn_arena_release(struct cn_core *core);
 struct cn_effect *cn_effect_add(struct cn_core *core, enum cn_effect_kind kind);
+/* Discards all effects but the first `count`. */
+void cn_effects_truncate(struct cn_effects *effects, uint32_t count);
 struct wire_message *cn_send_node(struct cn_core *core, uint32_t node, enum wire_type type);
 struct wire_message *cn_send_master(struct cn_core *core, enum wire_type type);
 struct wire_message *cn_reply(struct cn_core *core, uint64_t conn, enum wire_type type);
