@@ -1,5 +1,6 @@
 #include "tools/shared/credentials.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -7,8 +8,11 @@
 #include "base/daemon/quotes.h"
 #include "tools/shared/secret_file.h"
 
+enum { CONFIG_BYTES_MAX = 1 << 20 };
+
 static const char too_long[] = "an access key and its secret have at most 128 characters each, "
                                "without blanks";
+static const char bad_token[] = "a session token has at most 16,384 characters, without blanks";
 
 static struct slice trim(struct slice text)
 {
@@ -26,9 +30,9 @@ static bool is_word(struct slice text, const char *word)
 }
 
 /* Of visible characters only: a key with anything else was cut out wrongly. */
-static bool take(struct slice value, char out[CREDENTIAL_BYTES_MAX + 1])
+static bool take_up_to(struct slice value, size_t length_max, char *out)
 {
-    if (value.length > CREDENTIAL_BYTES_MAX)
+    if (value.length > length_max)
         return false;
     for (size_t i = 0; i < value.length; i++)
         if (value.data[i] <= ' ' || value.data[i] > '~')
@@ -39,7 +43,15 @@ static bool take(struct slice value, char out[CREDENTIAL_BYTES_MAX + 1])
     return true;
 }
 
-static const char *take_line(struct slice line, struct credentials *credentials)
+static bool take(struct slice value, char out[CREDENTIAL_BYTES_MAX + 1])
+{
+    return take_up_to(value, CREDENTIAL_BYTES_MAX, out);
+}
+
+/* Returns what is wrong, or NULL. */
+typedef const char *(*setting_visitor)(void *context, struct slice name, struct slice value);
+
+static const char *take_line(struct slice line, setting_visitor visit, void *context)
 {
     size_t name_length = 0;
     while (name_length < line.length && strchr("=:", line.data[name_length]) == NULL)
@@ -50,7 +62,16 @@ static const char *take_line(struct slice line, struct credentials *credentials)
     struct slice value = trim(slice_of(line.data + name_length + 1, line.length - name_length - 1));
     if (line.data[name_length] == '=') /* lines with a colon are printed by catena, verbatim */
         value = quotes_strip(value);
+    return visit(context, name, value);
+}
+
+static const char *take_credential(void *context, struct slice name, struct slice value)
+{
+    struct credentials *credentials = context;
     bool is_good = true;
+    if (is_word(name, "aws_session_token"))
+        return take_up_to(value, SESSION_TOKEN_BYTES_MAX, credentials->session_token) ? NULL
+                                                                                      : bad_token;
     if (is_word(name, "aws_access_key_id") || is_word(name, "access key"))
         is_good = take(value, credentials->access_key);
     else if (is_word(name, "aws_secret_access_key") || is_word(name, "secret"))
@@ -58,8 +79,8 @@ static const char *take_line(struct slice line, struct credentials *credentials)
     return is_good ? NULL : too_long;
 }
 
-const char *credentials_parse(struct slice content, const char *profile,
-                              struct credentials *credentials)
+static const char *visit_profile(struct slice content, const char *profile, setting_visitor visit,
+                                 void *context)
 {
     const char *wrong = NULL;
     bool is_ours = true; /* without profiles it is all one */
@@ -76,17 +97,22 @@ const char *credentials_parse(struct slice content, const char *profile,
                 line.data[line.length - 1] == ']' &&
                 slice_equal(trim(slice_of(line.data + 1, line.length - 2)), slice_of_text(profile));
         else if (is_ours)
-            wrong = take_line(line, credentials);
+            wrong = take_line(line, visit, context);
     }
     return wrong;
 }
 
-static enum credentials_result read_file(const char *path, struct credentials *credentials,
-                                         struct text *error)
+const char *credentials_parse(struct slice content, const char *profile,
+                              struct credentials *credentials)
+{
+    return visit_profile(content, profile, take_credential, credentials);
+}
+
+static enum credentials_result read_file(const char *path, const char *profile,
+                                         struct credentials *credentials, struct text *error)
 {
     struct secret_file file;
-    const char *profile = getenv("AWS_PROFILE");
-    if (profile == NULL || profile[0] == '\0')
+    if (profile[0] == '\0')
         profile = "default";
     if (!secret_file_read(path, &file, error))
         return CREDENTIALS_UNREADABLE;
@@ -110,17 +136,45 @@ static const char *variable(const char *name)
     return value == NULL ? "" : value;
 }
 
-enum credentials_result credentials_find(const char *access_key, const char *file,
+/* The path in an environment variable, or else that of a file in ~/.aws. */
+static void append_aws_path(struct text *path, const char *variable_name, const char *file_name)
+{
+    if (variable(variable_name)[0] != '\0')
+        text_append(path, "%s", variable(variable_name));
+    else
+        text_append(path, "%s/.aws/%s", variable("HOME"), file_name);
+}
+
+static enum credentials_result read_environment(struct credentials *credentials, struct text *error)
+{
+    if (!take(slice_of_text(variable("AWS_ACCESS_KEY_ID")), credentials->access_key) ||
+        !take(slice_of_text(variable("AWS_SECRET_ACCESS_KEY")), credentials->secret))
+        text_append(error, "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY: %s", too_long);
+    else if (!take_up_to(slice_of_text(variable("AWS_SESSION_TOKEN")), SESSION_TOKEN_BYTES_MAX,
+                         credentials->session_token))
+        text_append(error, "AWS_SESSION_TOKEN: %s", bad_token);
+    else
+        return CREDENTIALS_FOUND;
+    return CREDENTIALS_WRONG;
+}
+
+enum credentials_result credentials_load(struct credentials_source source,
                                          struct credentials *ret_credentials, struct text *error)
 {
     enum credentials_result result = CREDENTIALS_FOUND;
-    *ret_credentials = (struct credentials){0};
-    if (file != NULL) {
-        result = read_file(file, ret_credentials, error);
-    } else if (!take(slice_of_text(variable("AWS_ACCESS_KEY_ID")), ret_credentials->access_key) ||
-               !take(slice_of_text(variable("AWS_SECRET_ACCESS_KEY")), ret_credentials->secret)) {
-        text_append(error, "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY: %s", too_long);
-        result = CREDENTIALS_WRONG;
+    const char *access_key = source.access_key;
+    const char *profile = source.profile != NULL ? source.profile : variable("AWS_PROFILE");
+    *ret_credentials = (struct credentials){.source = source};
+    if (source.file != NULL) {
+        result = read_file(source.file, profile, ret_credentials, error);
+    } else if (source.profile != NULL ||
+               (profile[0] != '\0' && variable("AWS_SECRET_ACCESS_KEY")[0] == '\0')) {
+        struct text path = {0};
+        append_aws_path(&path, "AWS_SHARED_CREDENTIALS_FILE", "credentials");
+        result = read_file(text_cstr(&path), profile, ret_credentials, error);
+        text_release(&path);
+    } else {
+        result = read_environment(ret_credentials, error);
     }
     if (result != CREDENTIALS_FOUND)
         return result;
@@ -128,10 +182,49 @@ enum credentials_result credentials_find(const char *access_key, const char *fil
         text_append(error, "--access-key: %s", too_long);
     else if (ret_credentials->access_key[0] == '\0' || ret_credentials->secret[0] == '\0')
         text_append(error, "no access key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (catena "
-                           "up prints them), or use --credentials FILE");
+                           "up prints them), or use --credentials FILE, or set AWS_PROFILE");
     else
         return CREDENTIALS_FOUND;
     return CREDENTIALS_WRONG;
+}
+
+enum credentials_result credentials_find(const char *access_key, const char *file,
+                                         struct credentials *ret_credentials, struct text *error)
+{
+    return credentials_load((struct credentials_source){.access_key = access_key, .file = file},
+                            ret_credentials, error);
+}
+
+static const char *take_region(void *context, struct slice name, struct slice value)
+{
+    if (is_word(name, "region"))
+        (void)take_up_to(value, REGION_BYTES_MAX, context);
+    return NULL;
+}
+
+bool credentials_profile_region(const char *profile, char ret_region[REGION_BYTES_MAX + 1])
+{
+    struct text path = {0};
+    struct text section = {0};
+    struct text content = {0};
+    if (profile == NULL)
+        profile = variable("AWS_PROFILE");
+    append_aws_path(&path, "AWS_CONFIG_FILE", "config");
+    FILE *file = profile[0] == '\0' ? NULL : fopen(text_cstr(&path), "re");
+    text_release(&path);
+    if (file == NULL)
+        return false;
+    text_reserve(&content, CONFIG_BYTES_MAX);
+    size_t length = fread(content.data, 1, CONFIG_BYTES_MAX, file);
+    (void)fclose(file);
+    ret_region[0] = '\0';
+    text_append(&section, "%s%s", strcmp(profile, "default") == 0 ? "" : "profile ", profile);
+    (void)visit_profile(slice_of(content.data, length), text_cstr(&section), take_region,
+                        ret_region);
+    explicit_bzero(content.data, length); /* this file may hold secrets too */
+    text_release(&content);
+    text_release(&section);
+    return ret_region[0] != '\0';
 }
 
 void credentials_release(struct credentials *credentials)

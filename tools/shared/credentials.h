@@ -9,11 +9,20 @@
 #include "base/slice.h"
 #include "base/text.h"
 
-enum { CREDENTIAL_BYTES_MAX = 128 };
+enum { CREDENTIAL_BYTES_MAX = 128, SESSION_TOKEN_BYTES_MAX = 16384, REGION_BYTES_MAX = 64 };
+
+/* Where credentials come from. The strings are borrowed, and each may be NULL. */
+struct credentials_source {
+    const char *access_key; /* replaces the id that is found */
+    const char *file;
+    const char *profile; /* NULL: AWS_PROFILE */
+};
 
 struct credentials {
     char access_key[CREDENTIAL_BYTES_MAX + 1];
     char secret[CREDENTIAL_BYTES_MAX + 1];
+    char session_token[SESSION_TOKEN_BYTES_MAX + 1]; /* "": the key is permanent */
+    struct credentials_source source;
 };
 
 /* Takes what the file has for the profile, and leaves the rest as it is. Returns what is wrong (a
@@ -25,8 +34,16 @@ enum credentials_result {
     CREDENTIALS_WRONG,      /* or none: what was given has to change */
     CREDENTIALS_UNREADABLE, /* the file */
 };
-/* access_key, file: options, may be NULL. Without a file the environment counts. `error`: a
- * sentence. Release in every case. */
+/* Uses the first of these that is given: the file, the profile, AWS_ACCESS_KEY_ID with
+ * AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, AWS_PROFILE. Without a file, profiles are looked up
+ * in AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials. It never uses the network or runs a
+ * program. `error`: a sentence. Release in every case. */
+enum credentials_result credentials_load(struct credentials_source source,
+                                         struct credentials *ret_credentials, struct text *error);
+/* The region of a profile (NULL: AWS_PROFILE) in AWS_CONFIG_FILE or ~/.aws/config. False: no
+ * profile is named, or it has no region. */
+bool credentials_profile_region(const char *profile, char ret_region[REGION_BYTES_MAX + 1]);
+/* credentials_load() without a profile. */
 enum credentials_result credentials_find(const char *access_key, const char *file,
                                          struct credentials *ret_credentials, struct text *error);
 /* Overwrites. */

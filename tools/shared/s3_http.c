@@ -18,7 +18,7 @@
 #include "base/buf.h"
 #include "base/system/clock.h"
 
-enum { LINE_BYTES = 8192, HEAD_LINES_MAX = 200, BODY_BYTES_MAX = 64 << 20 };
+enum { LINE_BYTES = 8192, HEAD_LINES_MAX = 1200, BODY_BYTES_MAX = 64 << 20 };
 
 bool http_server_tls(struct http_server *server, const char *ca, struct text *why)
 {
@@ -207,7 +207,7 @@ enum http_outcome http_send(struct http *http, struct slice head, struct slice b
     http->until_us = clock_monotonic_us() + http->server->timeout_ms * 1000ull;
     http->has_body = body.length > 0;
     bool needs_keys = http->ssl != NULL && key_update_needs_reconnect(http->ssl, &http->keys);
-    if (http->fd >= 0 && (needs_keys || is_closed(http)))
+    if (http->fd >= 0 && (needs_keys || http->body.is_open || is_closed(http)))
         hang_up(http);
     if (http->fd < 0 && !dial(http))
         return HTTP_NOT_SENT;
@@ -260,50 +260,25 @@ static bool read_line(struct http *http, char line[LINE_BYTES])
     return true;
 }
 
-static bool read_bytes(struct http *http, uint64_t count, struct text *body)
-{
-    if (count > BODY_BYTES_MAX || body->length + count > BODY_BYTES_MAX)
-        return false;
-    while (count > 0) {
-        if (http->at == http->end && !fill(http))
-            return false;
-        size_t here = http->end - http->at;
-        size_t taken = here < count ? here : (size_t)count;
-        text_append_bytes(body, slice_of(http->buffer + http->at, taken));
-        http->at += taken;
-        count -= taken;
-    }
-    return true;
-}
-
-static bool read_chunks(struct http *http, struct text *body)
+/* Reads up to the bytes of the next chunk, or to the end of the body. */
+static bool begin_chunk(struct http *http)
 {
     char line[LINE_BYTES];
-    for (;;) {
+    char *end = NULL;
+    if (http->body.is_in_chunk && (!read_line(http, line) || line[0] != '\0'))
+        return false;
+    if (!read_line(http, line))
+        return false;
+    http->body.is_in_chunk = true;
+    http->body.left = strtoull(line, &end, 16);
+    if (end == line)
+        return false;
+    while (http->body.left == 0 && line[0] != '\0') { /* trailers */
         if (!read_line(http, line))
-            return false;
-        char *end = NULL;
-        uint64_t size = strtoull(line, &end, 16);
-        if (end == line)
-            return false;
-        if (size == 0)
-            break;
-        if (!read_bytes(http, size, body) || !read_line(http, line) || line[0] != '\0')
             return false;
     }
-    do {
-        if (!read_line(http, line))
-            return false;
-    } while (line[0] != '\0');
     return true;
 }
-
-struct head {
-    uint64_t length;
-    bool has_length;
-    bool is_chunked;
-    bool is_last; /* the server closes the connection after it */
-};
 
 static const char *value_of(const char *line, const char *name)
 {
@@ -322,11 +297,11 @@ const char *http_answer_field(const struct http_answer *answer, const char *name
     return value;
 }
 
-static void take_field(const char *line, struct head *head, struct http_answer *answer)
+static void take_field(const char *line, struct http_body *head, struct http_answer *answer)
 {
     const char *value = value_of(line, "content-length");
     if (value != NULL) {
-        head->length = strtoull(value, NULL, 10);
+        head->left = strtoull(value, NULL, 10);
         head->has_length = true;
     }
     if ((value = value_of(line, "transfer-encoding")) != NULL)
@@ -339,11 +314,11 @@ static void take_field(const char *line, struct head *head, struct http_answer *
         memcpy(answer->etag, value, strlen(value) + 1);
 }
 
-static bool read_head(struct http *http, struct head *head, struct http_answer *answer)
+static bool read_head(struct http *http, struct http_body *head, struct http_answer *answer)
 {
     char line[LINE_BYTES];
     static const char version[] = "HTTP/1.";
-    *head = (struct head){0};
+    *head = (struct http_body){0};
     text_clear(&answer->fields);
     answer->etag[0] = '\0';
     answer->version[0] = '\0';
@@ -363,35 +338,85 @@ static bool read_head(struct http *http, struct head *head, struct http_answer *
     return false;
 }
 
-static bool read_body(struct http *http, struct head *head, struct text *body)
+static void end_body(struct http *http)
 {
-    if (head->is_chunked)
-        return read_chunks(http, body);
-    if (head->has_length)
-        return read_bytes(http, head->length, body);
-    head->is_last = true; /* its end is the connection's */
-    do {
-        text_append_bytes(body, slice_of(http->buffer + http->at, http->end - http->at));
-    } while (body->length <= BODY_BYTES_MAX && fill(http));
-    return clock_monotonic_us() < http->until_us;
+    http->body.is_open = false;
+    if (http->body.is_last)
+        hang_up(http);
 }
 
-enum http_outcome http_receive(struct http *http, bool has_body, struct http_answer *answer)
+static bool read_piece(struct http *http, struct slice *ret_bytes)
 {
-    struct head head;
+    struct http_body *body = &http->body;
+    if (body->is_chunked && body->left == 0 && !begin_chunk(http))
+        return false;
+    if (body->left == 0)
+        return true;
+    if (http->at == http->end && !fill(http))
+        return !body->is_chunked && !body->has_length && clock_monotonic_us() < http->until_us;
+    size_t here = http->end - http->at;
+    *ret_bytes = slice_of(http->buffer + http->at, here < body->left ? here : (size_t)body->left);
+    http->at += ret_bytes->length;
+    body->left -= ret_bytes->length;
+    return true;
+}
+
+bool http_read(struct http *http, struct slice *ret_bytes)
+{
+    *ret_bytes = slice_of(NULL, 0);
+    if (!http->body.is_open)
+        return true;
+    if (http->fd < 0 || !read_piece(http, ret_bytes)) {
+        hang_up(http);
+        return false;
+    }
+    if (ret_bytes->length == 0 || (!http->body.is_chunked && http->body.left == 0))
+        end_body(http);
+    return true;
+}
+
+enum http_outcome http_receive_head(struct http *http, bool has_body, struct http_answer *answer)
+{
+    struct http_body *body = &http->body;
     text_clear(&answer->body);
     answer->status = 0;
     bool is_read = http->fd >= 0;
     do {
-        is_read = is_read && read_head(http, &head, answer);
+        is_read = is_read && read_head(http, body, answer);
     } while (is_read && answer->status < 200); /* 100: go on */
-    bool is_empty = !has_body || answer->status == 204 || answer->status == 304;
-    if (is_read && !is_empty)
-        is_read = read_body(http, &head, &answer->body);
-    /* Who refuses a request may not have read its body, and closes the connection without a word:
-     * the next request would get lost in it. */
-    bool is_refused = http->has_body && answer->status >= 400;
-    if (!is_read || head.is_last || is_refused)
+    if (!is_read) {
         hang_up(http);
-    return is_read ? HTTP_ANSWERED : HTTP_LOST;
+        return HTTP_LOST;
+    }
+    /* A server that refuses a request may not have read its body, and may close the connection
+     * silently. The next request would then be lost. */
+    body->is_last = body->is_last || (http->has_body && answer->status >= 400);
+    body->is_open = true;
+    if (!has_body || answer->status == 204 || answer->status == 304) {
+        end_body(http);
+    } else if (body->is_chunked) {
+        body->left = 0;
+    } else if (!body->has_length) {
+        body->left = UINT64_MAX;
+        body->is_last = true;
+    }
+    return HTTP_ANSWERED;
+}
+
+enum http_outcome http_receive_body(struct http *http, struct http_answer *answer)
+{
+    struct slice bytes;
+    while (http_read(http, &bytes) && answer->body.length + bytes.length <= BODY_BYTES_MAX) {
+        if (bytes.length == 0)
+            return HTTP_ANSWERED;
+        text_append_bytes(&answer->body, bytes);
+    }
+    hang_up(http);
+    return HTTP_LOST;
+}
+
+enum http_outcome http_receive(struct http *http, bool has_body, struct http_answer *answer)
+{
+    enum http_outcome outcome = http_receive_head(http, has_body, answer);
+    return outcome == HTTP_ANSWERED ? http_receive_body(http, answer) : outcome;
 }

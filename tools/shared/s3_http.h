@@ -25,6 +25,16 @@ struct http_server {
 bool http_server_tls(struct http_server *server, const char *ca, struct text *why);
 void http_server_release(struct http_server *server);
 
+/* How the body of the current answer is framed, and how much of it is unread. */
+struct http_body {
+    bool is_open; /* its end has not been read */
+    bool has_length;
+    bool is_chunked;
+    bool is_in_chunk;
+    bool is_last;  /* the connection is closed after it */
+    uint64_t left; /* bytes of the body, or of the current chunk */
+};
+
 struct http {
     const struct http_server *server;
     int fd; /* -1: none */
@@ -32,6 +42,7 @@ struct http {
     struct key_usage keys;
     uint64_t until_us; /* of this exchange */
     bool has_body;     /* its request */
+    struct http_body body;
     uint8_t *buffer;
     size_t at; /* what was read and not yet used: [at, end) */
     size_t end;
@@ -65,5 +76,13 @@ const char *http_answer_field(const struct http_answer *answer, const char *name
 enum http_outcome http_send(struct http *http, struct slice head, struct slice body);
 /* has_body false: the method's answers have none (HEAD). Never NOT_SENT. */
 enum http_outcome http_receive(struct http *http, bool has_body, struct http_answer *answer);
+/* The same in steps, for bodies of any size. A body may be left unread; the next request then opens
+ * a new connection. */
+enum http_outcome http_receive_head(struct http *http, bool has_body, struct http_answer *answer);
+/* The next bytes of the body, valid until the next call; empty at its end. False: it was cut off.
+ */
+bool http_read(struct http *http, struct slice *ret_bytes);
+/* Appends the rest of the body to answer->body, up to 64 MiB. */
+enum http_outcome http_receive_body(struct http *http, struct http_answer *answer);
 
 #endif

@@ -163,8 +163,12 @@ static void append_query(const struct sigv4_address *address, const char *date, 
     text_append(&scope, "%s/%s/%s/s3/aws4_request", address->access_key, date, address->region);
     append(out, "X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=");
     gw_uri_encode(out, slice_of(scope.data, scope.length), false);
-    text_append(out, "&X-Amz-Date=%s&X-Amz-Expires=%u&X-Amz-SignedHeaders=host", address->timestamp,
-                address->expires_s);
+    text_append(out, "&X-Amz-Date=%s&X-Amz-Expires=%u", address->timestamp, address->expires_s);
+    if (address->session_token != NULL && address->session_token[0] != '\0') {
+        append(out, "&X-Amz-Security-Token=");
+        gw_uri_encode(out, slice_of_text(address->session_token), false);
+    }
+    append(out, "&X-Amz-SignedHeaders=host");
     text_release(&scope);
 }
 

@@ -73,6 +73,7 @@ struct sigv4_address {
     struct slice path;  /* "/BUCKET/KEY", not encoded */
     const char *access_key;
     const char *secret;
+    const char *session_token; /* NULL or "": none */
     const char *region;
     const char *timestamp; /* YYYYMMDDTHHMMSSZ, now */
     uint32_t expires_s;    /* 1 to SIGV4_EXPIRES_MAX */

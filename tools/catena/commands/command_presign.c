@@ -84,6 +84,7 @@ static enum cli_exit run(struct cli *cli)
         address.path = slice_of_text(path);
         address.access_key = credentials.access_key;
         address.secret = credentials.secret;
+        address.session_token = credentials.session_token;
         address.timestamp = timestamp;
         text_init(&url);
         sigv4_presign(&address, &url);

@@ -31,15 +31,15 @@ enum cli_exit s3_options_endpoint(const struct cli *cli, struct endpoint *ret_en
 enum cli_exit s3_options_region(const struct cli *cli, const char **ret_region)
 {
     static const char *const names[] = {"AWS_REGION", "AWS_DEFAULT_REGION", NULL};
+    static char of_profile[REGION_BYTES_MAX + 1];
     const char *region = cli_value(cli, "region");
     if (region == NULL)
         region = first_of(names);
     if (region == NULL)
-        region = "us-east-1";
+        region = credentials_profile_region(cli_value(cli, "profile"), of_profile) ? of_profile
+                                                                                   : "us-east-1";
     *ret_region = region;
-    size_t good =
-        strspn(region, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
-    if (good == 0 || good > 64 || region[good] != '\0')
+    if (!s3_region_is_valid(slice_of_text(region)))
         return cli_error(cli, CLI_USAGE,
                          "the region \"%s\": 1 to 64 letters, digits, - and _ are required",
                          region);
@@ -50,12 +50,34 @@ enum cli_exit s3_options_credentials(const struct cli *cli, struct credentials *
 {
     struct text error;
     text_init(&error);
-    enum credentials_result result = credentials_find(
-        cli_value(cli, "access-key"), cli_value(cli, "credentials"), ret_credentials, &error);
+    const struct credentials_source source = {.access_key = cli_value(cli, "access-key"),
+                                              .file = cli_value(cli, "credentials"),
+                                              .profile = cli_value(cli, "profile")};
+    enum credentials_result result = credentials_load(source, ret_credentials, &error);
     enum cli_exit exit = CLI_OK;
     if (result != CREDENTIALS_FOUND)
         exit = cli_error(cli, result == CREDENTIALS_UNREADABLE ? CLI_FAILED : CLI_USAGE, "%s",
                          text_cstr(&error));
     text_release(&error);
     return exit;
+}
+
+enum cli_exit s3_options_target(const struct cli *cli, const char *url, const char *bucket,
+                                struct s3_target *target)
+{
+    struct text why = {0};
+    const char *ca = cli_value(cli, "ca-bundle");
+    if (ca == NULL)
+        ca = getenv("AWS_CA_BUNDLE");
+    enum cli_exit exit = s3_options_region(cli, &target->region);
+    if (exit == CLI_OK &&
+        !s3_target_init(target, url, bucket, cli_value(cli, "virtual-host") != NULL,
+                        ca != NULL ? ca : "", &why))
+        exit = cli_error(cli, CLI_USAGE, "%s", text_cstr(&why));
+    text_release(&why);
+    target->server.timeout_ms = cli->timeout_ms != 0 ? cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
+    target->server.is_patient = true;
+    target->retry_ms = target->server.timeout_ms;
+    target->is_cancelled = interrupt_seen;
+    return exit == CLI_OK ? s3_options_credentials(cli, &target->credentials) : exit;
 }

@@ -5,6 +5,7 @@
 #include "tools/catena/common/cli.h"
 #include "tools/shared/credentials.h"
 #include "tools/shared/endpoint.h"
+#include "tools/shared/s3_client.h"
 
 #define S3_OPTION_REGION                                                                           \
     {                                                                                              \
@@ -19,10 +20,23 @@
     {                                                                                              \
         "credentials", 0, "FILE", "file with the secret; default: AWS_SECRET_ACCESS_KEY"           \
     }
+#define S3_OPTION_PROFILE                                                                          \
+    {                                                                                              \
+        "profile", 0, "NAME", "profile in ~/.aws or in --credentials; default: AWS_PROFILE"        \
+    }
+#define S3_OPTION_CA_BUNDLE                                                                        \
+    {                                                                                              \
+        "ca-bundle", 0, "FILE",                                                                    \
+            "CA certificates for HTTPS; default: AWS_CA_BUNDLE, or the system's"                   \
+    }
 
 /* Each prints the error. */
 enum cli_exit s3_options_endpoint(const struct cli *cli, struct endpoint *ret_endpoint);
 enum cli_exit s3_options_region(const struct cli *cli, const char **ret_region);
 enum cli_exit s3_options_credentials(const struct cli *cli, struct credentials *ret_credentials);
+/* Sets up a zeroed target from the options above, --virtual-host and --timeout. Release it in every
+ * case. */
+enum cli_exit s3_options_target(const struct cli *cli, const char *url, const char *bucket,
+                                struct s3_target *target);
 
 #endif
