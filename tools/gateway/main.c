@@ -12,6 +12,7 @@
 #include "base/system/clock.h"
 #include "base/tls/tls.h"
 #include "tools/gateway/admin/admin.h"
+#include "tools/gateway/admin/capacity.h"
 #include "tools/gateway/admin/overview.h"
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
 #include "tools/gateway/notify/notifier.h"
@@ -27,6 +28,7 @@
 #include "tools/gateway/state/memory.h"
 #include "tools/gateway/text/dates.h"
 #include "tools/gateway/text/encode.h"
+#include "tools/shared/endpoint.h"
 
 enum {
     ADMIN_THREADS = 1,
@@ -230,6 +232,15 @@ static bool start_notifier(struct daemon *daemon)
     return gateway->notifier != NULL;
 }
 
+static bool start_admin_threads(struct daemon *daemon)
+{
+    struct gateway *gateway = &daemon->gateway;
+    if (daemon->options.admin_listen[0] == '\0')
+        return true;
+    gateway->capacity = gw_capacity_start(gateway->client, gw_known_directory(daemon->known));
+    return gateway->capacity != NULL;
+}
+
 static bool open_audit(struct daemon *daemon, struct text *error)
 {
     const char *path = daemon->options.audit_log;
@@ -278,6 +289,10 @@ static void init_gateway(struct daemon *daemon)
         .is_tls = options->certificate[0] != '\0',
     };
     (void)sigv2_mode_parse(options->sigv2, &gateway->config.sigv2); /* checked before */
+    struct endpoint endpoint;
+    if (endpoint_parse(options->public_url, &endpoint) == NULL)
+        text_format(gateway->config.public_url, GW_URL_SIZE, "%s://%s", endpoint.scheme,
+                    endpoint.host);
     uint64_t uploads = options->memory / UPLOAD_BYTES;
     gateway->requests.most = options->requests;
     gateway->uploads.most = uploads < options->requests ? (uint32_t)uploads : options->requests;
@@ -316,6 +331,7 @@ static bool start_admin(struct daemon *daemon, struct http_options http, struct 
     if (options->admin_listen[0] == '\0')
         return true;
     daemon->gateway.port = port_of(daemon->server);
+    daemon->gateway.address = http_server_address(daemon->server);
     http.address = options->admin_listen;
     http.callbacks = &gw_admin;
     http.pool = daemon->admin_pool;
@@ -359,7 +375,7 @@ static bool start(struct daemon *daemon, struct text *error)
     if (!load_options(daemon, error) || !open_audit(daemon, error) ||
         !open_cluster(daemon, error) || !open_identity(daemon, error))
         return false;
-    daemon->gateway.overview = gw_overview_new(daemon->gateway.client);
+    daemon->gateway.overview = gw_overview_new(&daemon->gateway);
     daemon->keys_refresh = gw_keys_refresh_start(&daemon->gateway);
     daemon->pool = gw_pool_new(options->workers);
     daemon->bulk_pool = gw_pool_new(options->workers);
@@ -371,7 +387,7 @@ static bool start(struct daemon *daemon, struct text *error)
     if (daemon->pool == NULL || daemon->bulk_pool == NULL || daemon->turn_pool == NULL ||
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
         daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||
-        !start_notifier(daemon)) {
+        !start_notifier(daemon) || !start_admin_threads(daemon)) {
         text_append(error, "cannot start its threads: raise the limit "
                            "(TasksMax of the service, pids.max, ulimit -u)");
         return false;
@@ -522,8 +538,8 @@ static void serve(struct daemon *daemon, const sigset_t *signals)
 static void stop(struct daemon *daemon)
 {
     struct gateway *gateway = &daemon->gateway;
+    http_server_free(daemon->admin); /* first: it borrows the S3 listener's address */
     http_server_free(daemon->server);
-    http_server_free(daemon->admin);
     http_server_free(daemon->website);
     gw_pool_free(daemon->pool);
     gw_pool_free(daemon->bulk_pool);
@@ -535,6 +551,7 @@ static void stop(struct daemon *daemon)
     gw_notifier_free(gateway->notifier);
     gw_targets_free(gateway->targets);
     gw_overview_free(gateway->overview);
+    gw_capacity_stop(gateway->capacity);
     gw_known_free(daemon->known);
     catena_close(gateway->client);
     for (unsigned source = 0; source < GW_KEY_SOURCES; source++)

@@ -3,6 +3,7 @@
 #include "tools/gateway/http/http.h"
 #include "tools/gateway/s3/sigv2.h"
 #include "tools/gateway/state/audit.h"
+#include "tools/shared/endpoint.h"
 
 enum args_outcome options_read(struct options *options, int argc, char **argv, struct args *args,
                                struct text *text)
@@ -34,6 +35,8 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
          "additional host names for the admin page, such as a proxy's; *: any"},
         {"admin-tls", ARGS_BOOL, &options->is_admin_tls, "false", 0, 0, false, NULL,
          "use HTTPS on the admin port too, with the certificate of --tls-cert"},
+        {"public-url", ARGS_STRING, &options->public_url, "", 0, 255, false, "URL",
+         "address at which users reach S3, such as a proxy's; the console uses it for share links"},
         {"tls-cert", ARGS_STRING, &options->certificate, "", 0, 4096, false, "FILE",
          "certificate chain (PEM) to serve HTTPS instead of HTTP; reloaded when it changes"},
         {"tls-key", ARGS_STRING, &options->private_key, "", 0, 4096, false, "FILE",
@@ -122,6 +125,9 @@ bool options_check(const struct options *options, struct text *error)
         text_append(error, "--admin-tls needs --tls-cert and --tls-key");
     else if (options->website_domain[0] != '\0' && options->website_listen[0] == '\0')
         text_append(error, "--website-domain needs --website-listen");
+    else if (options->public_url[0] != '\0' &&
+             endpoint_parse(options->public_url, &(struct endpoint){0}) != NULL)
+        text_append(error, "--public-url must be http://HOST[:PORT] or https://HOST[:PORT]");
     else if (options->memory < MEMORY_LEAST)
         text_append(error, "--memory must be at least 16MiB");
     else if (strcmp(options->acl_mode, "ignore") != 0 && strcmp(options->acl_mode, "reject") != 0 &&

@@ -13,6 +13,7 @@ struct options {
     const char *listen;
     const char *admin_listen;
     const char *admin_hosts;
+    const char *public_url;
     const char *website_listen;
     const char *website_domain;
     const char *keys;

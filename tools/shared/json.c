@@ -154,6 +154,12 @@ void json_number(struct json *json, const char *key, uint64_t value)
     (void)fprintf(json->out, "%" PRIu64, value);
 }
 
+void json_signed(struct json *json, const char *key, int64_t value)
+{
+    start_item(json, key);
+    (void)fprintf(json->out, "%" PRId64, value);
+}
+
 void json_bool(struct json *json, const char *key, bool value)
 {
     start_item(json, key);

@@ -32,6 +32,7 @@ void json_text(struct json *json, const char *key, const char *text);
 /* Bytes that are not UTF-8 become U+FFFD. */
 void json_bytes(struct json *json, const char *key, const void *bytes, size_t length);
 void json_number(struct json *json, const char *key, uint64_t value);
+void json_signed(struct json *json, const char *key, int64_t value);
 void json_bool(struct json *json, const char *key, bool value);
 
 bool utf8_valid(const void *bytes, size_t length);

@@ -1,6 +1,9 @@
 #include "tools/shared/status_document.h"
 
+#include <time.h>
+
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/status_summary.h"
 
 static void write_moves(struct json *json, const struct catena_cluster *cluster)
 {
@@ -219,5 +222,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
     write_quotas(&json, cluster);
     status_document_scrubs(&json, cluster);
     write_certificates(&json, cluster);
+    status_summary_hosts(&json, cluster);
+    status_summary_causes(&json, cluster, (uint64_t)time(NULL));
     json_finish(&json);
 }

@@ -117,7 +117,9 @@ START_TEST(preflights_need_origin_and_method)
     ck_assert_int_eq(route_to("OPTIONS", "/photos/a", "", "h", &origin, &route), S3_BadRequest);
     ck_assert_int_eq(gw_route(&request, &none, NULL, &route, &detail), S3_OK);
     ck_assert_int_eq(route.operation, GW_OPERATION_PREFLIGHT);
-    request.path = "/";
+    request.path = "/"; /* op_preflight() admits only the console */
+    ck_assert_int_eq(gw_route(&request, &none, NULL, &route, &detail), S3_OK);
+    request.path = "/a%20b";
     ck_assert_int_eq(gw_route(&request, &none, NULL, &route, &detail), S3_AccessForbidden);
 }
 END_TEST

@@ -8,6 +8,7 @@
 #include "tools/catena/admin/moves_view.h"
 #include "tools/catena/common/name.h"
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/drain_view.h"
 #include "tools/shared/json.h"
 
 /* What a copy takes where nothing else is known: a disk and a network of today do more. */
@@ -77,73 +78,25 @@ enum cli_exit admin_drain_check(struct cli *cli, const struct node_set *set)
     enum catena_status status = catena_cluster_get(cli->client, &cluster);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot get the cluster's state");
-    uint32_t replicas = cluster->chain_count == 0 ? 0 : cluster->chains[0].replicas;
-    uint32_t left = 0;
-    for (size_t i = 0; i < cluster->node_count; i++) {
-        const struct catena_node *node = &cluster->nodes[i];
-        if (strcmp(cluster->placements[i].host, set->host) != 0 && view_node_is_alive(node) &&
-            view_drain(cluster, node->node) == NULL)
-            left++;
-    }
+    struct text why;
+    text_init(&why);
+    enum cli_exit exit = CLI_OK;
+    if (view_drain_refusal(cluster, set->host, &why))
+        exit = cli_error(cli, CLI_USAGE, "admin node-drain: %s", text_cstr(&why));
+    text_release(&why);
     catena_cluster_free(cluster);
-    if (left >= replicas)
-        return CLI_OK;
-    return cli_error(cli, CLI_USAGE,
-                     "admin node-drain: without host %s, %" PRIu32
-                     " node(s) would be left for chains of %" PRIu32 " replicas: add nodes first",
-                     set->host, left, replicas);
-}
-
-static bool is_in_set(const struct node_set *set, uint32_t node)
-{
-    for (uint32_t i = 0; set != NULL && i < set->count; i++)
-        if (set->nodes[i] == node)
-            return true;
-    return false;
-}
-
-/* The hosts or zones that can take replicas, up to the replication factor. `without` may be NULL.
- */
-static uint32_t count_domains(const struct catena_cluster *cluster, bool of_zones,
-                              const struct node_set *without)
-{
-    const char *names[BOUND_NODES];
-    uint32_t count = 0;
-    for (size_t i = 0; i < cluster->node_count && count < cluster->chains[0].replicas; i++) {
-        const struct catena_node *node = &cluster->nodes[i];
-        const char *name = of_zones ? node->zone : cluster->placements[i].host;
-        bool is_new = view_node_is_alive(node) && view_drain(cluster, node->node) == NULL &&
-                      !is_in_set(without, node->node);
-        for (uint32_t j = 0; j < count && is_new && name[0] != '\0'; j++)
-            is_new = strcmp(names[j], name) != 0;
-        if (is_new)
-            names[count++] = name;
-    }
-    return count;
-}
-
-static bool warn_about_domains(const struct cli *cli, const struct catena_cluster *cluster,
-                               bool of_zones, const struct node_set *set)
-{
-    const char *kind = of_zones ? "zone" : "host";
-    uint32_t left = count_domains(cluster, of_zones, set);
-    if (left == count_domains(cluster, of_zones, NULL))
-        return false;
-    cli_warn(cli,
-             "this drain leaves %" PRIu32 " %s(s) for %" PRIu32
-             " replicas, so the failure of one %s would take %s replicas of a chain: add a %s, or "
-             "keep this one (node-undrain cancels a drain)",
-             left, kind, cluster->chains[0].replicas, kind, left == 1 ? "all" : "several", kind);
-    return true;
+    return exit;
 }
 
 static enum catena_status warn_about_spread(struct cli *cli, const struct node_set *set)
 {
     struct catena_cluster *cluster = NULL;
     enum catena_status status = catena_cluster_get(cli->client, &cluster);
-    if (status == CATENA_OK && cluster->chain_count > 0 &&
-        !warn_about_domains(cli, cluster, false, set))
-        (void)warn_about_domains(cli, cluster, true, set);
+    struct text warning;
+    text_init(&warning);
+    if (status == CATENA_OK && view_drain_warning(cluster, set->nodes, set->count, &warning))
+        cli_warn(cli, "%s", text_cstr(&warning));
+    text_release(&warning);
     catena_cluster_free(cluster);
     return status;
 }

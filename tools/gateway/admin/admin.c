@@ -6,10 +6,12 @@
 
 #include "base/daemon/metrics.h"
 #include "base/daemon/service.h"
+#include "tools/gateway/admin/endpoints.h"
 #include "tools/gateway/admin/overview.h"
 #include "tools/gateway/admin/page.h"
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
 #include "tools/gateway/notify/notifier.h"
+#include "tools/gateway/s3/cors.h"
 #include "tools/gateway/state/audit.h"
 #include "tools/gateway/state/keys_refresh.h"
 
@@ -47,27 +49,38 @@ static void respond_ready(struct http_exchange *exchange, struct gateway *gatewa
     free(buckets);
 }
 
-/* Users' text stays text: no script runs but ours, whatever a name holds. It talks to this port and
- * to that of the service. */
+void gw_admin_add_headers(struct http_exchange *exchange, const char *type)
+{
+    http_add_header(exchange, "Content-Type", type);
+    http_add_header(exchange, "X-Content-Type-Options", "nosniff");
+    http_add_header(exchange, "Cross-Origin-Resource-Policy", "same-origin");
+    http_add_header(exchange, "Referrer-Policy", "same-origin");
+}
+
+/* Only the page's own scripts run. Stored content comes from the S3 listener, which is another
+ * origin, and only as data, images or media. */
 static void respond_page(struct http_exchange *exchange, const struct gateway *gateway,
                          const struct gw_page_file *file)
 {
-    char policy[256];
+    char s3[GW_URL_SIZE + 32];
+    char policy[3 * sizeof s3 + 256];
+    text_format(s3, sizeof s3, "%s://*:%u %s", gateway->config.is_tls ? "https" : "http",
+                gateway->port, gateway->config.public_url);
     text_format(policy, sizeof policy,
-                "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; "
-                "connect-src 'self' %s://*:%u; "
-                "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-                gateway->config.is_tls ? "https" : "http", gateway->port);
-    http_add_header(exchange, "Content-Type", file->type);
+                "default-src 'none'; script-src 'self'; style-src 'self'; img-src data: %s; "
+                "media-src %s; connect-src 'self' %s; base-uri 'none'; form-action 'none'; "
+                "frame-ancestors 'none'",
+                s3, s3, s3);
+    gw_admin_add_headers(exchange, file->type);
     http_add_header(exchange, "Content-Security-Policy", policy);
-    http_add_header(exchange, "X-Content-Type-Options", "nosniff");
+    http_add_header(exchange, "Cross-Origin-Opener-Policy", "same-origin");
     http_add_header(exchange, "Cache-Control", "no-cache");
     http_respond(exchange, 200, file->bytes->data, file->bytes->length);
 }
 
 static void respond_document(struct http_exchange *exchange, bool is_known, const struct text *text)
 {
-    http_add_header(exchange, "Content-Type", is_known ? "application/json" : "text/plain");
+    gw_admin_add_headers(exchange, is_known ? "application/json" : "text/plain");
     http_add_header(exchange, "Cache-Control", "no-store");
     http_respond(exchange, is_known ? 200 : 503, text->data, text->length);
 }
@@ -106,6 +119,11 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
         respond_misdirected(exchange, host);
         return;
     }
+    if (!is_for_everybody(path) && gw_is_cross_origin(http_request(exchange))) {
+        const char *refusal = "requests from other sites are refused\n";
+        http_respond(exchange, 403, refusal, strlen(refusal));
+        return;
+    }
     text_init(&text);
     if (strcmp(path, "/health/ready") == 0) {
         respond_ready(exchange, gateway);
@@ -125,10 +143,9 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
     } else if (strcmp(path, "/buckets") == 0) {
         respond_document(exchange, gw_overview_buckets(gateway->overview, &text), &text);
     } else if (strcmp(path, "/service") == 0) {
-        const struct gw_config *config = &gateway->config;
-        respond_document(exchange,
-                         gw_overview_service(config->is_tls, gateway->port, config->region, &text),
-                         &text);
+        respond_document(exchange, gw_endpoints_print(gateway, &text), &text);
+    } else if (strcmp(path, "/capacity") == 0) {
+        respond_document(exchange, gw_overview_capacity(gateway->overview, &text), &text);
     } else if (file != NULL) {
         respond_page(exchange, gateway, file);
     } else {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/system/clock.h"
+#include "tools/gateway/admin/capacity.h"
 #include "tools/gateway/text/encode.h"
 #include "tools/shared/json.h"
 #include "tools/shared/status_document.h"
@@ -20,18 +21,19 @@ struct document {
 };
 
 struct gw_overview {
-    struct catena_client *client;
+    struct gateway *gateway;
     pthread_mutex_t mutex;
     struct document status;
     struct document buckets;
+    struct document capacity;
 };
 
-typedef bool write_document(struct catena_client *client, FILE *out);
+typedef enum catena_status write_document(struct gateway *gateway, FILE *out);
 
-struct gw_overview *gw_overview_new(struct catena_client *client)
+struct gw_overview *gw_overview_new(struct gateway *gateway)
 {
     struct gw_overview *overview = gw_zalloc(sizeof *overview);
-    overview->client = client;
+    overview->gateway = gateway;
     pthread_mutex_init(&overview->mutex, NULL);
     return overview;
 }
@@ -42,26 +44,34 @@ void gw_overview_free(struct gw_overview *overview)
         return;
     free(overview->status.text);
     free(overview->buckets.text);
+    free(overview->capacity.text);
     pthread_mutex_destroy(&overview->mutex);
     free(overview);
 }
 
-static bool write_status(struct catena_client *client, FILE *out)
+static enum catena_status write_status(struct gateway *gateway, FILE *out)
 {
     struct catena_cluster *cluster = NULL;
-    if (catena_cluster_get(client, &cluster) != CATENA_OK)
-        return false;
-    status_document_write(out, cluster, NULL);
+    enum catena_status status = catena_cluster_get(gateway->client, &cluster);
+    if (status == CATENA_OK)
+        status_document_write(out, cluster, NULL);
     catena_cluster_free(cluster);
-    return true;
+    return status;
 }
 
-static bool write_buckets(struct catena_client *client, FILE *out)
+static enum catena_status write_capacity(struct gateway *gateway, FILE *out)
 {
+    return gw_capacity_write(gateway->capacity, out);
+}
+
+enum catena_status gw_overview_write_buckets(struct gateway *gateway, FILE *out)
+{
+    struct catena_client *client = gateway->client;
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
-    if (catena_bucket_list(client, &buckets, &count) != CATENA_OK)
-        return false;
+    enum catena_status listed = catena_bucket_list(client, &buckets, &count);
+    if (listed != CATENA_OK)
+        return listed;
     struct json json;
     bool is_counted = true;
     json_begin(&json, out);
@@ -86,7 +96,7 @@ static bool write_buckets(struct catena_client *client, FILE *out)
     }
     json_finish(&json);
     free(buckets);
-    return true;
+    return CATENA_OK;
 }
 
 /* Outside the mutex: it waits for the masters. */
@@ -95,7 +105,7 @@ static void ask(struct gw_overview *overview, struct document *document, write_d
     char *text = NULL;
     size_t length = 0;
     FILE *out = open_memstream(&text, &length);
-    bool is_good = out != NULL && write(overview->client, out);
+    bool is_good = out != NULL && write(overview->gateway, out) == CATENA_OK;
     if (out != NULL && fclose(out) != 0)
         is_good = false;
     if (!is_good) {
@@ -135,24 +145,9 @@ static bool get(struct gw_overview *overview, struct document *document, write_d
     return has_text;
 }
 
-bool gw_overview_service(bool is_tls, uint32_t port, const char *region, struct text *out)
+bool gw_overview_capacity(struct gw_overview *overview, struct text *out)
 {
-    char *text = NULL;
-    size_t length = 0;
-    FILE *file = open_memstream(&text, &length);
-    struct json json;
-    if (file == NULL)
-        return false;
-    json_begin(&json, file);
-    json_text(&json, "scheme", is_tls ? "https" : "http");
-    json_number(&json, "port", port);
-    json_text(&json, "region", region);
-    json_finish(&json);
-    bool is_good = fclose(file) == 0;
-    if (is_good)
-        text_append_bytes(out, slice_of(text, length));
-    free(text);
-    return is_good;
+    return get(overview, &overview->capacity, write_capacity, out);
 }
 
 bool gw_overview_status(struct gw_overview *overview, struct text *out)
@@ -162,5 +157,5 @@ bool gw_overview_status(struct gw_overview *overview, struct text *out)
 
 bool gw_overview_buckets(struct gw_overview *overview, struct text *out)
 {
-    return get(overview, &overview->buckets, write_buckets, out);
+    return get(overview, &overview->buckets, gw_overview_write_buckets, out);
 }

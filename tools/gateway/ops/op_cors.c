@@ -48,19 +48,29 @@ static void add_headers(struct s3 *s3, const struct gw_cors_rule *rule, const ch
                     "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
 }
 
+/* Behind a proxy or a port mapping (--public-url), only --admin-host can tell where the page is. */
 static bool is_own_page(const struct s3 *s3, const char *origin)
 {
+    const struct gw_config *config = &s3->gateway->config;
     const char *host = gw_header(http_request(s3->exchange), "host");
+    const char *authority = strstr(origin, "://");
+    if (config->public_url[0] != '\0' && authority != NULL &&
+        gw_host_is_listed(authority + 3, config->admin_hosts))
+        return true;
     return host != NULL && gw_cors_is_own_page(origin, host, atomic_load(&s3->gateway->admin_port),
-                                               s3->gateway->config.is_admin_tls);
+                                               config->is_admin_tls);
 }
 
 static void add_own_headers(struct s3 *s3, const char *origin)
 {
+    const char *headers = gw_header(http_request(s3->exchange), "access-control-request-headers");
     http_add_header(s3->exchange, "Access-Control-Allow-Origin", origin);
-    http_add_header(s3->exchange, "Access-Control-Allow-Methods", "GET, PUT");
-    http_add_header(s3->exchange, "Access-Control-Allow-Headers", "content-type, if-none-match");
-    http_add_header(s3->exchange, "Vary", "Origin");
+    http_add_header(s3->exchange, "Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE");
+    if (headers != NULL)
+        http_add_header(s3->exchange, "Access-Control-Allow-Headers", headers);
+    http_add_header(s3->exchange, "Access-Control-Expose-Headers", "*");
+    http_add_header(s3->exchange, "Access-Control-Max-Age", "600");
+    http_add_header(s3->exchange, "Vary", "Origin, Access-Control-Request-Headers");
 }
 
 void s3_add_cors(struct s3 *s3)
@@ -102,6 +112,10 @@ void op_preflight(struct s3 *s3)
     if (is_own_page(s3, origin)) {
         add_own_headers(s3, origin);
         s3_respond_empty(s3, 200);
+        return;
+    }
+    if (s3->route.bucket[0] == '\0') {
+        s3_fail(s3, S3_AccessForbidden, NULL);
         return;
     }
     if (!load(s3, &cors, &status)) { /* strangers do not learn which buckets are there */

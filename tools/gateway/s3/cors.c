@@ -243,6 +243,23 @@ const struct gw_cors_rule *gw_cors_find(const struct gw_cors *cors, const char *
     return NULL;
 }
 
+bool gw_is_cross_origin(const struct gw_request *request)
+{
+    const char *site = gw_header(request, "sec-fetch-site");
+    const char *destination = gw_header(request, "sec-fetch-dest");
+    const char *origin = gw_header(request, "origin");
+    const char *host = gw_header(request, "host");
+    if (site != NULL) { /* browsers send it only over HTTPS and to localhost */
+        bool is_link = strcmp(request->method, "GET") == 0 && destination != NULL &&
+                       strcmp(destination, "document") == 0;
+        return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0 && !is_link;
+    }
+    if (origin == NULL)
+        return false;
+    const char *authority = strstr(origin, "://");
+    return authority == NULL || host == NULL || strcasecmp(authority + 3, host) != 0;
+}
+
 bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_port,
                          bool is_admin_tls)
 {

@@ -5,6 +5,7 @@
 
 #include "base/daemon/args.h"
 #include "tools/gateway/s3/error.h"
+#include "tools/gateway/text/request.h"
 
 enum { GW_CORS_RULES_MAX = 100, GW_CORS_VALUES_MAX = 100, GW_CORS_ID_MAX = 255 };
 
@@ -37,6 +38,9 @@ void gw_cors_release(struct gw_cors *cors);
  * rule that allows it, or NULL. *ret_is_any: every origin may. */
 const struct gw_cors_rule *gw_cors_find(const struct gw_cors *cors, const char *origin,
                                         const char *method, const char *headers, bool *ret_is_any);
+/* True if a page of another origin made a browser send this request. Following a link does not
+ * count. */
+bool gw_is_cross_origin(const struct gw_request *request);
 /* Is it the gateway's own page, that of the admin port, which reaches the gateway by the same host
  * name? It may use every bucket, for its requests are signed like all others. */
 bool gw_cors_is_own_page(const char *origin, const char *host, uint32_t admin_port,

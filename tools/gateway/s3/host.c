@@ -86,6 +86,11 @@ static bool is_named(const char *host, size_t length, const char *names, bool ma
     return false;
 }
 
+bool gw_host_is_listed(const char *host, const char *names)
+{
+    return is_named(host, name_length(host), names, false);
+}
+
 bool gw_host_is_ours(const char *host, const struct gw_hosts *hosts, const char *names)
 {
     if (host == NULL || *host == '\0')

@@ -25,6 +25,9 @@ bool gw_bucket_of_host(const char *host, const struct gw_hosts *hosts, char *buc
  * `names`: "gw.example.com,..." or "*". host NULL: no browser asks. */
 bool gw_host_is_ours(const char *host, const struct gw_hosts *hosts, const char *names);
 
+/* True if `names` lists this host by name, whatever its port. */
+bool gw_host_is_listed(const char *host, const char *names);
+
 /* The bucket whose website the Host header names: BUCKET.domain, BUCKET.localhost, or else the
  * whole name (as with a CNAME). False: none. No bucket gets a name of the admin page: an address,
  * this machine's name, or one of admin_names. domain may be NULL. bucket: GW_BUCKET_SIZE bytes. */

@@ -326,6 +326,8 @@ static enum s3_error route_preflight(const struct gw_request *request, struct gw
         return S3_BadRequest;
     *ret_detail = NULL;
     route->operation = GW_OPERATION_PREFLIGHT;
+    if (route->bucket[0] == '\0') /* the console lists buckets */
+        return S3_OK;
     return bucket_name_is_possible(slice_of_text(route->bucket)) ? S3_OK : S3_AccessForbidden;
 }
 

@@ -28,14 +28,16 @@ enum {
     GW_DOCUMENT_BYTES_MAX = 2 << 20, /* XML in a request */
     GW_SMALL_BYTES = 64 * 1024,      /* values up to this are put in one message */
     GW_CONDITION_TRIES = 128,        /* a power of two */
-    GW_PLACE_GROUPS = 1024,          /* keys and addresses, by their hashes */
+    GW_URL_SIZE = 320,
+    GW_PLACE_GROUPS = 1024, /* keys and addresses, by their hashes */
 };
 
 struct gw_config {
     const char *region;
     struct gw_hosts hosts;
-    const char *website_domain; /* BUCKET.domain names a website; NULL: none */
-    const char *admin_hosts;    /* names under which the administrator's page is shown, too */
+    const char *website_domain;   /* BUCKET.domain names a website; NULL: none */
+    const char *admin_hosts;      /* names under which the administrator's page is shown, too */
+    char public_url[GW_URL_SIZE]; /* of the S3 listener, without a path; "": not set */
     bool is_region_strict;
     enum sigv2_mode sigv2;
     bool is_acl_rejected;
@@ -101,6 +103,9 @@ struct gateway {
     struct gw_targets *targets;   /* of notifications */
     struct gw_notifier *notifier; /* NULL without a file of targets */
     struct gw_overview *overview; /* for the administrator's page */
+    struct gw_capacity *capacity; /* NULL without an admin port */
+    struct api_operator *api;     /* NULL: the admin API is off */
+    const char *address;          /* of the S3 listener, as bound */
     uint32_t port;                /* of the service */
     atomic_uint admin_port;       /* of that page; 0: there is none */
     atomic_bool is_draining;

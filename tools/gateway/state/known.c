@@ -150,6 +150,11 @@ void gw_known_follow(struct gw_known *known, struct catena_client *client)
     known->ticker = gw_ticker_start(LOOK_EVERY_US, write_down, known);
 }
 
+const char *gw_known_directory(const struct gw_known *known)
+{
+    return known->directory;
+}
+
 void gw_known_free(struct gw_known *known)
 {
     if (known == NULL)

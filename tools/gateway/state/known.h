@@ -20,6 +20,8 @@ enum catena_status gw_known_open(struct gw_known *known, const struct catena_opt
                                  struct catena_client **ret_client);
 /* From now on changes are written down. The client lives until gw_known_free. */
 void gw_known_follow(struct gw_known *known, struct catena_client *client);
+/* The state directory; NULL: there is none. */
+const char *gw_known_directory(const struct gw_known *known);
 void gw_known_free(struct gw_known *known); /* NULL is fine */
 
 #endif
