@@ -3,6 +3,8 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/features.h"
+#include "base/system/clock.h"
+#include "config_master/core/admin/op_backup.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures_internal.h"
 
@@ -202,6 +204,10 @@ void master_figures_look(struct figures *figures)
     next->leader_changes = master->leader_changes;
     next->links = links_up_count(master->links);
     next->has_cluster = is_leader;
+    uint64_t backups = cm_backups_sent(server_core(master->server));
+    if (backups != next->backups)
+        next->backup_ms = clock_wall_ms();
+    next->backups = backups;
     (void)pthread_mutex_lock(&figures->mutex);
     figures->copy = *next;
     (void)pthread_mutex_unlock(&figures->mutex);

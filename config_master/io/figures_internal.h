@@ -63,6 +63,8 @@ struct figures_copy {
     uint64_t
         to_apply; /* entries of the log that were there when the leader was found; 0: applied */
     uint32_t links;
+    uint64_t backups;
+    uint64_t backup_ms; /* wall time at which `backups` last grew */
     bool has_status;
     struct figures_status status;
     bool has_cluster; /* it leads */

@@ -80,6 +80,9 @@ static void print_master(const struct figures_copy *copy, struct text *out)
     metrics_one(out, "catena_master_links", "gauge", copy->links,
                 "Other masters that this master is connected to.");
     metrics_one(
+        out, "catena_master_backup_timestamp_seconds", "gauge", copy->backup_ms / 1000,
+        "When this master last sent a complete backup, as Unix time; 0 if not since its start.");
+    metrics_one(
         out, "catena_master_refused_messages_total", "counter",
         server->refused_messages + server->refused_disks,
         "Messages from other masters refused as malformed or as coming from the wrong disk.");

@@ -21,6 +21,7 @@
 #include "tools/gateway/response/early.h"
 #include "tools/gateway/service.h"
 #include "tools/gateway/state/audit.h"
+#include "tools/gateway/state/bucket_usage.h"
 #include "tools/gateway/state/file_watch.h"
 #include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/state/keys_refresh.h"
@@ -376,6 +377,7 @@ static bool start(struct daemon *daemon, struct text *error)
         !open_cluster(daemon, error) || !open_identity(daemon, error))
         return false;
     daemon->gateway.overview = gw_overview_new(&daemon->gateway);
+    daemon->gateway.usage = gw_bucket_usage_new(daemon->gateway.client, options->usage_interval_us);
     daemon->keys_refresh = gw_keys_refresh_start(&daemon->gateway);
     daemon->pool = gw_pool_new(options->workers);
     daemon->bulk_pool = gw_pool_new(options->workers);
@@ -387,7 +389,7 @@ static bool start(struct daemon *daemon, struct text *error)
     if (daemon->pool == NULL || daemon->bulk_pool == NULL || daemon->turn_pool == NULL ||
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
         daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||
-        !start_notifier(daemon) || !start_admin_threads(daemon)) {
+        daemon->gateway.usage == NULL || !start_notifier(daemon) || !start_admin_threads(daemon)) {
         text_append(error, "cannot start its threads: raise the limit "
                            "(TasksMax of the service, pids.max, ulimit -u)");
         return false;
@@ -547,6 +549,7 @@ static void stop(struct daemon *daemon)
     gw_pool_free(daemon->admin_pool);
     gw_keys_refresh_stop(daemon->keys_refresh);
     gw_bucket_configs_stop(gateway);
+    gw_bucket_usage_free(gateway->usage);
     gw_lifecycle_worker_free(gateway->lifecycle);
     gw_notifier_free(gateway->notifier);
     gw_targets_free(gateway->targets);

@@ -99,6 +99,8 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
          "maximum entries that lifecycle scans list per second; 100 or more"},
         {"lifecycle-day", ARGS_DURATION, &options->lifecycle_day_us, "24h", 1000000, 86400000000,
          false, NULL, "length of a day in lifecycle rules; shorten it only in tests"},
+        {"usage-interval", ARGS_DURATION, &options->usage_interval_us, "1m", 0, 0, false, NULL,
+         "interval between measurements for the metrics of each bucket; 0: no such metrics"},
         {"answer-after", ARGS_DURATION, &options->answer_after_us, "20s", 0, 60000000, false, NULL,
          "a copy that takes longer than this gets status 200 early, and its outcome in the body"},
         {"ready-fd", ARGS_U32, &options->ready_fd, "0", 0, 1024, false, "FD",

@@ -47,6 +47,7 @@ struct options {
     uint64_t answer_after_us;
     uint64_t lifecycle_day_us;
     uint64_t lifecycle_rate;
+    uint64_t usage_interval_us;
     uint64_t keys_max_age_us;
 };
 

@@ -28,6 +28,7 @@ METRIC_SECTIONS = {
     "catena_master_": "catena-master",
     "catena_node_": "catena-node",
     "catena_gateway_": "catena-gateway",
+    "catena_bucket_": "Buckets (exported by every gateway)",
     "catena_server_": "catena server (on its health port)",
     "catena_": "Every server with a cluster certificate",
     "process_": "Every server",

@@ -39,6 +39,7 @@ struct cm_admin {
     bool heads_due;                    /* some head may have acknowledged a newer map (R37) */
     struct cm_order orders[CM_ORDERS]; /* the newest; kept across terms */
     struct cm_backup backup;
+    uint64_t backups_sent; /* kept across terms */
     struct cm_deletion *deletions;
     uint32_t deletion_count;
     uint32_t deletion_capacity;

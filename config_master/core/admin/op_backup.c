@@ -38,8 +38,15 @@ static void answer_piece(struct cm_core *core, struct cm_request *request)
     message->u.admin_reply.truncated = length < rest;
     message->payload = buf_view(backup->file, offset, length);
     backup->until_us = core->now_us + PATIENCE_US;
-    if (length == rest)
+    if (length == rest) {
+        core->admin->backups_sent++;
         cm_backup_forget(core);
+    }
+}
+
+uint64_t cm_backups_sent(const struct cm_core *core)
+{
+    return core->admin->backups_sent;
 }
 
 void cm_op_backup(struct cm_core *core, struct cm_request *request)

@@ -10,5 +10,7 @@ void cm_op_backup(struct cm_core *core, struct cm_request *request);
 void cm_op_backup_ready(struct cm_core *core, struct cm_request *request);
 void cm_backup_tick(struct cm_core *core);
 void cm_backup_forget(struct cm_core *core);
+/* How many complete backups this master has sent since it started. */
+uint64_t cm_backups_sent(const struct cm_core *core);
 
 #endif

@@ -411,6 +411,37 @@ case_master_lost() {
     serve former a b c && await replicated && check_files && stop server
 }
 
+metric() { curl -s "127.0.0.1:$1/metrics" "${@:3}" | grep -xE -- "$2"; } # PORT LINE CURL_OPTION...
+
+case_backups() {
+    local daily
+    disk a && disk b
+    CATENA_ROOT_SECRET=a-long-secret serve a b
+    must metric 8335 'catena_server_backup_timestamp_seconds [0-9]{10}'
+    store_files && stop server
+    is 600 "$(stat -c %a b/master.backup b/backups/* | sort -u)"
+
+    say "old backups go, a corrupt one is replaced, and a directory that fails holds up no other"
+    rm -r a/backups b/backups/* && touch a/backups b/backups/mine b/backups/master-{1999,2999}-01-0{1..7}.backup
+    truncate -s -1 b/master.backup
+    serve a b
+    must grep 'master_backup_failed.*/a' log
+    must metric 8335 'catena_server_backup_timestamp_seconds 0'
+    must catena admin backup-show b/master.backup
+    daily=$(find b/backups -type f -size +0)
+    is "$(echo "$daily" b/backups/master-2999-01-0{2..7}.backup b/backups/mine)" "$(echo b/backups/*)"
+    until_true 30 "usage is measured" metric 8334 'catena_bucket_bytes\{bucket="data"\} 2000000'
+    is "" "$(metric 8334 '.*"data".*' -H 'Host: rebound.example')"
+    stop server
+
+    say "a daily backup restores the master"
+    wipe a
+    serve --restore "$daily" a b
+    check_files
+    is 200 "$(s3 admin:a-long-secret data/files/aa)"
+    stop server
+}
+
 case_full_disk() {
     local i=0
     disk d 300m

@@ -54,13 +54,25 @@ until_true 10 "a node has a journal" figure node-1 'catena_node_journal_segments
 
 say "alerts and dashboard name what is told"
 # A gateway too: they are about all three.
-"$bin/catena-gateway" --listen 127.0.0.1:0 --admin-listen 127.0.0.1:0 --audit-log "$work/audit.json" >"$work/gateway.log" 2>&1 &
+"$bin/catena-gateway" --listen 127.0.0.1:0 --admin-listen 127.0.0.1:0 --usage-interval 1s --audit-log "$work/audit.json" >"$work/gateway.log" 2>&1 &
 pid_of[gateway]=$!
 gateway_is_ready() { grep -E ' admin=127' "$work/gateway.log"; }
 until_true 20 "the gateway is ready" gateway_is_ready
 gateway_at() { sed -nE "s/.* $1=(127[^ ]*).*/\1/p" "$work/gateway.log" | head -n 1; }
 curl -sS --noproxy '*' -o /dev/null "http://$(gateway_at address)/kept/a"
-curl -sS --noproxy '*' "http://$(gateway_at admin)/metrics" >"$work/gateway.txt"
+gateway_figure() { curl -sS --noproxy '*' "http://$(gateway_at admin)/metrics" >"$work/gateway.txt" && grep -xF "$1" "$work/gateway.txt"; }
+until_true 30 "a bucket's usage shows" gateway_figure 'catena_bucket_bytes{bucket="kept"} 3000000'
+until_true 30 "a quota is set" "$catena" admin quota set kept --objects 7
+"$catena" put -q "$work/object" kept/b || die "no second object"
+until_true 30 "the usage follows" gateway_figure 'catena_bucket_objects{bucket="kept"} 2'
+until_true 30 "the quota shows" gateway_figure 'catena_bucket_quota_objects{bucket="kept"} 7'
+until_true 10 "there is no backup yet" cluster_figure 'catena_master_backup_timestamp_seconds 0'
+"$catena" admin backup -q "$work/backup" || die "no backup"
+has_backup() { for i in 1 2 3; do figure "master-$i" 'catena_master_backup_timestamp_seconds [0-9]{10}' && return; done; }
+until_true 10 "the backup shows" has_backup
+# The tests of these commands run them; here their metrics are taken from the generated reference.
+sed -nE 's/^\| `(catena_(server|mirror)_[a-z_]+)` \| ([a-z]+) \|  \| (.*) \|$/# HELP \1 \4\n# TYPE \1 \3\n\1 0/p' \
+    "$repository/docs/metrics.md" >"$work/commands.txt"
 for i in 1 2 3; do
     page "master-$i" /metrics >"$work/master-$i.txt"
     page "node-$i" /metrics >"$work/node-$i.txt"

@@ -81,7 +81,8 @@ ready b
 settled b 4
 
 say "two hosts lose their disks: they wait until the masters are restored"
-at c admin backup "$work/backup" >/dev/null || die "backup"
+rm -f "$work/c/1/master.backup"
+until_true 120 "the server renews its backup" test -f "$work/c/1/master.backup"
 lost=$(jq -r '[.nodes[] | select(.address | test("[.]2[12]:")).id] | join(",")' "$work/status")
 power_off a b
 erase "$work"/[ab]/1
@@ -89,7 +90,7 @@ boot a b
 logs a "server_waiting.*the masters of the existing cluster"
 shut_down c
 mv "$work/c/1/master" "$work/old-master"
-CATENA_RESTORE=$work/backup CATENA_MASTER_OPTIONS+=" without=$lost" boot c
+CATENA_RESTORE=$work/c/1/master.backup CATENA_MASTER_OPTIONS+=" without=$lost" boot c
 ready a b c d
 settled c 4
 has_all_objects d

@@ -2,13 +2,13 @@
 
 #include <stdlib.h>
 
-#include "base/backup.h"
 #include "base/daemon/args.h"
 #include "base/daemon/log.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/progress.h"
+#include "tools/catena/server/backups.h"
 #include "tools/catena/server/first_start.h"
 #include "tools/catena/server/launch.h"
 #include "tools/catena/server/report.h"
@@ -25,6 +25,8 @@ enum {
     LEADERLESS_MS = 2500, /* longer than an election */
     START_ATTEMPTS = 3,
     BACKUP_EVERY_MS = 60000,
+    BACKUP_WITHOUT_MASTER_MS = 3600000, /* so that a large cluster does not load its leader */
+    BACKUP_RETRY_MS = 5000,
 };
 
 struct control {
@@ -56,7 +58,6 @@ struct control {
     uint64_t waiting_since_ms;
     struct text logged_wait;
     uint64_t backup_due_ms;
-    uint64_t backup_index;
 };
 
 static void set_text(struct text *text, const char *value)
@@ -166,22 +167,20 @@ static bool is_alone(const struct control *control)
     return control->view != NULL && health_is_alone(control->view, &control->plan);
 }
 
-/* With one master, the other disks' replicas are of use only together with a backup of it. */
 static void back_up_master(struct control *control)
 {
-    void *bytes = NULL;
-    size_t length = 0;
-    struct backup backup;
-    if (control->view->master_count > 1 ||
-        catena_admin_backup(control->client, &bytes, &length) != CATENA_OK)
+    struct server *server = control->server;
+    bool is_stored = false;
+    if (!backups_take(control->client, &server->volumes, &is_stored)) {
+        control->backup_due_ms = clock_ms() + BACKUP_RETRY_MS;
         return;
-    control->backup_due_ms = clock_ms() + BACKUP_EVERY_MS;
-    if (backup_open(slice_of(bytes, length), &backup) == ERR_OK &&
-        backup.index != control->backup_index &&
-        volumes_store_backup(&control->server->volumes, slice_of(bytes, length)))
-        control->backup_index = backup.index;
-    explicit_bzero(bytes, length);
-    free(bytes);
+    }
+    bool can_wait = is_stored && control->plan.master.id == 0 && control->view->master_count > 1;
+    control->backup_due_ms = clock_ms() + (can_wait ? BACKUP_WITHOUT_MASTER_MS : BACKUP_EVERY_MS);
+    server_lock(server);
+    if (is_stored)
+        server->backup_ms = clock_wall_ms();
+    server_unlock(server);
 }
 
 /* Ends waits of the masters that only an operator could end otherwise. */
@@ -250,7 +249,7 @@ static bool advance(struct control *control, struct text *why)
         return wait_for(why, "a master to answer");
     if (!control->is_declared && !enter_service(control, why))
         return false;
-    if (clock_ms() >= control->backup_due_ms)
+    if (clock_ms() >= control->backup_due_ms && view_health(control->view).has_leader)
         back_up_master(control);
     if (control->server->settings.values[SERVER_S3_LISTEN] != NULL && !control->is_gateway_ready)
         return wait_for(why, "the gateway to serve");

@@ -39,6 +39,9 @@ static void print_metrics(void *context, struct text *out)
         if (server->children[i].is_wanted)
             metrics_add(out, name, server->children[i].failures_total, "process=\"%s\"",
                         server->children[i].name);
+    metrics_one(out, "catena_server_backup_timestamp_seconds", "gauge", server->backup_ms / 1000,
+                "When every data directory last had a current backup of the masters, as Unix time; "
+                "0 if not since the start.");
     server_unlock(server);
     text_release(&why);
 }

@@ -39,6 +39,7 @@ struct server {
     struct text masters;                  /* for commands on this host; empty: not known yet */
     struct text certificate;
     struct text warning; /* for commands on this host to print; empty: none */
+    uint64_t backup_ms;  /* wall time at which every directory last had a current backup */
 };
 
 /* After the settings were read. */

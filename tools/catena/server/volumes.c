@@ -341,21 +341,6 @@ bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struc
     return true;
 }
 
-bool volumes_store_backup(const struct volumes *volumes, struct slice backup)
-{
-    bool is_stored = true;
-    for (size_t i = 0; i < volumes->count; i++) {
-        char path[PATH_MAX];
-        const struct volume *volume = &volumes->items[i];
-        enum err err = file_write(path_in(volume->directory, VOLUME_BACKUP_NAME, path), backup);
-        if (err != ERR_OK)
-            log_warning("master_backup_failed", "directory=%s error=\"%s\"", quoted(volume, path),
-                        err_text(err));
-        is_stored = is_stored && err == ERR_OK;
-    }
-    return is_stored;
-}
-
 void volumes_close(struct volumes *volumes)
 {
     for (size_t i = 0; i < volumes->count; i++) {

@@ -12,8 +12,6 @@
 #include "tools/catena/peers/peers.h"
 #include "tools/catena/server/words.h"
 
-#define VOLUME_BACKUP_NAME "master.backup"
-
 struct volume_record {
     struct uuid cluster;
     uint32_t node;
@@ -47,8 +45,6 @@ bool volume_has_master(const struct volume *volume);
 /* Brings the volume files up to date with the plan and with `volumes->has_served`. False: the
  * plan must not run. A failed write that the plan can do without is retried by the next call. */
 bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struct text *error);
-/* Writes a backup of the master into every directory. Logs failures. */
-bool volumes_store_backup(const struct volumes *volumes, struct slice backup);
 void volumes_close(struct volumes *volumes);
 
 #endif

@@ -13,6 +13,7 @@
 #include "tools/gateway/notify/notifier.h"
 #include "tools/gateway/s3/cors.h"
 #include "tools/gateway/state/audit.h"
+#include "tools/gateway/state/bucket_usage.h"
 #include "tools/gateway/state/keys_refresh.h"
 
 /* That we live is said here: workers may all be waiting for masters that do not answer, and whoever
@@ -85,7 +86,7 @@ static void respond_document(struct http_exchange *exchange, bool is_known, cons
     http_respond(exchange, is_known ? 200 : 503, text->data, text->length);
 }
 
-/* Health and figures are for programs, under whatever name: they say nothing of buckets. */
+/* Health and figures are for programs, under any name. Buckets are named only under ours. */
 static bool is_for_everybody(const char *path)
 {
     return strcmp(path, "/health/ready") == 0 || strcmp(path, "/metrics") == 0;
@@ -134,6 +135,10 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
         gw_lifecycle_worker_print(gateway->lifecycle, &text);
         gw_notifier_print(gateway->notifier, &text);
         gw_audit_print(gateway->audit, &text);
+        if (gw_host_is_ours(host, &gateway->config.hosts, gateway->config.admin_hosts))
+            gw_bucket_usage_print(gateway->usage, &text);
+        else
+            text_append(&text, "# For the metrics of buckets, add this name to --admin-host.\n");
         service_print(&(struct service){.tls = gateway->identity}, &text);
         metrics_process(&text);
         http_add_header(exchange, "Content-Type", "text/plain; version=0.0.4");

@@ -99,6 +99,7 @@ struct gateway {
     atomic_uint_fast64_t keys_asked_us; /* when the masters last said that they are current */
     struct gw_bucket_cache cache;
     struct gw_bucket_configs *bucket_configs;
+    struct gw_bucket_usage *usage;
     struct gw_lifecycle_worker *lifecycle;
     struct gw_targets *targets;   /* of notifications */
     struct gw_notifier *notifier; /* NULL without a file of targets */

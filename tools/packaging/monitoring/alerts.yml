@@ -144,6 +144,21 @@ groups:
         annotations:
           summary: The audit log of {{ $labels.instance }} cannot be written
           description: Lines are buffered in memory, or already lost. Free space on the disk of its --audit-log.
+      # A master forgets the time of its last backup when it restarts, so the rule looks back.
+      - alert: CatenaBackupOld
+        expr: time() - max(max_over_time(catena_master_backup_timestamp_seconds[2d])) > 2 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The masters have no backup from the last two days
+          description: Run catena admin backup every night. Lost masters cannot be restored without a backup.
+      - alert: CatenaBackupFails
+        expr: time() - catena_server_backup_timestamp_seconds > 2 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not store backups of the masters"
+          description: Look for master_backup_failed in its log, and check catena status.
       - alert: CatenaUnseen
         expr: up{job=~"catena.*"} == 0
         for: 5m

@@ -1,0 +1,17 @@
+/* The backups of the masters that `catena server` keeps in each data directory (D97):
+ *
+ *     DIR/master.backup                       the latest
+ *     DIR/backups/master-YYYY-MM-DD.backup    the first of each day, in UTC
+ *
+ * A directory that cannot be written does not hold up the others, and keeps its older backups. */
+#ifndef CATENA_TOOLS_CATENA_SERVER_BACKUPS_H
+#define CATENA_TOOLS_CATENA_SERVER_BACKUPS_H
+
+#include "client/include/catena.h"
+#include "tools/catena/server/volumes.h"
+
+/* Fetches a backup and stores it. False: the masters sent none. *ret_is_stored: every directory is
+ * up to date; the others are logged. */
+bool backups_take(struct catena_client *client, const struct volumes *volumes, bool *ret_is_stored);
+
+#endif
