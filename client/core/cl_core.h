@@ -132,6 +132,7 @@ struct cl_submit {
     uint32_t limit;
     bool want_meta;
     bool want_usage;
+    bool is_one_chain; /* LIST: only the chain that holds the prefix as a key */
     bool uploads;
     bool versions;
     struct origin id;         /* of a version (wire/version_id.h); none: the newest */

@@ -76,6 +76,12 @@ struct catena_versions_options {
 CATENA_API enum catena_status catena_versions_list(struct catena_client *client, const char *bucket,
                                                    const struct catena_versions_options *options,
                                                    struct catena_versions *ret_versions);
+/* The newest `limit` (0 = 1,000) versions and delete markers of one key. It asks
+ * only that key's chain. truncated: there may be older ones. A missing key has none. */
+CATENA_API enum catena_status catena_key_versions(struct catena_client *client, const char *bucket,
+                                                  const void *key, size_t key_length,
+                                                  uint32_t limit, bool want_meta,
+                                                  struct catena_versions *ret_versions);
 CATENA_API void catena_versions_release(struct catena_versions *versions);
 
 /* catena_object_parts() of options->id, or whatever else catena_stat() knows. */

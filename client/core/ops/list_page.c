@@ -22,7 +22,7 @@ static uint32_t limit_of(const struct op *op)
 uint32_t page_share(const struct op *op, const struct list_part *part)
 {
     uint32_t limit = limit_of(op);
-    if (op->scan->refills > 0)
+    if (op->scan->refills > 0 || op->in.is_one_chain)
         return limit;
     uint32_t expected = (uint32_t)((uint64_t)limit * part->chains_count / op->scan->chain_count);
     uint32_t deviation = 1;

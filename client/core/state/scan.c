@@ -1,6 +1,7 @@
 #include "client/core/state/scan.h"
 
 #include "base/contract.h"
+#include "placement/placement.h"
 
 void scan_release(struct op *op)
 {
@@ -26,6 +27,14 @@ void scan_start(const struct cl_core *core, struct op *op)
     scan->covered = mem_calloc(scan->chain_count, 1);
     scan->chains_in[SCAN_OPEN] = scan->chain_count;
     op->scan = scan;
+    if (!op->in.is_one_chain || scan->chain_count == 0)
+        return;
+    uint32_t chain =
+        pl_chain(op->bucket_id, op->in.key, core->map.chains_founded, scan->chain_count);
+    memset(scan->covered, SCAN_ANSWERED, scan->chain_count);
+    scan->covered[chain] = SCAN_OPEN;
+    scan->chains_in[SCAN_OPEN] = 1;
+    scan->chains_in[SCAN_ANSWERED] = scan->chain_count - 1;
 }
 
 /* Makes room for one more element. The capacity is the next power of two. */

@@ -60,7 +60,8 @@ struct pages {
     struct catena_versions *all;
     uint32_t limit;
     struct fold fold;
-    bool is_unknown; /* a node has told of objects instead */
+    size_t key_length; /* not 0: only the key that equals the prefix, which comes first */
+    bool is_unknown;   /* a node has told of objects instead */
 };
 
 /* The layout of an item is fixed, so its source id follows the NUL of its key. */
@@ -124,6 +125,10 @@ static void take_items(struct wait *wait, const struct call_end *end)
         struct wire_list_item item = end->result->items[i];
         pages->is_unknown =
             pages->is_unknown || (!origin_is_none(item.version) && item.version_kind == 0);
+        if (pages->key_length != 0 && item.key.length != pages->key_length) {
+            pages->all->truncated = false;
+            return;
+        }
         size_t group = fold_group(&pages->fold, item.key);
         if (group > 0)
             item = (struct wire_list_item){.key = slice_of(item.key.data, group)};
@@ -189,9 +194,9 @@ static enum catena_status list_pages(struct catena_client *client, struct cl_sub
     }
 }
 
-enum catena_status catena_versions_list(struct catena_client *client, const char *bucket,
+static enum catena_status list_versions(struct catena_client *client, const char *bucket,
                                         const struct catena_versions_options *options,
-                                        struct catena_versions *ret_versions)
+                                        bool is_one_key, struct catena_versions *ret_versions)
 {
     static const struct catena_versions_options defaults = CATENA_VERSIONS_OPTIONS_INIT;
     if (client == NULL || bucket == NULL || ret_versions == NULL)
@@ -213,10 +218,12 @@ enum catena_status catena_versions_list(struct catena_client *client, const char
         .all = ret_versions,
         .limit = options->limit == 0 ? BOUND_LIST_ITEMS : options->limit,
         .fold = fold_new(options->delimiter, prefix, &for_servers),
+        .key_length = is_one_key ? prefix.length : 0,
     };
     struct cl_submit submit = {
         .kind = CL_OP_LIST,
         .versions = true,
+        .is_one_chain = is_one_key,
         .want_meta = options->want_meta,
         .bucket = slice_of_text(bucket),
         .key = prefix,
@@ -229,4 +236,25 @@ enum catena_status catena_versions_list(struct catena_client *client, const char
     if (status != CATENA_OK)
         catena_versions_release(ret_versions);
     return status;
+}
+
+enum catena_status catena_versions_list(struct catena_client *client, const char *bucket,
+                                        const struct catena_versions_options *options,
+                                        struct catena_versions *ret_versions)
+{
+    return list_versions(client, bucket, options, false, ret_versions);
+}
+
+enum catena_status catena_key_versions(struct catena_client *client, const char *bucket,
+                                       const void *key, size_t key_length, uint32_t limit,
+                                       bool want_meta, struct catena_versions *ret_versions)
+{
+    struct catena_versions_options options = CATENA_VERSIONS_OPTIONS_INIT;
+    if (key == NULL || key_length == 0)
+        return fail_text(CATENA_INVALID, "list the versions of a key: the key must not be empty");
+    options.prefix = key;
+    options.prefix_length = key_length;
+    options.limit = limit;
+    options.want_meta = want_meta;
+    return list_versions(client, bucket, &options, true, ret_versions);
 }
