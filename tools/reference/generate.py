@@ -30,6 +30,7 @@ METRIC_SECTIONS = {
     "catena_gateway_": "catena-gateway",
     "catena_bucket_": "Buckets (exported by every gateway)",
     "catena_server_": "catena server (on its health port)",
+    "catena_mirror_": "catena mirror (with --metrics-listen)",
     "catena_": "Every server with a cluster certificate",
     "process_": "Every server",
 }

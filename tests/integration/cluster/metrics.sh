@@ -62,7 +62,7 @@ gateway_at() { sed -nE "s/.* $1=(127[^ ]*).*/\1/p" "$work/gateway.log" | head -n
 curl -sS --noproxy '*' -o /dev/null "http://$(gateway_at address)/kept/a"
 gateway_figure() { curl -sS --noproxy '*' "http://$(gateway_at admin)/metrics" >"$work/gateway.txt" && grep -xF "$1" "$work/gateway.txt"; }
 until_true 30 "a bucket's usage shows" gateway_figure 'catena_bucket_bytes{bucket="kept"} 3000000'
-until_true 30 "a quota is set" "$catena" admin quota set kept --objects 7
+until_true 30 "a quota is set" "$catena" admin bucket-quota kept --objects 7
 "$catena" put -q "$work/object" kept/b || die "no second object"
 until_true 30 "the usage follows" gateway_figure 'catena_bucket_objects{bucket="kept"} 2'
 until_true 30 "the quota shows" gateway_figure 'catena_bucket_quota_objects{bucket="kept"} 7'

@@ -1,5 +1,5 @@
 foreach(name cli_attributes cli_json cli_name cli_nested cli_options cli_local cli_view cli_pool cli_presign cli_sync
-             cli_mirror_core cli_update tools_key_ring tools_seal tools_signature)
+             cli_mirror_core cli_mirror_history cli_update tools_key_ring tools_seal tools_signature)
   catena_unit_test(${name} LIBS catena_cli)
 endforeach()
 catena_unit_test(tools_content LIBS catena_tools_shared)

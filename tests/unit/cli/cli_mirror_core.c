@@ -30,10 +30,11 @@ START_TEST(mark_is_reached_only_when_earlier_changes_are_copied)
         uint64_t action = prng_below(&prng, 5);
         if (action == 0) {
             key->source++;
-            mirror_queue_add(&queue, slice_of(&name, 1));
+            mirror_queue_add(&queue, slice_of(&name, 1), (struct catena_version){1, key->source});
         } else if (action == 1 && (job = mirror_queue_take(&queue)) != NULL) {
             key = &keys[job->key.data[0]];
             ck_assert_ptr_null(key->job);
+            ck_assert_uint_eq(job->changed.lsn, key->target + 1);
             key->job = job;
             key->read = key->source;
         } else if (action == 2 && key->job != NULL) {

@@ -58,7 +58,7 @@ static time_t after_period(time_t now, uint32_t count, char unit)
     return timegm(&parts);
 }
 
-static bool parse_date(const char *text, time_t *ret_time)
+bool protection_parse_date(const char *text, time_t *ret_time)
 {
     static const char *const forms[] = {"%F", "%FT%TZ", "%F %TZ"};
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
@@ -89,7 +89,7 @@ const char *protection_parse(const char *text, uint64_t now_ms,
         return NULL;
     if (parse_period(rest, "smhdy", &count, &unit))
         until = after_period(now, count, unit);
-    else if (!parse_date(rest, &until))
+    else if (!protection_parse_date(rest, &until))
         return "neither a period (12h, 30d, 7y) nor a time in UTC (2040-01-31, "
                "2040-01-31T12:00:00Z)";
     if (until < now)
@@ -170,4 +170,21 @@ void protection_print_time(uint64_t time_ms)
     if (here_ms > time_ms + DRIFT_TOLD_MS || time_ms > here_ms + DRIFT_TOLD_MS)
         (void)printf("; this machine has %s", show_time(here_ms, time));
     (void)printf("\n");
+}
+
+struct catena_protection protection_follow(struct catena_protection wanted,
+                                           struct catena_protection held, bool may_bypass,
+                                           uint64_t now_ms)
+{
+    bool is_active = held.until_ms > now_ms;
+    bool binds = is_active && (held.mode == CATENA_RETENTION_COMPLIANCE || !may_bypass);
+    if (wanted.until_ms <= now_ms) { /* a past date cannot be set */
+        wanted.mode = is_active ? CATENA_RETENTION_NONE : held.mode;
+        wanted.until_ms = is_active ? 0 : held.until_ms;
+    }
+    if (binds && (wanted.mode < held.mode || wanted.until_ms < held.until_ms)) {
+        wanted.mode = held.mode;
+        wanted.until_ms = held.until_ms;
+    }
+    return wanted;
 }

@@ -2,8 +2,13 @@
 #ifndef CATENA_TOOLS_CATENA_PROTECTION_H
 #define CATENA_TOOLS_CATENA_PROTECTION_H
 
+#include <time.h>
+
 #include "tools/catena/common/cli.h"
 #include "tools/shared/json.h"
+
+/* A time in UTC: 2040-01-31, or 2040-01-31T12:00:00Z. */
+bool protection_parse_date(const char *text, time_t *ret_time);
 
 /* The parsers are pure, and return what is wrong (a constant), or NULL. */
 
@@ -26,5 +31,11 @@ void protection_json(struct json *json, const struct catena_protection *protecti
 void protection_json_default(struct json *json, const struct catena_object_lock *lock);
 /* The line of `status` about the committed time (R55), if there is one. */
 void protection_print_time(uint64_t time_ms);
+
+/* What a copy with the protection `held` should get if its source has `wanted`. A retention that
+ * binds the copy is only made stricter; may_bypass: governance mode does not bind. Pure. */
+struct catena_protection protection_follow(struct catena_protection wanted,
+                                           struct catena_protection held, bool may_bypass,
+                                           uint64_t now_ms);
 
 #endif

@@ -14,6 +14,11 @@ static inline bool versions_equal(struct catena_version a, struct catena_version
     return a.epoch == b.epoch && a.lsn == b.lsn;
 }
 
+static inline bool versions_before(struct catena_version a, struct catena_version b)
+{
+    return a.epoch != b.epoch ? a.epoch < b.epoch : a.lsn < b.lsn;
+}
+
 /* text NULL: the newest. Prints the error. */
 enum cli_exit versions_parse(const struct cli *cli, const char *text,
                              struct catena_version *ret_id);

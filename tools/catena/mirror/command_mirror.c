@@ -4,8 +4,10 @@
 #include <stdlib.h>
 
 #include "base/bucket_name.h"
+#include "base/system/clock.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/preview.h"
+#include "tools/catena/common/protection.h"
 #include "tools/catena/common/s3_options.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/mirror/mirror.h"
@@ -17,9 +19,15 @@ enum {
     OPTION_DELETE,
     OPTION_JOBS,
     OPTION_DRY_RUN,
+    OPTION_METRICS_LISTEN,
     OPTION_TO_MASTERS,
     OPTION_TO_CERTIFICATE,
     OPTION_FENCE,
+    OPTION_SET_ASIDE,
+    OPTION_VERSIONS, /* the next three need it */
+    OPTION_FAILBACK,
+    OPTION_ADOPT_BEFORE,
+    OPTION_BYPASS,
     OPTION_ENDPOINT
 };
 enum { MIRROR_JOBS_DEFAULT = 16, MIRROR_JOBS_MAX = 256 };
@@ -31,14 +39,23 @@ static const struct cli_option options[] = {
     {"delete", 0, NULL, "remove from the target what the source does not have"},
     {"jobs", 'j', "N", "objects copied concurrently (default 16)"},
     PREVIEW_OPTION,
+    {"metrics-listen", 0, "HOST:PORT", "export the lag and other metrics for Prometheus"},
     {"to-masters", 0, "LIST", "mirror to the cluster with these masters"},
     {"to-certificate", 0, "FILE", "certificate for TLS with the target cluster"},
     UPDATE_FENCE,
+    {"set-aside", 0, "BUCKET",
+     "first save replaced and removed objects in this bucket of the target cluster"},
+    {"versions", 0, NULL, "copy all versions and delete markers, with their times and locks"},
+    {"failback", 0, NULL, "copy on top of versions that only the target has, and list those"},
+    {"adopt-before", 0, "TIME",
+     "treat versions written at the target before this time (UTC) as copies"},
+    UPDATE_BYPASS,
     {"endpoint", 0, "URL", "mirror to this S3 server"},
     S3_OPTION_REGION,
     S3_OPTION_ACCESS_KEY,
     S3_OPTION_CREDENTIALS,
-    {"ca-bundle", 0, "FILE", "CA certificates for HTTPS; default: AWS_CA_BUNDLE, or the system's"},
+    S3_OPTION_PROFILE,
+    S3_OPTION_CA_BUNDLE,
     UNSEAL_KEY_FILE,
 };
 
@@ -50,6 +67,10 @@ static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
         (cli->values[OPTION_TO_MASTERS] == NULL || cli->values[OPTION_TO_MASTERS][0] == '\0'))
         return cli_error(cli, CLI_USAGE,
                          "no target given: use --to-masters HOST:PORT,... or --endpoint URL");
+    if (is_s3 && cli->values[OPTION_VERSIONS] != NULL)
+        return cli_error(cli, CLI_USAGE,
+                         "--versions needs a Catena cluster as the target (--to-masters): S3 "
+                         "cannot store the time or origin of a version");
     for (size_t i = OPTION_TO_MASTERS; i < cli->command->option_count; i++)
         if (cli->values[i] != NULL && (i >= OPTION_ENDPOINT) != is_s3)
             return cli_error(cli, CLI_USAGE, "--%s and --%s exclude each other", options[i].name,
@@ -61,6 +82,32 @@ static enum cli_exit parse_options(struct cli *cli, struct mirror_plan *plan)
     plan->jobs = (unsigned)jobs;
     plan->is_once = cli->values[OPTION_ONCE] != NULL || cli->values[OPTION_DRY_RUN] != NULL;
     plan->deletes = cli->values[OPTION_DELETE] != NULL;
+    plan->is_failback = cli->values[OPTION_FAILBACK] != NULL;
+    return CLI_OK;
+}
+
+static enum cli_exit parse_rules(const struct mirror_plan *plan, struct mirror_rules *rules)
+{
+    const struct cli *cli = plan->cli;
+    const char *adopt = cli->values[OPTION_ADOPT_BEFORE];
+    bool has_versions = cli->values[OPTION_VERSIONS] != NULL;
+    time_t time = 0;
+    for (size_t i = OPTION_FAILBACK; i <= OPTION_BYPASS; i++)
+        if (cli->values[i] != NULL && !has_versions)
+            return cli_error(cli, CLI_USAGE, "--%s needs --versions", options[i].name);
+    if (has_versions && cli->values[OPTION_SET_ASIDE] != NULL)
+        return cli_error(cli, CLI_USAGE, "--set-aside and --versions exclude each other");
+    if (adopt != NULL && plan->is_failback)
+        return cli_error(cli, CLI_USAGE, "--adopt-before and --failback exclude each other");
+    if (adopt != NULL && (!protection_parse_date(adopt, &time) || time < 0 ||
+                          (uint64_t)time > clock_wall_ms() / 1000))
+        return cli_error(
+            cli, CLI_USAGE,
+            "--adopt-before %s: a past time in UTC is required, such as 2024-01-31T12:00:00Z",
+            adopt);
+    *rules = (struct mirror_rules){.deletes = plan->deletes,
+                                   .is_failback = plan->is_failback,
+                                   .adopt_before_ms = (uint64_t)time * 1000};
     return CLI_OK;
 }
 
@@ -114,15 +161,21 @@ static enum cli_exit run_plan(const struct mirror_plan *plan)
         (void)text_format(deletes, sizeof deletes,
                           ", with --delete, of the bucket with created_ms %" PRIu64,
                           plan->created_ms);
-    char *subject = cli_format("mirror %s/%s to %s/%s at %s%s", plan->from->bucket, plan->from->key,
-                               to->bucket, to->key, plan->target->place, deletes);
+    char *subject = cli_format("mirror %s/%s to %s/%s at %s%s%s", plan->from->bucket,
+                               plan->from->key, to->bucket, to->key, plan->target->place, deletes,
+                               plan->target->sync_versions != NULL ? ", with --versions" : "");
     /* A dry run compares everything: a position would start a watch, and would be saved. */
     const char *state = plan->target->is_dry_run ? NULL : plan->cli->values[OPTION_STATE];
     enum cli_exit exit = position_file_open(&file, plan->cli, state, subject);
     if (exit == CLI_OK)
         exit = check_target(plan);
-    if (exit == CLI_OK)
-        exit = mirror_run(plan, &file);
+    if (exit == CLI_OK) {
+        struct mirror_metrics metrics;
+        exit = mirror_metrics_open(&metrics, plan->cli, plan->cli->values[OPTION_METRICS_LISTEN]);
+        if (exit == CLI_OK)
+            exit = mirror_run(plan, &file, &metrics);
+        mirror_metrics_close(&metrics);
+    }
     position_file_close(&file);
     free(subject);
     return exit;
@@ -135,7 +188,10 @@ static enum cli_exit run(struct cli *cli)
     char *from_key = NULL;
     char *to_key = NULL;
     struct mirror_plan plan = {.cli = cli, .from = &from};
+    struct mirror_rules rules = {0};
     enum cli_exit exit = parse_options(cli, &plan);
+    if (exit == CLI_OK)
+        exit = parse_rules(&plan, &rules);
     if (exit == CLI_OK)
         exit = parse_directory(cli, cli->operands[0], &from, &from_key);
     if (exit == CLI_OK)
@@ -149,8 +205,9 @@ static enum cli_exit run(struct cli *cli)
         free(found.why);
     }
     if (exit == CLI_OK)
-        exit = cli->values[OPTION_ENDPOINT] != NULL ? mirror_s3_new(cli, &to, &plan.target)
-                                                    : mirror_cluster_new(cli, &to, &plan.target);
+        exit = cli->values[OPTION_ENDPOINT] != NULL
+                   ? mirror_s3_new(cli, &to, &plan.target)
+                   : mirror_cluster_new(cli, &from, &to, &rules, &plan.target);
     if (exit == CLI_OK) {
         plan.target->is_dry_run = preview_is_on(cli);
         exit = run_plan(&plan);
@@ -171,7 +228,8 @@ const struct cli_command command_mirror = {
         "survives outages of either side. The target's bucket has to exist.\n"
         "  catena mirror --state photos.state --to-masters far:7000 photos photos\n"
         "  catena mirror --once --endpoint https://s3.example.com photos/2023 backup/photos/2023\n"
-        "Only the newest version of each object is copied, without its retention.\n",
+        "Without --versions, only the newest version of each object is copied, without its lock.\n"
+        "docs/second-site.md explains failover and failback.\n",
     .operands_min = 2,
     .operands_max = 2,
     .options = options,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/system/clock.h"
+#include "tools/catena/mirror/mirror_metrics.h"
 #include "tools/shared/escape.h"
 #include "tools/shared/json.h"
 
@@ -27,6 +28,7 @@ struct mirror {
     struct position_file *file;
     struct mirror_workers *workers;
     struct mirror_tally tally;
+    struct mirror_metrics *metrics;
     void *link;
     struct catena_watch *watch; /* NULL: a comparison is due */
     struct text compared;       /* the last checkpoint of an unfinished comparison; empty: none */
@@ -48,19 +50,25 @@ static void print_summary(const struct mirror *mirror, const char *event)
         json_text(&json, "event", event);
         if (is_dry_run)
             json_bool(&json, "dry_run", true);
-        json_number(&json, "copied", tally->copied);
+        json_number(&json, "copied", tally->events[MIRROR_EVENT_COPIED]);
         json_number(&json, "bytes", tally->bytes);
-        json_number(&json, "removed", tally->removed);
+        json_number(&json, "removed", tally->events[MIRROR_EVENT_REMOVED]);
         json_number(&json, "unchanged", tally->same);
         json_number(&json, "failed", tally->failed);
         json_number(&json, "pending", tally->pending);
+        for (size_t kind = MIRROR_EVENT_SAVED; kind < MIRROR_EVENT_KINDS; kind++)
+            json_number(&json, mirror_event_names[kind], tally->events[kind]);
         json_finish(&json);
     } else if (!mirror->cli->is_quiet) {
         (void)printf("%s: %" PRIu64 " copied (%s), %" PRIu64 " removed, %" PRIu64
-                     " unchanged, %" PRIu64 " failed, %zu pending\n",
-                     is_dry_run ? "dry run" : event, tally->copied,
-                     show_bytes(tally->bytes, amount), tally->removed, tally->same, tally->failed,
-                     tally->pending);
+                     " unchanged, %" PRIu64 " failed, %zu pending",
+                     is_dry_run ? "dry run" : event, tally->events[MIRROR_EVENT_COPIED],
+                     show_bytes(tally->bytes, amount), tally->events[MIRROR_EVENT_REMOVED],
+                     tally->same, tally->failed, tally->pending);
+        for (size_t kind = MIRROR_EVENT_SAVED; kind < MIRROR_EVENT_KINDS; kind++)
+            if (tally->events[kind] > 0)
+                (void)printf(", %" PRIu64 " %s", tally->events[kind], mirror_event_names[kind]);
+        (void)printf("\n");
     }
 }
 
@@ -81,6 +89,7 @@ static void mark(struct mirror *mirror)
     text_release(&line);
     mirror->marked_us = clock_monotonic_us();
     mirror_workers_mark(mirror->workers);
+    mirror_metrics_mark(mirror->metrics);
 }
 
 static void save_if_reached(struct mirror *mirror)
@@ -92,8 +101,12 @@ static void save_if_reached(struct mirror *mirror)
     mirror->exit = position_file_save(mirror->file, mirror->cli, is_whole ? mirror->marked : NULL);
     free(mirror->marked);
     mirror->marked = NULL;
-    if (mirror->owes_summary)
+    mirror_metrics_mark_reached(mirror->metrics);
+    if (mirror->owes_summary) {
+        mirror->metrics->is_comparing = false;
         print_summary(mirror, "compared");
+        (void)fflush(stdout);
+    }
     mirror->owes_summary = false;
 }
 
@@ -101,6 +114,7 @@ static void save_if_reached(struct mirror *mirror)
 static bool goes_on(struct mirror *mirror)
 {
     mirror->tally = mirror_workers_report(mirror->workers);
+    mirror_metrics_count(mirror->metrics, &mirror->tally);
     save_if_reached(mirror);
     return mirror->exit == CLI_OK && !mirror->tally.is_over && !interrupt_seen();
 }
@@ -154,6 +168,8 @@ static void drop_watch(struct mirror *mirror, const char *why)
     cli_note(mirror->cli, "%s: comparing everything", why);
     catena_watch_close(mirror->watch);
     mirror->watch = NULL;
+    mirror->metrics->is_comparing = true;
+    mirror->owes_summary = false;
     text_clear(&mirror->compared);
 }
 
@@ -169,7 +185,12 @@ static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_cou
 {
     const struct catena_change *changes = NULL;
     size_t prefix_length = mirror->plan->from->key_length;
+    uint64_t begun_ms = clock_wall_ms();
     enum catena_status status = catena_watch_next(mirror->watch, wait_ms, &changes, ret_count);
+    if (status != CATENA_OK)
+        mirror_metrics_feed_failed(mirror->metrics);
+    else if (wait_ms == 0 && *ret_count == 0)
+        mirror_metrics_feed_drained(mirror->metrics, begun_ms);
     if (status == CATENA_HISTORY_GONE) {
         drop_watch(mirror, history_is_gone);
         return false;
@@ -180,7 +201,8 @@ static bool add_changes(struct mirror *mirror, uint32_t wait_ms, size_t *ret_cou
         struct slice key =
             slice_of(changes[i].key + prefix_length, changes[i].key_length - prefix_length);
         if (!is_journal(mirror->plan, key))
-            mirror_workers_add(mirror->workers, key);
+            mirror_workers_add(mirror->workers, key, changes[i].id);
+        mirror_metrics_change_read(mirror->metrics, changes[i].time_ms);
     }
     return true;
 }
@@ -272,7 +294,7 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
         }
         /* A name with a typing error, or a cluster that was set up anew, must not empty its backup.
          */
-        if (is_first && !has_here) {
+        if (is_first && !has_here && mirror->plan->deletes) {
             mirror->exit = cli_error(mirror->cli, CLI_FAILED,
                                      "%s/%s is empty and the target is not: nothing is removed. If "
                                      "that is meant, empty the target by hand",
@@ -280,7 +302,7 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
             return;
         }
         int order = !has_there ? -1 : !has_here ? 1 : slice_compare(here, there);
-        mirror_workers_add(mirror->workers, order <= 0 ? here : there);
+        mirror_workers_add(mirror->workers, order <= 0 ? here : there, (struct catena_version){0});
         if (++added % CHECKPOINT_KEYS == 0 && mirror->watch != NULL)
             checkpoint(mirror, order <= 0 ? here : there);
         source->at += order <= 0;
@@ -327,11 +349,13 @@ static bool compare(struct mirror *mirror)
     if (watches && !is_resumed &&
         !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))
         return false;
+    bool lists_target = mirror->plan->deletes || mirror->plan->is_failback;
     struct text start = mirror->compared;
     struct slice after = slice_of(start.data, start.length);
     struct cursor source = {.page.after = after};
-    struct cursor target = {.is_target = true,
-                            .page = {.after = after, .is_last = !mirror->plan->deletes}};
+    struct cursor target = {.is_target = true, .page = {.after = after, .is_last = !lists_target}};
+    source.page.with_deleted = target.page.with_deleted =
+        mirror->plan->target->sync_versions != NULL;
     text_init(&mirror->compared);
     add_all(mirror, &source, &target);
     mirror_page_release(&source.page);
@@ -352,7 +376,8 @@ static bool compare(struct mirror *mirror)
 static bool take_changes(struct mirror *mirror)
 {
     size_t count = 0;
-    if (!add_changes(mirror, mirror->plan->is_once ? 0 : WATCH_WAIT_MS, &count))
+    bool probes = mirror->plan->is_once || mirror_metrics_want_probe(mirror->metrics);
+    if (!add_changes(mirror, probes ? 0 : WATCH_WAIT_MS, &count))
         return false;
     bool is_due =
         mirror->marked == NULL && clock_monotonic_us() - mirror->marked_us >= SAVE_EVERY_US;
@@ -376,6 +401,7 @@ static const char *take_checkpoint(struct mirror *mirror, const char *line)
 static void resume(struct mirror *mirror)
 {
     enum catena_status status = open_watch(mirror, take_checkpoint(mirror, mirror->file->position));
+    mirror->metrics->is_comparing = mirror->compared.length > 0;
     if (status == CATENA_HISTORY_GONE)
         drop_watch(mirror, history_is_gone);
     else if (status != CATENA_OK)
@@ -397,9 +423,10 @@ static void feed_workers(struct mirror *mirror)
     }
 }
 
-enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file)
+enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file,
+                         struct mirror_metrics *metrics)
 {
-    struct mirror mirror = {.plan = plan, .cli = plan->cli, .file = file};
+    struct mirror mirror = {.plan = plan, .cli = plan->cli, .file = file, .metrics = metrics};
     mirror.workers = mirror_workers_start(plan);
     if (mirror.workers == NULL)
         return cli_error(plan->cli, CLI_FAILED, "cannot start a thread");

@@ -3,119 +3,70 @@
  *
  * Each update has the condition that the target is as it was seen. Else one whose outcome was
  * unknown could take effect after the next, and bring an older value back. */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/contract.h"
-#include "base/hash.h"
-#include "base/object_meta.h"
-#include "base/sealed.h"
+#include "base/features.h"
+#include "tools/catena/common/preview.h"
 #include "tools/catena/common/update.h"
+#include "tools/catena/mirror/mirror_object.h"
 #include "tools/catena/mirror/mirror_target.h"
-
-enum { PIECE_BYTES = 1048576 };
+#include "tools/catena/mirror/mirror_versions.h"
 
 struct cluster {
     struct mirror_target target;
     struct cli *cli;
     struct catena_client *client;
+    struct mirror_sites sites;
+    const char *aside; /* the bucket of --set-aside, or NULL */
     bool is_source;
 };
 
-/* The metadata of a copy whose bytes have that checksum. A value of parts has no checksum of its
- * bytes to compare the copy's with, so a record says that the two belong together. False: nothing
- * shows that they do. */
-static bool meta_of_copy(const struct catena_info *source, uint64_t checksum,
-                         struct gw_record_writer *meta)
+static struct mirror_destination destination(const struct cluster *cluster, const char *bucket,
+                                             struct slice key)
 {
-    char stamp[40];
-    struct slice given = slice_of(source->meta, source->meta_length);
-    if (given.length > 0)
-        memcpy(meta->out, given.data, given.length);
-    meta->length = given.length;
-    if (source->part_count == 0 && !catena_info_is_appended(source))
-        return checksum == source->checksum;
-    if (given.length == 0)
-        gw_records_begin(meta, meta->out);
-    else if (!gw_records_are_in(given) && !meta_is_sealed(given))
-        return false;
-    (void)text_format(stamp, sizeof stamp, "%016" PRIx64 "%016" PRIx64, mirror_value_print(source),
-                      checksum);
-    gw_records_put(meta, GW_RECORD_MIRROR, slice_of_text(stamp), (struct slice){0});
-    return !meta->is_full;
-}
-
-static bool is_copy(const struct catena_info *there, const struct catena_info *source)
-{
-    uint8_t bytes[GW_META_BYTES_MAX];
-    struct gw_record_writer meta = {.out = bytes};
-    return there->size == source->size && meta_of_copy(source, there->checksum, &meta) &&
-           slice_equal(slice_of(bytes, meta.length), slice_of(there->meta, there->meta_length));
-}
-
-/* *ret_op: for an update of what was found. */
-static enum catena_status look(const struct cluster *cluster, struct slice key,
-                               struct catena_info *ret_info, struct catena_op_options *ret_op)
-{
-    const char *bucket = cluster->target.name->bucket;
-    enum catena_status status =
-        catena_stat(cluster->client, bucket, key.data, key.length, NULL, ret_info);
-    *ret_op = update_options(cluster->cli, bucket, key, NULL);
+    struct mirror_destination to = {cluster->client, bucket, key,
+                                    update_options(cluster->cli, bucket, key, NULL)};
     if (!cluster->is_source) /* a lock of the source says nothing here, whatever the bucket is
                                 called */
-        ret_op->fence = NULL;
-    ret_op->condition = status == CATENA_OK ? CATENA_IF_VERSION : CATENA_IF_ABSENT;
+        to.op.fence = NULL;
+    return to;
+}
+
+/* Makes updates of `to` conditional on what was found. */
+static enum catena_status look(struct mirror_destination *to, struct catena_info *ret_info)
+{
+    enum catena_status status =
+        catena_stat(to->client, to->bucket, to->key.data, to->key.length, NULL, ret_info);
+    to->op.condition = status == CATENA_OK ? CATENA_IF_VERSION : CATENA_IF_ABSENT;
     if (status == CATENA_OK)
-        ret_op->version = ret_info->version;
+        to->op.version = ret_info->version;
     return status;
 }
 
-static struct mirror_result pump(struct mirror_source *source, struct catena_put_stream *stream,
-                                 uint64_t *ret_checksum)
+/* Saves the target's object before it is replaced or removed. A retry saves no second copy. */
+static struct mirror_result set_aside(const struct cluster *cluster, struct slice key,
+                                      const struct catena_info *there,
+                                      const struct mirror_source *source)
 {
     struct mirror_result result = mirror_plainly(MIRROR_DONE);
-    struct checksum_stream *sum = checksum_stream_new();
-    size_t length = source->size < PIECE_BYTES ? (size_t)source->size : PIECE_BYTES;
-    uint8_t *piece = cli_alloc(length);
-    for (uint64_t left = source->size; left > 0 && result.outcome == MIRROR_DONE; left -= length) {
-        length = left < length ? (size_t)left : length;
-        result = mirror_source_read(source, piece, length);
-        if (result.outcome != MIRROR_DONE)
-            break;
-        checksum_stream_update(sum, slice_of(piece, length));
-        result = mirror_result_of(catena_put_stream_write(stream, piece, length), "target");
-    }
-    *ret_checksum = checksum_stream_value(sum);
-    checksum_stream_free(sum);
-    free(piece);
-    return result;
-}
-
-static struct mirror_result copy(const struct cluster *cluster, struct slice key,
-                                 struct mirror_source *source, struct catena_op_options op)
-{
-    static const struct unseal as_stored = {.is_ciphertext = true};
-    uint8_t bytes[GW_META_BYTES_MAX];
-    struct gw_record_writer meta = {.out = bytes};
-    struct catena_put_stream *stream = NULL;
-    uint64_t checksum = 0;
-    struct mirror_result result = mirror_source_open(source, &as_stored);
-    if (result.outcome == MIRROR_DONE)
-        result =
-            mirror_result_of(catena_put_stream_open(cluster->client, cluster->target.name->bucket,
-                                                    key.data, key.length, &op, &stream),
-                             "target");
-    if (result.outcome == MIRROR_DONE)
-        result = pump(source, stream, &checksum);
-    if (result.outcome == MIRROR_DONE) {
-        (void)meta_of_copy(&source->info, checksum, &meta);
-        op.meta = bytes;
-        op.meta_length = meta.length;
-        result = mirror_result_of(catena_put_stream_set_options(stream, &op), "target");
-    }
-    if (result.outcome == MIRROR_DONE)
-        return mirror_result_of(catena_put_stream_commit(stream, NULL), "target");
-    catena_put_stream_abort(stream);
+    if (cluster->aside == NULL)
+        return result;
+    struct catena_info saved = {0};
+    struct mirror_destination to = destination(cluster, cluster->aside, key);
+    struct mirror_source old = {.cli = cluster->cli,
+                                .client = cluster->client,
+                                .bucket = cluster->target.name->bucket,
+                                .key = key,
+                                .is_stopping = source->is_stopping};
+    bool is_saved = look(&to, &saved) == CATENA_OK && mirror_object_is_same(there, &saved);
+    if (!is_saved && !cluster->target.is_dry_run)
+        result = mirror_object_copy(&old, &to);
+    if (!is_saved && result.outcome == MIRROR_DONE)
+        source->report(source,
+                       (struct mirror_event){.kind = MIRROR_EVENT_SAVED, .bytes = there->size});
+    mirror_source_release(&old);
+    catena_info_release(&saved);
     return result;
 }
 
@@ -123,31 +74,45 @@ static struct mirror_result store(void *link, struct slice key, struct mirror_so
 {
     const struct cluster *cluster = link;
     struct catena_info there = {0};
-    struct catena_op_options op;
-    enum catena_status status = look(cluster, key, &there, &op);
+    struct mirror_destination to = destination(cluster, cluster->target.name->bucket, key);
+    struct mirror_result result = mirror_plainly(MIRROR_DONE);
+    enum catena_status status = look(&to, &there);
     if (status != CATENA_OK && status != CATENA_NO_KEY)
         return mirror_result_of(status, "target");
-    bool is_same = status == CATENA_OK && is_copy(&there, &source->info);
-    catena_info_release(&there);
-    if (is_same)
-        return mirror_plainly(MIRROR_SAME);
+    if (status == CATENA_OK)
+        result = mirror_object_is_same(&source->info, &there)
+                     ? mirror_plainly(MIRROR_SAME)
+                     : set_aside(cluster, key, &there, source);
     source->size = source->info.size;
-    return cluster->target.is_dry_run ? mirror_plainly(MIRROR_DONE)
-                                      : copy(cluster, key, source, op);
+    if (result.outcome == MIRROR_DONE && !cluster->target.is_dry_run)
+        result = mirror_object_update(source, &to, &there);
+    catena_info_release(&there);
+    return result;
 }
 
-static struct mirror_result remove_key(void *link, struct slice key)
+static struct mirror_result remove_key(void *link, struct slice key, struct mirror_source *source)
 {
     const struct cluster *cluster = link;
     struct catena_info there = {0};
-    struct catena_op_options op;
-    enum catena_status status = look(cluster, key, &there, &op);
+    struct mirror_destination to = destination(cluster, cluster->target.name->bucket, key);
+    enum catena_status status = look(&to, &there);
+    if (status != CATENA_OK)
+        return status == CATENA_NO_KEY ? mirror_plainly(MIRROR_SAME)
+                                       : mirror_result_of(status, "target");
+    struct mirror_result result = set_aside(cluster, key, &there, source);
     catena_info_release(&there);
-    if (status == CATENA_OK && !cluster->target.is_dry_run)
-        status = catena_delete(cluster->client, cluster->target.name->bucket, key.data, key.length,
-                               &op, NULL);
-    return status == CATENA_NO_KEY ? mirror_plainly(MIRROR_SAME)
-                                   : mirror_result_of(status, "target");
+    if (result.outcome != MIRROR_DONE || cluster->target.is_dry_run)
+        return result;
+    return mirror_result_of(catena_delete(to.client, to.bucket, key.data, key.length, &to.op, NULL),
+                            "target");
+}
+
+static struct mirror_result sync_versions(void *link, struct slice key,
+                                          struct mirror_source *source)
+{
+    const struct cluster *cluster = link;
+    struct mirror_destination to = destination(cluster, cluster->target.name->bucket, key);
+    return mirror_versions_sync(&cluster->sites, source, &to);
 }
 
 static struct mirror_result list(void *link, struct mirror_page *page)
@@ -192,11 +157,69 @@ static const char *uuid_of(struct catena_client *client, char uuid[CATENA_CLUSTE
     return uuid;
 }
 
-enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *name,
+static enum cli_exit check_versioned(struct cli *cli, struct catena_client *client,
+                                     const char *bucket, const char *role, bool may_be_suspended)
+{
+    enum catena_versioning versioning = CATENA_VERSIONING_OFF;
+    enum catena_status status = catena_bucket_versioning_get(client, bucket, &versioning);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot use the %s bucket", role);
+    if (versioning == CATENA_VERSIONING_ON ||
+        (versioning == CATENA_VERSIONING_SUSPENDED && may_be_suspended))
+        return CLI_OK;
+    return cli_error(cli, CLI_FAILED,
+                     "the %s bucket keeps no versions: run catena versioning %s on in its cluster",
+                     role, bucket);
+}
+
+static bool has_object_lock(struct catena_client *client, const char *bucket)
+{
+    struct catena_object_lock lock = {0};
+    return catena_bucket_object_lock_get(client, bucket, &lock) == CATENA_OK && lock.is_on;
+}
+
+/* One error now, instead of one for each key. */
+static enum cli_exit check_for_versions(const struct cluster *cluster, const char *from)
+{
+    struct cli *cli = cluster->cli;
+    const char *to = cluster->target.name->bucket;
+    struct catena_cluster *view = NULL;
+    enum cli_exit exit = check_versioned(cli, cli->client, from, "source", true);
+    if (exit == CLI_OK)
+        exit = check_versioned(cli, cluster->client, to, "target", true);
+    if (exit == CLI_OK && has_object_lock(cli->client, from) &&
+        !has_object_lock(cluster->client, to))
+        exit = cli_error(cli, CLI_FAILED,
+                         "only the source has object lock: run catena retention --object-lock %s "
+                         "none in the target's cluster",
+                         to);
+    if (exit == CLI_OK && catena_cluster_get(cluster->client, &view) == CATENA_OK &&
+        view->features != 0 && view->features < FEATURES_IMPORT)
+        exit = cli_error(cli, CLI_FAILED,
+                         "--versions needs feature level %d in the target's cluster, which is at "
+                         "level %u: upgrade it",
+                         FEATURES_IMPORT, view->features);
+    catena_cluster_free(view);
+    return exit;
+}
+
+static enum cli_exit check_buckets(const struct cluster *cluster, const char *from)
+{
+    if (cluster->target.sync_versions != NULL)
+        return check_for_versions(cluster, from);
+    if (cluster->aside == NULL)
+        return CLI_OK;
+    if (strcmp(cluster->aside, cluster->target.name->bucket) == 0 ||
+        (cluster->is_source && strcmp(cluster->aside, from) == 0))
+        return cli_error(cluster->cli, CLI_USAGE, "--set-aside needs a bucket of its own");
+    return check_versioned(cluster->cli, cluster->client, cluster->aside, "--set-aside", false);
+}
+
+enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
+                                 const struct mirror_rules *rules,
                                  struct mirror_target **ret_target)
 {
-    char here[CATENA_CLUSTER_TEXT_SIZE];
-    char there[CATENA_CLUSTER_TEXT_SIZE];
+    struct mirror_sites sites = {.rules = *rules, .is_dry_run = preview_is_on(cli)};
     struct catena_client *client = NULL;
     struct catena_options options = CATENA_OPTIONS_INIT;
     options.masters = cli_value(cli, "to-masters");
@@ -207,24 +230,33 @@ enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *name,
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot connect to the target, %s",
                                 options.masters);
-    bool is_here = strcmp(uuid_of(cli->client, here), uuid_of(client, there)) == 0;
+    bool is_here = strcmp(uuid_of(cli->client, sites.source), uuid_of(client, sites.target)) == 0;
     if (!is_here && cli_value(cli, "fence") != NULL) {
         catena_close(client);
         return cli_error(cli, CLI_USAGE, "--fence is for a target in the same cluster");
     }
     struct cluster *cluster = cli_alloc(sizeof *cluster);
-    *cluster = (struct cluster){.cli = cli, .client = client, .is_source = is_here};
+    *cluster = (struct cluster){.cli = cli,
+                                .client = client,
+                                .sites = sites,
+                                .aside = cli_value(cli, "set-aside"),
+                                .is_source = is_here};
     cluster->target = (struct mirror_target){
         .name = name,
-        .place = cli_format("cluster %s", there),
+        .place = cli_format("cluster %s", sites.target),
         .link_open = link_open,
         .link_close = link_close,
         .list = list,
         .store = store,
         .remove = remove_key,
+        .sync_versions = cli_value(cli, "versions") != NULL ? sync_versions : NULL,
         .is_source = is_source,
         .free = cluster_free,
     };
-    *ret_target = &cluster->target;
-    return CLI_OK;
+    enum cli_exit exit = check_buckets(cluster, from->bucket);
+    if (exit == CLI_OK)
+        *ret_target = &cluster->target;
+    else
+        cluster_free(&cluster->target);
+    return exit;
 }

@@ -4,6 +4,14 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "tools/catena/common/versions.h"
+
+static const struct catena_version no_change = {UINT64_MAX, UINT64_MAX};
+
+static struct catena_version older_of(struct catena_version a, struct catena_version b)
+{
+    return versions_before(a, b) ? a : b;
+}
 
 static int by_key(const void *a, const void *b)
 {
@@ -21,18 +29,20 @@ void mirror_queue_release(struct mirror_queue *queue)
     tdestroy(queue->jobs, mem_free);
 }
 
-void mirror_queue_add(struct mirror_queue *queue, struct slice key)
+void mirror_queue_add(struct mirror_queue *queue, struct slice key, struct catena_version changed)
 {
     struct mirror_job *job = mem_alloc(sizeof *job + key.length + 1);
     char *copy = (char *)(job + 1);
     if (key.length > 0)
         memcpy(copy, key.data, key.length);
     copy[key.length] = '\0';
-    *job = (struct mirror_job){.key = slice_of(copy, key.length)};
+    *job = (struct mirror_job){
+        .key = slice_of(copy, key.length), .changed = no_change, .changed_since = changed};
     struct mirror_job **found = tsearch(job, &queue->jobs, by_key);
     INVARIANT(found != NULL);
     if (*found != job) {
         (*found)->is_stale = (*found)->is_taken;
+        (*found)->changed_since = older_of((*found)->changed_since, changed);
         mem_free(job);
         return;
     }
@@ -48,6 +58,8 @@ struct mirror_job *mirror_queue_take(struct mirror_queue *queue)
     struct mirror_job *job = CONTAINER_OF(first, struct mirror_job, waiting);
     list_remove(first);
     job->is_taken = true;
+    job->changed = older_of(job->changed, job->changed_since);
+    job->changed_since = no_change;
     return job;
 }
 
@@ -66,6 +78,7 @@ void mirror_queue_finish(struct mirror_queue *queue, struct mirror_job *job)
     if (job->owed > 0 && --job->owed == 0)
         queue->owing--;
     if (job->is_stale) {
+        job->changed = no_change;
         mirror_queue_retry(queue, job);
         return;
     }

@@ -8,9 +8,14 @@
 
 #include "base/list.h"
 #include "base/slice.h"
+#include "client/include/catena.h"
 
 struct mirror_job {
     struct slice key; /* a NUL follows it */
+    /* The oldest version id that the changes concern; zeros: any version may differ. It is
+     * constant while the job is taken. */
+    struct catena_version changed;
+    struct catena_version changed_since; /* the same, for the additions since it was taken */
     struct list_node waiting;
     bool is_taken;
     bool is_stale; /* added again since it was taken */
@@ -26,7 +31,7 @@ struct mirror_queue {
 
 void mirror_queue_init(struct mirror_queue *queue);
 void mirror_queue_release(struct mirror_queue *queue);
-void mirror_queue_add(struct mirror_queue *queue, struct slice key);
+void mirror_queue_add(struct mirror_queue *queue, struct slice key, struct catena_version changed);
 /* The one that has waited longest; NULL: none waits. It is given back by one of the next two. */
 struct mirror_job *mirror_queue_take(struct mirror_queue *queue);
 void mirror_queue_finish(struct mirror_queue *queue, struct mirror_job *job);

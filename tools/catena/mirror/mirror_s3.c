@@ -39,21 +39,16 @@ static struct mirror_result failure(const struct link *link, enum http_outcome o
 {
     struct mirror_result result = {MIRROR_LATER, CLI_UNREACHABLE, NULL};
     unsigned status = outcome == HTTP_ANSWERED ? link->s3.answer.status : 0;
-    const char *body = text_cstr(&link->s3.answer.body);
     struct text why = {0};
-    struct text message = {0};
-    s3_describe(&link->s3, outcome, &why);
-    if (status != 0 && s3_xml_next(&body, "Message", &message)) {
-        text_append(&why, ": ");
-        text_append_escaped(&why, slice_of(message.data, message.length));
-    }
+    s3_explain(&link->s3, outcome, &why);
     result.why = cli_format("the target: %.400s", text_cstr(&why));
-    text_release(&message);
     text_release(&why);
-    bool is_the_objects =
-        (status == 400 && !answer_has(link, "RequestTimeout") && !answer_has(link, "Quota")) ||
-        answer_has(link, "<Code>AccessDenied<") || status == 413 || status == 414 ||
-        status == 431 || status == 501;
+    /* An expired session token passes when the credentials file is renewed. */
+    bool may_pass = answer_has(link, "RequestTimeout") || answer_has(link, "Quota") ||
+                    s3_error_is(&link->s3, "ExpiredToken") ||
+                    s3_error_is(&link->s3, "InvalidToken");
+    bool is_the_objects = (status == 400 && !may_pass) || answer_has(link, "<Code>AccessDenied<") ||
+                          status == 413 || status == 414 || status == 431 || status == 501;
     if (is_the_objects || (status >= 300 && status < 500))
         result.exit = answer_has(link, "NoSuchBucket") ? CLI_NOT_FOUND : CLI_FAILED;
     if (is_the_objects || result.exit == CLI_NOT_FOUND)
@@ -63,10 +58,8 @@ static struct mirror_result failure(const struct link *link, enum http_outcome o
 
 static struct mirror_result ask(struct link *link, struct s3_request request)
 {
-    enum http_outcome outcome = s3_do(&link->s3, &request);
-    /* A completion can fail after its status was sent. */
-    if (outcome == HTTP_ANSWERED && link->s3.answer.status / 100 == 2 &&
-        !answer_has(link, "<Error>"))
+    enum http_outcome outcome = s3_call(&link->s3, &request);
+    if (outcome == HTTP_ANSWERED && link->s3.answer.status / 100 == 2)
         return mirror_plainly(MIRROR_DONE);
     return failure(link, outcome);
 }
@@ -97,9 +90,10 @@ static struct mirror_result look(struct link *link, struct slice key, bool *ret_
     if (name_has_dots(request.key))
         return mirror_refusal(
             "servers that resolve the . or .. in its key would write outside its place");
-    enum http_outcome outcome = s3_do(&link->s3, &request);
+    enum http_outcome outcome = s3_call(&link->s3, &request);
     /* A refused HEAD has no body; the update's answer says whether it is about this key. */
-    *ret_exists = link->s3.answer.status == 200 || link->s3.answer.status == 403;
+    *ret_exists = link->s3.answer.status == 200 || link->s3.answer.status == 400 ||
+                  link->s3.answer.status == 403;
     return outcome == HTTP_ANSWERED && (*ret_exists || link->s3.answer.status == 404)
                ? mirror_plainly(MIRROR_DONE)
                : failure(link, outcome);
@@ -261,8 +255,10 @@ static struct mirror_result store(void *context, struct slice key, struct mirror
 }
 
 /* It looks first: with versions, each deletion of what is not there would add a marker. */
-static struct mirror_result remove_key(void *context, struct slice key)
+static struct mirror_result remove_key(void *context, struct slice key,
+                                       struct mirror_source *source)
 {
+    (void)source;
     struct link *link = context;
     bool exists = false;
     struct mirror_result result = look(link, key, &exists);
@@ -275,55 +271,32 @@ static struct mirror_result remove_key(void *context, struct slice key)
                : mirror_plainly(MIRROR_SAME);
 }
 
-static void take_keys(const struct link *link, struct slice prefix, struct mirror_page *page)
-{
-    struct text listed = {0};
-    struct text decoded = {0};
-    const char *body = text_cstr(&link->s3.answer.body);
-    bool is_encoded =
-        answer_has(link, "<EncodingType>url<"); /* not every server does as it is asked */
-    while (s3_xml_next(&body, "Key", &listed)) {
-        struct slice key = slice_of(listed.data, listed.length);
-        text_clear(&decoded);
-        if (is_encoded && gw_uri_decode(&decoded, key, true))
-            key = slice_of(decoded.data, decoded.length);
-        if (key.length > 0 && slice_starts_with(key, prefix))
-            mirror_page_add(page, slice_of(key.data + prefix.length, key.length - prefix.length));
-    }
-    text_release(&decoded);
-    text_release(&listed);
-}
-
 static struct mirror_result list(void *context, struct mirror_page *page)
 {
     struct link *link = context;
+    struct s3_listing *listing = &page->listing;
     struct slice prefix = slice_of_text(link->server->target.name->key);
     struct text query = {0};
-    struct text next = {0};
-    if (page->next.length > 0)
-        text_append(&query, "continuation-token=%s&", page->next.data);
-    text_append(&query, "encoding-type=url&list-type=2&prefix=");
-    gw_uri_encode(&query, prefix, false);
-    if (page->next.length == 0 && page->after.length > 0) {
-        struct text start = {0};
-        mirror_page_start(page, link->server->target.name, &start);
-        text_append(&query, "&start-after=");
-        gw_uri_encode(&query, slice_of(start.data, start.length), false);
-        text_release(&start);
-    }
+    if (listing->prefix.data == NULL && page->after.length > 0)
+        mirror_page_start(page, link->server->target.name, &listing->after_key);
+    listing->prefix = prefix;
+    s3_listing_query(listing, &query);
     struct mirror_result result =
         ask(link, (struct s3_request){.method = "GET", .query = query.data});
     text_release(&query);
     if (result.outcome != MIRROR_DONE)
         return result;
-    bool is_last = !answer_has(link, "<IsTruncated>true<");
-    if (!answer_has(link, "</ListBucketResult>") ||
-        (!is_last && !take_element(link, "NextContinuationToken", &next)))
-        return not_s3();
-    take_keys(link, prefix, page);
-    text_release(&page->next);
-    page->next = next;
-    page->is_last = is_last;
+    const struct text *body = &link->s3.answer.body;
+    const char *problem = s3_listing_parse(listing, slice_of(body->data, body->length));
+    if (problem != NULL)
+        return (struct mirror_result){MIRROR_LATER, CLI_FAILED,
+                                      cli_format("the target: %s", problem)};
+    for (size_t i = 0; i < listing->count; i++) {
+        struct slice key = slice_of(listing->entries[i].key.data, listing->entries[i].key.length);
+        if (key.length > 0 && slice_starts_with(key, prefix))
+            mirror_page_add(page, slice_of(key.data + prefix.length, key.length - prefix.length));
+    }
+    page->is_last = listing->is_done;
     return result;
 }
 
@@ -379,22 +352,11 @@ static void server_free(struct mirror_target *target)
 
 static enum cli_exit configure(struct server *server, struct cli *cli)
 {
-    struct text why = {0};
-    const char *ca = cli_value(cli, "ca-bundle");
-    if (ca == NULL)
-        ca = getenv("AWS_CA_BUNDLE");
-    enum cli_exit exit = s3_options_region(cli, &server->s3.region);
-    if (exit == CLI_OK &&
-        !s3_target_init(&server->s3, cli_value(cli, "endpoint"), server->target.name->bucket, false,
-                        ca != NULL ? ca : "", &why))
-        exit = cli_error(cli, CLI_USAGE, "%s", text_cstr(&why));
-    text_release(&why);
-    if (exit == CLI_OK)
-        exit = s3_options_credentials(cli, &server->s3.credentials);
+    enum cli_exit exit = s3_options_target(cli, cli_value(cli, "endpoint"),
+                                           server->target.name->bucket, &server->s3);
     if (exit == CLI_OK)
         exit = unseal_init(cli, cli_value(cli, "key-file"), NULL, &server->unseal);
-    server->s3.server.timeout_ms = cli->timeout_ms != 0 ? cli->timeout_ms : CLI_TIMEOUT_DEFAULT_MS;
-    server->s3.server.is_patient = true;
+    server->s3.fails_fast = true; /* the workers report an outage, and wait for its end */
     server->target.place = cli_format("%s", server->s3.host);
     return exit;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "tools/catena/common/versions.h"
 
 struct mirror_result mirror_refusal(const char *why)
 {
@@ -13,7 +14,7 @@ struct mirror_result mirror_result_of(enum catena_status status, const char *sid
 {
     if (status == CATENA_OK)
         return mirror_plainly(MIRROR_DONE);
-    if (status == CATENA_NO_KEY || status == CATENA_CONDITION_FAILED)
+    if (status == CATENA_NO_KEY || status == CATENA_CONDITION_FAILED || status == CATENA_NO_UPLOAD)
         return mirror_plainly(MIRROR_RACED);
     enum cli_exit exit = cli_exit_of(status);
     bool may_pass = cli_is_outage(status) || exit == CLI_NO_SPACE;
@@ -22,14 +23,16 @@ struct mirror_result mirror_result_of(enum catena_status status, const char *sid
                                   cli_format("the %s: %s", side, catena_error_text())};
 }
 
-struct mirror_result mirror_source_open(struct mirror_source *source, const struct unseal *unseal)
+static struct mirror_result open_at(struct mirror_source *source, const struct unseal *unseal,
+                                    uint64_t offset)
 {
     struct catena_info *info = &source->info;
-    catena_info_release(info);
-    *info = (struct catena_info){0};
+    struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
+    op.id = source->id;
+    mirror_source_release(source);
     enum catena_status status =
-        catena_get_stream_open(source->cli->client, source->bucket, source->key.data,
-                               source->key.length, 0, UINT64_MAX, NULL, &source->stream, info);
+        catena_get_stream_open(source->client, source->bucket, source->key.data, source->key.length,
+                               offset, UINT64_MAX, &op, &source->stream, info);
     if (status != CATENA_OK)
         return mirror_result_of(status, "source");
     struct slice meta = slice_of(info->meta, info->meta_length);
@@ -46,6 +49,16 @@ struct mirror_result mirror_source_open(struct mirror_source *source, const stru
                             &source->size);
     return why == NULL ? mirror_plainly(MIRROR_DONE)
                        : (struct mirror_result){MIRROR_REFUSED, CLI_FAILED, why};
+}
+
+struct mirror_result mirror_source_open(struct mirror_source *source, const struct unseal *unseal)
+{
+    return open_at(source, unseal, 0);
+}
+
+struct mirror_result mirror_source_open_stored(struct mirror_source *source, uint64_t offset)
+{
+    return open_at(source, &(struct unseal){.is_ciphertext = true}, offset);
 }
 
 /* Makes more bytes ready, or gets nearer to that. */
@@ -86,6 +99,17 @@ void mirror_source_release(struct mirror_source *source)
     catena_get_stream_close(source->stream);
     seal_reader_free(source->reader);
     catena_info_release(&source->info);
+    source->info = (struct catena_info){0};
+    source->stream = NULL;
+    source->reader = NULL;
+    source->stored = source->ready = (struct slice){0};
+}
+
+bool mirror_is_listed(const struct catena_info *info, const struct catena_version_item *item)
+{
+    return !versions_equal(item->id, CATENA_ID_NULL) ||
+           (info->size == item->size && info->checksum == item->checksum &&
+            info->mtime_ms == item->mtime_ms);
 }
 
 uint64_t mirror_value_print(const struct catena_info *info)

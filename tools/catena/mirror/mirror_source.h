@@ -29,10 +29,36 @@ struct mirror_result mirror_refusal(const char *why);
 /* Of this thread's last call of the library. side: "source" or "target". */
 struct mirror_result mirror_result_of(enum catena_status status, const char *side);
 
+enum mirror_event_kind {
+    MIRROR_EVENT_COPIED,
+    MIRROR_EVENT_REMOVED,
+    MIRROR_EVENT_SAVED, /* by --set-aside */
+    /* The rest only with --versions. */
+    MIRROR_EVENT_UPDATED,
+    MIRROR_EVENT_SKIPPED,
+    MIRROR_EVENT_UNSENT, /* only the target has it, above all versions of the source */
+    MIRROR_EVENT_HIDDEN, /* only the target has it, below a version of the source */
+    MIRROR_EVENT_KINDS,
+};
+
+/* One line of the output. */
+struct mirror_event {
+    enum mirror_event_kind kind;
+    uint64_t bytes;
+    struct catena_version id; /* in the source; zeros: none */
+    struct catena_version target_id;
+    bool is_marker;
+};
+
 struct mirror_source {
     struct cli *cli;
+    struct catena_client *client;
     const char *bucket;
     struct slice key;
+    struct catena_version id;      /* the version to read; zeros: the newest */
+    struct catena_version changed; /* mirror_queue.h */
+    void (*report)(const struct mirror_source *source, struct mirror_event event);
+    void *report_context;
     const atomic_bool *is_stopping; /* ends a long copy */
     struct catena_info info;        /* of a stat; once it is open, of what is read */
     uint64_t size;                  /* what reads give in all: once it is open, or in a dry run */
@@ -44,11 +70,15 @@ struct mirror_source {
 
 /* Opens the version that is the newest by now. unseal: what to do if it is encrypted. */
 struct mirror_result mirror_source_open(struct mirror_source *source, const struct unseal *unseal);
+/* Opens it, also again, for the bytes from `offset` on as they are stored. */
+struct mirror_result mirror_source_open_stored(struct mirror_source *source, uint64_t offset);
 /* Exactly so many bytes. */
 struct mirror_result mirror_source_read(struct mirror_source *source, uint8_t *bytes,
                                         size_t length);
 void mirror_source_release(struct mirror_source *source);
 
+/* Whether a read by the item's id has found that version: a null version can be replaced. */
+bool mirror_is_listed(const struct catena_info *info, const struct catena_version_item *item);
 /* Names the bytes of a value without reading them. */
 uint64_t mirror_value_print(const struct catena_info *info);
 

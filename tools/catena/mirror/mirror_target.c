@@ -23,6 +23,7 @@ void mirror_page_release(struct mirror_page *page)
     mirror_page_clear(page);
     free(page->keys);
     text_release(&page->next);
+    s3_listing_release(&page->listing);
 }
 
 void mirror_page_start(const struct mirror_page *page, const struct name *name, struct text *out)
@@ -33,24 +34,49 @@ void mirror_page_start(const struct mirror_page *page, const struct name *name, 
         text_append_bytes(out, page->after);
 }
 
+static void add_listed(struct mirror_page *page, const struct name *name, struct slice key)
+{
+    if (slice_equal(key, slice_of(page->next.data, page->next.length)))
+        return;
+    mirror_page_add(page, slice_of(key.data + name->key_length, key.length - name->key_length));
+    text_clear(&page->next);
+    text_append_bytes(&page->next, key);
+}
+
+static enum catena_status list_with_deleted(struct mirror_page *page, struct catena_client *client,
+                                            const struct name *name)
+{
+    struct catena_versions list = {0};
+    struct catena_versions_options options = CATENA_VERSIONS_OPTIONS_INIT;
+    options.prefix = name->key;
+    options.prefix_length = name->key_length;
+    options.after_key = page->next.data;
+    options.after_key_length = page->next.length;
+    enum catena_status status = catena_versions_list(client, name->bucket, &options, &list);
+    if (status != CATENA_OK)
+        return status;
+    for (size_t i = 0; i < list.count; i++)
+        add_listed(page, name, slice_of(list.items[i].key, list.items[i].key_length));
+    page->is_last = !list.truncated;
+    catena_versions_release(&list);
+    return CATENA_OK;
+}
+
 enum catena_status mirror_page_list(struct mirror_page *page, struct catena_client *client,
                                     const struct name *name)
 {
     struct catena_list list = {0};
     if (page->next.length == 0 && page->after.length > 0)
         mirror_page_start(page, name, &page->next);
+    if (page->with_deleted)
+        return list_with_deleted(page, client, name);
     enum catena_status status =
         catena_list(client, name->bucket, name->key, name->key_length, page->next.data,
                     page->next.length, NULL, PAGE_ITEMS, &list);
     if (status != CATENA_OK)
         return status;
-    for (size_t i = 0; i < list.count; i++) {
-        const struct catena_list_item *item = &list.items[i];
-        mirror_page_add(
-            page, slice_of(item->key + name->key_length, item->key_length - name->key_length));
-        text_clear(&page->next);
-        text_append_bytes(&page->next, slice_of(item->key, item->key_length));
-    }
+    for (size_t i = 0; i < list.count; i++)
+        add_listed(page, name, slice_of(list.items[i].key, list.items[i].key_length));
     page->is_last = !list.truncated;
     catena_list_release(&list);
     return CATENA_OK;

@@ -3,7 +3,9 @@
 #define CATENA_TOOLS_CATENA_MIRROR_TARGET_H
 
 #include "base/text.h"
+#include "tools/catena/mirror/mirror_history.h"
 #include "tools/catena/mirror/mirror_source.h"
+#include "tools/shared/s3_listing.h"
 
 /* A listing, page by page. Begin with zeros. */
 struct mirror_page {
@@ -12,7 +14,9 @@ struct mirror_page {
     struct slice after; /* borrowed; without the prefix: the first page begins after it. Empty: at
                            the start */
     struct text next;   /* where the next page begins */
+    struct s3_listing listing; /* the same, for S3 */
     bool is_last;
+    bool with_deleted; /* also keys that have only older versions or delete markers */
 };
 void mirror_page_add(struct mirror_page *page, struct slice key);
 /* Drops the keys. */
@@ -36,14 +40,18 @@ struct mirror_target {
     struct mirror_result (*list)(void *link, struct mirror_page *page);
     /* Unless it has the same already. source: with its info, not open. */
     struct mirror_result (*store)(void *link, struct slice key, struct mirror_source *source);
-    struct mirror_result (*remove)(void *link, struct slice key);
+    struct mirror_result (*remove)(void *link, struct slice key, struct mirror_source *source);
+    /* With --versions it replaces those two, and reports its own events; otherwise it is NULL. */
+    struct mirror_result (*sync_versions)(void *link, struct slice key,
+                                          struct mirror_source *source);
     /* Is its bucket the one of that name in the source's cluster? */
     struct mirror_result (*is_source)(void *link, bool *ret_is);
     void (*free)(struct mirror_target *target);
 };
 
 /* From the command's options; they print the error. */
-enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *name,
+enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
+                                 const struct mirror_rules *rules,
                                  struct mirror_target **ret_target);
 enum cli_exit mirror_s3_new(struct cli *cli, const struct name *name,
                             struct mirror_target **ret_target);

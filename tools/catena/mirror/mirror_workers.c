@@ -12,13 +12,21 @@
 
 enum { BACKOFF_MIN_MS = 100, BACKOFF_MAX_MS = 5000, REMARK_EVERY_US = 60000000 };
 
+const char *const mirror_event_names[MIRROR_EVENT_KINDS] = {
+    [MIRROR_EVENT_COPIED] = "copied",   [MIRROR_EVENT_REMOVED] = "removed",
+    [MIRROR_EVENT_SAVED] = "saved",     [MIRROR_EVENT_UPDATED] = "updated",
+    [MIRROR_EVENT_SKIPPED] = "skipped", [MIRROR_EVENT_UNSENT] = "unsent",
+    [MIRROR_EVENT_HIDDEN] = "hidden",
+};
+
 /* What became of one key, for the main thread to print. */
 struct deed {
     struct list_node node;
     struct text key; /* of the source */
     struct mirror_result result;
     bool is_removal;
-    uint64_t bytes;
+    bool is_event; /* then it has no result */
+    struct mirror_event event;
 };
 
 struct mirror_workers {
@@ -50,6 +58,20 @@ static struct slice join(struct text *out, const struct name *directory, struct 
     return slice_of(text_cstr(out), out->length);
 }
 
+static void report(const struct mirror_source *source, struct mirror_event event)
+{
+    struct mirror_workers *workers = source->report_context;
+    struct deed *deed = cli_alloc(sizeof *deed);
+    *deed = (struct deed){.is_event = true, .event = event};
+    text_append_bytes(&deed->key, source->key);
+    (void)pthread_mutex_lock(&workers->mutex);
+    list_append(&workers->deeds, &deed->node);
+    workers->tally.events[event.kind]++;
+    if (event.kind == MIRROR_EVENT_COPIED)
+        workers->tally.bytes += event.bytes;
+    (void)pthread_mutex_unlock(&workers->mutex);
+}
+
 static struct mirror_result reconcile(const struct mirror_plan *plan, void *link,
                                       struct mirror_source *source, struct slice to,
                                       bool *ret_is_removal)
@@ -58,11 +80,13 @@ static struct mirror_result reconcile(const struct mirror_plan *plan, void *link
     const char *problem = name_key_problem((const char *)to.data, to.length);
     if (name_key_problem((const char *)source->key.data, source->key.length) != NULL)
         return mirror_plainly(MIRROR_SAME);
+    if (problem == NULL && plan->target->sync_versions != NULL)
+        return plan->target->sync_versions(link, to, source);
     enum catena_status status = catena_stat(plan->cli->client, source->bucket, source->key.data,
                                             source->key.length, NULL, &source->info);
     *ret_is_removal = status == CATENA_NO_KEY;
     if (status == CATENA_NO_KEY)
-        return plan->deletes && problem == NULL ? plan->target->remove(link, to)
+        return plan->deletes && problem == NULL ? plan->target->remove(link, to, source)
                                                 : mirror_plainly(MIRROR_SAME);
     if (status != CATENA_OK)
         return mirror_result_of(status, "source");
@@ -74,21 +98,29 @@ static struct mirror_result reconcile(const struct mirror_plan *plan, void *link
     return is_mere_mark ? mirror_plainly(MIRROR_SAME) : mirror_refusal(problem);
 }
 
-static struct deed *do_job(struct mirror_workers *workers, void *link, struct slice key)
+static struct deed *do_job(struct mirror_workers *workers, void *link, const struct mirror_job *job)
 {
+    struct slice key = job->key;
     const struct mirror_plan *plan = workers->plan;
     struct text to = {0};
     struct deed *deed = cli_alloc(sizeof *deed);
     *deed = (struct deed){0};
     struct mirror_source source = {
         .cli = plan->cli,
+        .client = plan->cli->client,
         .bucket = plan->from->bucket,
         .key = join(&deed->key, plan->from, key),
+        .changed = job->changed,
+        .report = report,
+        .report_context = workers,
         .is_stopping = &workers->is_stopping,
     };
     deed->result =
         reconcile(plan, link, &source, join(&to, plan->target->name, key), &deed->is_removal);
-    deed->bytes = source.size;
+    if (deed->result.outcome == MIRROR_DONE && plan->target->sync_versions == NULL)
+        report(&source, (struct mirror_event){.kind = deed->is_removal ? MIRROR_EVENT_REMOVED
+                                                                       : MIRROR_EVENT_COPIED,
+                                              .bytes = source.size});
     mirror_source_release(&source);
     text_release(&to);
     return deed;
@@ -102,8 +134,6 @@ static void settle(struct mirror_workers *workers, struct mirror_job *job, struc
     list_append(&workers->deeds, &deed->node);
     switch (result->outcome) {
     case MIRROR_DONE:
-        ++*(deed->is_removal ? &tally->removed : &tally->copied);
-        tally->bytes += deed->bytes;
         break;
     case MIRROR_SAME:
         tally->same += !deed->is_removal;
@@ -155,7 +185,7 @@ static void *work(void *context)
             continue;
         }
         (void)pthread_mutex_unlock(&workers->mutex);
-        struct deed *deed = do_job(workers, link, job->key);
+        struct deed *deed = do_job(workers, link, job);
         enum cli_exit exit = deed->result.exit;
         if (deed->result.outcome != MIRROR_LATER)
             since_us = 0;
@@ -178,8 +208,17 @@ static void *work(void *context)
 
 static void print_done(const struct cli *cli, const struct deed *deed, bool is_dry_run)
 {
-    const char *what = deed->is_removal ? "removed" : "copied";
-    const char *planned = deed->is_removal ? "remove" : "copy";
+    static const char *const plans[MIRROR_EVENT_KINDS] = {
+        [MIRROR_EVENT_COPIED] = "copy",  [MIRROR_EVENT_REMOVED] = "remove",
+        [MIRROR_EVENT_SAVED] = "save",   [MIRROR_EVENT_UPDATED] = "update",
+        [MIRROR_EVENT_SKIPPED] = "skip",
+    };
+    char id[CATENA_ID_TEXT_SIZE];
+    const struct mirror_event *event = &deed->event;
+    const char *what = mirror_event_names[event->kind];
+    const char *planned = plans[event->kind] != NULL ? plans[event->kind] : what;
+    bool has_id = event->id.lsn != 0;
+    bool has_target_id = event->target_id.lsn != 0;
     if (cli->is_json) {
         struct json json;
         json_begin_line(&json, stdout);
@@ -187,12 +226,20 @@ static void print_done(const struct cli *cli, const struct deed *deed, bool is_d
         if (is_dry_run)
             json_bool(&json, "dry_run", true);
         json_bytes(&json, "key", deed->key.data, deed->key.length);
-        json_number(&json, "size", deed->bytes);
+        json_number(&json, "size", event->bytes);
+        if (has_id)
+            json_text(&json, "source_version_id", catena_id_format(event->id, id));
+        if (has_target_id)
+            json_text(&json, "target_version_id", catena_id_format(event->target_id, id));
+        if (has_id || has_target_id)
+            json_bool(&json, "is_marker", event->is_marker);
         json_finish(&json);
     } else {
         (void)printf("%-8s ", is_dry_run ? planned : what);
         name_print(stdout, deed->key.data, deed->key.length);
-        (void)printf("\n");
+        if (has_id || has_target_id)
+            (void)printf("  %s", catena_id_format(has_id ? event->id : event->target_id, id));
+        (void)printf("%s\n", event->is_marker ? "  delete marker" : "");
     }
 }
 
@@ -205,7 +252,7 @@ static void print_deed(struct mirror_workers *workers, const struct deed *deed)
     if (result->why != NULL)
         text_append_escaped(&key, slice_of(deed->key.data, deed->key.length));
     bool is_dry_run = workers->plan->target->is_dry_run;
-    if (result->outcome == MIRROR_DONE && (!cli->is_quiet || is_dry_run)) {
+    if (deed->is_event && (!cli->is_quiet || is_dry_run)) {
         print_done(cli, deed, is_dry_run);
     } else if (result->outcome == MIRROR_REFUSED) {
         (void)cli_error(cli, result->exit, "cannot mirror %s/%s: %s", bucket, text_cstr(&key),
@@ -240,10 +287,11 @@ struct mirror_tally mirror_workers_report(struct mirror_workers *workers)
     return tally;
 }
 
-void mirror_workers_add(struct mirror_workers *workers, struct slice key)
+void mirror_workers_add(struct mirror_workers *workers, struct slice key,
+                        struct catena_version changed)
 {
     (void)pthread_mutex_lock(&workers->mutex);
-    mirror_queue_add(&workers->queue, key);
+    mirror_queue_add(&workers->queue, key, changed);
     (void)pthread_cond_signal(&workers->has_work);
     (void)pthread_mutex_unlock(&workers->mutex);
 }

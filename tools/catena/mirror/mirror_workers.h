@@ -14,12 +14,12 @@ struct mirror_plan {
     bool deletes;
     uint64_t created_ms; /* with that: tells the source's bucket from a later one of its name */
     bool is_once;
+    bool is_failback;
 };
 
 struct mirror_tally {
-    uint64_t copied;
+    uint64_t events[MIRROR_EVENT_KINDS];
     uint64_t bytes;
-    uint64_t removed;
     uint64_t same;
     uint64_t failed;    /* were given up */
     enum cli_exit exit; /* of the first of them */
@@ -28,10 +28,13 @@ struct mirror_tally {
     bool is_at_mark; /* mirror_queue.h */
 };
 
+extern const char *const mirror_event_names[MIRROR_EVENT_KINDS];
+
 /* NULL: there are no threads to be had. */
 struct mirror_workers *mirror_workers_start(const struct mirror_plan *plan);
-/* key: without the prefix. */
-void mirror_workers_add(struct mirror_workers *workers, struct slice key);
+/* key: without the prefix. changed: see mirror_queue.h. */
+void mirror_workers_add(struct mirror_workers *workers, struct slice key,
+                        struct catena_version changed);
 void mirror_workers_mark(struct mirror_workers *workers);
 /* Prints what they have done since the last call. */
 struct mirror_tally mirror_workers_report(struct mirror_workers *workers);

@@ -159,6 +159,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not store backups of the masters"
           description: Look for master_backup_failed in its log, and check catena status.
+      - alert: CatenaMirrorLags
+        expr: catena_mirror_lag_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The mirror {{ $labels.instance }} is {{ $value | humanizeDuration }} behind
+          description: A failover would miss the writes of that period. Its output says what it waits for.
+      - alert: CatenaMirrorFailed
+        expr: catena_mirror_failed_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The mirror {{ $labels.instance }} has given up on some keys
+          description: Its output names them. Remove the cause, then restart the mirror.
       - alert: CatenaUnseen
         expr: up{job=~"catena.*"} == 0
         for: 5m

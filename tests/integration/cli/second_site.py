@@ -1,0 +1,357 @@
+"""catena mirror between two servers, checked through their S3 gateways.
+
+    second_site.py docs/second-site.md CASE...
+
+The cases `failover` and `unversioned` run the commands of the manual."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+import urllib.request
+from contextlib import suppress
+from pathlib import Path
+
+from s3_signer import Client
+
+SECRET = "secret-of-the-test"
+ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
+COMPARED = ("etag", "content-type", "x-amz-meta-", "x-amz-object-lock-", "x-amz-server-side-", "x-amz-mp-")
+children = []
+
+
+def manual(heading, number):
+    """An example of that section; the first has number 0."""
+    section = Path(sys.argv[1]).read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)[number]
+
+
+def run(commands, status=0):
+    done = subprocess.run(["bash", "-ec", commands], capture_output=True, text=True, timeout=240, check=False)
+    assert done.returncode == status, f"{commands}: status {done.returncode}: {done.stdout[-800:]}{done.stderr}"
+    return done.stderr if status else done.stdout
+
+
+def start(commands, log):
+    """The last command replaces the shell."""
+    *first, last = commands.replace("\\\n", "").splitlines()
+    run("\n".join(first))
+    with Path(log).open("w", encoding="utf-8") as out:
+        children.append(subprocess.Popen(["bash", "-c", f"exec {last}"], stdout=out, stderr=out))
+    return children[-1]
+
+
+def kill(process):
+    process.kill()
+    process.wait()
+
+
+def until(what, condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out: {what}"
+        time.sleep(0.05)
+
+
+def equal(found, expected):
+    assert found == expected, f"{str(found)[:2000]}\ninstead of\n{str(expected)[:2000]}"
+
+
+class Site:
+    def __init__(self, name, port):
+        self.name, self.port = name, port
+        self.client = Client(f"http://127.0.0.1:{port + 50}", "admin", SECRET)
+        os.environ[name] = f"--masters 127.0.0.1:{port} --certificate {name}/host/operator.pem"
+        os.environ[f"TO_{name}"] = os.environ[name].replace("--", "--to-")
+        self.start()
+
+    def start(self):
+        self.process = start(
+            f"env CATENA_ROOT_SECRET={SECRET} catena server {self.name} --chains 3 --cluster-port {self.port} "
+            f"--s3-listen 127.0.0.1:{self.port + 50} --admin-listen off --health-listen off "
+            "--gateway-option encryption-keys=keys",
+            f"{self.name}.log",
+        )
+        run(f"CATENA_SERVER={self.name} catena health --wait 120")
+        until("feature level 9", lambda: json.loads(self.catena("status --json"))["features"] >= 9)
+
+    def catena(self, arguments):
+        return run(f"catena ${self.name} {arguments}")
+
+    def s3(self, method, name, query=None, **rest):
+        bucket, _, key = name.partition("/")
+        answer = self.client.request(method, bucket, key or None, query, **rest)
+        assert answer.status < 300, (method, name, answer.status, answer.body)
+        return answer
+
+    def put(self, name, body, headers=None):
+        return self.s3("PUT", name, body=body, headers=headers or {}).headers.get("x-amz-version-id")
+
+    def upload(self, name, parts, headers=None):
+        created = self.s3("POST", name, {"uploads": ""}, headers=headers or {})
+        upload = {"uploadId": element("UploadId", created.body.decode())}
+        listed = ""
+        for number, part in enumerate(parts, 1):
+            etag = self.s3("PUT", name, {"partNumber": str(number), **upload}, body=part).headers["etag"]
+            listed += f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>"
+        self.s3("POST", name, upload, body=f"<CompleteMultipartUpload>{listed}</CompleteMultipartUpload>".encode())
+
+    def tag(self, name, version, value):
+        body = f"<Tagging><TagSet><Tag><Key>k</Key><Value>{value}</Value></Tag></TagSet></Tagging>"
+        self.s3("PUT", name, {"tagging": "", "versionId": version}, body=body.encode())
+
+    def histories(self, bucket, prefix=""):
+        """For each key, all that S3 shows of its versions but their ids; the oldest first."""
+        found = {}
+        listing = self.s3("GET", bucket, {"versions": "", "prefix": prefix}).body.decode()
+        equal(element("IsTruncated", listing), "false")
+        for kind, entry in re.findall(r"<(Version|DeleteMarker)>(.*?)</\1>", listing):
+            key, query = element("Key", entry), {"versionId": element("VersionId", entry)}
+            version = {"time": element("LastModified", entry), "body": None}
+            if kind == "Version":
+                name = f"{bucket}/{key}"
+                head = self.s3("HEAD", name, {"partNumber": "1", **query}).headers
+                version |= {field: value for field, value in head.items() if field.lower().startswith(COMPARED)}
+                version["body"] = self.s3("GET", name, query).body
+                version["tags"] = self.s3("GET", name, {"tagging": "", **query}).body
+            found.setdefault(key, []).insert(0, version)
+        return found
+
+    def bodies(self, name):
+        bucket, _, key = name.partition("/")
+        return [version["body"] for version in self.histories(bucket, key).get(key, [])]
+
+
+def element(name, xml):
+    return re.search(f"<{name}>(.*?)</{name}>", xml)[1]
+
+
+def metric(name):
+    with suppress(OSError), urllib.request.urlopen("http://127.0.0.1:8336/metrics", timeout=30) as page:
+        return float(re.search(rf"^catena_mirror_{name} (.*)", page.read().decode(), re.MULTILINE)[1])
+    return float("inf")
+
+
+def caught_up():
+    """Trusts the lag, so the comparison that follows also checks the lag."""
+    until("the comparison ends", lambda: metric("comparing") == 0)
+    now = time.time()
+    until("the lag covers all writes", lambda: time.time() - metric("lag_seconds") > now + 0.002)
+    equal(metric("failed_total"), 0)
+
+
+def once(bucket, options=""):
+    return json.loads(run(f"catena $A mirror $TO_B --once --json {options} {bucket} {bucket}").splitlines()[-1])
+
+
+def fail_back():
+    """Returns the lines to review, and the new mirror."""
+    run(manual("Fail back", 0))
+    b.put("data/late", b"between the two passes")
+    second = int(time.time())
+    until("the next second", lambda: time.time() > second + 1.02)
+    run(manual("Fail back", 1))
+    review = sorted(" ".join(line.split()[:2]) for line in run(manual("Fail back", 2)).splitlines()[:-1])
+    return review, start(manual("Fail back", 3), "mirror.log")
+
+
+def case_failover():
+    a.catena("mb data")
+    a.put("data/doc", b"null version")
+    a.catena("versioning data on")
+    a.catena("retention --object-lock data none")
+    first = a.put("data/doc", b"first", {"content-type": "text/plain", "x-amz-meta-by": "a", **ENCRYPTED})
+    a.s3("DELETE", "data/doc")
+    a.upload("data/doc", [os.urandom(5 << 20), b"end"], {"x-amz-object-lock-legal-hold": "ON"})
+    a.s3("DELETE", "data/doc-only-a-marker")
+    for key in "both", "only-a", "deleted":
+        a.put(f"data/{key}", b"0")
+    run(manual("Set it up", 0))
+    mirror = start(manual("Set it up", 1), "mirror.log")
+    until("the comparison ends", lambda: metric("comparing") == 0)
+    many = [a.put("data/doc", b"%d" % i) for i in range(12)]
+    a.tag("data/doc", first, "later")
+    a.catena(f"retention --version {first} data/doc compliance:1d")
+    a.s3("DELETE", "data/doc", {"versionId": many[1]})
+    caught_up()
+    equal(b.histories("data"), a.histories("data"))
+    equal(len(b.bodies("data/doc")), 15)
+
+    print("A fails with writes that it has not sent")
+    kill(mirror)
+    for key in "both", "only-a", "new":
+        a.put(f"data/{key}", b"a")
+    a.s3("DELETE", "data/deleted")
+    a.catena(f"hold --version {first} data/doc on")
+    kill(a.process)
+    b.put("data/both", b"b")
+    b.put("data/only-b", b"b")
+    a.start()
+    review, mirror = fail_back()
+    equal(review, ["hidden both", "unsent deleted", "unsent new", "unsent only-a"])
+    equal(a.bodies("data/both"), [b"0", b"a", b"b"])
+    equal(a.bodies("data/only-b"), [b"b"])
+    a.catena("rm --versions data/only-b")
+    caught_up()
+    expected = a.histories("data")
+    del expected["both"][1]
+    equal(b.histories("data"), expected)
+    equal((b.bodies("data/only-a"), b.bodies("data/deleted")), ([b"0", b"a"], [b"0", None]))
+    equal((len(expected["doc"]), expected["doc"][1]["x-amz-object-lock-legal-hold"]), (15, "ON"))
+    kill(mirror)
+
+
+def case_failover_again():
+    print("a planned failover, after which the old mirror runs by mistake")
+    a.put("data/both", b"a2")
+    run(manual("Fail over", 0))
+    b.put("data/both", b"b2")
+    b.put("data/only-b", b"b2")
+    a.put("data/both", b"stray")
+    before = b.histories("data")
+    stale = 'catena $A mirror $TO_B --versions --delete --once --adopt-before "$(cat failback.time)" data data'
+    equal(run(stale, 1).count("written at the target"), 2)
+    equal(b.histories("data"), before)
+    review, mirror = fail_back()
+    equal(review, ["hidden both"] * 2)
+    equal(a.bodies("data/both"), [b"0", b"a", b"b", b"a2", b"stray", b"b2"])
+    caught_up()
+
+    print("the lag grows while either site is down")
+    for site in b, a:
+        kill(site.process)
+        if site is b:
+            a.put("data/both", b"a3")
+        until("the lag grows", lambda: 5 < metric("lag_seconds") < float("inf"))
+        site.start()
+        caught_up()
+    equal(b.bodies("data/both"), [b"0", b"b", b"a2", b"b2", b"a3"])
+
+    print("A has lost everything")
+    kill(mirror)
+    a.process.terminate()
+    a.process.wait()
+    run("rm -r A")
+    a.start()
+    run(manual("Set it up", 0).replace("$B", "$A"))
+    review, mirror = fail_back()
+    caught_up()
+    equal((review, metric("copied_total"), a.histories("data")), ([], 0, b.histories("data")))
+    kill(mirror)
+
+
+def append(site, name, body):
+    Path("record").write_bytes(body)
+    site.catena(f"append record {name}")
+
+
+def case_unversioned():
+    a.catena("mb logs")
+    log = os.urandom(300000)
+    a.put("logs/log", log)
+    a.upload("logs/parts", [b"unchanged"])
+    mirror = start(manual("Buckets without versioning", 0), "mirror.log")
+    until("the comparison ends", lambda: "compared" in Path("mirror.log").read_text(encoding="utf-8"))
+    kill(mirror)
+    for record in b"first", os.urandom(100000), b"third":
+        append(a, "logs/log", record)
+        log += record
+        equal(once("logs")["bytes"], len(record))
+    equal((once("logs")["copied"], b.bodies("logs/log")), (0, [log]))
+
+    print("a replaced log is copied whole, although it has the same end")
+    log = bytes([log[0] ^ 1]) + log[1:] + b"more"
+    a.s3("DELETE", "logs/log")
+    append(a, "logs/log", log)
+    equal((once("logs")["bytes"], b.bodies("logs/log")), (len(log), [log]))
+
+    append(a, "logs/log", b"a")
+    a.put("logs/new", b"a")
+    append(b, "logs/log", b"bb")
+    run(manual("Buckets without versioning", 1))
+    equal((a.bodies("logs/log"), a.bodies("logs/new")), ([log + b"bb"], []))
+    equal([a.bodies(f"logs-saved/{key}") for key in ("log", "new", "parts")], [[log + b"a"], [b"a"], []])
+    equal(once("logs", "--delete")["copied"], 0)
+
+    print("a target with versions takes no appends")
+    append(a, "logs/more", b"1")
+    once("logs")
+    b.catena("versioning logs on")
+    append(a, "logs/more", b"2")
+    equal((once("logs")["bytes"], b.bodies("logs/more")), (2, [b"1", b"12"]))
+
+
+def case_locks():
+    mirror = "catena $A mirror $TO_B --once --versions locks locks"
+    run("catena $A mb locks; catena $B mb locks")
+    assert "source bucket keeps no versions" in run(mirror, 1)
+    a.catena("versioning locks on")
+    a.catena("retention --object-lock locks none")
+    assert "target bucket keeps no versions" in run(mirror, 1)
+    b.catena("versioning locks on")
+    assert "only the source has object lock" in run(mirror, 1)
+    b.catena("retention --object-lock locks compliance:1d")
+    for options in "--adopt-before 2999-01-01", "--adopt-before now", "--set-aside other":
+        assert options.split()[0] in run(f"{mirror} {options}", 2)
+    assert "needs --versions" in run(mirror.replace("--versions", "--failback"), 2)
+
+    a.put("locks/key", b"1")
+    second = a.put("locks/key", b"2")
+    equal((once("locks", "--versions --dry-run")["copied"], b.histories("locks")), (2, {}))
+    for change in "hold locks/key on", "retention locks/key governance:2d", "hold locks/key off":
+        a.catena(change)
+        once("locks", "--versions --state locks.state")
+        equal(b.histories("locks"), a.histories("locks"))
+    a.catena("retention --bypass-governance locks/key governance:1d")
+    equal(once("locks", "--versions")["updated"], 0)
+    equal(once("locks", "--versions --bypass-governance")["updated"], 1)
+    a.catena(f"rm --bypass-governance --version {second} locks/key")
+    for _ in "first", "again":
+        run(f"{mirror} --delete", 10)
+        equal(b.bodies("locks/key"), [b"1", b"2", b"1"])
+    equal(once("locks", "--versions --delete --bypass-governance")["removed"], 1)
+
+
+def case_kills():
+    """The mirror is killed again and again, while both sites split their chains."""
+    for site in a, b:
+        site.catena("mb busy")
+        site.catena("versioning busy on")
+    command = "catena $A mirror $TO_B --versions --delete --state busy.state --metrics-listen 127.0.0.1:8336 busy busy"
+    a.put("busy/k", b"")
+    for turn in range(6):
+        a.upload("busy/large", [os.urandom(5 << 20), b"end"], ENCRYPTED)
+        for i in range(100):
+            name = "busy/" + "k" * (1 + i % 3)
+            version = a.put(name, b"%d %d" % (turn, i))
+            if i % 7 == 0:
+                a.s3("DELETE", name, {"versionId": version} if i % 2 else {})
+        mirror = start(command, "mirror.log")
+        if turn in (2, 4):
+            (a if turn == 2 else b).catena("admin split-chains --yes")
+        until("it copies", lambda: "copied" in Path("mirror.log").read_text(encoding="utf-8"))
+        kill(mirror)
+    mirror = start(command, "mirror.log")
+    a.catena("versioning busy suspended")
+    for i in range(50):
+        a.put("busy/k", b"null %d" % i)
+    caught_up()
+    equal(b.histories("busy"), a.histories("busy"))
+    assert b"<Upload>" not in b.s3("GET", "busy", {"uploads": ""}).body
+    kill(mirror)
+
+
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+Path("keys").write_text(os.urandom(32).hex(), encoding="utf-8")
+try:
+    a, b = Site("A", 7000), Site("B", 7100)
+    for case in sys.argv[2:]:
+        print(case, flush=True)
+        globals()[f"case_{case}"]()
+finally:
+    for child in reversed(children):
+        child.terminate()
+        child.wait()
