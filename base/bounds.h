@@ -36,8 +36,9 @@
 #define BOUND_ACCESS_KEY_ID_MAX 128u
 #define BOUND_SECRET_MIN 8u
 #define BOUND_SECRET_MAX 128u
-#define BOUND_GRANTS 100u                    /* of one key */
-#define BOUND_GRANT_BUCKET_BYTES 64u         /* a bucket's name, or the beginning of one and "*" */
+#define BOUND_GRANTS 100u            /* of one key */
+#define BOUND_GRANT_BUCKET_BYTES 64u /* a bucket's name, or the beginning of one and "*" */
+#define BOUND_KEY_POLICY_BYTES 20480u
 #define BOUND_ACCESS_KEYS_BYTES 16777216u    /* of all keys' records (wire/access_key.h) */
 #define BOUND_BUCKET_CONFIG_BYTES 458752u    /* of one bucket's document */
 #define BOUND_BUCKET_CONFIG_OLD 65536u       /* the same below FEATURES_CONFIGS */

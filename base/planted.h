@@ -189,6 +189,7 @@
     X(D20_CONFIG_NOT_COMPARED, "D20", "master", "a configuration is replaced whatever its version") \
     X(D20_KEYS_NOT_IN_SNAPSHOT, "D20", "master", "a snapshot carries no access keys")              \
     X(D20_REVOKED_NOT_ORDERED, "D20", "master", "keys are listed without confirming leadership")   \
+    X(R76_RESTRICTED_KEY_SENT, "R76", "master", "an older gateway gets a key with a policy or an expiry time") \
     X(D20_REPLACED_TWICE, "D20", "master", "a repeated rotation takes the new secret for the old one") \
     X(R39_NOBODY_PROVEN, "R39", "plan", "a damaged member is removed though nobody else has proven its rows") \
     X(R39_ROTTEN_STARTS, "R39", "plan", "a damaged disk starts the chain although a sound one can still come") \

@@ -50,11 +50,28 @@ bool wire_grant_bucket_is_valid(struct slice bucket)
 
 /* ---- records ---- */
 
+enum { HAS_ATTRIBUTES = 0x80, ATTRIBUTES_FIXED_BYTES = 1 + 8 + 8 + 4 };
+
+_Static_assert(BOUND_GRANTS < HAS_ATTRIBUTES, "the flag shares a byte with the count of grants");
+
+bool wire_access_key_is_restricted(const struct wire_access_key *key)
+{
+    return key->attributes.policy.length > 0 || key->attributes.expires_ms != 0;
+}
+
+bool wire_access_key_has_attributes(const struct wire_access_key *key)
+{
+    return wire_access_key_is_restricted(key) || key->attributes.is_admin ||
+           key->attributes.last_used_ms != 0;
+}
+
 size_t wire_access_key_size(const struct wire_access_key *key)
 {
     size_t bytes = 3 + key->id.length + key->secret.length + key->old_secret.length + 8 + 1;
     for (uint32_t i = 0; i < key->grant_count; i++)
         bytes += 2 + key->grants[i].bucket.length;
+    if (wire_access_key_has_attributes(key))
+        bytes += ATTRIBUTES_FIXED_BYTES + key->attributes.policy.length;
     return bytes;
 }
 
@@ -67,6 +84,18 @@ static uint8_t *put_text(uint8_t *out, struct slice text)
     return out + text.length;
 }
 
+static uint8_t *put_attributes(uint8_t *out, const struct wire_key_attributes *attributes)
+{
+    struct slice policy = attributes->policy;
+    out[0] = attributes->is_admin ? 1 : 0;
+    bytes_put_u64(out + 1, attributes->expires_ms);
+    bytes_put_u64(out + 9, attributes->last_used_ms);
+    bytes_put_u32(out + 17, (uint32_t)policy.length);
+    if (policy.length > 0)
+        memcpy(out + ATTRIBUTES_FIXED_BYTES, policy.data, policy.length);
+    return out + ATTRIBUTES_FIXED_BYTES + policy.length;
+}
+
 uint8_t *wire_access_key_put(const struct wire_access_key *key, uint8_t *out)
 {
     PRE(key->grant_count <= BOUND_GRANTS);
@@ -75,12 +104,13 @@ uint8_t *wire_access_key_put(const struct wire_access_key *key, uint8_t *out)
     out = put_text(out, key->old_secret);
     bytes_put_u64(out, key->created_ms);
     out += 8;
-    *out++ = (uint8_t)key->grant_count;
+    bool has_attributes = wire_access_key_has_attributes(key);
+    *out++ = (uint8_t)(key->grant_count | (has_attributes ? HAS_ATTRIBUTES : 0u));
     for (uint32_t i = 0; i < key->grant_count; i++) {
         *out++ = (uint8_t)key->grants[i].right;
         out = put_text(out, key->grants[i].bucket);
     }
-    return out;
+    return has_attributes ? put_attributes(out, &key->attributes) : out;
 }
 
 static bool take_bytes(struct slice *rest, size_t length, const uint8_t **ret_bytes)
@@ -102,13 +132,12 @@ static bool take_text(struct slice *rest, struct slice *ret_text)
     return true;
 }
 
-static bool take_grants(struct slice *rest, struct wire_access_key *key)
+static bool take_grants(struct slice *rest, uint32_t count, struct wire_access_key *key)
 {
-    const uint8_t *count;
     const uint8_t *right;
-    if (!take_bytes(rest, 1, &count) || *count > BOUND_GRANTS)
+    if (count > BOUND_GRANTS)
         return false;
-    key->grant_count = *count;
+    key->grant_count = count;
     for (uint32_t i = 0; i < key->grant_count; i++) {
         struct wire_grant *grant = &key->grants[i];
         if (!take_bytes(rest, 1, &right) || *right > WIRE_RIGHT_OWNER ||
@@ -120,13 +149,33 @@ static bool take_grants(struct slice *rest, struct wire_access_key *key)
     return true;
 }
 
+static bool take_attributes(struct slice *rest, struct wire_access_key *key)
+{
+    const uint8_t *fixed;
+    const uint8_t *policy;
+    if (!take_bytes(rest, ATTRIBUTES_FIXED_BYTES, &fixed) || fixed[0] > 1)
+        return false;
+    uint32_t length = bytes_get_u32(fixed + 17);
+    if (length > BOUND_KEY_POLICY_BYTES || !take_bytes(rest, length, &policy) ||
+        memchr(policy, '\0', length) != NULL)
+        return false;
+    key->attributes = (struct wire_key_attributes){.is_admin = fixed[0] == 1,
+                                                   .expires_ms = bytes_get_u64(fixed + 1),
+                                                   .last_used_ms = bytes_get_u64(fixed + 9),
+                                                   .policy = slice_of(policy, length)};
+    return wire_access_key_has_attributes(key); /* otherwise the record is not canonical */
+}
+
 bool wire_access_key_take(struct slice *rest, struct wire_access_key *ret_key)
 {
     struct wire_access_key *key = ret_key;
     const uint8_t *created;
+    const uint8_t *count;
+    key->attributes = (struct wire_key_attributes){0};
     if (!take_text(rest, &key->id) || !take_text(rest, &key->secret) ||
         !take_text(rest, &key->old_secret) || !take_bytes(rest, 8, &created) ||
-        !take_grants(rest, key))
+        !take_bytes(rest, 1, &count) || !take_grants(rest, *count & (HAS_ATTRIBUTES - 1u), key) ||
+        ((*count & HAS_ATTRIBUTES) != 0 && !take_attributes(rest, key)))
         return false;
     key->created_ms = bytes_get_u64(created);
     return (key->id.length == 0 || wire_access_key_id_is_valid(key->id)) &&

@@ -4,7 +4,9 @@
  * buckets, each bucket once. Decoding trusts nothing and allocates nothing.
  *
  * Format: u8 length, id; u8 length, secret; u8 length, old secret; u64 created_ms; u8 count of
- * grants, each u8 right, u8 length, bucket. Big-endian.
+ * grants, each u8 right, u8 length, bucket. Big-endian. If any attribute is set
+ * (FEATURES_KEY_POLICIES), the count has its high bit set, which older releases reject, and the
+ * grants are followed by: u8 is_admin; u64 expires_ms; u64 last_used_ms; u32 length, policy.
  *
  * Secrets travel in these payloads only: message fields are printed in traces, payloads never. */
 #ifndef CATENA_WIRE_ACCESS_KEY_H
@@ -23,6 +25,27 @@ struct wire_grant {
     enum wire_right right;
 };
 
+struct wire_key_attributes {
+    struct slice policy;   /* text that only gateways interpret; empty: none */
+    uint64_t expires_ms;   /* 0: never */
+    uint64_t last_used_ms; /* 0: no use was reported */
+    bool is_admin;
+};
+
+/* What KEY_UPDATE sets, besides grants. */
+enum wire_key_update {
+    WIRE_KEY_SET_POLICY = 1,
+    WIRE_KEY_SET_EXPIRY = 2,
+    WIRE_KEY_SET_ADMIN = 4,
+    WIRE_KEY_SET_ALL = 7,
+    WIRE_KEY_IS_NEW = 8, /* it creates the key, with the secret in the record */
+};
+
+/* The text of a KEY_LIST whose sender understands attributes. Older masters ignore it. */
+#define WIRE_KEY_LIST_ATTRIBUTES "attributes"
+
+enum { WIRE_KEY_USES_MAX = 200 }; /* records that fit into one KEY_USED, whatever their ids */
+
 struct wire_access_key {
     struct slice id;
     struct slice secret;     /* empty: not told */
@@ -30,6 +53,7 @@ struct wire_access_key {
     uint64_t created_ms;
     struct wire_grant grants[BOUND_GRANTS];
     uint32_t grant_count;
+    struct wire_key_attributes attributes;
 };
 
 /* 3 to 128 of A-Z a-z 0-9 . _ - */
@@ -37,6 +61,10 @@ bool wire_access_key_id_is_valid(struct slice id);
 /* 8 to 128 printable ASCII characters without blanks. */
 bool wire_secret_is_valid(struct slice secret);
 bool wire_grant_bucket_is_valid(struct slice bucket);
+
+bool wire_access_key_has_attributes(const struct wire_access_key *key);
+/* A gateway that ignored the attributes would allow too much (R76). */
+bool wire_access_key_is_restricted(const struct wire_access_key *key);
 
 /* Bytes of the record. Every part is valid, or empty where that has a meaning. */
 size_t wire_access_key_size(const struct wire_access_key *key);

@@ -28,7 +28,7 @@ enum wire_admin_op {
     WIRE_ADMIN_KEY_REVOKE = 17, /* name = id */
     WIRE_ADMIN_KEY_LIST = 18,   /* name = start after, a = with secrets, b = version that the caller
                                    has -> value = version; payload = records, none if it is b;
-                                   linearizable */
+                                   linearizable. text = WIRE_KEY_LIST_ATTRIBUTES, or see R76 */
     /* A bucket's configuration: bytes that mean nothing to the masters. */
     WIRE_ADMIN_BUCKET_CONFIG_GET = 19, /* name -> value = version, 0 = none; payload = document;
                                           linearizable */
@@ -61,6 +61,9 @@ enum wire_admin_op {
        Replies when the heads of all chains know it, also if nothing was changed */
     WIRE_ADMIN_BUCKET_HISTORY = 33,
     WIRE_ADMIN_NODE_WEIGHT = 34, /* a = node, b = weight; 0 = the node's own again */
+    /* name = id, a = enum wire_key_update; payload = a record: grants to set, attributes */
+    WIRE_ADMIN_KEY_UPDATE = 35,
+    WIRE_ADMIN_KEY_USED = 36, /* payload = records: id, created_ms, last_used_ms */
 };
 
 #define WIRE_QUOTA_KEEP UINT64_MAX

@@ -62,12 +62,75 @@ CATENA_API enum catena_status catena_access_key_grant(struct catena_client *clie
 CATENA_API enum catena_status catena_access_key_revoke(struct catena_client *client,
                                                        const char *id);
 /* All keys, secrets included when asked for (that is what gateways do). have_version: answered at
- * once with count 0 and that version when nothing has changed. Linearizable. */
+ * once with count 0 and that version when nothing has changed. Linearizable. With secrets, keys
+ * that have a policy or an expiry time are left out: see catena_key_table_get(). */
 CATENA_API enum catena_status catena_access_keys_get(struct catena_client *client,
                                                      bool with_secrets, uint64_t have_version,
                                                      struct catena_access_keys *ret_keys);
 CATENA_API void catena_access_key_release(struct catena_access_key *key);
 CATENA_API void catena_access_keys_release(struct catena_access_keys *keys);
+
+/* What an access key has besides secrets and grants. Gateways enforce it. Setting any of it needs
+ * feature level 9 (CATENA_UNSUPPORTED) and, like every change of a key, an operator's certificate.
+ */
+enum { CATENA_KEY_POLICY_MAX = 20480 };
+struct catena_key_attributes {
+    size_t struct_size;
+    /* JSON; NULL: none. The library checks only its length. A gateway that cannot read the policy
+     * refuses the key. */
+    const char *policy;
+    uint64_t expires_ms; /* since 1970; 0: never */
+    bool is_admin;       /* it may use the admin API; no grant implies this */
+};
+#define CATENA_KEY_ATTRIBUTES_INIT                                                                 \
+    {                                                                                              \
+        .struct_size = sizeof(struct catena_key_attributes)                                        \
+    }
+enum { CATENA_KEY_POLICY = 1, CATENA_KEY_EXPIRY = 2, CATENA_KEY_ADMIN = 4 };
+
+/* Like catena_access_key_create(). The key never exists without its attributes (NULL: none). */
+CATENA_API enum catena_status
+catena_access_key_create_with(struct catena_client *client, const char *id, const char *secret,
+                              const struct catena_grant *grants, size_t grant_count,
+                              const struct catena_key_attributes *attributes,
+                              struct catena_access_key *ret_key);
+/* Like catena_access_key_grant(), and in the same step sets the attributes that `which` selects
+ * (CATENA_KEY_POLICY and so on). The others stay. */
+CATENA_API enum catena_status
+catena_access_key_update(struct catena_client *client, const char *id,
+                         const struct catena_grant *grants, size_t grant_count,
+                         const struct catena_key_attributes *attributes, unsigned which);
+
+struct catena_key_entry {
+    struct catena_access_key key;
+    struct catena_key_attributes *attributes; /* never NULL */
+    uint64_t last_used_ms;                    /* 0: no gateway has reported a use */
+};
+struct catena_key_table {
+    struct catena_key_entry *items; /* by id */
+    size_t count;
+    uint64_t version; /* grows with every change of a key, but not with its use */
+};
+/* Like catena_access_keys_get(), but with attributes and without leaving keys out. A caller that
+ * accepts requests signed with these secrets must enforce policies and expiry times. */
+CATENA_API enum catena_status catena_key_table_get(struct catena_client *client, bool with_secrets,
+                                                   uint64_t have_version,
+                                                   struct catena_key_table *ret_table);
+/* NULL: there is no such key. */
+CATENA_API const struct catena_key_entry *
+catena_key_table_find(const struct catena_key_table *table, const char *id);
+CATENA_API void catena_key_table_release(struct catena_key_table *table);
+
+struct catena_key_use {
+    char id[129];
+    uint64_t created_ms; /* tells the key from a later one with the same id */
+    uint64_t used_ms;
+};
+/* For gateways: advances last_used_ms. Keys that no longer exist are skipped. CATENA_UNSUPPORTED
+ * below feature level 9. */
+CATENA_API enum catena_status catena_key_uses_report(struct catena_client *client,
+                                                     const struct catena_key_use *uses,
+                                                     size_t count);
 
 /* How many bytes and objects a bucket may have, or all buckets together that an access key owns
  * (CreateBucket makes it the owner). What would make it more is refused with CATENA_QUOTA;

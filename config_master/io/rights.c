@@ -24,6 +24,7 @@ static unsigned who_may_ask(const struct wire_admin *admin)
     case WIRE_ADMIN_STATUS:
         return USERS;
     case WIRE_ADMIN_KEY_LIST:
+    case WIRE_ADMIN_KEY_USED:
     case WIRE_ADMIN_CERTIFICATE_LIST:
     case WIRE_ADMIN_BUCKET_CONFIG_PUT:
     case WIRE_ADMIN_QUOTA_LIST:

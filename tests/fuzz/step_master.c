@@ -197,7 +197,14 @@ static void make_key_request(struct master *master, struct wire_message *message
                                    (enum wire_right)fuzz_below(&master->input, 4)};
         (void)wire_grant_set(&record, &grant);
     }
-    message->u.admin.op = WIRE_ADMIN_KEY_CREATE + fuzz_below(&master->input, 7);
+    message->u.admin.op = WIRE_ADMIN_KEY_CREATE + fuzz_below(&master->input, 9);
+    if (message->u.admin.op > WIRE_ADMIN_BUCKET_CONFIG_PUT) {
+        message->u.admin.op = WIRE_ADMIN_KEY_UPDATE + fuzz_below(&master->input, 2);
+        message->u.admin.a = fuzz_below(&master->input, 17);
+        record.id = slice_of_text(ids[fuzz_below(&master->input, ARRAY_COUNT(ids))]);
+        record.attributes.policy = slice_of("{}", fuzz_below(&master->input, 3));
+        record.attributes.last_used_ms = fuzz_below(&master->input, 3);
+    }
     message->u.admin.name = slice_of_text(ids[fuzz_below(&master->input, ARRAY_COUNT(ids))]);
     buf_unref(message->payload);
     message->payload = buf_new(wire_access_key_size(&record));

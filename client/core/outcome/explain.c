@@ -44,6 +44,8 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_KEY_ROTATE] = "rotate access key",
     [WIRE_ADMIN_KEY_GRANT] = "change the grants of access key",
     [WIRE_ADMIN_KEY_REVOKE] = "revoke access key",
+    [WIRE_ADMIN_KEY_UPDATE] = "change access key",
+    [WIRE_ADMIN_KEY_USED] = "report the use of access keys",
     [WIRE_ADMIN_KEY_LIST] = "list access keys",
     [WIRE_ADMIN_BUCKET_CONFIG_GET] = "read the configuration of bucket",
     [WIRE_ADMIN_BUCKET_CONFIG_PUT] = "change the configuration of bucket",
@@ -143,6 +145,8 @@ static const char *how_to_check(const struct op *op)
     case WIRE_ADMIN_KEY_CREATE:
     case WIRE_ADMIN_KEY_ROTATE:
     case WIRE_ADMIN_KEY_GRANT:
+    case WIRE_ADMIN_KEY_UPDATE:
+    case WIRE_ADMIN_KEY_USED:
     case WIRE_ADMIN_KEY_REVOKE:
         return "catena admin key list shows whether it took effect";
     case WIRE_ADMIN_CERTIFICATE_REVOKE:

@@ -17,6 +17,11 @@ enum { SECRET_CHARACTERS = 40, LIST_RESTARTS = 16 };
 
 _Static_assert(CATENA_GRANTS_MAX == BOUND_GRANTS, "the header says what the masters take");
 _Static_assert(CATENA_ACCESS_KEYS_MAX == BOUND_ACCESS_KEYS, "the same");
+_Static_assert(CATENA_KEY_POLICY_MAX == BOUND_KEY_POLICY_BYTES, "the same");
+_Static_assert(CATENA_KEY_POLICY == (int)WIRE_KEY_SET_POLICY &&
+                   CATENA_KEY_EXPIRY == (int)WIRE_KEY_SET_EXPIRY &&
+                   CATENA_KEY_ADMIN == (int)WIRE_KEY_SET_ADMIN,
+               "the same");
 _Static_assert(CATENA_BUCKET_CONFIG_MAX == BOUND_BUCKET_CONFIG_BYTES, "the same");
 
 void catena_access_key_release(struct catena_access_key *key)
@@ -35,6 +40,18 @@ void catena_access_keys_release(struct catena_access_keys *keys)
         catena_access_key_release(&keys->items[i]);
     free(keys->items);
     *keys = (struct catena_access_keys){0};
+}
+
+void catena_key_table_release(struct catena_key_table *table)
+{
+    if (table == NULL)
+        return;
+    for (size_t i = 0; i < table->count; i++) {
+        catena_access_key_release(&table->items[i].key);
+        free(table->items[i].attributes);
+    }
+    free(table->items);
+    *table = (struct catena_key_table){0};
 }
 
 /* ---- from and to the bytes of wire/access_key.h ---- */
@@ -59,6 +76,44 @@ static void key_fill(const struct wire_access_key *from, struct catena_access_ke
         keep_text(key->grants[i].bucket, sizeof key->grants[i].bucket, from->grants[i].bucket);
         key->grants[i].right = (enum catena_right)from->grants[i].right;
     }
+}
+
+/* The policy is in the same allocation as the attributes. */
+static void entry_fill(const struct wire_access_key *from, struct catena_key_entry *entry)
+{
+    struct slice policy = from->attributes.policy;
+    key_fill(from, &entry->key);
+    entry->last_used_ms = from->attributes.last_used_ms;
+    entry->attributes = mem_calloc(1, sizeof *entry->attributes + policy.length + 1);
+    *entry->attributes = (struct catena_key_attributes){
+        .struct_size = sizeof *entry->attributes,
+        .policy =
+            policy.length == 0 ? NULL : memcpy(entry->attributes + 1, policy.data, policy.length),
+        .expires_ms = from->attributes.expires_ms,
+        .is_admin = from->attributes.is_admin,
+    };
+}
+
+static enum catena_status attributes_fill(const struct catena_key_attributes *attributes,
+                                          unsigned which, struct wire_key_attributes *record)
+{
+    if (which == 0)
+        return CATENA_OK;
+    if (attributes == NULL || attributes->struct_size != sizeof *attributes)
+        return fail_text(CATENA_INVALID, "begin the attributes with CATENA_KEY_ATTRIBUTES_INIT");
+    if (which > WIRE_KEY_SET_ALL)
+        return fail_text(CATENA_INVALID, "`which` selects an attribute that does not exist");
+    record->expires_ms = attributes->expires_ms;
+    record->is_admin = attributes->is_admin;
+    if ((which & CATENA_KEY_POLICY) == 0 || attributes->policy == NULL)
+        return CATENA_OK;
+    record->policy = slice_of_text(attributes->policy);
+    if (record->policy.length == 0)
+        return fail_text(CATENA_INVALID, "the policy is empty; use NULL for a key without one");
+    if (record->policy.length > CATENA_KEY_POLICY_MAX)
+        return fail_text(CATENA_TOO_LARGE, "the policy of an access key has at most %d bytes",
+                         CATENA_KEY_POLICY_MAX);
+    return CATENA_OK;
 }
 
 static enum catena_status grants_fill(const struct catena_grant *grants, size_t count,
@@ -134,11 +189,10 @@ static enum catena_status check_id(struct catena_client *client, const char *id)
     return check_may_block(client);
 }
 
-/* record NULL: nothing goes along. */
-static enum catena_status change(struct catena_client *client, uint32_t op, const char *id,
-                                 uint64_t a, const struct wire_access_key *record)
+/* Takes the payload, which may be NULL. */
+static enum catena_status send_change(struct catena_client *client, uint32_t op, const char *id,
+                                      uint64_t a, struct buf *payload)
 {
-    struct buf *payload = record == NULL ? NULL : record_bytes(record);
     struct wait wait;
     wait_init(&wait, client);
     wait.call.submit = (struct cl_submit){
@@ -155,6 +209,13 @@ static enum catena_status change(struct catena_client *client, uint32_t op, cons
     wait_release(&wait);
     buf_unref(payload);
     return status;
+}
+
+/* record NULL: nothing goes along. */
+static enum catena_status change(struct catena_client *client, uint32_t op, const char *id,
+                                 uint64_t a, const struct wire_access_key *record)
+{
+    return send_change(client, op, id, a, record == NULL ? NULL : record_bytes(record));
 }
 
 /* The caller's secret, or one that is made into `made`. */
@@ -176,6 +237,16 @@ enum catena_status catena_access_key_create(struct catena_client *client, const 
                                             const char *secret, const struct catena_grant *grants,
                                             size_t grant_count, struct catena_access_key *ret_key)
 {
+    return catena_access_key_create_with(client, id, secret, grants, grant_count, NULL, ret_key);
+}
+
+enum catena_status catena_access_key_create_with(struct catena_client *client, const char *id,
+                                                 const char *secret,
+                                                 const struct catena_grant *grants,
+                                                 size_t grant_count,
+                                                 const struct catena_key_attributes *attributes,
+                                                 struct catena_access_key *ret_key)
+{
     char made[SECRET_CHARACTERS + 1];
     struct wire_access_key record = {.created_ms = engine_wall_ms()};
     enum catena_status status = check_id(client, id);
@@ -183,7 +254,12 @@ enum catena_status catena_access_key_create(struct catena_client *client, const 
         status = grants_fill(grants, grant_count, &record);
     if (status == CATENA_OK)
         status = secret_choose(secret, made, &record.secret);
-    if (status == CATENA_OK)
+    if (status == CATENA_OK && attributes != NULL)
+        status = attributes_fill(attributes, WIRE_KEY_SET_ALL, &record.attributes);
+    if (status == CATENA_OK && wire_access_key_has_attributes(&record))
+        status =
+            change(client, WIRE_ADMIN_KEY_UPDATE, id, WIRE_KEY_IS_NEW | WIRE_KEY_SET_ALL, &record);
+    else if (status == CATENA_OK)
         status = change(client, WIRE_ADMIN_KEY_CREATE, id, 0, &record);
     if (status == CATENA_OK && ret_key != NULL) {
         record.id = slice_of_text(id);
@@ -232,17 +308,69 @@ enum catena_status catena_access_key_secret_set(struct catena_client *client, co
 enum catena_status catena_access_key_grant(struct catena_client *client, const char *id,
                                            const struct catena_grant *grants, size_t grant_count)
 {
+    return catena_access_key_update(client, id, grants, grant_count, NULL, 0);
+}
+
+enum catena_status catena_access_key_update(struct catena_client *client, const char *id,
+                                            const struct catena_grant *grants, size_t grant_count,
+                                            const struct catena_key_attributes *attributes,
+                                            unsigned which)
+{
+    uint32_t op = which == 0 ? WIRE_ADMIN_KEY_GRANT : WIRE_ADMIN_KEY_UPDATE;
     struct wire_access_key record = {0};
     enum catena_status status = check_id(client, id);
     if (status == CATENA_OK)
         status = grants_fill(grants, grant_count, &record);
-    return status == CATENA_OK ? change(client, WIRE_ADMIN_KEY_GRANT, id, 0, &record) : status;
+    if (status == CATENA_OK)
+        status = attributes_fill(attributes, which, &record.attributes);
+    return status == CATENA_OK ? change(client, op, id, which, &record) : status;
 }
 
 enum catena_status catena_access_key_revoke(struct catena_client *client, const char *id)
 {
     enum catena_status status = check_id(client, id);
     return status == CATENA_OK ? change(client, WIRE_ADMIN_KEY_REVOKE, id, 0, NULL) : status;
+}
+
+/* ---- uses ---- */
+
+static void use_fill(const struct catena_key_use *use, struct wire_access_key *record)
+{
+    record->id = slice_of_text(use->id);
+    record->created_ms = use->created_ms;
+    record->attributes.last_used_ms = use->used_ms;
+}
+
+static struct buf *uses_bytes(const struct catena_key_use *uses, size_t count)
+{
+    struct wire_access_key record = {0};
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        use_fill(&uses[i], &record);
+        size += wire_access_key_size(&record);
+    }
+    struct buf *bytes = buf_new(size);
+    uint8_t *out = bytes->data;
+    for (size_t i = 0; i < count; i++) {
+        use_fill(&uses[i], &record);
+        out = wire_access_key_put(&record, out);
+    }
+    return bytes;
+}
+
+enum catena_status catena_key_uses_report(struct catena_client *client,
+                                          const struct catena_key_use *uses, size_t count)
+{
+    if (uses == NULL && count > 0)
+        return fail_text(CATENA_INVALID, "uses must not be NULL");
+    enum catena_status status = succeed();
+    for (size_t i = 0; status == CATENA_OK && i < count; i++)
+        status = check_id(client, uses[i].id);
+    for (size_t i = 0; status == CATENA_OK && i < count; i += WIRE_KEY_USES_MAX) {
+        size_t batch = count - i < WIRE_KEY_USES_MAX ? count - i : WIRE_KEY_USES_MAX;
+        status = send_change(client, WIRE_ADMIN_KEY_USED, "", 0, uses_bytes(uses + i, batch));
+    }
+    return status;
 }
 
 /* ---- the table ---- */
@@ -262,11 +390,11 @@ static void take_page(struct wait *wait, const struct call_end *end)
 }
 
 /* Room for one more. No copy of a secret stays behind. */
-static struct catena_access_key *keys_extend(struct catena_access_keys *keys)
+static struct catena_key_entry *keys_extend(struct catena_key_table *keys)
 {
     enum { STEP = 64 };
     if (keys->count % STEP == 0) {
-        struct catena_access_key *items = mem_calloc(keys->count + STEP, sizeof *items);
+        struct catena_key_entry *items = mem_calloc(keys->count + STEP, sizeof *items);
         if (keys->count > 0) {
             memcpy(items, keys->items, keys->count * sizeof *items);
             explicit_bzero(keys->items, keys->count * sizeof *items);
@@ -277,25 +405,25 @@ static struct catena_access_key *keys_extend(struct catena_access_keys *keys)
     return &keys->items[keys->count++];
 }
 
-static bool take_records(struct slice bytes, struct catena_access_keys *keys)
+static bool take_records(struct slice bytes, struct catena_key_table *keys)
 {
     struct wire_access_key record;
     while (bytes.length > 0) {
         if (keys->count == CATENA_ACCESS_KEYS_MAX || !wire_access_key_take(&bytes, &record) ||
             record.id.length == 0)
             return false;
-        key_fill(&record, keys_extend(keys));
+        entry_fill(&record, keys_extend(keys));
     }
     return true;
 }
 
-static enum catena_status read_page(struct catena_client *client, bool with_secrets,
-                                    uint64_t have_version, struct catena_access_keys *keys,
-                                    struct page *page)
+static enum catena_status read_page(struct catena_client *client, const char *view,
+                                    bool with_secrets, uint64_t have_version,
+                                    struct catena_key_table *keys, struct page *page)
 {
-    char after[sizeof keys->items->id] = "";
+    char after[sizeof keys->items->key.id] = "";
     if (keys->count > 0)
-        memcpy(after, keys->items[keys->count - 1].id, sizeof after);
+        memcpy(after, keys->items[keys->count - 1].key.id, sizeof after);
     struct wait wait;
     wait_init(&wait, client);
     wait.take = take_page;
@@ -304,6 +432,7 @@ static enum catena_status read_page(struct catena_client *client, bool with_secr
         .kind = CL_OP_ADMIN,
         .admin_op = WIRE_ADMIN_KEY_LIST,
         .bucket = slice_of_text(after),
+        .text = slice_of_text(view),
         .a = with_secrets ? 1 : 0,
         .b = have_version,
         .deadline_us = deadline_after(client, 0),
@@ -317,26 +446,25 @@ static enum catena_status read_page(struct catena_client *client, bool with_secr
     return status;
 }
 
-enum catena_status catena_access_keys_get(struct catena_client *client, bool with_secrets,
-                                          uint64_t have_version,
-                                          struct catena_access_keys *ret_keys)
+/* view: the text of KEY_LIST. */
+static enum catena_status read_table(struct catena_client *client, const char *view,
+                                     bool with_secrets, uint64_t have_version,
+                                     struct catena_key_table *ret_keys)
 {
-    if (client == NULL || ret_keys == NULL)
-        return fail_text(CATENA_INVALID, "client and ret_keys must not be NULL");
     enum catena_status status = check_may_block(client);
-    struct catena_access_keys keys = {0};
+    struct catena_key_table keys = {0};
     unsigned restarts = 0;
     bool is_whole = false;
     while (status == CATENA_OK && !is_whole) {
         struct page page = {0};
         bool is_first = keys.count == 0;
-        status = read_page(client, with_secrets, is_first ? have_version : 0, &keys, &page);
+        status = read_page(client, view, with_secrets, is_first ? have_version : 0, &keys, &page);
         if (status != CATENA_OK)
             break;
         if (is_first) {
             keys.version = page.version;
         } else if (page.version != keys.version) { /* the pages are of two tables: once more */
-            catena_access_keys_release(&keys);
+            catena_key_table_release(&keys);
             if (++restarts > LIST_RESTARTS)
                 status = fail_text(CATENA_BUSY, "the access keys keep changing; try again");
             continue;
@@ -344,9 +472,51 @@ enum catena_status catena_access_keys_get(struct catena_client *client, bool wit
         is_whole = !page.is_truncated;
     }
     if (status != CATENA_OK) {
-        catena_access_keys_release(&keys);
+        catena_key_table_release(&keys);
         return status;
     }
     *ret_keys = keys;
     return succeed();
+}
+
+enum catena_status catena_key_table_get(struct catena_client *client, bool with_secrets,
+                                        uint64_t have_version, struct catena_key_table *ret_table)
+{
+    if (client == NULL || ret_table == NULL)
+        return fail_text(CATENA_INVALID, "client and ret_table must not be NULL");
+    return read_table(client, WIRE_KEY_LIST_ATTRIBUTES, with_secrets, have_version, ret_table);
+}
+
+static int compare_id(const void *id, const void *entry)
+{
+    return strcmp(id, ((const struct catena_key_entry *)entry)->key.id);
+}
+
+const struct catena_key_entry *catena_key_table_find(const struct catena_key_table *table,
+                                                     const char *id)
+{
+    if (table == NULL || id == NULL || table->count == 0)
+        return NULL;
+    return bsearch(id, table->items, table->count, sizeof *table->items, compare_id);
+}
+
+enum catena_status catena_access_keys_get(struct catena_client *client, bool with_secrets,
+                                          uint64_t have_version,
+                                          struct catena_access_keys *ret_keys)
+{
+    if (client == NULL || ret_keys == NULL)
+        return fail_text(CATENA_INVALID, "client and ret_keys must not be NULL");
+    struct catena_key_table table = {0};
+    enum catena_status status = read_table(client, "", with_secrets, have_version, &table);
+    if (status != CATENA_OK)
+        return status;
+    *ret_keys = (struct catena_access_keys){.count = table.count, .version = table.version};
+    if (table.count > 0)
+        ret_keys->items = mem_calloc(table.count, sizeof *ret_keys->items);
+    for (size_t i = 0; i < table.count; i++) {
+        ret_keys->items[i] = table.items[i].key;
+        table.items[i].key.grants = NULL; /* moved */
+    }
+    catena_key_table_release(&table);
+    return CATENA_OK;
 }

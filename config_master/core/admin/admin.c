@@ -19,6 +19,7 @@
 #include "config_master/core/admin/op_init_chains.h"
 #include "config_master/core/admin/op_key_change.h"
 #include "config_master/core/admin/op_key_list.h"
+#include "config_master/core/admin/op_key_used.h"
 #include "config_master/core/admin/op_masters.h"
 #include "config_master/core/admin/op_node_drain.h"
 #include "config_master/core/admin/op_node_maintenance.h"
@@ -95,7 +96,11 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_KEY_ROTATE:
     case WIRE_ADMIN_KEY_GRANT:
     case WIRE_ADMIN_KEY_REVOKE:
+    case WIRE_ADMIN_KEY_UPDATE:
         cm_op_key_change(core, request);
+        break;
+    case WIRE_ADMIN_KEY_USED:
+        cm_op_key_used(core, request);
         break;
     case WIRE_ADMIN_KEY_LIST:
         cm_op_key_list(core, request);
@@ -163,6 +168,8 @@ static size_t payload_bytes_max(uint32_t op)
 {
     if (op == WIRE_ADMIN_BUCKET_CONFIG_PUT)
         return BOUND_BUCKET_CONFIG_BYTES;
+    if (op == WIRE_ADMIN_KEY_UPDATE || op == WIRE_ADMIN_KEY_USED)
+        return CM_KEY_ATTRIBUTED_BYTES;
     return op >= WIRE_ADMIN_KEY_CREATE && op <= WIRE_ADMIN_KEY_GRANT ? CM_KEY_RECORD_BYTES : 0;
 }
 
@@ -194,7 +201,7 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_NODE_WEIGHT);
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_KEY_USED);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)

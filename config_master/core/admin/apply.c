@@ -14,6 +14,7 @@
 #include "config_master/core/admin/op_features.h"
 #include "config_master/core/admin/op_init_chains.h"
 #include "config_master/core/admin/op_key_change.h"
+#include "config_master/core/admin/op_key_used.h"
 #include "config_master/core/admin/op_node_drain.h"
 #include "config_master/core/admin/op_node_maintenance.h"
 #include "config_master/core/admin/op_node_remove.h"
@@ -67,7 +68,11 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_KEY_ROTATE:
     case CM_ITEM_KEY_GRANT:
     case CM_ITEM_KEY_REVOKE:
+    case CM_ITEM_KEY_UPDATE:
         cm_apply_key_change(apply, item, &answer);
+        break;
+    case CM_ITEM_KEY_USED:
+        cm_apply_key_used(apply, item);
         break;
     case CM_ITEM_BUCKET_CONFIG:
         cm_apply_bucket_config(apply, item, &answer);
@@ -167,6 +172,8 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_KEY_ROTATE:
     case CM_ITEM_KEY_GRANT:
     case CM_ITEM_KEY_REVOKE:
+    case CM_ITEM_KEY_UPDATE:
+    case CM_ITEM_KEY_USED:
     case CM_ITEM_BUCKET_CONFIG:
     case CM_ITEM_FEATURES:
     case CM_ITEM_NODE_DRAIN:

@@ -17,26 +17,34 @@ void cm_op_key_list(struct cm_core *core, struct cm_request *request)
         cm_request_read(core, request);
 }
 
-/* The record, or the same without secrets. Returns the end. */
-static uint8_t *put_key(const struct cm_key *key, bool with_secrets, uint8_t *out)
+struct view {
+    bool with_secrets;
+    bool with_attributes;
+};
+
+/* The key as the caller may see it. False: it is withheld (R76). */
+static bool show(const struct cm_key *key, struct view view, struct wire_access_key *ret_shown)
 {
-    if (with_secrets) {
-        memcpy(out, key->record, key->length);
-        return out + key->length;
-    }
-    struct wire_access_key shown;
-    bool is_readable = wire_access_key_read(slice_of(key->record, key->length), &shown);
-    INVARIANT(is_readable);
-    shown.secret = slice_of(NULL, 0);
-    shown.old_secret = slice_of(NULL, 0);
-    return wire_access_key_put(&shown, out);
+    cm_key_read(key, ret_shown);
+    if (view.with_secrets && !view.with_attributes && wire_access_key_is_restricted(ret_shown) &&
+        !PLANTED(R76_RESTRICTED_KEY_SENT))
+        return false;
+    if (!view.with_attributes)
+        ret_shown->attributes = (struct wire_key_attributes){0};
+    if (!view.with_secrets)
+        ret_shown->secret = ret_shown->old_secret = slice_of(NULL, 0);
+    return true;
 }
 
 void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request)
 {
     const struct cm_state *state = core->state;
-    bool with_secrets = request->a != 0;
-    if (with_secrets && cm_keys_are_paused(state)) {
+    const struct view view = {
+        .with_secrets = request->a != 0,
+        .with_attributes =
+            slice_equal(cm_request_text(request), slice_of_text(WIRE_KEY_LIST_ATTRIBUTES)),
+    };
+    if (view.with_secrets && cm_keys_are_paused(state)) {
         cm_request_reply(core, request, ERR_ACCESS, 0, 0,
                          "the access keys are paused since the restore of the masters; review them "
                          "with `catena admin restore-confirm`");
@@ -47,18 +55,26 @@ void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request)
         from = state->key_count; /* the caller knows them */
     uint32_t to = from;
     size_t bytes = 0;
-    while (to < state->key_count && bytes + state->keys[to].length <= CM_KEYS_PAGE_BYTES)
-        bytes += state->keys[to++].length;
+    struct wire_access_key shown;
+    /* Withheld keys take no room: the caller continues after the last key that it got. */
+    for (; to < state->key_count; to++) {
+        size_t size = show(&state->keys[to], view, &shown) ? wire_access_key_size(&shown) : 0;
+        if (bytes + size > CM_KEYS_PAGE_BYTES)
+            break;
+        bytes += size;
+    }
     struct wire_message *message = cm_request_answer(core, request);
     message->u.admin_reply.value = state->keys_version;
     message->u.admin_reply.truncated = to < state->key_count;
     if (bytes == 0)
         return;
     message->payload = buf_new(bytes);
-    if (with_secrets)
+    if (view.with_secrets)
         buf_keep_secret(message->payload);
     uint8_t *out = message->payload->data;
-    for (uint32_t i = from; i < to; i++)
-        out = put_key(&state->keys[i], with_secrets, out);
-    message->payload->length = (size_t)(out - message->payload->data);
+    for (uint32_t i = from; i < to; i++) {
+        if (show(&state->keys[i], view, &shown))
+            out = wire_access_key_put(&shown, out);
+    }
+    INVARIANT(out == message->payload->data + bytes);
 }

@@ -23,7 +23,8 @@ struct cm_request *cm_request_new(struct cm_core *core, uint64_t conn,
         request->nonce = prng_next(&core->prng);
     request->deadline_us = UINT64_MAX;
     request->payload = buf_ref(message->payload);
-    if (request->op == WIRE_ADMIN_KEY_CREATE || request->op == WIRE_ADMIN_KEY_ROTATE)
+    if (request->op == WIRE_ADMIN_KEY_CREATE || request->op == WIRE_ADMIN_KEY_ROTATE ||
+        request->op == WIRE_ADMIN_KEY_UPDATE)
         buf_keep_secret(request->payload);
     request->name_length = (uint32_t)admin->name.length;
     request->text_length = (uint32_t)admin->text.length;

@@ -8,6 +8,12 @@ struct slice cm_key_id(const struct cm_key *key)
     return slice_of(key->record + 1, key->record[0]);
 }
 
+void cm_key_read(const struct cm_key *key, struct wire_access_key *ret_record)
+{
+    bool is_readable = wire_access_key_read(slice_of(key->record, key->length), ret_record);
+    INVARIANT(is_readable);
+}
+
 /* Position of the first key whose id is not below (or above, when `after`). */
 static uint32_t key_position(const struct cm_state *state, struct slice id, bool after)
 {
@@ -77,6 +83,20 @@ bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key,
     state->keys_version = index;
     state->quotas_changes++; /* who knows its id has it from the old record */
     return true;
+}
+
+void cm_state_note_key_use(struct cm_state *state, const struct wire_access_key *use)
+{
+    const struct cm_key *key = cm_state_key(state, use->id);
+    struct wire_access_key record;
+    if (key == NULL)
+        return;
+    cm_key_read(key, &record);
+    if (record.created_ms != use->created_ms ||
+        record.attributes.last_used_ms >= use->attributes.last_used_ms)
+        return;
+    record.attributes.last_used_ms = use->attributes.last_used_ms;
+    (void)cm_state_put_key(state, &record, state->keys_version); /* fails only in a full table */
 }
 
 void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint64_t index)

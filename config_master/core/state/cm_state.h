@@ -249,6 +249,8 @@ const struct cm_key *cm_state_key(const struct cm_state *state, struct slice id)
 /* Index of the first key whose id is greater. */
 uint32_t cm_state_key_after(const struct cm_state *state, struct slice id);
 struct slice cm_key_id(const struct cm_key *key);
+/* The slices point into the key. */
+void cm_key_read(const struct cm_key *key, struct wire_access_key *ret_record);
 /* To be changed by the apply functions; NULL: no such key. */
 struct cm_limit *cm_state_key_quota(struct cm_state *state, struct slice id);
 /* The access key that made the bucket, or was given it: empty if nobody is named. */
@@ -286,6 +288,9 @@ bool cm_state_set_bucket_config(struct cm_state *state, struct cm_bucket *bucket
 /* Adds the key, or replaces the one with that id. False: over BOUND_ACCESS_KEYS or
  * BOUND_ACCESS_KEYS_BYTES; nothing is changed. */
 bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key, uint64_t index);
+/* Advances the last use of the key with that id and creation time, if there is one. keys_version
+ * stays: gateways do not fetch the table again for this, and no backup becomes outdated. */
+void cm_state_note_key_use(struct cm_state *state, const struct wire_access_key *use);
 void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint64_t index);
 void cm_state_touch_chain(struct cm_state *state, struct cm_chain *chain, uint64_t index);
 void cm_state_init_chains(struct cm_state *state, uint32_t count);

@@ -260,6 +260,14 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_bytes(writer, item->u.key.record);
         cm_write_u8(writer, item->u.key.keeps_old ? 1 : 0);
         break;
+    case CM_ITEM_KEY_UPDATE:
+        cm_write_bytes(writer, item->u.key.id);
+        cm_write_bytes(writer, item->u.key.record);
+        cm_write_u8(writer, item->u.key.update);
+        break;
+    case CM_ITEM_KEY_USED:
+        cm_write_bytes(writer, item->u.key_uses);
+        break;
     case CM_ITEM_BUCKET_CONFIG:
         cm_write_bytes(writer, item->u.bucket_config.name);
         cm_write_u64(writer, item->u.bucket_config.expected_version);
@@ -434,6 +442,14 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.key.record = cm_read_bytes(body, CM_KEY_RECORD_BYTES);
         item->u.key.keeps_old = cm_read_bool(body);
         break;
+    case CM_ITEM_KEY_UPDATE:
+        item->u.key.id = cm_read_bytes(body, BOUND_ACCESS_KEY_ID_MAX);
+        item->u.key.record = cm_read_bytes(body, CM_KEY_ATTRIBUTED_BYTES);
+        item->u.key.update = cm_read_u8(body);
+        break;
+    case CM_ITEM_KEY_USED:
+        item->u.key_uses = cm_read_bytes(body, CM_KEY_ATTRIBUTED_BYTES);
+        break;
     case CM_ITEM_BUCKET_CONFIG:
         item->u.bucket_config.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
         item->u.bucket_config.expected_version = cm_read_u64(body);
@@ -510,7 +526,7 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_NODE_WEIGHT) ||
+           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_KEY_USED) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
 }
 

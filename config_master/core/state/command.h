@@ -25,7 +25,8 @@ enum {
     CM_COMMAND_FORMAT = 1,
     CM_ROWS_PER_COMMAND = 1024,
     CM_MARKS_PER_COMMAND = 4096,
-    CM_KEY_RECORD_BYTES = 8192, /* more than a record can have */
+    CM_KEY_RECORD_BYTES = 8192,      /* more than a record without attributes can have */
+    CM_KEY_ATTRIBUTED_BYTES = 32768, /* more than any record, or WIRE_KEY_USES_MAX uses */
 };
 /* What Raft takes as one log entry (RAFT_COMMAND_BYTES_MAX), less what its owner puts before it. */
 #define CM_COMMAND_BYTES_MAX (BOUND_FRAME_HEADER_BYTES / 2 - 64u)
@@ -103,6 +104,8 @@ enum cm_item_kind {
     CM_ITEM_CHAIN_RESTART = 34, /* CHAIN_FORGET with the position of the copy (R62) */
     CM_ITEM_NODE_PROFILE = 35,
     CM_ITEM_NODE_WEIGHT = 36,
+    CM_ITEM_KEY_UPDATE = 37,
+    CM_ITEM_KEY_USED = 38,
 };
 
 struct cm_item {
@@ -184,7 +187,9 @@ struct cm_item {
             struct slice id;
             struct slice record; /* wire/access_key.h: what is new; empty for REVOKE */
             bool keeps_old;      /* ROTATE */
+            uint8_t update;      /* UPDATE: enum wire_key_update */
         } key;
+        struct slice key_uses; /* records, as in WIRE_ADMIN_KEY_USED */
         struct {
             struct slice name;
             uint64_t expected_version;

@@ -67,15 +67,23 @@ static void describe_buckets(const struct cm_state *state, struct text *out)
     text_append(out, "],\n");
 }
 
+static void describe_attributes(const struct wire_key_attributes *attributes, struct text *out)
+{
+    if (attributes->is_admin)
+        text_append(out, ", \"is_admin\": true");
+    if (attributes->policy.length > 0)
+        text_append(out, ", \"has_policy\": true");
+    if (attributes->expires_ms != 0)
+        text_append(out, ", \"expires_ms\": %llu", (unsigned long long)attributes->expires_ms);
+}
+
 static void describe_keys(const struct cm_state *state, struct text *out)
 {
     static const char *const rights[] = {"none", "read", "write", "owner"};
     text_append(out, "  \"access_keys\": [");
     for (uint32_t i = 0; i < state->key_count; i++) {
         struct wire_access_key key;
-        bool is_readable =
-            wire_access_key_read(slice_of(state->keys[i].record, state->keys[i].length), &key);
-        INVARIANT(is_readable);
+        cm_key_read(&state->keys[i], &key);
         begin(out, i == 0, "access_key");
         append_text(out, key.id);
         text_append(out, ", \"created_ms\": %llu, \"grants\": [",
@@ -86,6 +94,7 @@ static void describe_keys(const struct cm_state *state, struct text *out)
             text_append(out, ", \"right\": \"%s\"}", rights[key.grants[j].right]);
         }
         text_append(out, "]");
+        describe_attributes(&key.attributes, out);
         describe_quota(&state->keys[i].quota, out);
         text_append(out, "}");
     }

@@ -258,7 +258,7 @@ static void read_documents(struct cm_reader *reader, struct cm_state *state)
     uint32_t count = cm_read_count(reader, BOUND_ACCESS_KEYS, 2);
     for (uint32_t i = 0; i < count && !reader->failed; i++) {
         struct wire_access_key key;
-        struct slice record = cm_read_bytes(reader, CM_KEY_RECORD_BYTES);
+        struct slice record = cm_read_bytes(reader, CM_KEY_ATTRIBUTED_BYTES);
         if (reader->failed || !wire_access_key_read(record, &key) || key.id.length == 0 ||
             key.secret.length == 0 || cm_state_key(state, key.id) != NULL ||
             !cm_state_put_key(state, &key, version))

@@ -37,18 +37,15 @@ static void take_key(struct local_access_key *key, const struct catena_access_ke
 
 static enum cli_exit find_key(const struct cli *cli, const char *id, struct local_access_key *key)
 {
-    struct catena_access_keys keys = {0};
-    enum cli_exit exit = CLI_NOT_FOUND;
-    enum catena_status status = catena_access_keys_get(cli->client, true, 0, &keys);
+    struct catena_key_table table = {0};
+    enum catena_status status = catena_key_table_get(cli->client, true, 0, &table);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot read the access keys");
-    for (size_t i = 0; i < keys.count; i++) {
-        if (strcmp(keys.items[i].id, id) != 0)
-            continue;
-        take_key(key, &keys.items[i]);
-        exit = CLI_OK;
-    }
-    catena_access_keys_release(&keys);
+    const struct catena_key_entry *entry = catena_key_table_find(&table, id);
+    enum cli_exit exit = entry == NULL ? CLI_NOT_FOUND : CLI_OK;
+    if (entry != NULL)
+        take_key(key, &entry->key);
+    catena_key_table_release(&table);
     return exit;
 }
 

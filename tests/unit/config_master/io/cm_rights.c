@@ -8,7 +8,7 @@
 #include "tests/unit/config_master/server/masters.h"
 #include "wire/admin.h"
 
-enum { OP_COUNT = WIRE_ADMIN_NODE_WEIGHT + 2 }; /* and one that does not exist yet */
+enum { OP_COUNT = WIRE_ADMIN_KEY_USED + 2 }; /* and one that does not exist yet */
 
 /* Columns: authority master node gateway operator client. */
 static const char *const table[OP_COUNT] = {
@@ -45,7 +45,9 @@ static const char *const table[OP_COUNT] = {
     [WIRE_ADMIN_BUCKET_OBJECT_LOCK] = "...goc",
     [WIRE_ADMIN_BUCKET_HISTORY] = "...goc",
     [WIRE_ADMIN_NODE_WEIGHT] = "....o.",
-    [WIRE_ADMIN_NODE_WEIGHT + 1] = "....o.",
+    [WIRE_ADMIN_KEY_UPDATE] = "....o.",
+    [WIRE_ADMIN_KEY_USED] = "...go.",
+    [WIRE_ADMIN_KEY_USED + 1] = "....o.",
 };
 
 static void expect(const struct wire_message *message, const char *row, const char *what)
@@ -238,6 +240,8 @@ START_TEST(page_says_who_asks_what_of_a_master)
         NAME(BUCKET_OBJECT_LOCK),
         NAME(BUCKET_HISTORY),
         NAME(NODE_WEIGHT),
+        NAME(KEY_UPDATE),
+        NAME(KEY_USED),
 #undef NAME
     };
     struct text text;

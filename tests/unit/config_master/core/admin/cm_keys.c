@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
+#include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/admin/apply.h"
 #include "tests/unit/config_master/core/world.h"
@@ -355,6 +356,147 @@ START_TEST(all_keys_together_have_a_limit_in_bytes)
 }
 END_TEST
 
+/* ---- attributes ---- */
+
+static void setup_attributes(void)
+{
+    const struct wire_master_info master = {
+        .master = 1, .reachable = true, .features = FEATURES_KNOWN};
+    world_init(&world);
+    world_step(&world, &(struct cm_event){
+                           .kind = CM_EVENT_MASTERS, .masters = &master, .masters_count = 1});
+    world_start(&world, 3, 4);
+    conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world.admin_text = WIRE_KEY_LIST_ATTRIBUTES;
+}
+
+static enum err update(const char *id, unsigned which, struct wire_key_attributes attributes)
+{
+    struct wire_access_key record = with_secret("some-secret");
+    record.attributes = attributes;
+    return change(WIRE_ADMIN_KEY_UPDATE, id, which, &record, 0);
+}
+
+static enum err report_use(const char *id, uint64_t created_ms, uint64_t used_ms)
+{
+    const struct wire_access_key use = {
+        .id = slice_of_text(id), .created_ms = created_ms, .attributes.last_used_ms = used_ms};
+    return change(WIRE_ADMIN_KEY_USED, "", 0, &use, 0);
+}
+
+static struct wire_key_attributes all_attributes(void)
+{
+    static char policy[BOUND_KEY_POLICY_BYTES];
+    memset(policy, 'p', sizeof policy);
+    return (struct wire_key_attributes){
+        .policy = slice_of(policy, sizeof policy), .expires_ms = 5, .is_admin = true};
+}
+
+enum { NEW = WIRE_KEY_IS_NEW | WIRE_KEY_SET_ALL };
+
+START_TEST(attributes_wait_for_their_feature_level)
+{
+    ck_assert_uint_lt(cm_core_state(world.core)->features, FEATURES_KEY_POLICIES);
+    ck_assert_int_eq(update("AKIA1", NEW, all_attributes()), ERR_UNSUPPORTED);
+    struct wire_access_key record = with_secret("some-secret");
+    record.attributes.expires_ms = 5;
+    ck_assert_int_eq(change(WIRE_ADMIN_KEY_CREATE, "AKIA1", 0, &record, 0), ERR_INVALID);
+    ck_assert_int_eq(create("AKIA1", "some-secret", 0), ERR_OK);
+    ck_assert_int_eq(report_use("AKIA1", 77, 100), ERR_UNSUPPORTED);
+}
+END_TEST
+
+START_TEST(a_change_keeps_the_attributes_that_it_does_not_name)
+{
+    struct wire_access_key record = with_secret("other-secret");
+    ck_assert_int_eq(update("AKIA1", WIRE_KEY_SET_ALL, all_attributes()), ERR_NOT_FOUND);
+    ck_assert_int_eq(update("AKIA1", NEW, all_attributes()), ERR_OK);
+    ck_assert_int_eq(update("AKIA1", NEW, all_attributes()), ERR_EXISTS);
+    ck_assert_int_eq(update("AKIA1", 256 | WIRE_KEY_SET_ALL, all_attributes()), ERR_UNSUPPORTED);
+    ck_assert_int_eq(change(WIRE_ADMIN_KEY_ROTATE, "AKIA1", 1, &record, 0), ERR_OK);
+    ck_assert_int_eq(change(WIRE_ADMIN_KEY_GRANT, "AKIA1", WIRE_KEY_SET_ALL, &record, 0), ERR_OK);
+    ck_assert_int_eq(update("AKIA1", 1u << _i, (struct wire_key_attributes){0}), ERR_OK);
+    struct wire_access_key key = listed("");
+    ck_assert_uint_eq(key.attributes.policy.length, _i == 0 ? 0 : BOUND_KEY_POLICY_BYTES);
+    ck_assert_uint_eq(key.attributes.expires_ms, _i == 1 ? 0 : 5);
+    ck_assert(key.attributes.is_admin == (_i != 2));
+    ck_assert(slice_equal(key.secret, record.secret));
+}
+END_TEST
+
+START_TEST(restricted_keys_are_withheld_from_older_gateways)
+{
+    char id[16];
+    for (unsigned i = 0; i < 60; i++) { /* more than a page */
+        unsigned which = i % 2 == 0 ? WIRE_KEY_SET_POLICY : WIRE_KEY_SET_EXPIRY;
+        text_format(id, sizeof id, "K%02u", i);
+        ck_assert_int_eq(update(id, WIRE_KEY_IS_NEW | which, all_attributes()), ERR_OK);
+    }
+    ck_assert_int_eq(update("root", WIRE_KEY_IS_NEW | WIRE_KEY_SET_ADMIN, all_attributes()),
+                     ERR_OK);
+    ck_assert(slice_equal(listed("").id, slice_of_text("K00")));
+    ck_assert(world.last_reply.u.admin_reply.truncated);
+
+    world.admin_text = "";
+    struct wire_access_key key = listed("");
+    ck_assert(slice_equal(key.id, slice_of_text("root")) && !wire_access_key_has_attributes(&key));
+    ck_assert(!world.last_reply.u.admin_reply.truncated);
+
+    world_admin(&world, conn, WIRE_ADMIN_KEY_LIST, 0, 0, "", 0); /* an older `admin key list` */
+    struct slice rest = buf_slice(world.last_reply.payload);
+    for (unsigned i = 0; i < 61; i++)
+        ck_assert(wire_access_key_take(&rest, &key) && !wire_access_key_has_attributes(&key));
+}
+END_TEST
+
+START_TEST(the_last_use_only_advances_and_leaves_the_version)
+{
+    ck_assert_int_eq(create("AKIA1", "some-secret", 0), ERR_OK);
+    uint64_t version = value();
+    ck_assert_int_eq(report_use("AKIA1", 77, 200), ERR_OK);
+    ck_assert_int_eq(report_use("AKIA1", 77, 100), ERR_OK);
+    ck_assert_int_eq(report_use("AKIA1", 76, 300), ERR_OK); /* an earlier key of that name */
+    ck_assert_int_eq(report_use("AKIA0", 77, 300), ERR_OK);
+    ck_assert_int_eq(report_use("?", 77, 300), ERR_INVALID);
+    ck_assert_uint_eq(listed("").attributes.last_used_ms, 200);
+    ck_assert_uint_eq(value(), version);
+}
+END_TEST
+
+START_TEST(a_report_of_use_confers_nothing)
+{
+    struct wire_access_key use = with_secret("other-secret");
+    use.id = slice_of_text("AKIA1");
+    use.attributes = (struct wire_key_attributes){.is_admin = true, .last_used_ms = 9};
+    add_grant(&use, "*", WIRE_RIGHT_OWNER);
+    ck_assert_int_eq(update("AKIA1", WIRE_KEY_IS_NEW | WIRE_KEY_SET_EXPIRY, all_attributes()),
+                     ERR_OK);
+    ck_assert_int_eq(change(WIRE_ADMIN_KEY_USED, "AKIA1", WIRE_KEY_SET_ALL, &use, 0), ERR_OK);
+    struct wire_access_key key = listed("");
+    ck_assert(!key.attributes.is_admin && key.attributes.expires_ms == 5 && key.grant_count == 0);
+    ck_assert(slice_equal(key.secret, slice_of_text("some-secret")));
+}
+END_TEST
+
+START_TEST(a_snapshot_carries_the_attributes)
+{
+    ck_assert_int_eq(update("AKIA1", NEW, all_attributes()), ERR_OK);
+    ck_assert_int_eq(report_use("AKIA1", 77, 200), ERR_OK);
+    const struct cm_state *state = cm_core_state(world.core);
+    struct cm_state *copy = NULL;
+    struct wire_access_key key;
+    struct buf *bytes = cm_state_snapshot(state);
+    ck_assert_int_eq(cm_state_restore(buf_slice(bytes), &state->cluster, state->applied, &copy),
+                     ERR_OK);
+    cm_key_read(&copy->keys[0], &key);
+    ck_assert(slice_equal(key.attributes.policy, all_attributes().policy));
+    ck_assert(key.attributes.is_admin && key.attributes.expires_ms == 5);
+    ck_assert_uint_eq(key.attributes.last_used_ms, 200);
+    cm_state_free(copy);
+    buf_unref(bytes);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_keys");
@@ -371,6 +513,16 @@ int main(void)
     tcase_add_test(tcase, a_rotation_whose_two_copies_are_both_committed_happens_once);
     tcase_add_test(tcase, a_listing_is_answered_only_after_leadership_is_confirmed);
     tcase_add_test(tcase, no_secret_is_told_in_the_story_the_answers_or_a_printed_message);
+    tcase_add_test(tcase, attributes_wait_for_their_feature_level);
+    suite_add_tcase(suite, tcase);
+    tcase = tcase_create("attributes");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, setup_attributes, teardown);
+    tcase_add_loop_test(tcase, a_change_keeps_the_attributes_that_it_does_not_name, 0, 3);
+    tcase_add_test(tcase, restricted_keys_are_withheld_from_older_gateways);
+    tcase_add_test(tcase, the_last_use_only_advances_and_leaves_the_version);
+    tcase_add_test(tcase, a_report_of_use_confers_nothing);
+    tcase_add_test(tcase, a_snapshot_carries_the_attributes);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("limits");
     tcase_set_timeout(tcase, 60);
