@@ -127,7 +127,7 @@ struct catena_key_use {
     uint64_t used_ms;
 };
 /* For gateways: advances last_used_ms. Keys that no longer exist are skipped. CATENA_UNSUPPORTED
- * below feature level 9. */
+ * below feature level 9. It gives up after two seconds without an answer, and may be repeated. */
 CATENA_API enum catena_status catena_key_uses_report(struct catena_client *client,
                                                      const struct catena_key_use *uses,
                                                      size_t count);

@@ -24,6 +24,7 @@
 #include "tools/gateway/state/bucket_usage.h"
 #include "tools/gateway/state/file_watch.h"
 #include "tools/gateway/state/key_tables.h"
+#include "tools/gateway/state/key_uses.h"
 #include "tools/gateway/state/keys_refresh.h"
 #include "tools/gateway/state/known.h"
 #include "tools/gateway/state/memory.h"
@@ -303,7 +304,7 @@ static void init_gateway(struct daemon *daemon)
     gateway->metrics = gw_metrics_new();
     gateway->md5_pool = md5_pool_new(md5_vectors_best(), options->memory / MD5_PART);
     gateway->bucket_configs = gw_bucket_configs_new();
-    static const struct catena_access_keys none = {0};
+    static const struct catena_key_table none = {0};
     for (unsigned source = 0; source < GW_KEY_SOURCES; source++) /* until they are known */
         gateway_keys_replace(gateway, (enum gw_key_source)source, gw_keys_of_masters(&none));
     (void)getrandom(&gateway->id_base, sizeof gateway->id_base, 0);
@@ -378,6 +379,7 @@ static bool start(struct daemon *daemon, struct text *error)
         return false;
     daemon->gateway.overview = gw_overview_new(&daemon->gateway);
     daemon->gateway.usage = gw_bucket_usage_new(daemon->gateway.client, options->usage_interval_us);
+    daemon->gateway.key_uses = gw_key_uses_start(&daemon->gateway);
     daemon->keys_refresh = gw_keys_refresh_start(&daemon->gateway);
     daemon->pool = gw_pool_new(options->workers);
     daemon->bulk_pool = gw_pool_new(options->workers);
@@ -388,8 +390,9 @@ static bool start(struct daemon *daemon, struct text *error)
                                 options->lifecycle_day_us / 1000, options->lifecycle_rate);
     if (daemon->pool == NULL || daemon->bulk_pool == NULL || daemon->turn_pool == NULL ||
         daemon->admin_pool == NULL || daemon->keys_refresh == NULL ||
-        daemon->gateway.lifecycle == NULL || !gw_bucket_configs_start(&daemon->gateway) ||
-        daemon->gateway.usage == NULL || !start_notifier(daemon) || !start_admin_threads(daemon)) {
+        daemon->gateway.key_uses == NULL || daemon->gateway.lifecycle == NULL ||
+        !gw_bucket_configs_start(&daemon->gateway) || daemon->gateway.usage == NULL ||
+        !start_notifier(daemon) || !start_admin_threads(daemon)) {
         text_append(error, "cannot start its threads: raise the limit "
                            "(TasksMax of the service, pids.max, ulimit -u)");
         return false;
@@ -547,6 +550,7 @@ static void stop(struct daemon *daemon)
     gw_pool_free(daemon->bulk_pool);
     gw_pool_free(daemon->turn_pool);
     gw_pool_free(daemon->admin_pool);
+    gw_key_uses_stop(gateway->key_uses);
     gw_keys_refresh_stop(daemon->keys_refresh);
     gw_bucket_configs_stop(gateway);
     gw_bucket_usage_free(gateway->usage);

@@ -13,7 +13,7 @@
 #include "client/io/target.h"
 #include "wire/access_key.h"
 
-enum { SECRET_CHARACTERS = 40, LIST_RESTARTS = 16 };
+enum { SECRET_CHARACTERS = 40, LIST_RESTARTS = 16, USES_TIMEOUT_MS = 2000 };
 
 _Static_assert(CATENA_GRANTS_MAX == BOUND_GRANTS, "the header says what the masters take");
 _Static_assert(CATENA_ACCESS_KEYS_MAX == BOUND_ACCESS_KEYS, "the same");
@@ -202,7 +202,7 @@ static enum catena_status send_change(struct catena_client *client, uint32_t op,
         .a = a,
         .payload = payload,
         .wall_ms = engine_wall_ms(),
-        .deadline_us = deadline_after(client, 0),
+        .deadline_us = deadline_after(client, op == WIRE_ADMIN_KEY_USED ? USES_TIMEOUT_MS : 0),
     };
     (void)wait_run(&wait);
     enum catena_status status = key_status(&wait);

@@ -11,15 +11,61 @@
 #include "tools/gateway/response/version.h"
 #include "tools/gateway/s3/append.h"
 #include "tools/gateway/s3/policy/actions.h"
-#include "tools/gateway/s3/policy/policy.h"
-#include "tools/gateway/s3/tag_rules.h"
+#include "tools/gateway/s3/policy/decision.h"
+#include "tools/gateway/state/key_uses.h"
 #include "tools/gateway/text/encode.h"
 
 enum { DAY_MS = 86400000, DAYS_SIZE = 24 };
 
-bool s3_may(const struct s3 *s3, const char *bucket, enum gw_right right)
+static const struct gw_query no_query = {0};
+
+static bool has_grant(const struct s3 *s3, const char *bucket, enum gw_right right)
 {
     return s3->key != NULL && gw_key_right(s3->key, bucket) >= right;
+}
+
+static const struct gw_policy *key_policy(const struct s3 *s3)
+{
+    return s3->key == NULL ? NULL : gw_key_policy(s3->key);
+}
+
+/* True for most requests, which then need no question to be built. */
+static bool has_only_grants(const struct s3 *s3, const struct gw_bucket_terms *terms)
+{
+    return terms == NULL && s3->session_policy == NULL && key_policy(s3) == NULL;
+}
+
+/* Whether a policy could allow what the grants do not. */
+static bool has_granting_policy(const struct s3 *s3, const struct gw_bucket_terms *terms)
+{
+    return key_policy(s3) != NULL || (terms != NULL && terms->policy != NULL);
+}
+
+static struct gw_rules rules_of(const struct s3 *s3, const struct gw_bucket_terms *terms,
+                                const char *bucket)
+{
+    return (struct gw_rules){
+        .policies = {[GW_POLICY_OF_KEY] = key_policy(s3),
+                     [GW_POLICY_OF_BUCKET] = terms == NULL ? NULL : terms->policy,
+                     [GW_POLICY_OF_SESSION] = s3->session_policy},
+        .granted = s3->key == NULL ? GW_RIGHT_NONE : gw_key_right(s3->key, bucket),
+        .is_closed = terms != NULL && terms->is_closed,
+    };
+}
+
+static struct gw_rules_traits traits_of(const struct s3 *s3, const struct gw_bucket_terms *terms)
+{
+    const struct gw_rules rules = rules_of(s3, terms, s3->route.bucket);
+    return gw_rules_traits(&rules);
+}
+
+/* What a key needs for the request, as far as that is read. */
+static enum gw_right right_of(const struct s3 *s3)
+{
+    if (s3->route.operation == GW_OPERATION_PUT_LEGAL_HOLD && s3->document.length > 0 &&
+        !s3->lock.protection.legal_hold)
+        return GW_RIGHT_OWNER; /* a hold that any writer could lift would not stop a stolen key */
+    return gw_operation_right(s3->route.operation, s3->route.key_length > 0);
 }
 
 /* Headers of the answer that the asker chooses: only for those who sign. */
@@ -98,7 +144,8 @@ static struct gw_policy_question question_of(const struct s3 *s3,
     question.action = action;
     question.bucket = bucket;
     question.key = key;
-    question.is_restricted = terms->is_restricted;
+    question.query = &no_query;
+    question.is_restricted = terms != NULL && terms->is_restricted;
     question.is_begun = goes_on(s3->route.operation, action);
     return question;
 }
@@ -124,24 +171,84 @@ static void add_lock_terms(const struct s3 *s3, struct gw_policy_question *quest
 bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *tags)
 {
     const struct gw_route *route = &s3->route;
-    enum gw_verdict verdict = GW_VERDICT_NONE;
-    if (s3->terms != NULL && s3->terms->policy != NULL) {
-        struct gw_policy_question question = question_of(s3, s3->terms, route->bucket, action,
-                                                         slice_of(route->key, route->key_length));
-        question.object_tags = tags;
-        verdict = gw_policy_judge(s3->terms->policy, &question);
-        question.action = route->has_version ? gw_version_action(action) : NULL;
-        if (question.action != NULL && verdict != GW_VERDICT_DENY)
-            verdict = gw_policy_judge(s3->terms->policy, &question);
-    }
-    return verdict == GW_VERDICT_ALLOW ||
-           (verdict == GW_VERDICT_NONE && s3_may(s3, route->bucket, GW_RIGHT_READ));
+    const struct gw_rules rules = rules_of(s3, s3->terms, route->bucket);
+    struct gw_policy_question question =
+        question_of(s3, s3->terms, route->bucket, action, slice_of(route->key, route->key_length));
+    question.object_tags = tags;
+    return gw_decide(&rules, &question, GW_RIGHT_READ, route->has_version).verdict ==
+           GW_VERDICT_ALLOW;
 }
 
 bool s3_has_slow_policy(const struct s3 *s3)
 {
-    return s3->terms != NULL && s3->terms->policy != NULL && s3->terms->policy->is_slow;
+    return !has_only_grants(s3, s3->terms) && traits_of(s3, s3->terms).is_slow;
 }
+
+/* ---- actions that no bucket policy applies to ---- */
+
+static struct gw_decision decide_by_identity(const struct s3 *s3, const char *bucket,
+                                             const char *action, enum gw_right right)
+{
+    const struct gw_rules rules = rules_of(s3, NULL, bucket);
+    const struct gw_policy_question question =
+        question_of(s3, NULL, bucket, action, slice_of(NULL, 0));
+    return gw_decide(&rules, &question, right, false);
+}
+
+bool s3_may_see_bucket(const struct s3 *s3, const char *bucket)
+{
+    if (has_only_grants(s3, NULL))
+        return has_grant(s3, bucket, GW_RIGHT_READ);
+    struct gw_decision all = decide_by_identity(s3, "", GW_ACTION_LIST_BUCKETS, GW_RIGHT_NONE);
+    return (all.verdict == GW_VERDICT_ALLOW && all.policy == GW_POLICY_OF_KEY) ||
+           decide_by_identity(s3, bucket, "ListBucket", GW_RIGHT_READ).verdict == GW_VERDICT_ALLOW;
+}
+
+bool s3_may_create_with(const struct s3 *s3, const char *action)
+{
+    return decide_by_identity(s3, s3->route.bucket, action, GW_RIGHT_OWNER).verdict ==
+           GW_VERDICT_ALLOW;
+}
+
+bool s3_may_assume_role(const struct s3 *s3, const char *role_arn)
+{
+    const struct gw_policy_question question = question_of(
+        s3, NULL, role_arn == NULL ? "" : role_arn, GW_ACTION_ASSUME_ROLE, slice_of(NULL, 0));
+    return key_policy(s3) == NULL || gw_policy_judge(key_policy(s3), &question) != GW_VERDICT_DENY;
+}
+
+/* As in S3, headers that configure the new bucket need the actions that would do so later. */
+static bool may_create_bucket(const struct s3 *s3)
+{
+    static const struct {
+        const char *header;
+        const char *neutral; /* the value that configures nothing */
+        const char *action;
+    } settings[] = {
+        {GW_LOCK_BUCKET_HEADER, "false", "PutBucketObjectLockConfiguration"},
+        {GW_LOCK_BUCKET_HEADER, "false", "PutBucketVersioning"},
+        {"x-amz-object-ownership", "", "PutBucketOwnershipControls"},
+        {"x-amz-acl", "private", "PutBucketAcl"},
+    };
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
+        const char *value = gw_header(s3->request, settings[i].header);
+        if (value != NULL && !gw_is_equal_ignoring_case(value, settings[i].neutral) &&
+            !s3_may_create_with(s3, settings[i].action))
+            return false;
+    }
+    return s3_may_create_with(s3, "CreateBucket");
+}
+
+static bool may_without_bucket(const struct s3 *s3)
+{
+    if (s3->route.operation == GW_OPERATION_CREATE_BUCKET)
+        return may_create_bucket(s3);
+    return s3->route.operation == GW_OPERATION_LIST_BUCKETS &&
+           decide_by_identity(s3, "", GW_ACTION_LIST_BUCKETS, GW_RIGHT_NONE).verdict ==
+               GW_VERDICT_ALLOW;
+}
+
+/* ---- actions in a bucket ---- */
 
 /* The request's own object, or one of those that its document names. */
 static bool is_of_route(const struct s3 *s3, const struct s3_access *access)
@@ -160,38 +267,38 @@ static bool is_listing(enum gw_operation operation)
            operation == GW_OPERATION_LIST_VERSIONS || operation == GW_OPERATION_LIST_UPLOADS;
 }
 
-/* What the bucket's policy says to one action. Blocks if it has to read the object's tags. */
-static enum gw_verdict ask_policy(struct s3 *s3, const struct gw_bucket_terms *terms,
-                                  const struct s3_access *access, const char *action)
+/* The verdict of gw_decide() on one action. Blocks if it has to read the object's tags. */
+static enum gw_verdict decide(struct s3 *s3, const struct gw_bucket_terms *terms,
+                              const struct s3_access *access, bool has_version)
 {
-    static const struct gw_query no_query = {0};
-    if (terms == NULL || *action == '\0')
-        return GW_VERDICT_NONE;
-    if (terms->is_closed ||
-        (terms->blocks_acls && gw_starts_with(action, "Put") && has_public_acl(s3)))
+    const char *action = access->action;
+    if (has_only_grants(s3, terms) || *action == '\0')
+        return has_grant(s3, access->bucket, access->right) ? GW_VERDICT_ALLOW : GW_VERDICT_NONE;
+    const struct gw_rules rules = rules_of(s3, terms, access->bucket);
+    const struct gw_rules_traits traits = gw_rules_traits(&rules);
+    if (terms != NULL && terms->blocks_acls && gw_starts_with(action, "Put") &&
+        has_public_acl(s3) && gw_rules_consult_bucket(&rules, action))
         return GW_VERDICT_DENY;
-    if (terms->policy == NULL)
-        return GW_VERDICT_NONE;
     struct gw_tags object_tags = {0};
     struct gw_tags request_tags = {0};
     enum catena_status status = CATENA_OK;
-    if (access->key.length > 0 && gw_policy_reads_object_tags(terms->policy, action)) {
+    if (access->key.length > 0 && gw_rules_read_object_tags(&rules, action, has_version)) {
         s3->has_judged_tags = s3->has_judged_tags || is_of_route(s3, access);
         if (access->tags == NULL)
             status = load_object_tags(s3, access->bucket, access->key, access->id, &object_tags);
     }
-    if (terms->policy->has_request_tags && gw_starts_with(action, "Put"))
+    if (traits.has_request_tags && gw_starts_with(action, "Put"))
         read_request_tags(s3, &request_tags);
     struct gw_policy_question question =
         question_of(s3, terms, access->bucket, action, access->key);
     char days[DAYS_SIZE];
-    if (!is_listing(s3->route.operation))
-        question.query = &no_query;
+    if (is_listing(s3->route.operation))
+        question.query = &s3->query;
     question.object_tags = access->tags != NULL ? access->tags : &object_tags;
     question.request_tags = &request_tags;
-    if (terms->policy->has_lock_terms)
+    if (traits.has_lock_terms)
         add_lock_terms(s3, &question, days);
-    enum gw_verdict verdict = gw_policy_judge(terms->policy, &question);
+    enum gw_verdict verdict = gw_decide(&rules, &question, access->right, has_version).verdict;
     gw_tags_release(&object_tags);
     gw_tags_release(&request_tags);
     if (status == CATENA_OK)
@@ -213,18 +320,6 @@ static enum gw_verdict both(enum gw_verdict a, enum gw_verdict b)
     return a == b ? a : GW_VERDICT_NONE;
 }
 
-/* Versions have actions of their own. What a policy denies to do with an object it denies here for
- * them too: else `versionId=null` would be a way around it. */
-static enum gw_verdict ask_policy_of_object(struct s3 *s3, const struct gw_bucket_terms *terms,
-                                            const struct s3_access *access, bool has_version)
-{
-    enum gw_verdict verdict = ask_policy(s3, terms, access, access->action);
-    const char *of_version = has_version ? gw_version_action(access->action) : NULL;
-    return of_version == NULL || verdict == GW_VERDICT_DENY
-               ? verdict
-               : ask_policy(s3, terms, access, of_version);
-}
-
 /* tags: as in struct s3_access. */
 static struct s3_access access_of_route(const struct s3 *s3, const char *action,
                                         const struct gw_tags *tags)
@@ -234,39 +329,33 @@ static struct s3_access access_of_route(const struct s3 *s3, const char *action,
                               .key = slice_of(route->key, route->key_length),
                               .id = s3->version,
                               .action = action,
+                              .right = right_of(s3),
                               .tags = tags};
 }
 
-static enum gw_verdict ask_policy_of_route(struct s3 *s3, const struct gw_bucket_terms *terms,
-                                           const struct gw_tags *tags)
+static enum gw_verdict decide_route(struct s3 *s3, const struct gw_bucket_terms *terms,
+                                    const struct gw_tags *tags)
 {
     const char *beside[GW_ACTIONS_BESIDE + 1];
     const struct gw_route *route = &s3->route;
-    /* Whoever may change the policy may always do so: nobody is locked out for good. */
-    if (route->sub_resource != NULL && gw_starts_with(route->sub_resource, "policy") &&
-        s3_may(s3, route->bucket, GW_RIGHT_OWNER))
-        return GW_VERDICT_NONE;
     const struct gw_permission *permission = gw_permission_of(route);
     if (permission == NULL) /* no operation passes a policy for lack of a row */
-        return route->operation == GW_OPERATION_NONE ? GW_VERDICT_NONE : GW_VERDICT_DENY;
+        return GW_VERDICT_DENY;
     struct s3_access access = access_of_route(s3, permission->action, tags);
-    enum gw_verdict verdict = ask_policy_of_object(s3, terms, &access, route->has_version);
+    enum gw_verdict verdict = decide(s3, terms, &access, route->has_version);
     gw_actions_beside(route->operation, s3->request,
                       s3->inherited_tags != NULL && s3->inherited_tags->count > 0, beside);
     for (size_t i = 0; beside[i] != NULL; i++) {
         access.action = beside[i];
-        verdict = both(verdict, ask_policy_of_object(s3, terms, &access, route->has_version));
+        verdict = both(verdict, decide(s3, terms, &access, route->has_version));
     }
     return verdict;
 }
 
-static bool is_allowed(const struct s3 *s3, enum gw_verdict verdict, const char *bucket,
-                       enum gw_right right)
+static bool is_allowed(const struct s3 *s3, enum gw_verdict verdict, enum gw_right right)
 {
     /* As in s3_authorize: else "s3:*" for everybody would let anybody free locked versions. */
-    if (s3->key == NULL && right == GW_RIGHT_OWNER)
-        return false;
-    return verdict == GW_VERDICT_ALLOW || (verdict == GW_VERDICT_NONE && s3_may(s3, bucket, right));
+    return verdict == GW_VERDICT_ALLOW && (s3->key != NULL || right != GW_RIGHT_OWNER);
 }
 
 /* A bucket that is missing has no terms; whoever needs it will say so. */
@@ -285,9 +374,9 @@ enum s3_error s3_judge_access(struct s3 *s3, const struct s3_access *access)
     if (error != S3_OK)
         return error;
     s3->unjudged = CATENA_OK;
-    enum gw_verdict verdict = ask_policy_of_object(s3, terms, access, s3_has_version(access->id));
+    enum gw_verdict verdict = decide(s3, terms, access, s3_has_version(access->id));
     gw_bucket_terms_drop(terms);
-    return is_allowed(s3, verdict, access->bucket, access->right) ? S3_OK : denial(s3);
+    return is_allowed(s3, verdict, access->right) ? S3_OK : denial(s3);
 }
 
 enum s3_error s3_judge_object(struct s3 *s3, const char *bucket, const char *action,
@@ -302,20 +391,18 @@ enum s3_error s3_judge_object(struct s3 *s3, const char *bucket, const char *act
 static bool may_list(const struct s3 *s3, const struct gw_bucket_terms *terms, const char *bucket,
                      struct slice prefix, bool is_folder)
 {
-    enum gw_verdict verdict = GW_VERDICT_NONE;
-    if (terms != NULL && terms->policy != NULL) {
-        char text[GW_KEY_BYTES_MAX + 1];
-        char names[][sizeof "delimiter"] = {"prefix", "delimiter", "/"};
-        struct gw_parameter parameters[] = {{names[0], text, true}, {names[1], names[2], true}};
-        const struct gw_query query = {.parameters = parameters, .count = is_folder ? 2 : 1};
-        struct gw_policy_question question =
-            question_of(s3, terms, bucket, "ListBucket", slice_of(NULL, 0));
-        memcpy(text, prefix.data, prefix.length);
-        text[prefix.length] = '\0';
-        question.query = &query;
-        verdict = gw_policy_judge(terms->policy, &question);
-    }
-    return is_allowed(s3, verdict, bucket, GW_RIGHT_READ) ||
+    const struct gw_rules rules = rules_of(s3, terms, bucket);
+    char text[GW_KEY_BYTES_MAX + 1];
+    char names[][sizeof "delimiter"] = {"prefix", "delimiter", "/"};
+    struct gw_parameter parameters[] = {{names[0], text, true}, {names[1], names[2], true}};
+    const struct gw_query query = {.parameters = parameters, .count = is_folder ? 2 : 1};
+    struct gw_policy_question question =
+        question_of(s3, terms, bucket, "ListBucket", slice_of(NULL, 0));
+    memcpy(text, prefix.data, prefix.length);
+    text[prefix.length] = '\0';
+    question.query = &query;
+    enum gw_verdict verdict = gw_decide(&rules, &question, GW_RIGHT_READ, false).verdict;
+    return verdict == GW_VERDICT_ALLOW ||
            (verdict == GW_VERDICT_NONE && terms != NULL && (terms->is_public || terms->is_listed));
 }
 
@@ -343,37 +430,32 @@ bool s3_may_know_absence(struct s3 *s3, const char *bucket, struct slice key)
 static bool must_hide_absence(const struct s3 *s3, const struct gw_bucket_terms *terms)
 {
     const struct gw_route *route = &s3->route;
-    return terms != NULL && route->key_length > 0 &&
+    return !has_only_grants(s3, terms) && route->key_length > 0 &&
            (gw_operation_has(route->operation, GW_HAS_VERSIONS) ||
             gw_header(s3->request, "if-match") != NULL ||
             gw_header(s3->request, GW_APPEND_HEADER) != NULL) &&
            !may_know_absence(s3, terms, route->bucket, slice_of(route->key, route->key_length));
 }
 
-/* By the flag of the bucket, or by ACLs. That of an object is seen when the object is. */
-static bool is_open(struct s3 *s3, const struct gw_bucket_terms *terms)
+/* Also notes whether the object's ACL, which is seen when the object is, has to allow it. */
+static enum gw_public_access find_public_access(struct s3 *s3, const struct gw_bucket_terms *terms)
 {
-    if (!gw_operation_has(s3->route.operation, GW_IS_PUBLIC))
-        return false;
-    /* The flag stands for s3:GetObject and s3:ListBucket. ACLs cover versions too, as in S3. */
-    if (terms->is_public && !s3->route.has_version &&
-        s3->route.operation != GW_OPERATION_LIST_VERSIONS)
-        return true;
-    if (s3->route.key_length == 0)
-        return terms->is_listed;
-    s3->must_have_acl = terms->has_acls;
-    return terms->has_acls;
+    const struct gw_route *route = &s3->route;
+    enum gw_public_access access =
+        gw_public_access_of(terms, route->operation, route->key_length > 0, route->has_version);
+    s3->must_have_acl = access == GW_PUBLIC_BY_ACL;
+    return access;
 }
 
-/* Of one that the key has no right to. */
+/* Of one that no grant allows. */
 static bool is_granted(struct s3 *s3, const struct gw_bucket_terms *terms, enum gw_verdict verdict)
 {
-    if (terms == NULL || verdict == GW_VERDICT_DENY)
+    if (verdict == GW_VERDICT_DENY)
         return false;
     if (verdict == GW_VERDICT_NONE && s3->route.operation == GW_OPERATION_DELETE_OBJECTS)
-        return terms->policy != NULL; /* each object is judged by itself */
+        return has_granting_policy(s3, terms); /* each object is judged by itself */
     if (verdict == GW_VERDICT_NONE)
-        return is_open(s3, terms);
+        return find_public_access(s3, terms) != GW_PUBLIC_NO;
     s3->must_be_public = false; /* so objects that are private in a public bucket are not */
     /* A body needs memory, of which all that have no key get the share of one. */
     s3->is_known = s3->key != NULL || http_has_body(s3->exchange);
@@ -385,12 +467,10 @@ static bool is_granted(struct s3 *s3, const struct gw_bucket_terms *terms, enum 
 static bool needs_document(const struct s3 *s3, const struct gw_bucket_terms *terms)
 {
     enum gw_operation operation = s3->route.operation;
-    if (terms == NULL || terms->policy == NULL)
-        return false;
     if (operation == GW_OPERATION_PUT_RETENTION || operation == GW_OPERATION_PUT_LEGAL_HOLD)
-        return terms->policy->has_lock_terms;
+        return traits_of(s3, terms).has_lock_terms;
     return (operation == GW_OPERATION_PUT_TAGGING || operation == GW_OPERATION_COPY_OBJECT) &&
-           terms->policy->has_request_tags;
+           traits_of(s3, terms).has_request_tags;
 }
 
 static void keep_terms(struct s3 *s3, struct gw_bucket_terms *terms)
@@ -401,6 +481,11 @@ static void keep_terms(struct s3 *s3, struct gw_bucket_terms *terms)
 
 void s3_judge(struct s3 *s3)
 {
+    if (gw_operation_has(s3->route.operation, GW_NEEDS_NO_BUCKET)) {
+        if (!may_without_bucket(s3))
+            s3_fail(s3, S3_AccessDenied, NULL);
+        return;
+    }
     struct gw_bucket_terms *terms = NULL;
     enum catena_status status = gw_bucket_terms_load(s3->gateway, s3->route.bucket, &terms);
     if (status != CATENA_OK) {
@@ -409,28 +494,11 @@ void s3_judge(struct s3 *s3)
     }
     s3->must_judge_document = needs_document(s3, terms);
     enum gw_verdict verdict =
-        s3->must_judge_document ? GW_VERDICT_ALLOW : ask_policy_of_route(s3, terms, NULL);
+        s3->must_judge_document ? GW_VERDICT_ALLOW : decide_route(s3, terms, NULL);
     s3->hides_absence = must_hide_absence(s3, terms);
     if (s3->must_be_public ? !is_granted(s3, terms, verdict) : verdict == GW_VERDICT_DENY)
         s3_fail(s3, denial(s3), NULL);
     keep_terms(s3, terms);
-}
-
-/* What a key needs for the request, as far as that is read. */
-static enum gw_right right_of(const struct s3 *s3)
-{
-    static const enum gw_right rights[] = {
-#define X(constant, name, right, run, traits) [GW_OPERATION_##constant] = GW_RIGHT_##right,
-        GW_OPERATIONS(X)
-#undef X
-    };
-    enum gw_operation operation = s3->route.operation;
-    if (operation == GW_OPERATION_PUT_ACL && s3->route.key_length == 0)
-        return GW_RIGHT_OWNER; /* it may make the bucket public */
-    if (operation == GW_OPERATION_PUT_LEGAL_HOLD && s3->document.length > 0 &&
-        !s3->lock.protection.legal_hold)
-        return GW_RIGHT_OWNER; /* a hold that any writer could lift would not stop a stolen key */
-    return operation == GW_OPERATION_POST_OBJECT ? GW_RIGHT_WRITE : rights[operation];
 }
 
 enum s3_error s3_judge_complete(struct s3 *s3)
@@ -442,28 +510,25 @@ enum s3_error s3_judge_complete(struct s3 *s3)
     keep_terms(s3, terms);
     s3->unjudged = CATENA_OK;
     s3->hides_absence = s3->hides_absence || must_hide_absence(s3, terms);
-    return is_allowed(s3, ask_policy_of_route(s3, terms, NULL), s3->route.bucket, right_of(s3))
-               ? S3_OK
-               : denial(s3);
+    return is_allowed(s3, decide_route(s3, terms, NULL), right_of(s3)) ? S3_OK : denial(s3);
 }
 
 static bool may_bypass(struct s3 *s3, const struct gw_tags *tags)
 {
     struct s3_access access = access_of_route(s3, "BypassGovernanceRetention", tags);
-    return is_allowed(s3, ask_policy(s3, s3->terms, &access, access.action), access.bucket,
-                      GW_RIGHT_OWNER);
+    access.right = GW_RIGHT_OWNER;
+    return is_allowed(s3, decide(s3, s3->terms, &access, false), access.right);
 }
 
 enum s3_error s3_judge_found(struct s3 *s3, const struct gw_meta *meta)
 {
     if (s3->has_judged_tags) {
-        enum gw_verdict verdict = ask_policy_of_route(s3, s3->terms, &meta->tags);
+        enum gw_verdict verdict = decide_route(s3, s3->terms, &meta->tags);
         if (verdict == GW_VERDICT_DENY || (s3->is_bypassing && !may_bypass(s3, &meta->tags)))
             return S3_AccessDenied;
-        s3->must_be_public = !is_allowed(s3, verdict, s3->route.bucket, right_of(s3));
+        s3->must_be_public = !is_allowed(s3, verdict, right_of(s3));
     }
-    if (s3->must_be_public && (s3->terms == NULL || !is_open(s3, s3->terms) ||
-                               (s3->must_have_acl ? !meta->is_public : meta->is_private)))
+    if (s3->must_be_public && !gw_public_access_covers(find_public_access(s3, s3->terms), meta))
         return S3_AccessDenied;
     s3->must_have_acl = false;
     return S3_OK;
@@ -497,23 +562,22 @@ enum s3_error s3_check_owner(struct s3 *s3, const char *bucket, const char *name
     return S3_AccessDenied;
 }
 
-/* Of one that the key has the right to. Where the terms are known, as they are for buckets in use,
- * no worker is needed, unless the policy would keep all other requests of this thread waiting. */
-static enum s3_error judge_early(struct s3 *s3)
+/* Where the terms are known, as they are for buckets in use, no worker is needed, unless a policy
+ * would keep all other requests of this thread waiting. NONE: a worker has to decide. */
+static enum gw_verdict judge_early(struct s3 *s3, bool may)
 {
     struct gw_bucket_terms *terms = NULL;
-    if (!gw_bucket_terms_recall(s3->gateway, s3->route.bucket, &terms)) {
-        s3->must_be_judged = true;
-        return S3_OK;
-    }
-    s3->must_be_judged = terms != NULL && terms->policy != NULL &&
-                         (terms->policy->has_object_tags || terms->policy->has_request_tags ||
-                          terms->policy->is_slow || needs_document(s3, terms));
-    bool is_denied = terms != NULL && !s3->must_be_judged &&
-                     ask_policy_of_route(s3, terms, NULL) == GW_VERDICT_DENY;
-    s3->hides_absence = !s3->must_be_judged && must_hide_absence(s3, terms);
+    if (!gw_bucket_terms_recall(s3->gateway, s3->route.bucket, &terms))
+        return GW_VERDICT_NONE;
     keep_terms(s3, terms);
-    return is_denied ? S3_AccessDenied : S3_OK;
+    if (may && has_only_grants(s3, terms))
+        return GW_VERDICT_ALLOW;
+    const struct gw_rules_traits traits = traits_of(s3, terms);
+    if (traits.has_object_tags || traits.has_request_tags || traits.is_slow ||
+        needs_document(s3, terms))
+        return GW_VERDICT_NONE;
+    s3->hides_absence = must_hide_absence(s3, terms);
+    return decide_route(s3, terms, NULL);
 }
 
 enum s3_error s3_authorize(struct s3 *s3, const char **ret_detail)
@@ -522,21 +586,28 @@ enum s3_error s3_authorize(struct s3 *s3, const char **ret_detail)
     enum gw_right right = right_of(s3);
     if (gw_operation_has(operation, GW_SIGNED_ELSEWHERE))
         return S3_OK;
-    bool may = s3_may(s3, s3->route.bucket, right);
-    if (may && gw_operation_has(operation, GW_NEEDS_NO_BUCKET))
-        return S3_OK;
-    if (may)
-        return judge_early(s3);
+    if (s3->key != NULL)
+        gw_key_uses_note(s3->gateway->key_uses, s3->key);
+    bool may = has_grant(s3, s3->route.bucket, right);
+    if (operation == GW_OPERATION_NONE) /* it is refused either way */
+        return may ? S3_OK : S3_AccessDenied;
+    if (gw_operation_has(operation, GW_NEEDS_NO_BUCKET)) {
+        s3->must_be_judged = !has_only_grants(s3, NULL);
+        return may || s3->must_be_judged ? S3_OK : S3_AccessDenied;
+    }
+    enum gw_verdict verdict =
+        may || key_policy(s3) != NULL ? judge_early(s3, may) : GW_VERDICT_NONE;
+    if (verdict != GW_VERDICT_NONE)
+        return verdict == GW_VERDICT_ALLOW ? S3_OK : S3_AccessDenied;
     /* Without a key nobody configures or copies, whatever a policy says. */
-    if (operation == GW_OPERATION_NONE || gw_operation_has(operation, GW_NEEDS_NO_BUCKET) ||
-        (s3->key == NULL && (right == GW_RIGHT_OWNER || gw_operation_has(operation, GW_COPIES))))
+    if (s3->key == NULL && (right == GW_RIGHT_OWNER || gw_operation_has(operation, GW_COPIES)))
         return S3_AccessDenied;
     if (s3->key == NULL && overrides_headers(s3)) {
         *ret_detail =
             "Request specific response headers cannot be used for anonymous GET requests.";
         return S3_InvalidRequest;
     }
-    s3->must_be_public = true;
+    s3->must_be_public = !may;
     s3->must_be_judged = true;
     return S3_OK;
 }

@@ -5,7 +5,7 @@
 #include "tools/gateway/state/gateway.h"
 
 enum s3_error s3_authenticate(struct s3 *s3, const char **ret_detail);
-/* By the rights of the key, and the policy of the bucket. What is not decided yet has
+/* By grants and policies (s3/policy/decision.h). What is not decided yet has
  * must_be_judged. */
 enum s3_error s3_authorize(struct s3 *s3, const char **ret_detail);
 /* must_be_judged: answers with the refusal if there is one. Workers only. */
@@ -40,6 +40,12 @@ bool s3_may_know_absence(struct s3 *s3, const char *bucket, struct slice key);
 /* Whether an answer about the request's object, which has these tags, may tell what another action
  * reads. Any thread; does not block. */
 bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *tags);
+/* Whether ListBuckets shows the bucket. Workers only. */
+bool s3_may_see_bucket(const struct s3 *s3, const char *bucket);
+/* Whether CreateBucket may also do this action on the new bucket. Workers only. */
+bool s3_may_create_with(const struct s3 *s3, const char *action);
+/* False if the key's policy denies sts:AssumeRole for that role (NULL: none is named). */
+bool s3_may_assume_role(const struct s3 *s3, const char *role_arn);
 /* That would take too long for a thread of the engine. */
 bool s3_has_slow_policy(const struct s3 *s3);
 /* The guard of the request (name: a header, which may be absent) against the bucket's owner.
@@ -50,6 +56,5 @@ enum s3_error s3_check_owner(struct s3 *s3, const char *bucket, const char *name
 enum s3_error s3_accept_sigv2(const struct s3 *s3, enum sigv2_mode needed, const char **ret_detail);
 /* Sets s3->key. */
 enum s3_error s3_find_key(struct s3 *s3, const char *name, const char **ret_detail);
-bool s3_may(const struct s3 *s3, const char *bucket, enum gw_right right);
 
 #endif

@@ -16,8 +16,13 @@ enum s3_error s3_find_key(struct s3 *s3, const char *name, const char **ret_deta
         gateway_keys_drop(s3->keys);
         s3->keys = gateway_keys_take(s3->gateway, (enum gw_key_source)source);
         s3->key = gw_keys_find(s3->keys->keys, name);
-        if (s3->key != NULL)
+        if (s3->key == NULL)
+            continue;
+        const char *refusal = gw_key_refusal(s3->key);
+        if (refusal == NULL)
             return S3_OK;
+        *ret_detail = refusal;
+        break;
     }
     return S3_InvalidAccessKeyId;
 }

@@ -106,7 +106,8 @@ bool s3_take_first_place(struct s3 *s3)
     if (s3->key != NULL)
         http_set_sender(s3->exchange,
                         gw_crowd_hash(gw_key_name(s3->key), strlen(gw_key_name(s3->key))));
-    if (s3->must_be_public)
+    /* A key whose rights are in its policy does not compete with anonymous clients. */
+    if (s3->must_be_public && (s3->key == NULL || gw_key_policy(s3->key) == NULL))
         return s3_take_strangers_place(s3);
     s3->is_known = true;
     return http_has_body(s3->exchange) ? may_take_place(s3) : s3_take_place(s3);

@@ -91,7 +91,7 @@ static void append_buckets(struct s3 *s3, const struct catena_bucket *buckets, s
     gw_xml_open(out, "Buckets");
     for (size_t i = 0; i < count; i++) {
         const struct catena_bucket *bucket = &buckets[i];
-        if (strcmp(bucket->name, after) <= 0 || !s3_may(s3, bucket->name, GW_RIGHT_READ) ||
+        if (strcmp(bucket->name, after) <= 0 || !s3_may_see_bucket(s3, bucket->name) ||
             (prefix != NULL && !gw_starts_with(bucket->name, prefix)) ||
             !find_listed_region(s3, bucket->name, &region))
             continue;
@@ -230,8 +230,8 @@ static enum catena_status lock_new_bucket(struct s3 *s3)
     return status;
 }
 
-/* A bucket that is there does not get locked in passing: that is for good, and no policy is asked
- * for CreateBucket. It may be left of an attempt that was cut short, so the answer is not
+/* A bucket that is there does not get locked in passing: that is for good, and its policy is not
+ * asked for CreateBucket. It may be left of an attempt that was cut short, so the answer is not
  * BucketAlreadyOwnedByYou, which tools take for success. */
 static enum s3_error check_existing_lock(struct s3 *s3, enum catena_status *ret_status)
 {
@@ -311,7 +311,8 @@ void op_create_bucket(struct s3 *s3)
     text_init(&tags);
     enum s3_error error = check_location(s3, asked.location);
     if (error == S3_OK && asked.has_tags)
-        error = read_tags(document, &tags, &detail);
+        error = s3_may_create_with(s3, "TagResource") ? read_tags(document, &tags, &detail)
+                                                      : S3_AccessDenied;
     if (error != S3_OK)
         s3_fail(s3, error, detail);
     else

@@ -24,6 +24,7 @@
 #include "tools/gateway/s3/form.h"
 #include "tools/gateway/s3/post_policy.h"
 #include "tools/gateway/s3/xml.h"
+#include "tools/gateway/state/key_uses.h"
 #include "tools/gateway/state/op.h"
 #include "tools/gateway/text/encode.h"
 
@@ -236,6 +237,8 @@ static enum s3_error begin_file(struct s3 *s3)
     struct post *post = s3->post;
     const char *policy = gw_form_field(&post->form, "policy");
     enum s3_error error = authenticate(s3, policy);
+    if (error == S3_OK && s3->key != NULL)
+        gw_key_uses_note(s3->gateway->key_uses, s3->key);
     if (error == S3_OK && !gw_form_expand(&post->form))
         error = S3_MalformedPOSTRequest;
     policy = gw_form_field(&post->form, "policy");

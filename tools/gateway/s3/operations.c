@@ -31,3 +31,15 @@ bool gw_operation_has(enum gw_operation operation, unsigned traits)
     };
     return (all[operation] & traits) != 0;
 }
+
+enum gw_right gw_operation_right(enum gw_operation operation, bool is_of_object)
+{
+    static const enum gw_right rights[] = {
+#define X(constant, name, right, run, traits) [GW_OPERATION_##constant] = GW_RIGHT_##right,
+        GW_OPERATIONS(X)
+#undef X
+    };
+    if (operation == GW_OPERATION_PUT_ACL && !is_of_object)
+        return GW_RIGHT_OWNER; /* it may make the bucket public */
+    return operation == GW_OPERATION_POST_OBJECT ? GW_RIGHT_WRITE : rights[operation];
+}

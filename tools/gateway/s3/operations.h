@@ -4,6 +4,8 @@
 
 #include <stdbool.h>
 
+enum gw_right { GW_RIGHT_NONE, GW_RIGHT_READ, GW_RIGHT_WRITE, GW_RIGHT_OWNER };
+
 /* What an operation has, besides its right and its function. */
 enum gw_trait {
     GW_IS_PUBLIC = 1 << 0,        /* a public bucket offers it to everybody */
@@ -99,6 +101,8 @@ enum gw_operation {
 const char *gw_operation_name(enum gw_operation operation);
 /* The operation under whose name logs and metrics show this one. */
 enum gw_operation gw_operation_reported(enum gw_operation operation);
+/* The grant that it needs, unless a policy allows it. */
+enum gw_right gw_operation_right(enum gw_operation operation, bool is_of_object);
 /* Any of these traits? */
 bool gw_operation_has(enum gw_operation operation, unsigned traits);
 

@@ -1,7 +1,6 @@
 #include "tools/gateway/s3/tag_rules.h"
 
 #include "tools/gateway/s3/policy/policy_keys.h"
-#include "tools/gateway/s3/policy/policy_pattern.h"
 #include "tools/gateway/s3/policy/policy_terms.h"
 
 /* A statement without a list of actions may be about any. */
@@ -12,7 +11,7 @@ static bool may_concern(const cJSON *statement, const char *action)
     if (actions == NULL)
         return true;
     while ((item = gw_policy_next(actions, item)) != NULL) {
-        if (gw_policy_matches(gw_policy_action(item->valuestring), slice_of_text(action), true))
+        if (gw_policy_action_matches(item->valuestring, action))
             return true;
     }
     return false;

@@ -3,8 +3,7 @@
 #ifndef CATENA_TOOLS_GATEWAY_BUCKET_CONFIG_H
 #define CATENA_TOOLS_GATEWAY_BUCKET_CONFIG_H
 
-#include <stdatomic.h>
-
+#include "tools/gateway/s3/policy/bucket_terms.h"
 #include "tools/shared/bucket_document.h"
 
 enum {
@@ -13,7 +12,6 @@ enum {
 };
 
 struct gateway;
-struct gw_policy;
 
 /* The bucket's configuration, at most max_age_us old (0: as of now). Blocks: workers only.
  * CATENA_OK: *ret_config is the caller's, to drop; a bucket without any gives an empty one.
@@ -38,21 +36,6 @@ enum catena_status gw_bucket_config_load_recent(struct gateway *gateway, const c
 /* The bucket was deleted: one of the same name begins without what this gateway remembers. */
 void gw_bucket_config_forget(struct gateway *gateway, const char *bucket);
 
-/* What a bucket's configuration says about requests besides the rights of keys. Shared by those who
- * took it, and never changes. */
-struct gw_bucket_terms {
-    atomic_uint references;
-    struct gw_policy *policy; /* NULL: none */
-    bool is_closed;           /* there is a policy that this release cannot read: it may deny */
-    bool is_public;           /* everybody may read and list */
-    bool has_acls;            /* those of objects count: each says whether everybody may read it */
-    bool is_listed;           /* everybody may list */
-    bool blocks_sse_c;        /* no new object may be encrypted with a customer's key */
-    bool is_encrypted;        /* new objects are */
-    bool is_restricted;       /* what a policy allows everybody counts for access keys only */
-    bool blocks_acls;         /* requests with a public ACL fail */
-};
-
 /* Any thread; does not block. False: not known at present, a worker has to load them. The terms are
  * the caller's, to drop; NULL if there are none, as for most buckets. They are at most as old as
  * GW_BUCKET_TERMS_AGE_US while the masters answer, and as the access keys may be while not. */
@@ -62,7 +45,6 @@ bool gw_bucket_terms_recall(struct gateway *gateway, const char *bucket,
  */
 enum catena_status gw_bucket_terms_load(struct gateway *gateway, const char *bucket,
                                         struct gw_bucket_terms **ret_terms);
-void gw_bucket_terms_drop(struct gw_bucket_terms *terms); /* NULL is fine */
 
 /* What this gateway remembers of recently used buckets. Once a second it is asked for again, so
  * that their requests need not wait for the masters. */

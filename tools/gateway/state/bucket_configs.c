@@ -5,8 +5,6 @@
 #include "base/contract.h"
 #include "base/list.h"
 #include "base/system/clock.h"
-#include "tools/gateway/s3/encryption_rule.h"
-#include "tools/gateway/s3/policy/policy.h"
 #include "tools/gateway/state/gateway.h"
 #include "tools/gateway/state/keys_refresh.h"
 #include "tools/gateway/state/ticker.h"
@@ -19,52 +17,6 @@ enum {
     IN_USE_US = 60 * 1000 * 1000, /* after its last request a bucket is forgotten */
     REMEMBERED_BYTES_MAX = 64 * 1024 * 1024,
 };
-
-/* ---- terms ---- */
-
-static struct gw_bucket_terms *terms_ref(struct gw_bucket_terms *terms)
-{
-    if (terms != NULL)
-        atomic_fetch_add(&terms->references, 1);
-    return terms;
-}
-
-void gw_bucket_terms_drop(struct gw_bucket_terms *terms)
-{
-    if (terms == NULL || atomic_fetch_sub(&terms->references, 1) != 1)
-        return;
-    gw_policy_free(terms->policy);
-    free(terms);
-}
-
-/* NULL: it has none. */
-static struct gw_bucket_terms *terms_of(const char *bucket, const struct gw_bucket_config *config)
-{
-    struct gw_policy_problem problem;
-    struct slice policy = gw_bucket_config_section(config, GW_SECTION_POLICY);
-    bool is_public = gw_bucket_config_is_public(config);
-    bool has_acls = gw_bucket_config_has_acls(config);
-    bool blocks_acls = gw_bucket_config_blocks(config, "BlockPublicAcls");
-    bool is_encrypted = gw_bucket_config_section(config, GW_SECTION_ENCRYPTION).data != NULL;
-    bool blocks_sse_c = gw_encryption_blocks_sse_c(gw_bucket_config_encryption(config));
-    if (policy.data == NULL && !is_public && !has_acls && !blocks_acls && !is_encrypted &&
-        !blocks_sse_c)
-        return NULL;
-    struct gw_bucket_terms *terms = gw_zalloc(sizeof *terms);
-    atomic_init(&terms->references, 1);
-    terms->is_public = is_public;
-    terms->has_acls = has_acls;
-    terms->is_listed = gw_bucket_config_is_listed(config);
-    terms->blocks_acls = blocks_acls;
-    terms->is_encrypted = is_encrypted;
-    terms->blocks_sse_c = blocks_sse_c;
-    terms->is_closed = policy.data != NULL && gw_policy_read(policy, bucket, GW_ACCOUNT,
-                                                             &terms->policy, &problem) != S3_OK;
-    terms->is_restricted = gw_bucket_config_restricts_all(config) ||
-                           (gw_bucket_config_blocks(config, "RestrictPublicBuckets") &&
-                            terms->policy != NULL && gw_policy_is_public(terms->policy));
-    return terms;
-}
 
 /* ---- what is remembered ---- */
 
@@ -120,7 +72,7 @@ static void fill(struct gw_bucket_configs *configs, struct slot *slot,
                  struct gw_bucket_config *config, struct gw_bucket_terms *terms)
 {
     slot->config = gw_bucket_config_ref(config);
-    slot->terms = terms_ref(terms);
+    slot->terms = gw_bucket_terms_ref(terms);
     slot->is_known = true;
     if (config != NULL)
         slot->bytes = gw_bucket_config_length(config);
@@ -208,7 +160,7 @@ static bool recall(struct gw_bucket_configs *configs, const char *bucket, uint64
 static void remember(struct gw_bucket_configs *configs, const char *bucket, uint64_t asked_us,
                      struct gw_bucket_config *config)
 {
-    struct gw_bucket_terms *terms = config == NULL ? NULL : terms_of(bucket, config);
+    struct gw_bucket_terms *terms = config == NULL ? NULL : gw_bucket_terms_of(bucket, config);
     pthread_mutex_lock(&configs->mutex);
     struct slot *slot = take(configs, bucket);
     if (slot->asked_us <= asked_us) {
@@ -311,7 +263,7 @@ static bool recall_terms(struct gateway *gateway, const char *bucket, uint64_t m
     const struct slot *slot = find_current(configs, bucket, max_age_us);
     bool is_known = slot != NULL && slot->config != NULL;
     if (is_known)
-        *ret_terms = terms_ref(slot->terms);
+        *ret_terms = gw_bucket_terms_ref(slot->terms);
     pthread_mutex_unlock(&configs->mutex);
     return is_known;
 }
@@ -330,7 +282,7 @@ enum catena_status gw_bucket_terms_load(struct gateway *gateway, const char *buc
         return CATENA_OK;
     enum catena_status status = ask(gateway, bucket, &config);
     if (status == CATENA_OK)
-        *ret_terms = terms_of(bucket, config);
+        *ret_terms = gw_bucket_terms_of(bucket, config);
     else if (status != CATENA_NO_BUCKET &&
              recall_terms(gateway, bucket, gateway->config.keys_max_age_us, ret_terms))
         status = CATENA_OK;

@@ -20,7 +20,6 @@
 #include "tools/shared/key_ring.h"
 
 #define GW_OBJECT_BYTES_MAX (5ull << 30) /* of one PUT */
-#define GW_ACCOUNT "catena"              /* which all keys belong to: the owner in documents */
 #define GW_HOST_ID "catena"              /* x-amz-id-2 */
 #define GW_OWNER_HEADER "x-amz-expected-bucket-owner"
 
@@ -94,6 +93,7 @@ struct gateway {
     struct tls *identity;   /* its certificate in the cluster, for metrics; NULL: none */
     pthread_mutex_t keys_mutex;
     struct gw_key_table *keys[GW_KEY_SOURCES];
+    struct gw_key_uses *key_uses;
     struct key_ring *ring; /* to encrypt with; NULL: none. With keys_mutex */
     atomic_bool may_seal;  /* the cluster keeps encrypted objects from programs of before */
     atomic_uint_fast64_t keys_asked_us; /* when the masters last said that they are current */

@@ -9,7 +9,9 @@
 
 #include "base/daemon/quotes.h"
 #include "base/secret_mode.h"
+#include "base/system/clock.h"
 #include "tools/gateway/s3/checksum.h"
+#include "tools/gateway/s3/policy/decision.h"
 #include "tools/gateway/text/encode.h"
 
 enum {
@@ -32,6 +34,12 @@ struct gw_key {
     char *old_secret; /* NULL: none */
     struct grant *grants;
     size_t grant_count;
+    struct gw_policy *policy; /* NULL: none */
+    uint64_t created_ms;
+    uint64_t expires_ms;
+    _Atomic uint64_t *report_due_us; /* the only part that changes; NULL for keys from a file */
+    bool is_admin;
+    bool is_unreadable; /* its policy, which may deny anything */
 };
 
 struct gw_keys {
@@ -59,6 +67,8 @@ void gw_keys_free(struct gw_keys *keys)
         for (size_t j = 0; j < key->grant_count; j++)
             free(key->grants[j].pattern);
         free(key->grants);
+        gw_policy_free(key->policy);
+        free(key->report_due_us);
     }
     free(keys->keys);
     free(keys);
@@ -127,8 +137,10 @@ static const char *parse_line(char *line, struct gw_keys *keys)
     if (secret.length != strlen(written))
         key->old_secret = gw_copy(written);
     while ((word = next_word(&cursor)) != NULL) {
-        if (!parse_grant(word, key))
-            return "a right is BUCKET:read, BUCKET:write or BUCKET:owner";
+        if (strcmp(word, "admin") == 0)
+            key->is_admin = true;
+        else if (!parse_grant(word, key))
+            return "a right is BUCKET:read, BUCKET:write, BUCKET:owner or admin";
     }
     return NULL;
 }
@@ -180,16 +192,29 @@ bool gw_keys_parse(struct slice content, struct gw_keys **ret_keys, struct text 
     return true;
 }
 
-struct gw_keys *gw_keys_of_masters(const struct catena_access_keys *table)
+static void take_attributes(struct gw_key *key, const struct catena_key_attributes *attributes)
+{
+    struct gw_policy_problem problem;
+    key->expires_ms = attributes->expires_ms;
+    key->is_admin = attributes->is_admin;
+    key->is_unreadable = attributes->policy != NULL &&
+                         gw_policy_read_identity(slice_of_text(attributes->policy), GW_ACCOUNT,
+                                                 &key->policy, &problem) != S3_OK;
+}
+
+struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table)
 {
     struct gw_keys *keys = gw_zalloc(sizeof *keys);
     keys->keys = gw_zalloc((table->count + 1) * sizeof *keys->keys);
     for (size_t i = 0; i < table->count; i++) {
-        const struct catena_access_key *from = &table->items[i];
+        const struct catena_access_key *from = &table->items[i].key;
         if (from->secret[0] == '\0')
             continue; /* listed without: nobody can sign with it */
         struct gw_key *key = &keys->keys[keys->count++];
         key->name = gw_copy(from->id);
+        key->created_ms = from->created_ms;
+        key->report_due_us = gw_zalloc(sizeof *key->report_due_us);
+        take_attributes(key, table->items[i].attributes);
         key->secret = gw_copy(from->secret);
         key->old_secret = from->old_secret[0] == '\0' ? NULL : gw_copy(from->old_secret);
         key->grants = gw_zalloc((from->grant_count + 1) * sizeof *key->grants);
@@ -276,19 +301,49 @@ const char *gw_key_secret(const struct gw_key *key, unsigned index)
     return index == 0 ? key->secret : (index == 1 ? key->old_secret : NULL);
 }
 
-static bool pattern_matches(const char *pattern, const char *bucket)
+uint64_t gw_key_created_ms(const struct gw_key *key)
 {
-    size_t length = strlen(pattern);
-    if (length > 0 && pattern[length - 1] == '*')
-        return strncmp(pattern, bucket, length - 1) == 0;
-    return strcmp(pattern, bucket) == 0;
+    return key->created_ms;
+}
+
+uint64_t gw_key_expires_ms(const struct gw_key *key)
+{
+    return key->expires_ms;
+}
+
+const struct gw_policy *gw_key_policy(const struct gw_key *key)
+{
+    return key->policy;
+}
+
+bool gw_key_is_admin(const struct gw_key *key)
+{
+    return key->is_admin;
+}
+
+const char *gw_key_refusal(const struct gw_key *key)
+{
+    if (key->expires_ms != 0 && clock_wall_ms() >= key->expires_ms)
+        return "The access key has expired.";
+    return key->is_unreadable ? "This gateway cannot read the policy of the access key. `catena "
+                                "admin key explain` shows why."
+                              : NULL;
+}
+
+bool gw_key_claim_report(const struct gw_key *key, uint64_t now_us, uint64_t pause_us)
+{
+    if (key->report_due_us == NULL)
+        return false;
+    uint64_t due_us = atomic_load_explicit(key->report_due_us, memory_order_relaxed);
+    return now_us >= due_us &&
+           atomic_compare_exchange_strong(key->report_due_us, &due_us, now_us + pause_us);
 }
 
 enum gw_right gw_key_right(const struct gw_key *key, const char *bucket)
 {
     enum gw_right best = GW_RIGHT_NONE;
     for (size_t i = 0; i < key->grant_count; i++) {
-        if (pattern_matches(key->grants[i].pattern, bucket) && key->grants[i].right > best)
+        if (gw_grant_covers(key->grants[i].pattern, bucket) && key->grants[i].right > best)
             best = key->grants[i].right;
     }
     return best;

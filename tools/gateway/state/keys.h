@@ -6,7 +6,7 @@
  *
  * RIGHTS is BUCKET:read, BUCKET:write (which includes read), BUCKET:owner (which also creates and
  * deletes the bucket); BUCKET may be * or end with *. Without any, the key may do nothing but list
- * its (no) buckets.
+ * its (no) buckets. The word `admin` lets the key use the admin API.
  *
  * Secrets stay in memory only and are overwritten when the table is released. */
 #ifndef CATENA_TOOLS_GATEWAY_KEYS_H
@@ -14,18 +14,18 @@
 
 #include "base/daemon/args.h"
 #include "client/include/catena.h"
-
-enum gw_right { GW_RIGHT_NONE, GW_RIGHT_READ, GW_RIGHT_WRITE, GW_RIGHT_OWNER };
+#include "tools/gateway/s3/operations.h"
 
 struct gw_keys;
 struct gw_key;
+struct gw_policy;
 
 /* False: error says why (never with a secret). Refuses a file that group or others can read. */
 bool gw_keys_load(const char *path, struct gw_keys **ret_keys, struct text *error);
 /* The same from memory, for tests. */
 bool gw_keys_parse(struct slice content, struct gw_keys **ret_keys, struct text *error);
 /* A copy of what the masters keep. */
-struct gw_keys *gw_keys_of_masters(const struct catena_access_keys *table);
+struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table);
 void gw_keys_free(struct gw_keys *keys);
 
 /* NULL if unknown. The search goes by a keyed hash whose key nobody knows, and the name is compared
@@ -36,5 +36,13 @@ const char *gw_key_name(const struct gw_key *key);
  * kept. NULL: no more. */
 const char *gw_key_secret(const struct gw_key *key, unsigned index);
 enum gw_right gw_key_right(const struct gw_key *key, const char *bucket);
+uint64_t gw_key_created_ms(const struct gw_key *key);            /* 0 for keys from a file */
+uint64_t gw_key_expires_ms(const struct gw_key *key);            /* 0: never */
+const struct gw_policy *gw_key_policy(const struct gw_key *key); /* NULL: none */
+bool gw_key_is_admin(const struct gw_key *key);
+/* Why the key must not be accepted now, as a sentence for the client. NULL: it is valid. */
+const char *gw_key_refusal(const struct gw_key *key);
+/* For key_uses.h: true at most once in pause_us, and never for keys from a file. Any thread. */
+bool gw_key_claim_report(const struct gw_key *key, uint64_t now_us, uint64_t pause_us);
 
 #endif

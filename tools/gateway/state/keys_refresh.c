@@ -31,7 +31,7 @@ static void say(const char *level, const char *event, const struct text *detail)
     text_release(&line);
 }
 
-static void install(struct gw_keys_refresh *refresh, const struct catena_access_keys *table)
+static void install(struct gw_keys_refresh *refresh, const struct catena_key_table *table)
 {
     struct text detail;
     text_init(&detail);
@@ -60,15 +60,15 @@ static void ask(void *context)
 {
     struct gw_keys_refresh *refresh = context;
     struct gateway *gateway = refresh->gateway;
-    struct catena_access_keys table = {0};
+    struct catena_key_table table = {0};
     uint64_t asked_us = clock_monotonic_us(); /* the answer is at least as new as the question */
-    if (catena_access_keys_get(gateway->client, true, refresh->version, &table) != CATENA_OK) {
+    if (catena_key_table_get(gateway->client, true, refresh->version, &table) != CATENA_OK) {
         note_failure(refresh);
         return;
     }
     if (table.version != refresh->version)
         install(refresh, &table);
-    catena_access_keys_release(&table);
+    catena_key_table_release(&table);
     refresh->has_failed = false;
     atomic_store(&gateway->keys_asked_us, asked_us);
 }

@@ -35,14 +35,56 @@ START_TEST(rights_are_per_bucket)
 }
 END_TEST
 
+static struct catena_key_attributes plain = CATENA_KEY_ATTRIBUTES_INIT;
+
+START_TEST(a_key_is_refused_once_expired_or_with_an_unreadable_policy)
+{
+    struct catena_key_attributes cases[] = {
+        {.expires_ms = 1}, {.policy = "{}"}, {.expires_ms = UINT64_MAX}};
+    for (size_t i = 0; i < 3; i++) {
+        struct catena_key_entry entry = {{.id = "AKIA1", .secret = "some-secret"}, &cases[i], 0};
+        struct gw_keys *keys = gw_keys_of_masters(&(struct catena_key_table){&entry, 1, 1});
+        ck_assert((gw_key_refusal(gw_keys_find(keys, "AKIA1")) == NULL) == (i == 2));
+        gw_keys_free(keys);
+    }
+}
+END_TEST
+
+START_TEST(a_use_is_reported_once_in_each_period)
+{
+    struct catena_key_entry entry = {{.id = "AKIA1", .secret = "some-secret"}, &plain, 0};
+    struct gw_keys *keys = gw_keys_of_masters(&(struct catena_key_table){&entry, 1, 1});
+    for (uint64_t now_us = 1; now_us < 30; now_us++)
+        ck_assert(gw_key_claim_report(gw_keys_find(keys, "AKIA1"), now_us, 10) ==
+                  (now_us == 1 || now_us == 11 || now_us == 21));
+    gw_keys_free(keys);
+}
+END_TEST
+
+START_TEST(owning_every_bucket_is_not_the_admin_right)
+{
+    struct gw_keys *keys = NULL;
+    struct text error;
+    text_init(&error);
+    ck_assert(gw_keys_parse(
+        slice_of_text("key one some-secret *:owner admin:owner\nkey two some-secret admin"), &keys,
+        &error));
+    ck_assert(!gw_key_is_admin(gw_keys_find(keys, "one")));
+    ck_assert(gw_key_is_admin(gw_keys_find(keys, "two")));
+    ck_assert_int_eq(gw_key_right(gw_keys_find(keys, "two"), "admin"), GW_RIGHT_NONE);
+    gw_keys_free(keys);
+    text_release(&error);
+}
+END_TEST
+
 START_TEST(keys_of_the_masters_have_both_secrets_until_the_old_one_ends)
 {
     struct catena_grant grants[] = {{"photos", CATENA_RIGHT_OWNER}, {"logs-*", CATENA_RIGHT_READ}};
-    struct catena_access_key items[] = {
-        {.id = "AKIA1", .secret = "first-secret", .grants = grants, .grant_count = 2},
-        {.id = "AKIA2", .secret = "second-secret", .old_secret = "the-one-before"},
-        {.id = "AKIA3"}}; /* listed without its secret */
-    const struct catena_access_keys table = {.items = items, .count = 3};
+    struct catena_key_entry items[] = {
+        {{.id = "AKIA1", .secret = "first-secret", .grants = grants, .grant_count = 2}, &plain, 0},
+        {{.id = "AKIA2", .secret = "second-secret", .old_secret = "the-one-before"}, &plain, 0},
+        {{.id = "AKIA3"}, &plain, 0}}; /* listed without its secret */
+    const struct catena_key_table table = {.items = items, .count = 3};
     struct gw_keys *keys = gw_keys_of_masters(&table);
     const struct gw_key *key = gw_keys_find(keys, "AKIA1");
     ck_assert_str_eq(gw_key_secret(key, 0), "first-secret");
@@ -62,15 +104,17 @@ END_TEST
 
 START_TEST(every_key_of_many_is_found)
 {
-    static struct catena_access_key items[1000];
-    const struct catena_access_keys table = {.items = items, .count = 1000};
+    static struct catena_key_entry items[1000];
+    const struct catena_key_table table = {.items = items, .count = 1000};
     for (unsigned i = 0; i < 1000; i++) {
-        (void)text_format(items[i].id, sizeof items[i].id, "KEY-%u", i);
-        (void)text_format(items[i].secret, sizeof items[i].secret, "secret-%u", i);
+        items[i].attributes = &plain;
+        (void)text_format(items[i].key.id, sizeof items[i].key.id, "KEY-%u", i);
+        (void)text_format(items[i].key.secret, sizeof items[i].key.secret, "secret-%u", i);
     }
     struct gw_keys *keys = gw_keys_of_masters(&table);
     for (unsigned i = 0; i < 1000; i++)
-        ck_assert_str_eq(gw_key_secret(gw_keys_find(keys, items[i].id), 0), items[i].secret);
+        ck_assert_str_eq(gw_key_secret(gw_keys_find(keys, items[i].key.id), 0),
+                         items[i].key.secret);
     ck_assert_ptr_null(gw_keys_find(keys, "KEY-1000"));
     gw_keys_free(keys);
 }
@@ -139,4 +183,6 @@ END_TEST
 
 SUITE_MAIN("gw_keys", a_quoted_secret_is_valid_with_and_without_its_quotes, rights_are_per_bucket,
            keys_of_the_masters_have_both_secrets_until_the_old_one_ends, every_key_of_many_is_found,
+           a_key_is_refused_once_expired_or_with_an_unreadable_policy,
+           a_use_is_reported_once_in_each_period, owning_every_bucket_is_not_the_admin_right,
            bad_lines_are_refused_without_showing_a_secret, a_file_that_others_can_read_is_refused)

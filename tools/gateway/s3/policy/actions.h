@@ -6,6 +6,10 @@
 
 enum { GW_ACTIONS_BESIDE = 5 };
 
+/* Actions that only the policies of keys and sessions have. */
+#define GW_ACTION_LIST_BUCKETS "ListAllMyBuckets"
+#define GW_ACTION_ASSUME_ROLE "sts:AssumeRole"
+
 enum gw_action_trait {
     GW_ACTION_OBJECT = 1 << 0, /* on objects; otherwise on the bucket */
     GW_ACTION_READ = 1 << 1,   /* it changes nothing */

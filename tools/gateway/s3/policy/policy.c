@@ -40,7 +40,7 @@ static bool covers_action(struct gw_policy_element actions, const char *action)
 {
     const cJSON *item = NULL;
     while ((item = gw_policy_next(actions.values, item)) != NULL) {
-        if (gw_policy_matches(gw_policy_action(item->valuestring), slice_of_text(action), true))
+        if (gw_policy_action_matches(item->valuestring, action))
             return !actions.is_negated;
     }
     return actions.is_negated;
@@ -52,6 +52,7 @@ static bool covers_resource(struct gw_policy_element resources,
     struct text name;
     const cJSON *item = NULL;
     bool is_named = false;
+    bool is_of_s3 = strchr(question->action, ':') == NULL;
     text_init(&name);
     text_append(&name, "%s", question->bucket);
     if (question->key.length > 0) {
@@ -61,8 +62,9 @@ static bool covers_resource(struct gw_policy_element resources,
     while (!is_named && (item = gw_policy_next(resources.values, item)) != NULL) {
         struct text scratch;
         text_init(&scratch);
-        const char *pattern =
-            gw_policy_expand(gw_policy_resource(item->valuestring), question, true, &scratch);
+        const char *pattern = is_of_s3 ? gw_policy_resource(item->valuestring) : item->valuestring;
+        if (pattern != NULL)
+            pattern = gw_policy_expand(pattern, question, true, &scratch);
         is_named =
             pattern != NULL && gw_policy_matches(pattern, slice_of(name.data, name.length), false);
         text_release(&scratch);
@@ -71,27 +73,36 @@ static bool covers_resource(struct gw_policy_element resources,
     return is_named != resources.is_negated;
 }
 
-enum gw_verdict gw_policy_judge(const struct gw_policy *policy,
-                                const struct gw_policy_question *question)
+const cJSON *gw_policy_find_statement(const struct gw_policy *policy,
+                                      const struct gw_policy_question *question)
 {
-    enum gw_verdict verdict = GW_VERDICT_NONE;
+    const cJSON *allowing = NULL;
     const cJSON *statement = NULL;
     while ((statement = gw_policy_next(policy->statements, statement)) != NULL) {
         bool is_denial = gw_policy_denies(statement);
-        if ((!is_denial && verdict == GW_VERDICT_ALLOW) ||
+        if ((!is_denial && allowing != NULL) ||
             (!is_denial && question->is_restricted && question->who == NULL) ||
-            !covers_asker(gw_policy_element(statement, "NotPrincipal"), policy->account,
-                          question) ||
+            (!policy->is_identity && !covers_asker(gw_policy_element(statement, "NotPrincipal"),
+                                                   policy->account, question)) ||
             !covers_action(gw_policy_element(statement, "NotAction"), question->action) ||
             !covers_resource(gw_policy_element(statement, "NotResource"), question) ||
             !gw_policy_conditions_hold(cJSON_GetObjectItemCaseSensitive(statement, "Condition"),
                                        question, is_denial))
             continue;
         if (is_denial)
-            return GW_VERDICT_DENY;
-        verdict = GW_VERDICT_ALLOW;
+            return statement;
+        allowing = statement;
     }
-    return verdict;
+    return allowing;
+}
+
+enum gw_verdict gw_policy_judge(const struct gw_policy *policy,
+                                const struct gw_policy_question *question)
+{
+    const cJSON *statement = gw_policy_find_statement(policy, question);
+    if (statement == NULL)
+        return GW_VERDICT_NONE;
+    return gw_policy_denies(statement) ? GW_VERDICT_DENY : GW_VERDICT_ALLOW;
 }
 
 /* ---- what is public ---- */

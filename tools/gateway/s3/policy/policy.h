@@ -1,4 +1,4 @@
-/* Policies of buckets: who may do what, beside the rights of access keys. Pure. */
+/* What one policy says to a request; decision.h combines policies and grants. Pure. */
 #ifndef CATENA_TOOLS_GATEWAY_S3_POLICY_H
 #define CATENA_TOOLS_GATEWAY_S3_POLICY_H
 
@@ -7,7 +7,10 @@
 
 enum gw_verdict { GW_VERDICT_NONE, GW_VERDICT_ALLOW, GW_VERDICT_DENY };
 
-/* A denial goes before whatever allows. */
+/* The first Deny that applies, or else the first Allow. NULL: no statement applies. */
+const cJSON *gw_policy_find_statement(const struct gw_policy *policy,
+                                      const struct gw_policy_question *question);
+/* The effect of that statement. */
 enum gw_verdict gw_policy_judge(const struct gw_policy *policy,
                                 const struct gw_policy_question *question);
 /* True if it grants something to everybody, without a condition that limits the grant to fixed

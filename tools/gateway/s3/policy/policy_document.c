@@ -14,7 +14,7 @@
 
 struct reading {
     struct gw_policy *policy;
-    const char *bucket;
+    const char *bucket; /* NULL: an identity policy */
     struct slice document;
     unsigned statement_number; /* from 1; 0: outside the statements */
     bool allows_variables;
@@ -66,6 +66,26 @@ const char *gw_policy_resource(const char *value)
     if (strcmp(value, "*") == 0)
         return value;
     return gw_starts_with(value, prefix) ? value + sizeof prefix - 1 : NULL;
+}
+
+bool gw_policy_action_matches(const char *value, const char *action)
+{
+    const char *pattern = strchr(action, ':') != NULL ? value : gw_policy_action(value);
+    return pattern != NULL && gw_policy_matches(pattern, slice_of_text(action), true);
+}
+
+/* Policies written for AWS often have statements for these services too. Any other prefix is
+ * refused, so that a misspelt Deny is not ignored. */
+static bool is_of_other_service(const char *name)
+{
+    static const char *const services[] = {
+        "athena:", "cloudwatch:",       "dynamodb:",  "glue:",     "iam:", "kms:", "lakeformation:",
+        "logs:",   "s3-object-lambda:", "s3express:", "s3tables:", "sns:", "sqs:", "sts:"};
+    for (size_t i = 0; i < sizeof services / sizeof services[0]; i++) {
+        if (gw_starts_with_ignoring_case(name, services[i]))
+            return true;
+    }
+    return false;
 }
 
 /* ---- refusals ---- */
@@ -252,12 +272,24 @@ static enum s3_error check_principal(struct reading *reading, const cJSON *state
     return error;
 }
 
+static enum s3_error check_no_principal(struct reading *reading, const cJSON *statement)
+{
+    struct gw_policy_element principal = gw_policy_element(statement, "NotPrincipal");
+    if (principal.values == NULL)
+        return S3_OK;
+    return malformed(reading,
+                     whole(principal.is_negated ? "NotPrincipal" : "Principal", principal.values),
+                     "the policy of a key or session applies to its holder; remove this element.");
+}
+
 /* Resources that an action of that kind can be about. */
 static bool has_resource_for(const cJSON *resources, bool is_object)
 {
     const cJSON *item = NULL;
     while ((item = gw_policy_next(resources, item)) != NULL) {
         const char *resource = gw_policy_resource(item->valuestring);
+        if (resource == NULL)
+            continue;
         const char *slash = strchr(resource, '/');
         if (strchr(resource, '*') != NULL && (slash == NULL || strchr(resource, '*') < slash))
             return true; /* the star may stand for a slash, or for nothing */
@@ -285,6 +317,14 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
     bool is_of_objects = false;
     bool is_applied = is_excluded || resources.is_negated;
     const char *pattern = gw_policy_action(value.value);
+    if (reading->policy->is_identity) {
+        if (is_of_other_service(value.value))
+            return S3_OK;
+        is_known = gw_policy_action_matches(value.value, GW_ACTION_LIST_BUCKETS);
+        /* IAM takes an Allow that applies to nothing, and it does no harm. Such a Deny would. */
+        is_applied =
+            is_applied || is_grant || (is_known && has_resource_for(resources.values, false));
+    }
     for (const struct gw_action *action = gw_actions; pattern != NULL && action->name != NULL;
          action++) {
         if (!gw_policy_matches(pattern, slice_of_text(action->name), true))
@@ -335,6 +375,17 @@ static bool is_in_bucket(const char *resource, const char *bucket)
     return is_good;
 }
 
+static enum s3_error check_identity_resource(struct reading *reading, struct culprit value)
+{
+    static const char prefix[] = "arn:aws:";
+    if (gw_policy_resource(value.value) != NULL ||
+        (gw_starts_with(value.value, prefix) &&
+         is_of_other_service(value.value + sizeof prefix - 1)))
+        return S3_OK;
+    return malformed(reading, value,
+                     "a resource is *, arn:aws:s3:::BUCKET or arn:aws:s3:::BUCKET/KEY.");
+}
+
 static enum s3_error check_resources(struct reading *reading, const cJSON *statement)
 {
     struct gw_policy_element resources;
@@ -345,7 +396,9 @@ static enum s3_error check_resources(struct reading *reading, const cJSON *state
         error = check_strings(reading, element, resources.values, true);
     while (error == S3_OK && (item = gw_policy_next(resources.values, item)) != NULL) {
         const char *resource = gw_policy_resource(item->valuestring);
-        if (resource == NULL || !is_in_bucket(resource, reading->bucket))
+        if (reading->policy->is_identity)
+            error = check_identity_resource(reading, value_of(element, item));
+        else if (resource == NULL || !is_in_bucket(resource, reading->bucket))
             error = malformed(reading, value_of(element, item), "it is not in this bucket.");
     }
     return error;
@@ -516,6 +569,19 @@ static enum s3_error check_members(struct reading *reading, const char *element,
     return S3_OK;
 }
 
+/* False: no request has any of its actions, so its conditions are never evaluated. */
+static bool can_apply(const cJSON *statement)
+{
+    struct gw_policy_element actions = gw_policy_element(statement, "NotAction");
+    const cJSON *item = NULL;
+    while ((item = gw_policy_next(actions.values, item)) != NULL) {
+        if (gw_policy_action(item->valuestring) != NULL ||
+            gw_policy_action_matches(item->valuestring, GW_ACTION_ASSUME_ROLE))
+            return true;
+    }
+    return actions.is_negated;
+}
+
 static enum s3_error check_statement(struct reading *reading, const cJSON *statement)
 {
     static const char *const names[] = {"Sid",          "Effect",      "Principal",
@@ -533,12 +599,13 @@ static enum s3_error check_statement(struct reading *reading, const cJSON *state
         (strcmp(effect->valuestring, "Allow") != 0 && strcmp(effect->valuestring, "Deny") != 0))
         return malformed(reading, whole("Effect", effect == NULL ? statement : effect),
                          "it has to be \"Allow\" or \"Deny\".");
-    error = check_principal(reading, statement);
+    error = reading->policy->is_identity ? check_no_principal(reading, statement)
+                                         : check_principal(reading, statement);
     if (error == S3_OK)
         error = check_resources(reading, statement);
     if (error == S3_OK)
         error = check_actions(reading, statement);
-    return error == S3_OK ? check_conditions(reading, statement) : error;
+    return error == S3_OK && can_apply(statement) ? check_conditions(reading, statement) : error;
 }
 
 static enum s3_error check(struct reading *reading, const cJSON *root)
@@ -626,6 +693,7 @@ static enum s3_error read_policy(struct slice document, const char *bucket, cons
                               .document = document,
                               .is_new = is_new,
                               .problem = problem};
+    policy->is_identity = bucket == NULL;
     policy->account = gw_copy(account);
     policy->bytes = sizeof *policy + memory_of(document);
     policy->is_slow = document.length > GW_POLICY_QUICK_BYTES_MAX;
@@ -651,6 +719,13 @@ enum s3_error gw_policy_read_new(struct slice document, const char *bucket, cons
                                  struct gw_policy **ret_policy, struct gw_policy_problem *problem)
 {
     return read_policy(document, bucket, account, true, ret_policy, problem);
+}
+
+enum s3_error gw_policy_read_identity(struct slice document, const char *account,
+                                      struct gw_policy **ret_policy,
+                                      struct gw_policy_problem *problem)
+{
+    return read_policy(document, NULL, account, true, ret_policy, problem);
 }
 
 void gw_policy_free(struct gw_policy *policy)

@@ -1,6 +1,6 @@
-/* Policies of buckets as documents: what is read here is known to have all elements, in forms that
- * policy.c judges by. Everything else is refused with its name, because a statement that is ignored
- * grants or denies something that nobody expects. Pure. */
+/* Policies of buckets, keys and sessions as documents: what is read here is known to have all
+ * elements, in forms that policy.c judges by. Everything else is refused with its name, because a
+ * statement that is ignored grants or denies something that nobody expects. Pure. */
 #ifndef CATENA_TOOLS_GATEWAY_S3_POLICY_DOCUMENT_H
 #define CATENA_TOOLS_GATEWAY_S3_POLICY_DOCUMENT_H
 
@@ -8,6 +8,8 @@
 
 #include "tools/gateway/s3/error.h"
 #include "tools/gateway/text/request.h"
+
+#define GW_ACCOUNT "catena" /* which all keys belong to: the owner in documents */
 
 enum {
     GW_BUCKET_POLICY_BYTES_MAX = 20 * 1024,
@@ -24,6 +26,7 @@ struct gw_policy {
     bool has_lock_terms;     /* of the retention or legal hold that it asks for */
     bool is_slow; /* to judge by: it is long, or has patterns for headers, which may be long */
     bool needs_level_6; /* gateways of older releases cannot read it, and so deny everything */
+    bool is_identity;   /* of a key or a session: its statements have no principal */
     char *account;
     size_t bytes; /* of memory, at most */
 };
@@ -42,6 +45,11 @@ enum s3_error gw_policy_read(struct slice document, const char *bucket, const ch
  * which a stored policy may contain. */
 enum s3_error gw_policy_read_new(struct slice document, const char *bucket, const char *account,
                                  struct gw_policy **ret_policy, struct gw_policy_problem *problem);
+/* For the policy of an access key or a session. It has no principals and may name any bucket.
+ * Actions and resources of some other AWS services are accepted, and match no S3 request. */
+enum s3_error gw_policy_read_identity(struct slice document, const char *account,
+                                      struct gw_policy **ret_policy,
+                                      struct gw_policy_problem *problem);
 void gw_policy_free(struct gw_policy *policy); /* NULL is fine */
 
 /* ---- of a statement ---- */
@@ -55,6 +63,8 @@ bool gw_policy_denies(const cJSON *statement);
 bool gw_policy_is_for_everybody(const struct gw_policy *policy, const cJSON *statement);
 /* "GetObject" of "s3:GetObject", and "*" of "*". NULL: an action of something else. */
 const char *gw_policy_action(const char *value);
+/* Whether a value of Action covers `action`: "GetObject" of S3, or "sts:AssumeRole". */
+bool gw_policy_action_matches(const char *value, const char *action);
 /* "BUCKET/KEY" of "arn:aws:s3:::BUCKET/KEY", and "*" of "*". NULL: no resource of S3. */
 const char *gw_policy_resource(const char *value);
 

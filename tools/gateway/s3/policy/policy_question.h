@@ -1,4 +1,4 @@
-/* What is asked of a bucket's policy: who wants to do what, from where. Pure. */
+/* What is asked of a policy: who wants to do what, from where. Pure. */
 #ifndef CATENA_TOOLS_GATEWAY_S3_POLICY_QUESTION_H
 #define CATENA_TOOLS_GATEWAY_S3_POLICY_QUESTION_H
 
@@ -13,11 +13,11 @@ struct gw_policy_signature {
 };
 
 struct gw_policy_question {
-    const char *who;             /* the name of an access key; NULL: nobody in particular */
-    const char *action;          /* "GetObject" */
-    enum gw_operation operation; /* that needs the action */
-    const char *account;         /* of all keys and buckets */
-    const char *bucket;
+    const char *who;                  /* the name of an access key; NULL: nobody in particular */
+    const char *action;               /* "GetObject" */
+    enum gw_operation operation;      /* that needs the action */
+    const char *account;              /* of all keys and buckets */
+    const char *bucket;               /* for GW_ACTION_ASSUME_ROLE: the ARN of the role */
     struct slice key;                 /* of the object; without bytes: the bucket itself */
     const struct gw_request *request; /* whose headers may be parameters or fields of a form */
     const struct gw_request *sent;    /* as the client sent it */
