@@ -1,5 +1,5 @@
-/* Bucket policies. A refusal has a reason. A policy that may be put can be read when it is stored,
- * and is judged the same. Blocking public access never grants more. */
+/* Policies of buckets and keys. A refusal has a reason. A policy that may be put can be read when
+ * it is stored, and is judged the same. Blocking public access never grants more. */
 #include "tests/fuzz/fuzz.h"
 #include "tools/gateway/s3/policy/policy.h"
 
@@ -50,6 +50,19 @@ static void check_verdicts(const struct gw_policy *as_stored, const struct gw_po
     }
 }
 
+static void check_as_identity(struct slice document)
+{
+    struct gw_policy *policy = NULL;
+    struct gw_policy_problem problem = {0};
+    if (gw_policy_read_identity(document, account, &policy, &problem) != S3_OK) {
+        PRE(policy == NULL && problem.text[0] != '\0');
+        return;
+    }
+    check_verdicts(policy, NULL);
+    (void)judge(policy, "alice", "sts:AssumeRole", false);
+    gw_policy_free(policy);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice document = slice_of(data, size);
@@ -64,5 +77,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         PRE(as_put == NULL);
     gw_policy_free(as_stored);
     gw_policy_free(as_put);
+    check_as_identity(document);
     return 0;
 }

@@ -31,7 +31,7 @@ BEGIN {
     only["check.h"] = "tests"
     # In the gateway only the HTTP engine has sockets.
     split("sys/socket.h sys/epoll.h poll.h netdb.h netinet/ arpa/ openssl/ssl", socket_headers, " ")
-    split("gw_text gw_s3 gateway", list, " ")
+    split("gw_text gw_s3 gw_explain gateway", list, " ")
     for (i in list)
         no_sockets[list[i]] = 1
 }
@@ -81,7 +81,9 @@ END { exit bad }'
 status=$?
 
 # Tools that stand beside each other share nothing but tools/shared: each sees its own folder, that one and the public header.
+# Two parts of the command line must agree with the gateway, and so use the libraries of it that layers.txt names.
 crossed=$(sources '*.c' '*.h' | grep '^tools/' | xargs -r grep -nH '#include "tools/' |
+    grep -vE '^tools/catena/(admin|import)/[^:]*:[0-9]+:#include "tools/gateway/(explain|s3|text)/' |
     awk -F'[:/"]' '{ split($0, a, /"/); split(a[2], other, "/"); if (other[2] != $2 && other[2] != "shared") print }')
 if [ -n "$crossed" ]; then
     echo "$crossed"

@@ -18,6 +18,9 @@ catena_sources(sources s3)
 add_library(catena_gateway_s3 STATIC ${sources})
 target_link_libraries(catena_gateway_s3 PUBLIC catena_gateway_text catena_tools_shared PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::EXPAT Threads::Threads)
 
+add_library(catena_gateway_explain STATIC explain/explain.c)
+target_link_libraries(catena_gateway_explain PUBLIC catena_gateway_s3 catena_static)
+
 catena_sources(sources md5)
 add_library(catena_gateway_md5 STATIC ${sources})
 # Without optimization vectors live in memory, and lanes are far slower than OpenSSL alone.
@@ -38,5 +41,5 @@ add_custom_command(OUTPUT page_files.c DEPENDS ${page_files} ${page}/embed.cmake
 catena_sources(sources state lifecycle response auth notify admin object ops)
 list(REMOVE_ITEM sources ${tables})
 add_executable(catena-gateway main.c options.c service.c page_files.c ${sources})
-target_link_libraries(catena-gateway PRIVATE catena_gateway_http catena_gateway_md5 catena_gateway_tables catena_static PkgConfig::CURL)
+target_link_libraries(catena-gateway PRIVATE catena_gateway_explain catena_gateway_http catena_gateway_md5 catena_gateway_tables catena_static PkgConfig::CURL)
 install(TARGETS catena-gateway COMPONENT server)

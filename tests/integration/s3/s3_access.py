@@ -5,9 +5,7 @@ Usage: s3_access.py GATEWAY GATEWAY-WITH-SIGV2-OFF GATEWAY-WITH-SIGV2-ALL"""
 import base64
 import email.utils
 import hashlib
-import hmac
 import json
-import pathlib
 import re
 import sys
 import threading
@@ -15,18 +13,11 @@ import time
 import urllib.parse
 
 from s3_harness import SECRET, check, expect, finish, section
+from s3_operations import HOLD_OFF, HOLD_ON, LOCKED, RETENTION, each_operation, form, sign_v2, tagging
 from s3_signer import Answer, Client
 
 url, url_off, url_all = sys.argv[1:4]
 owner, writer, guest = (Client(url, name, SECRET) for name in ("AKIATEST", "WRITER", "GUEST"))
-MANUAL = pathlib.Path(__file__).parent / "../../../docs/s3-actions.md"
-LOCKED = {"x-amz-bucket-object-lock-enabled": "true"}
-HOLD_ON, HOLD_OFF = (f"<LegalHold><Status>{status}</Status></LegalHold>".encode() for status in ("ON", "OFF"))
-RETENTION = b"<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>2099-01-01T00:00:00Z</RetainUntilDate></Retention>"
-
-
-def tagging(value):
-    return f"<Tagging><TagSet><Tag><Key>class</Key><Value>{value}</Value></Tag></TagSet></Tagging>".encode()
 
 
 def rule(effect, who, actions, **conditions):
@@ -44,20 +35,6 @@ def set_policy(bucket, *rules):
 def put(bucket, key, tag=None, client=owner):
     headers = {"x-amz-tagging": "class=" + tag} if tag else {}
     return expect("put", client.request("PUT", bucket, key, headers=headers, body=(tag or "none").encode()), 200)
-
-
-def sign_v2(text):
-    return base64.b64encode(hmac.new(SECRET.encode(), text.encode(), hashlib.sha1).digest()).decode()
-
-
-def form(client, bucket, fields):
-    """Signed with version 2."""
-    conditions = [{"bucket": bucket}] + [["starts-with", "$" + name, ""] for name in fields]
-    policy = base64.b64encode(json.dumps({"expiration": "2099-01-01T00:00:00Z", "conditions": conditions}).encode()).decode()
-    fields = fields | {"AWSAccessKeyId": client.access_key, "policy": policy, "signature": sign_v2(policy)}
-    body = "".join(f'--B\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n{value}\r\n' for name, value in fields.items())
-    body += '--B\r\nContent-Disposition: form-data; name="file"; filename="f"\r\n\r\nform\r\n--B--\r\n'
-    return client.send("POST", "/" + bucket, {"host": client.url.netloc, "content-type": "multipart/form-data; boundary=B"}, body.encode())
 
 
 def signatures():
@@ -126,33 +103,12 @@ def table():
     bucket = "table"
     expect("bucket", owner.request("PUT", bucket, headers=LOCKED), 200)
     put(bucket, "source")
-    rows = re.findall(r"^\| (\w+) \| `(\w+) /bucket(/key)?\??([^`]*)` \|([^|]*)\|([^|]*)\|$", MANUAL.read_text(), re.M)
-    check("the manual has the table", len(rows) > 70, len(rows))
-    bodies = {"PutObjectTagging": tagging("a"), "PutObjectLegalHold": HOLD_ON, "PutObjectRetention": RETENTION}
-    for name, method, key, query, plain, of_version in rows:
-        for cell, has_version in ((plain, False), (of_version, True)):
-            actions = cell.replace(",", " ").split()
-            if not actions:
-                continue
-            parameters = dict([(query + "=").split("=")[:2]]) if query else {}
-            headers = {"x-amz-copy-source": bucket + "/source"} if "Copy" in name else {}
-            if key:
-                version = put(bucket, name).headers["x-amz-version-id"]
-                parameters |= {"versionId": version} if has_version else {}
-            if query == "uploadId":
-                created = owner.request("POST", bucket, name, {"uploads": ""}).body.decode()
-                parameters = {"uploadId": re.search("<UploadId>(.*)</UploadId>", created)[1]} | ({"partNumber": "1"} if method == "PUT" else {})
-
-            def status(client, name=name, method=method, key=key, parameters=parameters, headers=headers):
-                if name == "PostObject":
-                    return form(client, bucket, {"key": name}).status
-                return client.request(method, bucket, name if key else None, parameters, headers, bodies.get(name, b"")).status
-
-            for action in actions:
-                set_policy(bucket, rule("Allow", guest, "*"), rule("Deny", guest, action))
-                check(f"{name} needs {action}", status(guest) == 403)
-            set_policy(bucket, rule("Allow", guest, " ".join(actions + (["GetObject"] if "Copy" in name else []))))
-            check(f"{actions} are enough for {name}", status(guest) != 403)
+    for name, actions, status in each_operation(owner, bucket):
+        for action in actions:
+            set_policy(bucket, rule("Allow", guest, "*"), rule("Deny", guest, action))
+            check(f"{name} needs {action}", status(guest) == 403)
+        set_policy(bucket, rule("Allow", guest, " ".join(actions + (["GetObject"] if "Copy" in name else []))))
+        check(f"{actions} are enough for {name}", status(guest) != 403)
 
 
 class Overtaken(Client):

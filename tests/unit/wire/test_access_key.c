@@ -16,6 +16,7 @@ static struct wire_access_key some_key(void)
     key.grants[1] = (struct wire_grant){slice_of_text("logs-*"), WIRE_RIGHT_WRITE};
     key.grants[2] = (struct wire_grant){slice_of_text("photos"), WIRE_RIGHT_OWNER};
     key.grant_count = 3;
+    key.attributes = (struct wire_key_attributes){.policy = slice_of_text("{}"), .expires_ms = 5};
     return key;
 }
 
@@ -37,6 +38,8 @@ START_TEST(a_record_is_read_as_it_was_written)
     ck_assert(slice_equal(read.old_secret, key.old_secret));
     ck_assert_uint_eq(read.created_ms, key.created_ms);
     ck_assert_uint_eq(read.grant_count, 3);
+    ck_assert(slice_equal(read.attributes.policy, key.attributes.policy));
+    ck_assert_uint_eq(read.attributes.expires_ms, 5);
     ck_assert(slice_equal(read.grants[1].bucket, slice_of_text("logs-*")));
     ck_assert_int_eq(read.grants[2].right, WIRE_RIGHT_OWNER);
     buf_unref(bytes);

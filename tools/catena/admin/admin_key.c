@@ -9,11 +9,12 @@
 #include <unistd.h>
 
 #include "base/paused.h"
+#include "base/system/clock.h"
+#include "tools/catena/admin/admin_key_policy.h"
 #include "tools/shared/bucket_document.h"
 #include "tools/shared/json.h"
+#include "tools/shared/key_document.h"
 #include "tools/shared/policy_names.h"
-
-static const char *const right_names[] = {"none", "read", "write", "owner"};
 
 struct grants {
     struct catena_grant *items;
@@ -32,9 +33,10 @@ static enum cli_exit parse_grant(const struct cli *cli, const char *text, size_t
                          "\"%.*s\": BUCKET:read, :write, :owner or :none is required", (int)length,
                          text);
     memcpy(grant.bucket, text, name);
-    for (unsigned right = 0; right < sizeof right_names / sizeof right_names[0]; right++) {
-        size_t size = strlen(right_names[right]);
-        if (length - name - 1 != size || memcmp(colon + 1, right_names[right], size) != 0)
+    for (unsigned right = 0; right <= CATENA_RIGHT_OWNER; right++) {
+        const char *word = key_right_name((enum catena_right)right);
+        size_t size = strlen(word);
+        if (length - name - 1 != size || memcmp(colon + 1, word, size) != 0)
             continue;
         grant.right = (enum catena_right)right;
         grants->items = cli_realloc(grants->items, (grants->count + 1) * sizeof *grants->items);
@@ -184,14 +186,18 @@ static enum cli_exit run_create(struct cli *cli, const struct admin_key_options 
     char secret[130] = ""; /* one more than a good one may have */
     struct grants grants = {0};
     struct catena_access_key key = {0};
+    struct key_settings settings = {0};
     enum cli_exit exit = parse_grants(cli, options, &grants);
+    if (exit == CLI_OK)
+        exit = key_settings_read(cli, &settings);
     if (exit == CLI_OK && options->takes_secret)
         exit = read_secret(cli, secret, sizeof secret - 1);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit == CLI_OK) {
-        enum catena_status status = catena_access_key_create(cli->client, cli->operands[2], secret,
-                                                             grants.items, grants.count, &key);
+        enum catena_status status =
+            catena_access_key_create_with(cli->client, cli->operands[2], secret, grants.items,
+                                          grants.count, &settings.attributes, &key);
         if (status == CATENA_OK)
             exit = print_key(cli, &key, "was made", !options->takes_secret);
         else
@@ -220,19 +226,26 @@ static enum cli_exit run_rotate(struct cli *cli, const struct admin_key_options 
     return exit;
 }
 
-static enum cli_exit run_grant(struct cli *cli, const struct admin_key_options *options)
+/* `grant` and `set`, which differ only in what they print. */
+static enum cli_exit run_update(struct cli *cli, const struct admin_key_options *options)
 {
     struct grants grants = {0};
+    struct key_settings settings = {0};
+    bool is_grant = strcmp(cli->operands[1], "grant") == 0;
     enum cli_exit exit = parse_grants(cli, options, &grants);
-    if (exit == CLI_OK && grants.count == 0)
-        exit = cli_error(cli, CLI_USAGE, "admin key grant: BUCKET:RIGHT is missing");
+    if (exit == CLI_OK)
+        exit = key_settings_read(cli, &settings);
+    if (exit == CLI_OK && grants.count == 0 && settings.which == 0)
+        exit = cli_error(cli, CLI_USAGE, "admin key %s: %s is missing", cli->operands[1],
+                         is_grant ? "BUCKET:RIGHT" : "--policy, --expires, --admin or --grant");
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit == CLI_OK) {
         enum catena_status status =
-            catena_access_key_grant(cli->client, cli->operands[2], grants.items, grants.count);
+            catena_access_key_update(cli->client, cli->operands[2], grants.items, grants.count,
+                                     &settings.attributes, settings.which);
         if (status == CATENA_OK)
-            print_done(cli, "granted");
+            print_done(cli, is_grant ? "granted" : "changed");
         else
             exit = fail(cli, status);
     }
@@ -255,38 +268,43 @@ static enum cli_exit run_revoke(struct cli *cli, const struct admin_key_options 
 
 /* ---- list ---- */
 
-static void print_line(const struct catena_access_key *key)
+static void print_time(const char *before, uint64_t ms)
 {
     char when[32] = "";
-    time_t seconds = (time_t)(key->created_ms / 1000);
+    time_t seconds = (time_t)(ms / 1000);
     struct tm parts;
     if (gmtime_r(&seconds, &parts) != NULL)
         (void)strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &parts);
-    (void)printf("%s  %s ", when, key->id);
+    (void)printf("%s%s", before, when);
+}
+
+static void print_line(const struct catena_key_entry *entry)
+{
+    const struct catena_access_key *key = &entry->key;
+    const struct catena_key_attributes *attributes = entry->attributes;
+    print_time("", key->created_ms);
+    (void)printf("  %s ", key->id);
     for (size_t i = 0; i < key->grant_count; i++)
-        (void)printf(" %s:%s", key->grants[i].bucket, right_names[key->grants[i].right]);
+        (void)printf(" %s:%s", key->grants[i].bucket, key_right_name(key->grants[i].right));
+    (void)printf("%s%s", attributes->is_admin ? " admin" : "",
+                 attributes->policy != NULL ? " policy" : "");
+    if (attributes->expires_ms != 0)
+        print_time(attributes->expires_ms > clock_wall_ms() ? " expires=" : " expired=",
+                   attributes->expires_ms);
+    if (entry->last_used_ms != 0)
+        print_time(" last-used=", entry->last_used_ms);
     (void)printf("\n");
 }
 
-static void print_json(const struct catena_access_keys *keys)
+static void print_json(const struct catena_key_table *keys)
 {
     struct json json;
     json_begin(&json, stdout);
     json_number(&json, "version", keys->version);
     json_array(&json, "access_keys");
     for (size_t i = 0; i < keys->count; i++) {
-        const struct catena_access_key *key = &keys->items[i];
         json_object(&json, NULL);
-        json_text(&json, "access_key", key->id);
-        json_number(&json, "created_ms", key->created_ms);
-        json_array(&json, "grants");
-        for (size_t j = 0; j < key->grant_count; j++) {
-            json_object(&json, NULL);
-            json_text(&json, "bucket", key->grants[j].bucket);
-            json_text(&json, "right", right_names[key->grants[j].right]);
-            json_end(&json);
-        }
-        json_end(&json);
+        key_document_write(&json, &keys->items[i]);
         json_end(&json);
     }
     json_finish(&json);
@@ -295,18 +313,18 @@ static void print_json(const struct catena_access_keys *keys)
 static enum cli_exit run_list(struct cli *cli, const struct admin_key_options *options)
 {
     (void)options;
-    struct catena_access_keys keys = {0};
+    struct catena_key_table keys = {0};
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;
-    enum catena_status status = catena_access_keys_get(cli->client, false, 0, &keys);
+    enum catena_status status = catena_key_table_get(cli->client, false, 0, &keys);
     if (status != CATENA_OK)
         return fail(cli, status);
     if (cli->is_json)
         print_json(&keys);
     for (size_t i = 0; i < keys.count && !cli->is_json; i++)
         print_line(&keys.items[i]);
-    catena_access_keys_release(&keys);
+    catena_key_table_release(&keys);
     return CLI_OK;
 }
 
@@ -321,7 +339,10 @@ enum cli_exit admin_key_run(struct cli *cli, const struct admin_key_options *opt
         {"create", 3, ADMIN_KEY_OPERANDS_MAX, run_create},
         {"list", 2, 2, run_list},
         {"rotate", 3, 3, run_rotate},
-        {"grant", 3, ADMIN_KEY_OPERANDS_MAX, run_grant},
+        {"grant", 3, ADMIN_KEY_OPERANDS_MAX, run_update},
+        {"set", 3, ADMIN_KEY_OPERANDS_MAX, run_update},
+        {"policy", 3, 3, admin_key_policy_run},
+        {"explain", 3, 5, admin_key_explain_run},
         {"revoke", 3, 3, run_revoke},
     };
     const char *name = cli->operand_count < 2 ? "" : cli->operands[1];
@@ -332,8 +353,14 @@ enum cli_exit admin_key_run(struct cli *cli, const struct admin_key_options *opt
             return cli_error(cli, CLI_USAGE, "admin key %s: the access key is missing", name);
         if (cli->operand_count > operations[i].operands_max)
             return cli_error(cli, CLI_USAGE, "admin key %s: too many arguments", name);
+        if (key_settings_are_given(cli) && operations[i].run != run_create &&
+            operations[i].run != run_update)
+            return cli_error(
+                cli, CLI_USAGE,
+                "admin key %s: use `admin key set` for --policy, --expires and --admin", name);
         return operations[i].run(cli, options);
     }
     return cli_error(cli, CLI_USAGE,
-                     "admin key: create, list, rotate, grant, revoke or quota is required");
+                     "admin key: create, list, rotate, grant, set, policy, explain, revoke or "
+                     "quota is required");
 }

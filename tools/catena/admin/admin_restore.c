@@ -163,7 +163,7 @@ static void show_keys(struct review *review, const struct catena_access_keys *ke
         json_text(&review->json, "kind", "keys");
         json_array(&review->json, "access_keys");
     } else if (is_text) {
-        (void)printf("keys: if confirmed, these are valid with the secrets and grants of the "
+        (void)printf("keys: if confirmed, these are valid with the secrets and rights of the "
                      "backup.\n  First revoke, rotate or restrict those that changed after it "
                      "(catena admin key).\n");
     }

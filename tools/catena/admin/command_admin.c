@@ -60,6 +60,12 @@ static const struct cli_option options[] = {
     {"suffix", 0, "TEXT",
      "recover, discard: lost objects of BUCKET go to BUCKET + TEXT (default -recovered)"},
     {"force", 0, NULL, "discard: also delete copies that are corrupt or were not recovered"},
+    {"policy", 0, "FILE", "key create, key set: the key's policy (- = standard input), or none"},
+    {"expires", 0, "TIME",
+     "key create, key set: a duration (90d), a date (2030-01-31), now or never"},
+    {"admin", 0, "on|off", "key create, key set: whether the key may use the admin API"},
+    {"source-ip", 0, "ADDRESS", "key explain: the address that the request comes from"},
+    {"https", 0, NULL, "key explain: the request arrives over TLS"},
 };
 
 static enum cli_exit number_option(const struct cli *cli, int index, uint64_t initial,
@@ -535,6 +541,9 @@ const struct cli_command command_admin = {
         "limit)\n"
         "  key create ID [--grant BUCKET:RIGHT]...  create an S3 access key and print its secret\n"
         "  key list | rotate ID | grant ID BUCKET:RIGHT... | revoke ID\n"
+        "  key set ID [--policy FILE] [--expires TIME] [--admin on|off]  change an access key\n"
+        "  key policy ID                      print the policy of an access key\n"
+        "  key explain ID ACTION [BUCKET[/KEY]]  say whether the key may do this, and why\n"
         "  bucket-public BUCKET on|off        allow or forbid anonymous reads over S3\n"
         "  bucket-quota [BUCKET [SIZE]] [--objects N]  set a bucket's quota (10GiB; none);\n"
         "                                     without a limit: show its usage\n"
@@ -550,7 +559,8 @@ const struct cli_command command_admin = {
         "                                     KIND: all, lifecycle, policy, public or acls;\n"
         "                                     for restore-confirm also keys\n"
         "RIGHT is read, write, owner or none; BUCKET may be * or end with *.\n"
-        "Exit status 3: no such master, node, chain or access key; 4: it exists already.\n",
+        "Exit status 3: no such master, node, chain or access key; 4: it exists already, or (key "
+        "explain) denied.\n",
     .operands_min = 1,
     .operands_max = -1,
     .options = options,

@@ -1,0 +1,164 @@
+#include "tools/catena/admin/admin_key_policy.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/daemon/args.h"
+#include "base/system/clock.h"
+#include "tools/gateway/explain/explain.h"
+#include "tools/gateway/s3/policy/policy_document.h"
+#include "tools/gateway/text/dates.h"
+
+/* ---- options ---- */
+
+static enum cli_exit read_policy(const struct cli *cli, const char *path,
+                                 struct key_settings *settings)
+{
+    bool is_stdin = strcmp(path, "-") == 0;
+    if (is_stdin && cli_value(cli, "secret-stdin") != NULL)
+        return cli_error(cli, CLI_USAGE, "--policy - and --secret-stdin cannot be used together");
+    FILE *file = is_stdin ? stdin : fopen(path, "re");
+    if (file == NULL)
+        return cli_error(cli, CLI_USAGE, "--policy %s: %s", path, strerror(errno));
+    size_t length = fread(settings->policy, 1, sizeof settings->policy - 1, file);
+    int error = ferror(file) != 0 ? errno : 0;
+    if (!is_stdin)
+        (void)fclose(file);
+    if (error != 0)
+        return cli_error(cli, CLI_USAGE, "--policy %s: %s", path, strerror(error));
+    struct gw_policy *policy = NULL;
+    struct gw_policy_problem problem;
+    if (gw_policy_read_identity(slice_of(settings->policy, length), GW_ACCOUNT, &policy,
+                                &problem) != S3_OK)
+        return cli_error(cli, CLI_USAGE, "%s: %s", is_stdin ? "standard input" : path,
+                         problem.text);
+    gw_policy_free(policy);
+    settings->attributes.policy = settings->policy;
+    return CLI_OK;
+}
+
+static enum cli_exit read_expiry(const struct cli *cli, const char *text, uint64_t *ret_ms)
+{
+    uint64_t now_ms = clock_wall_ms();
+    uint64_t duration_us = 0;
+    /* A bare 0 could mean "never" as well as "now". */
+    if (strcmp(text, "now") == 0 || (args_parse_duration(text, &duration_us) && duration_us > 0))
+        *ret_ms = now_ms + duration_us / 1000;
+    else if (!gw_iso_time_parse(text, ret_ms))
+        return cli_error(cli, CLI_USAGE,
+                         "--expires %s: a duration (90d), a time (2030-01-31, "
+                         "2030-01-31T12:00:00Z), now or never is required",
+                         text);
+    else if (*ret_ms < now_ms)
+        return cli_error(
+            cli, CLI_USAGE,
+            "--expires %s: that time has passed; to disable the key, use --expires now", text);
+    return CLI_OK;
+}
+
+static unsigned given_settings(const struct cli *cli)
+{
+    return (cli_value(cli, "policy") != NULL ? CATENA_KEY_POLICY : 0u) |
+           (cli_value(cli, "expires") != NULL ? CATENA_KEY_EXPIRY : 0u) |
+           (cli_value(cli, "admin") != NULL ? CATENA_KEY_ADMIN : 0u);
+}
+
+bool key_settings_are_given(const struct cli *cli)
+{
+    return given_settings(cli) != 0;
+}
+
+enum cli_exit key_settings_read(const struct cli *cli, struct key_settings *ret_settings)
+{
+    const char *policy = cli_value(cli, "policy");
+    const char *expires = cli_value(cli, "expires");
+    const char *admin = cli_value(cli, "admin");
+    enum cli_exit exit = CLI_OK;
+    *ret_settings = (struct key_settings){.attributes = CATENA_KEY_ATTRIBUTES_INIT,
+                                          .which = given_settings(cli)};
+    if (admin != NULL && strcmp(admin, "on") == 0)
+        ret_settings->attributes.is_admin = true;
+    else if (admin != NULL && strcmp(admin, "off") != 0)
+        exit = cli_error(cli, CLI_USAGE, "--admin %s: on or off is required", admin);
+    if (exit == CLI_OK && expires != NULL && strcmp(expires, "never") != 0)
+        exit = read_expiry(cli, expires, &ret_settings->attributes.expires_ms);
+    if (exit == CLI_OK && policy != NULL && strcmp(policy, "none") != 0)
+        exit = read_policy(cli, policy, ret_settings);
+    return exit;
+}
+
+/* ---- commands ---- */
+
+enum cli_exit admin_key_policy_run(struct cli *cli, const struct admin_key_options *options)
+{
+    (void)options;
+    const char *id = cli->operands[2];
+    struct catena_key_table table = {0};
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_key_table_get(cli->client, false, 0, &table);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin key policy");
+    const struct catena_key_entry *entry = catena_key_table_find(&table, id);
+    const char *policy = entry == NULL ? NULL : entry->attributes->policy;
+    if (policy == NULL)
+        exit = cli_error(cli, CLI_NOT_FOUND, "admin key policy %s: %s", id,
+                         entry == NULL ? "no such access key" : "the key has no policy");
+    else
+        (void)printf("%s%s", policy, policy[strlen(policy) - 1] == '\n' ? "" : "\n");
+    catena_key_table_release(&table);
+    return exit;
+}
+
+static enum cli_exit print_explanation(struct cli *cli, const struct gw_explain_request *request,
+                                       const struct gw_explanation *explanation)
+{
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        gw_explanation_write(&json, explanation);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("%s: %s\n", explanation->is_allowed ? "allowed" : "denied",
+                     text_cstr(&explanation->reason));
+        if (explanation->statement_number > 0)
+            (void)printf("  %s\n", text_cstr(&explanation->statement));
+        if (explanation->has_conditions)
+            (void)printf("Conditions were evaluated for %s from %s, without optional headers.\n",
+                         request->is_secure ? "HTTPS" : "HTTP",
+                         request->source_ip == NULL ? "an unknown address" : request->source_ip);
+    }
+    return explanation->is_allowed ? CLI_OK : CLI_CONDITION;
+}
+
+enum cli_exit admin_key_explain_run(struct cli *cli, const struct admin_key_options *options)
+{
+    (void)options;
+    if (cli->operand_count < 4)
+        return cli_error(cli, CLI_USAGE,
+                         "admin key explain: the action is missing, such as s3:GetObject");
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    const char *path = cli->operand_count > 4 ? cli->operands[4] : "";
+    size_t length = strcspn(path, "/");
+    char *bucket = cli_format("%.*s", (int)length, path);
+    const struct gw_explain_request request = {
+        .access_key = cli->operands[2],
+        .action = cli->operands[3],
+        .bucket = bucket,
+        .key = path[length] == '/' ? path + length + 1 : NULL,
+        .source_ip = cli_value(cli, "source-ip"),
+        .is_secure = cli_value(cli, "https") != NULL,
+    };
+    struct gw_explanation explanation;
+    enum catena_status status = gw_explain(cli->client, &request, &explanation);
+    if (status == CATENA_OK)
+        exit = print_explanation(cli, &request, &explanation);
+    else
+        exit = cli_status_error(cli, status, text_cstr(&explanation.reason), "admin key explain");
+    gw_explanation_release(&explanation);
+    free(bucket);
+    return exit;
+}
