@@ -42,7 +42,8 @@ write() { # RELEASE NAME: with its client. New objects and replaced ones of ever
 }
 picture() { # RELEASE: all that its client shows, with versions and times
     "$1/catena" ls --json && "$1/catena" ls -r --json kept && "$1/catena" uploads --json parts &&
-        "$1/catena" admin key list --json
+        "$1/catena" admin key list --json | # attributes that are not set equal those that a release lacks
+        jq 'del(.access_keys[] | .is_admin, .has_policy, .expires_ms, .last_used_ms | select(. == 0 or . == false))'
 }
 whole() { # RELEASE WHEN: as the last picture says, every byte of it
     picture "$1" >"$work/now" || complain "$2: listings"
