@@ -27,6 +27,12 @@ CATENA_API enum catena_status catena_rewrap(struct catena_client *client, const 
                                             const struct catena_op_options *options,
                                             struct catena_info *ret_info);
 
+/* Like catena_bucket_list, but includes buckets that are being deleted. Such a bucket returns if it
+ * is not empty, so a search for the users of a key must not skip it. Works at any feature level. */
+CATENA_API enum catena_status catena_bucket_list_all(struct catena_client *client,
+                                                     struct catena_bucket **ret_buckets,
+                                                     size_t *ret_count);
+
 #ifdef __cplusplus
 }
 #endif

@@ -133,11 +133,11 @@ enum catena_status catena_bucket_history_get(struct catena_client *client, const
 struct names {
     struct catena_bucket *buckets;
     size_t count;
+    bool wants_deleting;
     bool truncated;
     char last[BOUND_BUCKET_NAME_MAX + 1];
 };
 
-/* In name order; those being deleted are not shown. */
 static void take_buckets(struct wait *wait, const struct call_end *end)
 {
     struct names *all = wait->context;
@@ -153,7 +153,7 @@ static void take_buckets(struct wait *wait, const struct call_end *end)
             continue;
         memset(all->last, 0, sizeof all->last);
         memcpy(all->last, info->name.data, info->name.length);
-        if (info->state != WIRE_BUCKET_ACTIVE)
+        if (info->state != WIRE_BUCKET_ACTIVE && !all->wants_deleting)
             continue;
         struct catena_bucket *bucket = &all->buckets[all->count++];
         *bucket = (struct catena_bucket){.created_ms = info->created_ms};
@@ -166,13 +166,13 @@ static int compare_names(const void *a, const void *b)
     return strcmp(((const struct catena_bucket *)a)->name, ((const struct catena_bucket *)b)->name);
 }
 
-enum catena_status catena_bucket_list(struct catena_client *client,
-                                      struct catena_bucket **ret_buckets, size_t *ret_count)
+static enum catena_status list_buckets(struct catena_client *client, bool wants_deleting,
+                                       struct catena_bucket **ret_buckets, size_t *ret_count)
 {
     if (client == NULL || ret_buckets == NULL || ret_count == NULL)
         return fail_text(CATENA_INVALID, "client, ret_buckets and ret_count must not be NULL");
     enum catena_status status = check_may_block(client);
-    struct names all = {0};
+    struct names all = {.wants_deleting = wants_deleting};
     do {
         if (status != CATENA_OK)
             break;
@@ -198,4 +198,16 @@ enum catena_status catena_bucket_list(struct catena_client *client,
     *ret_buckets = all.buckets;
     *ret_count = all.count;
     return succeed();
+}
+
+enum catena_status catena_bucket_list(struct catena_client *client,
+                                      struct catena_bucket **ret_buckets, size_t *ret_count)
+{
+    return list_buckets(client, false, ret_buckets, ret_count);
+}
+
+enum catena_status catena_bucket_list_all(struct catena_client *client,
+                                          struct catena_bucket **ret_buckets, size_t *ret_count)
+{
+    return list_buckets(client, true, ret_buckets, ret_count);
 }

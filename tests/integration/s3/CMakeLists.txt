@@ -15,6 +15,9 @@ integration_script(s3_buckets s3_buckets.sh 200 ${bin})
 integration_script(s3_lifecycle_resume s3_lifecycle_resume.sh 200 long ${bin})
 integration_script(s3_website_level s3_website_level.sh 200 long ${bin})
 
+# Encryption keys.
+integration_script(s3_rekey s3_rekey.sh 300 ${bin})
+
 # Keys, policies and quotas.
 integration_script(admin_keys admin_keys.sh 300 long ${bin})
 integration_script(key_policies key_policies.sh 300 ${bin} 0c545c7) # the last release without them

@@ -11,6 +11,7 @@
 #include "tools/catena/admin/admin_drain.h"
 #include "tools/catena/admin/admin_key.h"
 #include "tools/catena/admin/admin_quota.h"
+#include "tools/catena/admin/admin_rekey.h"
 #include "tools/catena/admin/admin_rescue.h"
 #include "tools/catena/admin/admin_restore.h"
 #include "tools/catena/admin/admin_scrub.h"
@@ -44,7 +45,7 @@ static const struct cli_option options[] = {
     {"replicas", 0, "NUMBER", "init: replicas per chain (default 3)"},
     {"yes", 'y', NULL,
      "confirm chain-restart-from and discard (writes may be lost), set tls-only on (plaintext "
-     "clients are cut off), restore-confirm and restore-discard"},
+     "clients are cut off), rekey, restore-confirm and restore-discard"},
     {"grant", 0, "BUCKET:RIGHT", "key: grant read, write, owner or none; may be repeated"},
     {"secret-stdin", 0, NULL, "key create: read the secret from the first line of standard input"},
     {"keep-old", 0, NULL, "key rotate: the old secret stays valid until the next rotation"},
@@ -54,7 +55,7 @@ static const struct cli_option options[] = {
     {"stop", 0, NULL, "scrub: stop the running scrub"},
     {"rate", 0, "BYTES", "scrub: rate limit per node, in bytes per second, such as 50MiB"},
     {"dry-run", 'n', NULL,
-     "node-drain, chain-restart-from, recover, discard: only show what would be done"},
+     "node-drain, chain-restart-from, recover, discard, rekey: only show what would be done"},
     {"objects", 0, "NUMBER",
      "bucket-quota, key quota: maximum number of objects; 0 or none: no limit"},
     {"suffix", 0, "TEXT",
@@ -66,6 +67,7 @@ static const struct cli_option options[] = {
     {"admin", 0, "on|off", "key create, key set: whether the key may use the admin API"},
     {"source-ip", 0, "ADDRESS", "key explain: the address that the request comes from"},
     {"https", 0, NULL, "key explain: the request arrives over TLS"},
+    {"key-file", 0, "FILE", "rekey: the gateways' encryption keys, the current one first"},
 };
 
 static enum cli_exit number_option(const struct cli *cli, int index, uint64_t initial,
@@ -475,6 +477,7 @@ static const struct {
     {"set", 3, run_set},
     {"scrub", 2, run_scrub},
     {"damaged", 1, admin_damaged_run},
+    {"rekey", 2, admin_rekey_run},
     {"key", ADMIN_KEY_OPERANDS_MAX, run_key},
     {"bucket-public", 3, admin_bucket_public_run},
     {"bucket-quota", 3, run_bucket_quota},
@@ -531,6 +534,8 @@ const struct cli_command command_admin = {
         "more nodes\n"
         "  scrub [NODE] [--wait]              verify all data on the nodes, and repair corruption\n"
         "  damaged                            list corrupt objects by bucket, key and version\n"
+        "  rekey [BUCKET] --key-file FILE     --yes: re-wrap all data keys with the first key;\n"
+        "                                     --dry-run: only count what needs each key\n"
         "  set NAME NUMBER                    change a setting: replicas (1 to 7), write-floor (1 "
         "to 7), rebalance,\n"
         "                                     rebalance-roles, any-replica, tls-only (on or off), "

@@ -4,6 +4,7 @@
 
 #include "base/sealed.h"
 #include "tools/shared/sealed_meta.h"
+#include "tools/shared/wraps.h"
 
 enum { META_VERSION_AT = 3, META_VERSION_PLAIN = 1 };
 
@@ -37,12 +38,12 @@ const char *unseal_problem(struct slice meta)
 }
 
 /* A customer's key may be in the file too: it has no name. */
-static bool find_key(const struct key_ring *ring, const struct sealed *sealed,
+static bool find_key(const struct key_ring *ring, struct slice meta, const struct sealed *sealed,
                      uint8_t key[SEAL_KEY_BYTES])
 {
-    const uint8_t *master = key_ring_find(ring, sealed->key_id);
+    uint8_t wraps[CATENA_META_MAX];
     if (sealed->by == SEALED_BY_MASTER)
-        return master != NULL && seal_unwrap(master, sealed->wrapped, key);
+        return wraps_open(ring, wraps_collect(meta, wraps), key) == WRAPS_OPENED;
     for (size_t i = 0; i < key_ring_count(ring); i++) {
         if (seal_unwrap(key_ring_key(ring, i), sealed->wrapped, key))
             return true;
@@ -74,8 +75,8 @@ static struct seal_run *runs_of_parts(struct cli *cli, const char *bucket, struc
     return NULL;
 }
 
-static const char *why_not(const struct unseal *unseal, const struct sealed *sealed,
-                           uint8_t key[SEAL_KEY_BYTES])
+static const char *why_not(const struct unseal *unseal, struct slice meta,
+                           const struct sealed *sealed, uint8_t key[SEAL_KEY_BYTES])
 {
     bool is_customers = sealed->by == SEALED_BY_CUSTOMER;
     if (unseal == NULL || unseal->ring == NULL)
@@ -83,9 +84,10 @@ static const char *why_not(const struct unseal *unseal, const struct sealed *sea
                               "--key-file FILE, or take it as it is stored with --ciphertext"
                             : "it is encrypted: get and cp decrypt it with --key-file FILE (the "
                               "gateways' keys), or take it as it is stored with --ciphertext";
-    return find_key(unseal->ring, sealed, key) ? NULL
-                                               : "it is encrypted with a key that is not in the "
-                                                 "file of --key-file";
+    return find_key(unseal->ring, meta, sealed, key)
+               ? NULL
+               : "it is encrypted with a key that is not in the "
+                 "file of --key-file";
 }
 
 static struct seal_range cut(struct seal_range wanted, uint64_t size)
@@ -108,7 +110,7 @@ char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *buck
     const struct seal_run *runs = sealed.runs;
     const char *why = "its metadata does not say how it is encrypted: it is corrupt";
     if (sealed_find(slice_of(info->meta, info->meta_length), &sealed))
-        why = why_not(unseal, &sealed, data_key);
+        why = why_not(unseal, slice_of(info->meta, info->meta_length), &sealed, data_key);
     if (why == NULL && sealed.run_count == 0) {
         found = runs_of_parts(cli, bucket, key, info, &sealed.run_count);
         runs = found;

@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "base/features.h"
+#include "base/sealed_wraps.h"
 #include "tools/gateway/object/sink.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/text/encode.h"
@@ -340,21 +341,29 @@ static enum s3_error unwrap_with_customers(const struct encryption *encryption,
                : S3_InvalidRequest;
 }
 
-static enum s3_error unwrap_with_masters(struct s3 *s3, const struct sealed *sealed, uint8_t *key,
+/* Unlike wraps_open, this decrypts outside keys_mutex, which every request needs. */
+static enum s3_error unwrap_with_masters(struct s3 *s3, const struct gw_meta *meta, uint8_t *key,
                                          const char **ret_detail)
 {
     uint8_t wrapping[SEAL_KEY_BYTES];
     uint8_t id[SEAL_KEY_ID_BYTES];
     char name[2 * SEAL_KEY_ID_BYTES + 1];
-    gw_hex_encode(sealed->key_id, sizeof sealed->key_id, name);
-    if (!take_master_key(s3->gateway, sealed->key_id, wrapping, id)) {
+    bool has_key = false;
+    bool is_good = false;
+    for (size_t at = 0; at < meta->wraps_length && !is_good; at += SEALED_WRAP_BYTES) {
+        if (!take_master_key(s3->gateway, meta->wraps + at, wrapping, id))
+            continue;
+        has_key = true;
+        is_good = seal_unwrap(wrapping, meta->wraps + at + SEAL_KEY_ID_BYTES, key);
+    }
+    explicit_bzero(wrapping, sizeof wrapping);
+    if (!has_key) {
         *ret_detail = "The object is encrypted, and this gateway does not have the key: add it to "
                       "the file of --encryption-keys.";
+        gw_hex_encode(meta->sealed->key_id, sizeof meta->sealed->key_id, name);
         s3_name(s3, "EncryptionKey", name);
         return S3_NotImplemented;
     }
-    bool is_good = seal_unwrap(wrapping, sealed->wrapped, key);
-    explicit_bzero(wrapping, sizeof wrapping);
     *ret_detail = "The object's data key is damaged.";
     return is_good ? S3_OK : S3_InternalError;
 }
@@ -378,7 +387,7 @@ enum s3_error encryption_find_key(struct s3 *s3, const struct gw_meta *meta,
         error = unwrap_with_customers(encryption, meta->sealed, side, key == NULL ? unused : key,
                                       ret_detail);
     else if (meta->is_sealed && key != NULL)
-        error = unwrap_with_masters(s3, meta->sealed, key, ret_detail);
+        error = unwrap_with_masters(s3, meta, key, ret_detail);
     explicit_bzero(unused, sizeof unused);
     if (error == S3_OK)
         *ret_detail = NULL;

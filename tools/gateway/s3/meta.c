@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/sealed.h"
 #include "tools/gateway/text/encode.h"
+#include "tools/shared/wraps.h"
 
 const char *const gw_content_headers[GW_CONTENT_COUNT] = {
     "Content-Type",     "Cache-Control",    "Content-Disposition",
@@ -171,6 +172,7 @@ void gw_meta_release(struct gw_meta *meta)
     free(meta->user);
     free(meta->redirect);
     free(meta->sealed);
+    free(meta->wraps);
     *meta = (struct gw_meta){0};
 }
 
@@ -340,6 +342,10 @@ void gw_meta_decode(struct slice blob, uint64_t checksum, uint64_t epoch, uint64
     struct slice bytes;
     while (gw_records_next(blob, &offset, &tag, &bytes))
         take_record(ret_meta, tag, bytes);
+    if (ret_meta->sealed != NULL) {
+        ret_meta->wraps = gw_zalloc(blob.length);
+        ret_meta->wraps_length = wraps_collect(blob, ret_meta->wraps).length;
+    }
     ret_meta->lacks_etag = ret_meta->etag[0] == '\0';
     if (ret_meta->lacks_etag)
         gw_etag_derive(checksum, epoch, lsn, ret_meta->etag);

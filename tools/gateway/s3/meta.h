@@ -46,6 +46,9 @@ struct gw_meta {
     bool is_public;            /* everybody may read it, where ACLs of objects count */
     bool is_sealed;            /* stored encrypted */
     struct sealed *sealed;     /* NULL though is_sealed: damaged */
+    /* All wraps of the data key (tools/shared/wraps.h). Only decoded: the head keeps them (R74). */
+    uint8_t *wraps;
+    size_t wraps_length;
     /* Of an upload, until its completion. That of an object is no metadata: its chain keeps it. */
     struct catena_protection protection;
 };

@@ -1,0 +1,357 @@
+/* Passes over all versions re-wrap them, and a last pass only counts. The report therefore
+ * describes what the cluster stores, not what this command believes it has written. */
+#include "tools/catena/admin/admin_rekey.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+
+#include "tools/catena/admin/rekey_count.h"
+#include "tools/catena/common/name.h"
+#include "tools/catena/common/progress.h"
+#include "tools/catena/common/unseal.h"
+
+enum {
+    PAGE_ITEMS = 1000,
+    THREADS_MAX = 32,
+    WRITING_PASSES_MAX = 3,
+    WARNINGS_MAX = 20,
+    PROGRESS_MS = 10000
+};
+_Static_assert((int)CATENA_WRAP_BYTES == SEALED_WRAP_BYTES, "the library takes these wraps");
+
+struct job {
+    const struct catena_version_item *item;
+    uint8_t wrap[SEALED_WRAP_BYTES];
+    bool only_if_unlocked; /* the version has this wrap, and is to lose its others */
+    bool is_written;
+    enum catena_status status;
+    char *error; /* with a status other than CATENA_OK */
+};
+
+struct rekey {
+    struct cli *cli;
+    const struct key_ring *ring;
+    const char *only_bucket; /* NULL: all buckets */
+    uint64_t time_ms;        /* the cluster's committed time at the start */
+    uint64_t rewrapped;
+    uint64_t progress_ms;
+    unsigned warnings;
+
+    /* The current pass. */
+    bool is_writing;
+    const char *bucket;
+    uint64_t listed;
+    bool had_conflict; /* another writer changed a version between its listing and its re-wrap */
+    struct rekey_count count;
+
+    /* The current page. Each job belongs to the thread that drew its index. */
+    struct job jobs[PAGE_ITEMS];
+    size_t job_count;
+    atomic_size_t next_job;
+};
+
+static void warn(struct rekey *rekey, struct slice key, const char *kind, const char *id,
+                 const char *problem)
+{
+    if (rekey->warnings > WARNINGS_MAX)
+        return;
+    if (rekey->warnings++ == WARNINGS_MAX) {
+        cli_warn(rekey->cli, "further versions and uploads are only counted");
+        return;
+    }
+    struct text name;
+    text_init(&name);
+    text_append_escaped(&name, key);
+    cli_warn(rekey->cli, "%s/%s, %s %s: %s", rekey->bucket, text_cstr(&name), kind, id, problem);
+    text_release(&name);
+}
+
+static void warn_of_version(struct rekey *rekey, const struct catena_version_item *item,
+                            const char *problem)
+{
+    char id[CATENA_ID_TEXT_SIZE];
+    warn(rekey, slice_of(item->key, item->key_length), "version", catena_id_format(item->id, id),
+         problem);
+}
+
+/* ---- re-wrapping one page ---- */
+
+static enum catena_status run_job(const struct rekey *rekey, struct job *job)
+{
+    const struct catena_version_item *item = job->item;
+    struct catena_client *client = rekey->cli->client;
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    enum catena_status status;
+    options.id = item->id;
+    if (job->only_if_unlocked) {
+        struct catena_info info;
+        status = catena_stat(client, rekey->bucket, item->key, item->key_length, &options, &info);
+        struct catena_protection protection = catena_info_protection(&info);
+        catena_info_release(&info);
+        if (status != CATENA_OK || protection.legal_hold || protection.until_ms > rekey->time_ms)
+            return status;
+    }
+    options.condition = CATENA_IF_VERSION;
+    options.version = item->version;
+    status = catena_rewrap(client, rekey->bucket, item->key, item->key_length, job->wrap, &options,
+                           NULL);
+    job->is_written = status == CATENA_OK;
+    return status;
+}
+
+static bool is_fatal(enum catena_status status)
+{
+    return status != CATENA_OK && status != CATENA_CONDITION_FAILED && status != CATENA_NO_KEY &&
+           status != CATENA_NO_BUCKET && status != CATENA_TOO_LARGE && status != CATENA_CORRUPT;
+}
+
+static void *work(void *context)
+{
+    struct rekey *rekey = context;
+    size_t index;
+    while ((index = atomic_fetch_add(&rekey->next_job, 1)) < rekey->job_count) {
+        struct job *job = &rekey->jobs[index];
+        job->status = run_job(rekey, job);
+        if (job->status != CATENA_OK)
+            job->error = cli_format("%s", catena_error_text());
+        if (is_fatal(job->status))
+            atomic_store(&rekey->next_job, rekey->job_count);
+    }
+    return NULL;
+}
+
+static enum cli_exit run_jobs(struct rekey *rekey)
+{
+    pthread_t threads[THREADS_MAX];
+    size_t started = 0;
+    atomic_store(&rekey->next_job, 0);
+    while (started < THREADS_MAX && started + 1 < rekey->job_count &&
+           pthread_create(&threads[started], NULL, work, rekey) == 0)
+        started++;
+    (void)work(rekey);
+    while (started > 0)
+        (void)pthread_join(threads[--started], NULL);
+
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < rekey->job_count; i++) {
+        struct job *job = &rekey->jobs[i];
+        rekey->rewrapped += job->is_written;
+        if (job->status == CATENA_CONDITION_FAILED)
+            rekey->had_conflict = true;
+        else if (job->status == CATENA_TOO_LARGE || job->status == CATENA_CORRUPT)
+            warn_of_version(rekey, job->item, job->error);
+        else if (is_fatal(job->status) && exit == CLI_OK)
+            exit = cli_status_error(rekey->cli, job->status, job->error,
+                                    "admin rekey is incomplete, so keep all keys and run it again");
+        free(job->error);
+    }
+    rekey->job_count = 0;
+    return exit;
+}
+
+/* ---- one pass ---- */
+
+static enum cli_exit listing_failed(const struct rekey *rekey, enum catena_status status)
+{
+    if (status == CATENA_NO_BUCKET && rekey->only_bucket == NULL) /* deleted since the pass began */
+        return CLI_OK;
+    return cli_status_error(rekey->cli, status, NULL,
+                            "admin rekey is incomplete, so keep all keys");
+}
+
+static void take_version(struct rekey *rekey, const struct catena_version_item *item)
+{
+    struct job job = {.item = item};
+    enum rekey_state state =
+        rekey_count_add(&rekey->count, slice_of(item->meta, item->meta_length), false, job.wrap);
+    job.only_if_unlocked = state == REKEY_OLD_WRAPS;
+    if (rekey->is_writing && (state == REKEY_OLD_KEY || state == REKEY_OLD_WRAPS))
+        rekey->jobs[rekey->job_count++] = job;
+    else if (!rekey->is_writing && state == REKEY_UNKNOWN_KEY)
+        warn_of_version(rekey, item, "its encryption key is not in the file");
+    else if (!rekey->is_writing && state == REKEY_CORRUPT)
+        warn_of_version(rekey, item, "its wrapped data key is corrupt");
+}
+
+static void show_progress(struct rekey *rekey)
+{
+    if (rekey->cli->is_json || clock_ms() - rekey->progress_ms < PROGRESS_MS)
+        return;
+    rekey->progress_ms = clock_ms();
+    cli_note(rekey->cli, "%s %s: %" PRIu64 " versions listed, %" PRIu64 " re-wrapped",
+             rekey->is_writing ? "re-wrapping" : "counting", rekey->bucket, rekey->listed,
+             rekey->rewrapped);
+}
+
+static enum cli_exit scan_versions(struct rekey *rekey)
+{
+    char after[NAME_KEY_BYTES_MAX];
+    struct catena_versions_options options = CATENA_VERSIONS_OPTIONS_INIT;
+    options.after_key = after;
+    options.limit = PAGE_ITEMS;
+    options.want_meta = true;
+    enum cli_exit exit = CLI_OK;
+    for (bool has_more = true; has_more && exit == CLI_OK;) {
+        struct catena_versions page;
+        enum catena_status status =
+            catena_versions_list(rekey->cli->client, rekey->bucket, &options, &page);
+        if (status != CATENA_OK)
+            return listing_failed(rekey, status);
+        for (size_t i = 0; i < page.count; i++) {
+            const struct catena_version_item *item = &page.items[i];
+            take_version(rekey, item);
+            memcpy(after, item->key, item->key_length);
+            options.after_key_length = item->key_length;
+            options.after_place = item->place;
+        }
+        exit = run_jobs(rekey);
+        rekey->listed += page.count;
+        has_more = page.truncated;
+        catena_versions_release(&page);
+        show_progress(rekey);
+    }
+    return exit;
+}
+
+static enum cli_exit count_uploads(struct rekey *rekey)
+{
+    char after[NAME_KEY_BYTES_MAX] = "";
+    size_t after_length = 0;
+    struct catena_upload_id after_upload = {0};
+    for (bool has_more = true; has_more;) {
+        struct catena_upload_list page;
+        enum catena_status status =
+            catena_multipart_list(rekey->cli->client, rekey->bucket, NULL, 0, after, after_length,
+                                  after_upload, NULL, PAGE_ITEMS, &page);
+        if (status != CATENA_OK)
+            return listing_failed(rekey, status);
+        for (size_t i = 0; i < page.count; i++) {
+            const struct catena_upload_item *item = &page.items[i];
+            uint8_t unused[SEALED_WRAP_BYTES];
+            char id[CATENA_UPLOAD_TEXT_SIZE];
+            if (rekey_count_add(&rekey->count, slice_of(item->meta, item->meta_length), true,
+                                unused) != REKEY_DONE)
+                warn(rekey, slice_of(item->key, item->key_length), "upload",
+                     catena_upload_format(item->upload, id),
+                     "it does not use the current key; complete or abort it (catena uploads)");
+            memcpy(after, item->key, item->key_length);
+            after_length = item->key_length;
+            after_upload = item->upload;
+        }
+        has_more = page.truncated;
+        catena_upload_list_release(&page);
+    }
+    return CLI_OK;
+}
+
+/* Uploads come first: one that completes in between is then counted twice, rather than never. */
+static enum cli_exit scan_bucket(struct rekey *rekey, const char *bucket)
+{
+    rekey->bucket = bucket;
+    enum cli_exit exit = rekey->is_writing ? CLI_OK : count_uploads(rekey);
+    return exit == CLI_OK ? scan_versions(rekey) : exit;
+}
+
+static enum cli_exit run_pass(struct rekey *rekey, bool is_writing)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    rekey->is_writing = is_writing;
+    rekey->listed = 0;
+    rekey->had_conflict = false;
+    rekey_count_init(&rekey->count, rekey->ring);
+    if (rekey->only_bucket != NULL)
+        return scan_bucket(rekey, rekey->only_bucket);
+    enum catena_status status = catena_bucket_list_all(rekey->cli->client, &buckets, &count);
+    enum cli_exit exit = status == CATENA_OK ? CLI_OK : listing_failed(rekey, status);
+    for (size_t i = 0; i < count && exit == CLI_OK; i++)
+        exit = scan_bucket(rekey, buckets[i].name);
+    free(buckets);
+    return exit;
+}
+
+/* ---- the command ---- */
+
+static enum cli_exit rewrap_all(struct rekey *rekey)
+{
+    struct catena_cluster *cluster = NULL;
+    enum catena_status status = catena_cluster_get(rekey->cli->client, &cluster);
+    if (status != CATENA_OK)
+        return cli_status_error(rekey->cli, status, NULL, "admin rekey");
+    rekey->time_ms = cluster->time_ms;
+    catena_cluster_free(cluster);
+    enum cli_exit exit = run_pass(rekey, true);
+    for (unsigned i = 1; i < WRITING_PASSES_MAX && exit == CLI_OK && rekey->had_conflict; i++)
+        exit = run_pass(rekey, true);
+    return exit;
+}
+
+static enum cli_exit report(const struct rekey *rekey)
+{
+    const struct cli *cli = rekey->cli;
+    uint64_t remaining = rekey_count_remaining(&rekey->count);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_number(&json, "rewrapped", rekey->rewrapped);
+        rekey_count_write(&rekey->count, &json);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("versions re-wrapped: %" PRIu64 "\n", rekey->rewrapped);
+        rekey_count_print(&rekey->count);
+    }
+    (void)fflush(stdout);
+    if (rekey->only_bucket != NULL)
+        cli_warn(cli, "only the bucket %s was counted; other buckets may need any key",
+                 rekey->only_bucket);
+    if (rekey->count.corrupt > 0)
+        return cli_error(cli, CLI_CORRUPT,
+                         "versions and uploads with a corrupt data key: %" PRIu64
+                         "; keep all keys until these are replaced or deleted",
+                         rekey->count.corrupt);
+    if (remaining > 0)
+        return cli_error(cli, CLI_DEGRADED,
+                         "versions and uploads that need a key other than the first: %" PRIu64
+                         "; do not remove those keys",
+                         remaining);
+    return CLI_OK;
+}
+
+enum cli_exit admin_rekey_run(struct cli *cli)
+{
+    const char *key_file = cli_value(cli, "key-file");
+    bool is_dry_run = cli_value(cli, "dry-run") != NULL;
+    if (key_file == NULL)
+        return cli_error(
+            cli, CLI_USAGE,
+            "admin rekey: --key-file FILE is required: the gateways' --encryption-keys file");
+    if (!is_dry_run && cli_value(cli, "yes") == NULL)
+        return cli_error(
+            cli, CLI_USAGE,
+            "admin rekey: afterwards only the first key of %s opens the encrypted objects. Add "
+            "--yes once every gateway has that key and it is backed up, or --dry-run to count only",
+            key_file);
+    (void)prctl(PR_SET_DUMPABLE, 0); /* a core dump would hold the keys */
+    struct unseal keys;
+    enum cli_exit exit = unseal_init(cli, key_file, NULL, &keys);
+    if (exit != CLI_OK)
+        return exit;
+    struct rekey *rekey = memset(cli_alloc(sizeof *rekey), 0, sizeof *rekey);
+    rekey->cli = cli;
+    rekey->ring = keys.ring;
+    rekey->only_bucket = cli->operand_count > 1 ? cli->operands[1] : NULL;
+    rekey->progress_ms = clock_ms();
+    exit = cli_open(cli);
+    if (exit == CLI_OK && !is_dry_run)
+        exit = rewrap_all(rekey);
+    if (exit == CLI_OK)
+        exit = run_pass(rekey, false);
+    if (exit == CLI_OK)
+        exit = report(rekey);
+    free(rekey);
+    key_ring_free(keys.ring);
+    return exit;
+}
