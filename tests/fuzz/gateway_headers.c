@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/bucket_name.h"
+#include "base/sealed_wraps.h"
 #include "tests/fuzz/fuzz.h"
 #include "tools/gateway/s3/condition.h"
 #include "tools/gateway/s3/meta.h"
@@ -129,6 +130,34 @@ static void try_meta(struct slice blob)
     free(again);
 }
 
+/* Whatever records an encrypted version has, replicas accept what the head makes of them (R74). */
+static void try_wraps(struct slice records)
+{
+    static const uint8_t sealed[META_SEALED_SIZE_OFFSET] = {SEALED_BY_MASTER};
+    static const uint8_t new_wrap[SEALED_WRAP_BYTES] = {1};
+    uint8_t in[GW_META_BYTES_MAX];
+    uint8_t out[GW_META_BYTES_MAX];
+    struct gw_record_writer writer;
+    gw_records_begin(&writer, in);
+    gw_records_seal(&writer);
+    gw_records_put(&writer, GW_RECORD_SEALED, slice_of(sealed, sizeof sealed), slice_of(NULL, 0));
+    while (records.length >= 2 && records.data[1] <= records.length - 2) {
+        size_t length = records.data[1];
+        gw_records_put(&writer, records.data[0] % 16u, slice_of(records.data + 2, length),
+                       slice_of(NULL, 0));
+        records = slice_of(records.data + 2 + length, records.length - 2 - length);
+    }
+    struct slice meta = slice_of(in, writer.length);
+    struct slice wrap = slice_of(new_wrap, sizeof new_wrap);
+    struct slice added = sealed_wraps_add(meta, wrap, out);
+    PRE(added.length == 0 || meta_keeps_content(meta, added));
+    try_meta(added);
+    PRE(meta_keeps_content(meta, sealed_wraps_inherit(meta, meta, out)));
+    struct slice primary;
+    PRE(sealed_wraps_primary(sealed_wraps_replace(meta, wrap, out), &primary));
+    PRE(slice_equal(primary, wrap));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = gw_copy_bytes(data, size);
@@ -139,6 +168,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     try_query_and_route(text);
     try_policy(text);
     try_meta(slice_of(data, size));
+    try_wraps(slice_of(data, size));
     free(text);
     return 0;
 }

@@ -383,10 +383,14 @@ static void make_unguarded(struct wire_message *message)
 {
     if (message->type == WIRE_PUT) {
         message->u.put.lock.length = 0;
+        if (message->u.put.step != WIRE_PUT_VALUE || !message->u.put.is_null)
+            message->u.put.source_id.length = 0;
         if (message->u.put.step != WIRE_PUT_PROTECT)
             message->u.put.protection = 0;
     } else if (message->type == WIRE_DELETE) {
         message->u.delete.lock.length = 0;
+        if (!message->u.delete.is_null)
+            message->u.delete.source_id.length = 0;
     } else if (message->type == WIRE_LOCK && message->u.lock.step == WIRE_LOCK_RENEW) {
         message->u.lock.session = 0;
     } else if (message->type == WIRE_FORWARD) {

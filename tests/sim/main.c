@@ -479,7 +479,7 @@ static int usage(void)
         "     --drains: nodes are drained and come again in every world\n"
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
         "     --versions: a bucket keeps versions in every world\n"
-        "     --topic retention|history|locks|appends: that workload in every world\n"
+        "     --topic retention|history|locks|appends|imports: that workload in every world\n"
         "     --ledger FILE: append what was hit by what\n"
         "     --coverage FILE: append the cells of features and events reached; - prints them\n"
         "     --corrupt-records: records in use get corrupt too, or unreadable\n"

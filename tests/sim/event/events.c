@@ -108,6 +108,8 @@ static enum coverage_feature feature_of(const struct cl_submit *submit)
         return COVERAGE_LOCKS;
     if (submit->step == WIRE_PUT_APPEND)
         return COVERAGE_APPENDS;
+    if (submit->source_id.length > 0)
+        return COVERAGE_IMPORTS;
     if (submit->protection != 0)
         return COVERAGE_OBJECT_LOCK;
     if (!id128_is_none(submit->multi))

@@ -20,7 +20,7 @@ struct topic {
     void (*release)(void);
 };
 
-extern const struct topic topic_retention, topic_history, topic_locks, topic_appends;
+extern const struct topic topic_retention, topic_history, topic_locks, topic_appends, topic_imports;
 
 /* ---- for main.c and workload.c ---- */
 

@@ -27,7 +27,8 @@
     X(WATCHES, "watches")                                                                          \
     X(QUOTAS, "quotas")                                                                            \
     X(LIFECYCLE, "lifecycle")                                                                      \
-    X(ENCRYPTION, "encryption")
+    X(ENCRYPTION, "encryption")                                                                    \
+    X(IMPORTS, "imports")
 
 #define COVERAGE_EVENT_LIST(X)                                                                     \
     X(FAILOVER, "failover")                                                                        \

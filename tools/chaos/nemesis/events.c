@@ -43,10 +43,13 @@ static const struct {
     {"s3.encrypt", COVERAGE_ENCRYPTION},
 };
 
+/* Only the simulator has a workload of imports. */
+#define CHAOS_FEATURES (COVERAGE_ALL_FEATURES & ~COVERAGE_BIT(COVERAGE_IMPORTS))
+
 /* Re-creating a bucket affects that bucket alone. What counts is therefore not the workloads, but
  * the features that nemesis/bucket_recreated.c uses in its bucket. */
 static const uint32_t recreated_features =
-    COVERAGE_ALL_FEATURES & ~(COVERAGE_BIT(COVERAGE_LIFECYCLE) | COVERAGE_BIT(COVERAGE_ENCRYPTION));
+    CHAOS_FEATURES & ~(COVERAGE_BIT(COVERAGE_LIFECYCLE) | COVERAGE_BIT(COVERAGE_ENCRYPTION));
 
 bool event_of(const struct nemesis *nemesis, enum coverage_event *ret_event)
 {
@@ -89,7 +92,7 @@ static uint32_t features_used(const struct book *book, const struct fault *fault
 
 void events_count(const struct book *book, const struct faults *faults, struct coverage *ret_table)
 {
-    coverage_init(ret_table, COVERAGE_ALL_FEATURES, COVERAGE_ALL_EVENTS);
+    coverage_init(ret_table, CHAOS_FEATURES, COVERAGE_ALL_EVENTS);
     for (uint32_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->items[i];
         uint32_t used = fault->events_count == 0 ? 0 : features_used(book, fault);
