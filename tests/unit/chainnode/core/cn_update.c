@@ -90,6 +90,7 @@ static void set_chunks(struct wire_forward *flat)
 static void set_version(struct sample *sample)
 {
     sample->update.version_id = sample->flat.current = version;
+    sample->update.source_id = sample->flat.source_id = slice_of_text("source");
 }
 
 static void set_value(struct sample *sample, struct cn_value *value)
@@ -377,6 +378,7 @@ START_TEST(a_refusal_keeps_the_fields_of_its_request_and_refers_to_nothing)
     sample.flat.outcome = ERR_UPLOAD_GONE;
     sample.flat.kind = WIRE_ENTRY_NOTE;
     sample.flat.meta = slice_of(NULL, 0);
+    sample.flat.source_id = slice_of(NULL, 0);
     struct cn_entry *note = cn_entry_new_note(&sample.update, NULL);
     struct cn_entry *loaded = stored_and_loaded(note);
     assert_entry_is(note, &sample.flat);
