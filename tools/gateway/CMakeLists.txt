@@ -42,4 +42,17 @@ catena_sources(sources state lifecycle response auth notify admin object ops)
 list(REMOVE_ITEM sources ${tables})
 add_executable(catena-gateway main.c options.c service.c page_files.c ${sources})
 target_link_libraries(catena-gateway PRIVATE catena_gateway_explain catena_gateway_http catena_gateway_md5 catena_gateway_tables catena_static PkgConfig::CURL)
+
+# The admin API, with its OpenAPI document.
+catena_sources(sources api)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)
+file(READ api/openapi.json openapi HEX)
+string(REGEX REPLACE "(..)" "0x\\1," openapi "${openapi}")
+file(CONFIGURE OUTPUT openapi.c CONTENT [[
+#include "base/slice.h"
+static const uint8_t bytes[] = {@openapi@};
+const struct slice gw_openapi_json = {bytes, sizeof bytes};
+]])
+target_sources(catena-gateway PRIVATE ${sources} ${CMAKE_CURRENT_BINARY_DIR}/openapi.c)
+
 install(TARGETS catena-gateway COMPONENT server)

@@ -11,9 +11,10 @@
 #include "base/daemon/daemon.h"
 #include "base/system/clock.h"
 #include "base/tls/tls.h"
-#include "tools/gateway/admin/admin.h"
 #include "tools/gateway/admin/capacity.h"
 #include "tools/gateway/admin/overview.h"
+#include "tools/gateway/api/api.h"
+#include "tools/gateway/api/operator.h"
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
 #include "tools/gateway/notify/notifier.h"
 #include "tools/gateway/object/encryption.h"
@@ -35,6 +36,7 @@
 enum {
     ADMIN_THREADS = 1,
     ADMIN_WORKERS = 8,
+    API_WORKERS = 4,
     ADMIN_CONNECTIONS = 64,
     PEM_BYTES_MAX = 1 << 20,
     FILES_KEPT = 2048, /* for connections to nodes and masters */
@@ -55,6 +57,7 @@ struct daemon {
     struct gw_pool *bulk_pool;
     struct gw_pool *turn_pool;
     struct gw_pool *admin_pool;
+    struct gw_pool *api_pool; /* NULL without --admin-api */
     struct http_server *server;
     struct http_server *admin;
     struct http_server *website; /* NULL without --website-listen */
@@ -173,12 +176,27 @@ static bool open_cluster(struct daemon *daemon, struct text *error)
     return false;
 }
 
+/* As catena_options.certificate takes it. */
+static const char *identity_path(const struct options *options)
+{
+    return options->identity[0] == '\0' ? getenv("CATENA_CERTIFICATE") : options->identity;
+}
+
+static bool open_api(struct daemon *daemon, struct text *error)
+{
+    const struct options *options = &daemon->options;
+    const char *path = options->admin_certificate;
+    if (!options->has_admin_api)
+        return true;
+    daemon->gateway.api = api_operator_new(path[0] == '\0' ? identity_path(options) : path,
+                                           (uint32_t)(options->timeout_us / 1000), error);
+    return daemon->gateway.api != NULL;
+}
+
 /* The library has its own, and reads it again by itself: this one tells people about the file. */
 static bool open_identity(struct daemon *daemon, struct text *error)
 {
-    const char *path = daemon->options.identity;
-    if (path[0] == '\0')
-        path = getenv("CATENA_CERTIFICATE");
+    const char *path = identity_path(&daemon->options);
     if (path == NULL || path[0] == '\0')
         return true;
     daemon->gateway.identity = tls_new(path, TLS_DIAL, error);
@@ -240,7 +258,9 @@ static bool start_admin_threads(struct daemon *daemon)
     if (daemon->options.admin_listen[0] == '\0')
         return true;
     gateway->capacity = gw_capacity_start(gateway->client, gw_known_directory(daemon->known));
-    return gateway->capacity != NULL;
+    if (gateway->api != NULL)
+        daemon->api_pool = gw_pool_new(API_WORKERS);
+    return gateway->capacity != NULL && (gateway->api == NULL || daemon->api_pool != NULL);
 }
 
 static bool open_audit(struct daemon *daemon, struct text *error)
@@ -335,11 +355,10 @@ static bool start_admin(struct daemon *daemon, struct http_options http, struct 
     daemon->gateway.port = port_of(daemon->server);
     daemon->gateway.address = http_server_address(daemon->server);
     http.address = options->admin_listen;
-    http.callbacks = &gw_admin;
+    http.callbacks = &gw_api;
     http.pool = daemon->admin_pool;
-    http.bulk_pool = NULL;
+    http.bulk_pool = daemon->api_pool;
     http.turn_pool = NULL;
-    http.proxies = NULL;
     http.threads = ADMIN_THREADS;
     http.connections_max = ADMIN_CONNECTIONS;
     if (!options->is_admin_tls) {
@@ -374,7 +393,7 @@ static bool start(struct daemon *daemon, struct text *error)
 {
     const struct options *options = &daemon->options;
     struct pems pems;
-    if (!load_options(daemon, error) || !open_audit(daemon, error) ||
+    if (!load_options(daemon, error) || !open_audit(daemon, error) || !open_api(daemon, error) ||
         !open_cluster(daemon, error) || !open_identity(daemon, error))
         return false;
     daemon->gateway.overview = gw_overview_new(&daemon->gateway);
@@ -502,6 +521,7 @@ static void reload(struct daemon *daemon)
 static bool has_requests(const struct daemon *daemon)
 {
     return http_server_active(daemon->server) > 0 ||
+           atomic_load(&daemon->gateway.api_changes) > 0 ||
            (daemon->website != NULL && http_server_active(daemon->website) > 0);
 }
 
@@ -551,6 +571,8 @@ static void stop(struct daemon *daemon)
     gw_pool_free(daemon->turn_pool);
     gw_pool_free(daemon->admin_pool);
     gw_key_uses_stop(gateway->key_uses);
+    gw_pool_free(daemon->api_pool);
+    api_operator_free(gateway->api);
     gw_keys_refresh_stop(daemon->keys_refresh);
     gw_bucket_configs_stop(gateway);
     gw_bucket_usage_free(gateway->usage);

@@ -35,6 +35,11 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
          "additional host names for the admin page, such as a proxy's; *: any"},
         {"admin-tls", ARGS_BOOL, &options->is_admin_tls, "false", 0, 0, false, NULL,
          "use HTTPS on the admin port too, with the certificate of --tls-cert"},
+        {"admin-api", ARGS_BOOL, &options->has_admin_api, "false", 0, 0, false, NULL,
+         "serve the admin API on the admin port, to access keys with the admin right"},
+        {"admin-certificate", ARGS_STRING, &options->admin_certificate, "", 0, 4096, false, "FILE",
+         "operator's certificate for --admin-api; required if the gateway uses a cluster "
+         "certificate"},
         {"public-url", ARGS_STRING, &options->public_url, "", 0, 255, false, "URL",
          "address at which users reach S3, such as a proxy's; the console uses it for share links"},
         {"tls-cert", ARGS_STRING, &options->certificate, "", 0, 4096, false, "FILE",
@@ -125,6 +130,8 @@ bool options_check(const struct options *options, struct text *error)
         text_append(error, "--tls-cert and --tls-key must be given together");
     else if (options->is_admin_tls && !has_certificate)
         text_append(error, "--admin-tls needs --tls-cert and --tls-key");
+    else if (options->has_admin_api && options->admin_listen[0] == '\0')
+        text_append(error, "--admin-api needs --admin-listen");
     else if (options->website_domain[0] != '\0' && options->website_listen[0] == '\0')
         text_append(error, "--website-domain needs --website-listen");
     else if (options->public_url[0] != '\0' &&

@@ -13,6 +13,7 @@ struct options {
     const char *listen;
     const char *admin_listen;
     const char *admin_hosts;
+    const char *admin_certificate;
     const char *public_url;
     const char *website_listen;
     const char *website_domain;
@@ -28,6 +29,7 @@ struct options {
     const char *audit_log;
     const char *notify_targets;
     bool is_admin_tls;
+    bool has_admin_api;
     bool is_audit_required;
     bool reads_directly;
     bool is_region_strict;

@@ -289,6 +289,34 @@ case_discovery() {
     stop first
 }
 
+# The manual's example, with a generated root key and the server's own certificates.
+case_admin_api() {
+    local example
+    example=$(sed -n '/^    api() {/,/^$/p' "$repository/docs/admin-api.md")
+    serve d
+    CATENA_ROOT_SECRET=$(sed -n 's/^secret: //p' out) must bash -ec "$example"
+    must grep 'event=admin_change .*operation=CreateKey key="admin" target="app"' log
+    refused 1 "needs an operator's certificate" catena-gateway --admin-api --certificate d/host/gateway.pem
+    stop server
+}
+
+case_admin_right() {
+    local -x CATENA_ROOT_SECRET=root-secret CATENA_ACCESS_KEYS='app app-secret *:owner'
+    answers() { [ "$(http --aws-sigv4 aws:amz:us-east-1:s3 -u "$2" 127.0.0.1:8334/v1/keys)" = "$1" ]; }
+    serve d --master-option features-max=8
+    must answers 403 admin:root-secret
+    stop server
+    serve d
+    must catena admin set features 9
+    until_true 30 "the root key gets the right without a restart" answers 200 admin:root-secret
+    must answers 403 app:app-secret
+    must catena admin key set app --expires 24h
+    stop server
+    serve d --gateway-option admin-api=false
+    must answers 404 admin:root-secret
+    stop server
+}
+
 case_keys() {
     local secret
     serve d

@@ -29,6 +29,10 @@ ready a b c
 settled c 3
 write_batch b || die "a PUT failed"
 has_all_objects c
+for host in a b c; do
+    on "$host" curl -fsS -o /dev/null --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 --user "$CATENA_ROOT_KEY:$CATENA_ROOT_SECRET" \
+        --json "{\"access_key\": \"key-$host\"}" http://127.0.0.1:8334/v1/keys || complain "no admin API on $host"
+done
 ! CATENA_MASTERS=a:7000 CATENA_CERTIFICATE='' "$catena" ls --timeout 1 2>"$work/plain" || die "plaintext is accepted"
 grep TLS "$work/plain" >/dev/null || complain "plaintext is refused with: $(cat "$work/plain")"
 only_one_cluster_was_created

@@ -3,6 +3,8 @@
 # As a service.
 integration_script(s3_gateway s3_gateway.sh 600 ${bin})
 integration_script(s3_audit s3_audit.sh 120 ${bin})
+integration_script(admin_api admin_api.sh 200 ${bin} contract)
+integration_script(admin_api_faults admin_api.sh 400 long ${bin} faults)
 integration_script(direct_reads direct_reads.sh 120 ${bin})
 integration_script(ranged_reads ranged_reads.sh 300 ${bin})
 integration_script(page page.sh 300 ${bin})

@@ -8,13 +8,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/paused.h"
 #include "base/system/clock.h"
 #include "tools/catena/admin/admin_key_policy.h"
-#include "tools/shared/bucket_document.h"
 #include "tools/shared/json.h"
 #include "tools/shared/key_document.h"
-#include "tools/shared/policy_names.h"
+#include "tools/shared/policy_search.h"
 
 struct grants {
     struct catena_grant *items;
@@ -131,52 +129,9 @@ static enum cli_exit fail(const struct cli *cli, enum catena_status status)
     return cli_status_error(cli, status, NULL, "admin key %s", cli->operands[1]);
 }
 
-/* ---- policies that name a key ---- */
-
-struct search {
-    const char *id;
-    bool is_found;
-};
-
-static void compare_name(void *context, const char *name)
+static void warn(void *cli, const char *text)
 {
-    struct search *search = context;
-    search->is_found = search->is_found || strcmp(name, search->id) == 0;
-}
-
-/* Also a policy that a restore has paused: it may be confirmed later. */
-static bool does_policy_name(const struct gw_bucket_config *config, const char *id)
-{
-    struct search search = {.id = id};
-    enum gw_section paused = (enum gw_section)(GW_SECTION_POLICY + PAUSED_OFFSET);
-    policy_names_visit(gw_bucket_config_section(config, GW_SECTION_POLICY), compare_name, &search);
-    policy_names_visit(gw_bucket_config_section(config, paused), compare_name, &search);
-    return search.is_found;
-}
-
-/* Policies know keys by name, so a new key gets the rights of a revoked one with the same name. The
- * masters keep no record of revoked keys; every policy that names the new one is reported. */
-static void warn_of_policies(struct cli *cli, const char *id)
-{
-    struct catena_bucket *buckets = NULL;
-    size_t count = 0;
-    enum catena_status status = catena_bucket_list(cli->client, &buckets, &count);
-    for (size_t i = 0; status == CATENA_OK && i < count; i++) {
-        struct gw_bucket_config *config = NULL;
-        status = gw_bucket_config_fetch(cli->client, buckets[i].name, &config);
-        if (status == CATENA_OK && does_policy_name(config, id))
-            cli_warn(cli,
-                     "the policy of bucket %s already names %s and applies to the new key. If it "
-                     "was meant for a revoked key, change the policy or choose another name",
-                     buckets[i].name, id);
-        gw_bucket_config_drop(config);
-        if (status == CATENA_NO_BUCKET || status == CATENA_CORRUPT) /* no policy is in force */
-            status = CATENA_OK;
-    }
-    if (status != CATENA_OK)
-        cli_warn(cli, "could not check whether bucket policies already name %s: %s", id,
-                 catena_error_text());
-    free(buckets);
+    cli_warn(cli, "%s", text);
 }
 
 /* ---- changes ---- */
@@ -203,7 +158,7 @@ static enum cli_exit run_create(struct cli *cli, const struct admin_key_options 
         else
             exit = fail(cli, status);
         if (exit == CLI_OK)
-            warn_of_policies(cli, key.id);
+            policy_search_new_key(cli->client, key.id, warn, cli);
     }
     explicit_bzero(secret, sizeof secret);
     catena_access_key_release(&key);

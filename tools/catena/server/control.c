@@ -49,6 +49,7 @@ struct control {
     bool has_plan;
     uint64_t leader_seen_ms;
     bool is_declared;
+    bool is_admin_granted;
     bool wants_gateway;
     bool was_ready;
     bool has_caught_up;
@@ -217,8 +218,8 @@ static bool enter_service(struct control *control, struct text *why)
         return false;
     if (is_patient && health.chains_down + health.chains_frozen > 0)
         return wait_for(why, "every chain to serve");
-    control->is_declared =
-        declared_apply(&server->settings.declared, control->client, is_first, why);
+    control->is_declared = declared_apply(&server->settings.declared, control->client,
+                                          control->view->features, is_first, why);
     if (!control->is_declared && (is_first || is_patient))
         return false;
     server->volumes.has_served = true;
@@ -249,6 +250,9 @@ static bool advance(struct control *control, struct text *why)
         return wait_for(why, "a master to answer");
     if (!control->is_declared && !enter_service(control, why))
         return false;
+    if (!control->is_admin_granted && view_health(control->view).has_leader)
+        control->is_admin_granted = declared_grant_admin(&control->server->settings.declared,
+                                                         control->client, control->view->features);
     if (clock_ms() >= control->backup_due_ms && view_health(control->view).has_leader)
         back_up_master(control);
     if (control->server->settings.values[SERVER_S3_LISTEN] != NULL && !control->is_gateway_ready)

@@ -9,6 +9,7 @@
 #include "base/bucket_name.h"
 #include "base/daemon/log.h"
 #include "base/daemon/quotes.h"
+#include "base/features.h"
 #include "base/grants.h"
 #include "tools/catena/common/cli.h"
 #include "tools/catena/server/words.h"
@@ -158,12 +159,16 @@ void declared_release(struct declared *declared)
 
 /* ---- applying ---- */
 
+static const struct catena_key_attributes admin_right = {.struct_size = sizeof admin_right,
+                                                         .is_admin = true};
+
 static enum catena_status create_key(struct catena_client *client,
-                                     const struct catena_access_key *wanted)
+                                     const struct catena_access_key *wanted, bool is_admin)
 {
     struct catena_access_key made = {0};
-    enum catena_status status = catena_access_key_create(
-        client, wanted->id, wanted->secret, wanted->grants, wanted->grant_count, &made);
+    enum catena_status status =
+        catena_access_key_create_with(client, wanted->id, wanted->secret, wanted->grants,
+                                      wanted->grant_count, is_admin ? &admin_right : NULL, &made);
     if (status != CATENA_OK)
         return status;
     log_info("access_key_created", "id=%s", wanted->id);
@@ -217,28 +222,28 @@ static enum catena_status update_key(struct catena_client *client,
 }
 
 static enum catena_status apply_key(struct catena_client *client,
-                                    const struct catena_access_key *wanted,
-                                    const struct catena_access_keys *present)
+                                    const struct catena_access_key *wanted, bool is_admin,
+                                    const struct catena_key_table *present)
 {
-    for (size_t i = 0; i < present->count; i++)
-        if (strcmp(present->items[i].id, wanted->id) == 0)
-            return update_key(client, wanted, &present->items[i]);
-    return create_key(client, wanted);
+    const struct catena_key_entry *entry = catena_key_table_find(present, wanted->id);
+    return entry == NULL ? create_key(client, wanted, is_admin)
+                         : update_key(client, wanted, &entry->key);
 }
 
 static bool apply_keys(const struct declared *declared, struct catena_client *client,
-                       bool is_first_start, struct text *why)
+                       uint32_t features, bool is_first_start, struct text *why)
 {
-    struct catena_access_keys present = {0};
+    struct catena_key_table present = {0};
     bool is_done = true;
-    if (catena_access_keys_get(client, true, 0, &present) != CATENA_OK)
+    if (catena_key_table_get(client, true, 0, &present) != CATENA_OK)
         return fail_because(why, "the access keys (%s)", catena_error_text());
+    bool has_admins = features >= FEATURES_KEY_POLICIES;
     bool wants_root = declared->has_root || (is_first_start && present.count == 0);
     for (size_t i = wants_root ? 0 : 1; i < declared->key_count && is_done; i++)
         is_done =
-            apply_key(client, &declared->keys[i], &present) == CATENA_OK ||
+            apply_key(client, &declared->keys[i], i == 0 && has_admins, &present) == CATENA_OK ||
             fail_because(why, "access key %s (%s)", declared->keys[i].id, catena_error_text());
-    catena_access_keys_release(&present);
+    catena_key_table_release(&present);
     return is_done;
 }
 
@@ -265,13 +270,34 @@ static enum catena_status apply_bucket(struct catena_client *client,
 }
 
 bool declared_apply(const struct declared *declared, struct catena_client *client,
-                    bool is_first_start, struct text *why)
+                    uint32_t features, bool is_first_start, struct text *why)
 {
-    if (!apply_keys(declared, client, is_first_start, why))
+    if (!apply_keys(declared, client, features, is_first_start, why))
         return false;
     for (size_t i = 0; i < declared->bucket_count; i++)
         if (apply_bucket(client, &declared->buckets[i]) != CATENA_OK)
             return fail_because(why, "bucket %s (%s)", declared->buckets[i].name,
                                 catena_error_text());
     return true;
+}
+
+bool declared_grant_admin(const struct declared *declared, struct catena_client *client,
+                          uint32_t features)
+{
+    struct catena_key_table present = {0};
+    enum catena_status status = CATENA_OK;
+    if (!declared->has_root)
+        return true;
+    if (features < FEATURES_KEY_POLICIES ||
+        catena_key_table_get(client, false, 0, &present) != CATENA_OK)
+        return false;
+    const struct catena_key_entry *root = catena_key_table_find(&present, declared->keys[0].id);
+    if (root != NULL && !root->attributes->is_admin) {
+        status =
+            catena_access_key_update(client, root->key.id, NULL, 0, &admin_right, CATENA_KEY_ADMIN);
+        if (status == CATENA_OK)
+            log_info("admin_right_granted", "id=%s", root->key.id);
+    }
+    catena_key_table_release(&present);
+    return status == CATENA_OK;
 }

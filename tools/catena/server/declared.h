@@ -30,6 +30,10 @@ void declared_release(struct declared *declared);
 /* An undeclared root key is generated only on a first start, in a cluster without keys; its secret
  * goes to standard output. False: `why` names what is still missing; call again. */
 bool declared_apply(const struct declared *declared, struct catena_client *client,
-                    bool is_first_start, struct text *why);
+                    uint32_t features, bool is_first_start, struct text *why);
+/* Gives the admin right to a declared root key that lacks it. After an upgrade this has to wait for
+ * the feature level. False: call again later. */
+bool declared_grant_admin(const struct declared *declared, struct catena_client *client,
+                          uint32_t features);
 
 #endif

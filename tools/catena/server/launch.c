@@ -107,6 +107,10 @@ static void plan_gateway(const struct server *server, const struct peers_plan *p
     add_option(child, "certificate", plan->gateway_certificate);
     add_option(child, "listen", settings->values[SERVER_S3_LISTEN]);
     add_option(child, "admin-listen", admin == NULL ? "" : admin);
+    if (admin != NULL) {
+        add_option(child, "admin-api", "true");
+        add_option(child, "admin-certificate", plan->operator_certificate);
+    }
     finish(server, child);
 }
 

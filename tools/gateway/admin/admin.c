@@ -18,7 +18,7 @@
 
 /* That we live is said here: workers may all be waiting for masters that do not answer, and whoever
  * watches would end this process for it. */
-static void on_begin(struct http_exchange *exchange)
+void gw_admin_begin(struct http_exchange *exchange)
 {
     if (strcmp(http_request(exchange)->method, "GET") != 0 &&
         strcmp(http_request(exchange)->method, "HEAD") != 0)
@@ -105,7 +105,7 @@ static void respond_misdirected(struct http_exchange *exchange, const char *host
     text_release(&text);
 }
 
-static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_end)
+void gw_admin_body(struct http_exchange *exchange, struct slice bytes, bool is_end)
 {
     struct gateway *gateway = http_server_context(exchange);
     const char *path = http_request(exchange)->path;
@@ -158,38 +158,3 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
     }
     text_release(&text);
 }
-
-static void on_check(struct http_exchange *exchange)
-{
-    (void)exchange;
-}
-
-static bool on_produce(struct http_exchange *exchange, const uint8_t **ret_bytes,
-                       size_t *ret_length)
-{
-    (void)exchange;
-    (void)ret_bytes;
-    (void)ret_length;
-    return false;
-}
-
-static void on_finish(struct http_exchange *exchange, bool is_complete)
-{
-    (void)exchange;
-    (void)is_complete;
-}
-
-static void on_refuse(struct http_exchange *exchange, enum http_refusal refusal)
-{
-    (void)refusal;
-    http_respond(exchange, 400, "bad request\n", 12);
-}
-
-const struct http_callbacks gw_admin = {
-    .begin = on_begin,
-    .check = on_check,
-    .body = on_body,
-    .produce = on_produce,
-    .finish = on_finish,
-    .refuse = on_refuse,
-};

@@ -194,6 +194,10 @@ static void format(struct text *line, const struct gw_audit_entry *entry)
     append_protection(line, entry);
     if (entry->source != NULL)
         append_text(line, "source", entry->source);
+    if (entry->target != NULL)
+        append_text(line, "target", entry->target);
+    if (entry->is_intent)
+        text_append(line, ",\"intent\":true,\"parameters\":%s", entry->parameters);
     text_append(line, ",\"status\":%u", entry->status);
     append_text(line, "error", entry->error);
     text_append(line, ",\"received\":%llu,\"sent\":%llu,\"duration_us\":%llu}\n",

@@ -41,6 +41,9 @@ struct gw_audit_entry {
     uint64_t retain_until_ms; /* and how long */
     const char *legal_hold;   /* "ON", "OFF" */
     bool is_bypassing;        /* governance mode did not bind it */
+    const char *target;       /* admin API: the key, bucket, node or host */
+    const char *parameters;   /* admin API: one line of JSON */
+    bool is_intent;           /* a change is about to run; a second line has its outcome */
 };
 
 /* NULL: error says why. */

@@ -110,6 +110,7 @@ struct gateway {
     uint32_t port;                /* of the service */
     atomic_uint admin_port;       /* of that page; 0: there is none */
     atomic_bool is_draining;
+    atomic_uint api_changes; /* in flight; a graceful shutdown waits for their responses */
     struct gw_places requests;
     struct gw_places uploads; /* the large ones among them: each needs memory */
     atomic_uint strangers;    /* requests of others, until their bodies are whole */

@@ -22,7 +22,7 @@ volumes:
   # Default: the cluster's default class.
   storageClass: ""
 
-# The id of the access key that owns all buckets.
+# The id of the access key that owns all buckets and may use the admin API.
 rootKey: admin
 # Buckets to create, such as {name: uploads}, {name: documents, versioning: true} or {name: audit, objectLock: true}.
 buckets: []

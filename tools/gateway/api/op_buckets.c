@@ -1,0 +1,134 @@
+#include "tools/gateway/api/op_buckets.h"
+
+#include <stdlib.h>
+
+#include "base/bounds.h"
+#include "tools/gateway/admin/overview.h"
+#include "tools/gateway/api/op_keys.h"
+#include "tools/shared/status_document.h"
+
+static void list_buckets(struct api_call *call)
+{
+    (void)api_check(call, gw_overview_write_buckets(call->gateway, call->out));
+}
+
+static void get_bucket(struct api_call *call)
+{
+    struct gw_bucket_config *config = NULL;
+    struct json *json = api_json(call);
+    if (!api_check(call, gw_bucket_config_fetch(call->client, call->name, &config)))
+        return;
+    struct slice owner = gw_bucket_config_section(config, GW_SECTION_OWNER);
+    json_text(json, "name", call->name);
+    if (owner.data == NULL)
+        json_text(json, "owner", NULL);
+    else
+        json_bytes(json, "owner", owner.data, owner.length);
+    json_bool(json, "is_public", gw_bucket_config_is_public(config));
+    gw_bucket_config_drop(config);
+}
+
+static enum catena_status edit_bucket(void *context, const struct gw_bucket_config *config,
+                                      struct gw_section_changes *changes)
+{
+    static const uint8_t yes = 1;
+    const struct slice absent = {0};
+    struct api_call *call = context;
+    const char *owner = api_string(call->body, "owner");
+    bool is_public = api_boolean(call->body, "is_public");
+    if (api_member(call->body, "owner") != NULL)
+        gw_section_changes_add(changes, GW_SECTION_OWNER,
+                               owner == NULL ? absent : slice_of_text(owner));
+    if (api_member(call->body, "is_public") != NULL)
+        gw_section_changes_add(changes, GW_SECTION_PUBLIC_READ,
+                               is_public ? slice_of(&yes, 1) : absent);
+    text_clear(&call->warnings); /* of an earlier attempt */
+    if (is_public && (gw_bucket_config_blocks(config, "IgnorePublicAcls") ||
+                      gw_bucket_config_blocks(config, "RestrictPublicBuckets")))
+        api_warn(call, "bucket %s stays closed until its public access block is removed",
+                 call->name);
+    return CATENA_OK;
+}
+
+static void update_bucket(struct api_call *call)
+{
+    const char *owner = api_string(call->body, "owner");
+    if (owner == NULL || api_key_exists(call, owner))
+        (void)api_check(call, gw_bucket_config_edit(call->client, call->name, edit_bucket, call));
+}
+
+/* ---- quotas ---- */
+
+static bool write_quotas(struct api_call *call, bool is_key)
+{
+    struct catena_quota *quotas = NULL;
+    size_t count = 0;
+    if (!api_check(call, catena_quotas_get(call->client, is_key, &quotas, &count)))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        json_object(api_json(call), NULL);
+        status_document_quota(api_json(call), &quotas[i]);
+        json_end(api_json(call));
+    }
+    free(quotas);
+    return true;
+}
+
+static void list_quotas(struct api_call *call)
+{
+    json_array(api_json(call), "quotas");
+    if (write_quotas(call, false))
+        (void)write_quotas(call, true);
+}
+
+static void warn_about_quota(struct api_call *call, const struct catena_quota *quota)
+{
+    if ((quota->bytes != 0 && quota->used_bytes > quota->bytes) ||
+        (quota->objects != 0 && quota->used_objects > quota->objects))
+        api_warn(call,
+                 "usage already exceeds the quota: nothing can be added until enough is deleted");
+    if (quota->uncounted_chains > 0)
+        api_warn(call, "the quota can be exceeded until %u chains have counted their objects",
+                 quota->uncounted_chains);
+    if (quota->is_key && quota->buckets == 0)
+        api_warn(call, "%s owns no bucket yet, so the quota limits nothing", quota->name);
+}
+
+static void set_quota(struct api_call *call)
+{
+    struct catena_quota *quotas = NULL;
+    size_t count = 0;
+    bool is_key = strstr(call->route->path, "{access_key}") != NULL;
+    uint64_t bytes = api_integer(call->body, "bytes_max");
+    uint64_t objects = api_integer(call->body, "objects_max");
+    if (!api_check(call, catena_quota_set(call->client, is_key, call->name, bytes, objects)) ||
+        catena_quotas_get(call->client, is_key, &quotas, &count) != CATENA_OK)
+        return;
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(quotas[i].name, call->name) == 0)
+            warn_about_quota(call, &quotas[i]);
+    free(quotas);
+}
+
+static const struct api_member settings[] = {
+    {"owner", API_STRING_OR_NULL, false, BOUND_ACCESS_KEY_ID_MIN, BOUND_ACCESS_KEY_ID_MAX},
+    {"is_public", API_BOOLEAN, false, 0, 0},
+    {0},
+};
+static const struct api_member limits[] = {
+    {"bytes_max", API_INTEGER, false, 0, API_INTEGER_MAX},
+    {"objects_max", API_INTEGER, false, 0, API_INTEGER_MAX},
+    {0},
+};
+
+const struct api_route api_bucket_routes[] = {
+    {"GET", "/v1/buckets", "ListBucketUsage", list_buckets, 0, NULL},
+    {"GET", "/v1/buckets/{bucket}", "GetBucketSettings", get_bucket, 0, NULL},
+    {"PATCH", "/v1/buckets/{bucket}", "UpdateBucketSettings", update_bucket, API_CHANGES, settings},
+    {"GET", "/v1/quotas", "ListQuotas", list_quotas, 0, NULL},
+    {"PUT", "/v1/buckets/{bucket}/quota", "PutBucketQuota", set_quota, API_CHANGES, limits},
+    {"DELETE", "/v1/buckets/{bucket}/quota", "DeleteBucketQuota", set_quota, API_CHANGES, NULL},
+    {"PUT", "/v1/keys/{access_key}/quota", "PutKeyQuota", set_quota, API_CHANGES, limits},
+    {"DELETE", "/v1/keys/{access_key}/quota", "DeleteKeyQuota", set_quota, API_CHANGES, NULL},
+    {0},
+};
