@@ -10,9 +10,12 @@ import re
 import signal
 import subprocess
 import sys
+import threading
 import time
+import urllib.parse
 import urllib.request
 from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from s3_signer import Client
@@ -145,6 +148,12 @@ def caught_up():
 
 def once(bucket, options=""):
     return json.loads(run(f"catena $A mirror $TO_B --once --json {options} {bucket} {bucket}").splitlines()[-1])
+
+
+def versioned(bucket):
+    for site in a, b:
+        site.catena(f"mb {bucket}")
+        site.catena(f"versioning {bucket} on")
 
 
 def fail_back():
@@ -317,9 +326,7 @@ def case_locks():
 
 def case_kills():
     """The mirror is killed again and again, while both sites split their chains."""
-    for site in a, b:
-        site.catena("mb busy")
-        site.catena("versioning busy on")
+    versioned("busy")
     command = "catena $A mirror $TO_B --versions --delete --state busy.state --metrics-listen 127.0.0.1:8336 busy busy"
     a.put("busy/k", b"")
     for turn in range(6):
@@ -344,8 +351,110 @@ def case_kills():
     kill(mirror)
 
 
+def case_sealed_parts():
+    versioned("parts")
+    run("CATENA_MASTERS=127.0.0.1:7000 CATENA_CERTIFICATE=A/host/operator.pem sealed_parts parts key")
+    equal([once("parts")["copied"] for _ in range(2)], [1, 0])
+    equal(b.s3("GET", "parts/key").body, bytes(sum(range(131))))
+
+
+def case_rekey():
+    """A change of tags does not bring the source's old key back to the target."""
+    versioned("rekeyed")
+    version = a.put("rekeyed/key", b"secret", ENCRYPTED)
+    once("rekeyed", "--versions")
+    Path("new").write_text("1" * 64 + "\n", encoding="utf-8")
+    run("cat new keys >both")
+    b.catena("admin rekey rekeyed --key-file both --yes")
+    a.tag("rekeyed/key", version, "later")
+    equal([once("rekeyed", "--versions")["updated"] for _ in range(2)], [1, 0])
+    b.catena("cp --key-file new catena:rekeyed/key plain")
+    equal(Path("plain").read_bytes(), b"secret")
+
+
+def case_long_history():
+    """More versions than a page has, with the least rights, to a target that fills up on the way."""
+    versioned("long")
+    run("catena cert issue client 1 --authority A/host/state --grant long:read")
+    run("catena cert issue client 2 --authority B/host/state --grant long:owner")
+    mirror = (
+        "catena --masters 127.0.0.1:7000 --certificate client-1.pem mirror --to-masters 127.0.0.1:7100 "
+        "--to-certificate client-2.pem --versions --delete --state long.state --metrics-listen 127.0.0.1:8336 long long"
+    )
+    ids = [a.put("long/key", bytes(size)) for size in range(1100)]
+    a.put("long/key2", b"")
+    b.catena("admin bucket-quota long 100K")
+    process = start(mirror, "mirror.log")
+    until("the target is full", lambda: "quota" in Path("mirror.log").read_text(encoding="utf-8"))
+    b.catena("admin bucket-quota long none")
+    caught_up()
+    a.s3("DELETE", "long/key", {"versionId": ids[3]})
+    caught_up()
+    sizes = [int(size) for size in re.findall(r'"size": *(\d+)', b.catena("ls --json --versions long"))]
+    equal(sizes, [*range(1099, 3, -1), 2, 1, 0, 0])
+    kill(process)
+
+
+class TroubledServer(BaseHTTPRequestHandler):
+    """B's gateway behind throttling, errors inside a 200, and a check of session tokens."""
+
+    def answer(self):
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        troubles = self.server.troubles.get(self.command)
+        if self.headers["x-amz-security-token"] != self.server.token:
+            troubles = [(400, "ExpiredToken")]
+        if troubles:
+            status, code = troubles.pop()
+            data, headers = f"<Error><Code>{code}</Code></Error>".encode(), {}
+        else:
+            url = urllib.parse.urlsplit(self.path)
+            query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
+            meta = {name: value for name, value in self.headers.items() if name.startswith("x-amz-meta-")}
+            client = Client(b.client.url.geturl(), "admin", SECRET)
+            real = client.request(self.command, parameters=query, headers=meta, body=body, raw_path=url.path)
+            client.close()
+            status, data, headers = real.status, real.body, real.headers
+        self.send_response_only(status)
+        for name, value in ({"content-length": len(data)} | headers | {"connection": "close"}).items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(b"" if self.command == "HEAD" else data)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = answer  # noqa: N815 (names of the base class)
+
+
+def case_s3_troubles():
+    def log_in(token):
+        profile = f"[far]\naws_access_key_id=temporary\naws_secret_access_key={SECRET}\naws_session_token={token}\n"
+        Path("credentials.new").write_text(profile, encoding="utf-8")
+        Path("credentials.new").replace("credentials")
+
+    versioned("cloud")
+    a.put("cloud/a/small", b"1")
+    a.put("cloud/a/large", bytes(9 << 20))
+    server = ThreadingHTTPServer(("127.0.0.1", 9000), TroubledServer)
+    server.token = "first"
+    server.troubles = {"GET": [(503, "SlowDown")] * 2, "PUT": [(429, "SlowDown")], "POST": [(200, "InternalError")]}
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    log_in("first")
+    mirror = start(
+        "catena $A mirror --endpoint http://127.0.0.1:9000 --credentials credentials --profile far "
+        "--metrics-listen 127.0.0.1:8336 cloud/a cloud/b",
+        "mirror.log",
+    )
+    caught_up()
+    server.token = "second"
+    a.put("cloud/a/small", b"2")
+    until("the mirror waits", lambda: metric("pending_keys") == 1 and metric("lag_seconds") > 3)
+    log_in("second")
+    caught_up()
+    equal((b.bodies("cloud/b/small"), b.bodies("cloud/b/large")), ([b"1", b"2"], [bytes(9 << 20)]))
+    assert not any(server.troubles.values())
+    kill(mirror)
+
+
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-Path("keys").write_text(os.urandom(32).hex(), encoding="utf-8")
+Path("keys").write_text("0" * 64, encoding="utf-8")
 try:
     a, b = Site("A", 7000), Site("B", 7100)
     for case in sys.argv[2:]:

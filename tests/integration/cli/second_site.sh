@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# second_site.sh BIN CASE...: runs second_site.py in a network of its own, where it can use the manual's ports.
+# second_site.sh BIN HELPERS CASE...: runs second_site.py in a network of its own, where it can use the manual's ports.
 set -u
 # shellcheck source=tests/integration/lib/skip.sh
 . "$(dirname "$0")/../lib/skip.sh"
@@ -14,4 +14,4 @@ fi
 ip link set lo up
 unset "${!CATENA_@}" "${!AWS_@}" NOTIFY_SOCKET HTTP_PROXY http_proxy
 cd "$work" && umask 077
-HOME=$work PATH=$bin:$PATH python3 "$here/second_site.py" "$repository/docs/second-site.md" "${@:2}" || complain "second_site.py"
+HOME=$work PATH=$bin:$2:$PATH python3 "$here/second_site.py" "$repository/docs/second-site.md" "${@:3}" || complain "second_site.py"
