@@ -102,8 +102,6 @@ static bool needs_its_parts(const struct catena_info *info)
 
 bool mirror_object_is_same(const struct catena_info *source, const struct catena_info *there)
 {
-    if (needs_its_parts(source) && source->part_count > there->part_count)
-        return false;
     return is_copy(there, source) || is_copy(source, there);
 }
 

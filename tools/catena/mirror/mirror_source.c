@@ -23,8 +23,7 @@ struct mirror_result mirror_result_of(enum catena_status status, const char *sid
                                   cli_format("the %s: %s", side, catena_error_text())};
 }
 
-static struct mirror_result open_at(struct mirror_source *source, const struct unseal *unseal,
-                                    uint64_t offset)
+struct mirror_result mirror_source_open_stored(struct mirror_source *source, uint64_t offset)
 {
     struct catena_info *info = &source->info;
     struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
@@ -33,13 +32,17 @@ static struct mirror_result open_at(struct mirror_source *source, const struct u
     enum catena_status status =
         catena_get_stream_open(source->client, source->bucket, source->key.data, source->key.length,
                                offset, UINT64_MAX, &op, &source->stream, info);
-    if (status != CATENA_OK)
-        return mirror_result_of(status, "source");
-    struct slice meta = slice_of(info->meta, info->meta_length);
     source->size = info->size;
-    if (!unseal_is_due(unseal, meta))
-        return unseal_problem(meta) == NULL ? mirror_plainly(MIRROR_DONE)
-                                            : mirror_refusal(unseal_problem(meta));
+    return mirror_result_of(status, "source");
+}
+
+struct mirror_result mirror_source_open(struct mirror_source *source, const struct unseal *unseal)
+{
+    struct catena_info *info = &source->info;
+    struct mirror_result result = mirror_source_open_stored(source, 0);
+    if (result.outcome != MIRROR_DONE ||
+        !unseal_is_due(unseal, slice_of(info->meta, info->meta_length)))
+        return result;
     if (unseal->ring == NULL)
         return mirror_refusal(
             "it is encrypted: --key-file FILE decrypts it, for the target to encrypt");
@@ -49,16 +52,6 @@ static struct mirror_result open_at(struct mirror_source *source, const struct u
                             &source->size);
     return why == NULL ? mirror_plainly(MIRROR_DONE)
                        : (struct mirror_result){MIRROR_REFUSED, CLI_FAILED, why};
-}
-
-struct mirror_result mirror_source_open(struct mirror_source *source, const struct unseal *unseal)
-{
-    return open_at(source, unseal, 0);
-}
-
-struct mirror_result mirror_source_open_stored(struct mirror_source *source, uint64_t offset)
-{
-    return open_at(source, &(struct unseal){.is_ciphertext = true}, offset);
 }
 
 /* Makes more bytes ready, or gets nearer to that. */
