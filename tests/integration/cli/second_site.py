@@ -420,7 +420,7 @@ class TroubledServer(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(b"" if self.command == "HEAD" else data)
 
-    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = answer  # noqa: N815 (names of the base class)
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = answer
 
 
 def case_s3_troubles():

@@ -100,9 +100,9 @@ static bool needs_its_parts(const struct catena_info *info)
     return sealed_find(meta_of(info), &sealed) && sealed.run_count == 0;
 }
 
-bool mirror_object_is_same(const struct catena_info *source, const struct catena_info *there)
+bool mirror_object_is_same(const struct catena_info *a, const struct catena_info *b)
 {
-    return is_copy(there, source) || is_copy(source, there);
+    return is_copy(a, b) || is_copy(b, a);
 }
 
 /* ---- whole values ---- */

@@ -12,7 +12,7 @@
 #include "tools/catena/mirror/mirror_transfer.h"
 
 /* Whether one is an up-to-date copy of the other. */
-bool mirror_object_is_same(const struct catena_info *source, const struct catena_info *there);
+bool mirror_object_is_same(const struct catena_info *a, const struct catena_info *b);
 struct mirror_result mirror_object_copy(struct mirror_source *source,
                                         const struct mirror_destination *to);
 /* Like a copy, but sends only the new bytes if the source is `there` with something appended.
