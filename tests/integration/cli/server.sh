@@ -296,13 +296,21 @@ case_admin_api() {
     serve d
     CATENA_ROOT_SECRET=$(sed -n 's/^secret: //p' out) must bash -ec "$example"
     must grep 'event=admin_change .*operation=CreateKey key="admin" target="app"' log
+    if ip link add outside type veth peer name other 2>/dev/null; then
+        ip addr add 192.0.2.1/24 dev outside && ip link set other up && ip link set outside up
+        until_true 10 "share links get an address" bash -c "curl -s 127.0.0.1:8334/service | grep -F 192.0.2.1"
+        ip link delete outside
+    else
+        skip_part "veth devices cannot be created here"
+    fi
     refused 1 "needs an operator's certificate" catena-gateway --admin-api --certificate d/host/gateway.pem
     stop server
 }
 
+answers() { [ "$(http --aws-sigv4 aws:amz:us-east-1:s3 -u "$2" 127.0.0.1:8334/v1/keys)" = "$1" ]; }
+
 case_admin_right() {
     local -x CATENA_ROOT_SECRET=root-secret CATENA_ACCESS_KEYS='app app-secret *:owner'
-    answers() { [ "$(http --aws-sigv4 aws:amz:us-east-1:s3 -u "$2" 127.0.0.1:8334/v1/keys)" = "$1" ]; }
     serve d --master-option features-max=8
     must answers 403 admin:root-secret
     stop server
