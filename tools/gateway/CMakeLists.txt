@@ -4,6 +4,7 @@ pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
+pkg_check_modules(JOSE REQUIRED IMPORTED_TARGET jose jansson)
 
 # Each of these folders is a library that links only what it may call.
 catena_sources(sources text)
@@ -20,6 +21,10 @@ target_link_libraries(catena_gateway_s3 PUBLIC catena_gateway_text catena_tools_
 
 add_library(catena_gateway_explain STATIC explain/explain.c)
 target_link_libraries(catena_gateway_explain PUBLIC catena_gateway_s3 catena_static)
+
+catena_sources(sources sts)
+add_library(catena_gateway_sts STATIC ${sources})
+target_link_libraries(catena_gateway_sts PUBLIC catena_gateway_s3 PkgConfig::CURL PkgConfig::JOSE)
 
 catena_sources(sources md5)
 add_library(catena_gateway_md5 STATIC ${sources})
@@ -38,10 +43,10 @@ set(page_files ${page}/index.html ${page}/page.css ${page}/page.js ${page}/s3.js
 add_custom_command(OUTPUT page_files.c DEPENDS ${page_files} ${page}/embed.cmake VERBATIM
   COMMAND ${CMAKE_COMMAND} -DOUT=page_files.c "-DFILES=${page_files}" -P ${page}/embed.cmake)
 
-catena_sources(sources state lifecycle response auth notify admin object ops)
+catena_sources(sources state federation lifecycle response auth notify admin object ops)
 list(REMOVE_ITEM sources ${tables})
 add_executable(catena-gateway main.c options.c service.c page_files.c ${sources})
-target_link_libraries(catena-gateway PRIVATE catena_gateway_explain catena_gateway_http catena_gateway_md5 catena_gateway_tables catena_static PkgConfig::CURL)
+target_link_libraries(catena-gateway PRIVATE catena_gateway_explain catena_gateway_http catena_gateway_md5 catena_gateway_sts catena_gateway_tables catena_static PkgConfig::CURL)
 
 # The admin API, with its OpenAPI document.
 catena_sources(sources api)

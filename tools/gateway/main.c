@@ -15,6 +15,7 @@
 #include "tools/gateway/admin/overview.h"
 #include "tools/gateway/api/api.h"
 #include "tools/gateway/api/operator.h"
+#include "tools/gateway/federation/federation.h"
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
 #include "tools/gateway/notify/notifier.h"
 #include "tools/gateway/object/encryption.h"
@@ -42,6 +43,7 @@ enum {
     FILES_KEPT = 2048, /* for connections to nodes and masters */
     BUFFERS_PART = 16,
     MD5_PART = 16,
+    PROVIDERS_PART = 4,        /* a quarter of the workers may wait for identity providers */
     WEBSITE_PART = 4,          /* websites get a quarter of --connections */
     TURNS_PART = 4,            /* of the workers: so many large uploads are worked on at a time */
     UPLOAD_BYTES = 256 * 1024, /* for each large one: two chunks, a buffer, what is left free */
@@ -263,6 +265,28 @@ static bool start_admin_threads(struct daemon *daemon)
     return gateway->capacity != NULL && (gateway->api == NULL || daemon->api_pool != NULL);
 }
 
+static bool open_federation(struct daemon *daemon, struct text *error)
+{
+    const char *path = daemon->options.sts_roles;
+    if (path[0] != '\0')
+        daemon->gateway.federation = sts_federation_new(
+            path, (daemon->options.workers + PROVIDERS_PART - 1) / PROVIDERS_PART, error);
+    return path[0] == '\0' || daemon->gateway.federation != NULL;
+}
+
+static void watch_roles(struct sts_federation *federation)
+{
+    struct text error;
+    if (!sts_federation_poll(federation))
+        return;
+    text_init(&error);
+    if (sts_federation_reload(federation, &error))
+        say("info", "sts_roles_reloaded", "");
+    else
+        say("error", "reload_failed", text_cstr(&error));
+    text_release(&error);
+}
+
 static bool open_audit(struct daemon *daemon, struct text *error)
 {
     const char *path = daemon->options.audit_log;
@@ -393,8 +417,9 @@ static bool start(struct daemon *daemon, struct text *error)
 {
     const struct options *options = &daemon->options;
     struct pems pems;
-    if (!load_options(daemon, error) || !open_audit(daemon, error) || !open_api(daemon, error) ||
-        !open_cluster(daemon, error) || !open_identity(daemon, error))
+    if (!load_options(daemon, error) || !open_federation(daemon, error) ||
+        !open_audit(daemon, error) || !open_api(daemon, error) || !open_cluster(daemon, error) ||
+        !open_identity(daemon, error))
         return false;
     daemon->gateway.overview = gw_overview_new(&daemon->gateway);
     daemon->gateway.usage = gw_bucket_usage_new(daemon->gateway.client, options->usage_interval_us);
@@ -555,6 +580,7 @@ static void serve(struct daemon *daemon, const sigset_t *signals)
         else if (number == SIGTERM || number == SIGINT)
             return;
         watch_certificate(daemon);
+        watch_roles(daemon->gateway.federation);
         gw_memory_tend(&spare);
         tend_audit(daemon->gateway.audit, &audit_trouble);
     }
@@ -578,6 +604,7 @@ static void stop(struct daemon *daemon)
     gw_bucket_usage_free(gateway->usage);
     gw_lifecycle_worker_free(gateway->lifecycle);
     gw_notifier_free(gateway->notifier);
+    sts_federation_free(gateway->federation);
     gw_targets_free(gateway->targets);
     gw_overview_free(gateway->overview);
     gw_capacity_stop(gateway->capacity);
@@ -600,7 +627,9 @@ static bool can_start(struct daemon *daemon, struct text *error)
     struct pems pems = {0};
     set_memory(&daemon->options);
     init_gateway(daemon);
-    bool is_good = load_options(daemon, error) && read_pems(daemon, &pems, error);
+    const char *roles = daemon->options.sts_roles;
+    bool is_good = load_options(daemon, error) && read_pems(daemon, &pems, error) &&
+                   (roles[0] == '\0' || sts_federation_check(roles, error));
     release_pems(&pems);
     return is_good;
 }

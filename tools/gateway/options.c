@@ -75,6 +75,9 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
         {"notify-targets", ARGS_STRING, &options->notify_targets, "", 0, 4096, false, "FILE",
          "file of webhooks for bucket notifications, one `target NAME URL` per line; must be "
          "of mode 0600 or 0440"},
+        {"sts-roles", ARGS_STRING, &options->sts_roles, "", 0, 4096, false, "FILE",
+         "JSON file of OpenID Connect providers and of the roles that their users may assume; "
+         "reloaded when it changes"},
         {"direct-reads", ARGS_BOOL, &options->reads_directly, "true", 0, 0, false, NULL,
          "read large values directly from the files of a node with the same host and user"},
         {"workers", ARGS_U32, &options->workers, "64", 1, 1024, false, NULL,

@@ -28,6 +28,7 @@ struct options {
     const char *sigv2;
     const char *audit_log;
     const char *notify_targets;
+    const char *sts_roles;
     bool is_admin_tls;
     bool has_admin_api;
     bool is_audit_required;

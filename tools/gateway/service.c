@@ -24,10 +24,12 @@
 #include "tools/gateway/ops/website.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/response/slow.h"
+#include "tools/gateway/s3/policy/policy_document.h"
 #include "tools/gateway/state/audit.h"
 #include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/state/log.h"
 #include "tools/gateway/state/op.h"
+#include "tools/gateway/sts/session.h"
 #include "tools/gateway/text/encode.h"
 
 enum {
@@ -79,12 +81,17 @@ static enum s3_error begin(struct s3 *s3, const char **ret_detail)
         return route;
     bool is_preflight = s3->route.operation == GW_OPERATION_PREFLIGHT;
     bool is_form = s3->route.operation == GW_OPERATION_POST_OBJECT;
-    if ((is_preflight || is_form) && !s3_take_strangers_place(s3))
+    bool is_sts = s3->route.operation == GW_OPERATION_STS;
+    if ((is_preflight || is_form || is_sts) && !s3_take_strangers_place(s3))
         return S3_SlowDown;
     if (is_preflight)
         return S3_OK; /* browsers ask without a signature */
     if (is_form)
         return post_begin(s3, ret_detail); /* the signature is in the form */
+    if (is_sts) {                          /* the signature cannot be checked without the body */
+        s3->wants_document = true;
+        return body_rules_read(s3, ret_detail);
+    }
     enum s3_error error = s3_authenticate(s3, ret_detail);
     if (error == S3_OK)
         error = s3_authorize(s3, ret_detail);
@@ -357,6 +364,9 @@ static void on_finish(struct http_exchange *exchange, bool is_complete)
     post_release(s3->post);
     text_release(&s3->document);
     gw_query_release(&s3->query);
+    sts_session_free(s3->session);
+    sts_session_free(s3->issued);
+    gw_policy_free(s3->session_policy);
     gateway_keys_drop(s3->keys);
     gw_bucket_terms_drop(s3->terms);
     opened_free(s3->opened);

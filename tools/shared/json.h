@@ -21,8 +21,9 @@ struct json {
 void json_begin(struct json *json, FILE *out);
 /* The same for a document of one line, among others that follow it (JSON Lines). */
 void json_begin_line(struct json *json, FILE *out);
-void json_object(struct json *json, const char *key);
-void json_array(struct json *json, const char *key);
+/* Jansson, which the gateway links, has functions of these two names. */
+void json_object(struct json *json, const char *key) __asm__("json_writer_object");
+void json_array(struct json *json, const char *key) __asm__("json_writer_array");
 /* Closes the innermost object or array. */
 void json_end(struct json *json);
 /* Closes everything and ends the line. */

@@ -7,6 +7,10 @@ rootKey: "12345"
 buckets: [{name: uploads}, {name: documents, versioning: true}, {name: audit, objectLock: true}]
 accessKeys: [{id: app, grants: {uploads: write, "logs-*": read}}, {id: backup, grants: {"*": read}}]
 existingSecret: mine
+sts:
+  kubernetes: {issuer: "https://127.0.0.1:6443"}
+  providers: {sso: {issuer: "https://127.0.0.1:6443/sso", audience: storage}}
+  roles: {app: {provider: kubernetes, key: app, claims: {sub: "system:serviceaccount:storage:app"}, max_seconds: 7200}}
 service: {type: LoadBalancer, port: 80, annotations: {example.com/internal: "true"}}
 metrics: {enabled: true, serviceMonitor: {enabled: true, interval: 1m, labels: {release: prometheus}}}
 onePodPerNode: false

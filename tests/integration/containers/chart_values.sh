@@ -14,6 +14,8 @@ refused 1 quorum "${render[@]}" --set hosts=2
 refused 1 replicas "${render[@]}" --set replicas=3
 refused 1 buckets "${render[@]}" --set 'buckets[0].name=No_Bucket'
 refused 1 grants "${render[@]}" --set 'accessKeys[0].id=app,accessKeys[0].grants.uploads=all'
+refused 1 claims "${render[@]}" --set sts.roles.app.provider=kubernetes,sts.roles.app.key=app
+refused 1 sts.kubernetes.issuer "${render[@]}" --values "$here/all_values.yaml" --set sts.kubernetes.issuer=
 
 start_control_plane
 for option in --set=hosts={1,3} --kube-version=1.25.0 "--values=$here/all_values.yaml"; do

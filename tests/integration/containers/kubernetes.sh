@@ -6,14 +6,16 @@
 export PATH=$2/bin:$PATH HOME=$work KUBECONFIG=$work/kubeconfig
 chart=$repository/tools/packaging/helm/catena
 
+# start_control_plane [OPTION...]: the options are for the API server.
+# shellcheck disable=SC2120 # most callers have none
 start_control_plane() {
     openssl ecparam -genkey -name prime256v1 -noout -out "$work/accounts.key"
     echo 'test-token,test,1,system:masters' >"$work/tokens.csv"
     etcd --data-dir /run/etcd >"$work/etcd.log" 2>&1 &
     kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --advertise-address 192.0.2.1 \
         --cert-dir "$work/api" --token-auth-file "$work/tokens.csv" --service-cluster-ip-range 198.51.100.0/24 \
-        --service-account-issuer test --service-account-key-file "$work/accounts.key" \
-        --service-account-signing-key-file "$work/accounts.key" >"$work/api.log" 2>&1 &
+        --service-account-issuer https://127.0.0.1:6443 --service-account-key-file "$work/accounts.key" \
+        --service-account-signing-key-file "$work/accounts.key" "$@" >"$work/api.log" 2>&1 &
     install -m 0600 /dev/stdin "$KUBECONFIG" <<END
 apiVersion: v1
 kind: Config

@@ -29,6 +29,11 @@ integration_script(s3_policy_context s3_policy_context.sh 200 ${bin})
 integration_script(s3_policy_level s3_policy_level.sh 200 long ${bin})
 integration_script(quotas quotas.sh 300 ${bin})
 
+# Temporary credentials.
+integration_script(sts sts.sh 300 ${bin})
+integration_script(sts_slow sts.sh 300 long ${bin} slow)
+integration_script(sts_iceberg sts_iceberg.sh 900 long ${bin} ${CMAKE_BINARY_DIR}/iceberg)
+
 # Real clients. Every run has those whose requests differ most; the AWS command lines are slow, and use the same releases of
 # botocore as boto3. s3_clients_all also compares the table in docs/s3-clients.md.
 set(table ${CMAKE_SOURCE_DIR}/docs/s3-clients.md)

@@ -20,6 +20,7 @@ const struct cli_option server_options[SERVER_OPTIONS] = {
      "secret of the root key, 8 to 128 characters; default: generated, and printed once"},
     {"buckets", 0, "NAME,...", "buckets to create: NAME, NAME:versioning or NAME:object-lock"},
     {"access-keys-file", 0, "FILE", "more access keys, one `ID SECRET BUCKET:RIGHT,...` per line"},
+    {"sts-roles", 0, "FILE", "OpenID Connect providers, and the roles that their users may assume"},
     {"peers", 0, "HOST,...", "hosts of the cluster; default: only this one"},
     {"cluster-secret-file", 0, "FILE",
      "secret that all hosts of the cluster share, at least 16 characters"},
@@ -315,6 +316,9 @@ bool server_settings_read(const struct cli *cli, struct server_settings *setting
     for (enum server_option option = 0; option < SERVER_OPTIONS; option++)
         if (!read_value(cli, option, &values[option], error))
             return false;
+    if (values[SERVER_STS_ROLES] != NULL)
+        words_add(&settings->daemon_options[LOCAL_GATEWAY], "--sts-roles=%s",
+                  values[SERVER_STS_ROLES]);
     for (enum local_role role = LOCAL_MASTER; role <= LOCAL_GATEWAY; role++)
         if (!read_daemon_options(cli, settings, role, error))
             return false;

@@ -54,6 +54,14 @@ enum s3_error s3_check_owner(struct s3 *s3, const char *bucket, const char *name
                              const char **ret_detail);
 /* S3_OK if the gateway accepts signatures of version 2 in the place that needs this mode. */
 enum s3_error s3_accept_sigv2(const struct s3 *s3, enum sigv2_mode needed, const char **ret_detail);
+/* For a request to STS, whose body is in s3->document. Workers only. */
+enum s3_error s3_authenticate_sts(struct s3 *s3, const char **ret_detail);
+/* Sets s3->key and, for temporary credentials, the session. token: the session token of a form;
+ * NULL: the one in the headers or the query. A token beside a permanent key is ignored. */
+enum s3_error s3_find_credentials(struct s3 *s3, const char *id, const char *token,
+                                  const char **ret_detail);
+/* The valid secrets of those credentials, from index 0. NULL: there are no more. */
+const char *s3_secret(const struct s3 *s3, unsigned index);
 /* Sets s3->key. */
 enum s3_error s3_find_key(struct s3 *s3, const char *name, const char **ret_detail);
 

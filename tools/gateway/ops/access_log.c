@@ -45,6 +45,8 @@ static struct gw_audit_entry entry_of(const struct s3 *s3)
     return (struct gw_audit_entry){
         .request_id = s3->request_id,
         .access_key = s3->key == NULL ? NULL : gw_key_name(s3->key),
+        .session = s3->session == NULL ? NULL : &s3->session->claims,
+        .issued = s3->issued == NULL ? NULL : &s3->issued->claims,
         .address = http_peer(s3->exchange),
         .operation = gw_operation_name(gw_operation_reported(s3->route.operation)),
         .bucket = s3->route.bucket,

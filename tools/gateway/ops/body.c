@@ -8,6 +8,7 @@
 #include "tools/gateway/object/sink.h"
 #include "tools/gateway/ops/op_part.h"
 #include "tools/gateway/response/respond.h"
+#include "tools/gateway/sts/call.h"
 #include "tools/gateway/text/encode.h"
 
 static bool decode_exactly(const char *base64, uint8_t *bytes, size_t wanted)
@@ -106,6 +107,13 @@ static void begin_decoder(struct s3 *s3)
     rules->is_aws_chunked = true;
 }
 
+static uint64_t body_limit(const struct s3 *s3)
+{
+    if (!s3->wants_document)
+        return GW_OBJECT_BYTES_MAX;
+    return s3->route.operation == GW_OPERATION_STS ? STS_BODY_BYTES_MAX : GW_DOCUMENT_BYTES_MAX;
+}
+
 static enum s3_error read_lengths(struct s3 *s3)
 {
     struct body_rules *rules = &s3->body;
@@ -114,7 +122,7 @@ static enum s3_error read_lengths(struct s3 *s3)
     rules->decoded_length = rules->is_aws_chunked || s3->post != NULL ? UINT64_MAX : length;
     if (rules->is_aws_chunked && decoded != NULL && !gw_parse_u64(decoded, &rules->decoded_length))
         return S3_InvalidArgument;
-    uint64_t limit = s3->wants_document ? GW_DOCUMENT_BYTES_MAX : GW_OBJECT_BYTES_MAX;
+    uint64_t limit = body_limit(s3);
     enum s3_error too_large = s3->wants_document ? S3_MaxMessageLengthExceeded : S3_EntityTooLarge;
     if (rules->decoded_length != UINT64_MAX && rules->decoded_length > limit)
         return too_large;
@@ -182,7 +190,7 @@ enum s3_error body_deliver(struct s3 *s3, struct slice bytes)
     enum s3_error error = begin_sink(s3, &s3->detail);
     if (error != S3_OK)
         return error;
-    uint64_t limit = s3->wants_document ? GW_DOCUMENT_BYTES_MAX : GW_OBJECT_BYTES_MAX;
+    uint64_t limit = body_limit(s3);
     if (s3->sink.length + bytes.length > limit)
         return s3->wants_document ? S3_MaxMessageLengthExceeded : S3_EntityTooLarge;
     if (s3->sink.length + bytes.length > s3->body.decoded_length)

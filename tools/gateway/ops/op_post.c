@@ -26,6 +26,7 @@
 #include "tools/gateway/s3/xml.h"
 #include "tools/gateway/state/key_uses.h"
 #include "tools/gateway/state/op.h"
+#include "tools/gateway/sts/session.h"
 #include "tools/gateway/text/encode.h"
 
 struct post {
@@ -66,6 +67,12 @@ static const char *require(struct s3 *s3, const char *name, const char *detail)
     if (value == NULL)
         s3->detail = detail;
     return value;
+}
+
+static enum s3_error find_credentials(struct s3 *s3, const char *id)
+{
+    return s3_find_credentials(s3, id, gw_form_field(&s3->post->form, STS_TOKEN_HEADER),
+                               &s3->detail);
 }
 
 static bool is_signed_v4(const struct s3 *s3, const char *date, const char *region,
@@ -139,10 +146,10 @@ static enum s3_error authenticate_v4(struct s3 *s3, const char *policy)
     const struct gw_config *config = &s3->gateway->config;
     if (config->is_region_strict && strcmp(credential.region, config->region) != 0)
         return S3_AuthorizationHeaderMalformed;
-    enum s3_error error = s3_find_key(s3, credential.key, &s3->detail);
+    enum s3_error error = find_credentials(s3, credential.key);
     if (error != S3_OK)
         return error;
-    for (unsigned i = 0; (s3->secret = gw_key_secret(s3->key, i)) != NULL; i++) {
+    for (unsigned i = 0; (s3->secret = s3_secret(s3, i)) != NULL; i++) {
         if (is_signed_v4(s3, credential.date, credential.region, policy, signature))
             return S3_OK;
     }
@@ -162,10 +169,10 @@ static enum s3_error authenticate_v2(struct s3 *s3, const char *policy)
         return S3_InvalidArgument;
     enum s3_error error = s3_accept_sigv2(s3, SIGV2_PRESIGNED, &s3->detail);
     if (error == S3_OK)
-        error = s3_find_key(s3, name, &s3->detail);
+        error = find_credentials(s3, name);
     if (error != S3_OK)
         return error;
-    for (unsigned i = 0; (s3->secret = gw_key_secret(s3->key, i)) != NULL; i++) {
+    for (unsigned i = 0; (s3->secret = s3_secret(s3, i)) != NULL; i++) {
         if (is_signed_v2(s3, policy, signature))
             return S3_OK;
     }

@@ -85,10 +85,27 @@ static void append_message(const struct s3 *s3, enum s3_error error, const char 
     text_release(&message);
 }
 
+static void append_sts_error(const struct s3 *s3, enum s3_error error, const char *detail,
+                             struct text *out)
+{
+    text_append(out, "<ErrorResponse xmlns=\"" GW_XML_STS_NAMESPACE "\">");
+    gw_xml_open(out, "Error");
+    gw_xml_element(out, "Type", s3_error_status(error) < 500 ? "Sender" : "Receiver");
+    gw_xml_element(out, "Code", s3_error_code(error));
+    append_message(s3, error, detail, out);
+    gw_xml_close(out, "Error");
+    gw_xml_element(out, "RequestId", s3->request_id);
+    gw_xml_close(out, "ErrorResponse");
+}
+
 static void append_error(const struct s3 *s3, enum s3_error error, const char *detail,
                          struct text *out)
 {
     const struct gw_route *subject = s3->subject != NULL ? s3->subject : &s3->route;
+    if (gw_operation_has(s3->route.operation, GW_IS_STS)) {
+        append_sts_error(s3, error, detail, out);
+        return;
+    }
     gw_xml_begin(out);
     bool is_wrapped = gw_operation_has(s3->route.operation, GW_IS_CONTROL);
     if (is_wrapped)

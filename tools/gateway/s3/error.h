@@ -118,6 +118,16 @@
       "object. Copy it to another key, and append there.")                                         \
     X(XAmzContentSHA256Mismatch, 400,                                                              \
       "The provided x-amz-content-sha256 header does not match what was computed.")                \
+    X(InvalidToken, 400, "The session token is malformed, or belongs to another access key id.")   \
+    X(ExpiredTokenException, 400, "The web identity token has expired.")                           \
+    X(IDPCommunicationError, 400, "The identity provider cannot be reached.")                      \
+    X(InvalidAction, 400, "The action is not supported.")                                          \
+    X(InvalidClientTokenId, 403, "The credentials are not valid.")                                 \
+    X(InvalidIdentityToken, 400, "The web identity token is not valid.")                           \
+    X(MalformedPolicyDocument, 400, "The session policy is malformed.")                            \
+    X(MissingAuthenticationToken, 403, "This action must be signed with AWS4-HMAC-SHA256.")        \
+    X(PackedPolicyTooLarge, 400, "The session policy is too large.")                               \
+    X(ValidationError, 400, "A parameter is not valid.")                                           \
     X(NotModified, 304, "Not Modified.")                                                           \
     X(InsufficientStorage, 507, "No space is left on a storage node.")
 

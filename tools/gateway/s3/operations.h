@@ -17,6 +17,7 @@ enum gw_trait {
     GW_DELETES = 1 << 6,
     GW_HAS_VERSIONS = 1 << 7, /* versionId says which version of its object it is about */
     GW_IS_CONTROL = 1 << 12,  /* of the S3 Control API (control.h) */
+    GW_IS_STS = 1 << 13,      /* routed as STS until its body has named the action */
     GW_MAKES_OBJECT = 1 << 8, /* its headers say what a new object is to have */
 };
 
@@ -87,6 +88,10 @@ enum gw_trait {
     X(LIST_RESOURCE_TAGS,     "ListTagsForResource",             READ,  op_list_resource_tags, GW_IS_CONTROL)                               \
     X(TAG_RESOURCE,           "TagResource",                     OWNER, op_tag_resource, GW_IS_CONTROL)                                     \
     X(UNTAG_RESOURCE,         "UntagResource",                   OWNER, op_untag_resource, GW_IS_CONTROL)                                   \
+    X(STS,                    "UnknownStsAction",                NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
+    X(ASSUME_ROLE,            "AssumeRole",                      NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
+    X(ASSUME_WEB_ROLE,        "AssumeRoleWithWebIdentity",       NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
+    X(GET_CALLER_IDENTITY,    "GetCallerIdentity",               NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
     X(PUT_SETTING,            "PutBucketConfiguration",          OWNER, op_put_bucket_section, 0)                                           \
     X(DELETE_SETTING,         "DeleteBucketConfiguration",       OWNER, op_delete_bucket_section, 0)
 /* clang-format on */

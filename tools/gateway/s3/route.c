@@ -331,6 +331,17 @@ static enum s3_error route_preflight(const struct gw_request *request, struct gw
     return bucket_name_is_possible(slice_of_text(route->bucket)) ? S3_OK : S3_AccessForbidden;
 }
 
+/* Of a request without a bucket. */
+static bool is_for_sts(const struct gw_request *request, const struct gw_query *query)
+{
+    const char *type = gw_header(request, "content-type");
+    bool is_post = strcmp(request->method, "POST") == 0;
+    if (gw_query_has(query, "Action"))
+        return is_post || strcmp(request->method, "GET") == 0;
+    return is_post && type != NULL &&
+           gw_starts_with_ignoring_case(type, "application/x-www-form-urlencoded");
+}
+
 enum s3_error gw_route(const struct gw_request *request, const struct gw_query *query,
                        const struct gw_hosts *hosts, struct gw_route *ret_route,
                        const char **ret_detail)
@@ -346,6 +357,10 @@ enum s3_error gw_route(const struct gw_request *request, const struct gw_query *
         return route_preflight(request, ret_route, ret_detail);
     if (!is_known_method(request->method))
         return S3_MethodNotAllowed;
+    if (ret_route->bucket[0] == '\0' && is_for_sts(request, query)) {
+        ret_route->operation = GW_OPERATION_STS;
+        return S3_OK;
+    }
     if (ret_route->bucket[0] == '\0') {
         ret_route->operation = GW_OPERATION_LIST_BUCKETS;
         return strcmp(request->method, "GET") == 0 ? S3_OK : S3_MethodNotAllowed;

@@ -5,6 +5,7 @@
 #include "base/daemon/args.h"
 
 #define GW_XML_NAMESPACE "http://s3.amazonaws.com/doc/2006-03-01/"
+#define GW_XML_STS_NAMESPACE "https://sts.amazonaws.com/doc/2011-06-15/"
 
 void gw_xml_begin(struct text *out); /* the declaration */
 void gw_xml_open(struct text *out, const char *name);

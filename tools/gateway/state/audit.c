@@ -179,12 +179,28 @@ static void append_protection(struct text *line, const struct gw_audit_entry *en
         append(line, ",\"bypass_governance\":true");
 }
 
+static void append_session(struct text *line, const char *name, const struct sts_claims *claims)
+{
+    char time[GW_TIME_SIZE];
+    if (claims == NULL)
+        return;
+    text_append(line, ",\"%s\":{\"expires\":\"%s\"", name,
+                gw_iso_time_format(claims->expires_ms, time));
+    append_text(line, "id", claims->id);
+    append_text(line, "role", claims->role);
+    append_text(line, "name", claims->name);
+    append_text(line, "subject", claims->subject);
+    append(line, "}");
+}
+
 static void format(struct text *line, const struct gw_audit_entry *entry)
 {
     text_reserve(line, USUAL_LINE_BYTES);
     begin_line(line);
     append_text(line, "request", entry->request_id);
     append_text(line, "access_key", entry->access_key);
+    append_session(line, "session", entry->session);
+    append_session(line, "issued", entry->issued);
     append_text(line, "address", entry->address);
     append_text(line, "operation", entry->operation);
     append_text(line, "bucket", entry->bucket);

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/text.h"
+#include "tools/gateway/sts/session.h"
 
 enum { AUDIT_WAITING_MAX = 16 << 20 };
 
@@ -24,7 +25,9 @@ struct gw_audit;
 /* NULL strings are null. */
 struct gw_audit_entry {
     const char *request_id;
-    const char *access_key; /* of whom; NULL: nobody's */
+    const char *access_key;           /* of whom; NULL: nobody's */
+    const struct sts_claims *session; /* of temporary credentials; left out if NULL */
+    const struct sts_claims *issued;  /* the session that the request created; likewise */
     const char *address;
     const char *operation;
     const char *bucket;

@@ -13,7 +13,7 @@ static bool is_same(const struct stat *a, const struct stat *b)
 static bool update(struct gw_file_watch *watch)
 {
     bool has_changed = false;
-    for (size_t i = 0; i < GW_WATCHED_FILES; i++) {
+    for (size_t i = 0; i < GW_WATCHED_FILES && watch->paths[i] != NULL; i++) {
         struct stat now;
         if (stat(watch->paths[i], &now) != 0)
             now = (struct stat){0};

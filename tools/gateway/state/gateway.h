@@ -80,6 +80,7 @@ struct gw_notifier;
 struct gw_targets;
 struct post;
 struct slow;
+struct sts_federation;
 struct sts_session;
 struct tls;
 struct website_read;
@@ -116,6 +117,7 @@ struct gateway {
     atomic_uint strangers;    /* requests of others, until their bodies are whole */
     uint64_t id_base;         /* of request ids */
     atomic_uint_fast64_t id_next;
+    struct sts_federation *federation; /* NULL without --sts-roles */
 };
 
 /* A value on its way in: hashed, checked, staged; visible only after sink_commit. */
@@ -204,8 +206,9 @@ struct s3 {
     const struct gw_tags *inherited_tags; /* that a copy takes from its source; NULL: none */
     bool has_public_acl; /* it asks that everybody may read the new object, and that counts */
     /* With temporary credentials, `key` is their parent. */
-    struct sts_session *session;            /* NULL: a permanent key, or anonymous */
-    const struct gw_policy *session_policy; /* must allow every action too; NULL: none */
+    struct sts_session *session;      /* NULL: a permanent key, or anonymous */
+    struct gw_policy *session_policy; /* must allow every action too; NULL: none */
+    struct sts_session *issued;       /* by this request, for the audit log; mostly NULL */
     struct sigv4 sigv4;
     bool is_sigv4;
     struct gw_request presigned;    /* with the headers that came as parameters */

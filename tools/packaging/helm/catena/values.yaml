@@ -32,6 +32,18 @@ accessKeys: []
 # one. Set this if you deploy the output of `helm template`, as Argo CD does: each run would generate new secrets.
 existingSecret: ""
 
+# Temporary credentials for OpenID Connect tokens (docs/sts.md).
+sts:
+  # With an issuer, this cluster's service accounts are the provider `kubernetes`. To find the issuer, run
+  # `kubectl get --raw /.well-known/openid-configuration`. The pods then read its public keys from the API server.
+  kubernetes:
+    issuer: ""
+    audience: catena
+  # Other providers, such as {sso: {issuer: "https://sso.example.com", audience: catena}}.
+  providers: {}
+  # Such as {app: {provider: kubernetes, key: app, claims: {sub: "system:serviceaccount:shop:app"}}}.
+  roles: {}
+
 # The S3 endpoint.
 service:
   type: ClusterIP

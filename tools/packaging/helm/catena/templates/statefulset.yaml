@@ -75,6 +75,9 @@ spec:
             {{- with include "catena.accessKeys" . }}
             - {name: CATENA_ACCESS_KEYS, value: {{ quote . }}}
             {{- end }}
+            {{- if (.Values.sts).roles }}
+            - {name: CATENA_STS_ROLES, value: /sts/roles.json}
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: s3, containerPort: 8333}
@@ -112,12 +115,25 @@ spec:
             {{- range $volumes }}
             - {name: data-{{ . }}, mountPath: /volumes/{{ . }}}
             {{- end }}
+            {{- if (.Values.sts).roles }}
+            - {name: sts, mountPath: /sts, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: secrets
           secret:
             secretName: {{ include "catena.secretName" . }}
             defaultMode: 288 # 0440
+        {{- if (.Values.sts).roles }}
+        - name: sts
+          projected:
+            sources:
+              - configMap: {name: {{ include "catena.name" . }}-sts}
+              {{- if (.Values.sts.kubernetes).issuer }}
+              - configMap: {name: kube-root-ca.crt}
+              - serviceAccountToken: {path: token}
+              {{- end }}
+        {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     {{- range $volumes }}

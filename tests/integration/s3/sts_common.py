@@ -1,0 +1,68 @@
+"""What the tests of temporary credentials share. sts.sh sets the variables."""
+
+import json
+import os
+import pathlib
+import sys
+import time
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
+from s3_harness import SECRET, check
+
+ISSUER, OTHER = os.environ["STS_ISSUER"], os.environ["STS_OTHER"]
+WORK = pathlib.Path.home()
+ROOT = {"AccessKeyId": "AKIATEST", "SecretAccessKey": SECRET}
+READER = {"AccessKeyId": "AKIAREAD", "SecretAccessKey": "secret-of-the-reader"}
+ROLE = "arn:aws:iam::catena:role/"
+
+
+def client(service, credentials, url=None, **options):
+    return boto3.client(
+        service, endpoint_url=url or (ISSUER if service == "sts" else OTHER), aws_access_key_id=credentials["AccessKeyId"],
+        aws_secret_access_key=credentials["SecretAccessKey"], aws_session_token=credentials.get("SessionToken"),
+        config=Config(retries={"max_attempts": 0}, parameter_validation=False, **options))
+
+
+def assume(credentials, **parameters):
+    return client("sts", credentials).assume_role(**{"RoleArn": ROLE + "any", "RoleSessionName": "job", **parameters})["Credentials"]
+
+
+def allow(actions, *resources, **more):
+    return {"Effect": "Allow", "Action": actions, "Resource": ["arn:aws:s3:::" + name for name in resources], **more}
+
+
+def policy(*statements):
+    return json.dumps({"Version": "2012-10-17", "Statement": statements})
+
+
+def outcome(call, *arguments, **parameters):
+    """Either "OK" or "CODE: MESSAGE"."""
+    try:
+        call(*arguments, **parameters)
+    except ClientError as error:
+        return "{Code}: {Message}".format(**error.response["Error"])
+    return "OK"
+
+
+def refused(what, code, call, *arguments, naming="", **parameters):
+    got = outcome(call, *arguments, **parameters)
+    check(f"{what} gets {code}", got.startswith(code + ":") and naming in got, got)
+
+
+def until(what, condition):
+    deadline = time.monotonic() + 30
+    while not (result := condition()):
+        if time.monotonic() > deadline:
+            sys.exit(f"FAILED: waited in vain until {what}")
+        time.sleep(0.1)
+    return result
+
+
+def audited(gateway, member, credentials):
+    """The first line of the audit log with these credentials as this member."""
+    def find():
+        lines = map(json.loads, (WORK / f"{gateway}.audit").read_text().split("\n")[:-1])
+        return next((line for line in lines if line.get(member, {}).get("id") == credentials["AccessKeyId"]), None)
+    return until("the audit log names the session", find)
