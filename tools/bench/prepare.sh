@@ -1,4 +1,4 @@
-# Sourced by compare, ledger and sync, in the repository's directory: packages, and programs if there are none yet.
+# Sourced by the commands in this folder, in the repository's directory: packages, and programs if there are none yet.
 tools/install-packages bench >&2
 if [ ! -x build/bin/catena-bench ]; then
     echo "Building into build/ (a few minutes)" >&2

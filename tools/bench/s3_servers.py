@@ -30,12 +30,13 @@ def start_catena(cluster: Cluster, endpoint: Endpoint) -> None:
                   "--listen", endpoint.address)
 
 
-def start_minio(group: Group, program: str, endpoint: Endpoint) -> None:
+def start_minio(group: Group, program: str, endpoint: Endpoint, is_single_drive: bool = False) -> None:
+    drives, parity = ("drive", 0) if is_single_drive else ("drive-{1...4}", 2)
     group.spawn("minio", program, "server", "--quiet", "--address", endpoint.address,
-                "--console-address", free_address(), f"{group.directory}/drive-{{1...4}}",
+                "--console-address", free_address(), group.directory / drives,
                 variables={"MINIO_ROOT_USER": endpoint.key, "MINIO_ROOT_PASSWORD": endpoint.secret,
-                           "MINIO_STORAGE_CLASS_STANDARD": "EC:2", "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
-                           "MINIO_CALLHOME_ENABLE": "off",
+                           "MINIO_STORAGE_CLASS_STANDARD": f"EC:{parity}", "MINIO_UPDATE": "off",
+                           "MINIO_BROWSER": "off", "MINIO_CALLHOME_ENABLE": "off",
                            "MINIO_CI_CD": "on"})  # its setting for tests, with drives on the root file system
 
 

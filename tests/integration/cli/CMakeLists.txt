@@ -26,6 +26,9 @@ integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 300 64)
 set_tests_properties(tree_roundtrip PROPERTIES COST 300)
 integration_script(tree_roundtrip_full tree_roundtrip.sh 900 long ${bin} 10000 1024)
 
+integration_script(cli_import cli_import.sh 300 ${bin} import_gateway.py)
+integration_script(cli_import_servers import_servers.sh 1200 long ${bin} ${CMAKE_BINARY_DIR}/s3-servers)
+
 integration_script(cli_retention cli_retention.sh 300 ${bin} ${helpers}/catena_raced)
 integration_script(cli_follow cli_follow.sh 300 ${bin} ${helpers}/catena_raced)
 integration_script(cli_lock cli_lock.sh 300 ${bin})

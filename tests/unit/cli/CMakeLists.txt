@@ -4,7 +4,7 @@ foreach(name cli_attributes cli_json cli_name cli_nested cli_options cli_local c
 endforeach()
 catena_unit_test(tools_content LIBS catena_tools_shared)
 catena_unit_test(tools_s3_listing LIBS catena_tools_shared)
-foreach(name cli_failure cli_filter cli_preserve cli_upload server_health server_launch)
+foreach(name cli_failure cli_filter cli_import_core cli_preserve cli_upload server_health server_launch)
   catena_unit_test(${name} LIBS catena_cli)
 endforeach()
 catena_unit_test(server_volumes LIBS catena_cli catena_test_files)

@@ -36,6 +36,7 @@ extern const struct cli_command command_append;
 extern const struct cli_command command_tail;
 extern const struct cli_command command_watch;
 extern const struct cli_command command_mirror;
+extern const struct cli_command command_import;
 extern const struct cli_command command_mount;
 
 /* Prints this program's release: `catena --version`. */

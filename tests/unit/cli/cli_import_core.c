@@ -1,0 +1,150 @@
+/* The pure parts of `catena import`, with answers that the servers under test do not give. */
+#include <stdlib.h>
+
+#include "tests/unit/base/suite.h"
+#include "tools/catena/import/import_documents.h"
+#include "tools/catena/import/import_plan.h"
+#include "tools/catena/import/import_verify.h"
+
+/* Each word is an entry: its key, 'v' or 'm' (a capital if it is the latest), and one digit that is
+ * both its id and its time. */
+static struct import_history *add_page(struct import_history **open, const char *words,
+                                       bool is_last)
+{
+    struct s3_listing listing = {.wants_versions = true};
+    struct text page = {0};
+    text_append(&page, "<ListVersionsResult>");
+    for (size_t at = 0; at < strlen(words); at += 4) {
+        const char *word = words + at;
+        const char *name = strchr("mM", word[1]) != NULL ? "DeleteMarker" : "Version";
+        text_append(
+            &page,
+            "<%s><Key>%c</Key><VersionId>%c</VersionId><Size>0</Size><IsLatest>%s</IsLatest>"
+            "<LastModified>2020-01-01T00:00:0%cZ</LastModified></%s>",
+            name, word[0], word[2], word[1] < 'a' ? "true" : "false", word[2], name);
+    }
+    text_append(&page, "</ListVersionsResult>");
+    ck_assert_ptr_null(s3_listing_parse(&listing, slice_of_text(page.data)));
+    listing.is_done = is_last;
+    struct import_history *done = import_histories_add(open, &listing);
+    s3_listing_release(&listing);
+    text_release(&page);
+    return done;
+}
+
+static void expect(struct import_history *list, const char *expected)
+{
+    struct text found = {0};
+    for (const struct import_history *history = list; history != NULL; history = history->next) {
+        text_append(&found, "%s", history->key.data);
+        for (size_t i = 0; i < history->count; i++)
+            text_append(&found, "%s", history->versions[i].id);
+    }
+    ck_assert_str_eq(text_cstr(&found), expected);
+    text_release(&found);
+    import_histories_free(list);
+}
+
+START_TEST(key_is_held_only_while_pages_continue_it)
+{
+    struct import_history *open = NULL;
+    expect(add_page(&open, "aV1 cV1 bV4", false), "");
+    expect(add_page(&open, "", false), "");
+    expect(add_page(&open, "bv3 bv2", false), "a1c1");
+    expect(add_page(&open, "bv1 dV1", true), "b1234d1");
+}
+END_TEST
+
+START_TEST(times_count_only_where_markers_are_listed_apart)
+{
+    struct import_history *open = NULL;
+    expect(add_page(&open, "aV1 am3 av2", true), "a231");
+    expect(add_page(&open, "aM3 am2 aV1", true), "a123");
+    expect(add_page(&open, "av3 av1 bV1 aM4 am2 bm5", true), "a1234b51");
+}
+END_TEST
+
+START_TEST(partial_or_repeated_history_is_inconsistent)
+{
+    static const char *const pages[] = {"aV2 av1", "av2 av1", "aV2 av1 av1"};
+    for (size_t i = 0; i < sizeof pages / sizeof pages[0]; i++) {
+        struct import_history *open = NULL;
+        struct import_history *history = add_page(&open, pages[i], true);
+        struct import_plan plan = import_plan_make("s3:h/b ", history, NULL, 0);
+        ck_assert_int_eq(plan.is_inconsistent, i > 0);
+        free(plan.copy_of);
+        import_histories_free(history);
+    }
+}
+END_TEST
+
+static struct import_conversion convert(enum gw_section section, const char *document)
+{
+    struct import_conversion conversion = {
+        .document = slice_of_text(document), .source_bucket = "old", .target_bucket = "new"};
+    for (size_t i = 0; i < import_setting_count; i++) {
+        if (import_settings[i].section == section)
+            import_settings[i].convert(&conversion);
+    }
+    return conversion;
+}
+
+START_TEST(transitions_do_not_cost_the_other_actions)
+{
+    struct import_conversion conversion = convert(
+        GW_SECTION_LIFECYCLE,
+        "<LifecycleConfiguration><Rule><ID>cold</ID><Status>Enabled</Status><Filter/>"
+        "<Transition/></Rule><Rule><ID>both</ID><Status>Enabled</Status><Filter/>"
+        "<Transition/><Expiration><Days>9</Days></Expiration></Rule></LifecycleConfiguration>");
+    ck_assert_ptr_nonnull(strstr(text_cstr(&conversion.section), "<Days>9<"));
+    ck_assert_ptr_nonnull(strstr(text_cstr(&conversion.lost), "transition of rule \"both\""));
+    ck_assert_ptr_null(strstr(text_cstr(&conversion.section), "cold"));
+    import_conversion_release(&conversion);
+}
+END_TEST
+
+START_TEST(denial_that_would_miss_the_new_name_refuses_the_policy)
+{
+    struct import_conversion conversion =
+        convert(GW_SECTION_POLICY,
+                "{\"Statement\":[{\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"s3:*\","
+                "\"Resource\":[\"arn:aws:s3:::old/a\",\"arn:aws:s3:::*ld/secret\"]}]}");
+    ck_assert(conversion.section.length == 0 && conversion.lost.length > 0);
+    import_conversion_release(&conversion);
+}
+END_TEST
+
+/* Each letter is a part. The expected values are those of "a" and "b", by Python's zlib and
+ * hashlib. */
+static void expect_match(const char *letters, bool has_parts, enum import_match expected)
+{
+    struct gw_meta meta = {.etag = "96e024ba2074fe77e8e965ba43a704be-2",
+                           .checksum = "7pJxdw==-2",
+                           .checksum_kind = GW_CHECKSUM_CRC32,
+                           .checksum_type = GW_CHECKSUM_COMPOSITE};
+    struct import_verifier verifier;
+    import_verifier_begin(&verifier, &meta, has_parts);
+    for (const char *letter = letters; *letter != '\0'; letter++) {
+        import_verifier_update(&verifier, slice_of(letter, 1));
+        if (has_parts || letter[1] == '\0')
+            import_verifier_end_part(&verifier);
+    }
+    struct import_verdict verdict = import_verifier_end(&verifier, &meta);
+    ck_assert(verdict.checksum == expected && verdict.etag == expected);
+    ck_assert_int_eq(meta.checksum_type == GW_CHECKSUM_COMPOSITE, expected == IMPORT_EQUAL);
+    import_verifier_release(&verifier);
+}
+
+START_TEST(composite_checksum_needs_the_part_boundaries)
+{
+    expect_match("ab", true, IMPORT_EQUAL);
+    expect_match("ba", true, IMPORT_DIFFERENT);
+    expect_match("ab", false, IMPORT_UNKNOWN);
+}
+END_TEST
+
+SUITE_MAIN("cli_import_core", key_is_held_only_while_pages_continue_it,
+           times_count_only_where_markers_are_listed_apart,
+           partial_or_repeated_history_is_inconsistent, transitions_do_not_cost_the_other_actions,
+           denial_that_would_miss_the_new_name_refuses_the_policy,
+           composite_checksum_needs_the_part_boundaries)

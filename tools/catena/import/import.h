@@ -1,0 +1,76 @@
+/* What the parts of `catena import` share: the options, one bucket's state, and one thread's. */
+#ifndef CATENA_TOOLS_CATENA_IMPORT_H
+#define CATENA_TOOLS_CATENA_IMPORT_H
+
+#include "tools/catena/import/import_history.h"
+#include "tools/catena/import/import_report.h"
+#include "tools/shared/key_ring.h"
+#include "tools/shared/s3_client.h"
+
+struct import {
+    struct cli *cli;
+    struct import_report report;
+    struct key_ring *ring; /* NULL: no --key-file */
+    unsigned jobs;
+    bool is_dry_run;
+    bool deletes;
+    bool rechecks;
+    bool is_best_effort;
+    bool allows_plaintext;
+    bool checks_etags;
+    bool copies_settings;
+};
+
+struct import_bucket {
+    struct import *import;
+    struct s3_target source;
+    const char *name;   /* in the target */
+    struct slice below; /* only keys that begin with this */
+    char *id_prefix;    /* the source prefix of import_plan.h */
+    /* Set before the workers start. */
+    bool exists;                       /* in the target; false only in a dry run */
+    enum catena_versioning versioning; /* this and the next two: of the source */
+    struct catena_object_lock object_lock;
+    bool source_asks_encryption;
+
+    atomic_int stop;      /* an enum cli_exit: why the import of this bucket ends early */
+    pthread_mutex_t lock; /* of the two fields below */
+    bool target_asks_encryption;
+    uint64_t asked_ms; /* when that was read; 0: never */
+};
+
+enum import_result {
+    IMPORT_OK,
+    IMPORT_GONE,    /* the source no longer has the version that it listed */
+    IMPORT_REFUSED, /* this version or setting cannot be imported; others may */
+    IMPORT_RETRY,   /* the target changed or did not answer: compare the key again */
+    IMPORT_STOP,    /* nothing more of this bucket can be imported */
+};
+
+struct import_worker {
+    struct import_bucket *bucket;
+    struct s3 s3;
+    struct slice key; /* followed by a NUL; empty while the work is on the bucket */
+    /* Of the last result that was not IMPORT_OK. */
+    struct text why;
+    enum cli_exit exit;
+};
+
+void import_worker_init(struct import_worker *worker, struct import_bucket *bucket);
+void import_worker_release(struct import_worker *worker);
+struct catena_client *import_client(const struct import_worker *worker);
+
+/* Sets worker->why, and returns the result. */
+enum import_result import_fail(struct import_worker *worker, enum import_result result,
+                               const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* The result of this thread's last call of the client library. */
+enum import_result import_status(struct import_worker *worker, enum catena_status status);
+
+/* Reports a note or problem about the worker's key or bucket. source_id may be NULL. */
+void import_remark(struct import_worker *worker, enum import_event event, const char *source_id,
+                   const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Ends the bucket's import with the worker's last failure. Only the first such call reports it. */
+void import_stop(struct import_worker *worker);
+bool import_is_stopped(struct import_bucket *bucket);
+
+#endif

@@ -1,0 +1,149 @@
+#include "tools/catena/import/import_bucket.h"
+
+#include "tools/catena/import/import_cursor.h"
+#include "tools/catena/import/import_key.h"
+#include "tools/catena/import/import_plan.h"
+#include "tools/catena/import/import_pool.h"
+#include "tools/catena/import/import_settings.h"
+#include "tools/catena/import/import_sink.h"
+#include "tools/catena/import/import_source.h"
+
+struct scan {
+    struct import_worker *worker;
+    struct import_pool *pool;
+    struct import_cursor target;
+    struct text unlisted; /* the last key that was queued because only the target lists it */
+    bool has_listed_keys;
+    bool has_checked_rights;
+};
+
+/* Queues the imported keys of the target that the source's listing has passed over, up to `listed`,
+ * or with NULL up to the end. A source that lists in another order only causes extra requests. */
+static enum import_result queue_unlisted(struct scan *scan, const struct import_history *listed)
+{
+    struct import_bucket *bucket = scan->worker->bucket;
+    for (; !import_is_stopped(bucket); scan->target.at++) {
+        const struct catena_version_item *item = NULL;
+        enum catena_status status = import_cursor_peek(&scan->target, &item);
+        if (item == NULL)
+            return import_status(scan->worker, status);
+        struct slice key = slice_of(item->key, item->key_length);
+        int order = listed == NULL ? -1 : slice_compare(key, import_history_key(listed));
+        if (order > 0)
+            break;
+        if (order == 0 || slice_equal(key, slice_of(scan->unlisted.data, scan->unlisted.length)) ||
+            !import_source_id_is_ours(bucket->id_prefix, catena_version_source_id(item)))
+            continue;
+        /* An old server that was wiped must not take the only remaining copy with it. */
+        if (!scan->has_listed_keys && bucket->import->deletes)
+            return import_fail(scan->worker, IMPORT_STOP,
+                               "the source is empty, so --delete would remove everything that was "
+                               "imported; use catena rm for that");
+        text_clear(&scan->unlisted);
+        text_append_bytes(&scan->unlisted, key);
+        import_pool_add(scan->pool, import_history_new(key));
+    }
+    return IMPORT_OK;
+}
+
+/* S3 silently omits the tags and locks of an object if the caller may not read them. Asking for
+ * them by name, once per bucket, shows that. */
+static enum import_result check_rights(struct scan *scan, const struct import_history *history)
+{
+    static const char *const names[] = {"tagging", "retention", "legal-hold"};
+    struct import_worker *worker = scan->worker;
+    const struct import_version *version = &history->versions[0];
+    size_t count = worker->bucket->object_lock.is_on ? sizeof names / sizeof names[0] : 1;
+    enum import_result result = IMPORT_OK;
+    if (scan->has_checked_rights || version->is_marker ||
+        import_key_problem(import_history_key(history)) != NULL)
+        return IMPORT_OK;
+    scan->has_checked_rights = true;
+    for (size_t i = 0; i < count && result != IMPORT_STOP; i++) {
+        struct slice document;
+        worker->key = import_history_key(history);
+        result = import_source_document(worker, names[i], version->id, &document);
+        worker->key = slice_of(NULL, 0);
+        if (result == IMPORT_REFUSED)
+            import_remark(
+                worker, IMPORT_PROBLEM, NULL,
+                "objects may arrive without their %s; allow reading it, and use --recheck: %s",
+                names[i], text_cstr(&worker->why));
+    }
+    return result == IMPORT_STOP ? result : IMPORT_OK;
+}
+
+static enum import_result queue_listed(struct scan *scan, struct import_history *list)
+{
+    enum import_result result = IMPORT_OK;
+    while (list != NULL && result == IMPORT_OK) {
+        struct import_history *next = list->next;
+        scan->has_listed_keys = true;
+        if (!slice_starts_with(import_history_key(list), scan->worker->bucket->below))
+            result = import_fail(scan->worker, IMPORT_STOP,
+                                 "the source lists keys outside the prefix that was asked for");
+        if (result == IMPORT_OK)
+            result = check_rights(scan, list);
+        if (result == IMPORT_OK)
+            result = queue_unlisted(scan, list);
+        if (result == IMPORT_OK) {
+            import_pool_add(scan->pool, list);
+            list = next;
+        }
+    }
+    import_histories_free(list);
+    return result;
+}
+
+static void copy_keys(struct import_worker *worker)
+{
+    struct import_bucket *bucket = worker->bucket;
+    struct scan scan = {
+        .worker = worker, .pool = import_pool_start(bucket), .target.worker = worker};
+    struct s3_listing listing = {.prefix = bucket->below,
+                                 .wants_versions = bucket->versioning != CATENA_VERSIONING_OFF};
+    struct import_history *open = NULL;
+    enum import_result result =
+        scan.pool != NULL ? IMPORT_OK : import_fail(worker, IMPORT_STOP, "cannot start a thread");
+    while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(bucket)) {
+        result = import_source_list(worker, &listing);
+        if (result == IMPORT_OK)
+            result = queue_listed(&scan, import_histories_add(&open, &listing));
+        import_report_progress(&bucket->import->report, bucket->name);
+    }
+    if (result == IMPORT_OK)
+        result = queue_unlisted(&scan, NULL);
+    if (result != IMPORT_OK)
+        import_stop(worker);
+    if (scan.pool != NULL)
+        import_pool_finish(scan.pool);
+    import_histories_free(open);
+    s3_listing_release(&listing);
+    import_cursor_release(&scan.target);
+    text_release(&scan.unlisted);
+}
+
+enum cli_exit import_bucket_run(struct import_bucket *bucket)
+{
+    struct import_worker worker;
+    char region[REGION_BYTES_MAX + 1];
+    const char *given_region = bucket->source.region;
+    (void)pthread_mutex_init(&bucket->lock, NULL);
+    import_worker_init(&worker, bucket);
+    enum import_result result = import_settings_begin(&worker);
+    /* A worker that begins with a HEAD could not learn the region by itself. */
+    if (worker.s3.region[0] != '\0')
+        bucket->source.region = text_format(region, sizeof region, "%s", worker.s3.region);
+    if (result == IMPORT_OK && !bucket->import->is_dry_run)
+        result = import_sink_abort_leftovers(&worker);
+    if (result == IMPORT_OK)
+        copy_keys(&worker);
+    if (result == IMPORT_OK && !import_is_stopped(bucket))
+        result = import_settings_end(&worker);
+    if (result != IMPORT_OK)
+        import_stop(&worker);
+    bucket->source.region = given_region;
+    import_worker_release(&worker);
+    (void)pthread_mutex_destroy(&bucket->lock);
+    return interrupt_seen() ? CLI_INTERRUPTED : (enum cli_exit)atomic_load(&bucket->stop);
+}

@@ -1,0 +1,55 @@
+#include "tools/catena/import/import_cursor.h"
+
+#include "tools/catena/import/import_plan.h"
+
+static enum catena_status fetch(struct import_cursor *cursor)
+{
+    const struct import_bucket *bucket = cursor->worker->bucket;
+    struct catena_versions_options options = CATENA_VERSIONS_OPTIONS_INIT;
+    struct catena_versions next = {0};
+    options.prefix = bucket->below.data;
+    options.prefix_length = bucket->below.length;
+    if (cursor->page.count > 0) {
+        const struct catena_version_item *last = &cursor->page.items[cursor->page.count - 1];
+        options.after_key = last->key;
+        options.after_key_length = last->key_length;
+        options.after_place = last->place;
+    }
+    enum catena_status status =
+        catena_versions_list(import_client(cursor->worker), bucket->name, &options, &next);
+    if (status == CATENA_OK) {
+        catena_versions_release(&cursor->page);
+        *cursor = (struct import_cursor){.worker = cursor->worker, .page = next, .has_begun = true};
+    }
+    return status;
+}
+
+enum catena_status import_cursor_peek(struct import_cursor *cursor,
+                                      const struct catena_version_item **ret_item)
+{
+    bool has_more = cursor->has_begun ? cursor->page.truncated : cursor->worker->bucket->exists;
+    enum catena_status status =
+        cursor->at == cursor->page.count && has_more ? fetch(cursor) : CATENA_OK;
+    *ret_item = cursor->at < cursor->page.count ? &cursor->page.items[cursor->at] : NULL;
+    return status;
+}
+
+void import_cursor_release(struct import_cursor *cursor)
+{
+    catena_versions_release(&cursor->page);
+}
+
+enum catena_status import_cursor_find_others(struct import_worker *worker, bool *ret_has_others)
+{
+    struct import_cursor cursor = {.worker = worker};
+    const struct catena_version_item *item = NULL;
+    enum catena_status status = import_cursor_peek(&cursor, &item);
+    while (item != NULL &&
+           import_source_id_is_ours(worker->bucket->id_prefix, catena_version_source_id(item))) {
+        cursor.at++;
+        status = import_cursor_peek(&cursor, &item);
+    }
+    *ret_has_others = item != NULL;
+    import_cursor_release(&cursor);
+    return status;
+}
