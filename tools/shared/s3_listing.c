@@ -24,6 +24,8 @@ void s3_listing_query(const struct s3_listing *listing, struct text *query)
     bool is_v2 = !listing->wants_versions && !listing->is_v1;
     if (is_v2)
         append_parameter(query, "continuation-token", bytes_of(&listing->token));
+    if (listing->is_shallow)
+        append_parameter(query, "delimiter", slice_of_text("/"));
     append_parameter(query, "encoding-type", slice_of_text("url"));
     if (is_v2)
         append_parameter(query, "list-type", slice_of_text("2"));

@@ -15,10 +15,11 @@ struct s3_entry {
     bool is_latest;
 };
 
-/* Zero it, and set the first two fields. */
+/* Zero it, and set the first three fields. */
 struct s3_listing {
     struct slice prefix; /* borrowed */
     bool wants_versions;
+    bool is_shallow;       /* leave out the keys that have a slash after the prefix */
     struct text after_key; /* may be set before the first page */
     struct text token;     /* the continuation token, or the version id marker */
     bool is_v1;            /* the server does not know ListObjectsV2 */

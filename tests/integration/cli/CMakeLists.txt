@@ -26,7 +26,10 @@ integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 300 64)
 set_tests_properties(tree_roundtrip PROPERTIES COST 300)
 integration_script(tree_roundtrip_full tree_roundtrip.sh 900 long ${bin} 10000 1024)
 
-integration_script(cli_import cli_import.sh 300 ${bin} import_gateway.py)
+integration_script(cli_import cli_import.sh 300 ${bin} import_gateway.py test_objects_and_settings test_versions test_locks
+  test_writes_of_applications_stay test_no_plaintext_where_encryption_is_asked_for test_passing_faults_are_retried
+  test_corrupt_version_holds_back_newer_ones test_killed_run_is_resumed)
+integration_script(cli_import_all cli_import.sh 600 long ${bin} import_gateway.py)
 integration_script(cli_import_servers import_servers.sh 1200 long ${bin} ${CMAKE_BINARY_DIR}/s3-servers)
 
 integration_script(cli_retention cli_retention.sh 300 ${bin} ${helpers}/catena_raced)

@@ -66,7 +66,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         with contextlib.suppress(ConnectionError):
             super().handle()
 
-    do_GET = do_HEAD = relay  # noqa: N815 (the names that http.server calls)
+    do_GET = do_HEAD = relay
 
 
 def error(status, code):

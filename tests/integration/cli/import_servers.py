@@ -16,17 +16,18 @@ BUCKET_SETTINGS = {"minio": ["lifecycle", "tagging", "policy"], "garage-nosync":
                    "seaweedfs": ["cors", "lifecycle", "tagging", "policy"]}
 
 
-def check_paging(job, keys):
-    """More than one page, with names that sort differently by directory than by byte."""
-    def write(first):
-        for number in range(first, 1050, keys):
-            job.source.call("PUT", f"p{'/+.'[first % 3]}{first} +", str(number).encode())
+def check_paging(job, keys, depth):
+    """Several pages. The expectation does not come from the source's listing, which may be incomplete."""
+    def write(key):
+        for size in range(depth):
+            job.source.call("PUT", key, b"x" * size)
 
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(write, range(keys)))
-    job.run(imported=1050)
+        list(pool.map(write, keys))
+    job.run(imported=len(keys) * depth)
     job.run("--delete", imported=0, deleted=0)
-    job.compare()
+    assert [(version.key, version.size) for version in job.target.versions() if version.key.startswith("z")] == [
+        (key, size) for key in sorted(keys) for size in reversed(range(depth))]
 
 
 def temporary_credentials(endpoint):
@@ -68,8 +69,10 @@ def check_server(name, group):
             locks.run()
             compare(locks.source, own("locks"))
             assert {line.get("bucket") for line in locks.lines} == {BUCKET, "versions", "locks", None}
-        check_paging(versions, 35)
-    check_paging(job, 1050)
+        # The first page ends within a key of z/, whose neighbours sort differently by directory than by byte.
+        keys = [f"z/{number:02} +{end}" for number in range(48) for end in ("", "-a", ".b")]
+        check_paging(versions, [*keys, "z+1", "z-old/1", "z.txt", "z0"], depth=7)
+    check_paging(job, [f"z{'/+.'[number % 3]}{number} +" for number in range(1050)], depth=1)
 
 
 def run_case(name):

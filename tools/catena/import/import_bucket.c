@@ -1,6 +1,7 @@
 #include "tools/catena/import/import_bucket.h"
 
 #include "tools/catena/import/import_cursor.h"
+#include "tools/catena/import/import_gaps.h"
 #include "tools/catena/import/import_key.h"
 #include "tools/catena/import/import_plan.h"
 #include "tools/catena/import/import_pool.h"
@@ -106,7 +107,7 @@ static void copy_keys(struct import_worker *worker)
     enum import_result result =
         scan.pool != NULL ? IMPORT_OK : import_fail(worker, IMPORT_STOP, "cannot start a thread");
     while (result == IMPORT_OK && !listing.is_done && !import_is_stopped(bucket)) {
-        result = import_source_list(worker, &listing);
+        result = import_gaps_list(worker, scan.pool, &listing);
         if (result == IMPORT_OK)
             result = queue_listed(&scan, import_histories_add(&open, &listing));
         import_report_progress(&bucket->import->report, bucket->name);

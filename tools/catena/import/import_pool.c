@@ -38,8 +38,9 @@ static struct import_history *take(struct import_pool *pool)
         return NULL;
     pool->first = history->next;
     history->next = NULL;
+    bool was_over_half = pool->queued > QUEUED_VERSIONS_MAX / 2;
     pool->queued -= weight(history);
-    if (pool->queued <= QUEUED_VERSIONS_MAX / 2 && !pool->is_closed)
+    if (was_over_half && pool->queued <= QUEUED_VERSIONS_MAX / 2)
         (void)pthread_cond_signal(&pool->has_room);
     return history;
 }
@@ -108,13 +109,20 @@ void import_pool_add(struct import_pool *pool, struct import_history *history)
     (void)pthread_mutex_unlock(&pool->lock);
 }
 
+void import_pool_drain(struct import_pool *pool)
+{
+    (void)pthread_mutex_lock(&pool->lock);
+    while (pool->unfinished > 0)
+        wait_a_tick(pool);
+    (void)pthread_mutex_unlock(&pool->lock);
+}
+
 void import_pool_finish(struct import_pool *pool)
 {
+    import_pool_drain(pool);
     (void)pthread_mutex_lock(&pool->lock);
     pool->is_closed = true;
     (void)pthread_cond_broadcast(&pool->has_work);
-    while (pool->unfinished > 0)
-        wait_a_tick(pool);
     (void)pthread_mutex_unlock(&pool->lock);
     for (unsigned i = 0; i < pool->thread_count; i++)
         (void)pthread_join(pool->threads[i], NULL);

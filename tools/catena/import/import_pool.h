@@ -11,7 +11,9 @@ struct import_pool;
 struct import_pool *import_pool_start(struct import_bucket *bucket);
 /* Takes over one history. Waits while the queue is full. */
 void import_pool_add(struct import_pool *pool, struct import_history *history);
-/* Waits for all keys, and frees the pool. */
+/* Waits for all keys. */
+void import_pool_drain(struct import_pool *pool);
+/* The same, and frees the pool. */
 void import_pool_finish(struct import_pool *pool);
 
 #endif

@@ -85,7 +85,7 @@ static enum http_outcome call(struct import_worker *worker, struct s3_request re
         text_append(&query, "%s", request.query);
     if (version_id != NULL) {
         request.key = (const char *)worker->key.data;
-        if (worker->bucket->versioning != CATENA_VERSIONING_OFF) {
+        if (worker->bucket->versioning != CATENA_VERSIONING_OFF && version_id[0] != '\0') {
             text_append(&query, "%sversionId=", query.length > 0 ? "&" : "");
             gw_uri_encode(&query, slice_of_text(version_id), false);
         }
@@ -227,20 +227,20 @@ enum import_result import_source_parts(struct import_worker *worker,
 enum import_result import_download_open(struct import_download *download)
 {
     struct import_worker *worker = download->worker;
-    char text[40];
+    char start[40];
     struct s3_header header = {"x-amz-checksum-mode", "ENABLED"};
     if (download->received > 0)
         header = (struct s3_header){
-            "range", text_format(text, sizeof text, "bytes=%" PRIu64 "-", download->received)};
+            "range", text_format(start, sizeof start, "bytes=%" PRIu64 "-", download->received)};
     const struct s3_request request = {
         .method = "GET", .headers = &header, .header_count = 1, .is_streamed = true};
     enum http_outcome outcome = call(worker, request, download->version->id);
     if (!is_success(worker, outcome))
         return is_missing(worker) ? gone(worker) : diagnose(worker, outcome);
     const char *range = http_answer_field(&worker->s3.answer, "content-range");
-    (void)text_format(text, sizeof text, "bytes %" PRIu64 "-", download->received);
+    (void)text_format(start, sizeof start, "bytes %" PRIu64 "-", download->received);
     if (download->received > 0 &&
-        (range == NULL || !gw_starts_with(range, text) || worker->s3.answer.etag[0] == '\0'))
+        (range == NULL || !gw_starts_with(range, start) || worker->s3.answer.etag[0] == '\0'))
         return import_fail(worker, IMPORT_REFUSED,
                            "the download was cut off, and the source cannot resume it");
     return check_identity(worker, download->version, download->received);

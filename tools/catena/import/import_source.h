@@ -19,7 +19,8 @@ enum import_result import_source_document(struct import_worker *worker, const ch
 /* HEAD of a version of the worker's key. The answer is in worker->s3. */
 enum import_result import_source_head(struct import_worker *worker,
                                       const struct import_version *version);
-/* IMPORT_GONE only if the source states that it has no such version or delete marker. */
+/* IMPORT_GONE only if the source states that it has no such version or delete marker. An empty id
+ * means the newest. */
 enum import_result import_source_find(struct import_worker *worker, const char *version_id);
 
 /* The sizes of the parts of a multipart object; the caller frees them. *ret_count is 0 for other
