@@ -19,6 +19,7 @@ from tally import Result, Tally, read_expected, read_junit
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
 OUTPUT_BYTES = str(64 << 20)  # of a test's output that ctest keeps; a skip can be anywhere in it
+CHECK_OPTIONS = {"CK_DEFAULT_TIMEOUT": "30"}  # libcheck's own 4 s can pass in one fsync on a busy machine
 SANITIZER_OPTIONS = {
     "asan": {
         "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
@@ -27,7 +28,7 @@ SANITIZER_OPTIONS = {
     },
     "tsan": {
         "TSAN_OPTIONS": f"halt_on_error=1:second_deadlock_stack=1:suppressions={REPOSITORY}/tests/style/tsan.supp",
-        "CK_TIMEOUT_MULTIPLIER": "5",  # libcheck takes a test for hung after 4 s, and this sanitizer makes code many times slower
+        "CK_TIMEOUT_MULTIPLIER": "5",  # this sanitizer makes code many times slower
     },
 }
 # Lines of ctest that the summary replaces.
@@ -108,7 +109,7 @@ class Run:
             junit = Path(scratch, "results.xml")
             command = ["ctest", *step.selection.split(), "-j", str(step.parallel(self.cores)), "--output-on-failure", "--no-tests=error"]
             command += ["--output-junit", junit, "--test-output-size-passed", OUTPUT_BYTES, "--test-output-size-failed", OUTPUT_BYTES]
-            environment = os.environ | SANITIZER_OPTIONS.get(step.preset, {})
+            environment = CHECK_OPTIONS | os.environ | SANITIZER_OPTIONS.get(step.preset, {})
             with process(command, cwd=self.directory(step.preset), env=environment, stdout=subprocess.PIPE) as ctest:
                 for line in ctest.stdout:
                     if not NOISE.match(line):
