@@ -12,14 +12,14 @@ struct wrap {
 
 static void put_wrap(struct gw_record_writer *writer, unsigned kind, struct wrap wrap)
 {
-    uint8_t key[SEAL_KEY_BYTES];
+    uint8_t wrapping[SEAL_KEY_BYTES];
     uint8_t data_key[SEAL_KEY_BYTES];
     uint8_t bytes[SEALED_WRAP_BYTES] = {0};
-    memset(key, wrap.key, sizeof key);
+    memset(wrapping, wrap.key, sizeof wrapping);
     memset(data_key, wrap.data_key, sizeof data_key);
-    seal_key_id(key, bytes);
+    seal_key_id(wrapping, bytes);
     if (wrap.data_key != GARBAGE)
-        seal_wrap(key, data_key, bytes + SEAL_KEY_ID_BYTES);
+        seal_wrap(wrapping, data_key, bytes + SEAL_KEY_ID_BYTES);
     gw_records_put(writer, kind, slice_of("\1", kind == GW_RECORD_SEALED ? 1 : 0),
                    slice_of(bytes, sizeof bytes));
 }
