@@ -37,10 +37,11 @@ set(tables state/audit.c state/file_watch.c state/keys.c state/log.c state/metri
 add_library(catena_gateway_tables STATIC ${tables})
 target_link_libraries(catena_gateway_tables PUBLIC catena_gateway_s3 catena_tools_shared)
 
-# The page is part of the program.
+# The console is part of the program.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/admin/page)
-set(page_files ${page}/index.html ${page}/page.css ${page}/page.js ${page}/s3.js ${page}/browse.js)
-add_custom_command(OUTPUT page_files.c DEPENDS ${page_files} ${page}/embed.cmake VERBATIM
+file(GLOB_RECURSE page_files CONFIGURE_DEPENDS RELATIVE ${page} ${page}/*.html ${page}/*.css ${page}/*.js)
+list(TRANSFORM page_files PREPEND ${page}/ OUTPUT_VARIABLE page_paths)
+add_custom_command(OUTPUT page_files.c DEPENDS ${page_paths} ${page}/embed.cmake VERBATIM
   COMMAND ${CMAKE_COMMAND} -DOUT=page_files.c "-DFILES=${page_files}" -P ${page}/embed.cmake)
 
 catena_sources(sources state federation lifecycle response auth notify admin object ops)

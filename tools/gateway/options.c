@@ -29,10 +29,10 @@ enum args_outcome options_read(struct options *options, int argc, char **argv, s
          "address for S3 clients; port 0 picks a free one"},
         {"admin-listen", ARGS_STRING, &options->admin_listen, "127.0.0.1:8334", 0, 255, false,
          "HOST:PORT",
-         "admin port for the admin page, health checks and metrics, without authentication; empty: "
+         "admin port for the console, health checks and metrics, without authentication; empty: "
          "none"},
         {"admin-host", ARGS_STRING, &options->admin_hosts, "", 0, 1024, false, "NAME,...",
-         "additional host names for the admin page, such as a proxy's; *: any"},
+         "additional host names for the console, such as a proxy's; *: any"},
         {"admin-tls", ARGS_BOOL, &options->is_admin_tls, "false", 0, 0, false, NULL,
          "use HTTPS on the admin port too, with the certificate of --tls-cert"},
         {"admin-api", ARGS_BOOL, &options->has_admin_api, "false", 0, 0, false, NULL,

@@ -8,6 +8,7 @@ integration_script(admin_api_faults admin_api.sh 400 long ${bin} faults)
 integration_script(direct_reads direct_reads.sh 120 ${bin})
 integration_script(ranged_reads ranged_reads.sh 300 ${bin})
 integration_script(page page.sh 300 ${bin})
+integration_script(console console.sh 1500 long ${bin})
 
 # The protocol.
 integration_script(s3_protocol s3_protocol.sh 600 ${bin} http)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The page on the gateway's administrator's port, in a real browser: a well cluster, one that lacks a node, one that is silent.
+# The console on a gateway without the admin API: a healthy cluster, one that lacks a node, one that is silent.
 # Usage: page.sh BIN
 set -uo pipefail
 . "$(dirname "$0")/../lib/daemons.sh"
@@ -21,21 +21,6 @@ service=127.0.0.1:$(free_port)
 pid_of[gateway]=$!
 until_true 20 "the gateway serves" curl -fs "http://$admin/health/ready"
 
-# look: the page as the browser has it after some seconds of its time, without scripts and head.
-look() {
-    timeout 60 chromium --headless=new --no-sandbox --disable-gpu --disable-dev-shm-usage --no-first-run \
-        --disable-quic --disable-background-networking --disable-component-update --disable-sync \
-        --user-data-dir="$work/chromium" --virtual-time-budget=5000 --dump-dom "http://$admin/" 2>"$work/chromium.log" >"$work/page"
-}
-shows() { grep -qF -- "$1" "$work/page" || complain "the page does not show \"$1\""; }
-looks_like() { look && grep -qF -- "$1" "$work/page"; }
-
-until_true 60 "the page says that all is well" looks_like 'every chain has all its replicas'
-shows 'holiday-photos'
-shows "$("$catena" status --json | jq -r .cluster)"
-shows '&lt;hr&gt;'
-if grep -qF "$markup" "$work/page"; then complain "what an operator has named becomes markup"; fi
-
 status_of() { curl -s -o /dev/null -w '%{http_code}' -H "Host: $1" "http://$admin$2"; }
 [ "$(status_of evil.example.org /status)" = 421 ] || complain "the page is shown under the name of somebody else"
 [ "$(status_of evil.example.org /metrics)" = 200 ] || complain "no metrics under the name that a monitor uses"
@@ -50,25 +35,10 @@ for round in 1 2; do
     until_true 8 "the page has the free space of now" has_changed "$before"
 done
 
-say "a person with a key uses it"
-key=$("$catena" admin key create LOOKER --grant '*:owner' --json) || die "no access key"
-export AWS_ACCESS_KEY_ID=LOOKER
-AWS_SECRET_ACCESS_KEY=$(jq -r .secret <<<"$key")
-export AWS_SECRET_ACCESS_KEY
-for name in 'a/b/fox & hen.txt' 'blank and+plus.txt' '50%.txt' 'größe/🦊.txt' '<b>bold</b>.txt' 'a//b'; do
-    printf '%s' "$name" | "$catena" put -q - "holiday-photos/$name" || die "not stored: $name"
-done
-until_true 20 "the gateway knows the key" curl -fs --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
-    --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" "http://$service/"
-until_true 60 "the page says what the bucket has" looks_like '>6</td>'
-python3 "$here/page_browser.py" "http://$admin/" holiday-photos "$work" || complain "the page does not do what it should"
-
-say "a node is away"
-kill_9 node-2
-short() { "$catena" status --json | jq -e '.degraded.chains_short == 8'; }
-until_true 20 "the chains go on without it" short
-until_true 60 "the page says which node" looks_like 'node 2 is away'
-shows 'start node 2'
+say "in a browser; its last test kills node 2"
+secret=$("$catena" admin key create OPERATOR --grant '*:owner' --json | jq -er .secret) || die "no access key"
+CONSOLE_ADMIN=$admin CONSOLE_S3=$service CONSOLE_SECRET=$secret CONSOLE_WORK=$work CONSOLE_CATENA=$catena \
+    CONSOLE_NODE_2=${pid_of[node-2]} python3 "$here/console/run.py" basics || die "the console does not do what it should"
 
 say "the masters are silent"
 kill -STOP "${pid_of[master-1]}"

@@ -32,7 +32,7 @@ const struct cli_option server_options[SERVER_OPTIONS] = {
     {"replicas", 0, "NUMBER",
      "replicas of a new cluster; default: up to 3, as the hardware allows"},
     {"admin-listen", 0, "HOST:PORT",
-     "the gateway's admin page and metrics, or off (default 127.0.0.1:8334)"},
+     "the gateway's console and metrics, or off (default 127.0.0.1:8334)"},
     {"health-listen", 0, "HOST:PORT", "health checks over HTTP, or off (default 127.0.0.1:8335)"},
     {"metrics-listen", 0, "HOST:PORT",
      "metrics of the master; the nodes use the following ports (default off)"},

@@ -64,13 +64,13 @@ static void respond_page(struct http_exchange *exchange, const struct gateway *g
                          const struct gw_page_file *file)
 {
     char s3[GW_URL_SIZE + 32];
-    char policy[3 * sizeof s3 + 256];
+    char policy[3 * sizeof s3 + 320];
     text_format(s3, sizeof s3, "%s://*:%u %s", gateway->config.is_tls ? "https" : "http",
                 gateway->port, gateway->config.public_url);
     text_format(policy, sizeof policy,
                 "default-src 'none'; script-src 'self'; style-src 'self'; img-src data: %s; "
                 "media-src %s; connect-src 'self' %s; base-uri 'none'; form-action 'none'; "
-                "frame-ancestors 'none'",
+                "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types xml",
                 s3, s3, s3);
     gw_admin_add_headers(exchange, file->type);
     http_add_header(exchange, "Content-Security-Policy", policy);

@@ -5,15 +5,8 @@
 
 const struct gw_page_file *gw_page_find(const char *path)
 {
-    static const struct gw_page_file files[] = {
-        {"/", "text/html; charset=utf-8", &gw_index_html},
-        {"/page.css", "text/css; charset=utf-8", &gw_page_css},
-        {"/page.js", "text/javascript; charset=utf-8", &gw_page_js},
-        {"/s3.js", "text/javascript; charset=utf-8", &gw_s3_js},
-        {"/browse.js", "text/javascript; charset=utf-8", &gw_browse_js},
-    };
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
-        if (strcmp(files[i].path, path) == 0)
-            return &files[i];
+    for (const struct gw_page_file *file = gw_page_files; file->path != NULL; file++)
+        if (strcmp(file->path, path) == 0)
+            return file;
     return NULL;
 }

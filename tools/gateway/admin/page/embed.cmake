@@ -1,11 +1,20 @@
-# cmake -DOUT=FILE.c -DFILES=a;b -P embed.cmake: the bytes of files as arrays: page.js becomes gw_page_js.
+# cmake -DOUT=FILE.c -DFILES=a;b -P embed.cmake: writes gw_page_files, the table of the console's files.
+# FILES are relative to this folder. index.html is served as /, the others under /console/.
+set(type.html "text/html; charset=utf-8")
+set(type.css "text/css; charset=utf-8")
+set(type.js "text/javascript; charset=utf-8")
 set(text "/* Made by embed.cmake. */\n#include \"tools/gateway/admin/page.h\"\n")
 foreach(file ${FILES})
-  get_filename_component(name ${file} NAME)
-  string(REGEX REPLACE "[^a-z0-9]" "_" name ${name})
-  file(READ ${file} bytes HEX)
+  string(MAKE_C_IDENTIFIER ${file} name)
+  get_filename_component(extension ${file} LAST_EXT)
+  set(path /console/${file})
+  if(file STREQUAL "index.html")
+    set(path /)
+  endif()
+  file(READ ${CMAKE_CURRENT_LIST_DIR}/${file} bytes HEX)
   string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${bytes}")
   string(APPEND text "static const uint8_t bytes_${name}[] = {${bytes}};\n"
-                     "const struct slice gw_${name} = {bytes_${name}, sizeof bytes_${name}};\n")
+                     "static const struct slice ${name} = {bytes_${name}, sizeof bytes_${name}};\n")
+  string(APPEND table "    {\"${path}\", \"${type${extension}}\", &${name}},\n")
 endforeach()
-file(WRITE ${OUT} "${text}")
+file(WRITE ${OUT} "${text}const struct gw_page_file gw_page_files[] = {\n${table}    {0},\n};\n")

@@ -1,0 +1,53 @@
+// The first view: health, capacity, traffic and background work. It needs no sign-in.
+import {session} from '../client/session.js';
+import {h, patch} from '../ui/dom.js';
+import {bytes, count, duration} from '../ui/format.js';
+import {actions, card, heading, hint} from '../ui/widgets.js';
+import {capacityCard} from './capacity.js';
+import {healthCard} from './health.js';
+import {scrubButton} from './operations.js';
+import {health, watchStatus} from './status.js';
+import {trafficCard} from './traffic.js';
+
+const timeLeft = ({seconds_left: seconds}) => (seconds > 0 ? `, ${duration(seconds)} left` : '');
+
+function* activities({degraded, moves, split, scrubs}) {
+  const movesLeft = moves.chains_under_way + moves.chains_left;
+  if (degraded.chains_joining > 0) yield `${count(degraded.chains_joining, 'resync')} in progress.`;
+  if (movesLeft > 0) {
+    const size = moves.bytes_left > 0 ? `, about ${bytes(moves.bytes_left)}` : '';
+    yield `Rebalancing: ${moves.chains_done} done, ${movesLeft} to go${size}${timeLeft(moves)}.`;
+    if (!moves.is_on) yield 'Rebalancing is off, only drains continue: catena admin set rebalance on';
+    else if (moves.waits_for) yield `No more moves start while ${moves.waits_for}.`;
+  }
+  if (moves.old_copies > 0) yield `${count(moves.old_copies, 'stale replica')} will be deleted.`;
+  if (split.is_running) yield `Splitting into ${count(split.chains_wanted, 'chain')}${timeLeft(split)}.`;
+  for (const scrub of scrubs) {
+    const progress = `${scrub.chains_done} of ${count(scrub.chains, 'chain')}${timeLeft(scrub)}`;
+    if (scrub.is_running) yield `Node ${scrub.node} is scrubbing: ${progress}.`;
+    for (const {repair, chain, what} of scrub.damages)
+      if (repair !== 'repaired') yield `Corruption on node ${scrub.node} in chain ${chain}: ${what}`;
+  }
+}
+
+export function overviewView(_, signal) {
+  const summary = hint();
+  const verdict = h('div');
+  const work = h('div.body');
+  watchStatus((status) => {
+    patch(verdict, healthCard(health()));
+    if (!status) return;
+    const sizes = ['master', 'node', 'chain'].map((noun) => count(status[`${noun}s`].length, noun));
+    const lines = [...activities(status)].map((text) => h('li', text));
+    patch(summary, [...sizes, `cluster ${status.cluster}`].join(' · '));
+    patch(work, lines.length > 0 ? h('ul', lines) : hint('Nothing is in progress.'),
+      session.isAdmin && actions(scrubButton(status)));
+  }, signal);
+  return [
+    h('div', heading('Overview'), summary),
+    verdict,
+    capacityCard(signal),
+    trafficCard(),
+    card('Resyncs, rebalancing and scrubs', work),
+  ];
+}

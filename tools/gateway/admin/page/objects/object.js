@@ -1,0 +1,70 @@
+// The view of one object, or of one of its versions.
+import * as s3 from '../client/s3.js';
+import {h} from '../ui/dom.js';
+import {bytes, count, time} from '../ui/format.js';
+import {go, link} from '../ui/route.js';
+import {button, card, facts, heading, hint, loadedCard, note} from '../ui/widgets.js';
+import {askToDelete} from './delete.js';
+import {trailTo} from './list.js';
+import {preview} from './preview.js';
+import {retentionCard} from './retention.js';
+import {download, share} from './share.js';
+import {tagsCard} from './tags.js';
+import {versionsCard} from './versions.js';
+
+const USER_METADATA = 'x-amz-meta-';
+
+/** The gateway sends metadata that is not ASCII as encoded words (RFC 2047). */
+const decodeWords = (value) => value.replace(/=\?UTF-8\?B\?((?:[a-z\d+/]{4})*(?:[a-z\d+/]{2,3})?)=*\?= ?/gi,
+  (_, base64) => new TextDecoder().decode(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))));
+
+function details(headers) {
+  const size = Number(headers['content-length']);
+  const expiry = /expiry-date="([^"]+)"/.exec(headers['x-amz-expiration']);
+  return facts([
+    ['Size', size < 1024 ? count(size, 'byte') : `${bytes(size)} (${count(size, 'byte')})`],
+    ['Modified', time(Date.parse(headers['last-modified']))],
+    ['Type', headers['content-type']],
+    ['ETag', h('code', headers.etag.replaceAll('"', ''))],
+    ['Encryption', headers['x-amz-server-side-encryption']],
+    ['Storage class', headers['x-amz-storage-class']],
+    ['Expires', expiry && time(Date.parse(expiry[1]))],
+    ...Object.entries(headers).filter(([header]) => header.startsWith(USER_METADATA))
+      .map(([header, value]) => [header.slice(USER_METADATA.length), decodeWords(value)]),
+  ]);
+}
+
+function cards(target, headers) {
+  // A lock must go on the version that is shown, even if a newer one arrives meanwhile.
+  const shown = {...target, version: headers['x-amz-version-id']};
+  return h('div.columns.wide-first',
+    loadedCard('Preview', () => preview(target, headers)),
+    h('div.stack', card('Details', details(headers)), tagsCard(target), shown.version && retentionCard(shown)));
+}
+
+export function objectView({bucket, key, version}) {
+  const target = {bucket, key, version};
+  const folder = s3.folderOf(key);
+  const leave = () => go('objects', {bucket, prefix: folder});
+  const buttons = [
+    !version && button('Delete', () => askToDelete(bucket, [{key}], null, leave), {kind: 'danger'}),
+    button('Share', () => share(target)),
+    button('Download', () => download(target), {kind: 'primary'}),
+  ].filter(Boolean);
+  const placeholder = h('div', {'aria-busy': 'true'}, hint('Loading…'));
+  const show = (...content) => placeholder.replaceWith(h('div.stack', content));
+  s3.request('HEAD', target).then(({headers}) => {
+    show(cards(target, headers), headers['x-amz-version-id'] && versionsCard(target));
+  }).catch((error) => {
+    const isAbsent = error.status === 404;
+    if (isAbsent) buttons.forEach((element) => element.remove());
+    show(isAbsent ? note('This object is deleted, or never existed.') : note(error.message, 'bad'),
+      versionsCard(target));
+  });
+  const current = h('a', {href: link('object', {bucket, key})}, 'Show the current version');
+  return [
+    heading(s3.baseName(key), {trail: trailTo(bucket, folder), buttons}),
+    version && note(['This is version ', h('code', version), '. ', current], ''),
+    placeholder,
+  ];
+}
