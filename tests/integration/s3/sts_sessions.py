@@ -14,7 +14,21 @@ from botocore.credentials import Credentials
 from s3_harness import SECRET, check, expect, fetch, finish, run
 from s3_operations import LOCKED, each_operation
 from s3_signer import Client, crc32, sha256
-from sts_common import ISSUER, OTHER, READER, ROOT, WORK, allow, assume, audited, client, outcome, policy, refused, until
+from sts_common import (
+    ISSUER,
+    OTHER,
+    READER,
+    ROOT,
+    WORK,
+    allow,
+    assume,
+    audited,
+    client,
+    outcome,
+    policy,
+    refused,
+    until,
+)
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 MINE = policy(allow("s3:*", "shared/mine/*"), allow("s3:ListBucket", "shared", Condition={"StringLike": {"s3:prefix": "mine/*"}}))
@@ -187,7 +201,7 @@ def await_outcome(credentials, code, url=OTHER):
 def sessions_end():
     (WORK / "policy").write_text(policy({"Effect": "Deny", "Action": "sts:AssumeRole", "Resource": "*"}))
     brief = assume(ROOT, DurationSeconds=1)
-    end = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(minutes=30)
+    end = datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(minutes=30)
     forbidden = create_key("forbidden", "--policy", str(WORK / "policy"))
     parents = {"expired": create_key("expired", "--expires", f"{end:%Y-%m-%dT%H:%M:%SZ}")}
     parents |= {name: create_key(name) for name in ("revoked", "recreated", "reduced", "rotated")}
