@@ -52,15 +52,19 @@ static void check_verdicts(const struct gw_policy *as_stored, const struct gw_po
 
 static void check_as_identity(struct slice document)
 {
-    struct gw_policy *policy = NULL;
+    struct gw_policy *as_put = NULL;
+    struct gw_policy *in_token = NULL;
     struct gw_policy_problem problem = {0};
-    if (gw_policy_read_identity(document, account, &policy, &problem) != S3_OK) {
-        PRE(policy == NULL && problem.text[0] != '\0');
+    if (gw_policy_read_identity(document, account, &as_put, &problem) != S3_OK)
+        PRE(as_put == NULL && problem.text[0] != '\0');
+    if (gw_policy_reread_identity(document, account, &in_token, &problem) != S3_OK) {
+        PRE(as_put == NULL);
         return;
     }
-    check_verdicts(policy, NULL);
-    (void)judge(policy, "alice", "sts:AssumeRole", false);
-    gw_policy_free(policy);
+    check_verdicts(in_token, as_put);
+    (void)judge(in_token, "alice", "sts:AssumeRole", false);
+    gw_policy_free(in_token);
+    gw_policy_free(as_put);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

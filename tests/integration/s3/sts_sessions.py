@@ -159,6 +159,7 @@ def wrong_calls_are_refused():
         ("a policy that is cut off", {"Policy": MINE[:-2]}, "MalformedPolicyDocument"),
         ("an empty policy", {"Policy": ""}, "MalformedPolicyDocument"),
         ("a misspelled element", {"Policy": MINE.replace("Condition", "Conditions")}, "MalformedPolicyDocument"),
+        ("a misspelled action", {"Policy": MINE.replace("ListBucket", "ListBuckit")}, "MalformedPolicyDocument"),
         ("a long policy", {"Policy": MINE.ljust(8193)}, "PackedPolicyTooLarge"),
         ("a managed policy", {"PolicyArns": [{"arn": "arn:aws:iam::aws:policy/ReadOnlyAccess"}]}, "ValidationError"),
     ):

@@ -64,8 +64,8 @@ static enum s3_error resume_session(struct s3 *s3, struct sts_session *session,
     if (clock_wall_ms() >= session->claims.expires_ms)
         return S3_ExpiredToken;
     if (session->claims.policy[0] == '\0' ||
-        gw_policy_read_identity(slice_of_text(session->claims.policy), GW_ACCOUNT,
-                                &s3->session_policy, &problem) == S3_OK)
+        gw_policy_reread_identity(slice_of_text(session->claims.policy), GW_ACCOUNT,
+                                  &s3->session_policy, &problem) == S3_OK)
         return S3_OK;
     *ret_detail = "This gateway cannot read the session policy. Upgrade it to the release that "
                   "issued the token.";

@@ -318,7 +318,7 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
     bool is_applied = is_excluded || resources.is_negated;
     const char *pattern = gw_policy_action(value.value);
     if (reading->policy->is_identity) {
-        if (is_of_other_service(value.value))
+        if (!reading->is_new || is_of_other_service(value.value))
             return S3_OK;
         is_known = gw_policy_action_matches(value.value, GW_ACTION_LIST_BUCKETS);
         /* IAM takes an Allow that applies to nothing, and it does no harm. Such a Deny would. */
@@ -726,6 +726,13 @@ enum s3_error gw_policy_read_identity(struct slice document, const char *account
                                       struct gw_policy_problem *problem)
 {
     return read_policy(document, NULL, account, true, ret_policy, problem);
+}
+
+enum s3_error gw_policy_reread_identity(struct slice document, const char *account,
+                                        struct gw_policy **ret_policy,
+                                        struct gw_policy_problem *problem)
+{
+    return read_policy(document, NULL, account, false, ret_policy, problem);
 }
 
 void gw_policy_free(struct gw_policy *policy)

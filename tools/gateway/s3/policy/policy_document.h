@@ -50,6 +50,11 @@ enum s3_error gw_policy_read_new(struct slice document, const char *bucket, cons
 enum s3_error gw_policy_read_identity(struct slice document, const char *account,
                                       struct gw_policy **ret_policy,
                                       struct gw_policy_problem *problem);
+/* The same without the slow search for misspelled actions, for a session policy, which is read on
+ * every request. It is safe for any input: an unknown action matches nothing. */
+enum s3_error gw_policy_reread_identity(struct slice document, const char *account,
+                                        struct gw_policy **ret_policy,
+                                        struct gw_policy_problem *problem);
 void gw_policy_free(struct gw_policy *policy); /* NULL is fine */
 
 /* ---- of a statement ---- */
