@@ -77,3 +77,12 @@ class Isolation(Case):
         self.assertNotIn(SECRET, json.dumps(requests))
         self.assertEqual({"/".join(request["url"].split("/")[:3]) for request in requests if not request["url"].startswith("data:")},
                          {LAN, LAN_S3})
+
+    def test_html_named_like_a_pdf_opens_as_a_pdf_without_an_opener(self):
+        self.put("a.pdf", DOCUMENTS["text/html"].encode())
+        self.visit("object", key="a.pdf")
+        browser.click("Open the PDF in a new tab")
+        tab, = until(lambda: [tab for tab in browser.tabs() if tab["url"].startswith(LAN_S3)], "the new tab")
+        browser.call("Target.closeTarget", targetId=tab["targetId"])
+        self.assertIn("response-content-type=application%2Fpdf", tab["url"])
+        self.assertFalse(tab["canAccessOpener"])

@@ -3,7 +3,7 @@
 import os
 
 from chromium import until
-from harness import LOCAL, Case, browser, lists, sign_in
+from harness import LOCAL, Case, browser, catena, lists, s3, sign_in
 
 LARGE = os.urandom((16 << 20) + 5)  # three parts
 
@@ -69,3 +69,15 @@ class Uploads(Case):
             give(tree)
             lists(["tree/"])
             self.assertEqual([self.get(f"{prefix}tree/{name}").body for name in ("deep/ü +.txt", "empty")], [b"text", b""])
+
+    def test_refused_upload_says_why_and_can_be_retried(self):
+        catena("admin", "bucket-quota", self.bucket, "1KiB")
+        until(lambda: s3("PUT", self.bucket, os.urandom(8).hex(), body=bytes(2048)).status == 403, "the quota applies")
+        self.visit("objects")
+        browser.choose(self.file("large.bin", LARGE))
+        browser.sees("QuotaExceeded")
+        catena("admin", "bucket-quota", self.bucket, "1GiB")
+        until(lambda: s3("PUT", self.bucket, "probe", body=bytes(2048)).status == 200, "the new quota applies")
+        browser.click("Retry 1 file")
+        browser.sees("1 file uploaded")
+        self.assertTrue(self.get("large.bin").body == LARGE)
