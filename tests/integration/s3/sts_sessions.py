@@ -134,6 +134,20 @@ def no_session_exceeds_its_parent():
     check("a chained session ends with the first", assume(first, DurationSeconds=43200)["Expiration"] == first["Expiration"])
 
 
+def control_calls_need_only_their_own_action():
+    own = allow("s3:ListTagsForResource", "shared")
+    root.put_bucket_policy(Bucket="shared", Policy=policy(
+        allow("s3:GetBucketTagging", "shared", Effect="Deny", Principal={"AWS": "arn:aws:iam:::user/AKIAREAD"})))
+    for what, parent, statements, status in (
+        ("its action", ROOT, [own], 200), ("the bucket's Deny for ?tagging", READER, [own], 403),
+        ("the action of ?tagging", ROOT, [allow("s3:GetBucketTagging", "shared")], 403),
+        ("a Deny for ?tagging", ROOT, [own, allow("s3:GetBucketTagging", "shared", Effect="Deny")], 403),
+    ):
+        signer = SessionClient(assume(parent, Policy=policy(*statements)))
+        expect(f"ListTagsForResource with {what}", signer.request(
+            "GET", None, None, headers={"x-amz-account-id": "catena"}, raw_path="/v20180820/tags/arn%3Aaws%3As3%3A%3A%3Ashared"), status)
+
+
 def sessions_cannot_administer():
     url = os.environ["STS_ADMIN"]
     expect("the parent at the admin API", Client(url, "AKIATEST", SECRET).request("GET", "v1", "keys"), 200)
@@ -243,6 +257,7 @@ no_operation_passes_the_policy(limited)  # now that the bucket's policy allows t
 each_operation_needs_its_actions()
 wrong_credentials_are_refused(limited)
 wrong_calls_are_refused()
+control_calls_need_only_their_own_action()
 sessions_cannot_administer()
 sessions_end()
 finish()

@@ -298,11 +298,14 @@ static enum gw_verdict decide(struct s3 *s3, const struct gw_bucket_terms *terms
     question.request_tags = &request_tags;
     if (traits.has_lock_terms)
         add_lock_terms(s3, &question, days);
-    enum gw_verdict verdict = gw_decide(&rules, &question, access->right, has_version).verdict;
+    struct gw_decision decision = gw_decide(&rules, &question, access->right, has_version);
+    if (access->needs_no_allow && decision.policy == GW_POLICY_OF_SESSION &&
+        decision.statement == NULL)
+        decision.verdict = GW_VERDICT_ALLOW; /* a Deny in any policy would have come first */
     gw_tags_release(&object_tags);
     gw_tags_release(&request_tags);
     if (status == CATENA_OK)
-        return verdict;
+        return decision.verdict;
     s3->unjudged = status;
     return GW_VERDICT_DENY;
 }

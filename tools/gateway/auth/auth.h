@@ -28,6 +28,7 @@ struct s3_access {
     const char *action;         /* "GetObject"; with an id, its action for versions is asked */
     enum gw_right right;        /* what a key needs that no policy speaks of */
     const struct gw_tags *tags; /* of the version at hand; NULL: they are read if they matter */
+    bool needs_no_allow;        /* with GW_RIGHT_NONE: not even in a session policy */
 };
 /* For what the route does not name: the source of a copy, an object in a document. Workers only. */
 enum s3_error s3_judge_access(struct s3 *s3, const struct s3_access *access);

@@ -13,8 +13,11 @@ static bool admit(struct s3 *s3, const char *action)
         s3_fail(s3, S3_InvalidRequest, "The S3 Control API needs a signature of version 4.");
         return false;
     }
-    enum s3_error error = s3_judge_object(s3, s3->route.bucket, action, slice_of(NULL, 0),
-                                          s3->version, GW_RIGHT_NONE);
+    const struct s3_access access = {.bucket = s3->route.bucket,
+                                     .action = action,
+                                     .right = GW_RIGHT_NONE,
+                                     .needs_no_allow = true};
+    enum s3_error error = s3_judge_access(s3, &access);
     if (error != S3_OK)
         s3_fail(s3, error, NULL);
     return error == S3_OK;
