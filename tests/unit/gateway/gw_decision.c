@@ -112,6 +112,9 @@ START_TEST(a_deny_that_would_be_ignored_is_refused)
         {"admin:*", "*", "", "Action"},
         {"s3:GetObject", "arn:aws:s3:::data", "", "Action"},
         {"s3:GetObject", "arn:aws:kms:*", "", "Action"},
+        {"sts:AssumeRole", "arn:aws:s3:::*", "", "Action"},
+        {"sts:*", "arn:aws:iam::123456789012:role/*", "", "Action"},
+        {"sts:AssumeRole", "arn:aws:iam:::role/*", "", "Action"},
         {"s3:GetObject", "arn:aws:s3::data/*", "", "Resource"},
         {"s3:GetObject", "data/*", "", "Resource"},
         {"s3:*", "*", ", 'Principal': '*'", "Principal"},
@@ -126,7 +129,39 @@ START_TEST(a_deny_that_would_be_ignored_is_refused)
 }
 END_TEST
 
-SUITE_MAIN("gw_decision", every_combination_of_policies_and_grant,
-           a_session_needs_the_action_for_what_it_names,
+START_TEST(a_deny_can_name_roles)
+{
+    static const char *const resources[] = {"arn:aws:iam::*:role/*", "arn:aws:iam::catena:role/a"};
+    const struct gw_policy_question question = {
+        .who = "app", .action = GW_ACTION_ASSUME_ROLE, .bucket = resources[1]};
+    for (size_t i = 0; i < sizeof resources / sizeof resources[0]; i++) {
+        struct gw_policy *policy = read_one("Deny", "sts:AssumeRole", resources[i], "");
+        ck_assert_msg(policy != NULL, "%s", problem.text);
+        ck_assert_int_eq(gw_policy_judge(policy, &question), GW_VERDICT_DENY);
+        gw_policy_free(policy);
+    }
+}
+END_TEST
+
+START_TEST(a_malformed_escape_does_not_cut_a_resource_short)
+{
+    const struct slice stored =
+        slice_of_text("{\"Statement\": {\"Sid\": \"c:\\users\", \"Effect\": \"Allow\", "
+                      "\"Principal\": \"*\", \"Action\": \"s3:GetObject\", \"Resource\": \"*\"}}");
+    ck_assert_ptr_null(read_one("Allow", "s3:*", "arn:aws:s3:::data/*\\uploads/*", ""));
+    ck_assert_ptr_null(read_one("Deny", "s3:*", "arn:aws:s3:::data/\\\\\\u123/*", ""));
+    struct gw_policy *policy = read_one("Deny", "s3:*", "arn:aws:s3:::data/\\\\users\\u00e9", "");
+    ck_assert_msg(policy != NULL, "%s", problem.text);
+    gw_policy_free(policy);
+    ck_assert_int_eq(gw_policy_read_new(stored, "data", GW_ACCOUNT, &policy, &problem),
+                     S3_MalformedPolicy);
+    /* Otherwise an upgrade would close the bucket. */
+    ck_assert_int_eq(gw_policy_read(stored, "data", GW_ACCOUNT, &policy, &problem), S3_OK);
+    gw_policy_free(policy);
+}
+END_TEST
+
+SUITE_MAIN("gw_decision", a_deny_can_name_roles, a_malformed_escape_does_not_cut_a_resource_short,
+           every_combination_of_policies_and_grant, a_session_needs_the_action_for_what_it_names,
            an_owner_is_exempt_only_from_the_policy_of_the_bucket, services_do_not_match_each_other,
            a_deny_that_would_be_ignored_is_refused)

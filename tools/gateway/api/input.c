@@ -115,24 +115,14 @@ bool api_object_check(const cJSON *object, const struct api_member *members, str
     return true;
 }
 
-/* cJSON decodes \u0000 and malformed \u escapes as NUL, which would cut a string short. */
-static bool has_bad_escape(const char *json)
-{
-    for (const char *at = strchr(json, '\\'); at != NULL && at[1] != '\0';
-         at = strchr(at + 2, '\\'))
-        if (at[1] == 'u' &&
-            (strspn(at + 2, "0123456789abcdefABCDEF") < 4 || gw_starts_with(at + 2, "0000")))
-            return true;
-    return false;
-}
-
 cJSON *api_body_parse(struct slice body, const struct api_member *members, struct text *error)
 {
     if (body.length == 0)
         body = slice_of_text("{}");
     char *json = gw_copy_bytes(body.data, body.length);
-    cJSON *object =
-        is_text(body) && !has_bad_escape(json) ? cJSON_ParseWithOpts(json, NULL, true) : NULL;
+    cJSON *object = is_text(body) && gw_json_find_bad_escape(json) == NULL
+                        ? cJSON_ParseWithOpts(json, NULL, true)
+                        : NULL;
     explicit_bzero(json, body.length);
     free(json);
     if (object == NULL)

@@ -144,8 +144,7 @@ static enum s3_error assume_role(struct work *work)
     if (s3->session_policy != NULL)
         return refuse(work, S3_AccessDenied,
                       "A session that has a session policy cannot create further sessions.");
-    if (!s3_may_assume_role(
-            s3, text_format(arn, sizeof arn, "arn:aws:iam::" GW_ACCOUNT ":role/%s", claims.role)))
+    if (!s3_may_assume_role(s3, text_format(arn, sizeof arn, GW_ROLE_ARN "%s", claims.role)))
         return refuse(work, S3_AccessDenied, "The policy of the access key denies sts:AssumeRole.");
     /* The caller would expect that role's rights, and get its own. */
     if (sts_federation_has_other_key(s3->gateway->federation, claims.role, gw_key_name(s3->key)))

@@ -91,6 +91,17 @@ void gw_word_encode(struct text *out, const char *value)
     text_release(&utf8);
 }
 
+const char *gw_json_find_bad_escape(const char *json)
+{
+    for (const char *at = strchr(json, '\\'); at != NULL && at[1] != '\0';
+         at = strchr(at + 2, '\\')) {
+        if (at[1] == 'u' &&
+            (strspn(at + 2, "0123456789abcdefABCDEF") < 4 || gw_starts_with(at + 2, "0000")))
+            return at;
+    }
+    return NULL;
+}
+
 bool gw_secret_equal(const char *a, const char *b)
 {
     size_t length = strlen(a);

@@ -15,6 +15,10 @@ bool gw_base64_decode(const char *text, uint8_t *bytes, size_t size, size_t *ret
  * 2047), since strict clients take nothing else. What is not UTF-8 counts as Latin-1. */
 void gw_word_encode(struct text *out, const char *value);
 
+/* The first \u0000 or malformed \u escape, or NULL. cJSON decodes both as NUL, which would cut a
+ * string short. */
+const char *gw_json_find_bad_escape(const char *json);
+
 /* In time that does not depend on where they differ. */
 bool gw_secret_equal(const char *a, const char *b);
 

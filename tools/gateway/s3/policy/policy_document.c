@@ -307,6 +307,20 @@ static bool is_for_keys_only(const struct gw_action *action, const char *pattern
            strpbrk(pattern, "*?") == NULL;
 }
 
+/* Whether a resource, up to its first wildcard or variable, fits the ARN of a role. */
+static bool has_role_resource(const cJSON *resources)
+{
+    const cJSON *item = NULL;
+    while ((item = gw_policy_next(resources, item)) != NULL) {
+        const char *resource = item->valuestring;
+        size_t fixed = strcspn(resource, "*?$");
+        if (gw_starts_with(resource, GW_ROLE_ARN) ||
+            (resource[fixed] != '\0' && strncmp(resource, GW_ROLE_ARN, fixed) == 0))
+            return true;
+    }
+    return false;
+}
+
 /* is_excluded: the action is one of NotAction, so it only has to exist. */
 static enum s3_error check_action(struct reading *reading, const cJSON *statement,
                                   struct culprit value, bool is_excluded)
@@ -318,7 +332,15 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
     bool is_applied = is_excluded || resources.is_negated;
     const char *pattern = gw_policy_action(value.value);
     if (reading->policy->is_identity) {
-        if (!reading->is_new || is_of_other_service(value.value))
+        if (!reading->is_new)
+            return S3_OK;
+        if (pattern == NULL && !is_applied && !is_grant &&
+            gw_policy_action_matches(value.value, GW_ACTION_ASSUME_ROLE) &&
+            !has_role_resource(resources.values))
+            return malformed(reading, value,
+                             "it applies to none of the resources; it needs * or " GW_ROLE_ARN
+                             "NAME.");
+        if (is_of_other_service(value.value))
             return S3_OK;
         is_known = gw_policy_action_matches(value.value, GW_ACTION_LIST_BUCKETS);
         /* IAM takes an Allow that applies to nothing, and it does no harm. Such a Deny would. */
@@ -661,8 +683,9 @@ static enum s3_error parse(struct reading *reading)
         return unparsable(reading, offset, "it has to be JSON in UTF-8, without NUL characters.");
     if (document.length > 0) {
         char *json = gw_copy_bytes(document.data, document.length);
-        const char *end = json;
-        reading->policy->root = cJSON_ParseWithOpts(json, &end, true);
+        const char *end = reading->is_new ? gw_json_find_bad_escape(json) : NULL;
+        if (end == NULL)
+            reading->policy->root = cJSON_ParseWithOpts(json, &end, true);
         offset = (size_t)(end - json);
         free(json);
     }

@@ -10,6 +10,7 @@
 #include "tools/gateway/text/request.h"
 
 #define GW_ACCOUNT "catena" /* which all keys belong to: the owner in documents */
+#define GW_ROLE_ARN "arn:aws:iam::" GW_ACCOUNT ":role/"
 
 enum {
     GW_BUCKET_POLICY_BYTES_MAX = 20 * 1024,
