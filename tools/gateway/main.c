@@ -350,7 +350,7 @@ static void init_gateway(struct daemon *daemon)
     gateway->bucket_configs = gw_bucket_configs_new();
     static const struct catena_key_table none = {0};
     for (unsigned source = 0; source < GW_KEY_SOURCES; source++) /* until they are known */
-        gateway_keys_replace(gateway, (enum gw_key_source)source, gw_keys_of_masters(&none));
+        gateway_keys_replace(gateway, (enum gw_key_source)source, gw_keys_of_masters(&none, NULL));
     (void)getrandom(&gateway->id_base, sizeof gateway->id_base, 0);
 }
 

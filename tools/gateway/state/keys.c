@@ -27,6 +27,14 @@ struct grant {
     enum gw_right right;
 };
 
+/* What successive tables share while a key of the masters and its policy stay the same. */
+struct shared {
+    atomic_uint references;
+    _Atomic uint64_t report_due_us;
+    char *document;           /* of the policy; "": none */
+    struct gw_policy *policy; /* NULL: none, or unreadable */
+};
+
 struct gw_key {
     uint8_t hash[HASH_BYTES]; /* of the name, keyed: the order of the table */
     char *name;
@@ -34,10 +42,9 @@ struct gw_key {
     char *old_secret; /* NULL: none */
     struct grant *grants;
     size_t grant_count;
-    struct gw_policy *policy; /* NULL: none */
+    struct shared *shared; /* NULL for keys from a file */
     uint64_t created_ms;
     uint64_t expires_ms;
-    _Atomic uint64_t *report_due_us; /* the only part that changes; NULL for keys from a file */
     bool is_admin;
     bool is_unreadable; /* its policy, which may deny anything */
 };
@@ -55,6 +62,15 @@ static void free_secret(char *secret)
     free(secret);
 }
 
+static void shared_unref(struct shared *shared)
+{
+    if (shared == NULL || atomic_fetch_sub(&shared->references, 1) > 1)
+        return;
+    gw_policy_free(shared->policy);
+    free(shared->document);
+    free(shared);
+}
+
 void gw_keys_free(struct gw_keys *keys)
 {
     if (keys == NULL)
@@ -67,8 +83,7 @@ void gw_keys_free(struct gw_keys *keys)
         for (size_t j = 0; j < key->grant_count; j++)
             free(key->grants[j].pattern);
         free(key->grants);
-        gw_policy_free(key->policy);
-        free(key->report_due_us);
+        shared_unref(key->shared);
     }
     free(keys->keys);
     free(keys);
@@ -192,17 +207,36 @@ bool gw_keys_parse(struct slice content, struct gw_keys **ret_keys, struct text 
     return true;
 }
 
-static void take_attributes(struct gw_key *key, const struct catena_key_attributes *attributes)
+static struct shared *share(const struct gw_key *key, const char *document,
+                            const struct gw_keys *previous)
 {
+    const struct gw_key *old = previous == NULL ? NULL : gw_keys_find(previous, key->name);
+    if (old != NULL && old->created_ms == key->created_ms &&
+        strcmp(old->shared->document, document) == 0) {
+        atomic_fetch_add(&old->shared->references, 1);
+        return old->shared;
+    }
     struct gw_policy_problem problem;
-    key->expires_ms = attributes->expires_ms;
-    key->is_admin = attributes->is_admin;
-    key->is_unreadable = attributes->policy != NULL &&
-                         gw_policy_read_identity(slice_of_text(attributes->policy), GW_ACCOUNT,
-                                                 &key->policy, &problem) != S3_OK;
+    struct shared *shared = gw_zalloc(sizeof *shared);
+    atomic_init(&shared->references, 1);
+    shared->document = gw_copy(document);
+    if (*document != '\0')
+        (void)gw_policy_read_identity(slice_of_text(document), GW_ACCOUNT, &shared->policy,
+                                      &problem);
+    return shared;
 }
 
-struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table)
+static void take_attributes(struct gw_key *key, const struct catena_key_attributes *attributes,
+                            const struct gw_keys *previous)
+{
+    key->expires_ms = attributes->expires_ms;
+    key->is_admin = attributes->is_admin;
+    key->shared = share(key, attributes->policy == NULL ? "" : attributes->policy, previous);
+    key->is_unreadable = attributes->policy != NULL && key->shared->policy == NULL;
+}
+
+struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table,
+                                   const struct gw_keys *previous)
 {
     struct gw_keys *keys = gw_zalloc(sizeof *keys);
     keys->keys = gw_zalloc((table->count + 1) * sizeof *keys->keys);
@@ -213,8 +247,7 @@ struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table)
         struct gw_key *key = &keys->keys[keys->count++];
         key->name = gw_copy(from->id);
         key->created_ms = from->created_ms;
-        key->report_due_us = gw_zalloc(sizeof *key->report_due_us);
-        take_attributes(key, table->items[i].attributes);
+        take_attributes(key, table->items[i].attributes, previous);
         key->secret = gw_copy(from->secret);
         key->old_secret = from->old_secret[0] == '\0' ? NULL : gw_copy(from->old_secret);
         key->grants = gw_zalloc((from->grant_count + 1) * sizeof *key->grants);
@@ -313,7 +346,7 @@ uint64_t gw_key_expires_ms(const struct gw_key *key)
 
 const struct gw_policy *gw_key_policy(const struct gw_key *key)
 {
-    return key->policy;
+    return key->shared == NULL ? NULL : key->shared->policy;
 }
 
 bool gw_key_is_admin(const struct gw_key *key)
@@ -332,11 +365,11 @@ const char *gw_key_refusal(const struct gw_key *key)
 
 bool gw_key_claim_report(const struct gw_key *key, uint64_t now_us, uint64_t pause_us)
 {
-    if (key->report_due_us == NULL)
+    if (key->shared == NULL)
         return false;
-    uint64_t due_us = atomic_load_explicit(key->report_due_us, memory_order_relaxed);
+    uint64_t due_us = atomic_load_explicit(&key->shared->report_due_us, memory_order_relaxed);
     return now_us >= due_us &&
-           atomic_compare_exchange_strong(key->report_due_us, &due_us, now_us + pause_us);
+           atomic_compare_exchange_strong(&key->shared->report_due_us, &due_us, now_us + pause_us);
 }
 
 enum gw_right gw_key_right(const struct gw_key *key, const char *bucket)

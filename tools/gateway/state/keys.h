@@ -24,8 +24,10 @@ struct gw_policy;
 bool gw_keys_load(const char *path, struct gw_keys **ret_keys, struct text *error);
 /* The same from memory, for tests. */
 bool gw_keys_parse(struct slice content, struct gw_keys **ret_keys, struct text *error);
-/* A copy of what the masters keep. */
-struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table);
+/* A copy of what the masters keep. previous: an earlier result, or NULL. Unchanged policies are
+ * shared with it; the two may be freed in any order, by any thread. */
+struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table,
+                                   const struct gw_keys *previous);
 void gw_keys_free(struct gw_keys *keys);
 
 /* NULL if unknown. The search goes by a keyed hash whose key nobody knows, and the name is compared

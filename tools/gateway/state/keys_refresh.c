@@ -35,7 +35,10 @@ static void install(struct gw_keys_refresh *refresh, const struct catena_key_tab
 {
     struct text detail;
     text_init(&detail);
-    gateway_keys_replace(refresh->gateway, GW_KEYS_OF_MASTERS, gw_keys_of_masters(table));
+    struct gw_key_table *previous = gateway_keys_take(refresh->gateway, GW_KEYS_OF_MASTERS);
+    gateway_keys_replace(refresh->gateway, GW_KEYS_OF_MASTERS,
+                         gw_keys_of_masters(table, previous->keys));
+    gateway_keys_drop(previous);
     refresh->version = table->version;
     text_append(&detail, "version=%llu keys=%zu", (unsigned long long)table->version, table->count);
     say("info", "keys_changed", &detail);

@@ -43,7 +43,7 @@ START_TEST(a_key_is_refused_once_expired_or_with_an_unreadable_policy)
         {.expires_ms = 1}, {.policy = "{}"}, {.expires_ms = UINT64_MAX}};
     for (size_t i = 0; i < 3; i++) {
         struct catena_key_entry entry = {{.id = "AKIA1", .secret = "some-secret"}, &cases[i], 0};
-        struct gw_keys *keys = gw_keys_of_masters(&(struct catena_key_table){&entry, 1, 1});
+        struct gw_keys *keys = gw_keys_of_masters(&(struct catena_key_table){&entry, 1, 1}, NULL);
         ck_assert((gw_key_refusal(gw_keys_find(keys, "AKIA1")) == NULL) == (i == 2));
         gw_keys_free(keys);
     }
@@ -53,11 +53,42 @@ END_TEST
 START_TEST(a_use_is_reported_once_in_each_period)
 {
     struct catena_key_entry entry = {{.id = "AKIA1", .secret = "some-secret"}, &plain, 0};
-    struct gw_keys *keys = gw_keys_of_masters(&(struct catena_key_table){&entry, 1, 1});
+    struct gw_keys *keys = gw_keys_of_masters(&(struct catena_key_table){&entry, 1, 1}, NULL);
     for (uint64_t now_us = 1; now_us < 30; now_us++)
         ck_assert(gw_key_claim_report(gw_keys_find(keys, "AKIA1"), now_us, 10) ==
                   (now_us == 1 || now_us == 11 || now_us == 21));
     gw_keys_free(keys);
+}
+END_TEST
+
+START_TEST(a_new_table_parses_and_reports_only_the_keys_that_changed)
+{
+    struct catena_key_attributes denying = {
+        .policy =
+            "{\"Statement\": {\"Effect\": \"Deny\", \"Action\": \"*\", \"Resource\": \"*\"}}"};
+    struct catena_key_entry entries[] = {
+        {{.id = "same", .secret = "some-secret"}, &denying, 0},
+        {{.id = "recreated", .secret = "some-secret"}, &denying, 0},
+        {{.id = "freed", .secret = "some-secret"}, &denying, 0},
+        {{.id = "restricted", .secret = "some-secret"}, &plain, 0},
+    };
+    const struct catena_key_table table = {.items = entries, .count = 4};
+    struct gw_keys *before = gw_keys_of_masters(&table, NULL);
+    entries[1].key.created_ms++;
+    entries[2].attributes = &plain;
+    entries[3].attributes = &denying;
+    struct gw_keys *after = gw_keys_of_masters(&table, before);
+    for (size_t i = 0; i < table.count; i++) {
+        const struct gw_key *old = gw_keys_find(before, entries[i].key.id);
+        const struct gw_key *key = gw_keys_find(after, entries[i].key.id);
+        ck_assert((gw_key_policy(key) == gw_key_policy(old)) == (i == 0));
+        ck_assert((gw_key_policy(key) == NULL) == (i == 2));
+        ck_assert(gw_key_claim_report(old, 1, 10));
+        ck_assert(gw_key_claim_report(key, 2, 10) == (i != 0));
+    }
+    gw_keys_free(before);
+    ck_assert(gw_key_claim_report(gw_keys_find(after, "same"), 11, 10));
+    gw_keys_free(after);
 }
 END_TEST
 
@@ -85,7 +116,7 @@ START_TEST(keys_of_the_masters_have_both_secrets_until_the_old_one_ends)
         {{.id = "AKIA2", .secret = "second-secret", .old_secret = "the-one-before"}, &plain, 0},
         {{.id = "AKIA3"}, &plain, 0}}; /* listed without its secret */
     const struct catena_key_table table = {.items = items, .count = 3};
-    struct gw_keys *keys = gw_keys_of_masters(&table);
+    struct gw_keys *keys = gw_keys_of_masters(&table, NULL);
     const struct gw_key *key = gw_keys_find(keys, "AKIA1");
     ck_assert_str_eq(gw_key_secret(key, 0), "first-secret");
     ck_assert_ptr_null(gw_key_secret(key, 1));
@@ -111,7 +142,7 @@ START_TEST(every_key_of_many_is_found)
         (void)text_format(items[i].key.id, sizeof items[i].key.id, "KEY-%u", i);
         (void)text_format(items[i].key.secret, sizeof items[i].key.secret, "secret-%u", i);
     }
-    struct gw_keys *keys = gw_keys_of_masters(&table);
+    struct gw_keys *keys = gw_keys_of_masters(&table, NULL);
     for (unsigned i = 0; i < 1000; i++)
         ck_assert_str_eq(gw_key_secret(gw_keys_find(keys, items[i].key.id), 0),
                          items[i].key.secret);
@@ -184,5 +215,7 @@ END_TEST
 SUITE_MAIN("gw_keys", a_quoted_secret_is_valid_with_and_without_its_quotes, rights_are_per_bucket,
            keys_of_the_masters_have_both_secrets_until_the_old_one_ends, every_key_of_many_is_found,
            a_key_is_refused_once_expired_or_with_an_unreadable_policy,
-           a_use_is_reported_once_in_each_period, owning_every_bucket_is_not_the_admin_right,
+           a_use_is_reported_once_in_each_period,
+           a_new_table_parses_and_reports_only_the_keys_that_changed,
+           owning_every_bucket_is_not_the_admin_right,
            bad_lines_are_refused_without_showing_a_secret, a_file_that_others_can_read_is_refused)
