@@ -12,7 +12,7 @@ sts:
   providers: {sso: {issuer: "https://127.0.0.1:6443/sso", audience: storage}}
   roles: {app: {provider: kubernetes, key: app, claims: {sub: "system:serviceaccount:storage:app"}, max_seconds: 7200}}
 service: {type: LoadBalancer, port: 80, annotations: {example.com/internal: "true"}}
-metrics: {enabled: true, serviceMonitor: {enabled: true, interval: 1m, labels: {release: prometheus}}}
+metrics: {enabled: true, adminApi: true, serviceMonitor: {enabled: true, interval: 1m, labels: {release: prometheus}}}
 onePodPerNode: false
 nodeAffinity:
   requiredDuringSchedulingIgnoredDuringExecution:

@@ -17,6 +17,13 @@ refused 1 grants "${render[@]}" --set 'accessKeys[0].id=app,accessKeys[0].grants
 refused 1 claims "${render[@]}" --set sts.roles.app.provider=kubernetes,sts.roles.app.key=app
 refused 1 sts.kubernetes.issuer "${render[@]}" --values "$here/all_values.yaml" --set sts.kubernetes.issuer=
 
+for values in metrics.enabled=true metrics.serviceMonitor.enabled=true; do
+    [[ $("${render[@]}" --set "$values") == *admin-api=false* ]] || complain "$values opens the admin API to other pods"
+done
+for values in metrics.enabled=false metrics.enabled=true,metrics.adminApi=true; do
+    [[ $("${render[@]}" --set "$values") != *admin-api=false* ]] || complain "$values turns the admin API off"
+done
+
 start_control_plane
 for option in --set=hosts={1,3} --kube-version=1.25.0 "--values=$here/all_values.yaml"; do
     "${render[@]}" "$option" | kubectl create --dry-run=server --validate=strict --warnings-as-errors -f - >/dev/null ||

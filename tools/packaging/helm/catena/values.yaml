@@ -53,6 +53,9 @@ service:
 metrics:
   # Opens the metrics ports, and the gateway's admin page, to the pod network. They have no authentication.
   enabled: false
+  # The admin API shares the gateway's metrics port, so enabling metrics turns it off. This keeps it on, and reachable
+  # from other pods with an admin key. The console needs it for keys, quotas, drain and maintenance.
+  adminApi: false
   serviceMonitor:
     # Needs the Prometheus Operator. Implies metrics.enabled.
     enabled: false

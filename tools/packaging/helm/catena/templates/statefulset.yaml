@@ -47,6 +47,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - server
+            {{- if and $metricsPorts (not .Values.metrics.adminApi) }}
+            - --gateway-option=admin-api=false
+            {{- end }}
             {{- range $volumes }}
             - /volumes/{{ . }}
             {{- end }}
