@@ -237,6 +237,37 @@ def test_corrupt_version_holds_back_newer_ones():
     Import(job.source, "unchecked", job.address).run("--no-etag-check", verified_by_size_only=1)
 
 
+def test_reused_version_id_is_not_taken_for_present():
+    job = new_job("reused", "k", headers=LOCKED)
+    job.run(imported=1)
+    old = job.source.versions()[0].id
+    job.source.call("DELETE", "k", versionId=old)
+    new = job.source.call("PUT", "k", b"another").headers["x-amz-version-id"]
+    faults.append((LISTING, rewrite(new.encode(), old.encode())))
+    job.run("--delete", status=1, present=0, deleted=0, says="set up anew")
+
+
+def test_last_readable_version_is_not_deleted():
+    job = new_job("readable", "k", headers=LOCKED)
+    job.run(imported=1)
+    job.source.call("DELETE", "k", versionId=job.source.versions()[0].id)
+    job.source.call("PUT", "k", b"value 1")
+    faults.append((r"/k\?version", rewrite(b"value", b"VALUE")))
+    job.run("--best-effort", "--delete", status=1, deleted=0)
+    job.run("--best-effort", "--delete", imported=1, deleted=1)
+
+
+def test_recheck_finds_tags_that_the_source_does_not_count():
+    job = new_job("uncounted", "old")
+    job.run(imported=1)
+    job.source.call("PUT", "new")
+    for key in ("old", "new"):
+        job.source.call("PUT", key, SETTINGS["tagging"].encode(), tagging="")
+        faults.append((f"GET .*/{key}$", lambda exchange: exchange.fields.pop("x-amz-tagging-count")))
+    job.run("--recheck", imported=1, updated=1)
+    job.compare()
+
+
 def test_source_that_changes_or_vanishes():
     job = new_job("changing", "a", "b", "c", "d")
     faults.append((LISTING, lambda _: (job.source.call("PUT", "b", b"value x"), job.source.call("DELETE", "c"))))

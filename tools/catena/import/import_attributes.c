@@ -57,6 +57,13 @@ static enum s3_error parse_without(struct headers *headers, const char *prefix,
     return gw_meta_from_headers(&headers->request, meta);
 }
 
+bool import_etag_is_kept(const struct import_version *version)
+{
+    struct slice etag = slice_of_text(version->etag);
+    return etag.length > 0 && etag.length < sizeof((struct gw_meta *)NULL)->etag &&
+           gw_header_value_is_good(etag);
+}
+
 static enum import_result read_meta(struct import_worker *worker,
                                     const struct import_version *version, struct headers *headers,
                                     struct gw_meta *meta)
@@ -76,10 +83,9 @@ static enum import_result read_meta(struct import_worker *worker,
     if (result == IMPORT_OK &&
         (headers->has_bad_value || gw_header(&headers->request, "x-amz-missing-meta") != NULL))
         result = lose(worker, version, "some of its metadata", "it is not valid in an HTTP header");
-    if (strlen(version->etag) < sizeof meta->etag &&
-        gw_header_value_is_good(slice_of_text(version->etag)))
+    if (import_etag_is_kept(version))
         (void)text_format(meta->etag, sizeof meta->etag, "%s", version->etag);
-    else if (result == IMPORT_OK)
+    else if (result == IMPORT_OK && version->etag[0] != '\0')
         result = lose(worker, version, "its ETag", "it is too long, or has control characters");
     return result;
 }

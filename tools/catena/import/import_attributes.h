@@ -14,6 +14,8 @@ struct import_attributes {
     bool has_opaque_etag; /* its kind of encryption has ETags that are no MD5 */
 };
 
+/* Whether a copy gets the ETag that the source lists, rather than a computed one. */
+bool import_etag_is_kept(const struct import_version *version);
 /* Reads the headers of the worker's last answer, into zeroed attributes. */
 enum import_result import_attributes_read(struct import_worker *worker,
                                           const struct import_version *version,

@@ -22,6 +22,7 @@ struct attempt {
     struct import_plan plan;
     struct catena_version place; /* of the newest version in the target */
     struct text blocked;         /* why no further version may be written; empty: they may */
+    bool lacks_newest;           /* the source's newest version could not be imported */
     bool has_progress;
 };
 
@@ -38,6 +39,9 @@ static void take_copies(struct attempt *attempt, const struct catena_versions *a
                                      .place = item->place,
                                      .version = item->version};
         import_attributes_digest(slice_of(item->meta, item->meta_length), copy->digest);
+        struct slice etag;
+        if (meta_records_find(slice_of(item->meta, item->meta_length), GW_RECORD_ETAG, &etag))
+            copy->etag = gw_copy_bytes(etag.data, etag.length);
     }
     attempt->place = attempt->copies[0].place; /* zeros if there is none */
 }
@@ -92,6 +96,7 @@ static enum import_result write_version(struct attempt *attempt, size_t index,
         return import_fail(worker, IMPORT_REFUSED, "%s", text_cstr(&attempt->blocked));
     enum import_result result =
         import_transfer(worker, &attempt->history->versions[index], &attempt->place, line);
+    attempt->lacks_newest = result != IMPORT_OK;
     /* Also if it seems gone: were that a passing error, it could never be put below newer ones. */
     if (result != IMPORT_OK && !worker->bucket->import->is_best_effort)
         text_append(&attempt->blocked,
@@ -142,7 +147,7 @@ static enum import_result delete_copy(struct attempt *attempt, const struct impo
     const struct import_bucket *bucket = worker->bucket;
     struct catena_op_options options =
         update_options(bucket->import->cli, bucket->name, worker->key, NULL);
-    if (attempt->blocked.length > 0 || import_copy_is_edited(copy))
+    if (attempt->blocked.length > 0 || attempt->lacks_newest || import_copy_is_edited(copy))
         return import_fail(worker, IMPORT_REFUSED,
                            "the source no longer has it, but it stays: its key was changed in the "
                            "target, or is not fully imported");
@@ -187,6 +192,21 @@ static enum import_result handle_unlisted(struct attempt *attempt, const struct 
     return result == IMPORT_REFUSED ? IMPORT_OK : result;
 }
 
+/* A source that was set up anew may give the id of an imported version to another one. */
+static bool has_reused_id(const struct attempt *attempt)
+{
+    for (size_t i = 0; i < attempt->history->count; i++) {
+        const struct import_version *version = &attempt->history->versions[i];
+        if (attempt->plan.copy_of[i] >= attempt->count || import_version_is_null(version))
+            continue;
+        const char *etag = attempt->copies[attempt->plan.copy_of[i]].etag;
+        if (etag != NULL && (version->is_marker ||
+                             (import_etag_is_kept(version) && strcmp(etag, version->etag) != 0)))
+            return true;
+    }
+    return false;
+}
+
 static enum import_result run_attempt(struct attempt *attempt)
 {
     const char *prefix = attempt->worker->bucket->id_prefix;
@@ -195,6 +215,10 @@ static enum import_result run_attempt(struct attempt *attempt)
     if (result != IMPORT_OK)
         return result;
     attempt->plan = import_plan_make(prefix, attempt->history, attempt->copies, attempt->count);
+    if (has_reused_id(attempt))
+        return import_fail(attempt->worker, IMPORT_REFUSED,
+                           "the source has other contents under the id of an imported version; if "
+                           "it was set up anew, import it into another bucket");
     find_obstacle(attempt);
     for (size_t i = 0; i < attempt->history->count && result == IMPORT_OK; i++) {
         source_has_null = source_has_null || import_version_is_null(&attempt->history->versions[i]);
@@ -229,8 +253,10 @@ void import_key(struct import_worker *worker, struct import_history *history)
         struct attempt attempt = {.worker = worker, .history = history};
         result = run_attempt(&attempt);
         failures = attempt.has_progress ? 1 : failures + 1;
-        for (size_t i = 0; i < attempt.count; i++)
+        for (size_t i = 0; i < attempt.count; i++) {
             free(attempt.copies[i].source_id);
+            free(attempt.copies[i].etag);
+        }
         free(attempt.copies);
         free(attempt.plan.copy_of);
         text_release(&attempt.blocked);

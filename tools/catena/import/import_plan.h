@@ -19,6 +19,7 @@ enum { IMPORT_DIGEST_SIZE = 17 };
 struct import_copy {
     char *source_id;                 /* NULL: it was not imported */
     char digest[IMPORT_DIGEST_SIZE]; /* of its present metadata */
+    char *etag;                      /* NULL: it has none, like a delete marker */
     struct catena_version id;
     struct catena_version place;
     struct catena_version version;

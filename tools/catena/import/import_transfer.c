@@ -93,7 +93,8 @@ static enum import_result stage(struct transfer *transfer)
         result = import_encryption_decide(worker, attributes->is_encrypted, &sink->encrypts);
     if (result == IMPORT_OK)
         result = copy_bytes(transfer);
-    if (result == IMPORT_OK && attributes->has_tags)
+    /* Not every server counts the tags in its answer. */
+    if (result == IMPORT_OK && (attributes->has_tags || worker->bucket->import->rechecks))
         result = import_attributes_fetch_tags(worker, transfer->version, attributes);
     if (sink->encrypts)
         gw_meta_take_sealed(&attributes->meta, &sink->sealed);
