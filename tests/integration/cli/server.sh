@@ -468,11 +468,14 @@ case_backups() {
     is "$(echo "$daily" b/backups/master-2999-01-0{2..7}.backup b/backups/mine)" "$(echo b/backups/*)"
     until_true 30 "usage is measured" metric 8334 'catena_bucket_bytes\{bucket="data"\} 2000000'
     is "" "$(metric 8334 '.*"data".*' -H 'Host: rebound.example')"
+    must catena mb later
     stop server
 
-    say "a daily backup restores the master"
+    say "a daily backup restores the master, and the latest one is kept"
+    cp b/master.backup latest
     wipe a
     serve --restore "$daily" a b
+    must cmp latest b/backups/before-restore-*.backup
     check_files
     is 200 "$(s3 admin:a-long-secret data/files/aa)"
     stop server

@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fnmatch.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <time.h>
@@ -67,18 +68,53 @@ static enum err store_daily(const char *directory, struct slice file, uint64_t m
     return err;
 }
 
-static bool store(const char *directory, struct slice file, const struct backup *backup)
+static bool succeeded(const char *directory, enum err err)
 {
-    char path[PATH_MAX];
     char quoted[QUOTED_SIZE];
-    text_format(path, sizeof path, "%s/master.backup", directory);
-    enum err err = stored_index(path) == backup->index ? ERR_OK : file_write(path, file);
-    if (err == ERR_OK)
-        err = store_daily(directory, file, backup->made_ms);
     if (err != ERR_OK)
         log_warning("master_backup_failed", "directory=%s error=\"%s\"",
                     log_quote(slice_of_text(directory), quoted, sizeof quoted), err_text(err));
     return err == ERR_OK;
+}
+
+static bool store(const char *directory, struct slice file, const struct backup *backup)
+{
+    char path[PATH_MAX];
+    text_format(path, sizeof path, "%s/master.backup", directory);
+    enum err err = stored_index(path) == backup->index ? ERR_OK : file_write(path, file);
+    if (err == ERR_OK)
+        err = store_daily(directory, file, backup->made_ms);
+    return succeeded(directory, err);
+}
+
+static enum err keep_latest(const char *directory, uint64_t restored_index)
+{
+    char path[PATH_MAX];
+    struct buf *file = NULL;
+    uint64_t index = stored_index(text_format(path, sizeof path, "%s/master.backup", directory));
+    if (index <= restored_index)
+        return ERR_OK;
+    enum err err = file_read(path, INT_MAX, &file);
+    if (err != ERR_OK)
+        return err;
+    buf_keep_secret(file);
+    err = directory_make(text_format(path, sizeof path, "%s/backups", directory));
+    text_format(path, sizeof path, "%s/backups/before-restore-%" PRIu64 ".backup", directory,
+                index);
+    if (err == ERR_OK)
+        err = file_write(path, buf_slice(file));
+    buf_unref(file);
+    return err;
+}
+
+void backups_before_restore(const struct volumes *volumes, const char *restored)
+{
+    if (volume_has_master(&volumes->items[volumes->home])) /* then --restore has no effect */
+        return;
+    uint64_t index = stored_index(restored);
+    for (size_t i = 0; i < volumes->count; i++)
+        (void)succeeded(volumes->items[i].directory,
+                        keep_latest(volumes->items[i].directory, index));
 }
 
 bool backups_take(struct catena_client *client, const struct volumes *volumes, bool *ret_is_stored)

@@ -422,6 +422,8 @@ void *control_run(void *context)
     text_init(&why);
     text_init(&control.logged_wait);
     describe_host(server, &control.options);
+    if (control.options.restore != NULL)
+        backups_before_restore(&server->volumes, control.options.restore);
     control.peers = peers_open(&control.options, &why);
     if (control.peers == NULL)
         (void)fail(&control, &why);
