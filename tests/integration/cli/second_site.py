@@ -69,6 +69,7 @@ class Site:
         self.client = Client(f"http://127.0.0.1:{port + 50}", "admin", SECRET)
         os.environ[name] = f"--masters 127.0.0.1:{port} --certificate {name}/host/operator.pem"
         os.environ[f"TO_{name}"] = os.environ[name].replace("--", "--to-")
+        os.environ |= {f"{name}_MASTERS": f"127.0.0.1:{port}", f"{name}_CA": f"{name}/host/state"}
         self.start()
 
     def start(self):
@@ -196,6 +197,7 @@ def case_failover():
     a.s3("DELETE", "data/deleted")
     a.catena(f"hold --version {first} data/doc on")
     kill(a.process)
+    run(manual("Fail over", 1))
     b.put("data/both", b"b")
     b.put("data/only-b", b"b")
     a.start()
@@ -214,9 +216,9 @@ def case_failover():
 
 
 def case_failover_again():
-    print("a planned failover, after which the old mirror runs by mistake")
+    print("a planned failover, after which an operator runs the old mirror by mistake")
     a.put("data/both", b"a2")
-    run(manual("Fail over", 0))
+    run(manual("Fail over", 0) + manual("Fail over", 1))
     b.put("data/both", b"b2")
     b.put("data/only-b", b"b2")
     a.put("data/both", b"stray")
@@ -244,6 +246,7 @@ def case_failover_again():
     a.process.terminate()
     a.process.wait()
     run("rm -r A")
+    run(manual("Fail over", 1))
     a.start()
     run(manual("Set it up", 0).replace("$B", "$A"))
     review, mirror = fail_back()
@@ -277,10 +280,20 @@ def case_unversioned():
     append(a, "logs/log", log)
     equal((once("logs")["bytes"], b.bodies("logs/log")), (len(log), [log]))
 
+    print("after a failover, the old mirror changes nothing, whether it runs on or starts again")
+    run("cp client-12.pem forgotten.pem")
+    stale = manual("Buckets without versioning", 0).splitlines()[-1].replace("client-12", "forgotten")
+    a.put("logs/last", b"a")
+    mirror = start(stale, "mirror.log")
+    until("the mirror runs", lambda: b.bodies("logs/last"))
+    run(manual("Buckets without versioning", 1))
+    append(b, "logs/log", b"bb")
     append(a, "logs/log", b"a")
     a.put("logs/new", b"a")
-    append(b, "logs/log", b"bb")
-    run(manual("Buckets without versioning", 1))
+    until("the mirror is refused", lambda: "revoked" in Path("mirror.log").read_text(encoding="utf-8"))
+    kill(mirror)
+    assert "revoked" in run(f"! {stale} --once 2>&1")
+    run(manual("Buckets without versioning", 2))
     equal((a.bodies("logs/log"), a.bodies("logs/new")), ([log + b"bb"], []))
     equal([a.bodies(f"logs-saved/{key}") for key in ("log", "new", "parts")], [[log + b"a"], [b"a"], []])
     equal(once("logs", "--delete")["copied"], 0)
@@ -291,6 +304,34 @@ def case_unversioned():
     b.catena("versioning logs on")
     append(a, "logs/more", b"2")
     equal((once("logs")["bytes"], b.bodies("logs/more")), (2, [b"1", b"12"]))
+
+
+def case_recreated():
+    """A new bucket of the same name has nothing to do with the old one, whose version ids it may repeat."""
+
+    def recreate(site):
+        for command in "rm --versions anew/key", "rb anew", "mb anew", "versioning anew on":
+            site.catena(command)
+
+    mirror = "catena $A mirror $TO_B --once --versions anew anew"
+    versioned("anew")
+    a.put("anew/key", b"old")
+    run(f"{mirror} --state anew.state")
+    recreate(b)
+    assert "belongs to something else" in run(f"{mirror} --state anew.state", 2)
+    run(mirror)
+    recreate(a)
+    a.put("anew/key", b"new")
+    assert "left alone" in run(f"{mirror} --delete", 1)
+    equal(b.bodies("anew/key"), [b"old"])
+
+
+def case_removed_during_failback():
+    versioned("returns")
+    a.put("returns/key", b"1")
+    once("returns", "--versions --failback")
+    a.catena("rm --versions returns/key")
+    equal(once("returns", "--versions --failback --dry-run")["unsent"], 1)
 
 
 def case_locks():

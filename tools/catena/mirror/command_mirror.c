@@ -198,8 +198,9 @@ static enum cli_exit run(struct cli *cli)
         exit = parse_directory(cli, cli->operands[1], &to, &to_key);
     if (exit == CLI_OK)
         exit = cli_open(cli);
-    if (exit == CLI_OK && plan.deletes) {
-        struct mirror_result found = mirror_find_bucket(&plan, &plan.created_ms);
+    if (exit == CLI_OK && (plan.deletes || cli->values[OPTION_VERSIONS] != NULL)) {
+        struct mirror_result found =
+            mirror_find_bucket(cli->client, from.bucket, "source", &plan.created_ms);
         if (found.why != NULL)
             exit = cli_error(cli, found.exit, "cannot mirror %s: %s", from.bucket, found.why);
         free(found.why);

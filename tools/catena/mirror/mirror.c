@@ -310,29 +310,17 @@ static void add_all(struct mirror *mirror, struct cursor *source, struct cursor 
     }
 }
 
-struct mirror_result mirror_find_bucket(const struct mirror_plan *plan, uint64_t *ret_created_ms)
-{
-    struct catena_bucket *buckets = NULL;
-    size_t count = 0;
-    size_t at = 0;
-    enum catena_status status = catena_bucket_list(plan->cli->client, &buckets, &count);
-    while (at < count && strcmp(buckets[at].name, plan->from->bucket) != 0)
-        at++;
-    if (at < count)
-        *ret_created_ms = buckets[at].created_ms;
-    free(buckets);
-    if (status == CATENA_OK && at == count)
-        return (struct mirror_result){MIRROR_REFUSED, CLI_NOT_FOUND, cli_format("no such bucket")};
-    return mirror_result_of(status, "source");
-}
-
 /* After a bucket was removed by mistake, the target is all that is left of it. */
 static struct mirror_result check_bucket(const struct mirror_plan *plan)
 {
     uint64_t created_ms = 0;
-    struct mirror_result result = mirror_find_bucket(plan, &created_ms);
+    struct mirror_result result =
+        mirror_find_bucket(plan->cli->client, plan->from->bucket, "source", &created_ms);
     if (result.outcome != MIRROR_DONE || created_ms == plan->created_ms)
         return result;
+    if (plan->target->sync_versions != NULL)
+        return mirror_refusal(
+            "the bucket was removed and created again. The target stays as it is");
     return mirror_refusal(
         "the bucket was removed and created again. The target stays as it is; a start without the "
         "old state file would remove what the new bucket lacks");
@@ -344,7 +332,8 @@ static bool compare(struct mirror *mirror)
     bool is_resumed = mirror->watch != NULL;
     /* A single run without a state has no use for a history, which would be kept for ever. */
     bool watches = !mirror->plan->is_once || mirror->file->path != NULL;
-    if (mirror->plan->deletes && !succeeded(mirror, check_bucket(mirror->plan)))
+    bool needs_same_bucket = mirror->plan->deletes || mirror->plan->target->sync_versions != NULL;
+    if (needs_same_bucket && !succeeded(mirror, check_bucket(mirror->plan)))
         return false;
     if (watches && !is_resumed &&
         !succeeded(mirror, mirror_result_of(open_watch(mirror, NULL), "source")))

@@ -13,8 +13,6 @@
 #include "tools/catena/common/position_file.h"
 #include "tools/catena/mirror/mirror_metrics.h"
 
-/* When the source's bucket was made. Connected. */
-struct mirror_result mirror_find_bucket(const struct mirror_plan *plan, uint64_t *ret_created_ms);
 /* Connected. Prints what it does, and the error. */
 enum cli_exit mirror_run(const struct mirror_plan *plan, struct position_file *file,
                          struct mirror_metrics *metrics);

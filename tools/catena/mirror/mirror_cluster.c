@@ -3,6 +3,7 @@
  *
  * Each update has the condition that the target is as it was seen. Else one whose outcome was
  * unknown could take effect after the next, and bring an older value back. */
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/contract.h"
@@ -215,6 +216,26 @@ static enum cli_exit check_buckets(const struct cluster *cluster, const char *fr
     return check_versioned(cluster->cli, cluster->client, cluster->aside, "--set-aside", false);
 }
 
+/* Neither origins nor a saved position carry over to a later bucket of the same name. */
+static enum cli_exit identify_buckets(struct cluster *cluster, const char *from)
+{
+    struct mirror_sites *sites = &cluster->sites;
+    struct mirror_result found =
+        mirror_find_bucket(cluster->cli->client, from, "source", &sites->source_created_ms);
+    if (found.why == NULL)
+        found = mirror_find_bucket(cluster->client, cluster->target.name->bucket, "target",
+                                   &sites->target_created_ms);
+    enum cli_exit exit = found.why == NULL ? CLI_OK
+                                           : cli_error(cluster->cli, found.exit,
+                                                       "cannot mirror %s: %s", from, found.why);
+    free(found.why);
+    free(cluster->target.place);
+    cluster->target.place =
+        cli_format("cluster %s, between the buckets with created_ms %" PRIu64 " and %" PRIu64,
+                   sites->target, sites->source_created_ms, sites->target_created_ms);
+    return exit;
+}
+
 enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const struct name *name,
                                  const struct mirror_rules *rules,
                                  struct mirror_target **ret_target)
@@ -254,6 +275,8 @@ enum cli_exit mirror_cluster_new(struct cli *cli, const struct name *from, const
         .free = cluster_free,
     };
     enum cli_exit exit = check_buckets(cluster, from->bucket);
+    if (exit == CLI_OK && cluster->target.sync_versions != NULL)
+        exit = identify_buckets(cluster, from->bucket);
     if (exit == CLI_OK)
         *ret_target = &cluster->target;
     else

@@ -15,10 +15,10 @@ enum { ID_NUMBERS = 4, ID_DIGITS = 16 };
 
 /* ---- origins ---- */
 
-uint64_t mirror_site(const char *cluster, const char *bucket, struct slice key)
+uint64_t mirror_site(const char *cluster, const char *bucket, uint64_t created_ms, struct slice key)
 {
     struct text name = {0};
-    text_append(&name, "%s/%s/", cluster, bucket);
+    text_append(&name, "%s/%s/%" PRIu64 "/", cluster, bucket, created_ms);
     text_append_bytes(&name, key);
     uint64_t site = checksum_bytes(slice_of(name.data, name.length));
     text_release(&name);

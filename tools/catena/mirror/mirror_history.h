@@ -47,8 +47,10 @@ struct mirror_rules {
     uint64_t adopt_before_ms; /* older versions of the target count as copies from the source */
 };
 
-/* Identifies a key in a bucket of a cluster. Stored in source ids, so it must never change. */
-uint64_t mirror_site(const char *cluster, const char *bucket, struct slice key);
+/* Identifies a key in a bucket of a cluster. Stored in source ids, so it must never change. A
+ * bucket that is created again is another site, because it can repeat the places of the old one. */
+uint64_t mirror_site(const char *cluster, const char *bucket, uint64_t created_ms,
+                     struct slice key);
 /* source_id: NULL, or the item's. One that no mirror wrote is ignored. */
 struct mirror_version mirror_version_of(const struct catena_version_item *item,
                                         const char *source_id, uint64_t site);

@@ -4,6 +4,23 @@
 
 enum { PAGE_ITEMS = 1000 };
 
+struct mirror_result mirror_find_bucket(struct catena_client *client, const char *bucket,
+                                        const char *side, uint64_t *ret_created_ms)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    size_t at = 0;
+    enum catena_status status = catena_bucket_list(client, &buckets, &count);
+    while (at < count && strcmp(buckets[at].name, bucket) != 0)
+        at++;
+    if (at < count)
+        *ret_created_ms = buckets[at].created_ms;
+    free(buckets);
+    if (status == CATENA_OK && at == count)
+        return (struct mirror_result){MIRROR_REFUSED, CLI_NOT_FOUND, cli_format("no such bucket")};
+    return mirror_result_of(status, side);
+}
+
 void mirror_page_add(struct mirror_page *page, struct slice key)
 {
     if (page->count % PAGE_ITEMS == 0)

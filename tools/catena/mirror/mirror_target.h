@@ -7,6 +7,10 @@
 #include "tools/catena/mirror/mirror_source.h"
 #include "tools/shared/s3_listing.h"
 
+/* When a bucket was created. side: as for mirror_result_of(). */
+struct mirror_result mirror_find_bucket(struct catena_client *client, const char *bucket,
+                                        const char *side, uint64_t *ret_created_ms);
+
 /* A listing, page by page. Begin with zeros. */
 struct mirror_page {
     struct text *keys; /* without the prefix */

@@ -219,13 +219,16 @@ static void report_differences(const struct sync *sync)
     bool is_current = !sync->has_copied;
     for (size_t i = 0; i < sync->there.history.count; i++) {
         const struct mirror_version *version = &sync->there.history.versions[i];
-        if (version->action == MIRROR_ACTION_KEEP)
+        /* An earlier failback copied it, and the source has removed it since. */
+        bool is_left_over = sync->rules.is_failback && version->match == NULL &&
+                            version->action == MIRROR_ACTION_NONE;
+        if (version->action == MIRROR_ACTION_KEEP || is_left_over)
             report(sync, (struct mirror_event){.kind = is_current ? MIRROR_EVENT_UNSENT
                                                                   : MIRROR_EVENT_HIDDEN,
                                                .target_id = version->item->id,
                                                .bytes = version->item->size,
                                                .is_marker = version->item->is_marker});
-        if (version->action == MIRROR_ACTION_NONE)
+        else if (version->action == MIRROR_ACTION_NONE)
             is_current = false;
     }
     for (size_t i = 0; i < sync->here.history.count; i++) {
@@ -251,8 +254,9 @@ static struct mirror_result plan_and_copy(struct sync *sync)
     if (unsent == NULL)
         return copy_versions(sync);
     return in_version(
-        mirror_refusal("it was written at the target, and the source lacks it, so the key is left "
-                       "alone. See --failback and --adopt-before in docs/second-site.md"),
+        mirror_refusal("it was written at the target or came from another bucket, and the "
+                       "source lacks it, so the key is left alone. See --failback and "
+                       "--adopt-before in docs/second-site.md"),
         unsent->item->id);
 }
 
@@ -288,8 +292,10 @@ struct mirror_result mirror_versions_sync(const struct mirror_sites *sites,
                                           const struct mirror_destination *to)
 {
     struct sync sync = {.sites = sites, .rules = sites->rules, .source = source, .to = to};
-    sync.here.history.site = mirror_site(sites->source, source->bucket, source->key);
-    sync.there.history.site = mirror_site(sites->target, to->bucket, to->key);
+    sync.here.history.site =
+        mirror_site(sites->source, source->bucket, sites->source_created_ms, source->key);
+    sync.there.history.site =
+        mirror_site(sites->target, to->bucket, sites->target_created_ms, to->key);
     struct mirror_result result = run(&sync);
     side_release(&sync.here);
     side_release(&sync.there);

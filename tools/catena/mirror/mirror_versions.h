@@ -10,6 +10,8 @@
 struct mirror_sites {
     char source[CATENA_CLUSTER_TEXT_SIZE];
     char target[CATENA_CLUSTER_TEXT_SIZE];
+    uint64_t source_created_ms; /* of the two buckets */
+    uint64_t target_created_ms;
     struct mirror_rules rules;
     bool is_dry_run;
 };

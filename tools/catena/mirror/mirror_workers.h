@@ -12,7 +12,7 @@ struct mirror_plan {
     struct mirror_target *target;
     unsigned jobs;
     bool deletes;
-    uint64_t created_ms; /* with that: tells the source's bucket from a later one of its name */
+    uint64_t created_ms; /* of the source's bucket; only with --delete or --versions */
     bool is_once;
     bool is_failback;
 };
