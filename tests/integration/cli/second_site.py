@@ -334,6 +334,28 @@ def case_removed_during_failback():
     equal(once("returns", "--versions --failback --dry-run")["unsent"], 1)
 
 
+def case_failback_lifecycle():
+    def set_rule(prefix, status):
+        action = "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>"
+        rule = f"<Rule><Filter><Prefix>{prefix}</Prefix></Filter><Status>{status}</Status>{action}</Rule>"
+        rule = f"<Rule><Filter><Prefix>x</Prefix></Filter><Status>Disabled</Status>{action}</Rule>{rule}"
+        b.s3("PUT", "aging", {"lifecycle": ""}, body=f"<LifecycleConfiguration>{rule}</LifecycleConfiguration>".encode())
+
+    mirror = "catena $A mirror $TO_B --once --versions --failback aging/dir aging/dir"
+    versioned("aging")
+    b.put("aging/dir/key", b"unsent")
+    a.put("aging/dir/key", b"new")
+    for prefix in "", "dir/k":
+        set_rule(prefix, "Enabled")
+        assert "lifecycle rules" in run(mirror, 1)
+    run(f"{mirror} --dry-run")
+    equal(b.bodies("aging/dir/key"), [b"unsent"])
+    for prefix, status in ("other/", "Enabled"), ("", "Disabled"):
+        set_rule(prefix, status)
+        run(mirror)
+    equal(b.bodies("aging/dir/key"), [b"unsent", b"new"])
+
+
 def case_locks():
     mirror = "catena $A mirror $TO_B --once --versions locks locks"
     run("catena $A mb locks; catena $B mb locks")

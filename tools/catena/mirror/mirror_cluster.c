@@ -13,6 +13,8 @@
 #include "tools/catena/mirror/mirror_object.h"
 #include "tools/catena/mirror/mirror_target.h"
 #include "tools/catena/mirror/mirror_versions.h"
+#include "tools/shared/bucket_document.h"
+#include "tools/shared/s3_xml.h"
 
 struct cluster {
     struct mirror_target target;
@@ -179,6 +181,59 @@ static bool has_object_lock(struct catena_client *client, const char *bucket)
     return catena_bucket_object_lock_get(client, bucket, &lock) == CATENA_OK && lock.is_on;
 }
 
+static bool covers_keys(struct slice rule, const struct name *name)
+{
+    struct text text = {0};
+    struct slice filter = rule;
+    struct slice inner;
+    if (s3_xml_child(filter, "Filter", &inner))
+        filter = inner;
+    if (s3_xml_child(filter, "And", &inner))
+        filter = inner;
+    (void)s3_xml_text(filter, "Prefix", &text);
+    struct slice prefix = slice_of_text(text_cstr(&text));
+    struct slice mirrored = slice_of(name->key, name->key_length);
+    bool overlaps = slice_starts_with(prefix, mirrored) || slice_starts_with(mirrored, prefix);
+    text_release(&text);
+    return overlaps;
+}
+
+static bool has_expiring_rule(struct slice document, const struct name *name)
+{
+    struct slice rules;
+    struct slice content;
+    struct s3_xml_element rule;
+    if (document.data == NULL || !s3_xml_child(document, "LifecycleConfiguration", &rules))
+        return false;
+    while (s3_xml_take(&rules, &rule)) {
+        if (s3_xml_child(rule.content, "NoncurrentVersionExpiration", &content) &&
+            s3_xml_child(rule.content, "Status", &content) &&
+            slice_equal(content, slice_of_text("Enabled")) && covers_keys(rule.content, name))
+            return true;
+    }
+    return false;
+}
+
+/* A version that a failback hides has no other copy. */
+static enum cli_exit check_lifecycle(const struct cluster *cluster)
+{
+    const struct name *to = cluster->target.name;
+    struct gw_bucket_config *config = NULL;
+    enum catena_status status = gw_bucket_config_fetch(cluster->client, to->bucket, &config);
+    if (status != CATENA_OK)
+        return cli_status_error(cluster->cli, status, NULL,
+                                "cannot read the target's lifecycle rules");
+    bool can_expire = has_expiring_rule(gw_bucket_config_section(config, GW_SECTION_LIFECYCLE), to);
+    gw_bucket_config_drop(config);
+    if (!can_expire)
+        return CLI_OK;
+    return cli_error(
+        cluster->cli, CLI_FAILED,
+        "lifecycle rules of the target bucket %s can expire the versions that --failback hides: "
+        "disable the rules with NoncurrentVersionExpiration until you have reviewed those versions",
+        to->bucket);
+}
+
 /* One error now, instead of one for each key. */
 static enum cli_exit check_for_versions(const struct cluster *cluster, const char *from)
 {
@@ -201,6 +256,8 @@ static enum cli_exit check_for_versions(const struct cluster *cluster, const cha
                          "level %u: upgrade it",
                          FEATURES_IMPORT, view->features);
     catena_cluster_free(view);
+    if (exit == CLI_OK && cluster->sites.rules.is_failback && !cluster->sites.is_dry_run)
+        exit = check_lifecycle(cluster);
     return exit;
 }
 
