@@ -1,13 +1,14 @@
 #include "tools/catena/import/import_pool.h"
 
 #include <stdlib.h>
-#include <time.h>
 
+#include "base/system/clock.h"
+#include "base/system/condition.h"
 #include "tools/catena/import/import_key.h"
 #include "tools/gateway/text/encode.h"
 
 /* The queue lasts while the next page is listed. */
-enum { QUEUED_VERSIONS_MAX = 4000, TICK_NS = 200000000, SECOND_NS = 1000000000 };
+enum { QUEUED_VERSIONS_MAX = 4000, TICK_US = 200000 };
 
 struct import_pool {
     struct import_bucket *bucket;
@@ -67,11 +68,7 @@ static void *work(void *context)
 /* With the lock. A step of the wall clock only delays the progress line. */
 static void wait_a_tick(struct import_pool *pool)
 {
-    struct timespec until;
-    (void)clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += (until.tv_nsec + TICK_NS) / SECOND_NS;
-    until.tv_nsec = (until.tv_nsec + TICK_NS) % SECOND_NS;
-    (void)pthread_cond_timedwait(&pool->has_room, &pool->lock, &until);
+    (void)condition_wait_until(&pool->has_room, &pool->lock, clock_monotonic_us() + TICK_US);
     import_report_progress(&pool->bucket->import->report, pool->bucket->name);
 }
 
