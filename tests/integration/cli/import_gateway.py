@@ -157,6 +157,7 @@ def test_sources_are_kept_apart():
     job.run()
     job.address, old_address = GATEWAY, job.address
     job.run("--delete", status=1, deleted=0, says="another source")
+    assert "old HOST:PORT" in str(job.lines)
     job.run("--source-name", old_address, present=1)
     job.operands = ["moved"]
     job.run("--delete", status=1, imported=0, deleted=0)
@@ -355,6 +356,12 @@ def test_full_target_stops_the_run():
     catena("admin", "bucket-quota", job.target.name, "1G")
     job.run()
     job.compare()
+
+
+def test_prefix_without_keys_is_noted():
+    job = new_job("typo", "dir/k")
+    job.operands = ["typo/dri/", job.target.name]
+    job.run(imported=0, says="nothing matches")
 
 
 def test_bad_arguments():

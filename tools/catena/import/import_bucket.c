@@ -114,6 +114,10 @@ static void copy_keys(struct import_worker *worker)
     }
     if (result == IMPORT_OK)
         result = queue_unlisted(&scan, NULL);
+    if (result == IMPORT_OK && listing.is_done && !scan.has_listed_keys && bucket->below.length > 0)
+        import_remark(worker, IMPORT_NOTE, NULL,
+                      "nothing matches: no key at the source starts with %.*s",
+                      (int)bucket->below.length, (const char *)bucket->below.data);
     if (result != IMPORT_OK)
         import_stop(worker);
     if (scan.pool != NULL)

@@ -80,7 +80,7 @@ static void find_obstacle(struct attempt *attempt)
     else
         text_append(&attempt->blocked,
                     "the target has this key from another source, %.*s; if only the server's "
-                    "address changed, use --source-name",
+                    "address changed, use --source-name with its old HOST:PORT",
                     (int)strcspn(conflict->source_id, " "), conflict->source_id);
 }
 
