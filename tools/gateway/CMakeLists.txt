@@ -19,7 +19,7 @@ catena_sources(sources s3)
 add_library(catena_gateway_s3 STATIC ${sources})
 target_link_libraries(catena_gateway_s3 PUBLIC catena_gateway_text catena_tools_shared PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::EXPAT Threads::Threads)
 
-add_library(catena_gateway_explain STATIC explain/explain.c)
+add_library(catena_gateway_explain STATIC explain/advice.c explain/explain.c)
 target_link_libraries(catena_gateway_explain PUBLIC catena_gateway_s3 catena_static)
 
 catena_sources(sources sts)

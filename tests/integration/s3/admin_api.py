@@ -186,13 +186,18 @@ def check_keys(api):
     api.refuses("404 NoSuchPolicy", "GetKeyPolicy", "app")
     api("UpdateKey", "app", {"grants": [{"bucket": "logs-*", "right": "write"}]})
     api("UpdateKey", "app", {})
+    assert '"none"' in api.refuses(INVALID, "UpdateKey", "app", {"grants": []})
     assert len(api("GetKey", "app")["grants"]) == 2
     rotated = ("app", api("RotateKey", "app", {"keep_old": True})["secret"])
     until(lambda: s3(api, "GET", "/data/object", rotated) == 200)
     api("GetCaller", key=app)
     assert "expired" in api.attempt("ListKeys", key=deputy)[1]["message"]
+    assert "Rotate" in api("UpdateKey", "deputy", {"expires_ms": 0})["warnings"][0]
+    assert not api("UpdateKey", "deputy", {"expires_ms": 0})["warnings"]
 
-    api("PutKeyPolicy", "app", POLICY)
+    allow = {"Statement": POLICY["Statement"][0] | {"Effect": "Allow"}}
+    assert "data:read" in api("PutKeyPolicy", "app", allow)["warnings"][0]
+    assert not api("PutKeyPolicy", "app", POLICY)["warnings"]
     for bad in (b"", b"{\n", {"Statement": 1}):
         api.refuses("400 MalformedPolicy", "PutKeyPolicy", "app", bad)
     assert api("GetKeyPolicy", "app") == POLICY
@@ -209,14 +214,16 @@ def check_buckets(api):
     api("UpdateBucketSettings", "data", {})
     until(lambda: s3(api, "GET", "/data/object", None) == 200)
     for kind, target in (("Bucket", "data"), ("Key", "app")):
-        api(f"Put{kind}Quota", target, {"objects_max": 1})
+        assert "removed" not in str(api(f"Put{kind}Quota", target, {"bytes_max": 1000}))
+        assert '"bytes_max": 1000 was removed' in api(f"Put{kind}Quota", target, {"objects_max": 1})["warnings"][0]
         assert [quota["objects_max"] for quota in api("ListQuotas")["quotas"]] == [1]
         assert s3(api, "PUT", f"/data/{kind}") != 200
         api(f"Delete{kind}Quota", target)
         assert s3(api, "PUT", f"/data/{kind}") == 200
     api("UpdateBucketSettings", "data", {"owner": None})
     api.refuses("404 NoSuchAccessKey", "UpdateBucketSettings", "data", {"owner": "nobody", "is_public": False})
-    assert api("GetBucketSettings", "data") == {"name": "data", "owner": None, "is_public": True}
+    public = {"is_public": True, "is_public_by_policy": False, "is_public_by_acl": False}
+    assert api("GetBucketSettings", "data") == {"name": "data", "owner": None} | public
     for name in ("GetBucketSettings", "UpdateBucketSettings", "PutBucketQuota"):
         api.refuses("404 NoSuchBucket", name, "missing")
 
@@ -283,6 +290,11 @@ def contract():
         assert api("GetCapacity")["bytes_per_day"] < -(1 << 39)
         assert len(history.read_text().splitlines()) == 2
         check_audit(api)
+    history.unlink()
+    with gateway("--admin-api") as api:
+        first = api("GetCapacity")["samples"][0]
+    with gateway("--admin-api") as api:
+        assert api("GetCapacity")["samples"][0] == first
     with gateway() as api:
         api.refuses("404 ApiDisabled", "RevokeKey", "app")
     with gateway("--admin-api", "--audit-log=/dev/full", "--audit-required") as api:

@@ -4,11 +4,13 @@ Usage: key_policies.py CATENA GATEWAY"""
 
 import itertools
 import json
+import os
 import re
 import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 from s3_harness import SECRET, await_progress, check, expect, fetch, finish, run, section
 from s3_operations import LOCKED, each_operation, form, manual_rows, tagging
@@ -166,8 +168,31 @@ def expiry():
         check("a link", fetch(link)[0] == 403)
 
 
+def manual_example():
+    manual = Path(__file__).resolve().parents[3] / "docs/key-policies.md"
+    client = new_key(*json.loads(manual.read_text().split("$ cat app.json")[1].split("$")[0].replace(":data", ":manual"))["Statement"])
+    tagged = new_key(rule("Allow", "GetObject"), rule("Deny", "GetObject", StringEquals={"s3:ExistingObjectTag/a": "b"}))
+    fenced = new_owner(rule("Deny", "GetObject"))
+    await_keys()
+    make_bucket("manual", headers=LOCKED)
+    subprocess.run(["rclone", "--config=", "--retries=1", "--s3-provider=Other", f"--s3-endpoint={url}", "--s3-no-check-bucket",
+                    f"--s3-access-key-id={client.access_key}", f"--s3-secret-access-key={SECRET}", "copy", manual, ":s3:manual/app/"],
+                   env={"PATH": os.environ["PATH"], "AWS_EC2_METADATA_DISABLED": "true"}, check=True)
+    check("rclone uploads", client.request("GET", "manual", f"app/{manual.name}").body == manual.read_bytes())
+    for action, answer in (("CreateBucket", client.request("PUT", "manual")),
+                           ("PutObject", client.request("PUT", "manual", "app/2024/k")),
+                           ("PutObjectTagging", client.request("PUT", "manual", "app/k", headers={"x-amz-tagging": "a=b"})),
+                           ("GetObjectVersion", client.request("GET", "manual", "k", {"versionId": "null"})),
+                           ("GetObject", fenced.request("GET", "manual", "k"))):
+        check(f"the error names {action}", f"s3:{action} is not allowed".encode() in answer.body, answer.body)
+    expect("put", owner.request("PUT", "manual", "hidden", headers={"x-amz-tagging": "a=b"}), 200)
+    for key in ("hidden", "missing"):
+        check("the error does not reveal what exists", b">Access Denied.<" in tagged.request("GET", "manual", key).body)
+    check("the prefix is named", 'prefix "app"' in explain(client, False, "default", "ListBucket", "manual/app")["reason"])
+
+
 owner = new_owner()
-for part in (table, prefixes, buckets, together, expiry):
+for part in (table, prefixes, buckets, together, expiry, manual_example):
     section(part.__name__)
     part()
 finish()

@@ -55,6 +55,7 @@ refused 2 'not valid JSON' "$catena" admin key set IDLE --policy /dev/null
 refused 2 'No such file' "$catena" admin key set IDLE --policy "$work/missing"
 refused 2 'has passed' "$catena" admin key set IDLE --expires 1970-01-01
 refused 2 'a duration' "$catena" admin key set IDLE --expires 0
+refused 2 'with a unit' "$catena" admin key set IDLE --expires 90
 refused 2 'on or off' "$catena" admin key set IDLE --admin yes
 refused 2 'is missing' "$catena" admin key set IDLE
 refused 2 'admin key set' "$catena" admin key rotate IDLE --expires 1d
@@ -63,6 +64,21 @@ refused 3 'has no policy' "$catena" admin key policy IDLE
 refused 3 'no such access key' "$catena" admin key explain NOBODY GetObject data/open
 refused 2 'no operation' "$catena" admin key explain IDLE Fly data/open
 refused 2 'key of an object' "$catena" admin key explain IDLE GetObject data
+
+say "notes and warnings"
+said() { grep -q "$1" "$work/out" || complain "\"$1\" is missing from: $(cat "$work/out")"; }
+sed s/Deny/Allow/ "$policy" >"$work/allow.json"
+create WIDE --policy "$work/allow.json" --expires 2098-01-01
+said 'expires at 2098-01-01T00:00:00Z'
+said 'does not narrow the grant data:owner'
+key set WIDE --expires never --grant data:none,other:read
+[ "$(cat "$work/out")" = "WIDE: changed" ] || complain "a needless warning: $(cat "$work/out")"
+key grant WIDE 'da*:read'
+said 'does not narrow'
+key set WIDE --expires now
+key set WIDE --expires 1d
+said 'Rotate the key'
+for resource in s3://data/open arn:aws:s3:::data/open; do key explain WIDE GetObject "$resource"; done
 
 say "the older gateway loses the keys that it would not restrict"
 create LATER --policy "$policy"
@@ -86,6 +102,8 @@ key_is IDLE '.last_used_ms == 0 and (.is_admin | not)' >/dev/null || complain "a
 say "restore"
 stop new # so that no report of a use is under way
 "$catena" admin backup -q "$work/backup" || die "backup"
+"$catena" admin backup-show "$work/backup" >"$work/out"
+for text in 'ENDING .* expires=2099' 'FENCED .* policy' 'ROOT .* admin'; do said "$text"; done
 before=$("$catena" admin key list)
 [[ $before == *expires=2099-01-01T00:00:00Z*' policy last-used='*'ROOT  data:owner admin'* ]] || complain "listed: $before"
 kill_9 master-1

@@ -105,6 +105,7 @@ check("plain sizes are listed", sorted(int(size) for size in re.findall(rb"<Size
 answer = one.request("GET", BUCKET, "s4096", parameters={"attributes": ""}, headers={"x-amz-object-attributes": "ObjectSize"})
 check("attributes", b"<ObjectSize>4096<" in answer.body, answer.body)
 answer = expect("read without keys", keyless.request("GET", BUCKET, "s4096"), 501, "NotImplemented")
+check("says how to reload the keys", b"SIGHUP" in answer.body, answer.body)
 check("names the option", b"--encryption-keys" in answer.body, answer.body)
 expect("a range too", get_range(keyless, f"s{len(big)}", 5, 10), 501)
 expect("conditions count", one.request("PUT", BUCKET, "s1", headers={SSE: "AES256", "If-None-Match": "*"}, body=b"y"), 412)

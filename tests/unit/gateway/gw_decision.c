@@ -112,6 +112,8 @@ START_TEST(a_deny_that_would_be_ignored_is_refused)
         {"admin:*", "*", "", "Action"},
         {"s3:GetObject", "arn:aws:s3:::data", "", "Action"},
         {"s3:GetObject", "arn:aws:kms:*", "", "Action"},
+        {"sts:AsumeRole", "*", "", "Action"},
+        {"sts:AssumeRoleWithWebIdentity", "*", "", "Action"},
         {"sts:AssumeRole", "arn:aws:s3:::*", "", "Action"},
         {"sts:*", "arn:aws:iam::123456789012:role/*", "", "Action"},
         {"sts:AssumeRole", "arn:aws:iam:::role/*", "", "Action"},

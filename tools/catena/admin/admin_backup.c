@@ -164,11 +164,16 @@ static void print_bucket(const cJSON *bucket)
 
 static void print_key(const cJSON *key)
 {
+    char time[SHOW_SIZE];
     const cJSON *grants = json_member_array(key, "grants");
     (void)printf("  %s ", text_of(key, "access_key"));
     for (const cJSON *grant = grants == NULL ? NULL : grants->child; grant != NULL;
          grant = grant->next)
         (void)printf(" %s:%s", text_of(grant, "bucket"), text_of(grant, "right"));
+    (void)printf("%s%s", cJSON_IsTrue(json_member(key, "is_admin")) ? " admin" : "",
+                 cJSON_IsTrue(json_member(key, "has_policy")) ? " policy" : "");
+    if (number_of(key, "expires_ms") != 0)
+        (void)printf(" expires=%s", show_time(number_of(key, "expires_ms"), time));
     (void)printf("\n");
 }
 

@@ -10,6 +10,8 @@
 
 #include "base/system/clock.h"
 #include "tools/catena/admin/admin_key_policy.h"
+#include "tools/gateway/explain/advice.h"
+#include "tools/gateway/text/dates.h"
 #include "tools/shared/json.h"
 #include "tools/shared/key_document.h"
 #include "tools/shared/policy_search.h"
@@ -136,6 +138,15 @@ static void warn(void *cli, const char *text)
 
 /* ---- changes ---- */
 
+static void note_expiry(const struct cli *cli, const struct key_settings *settings)
+{
+    char when[GW_TIME_SIZE];
+    uint64_t ms = settings->attributes.expires_ms;
+    if (ms != 0)
+        cli_note(cli, "the key %s at %.19sZ", ms > clock_wall_ms() ? "expires" : "expired",
+                 gw_iso_time_format(ms, when));
+}
+
 static enum cli_exit run_create(struct cli *cli, const struct admin_key_options *options)
 {
     char secret[130] = ""; /* one more than a good one may have */
@@ -157,8 +168,12 @@ static enum cli_exit run_create(struct cli *cli, const struct admin_key_options 
             exit = print_key(cli, &key, "was made", !options->takes_secret);
         else
             exit = fail(cli, status);
-        if (exit == CLI_OK)
-            policy_search_new_key(cli->client, key.id, warn, cli);
+    }
+    if (exit == CLI_OK) {
+        note_expiry(cli, &settings);
+        policy_search_new_key(cli->client, key.id, warn, cli);
+        if (grants.count > 0 && settings.attributes.policy != NULL)
+            gw_advice_check_grants(cli->client, key.id, warn, cli);
     }
     explicit_bzero(secret, sizeof secret);
     catena_access_key_release(&key);
@@ -181,6 +196,24 @@ static enum cli_exit run_rotate(struct cli *cli, const struct admin_key_options 
     return exit;
 }
 
+static enum cli_exit update(struct cli *cli, const struct grants *grants,
+                            const struct key_settings *settings, const char *result)
+{
+    const char *id = cli->operands[2];
+    bool revives = gw_advice_revives_key(cli->client, id, &settings->attributes, settings->which);
+    enum catena_status status = catena_access_key_update(
+        cli->client, id, grants->items, grants->count, &settings->attributes, settings->which);
+    if (status != CATENA_OK)
+        return fail(cli, status);
+    print_done(cli, result);
+    note_expiry(cli, settings);
+    if (revives)
+        warn(cli, GW_ADVICE_REVIVED);
+    if (grants->count > 0 || settings->attributes.policy != NULL)
+        gw_advice_check_grants(cli->client, id, warn, cli);
+    return CLI_OK;
+}
+
 /* `grant` and `set`, which differ only in what they print. */
 static enum cli_exit run_update(struct cli *cli, const struct admin_key_options *options)
 {
@@ -195,15 +228,8 @@ static enum cli_exit run_update(struct cli *cli, const struct admin_key_options 
                          is_grant ? "BUCKET:RIGHT" : "--policy, --expires, --admin or --grant");
     if (exit == CLI_OK)
         exit = cli_open(cli);
-    if (exit == CLI_OK) {
-        enum catena_status status =
-            catena_access_key_update(cli->client, cli->operands[2], grants.items, grants.count,
-                                     &settings.attributes, settings.which);
-        if (status == CATENA_OK)
-            print_done(cli, is_grant ? "granted" : "changed");
-        else
-            exit = fail(cli, status);
-    }
+    if (exit == CLI_OK)
+        exit = update(cli, &grants, &settings, is_grant ? "granted" : "changed");
     free(grants.items);
     return exit;
 }

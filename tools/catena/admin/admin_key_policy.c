@@ -8,6 +8,7 @@
 #include "tools/gateway/explain/explain.h"
 #include "tools/gateway/s3/policy/policy_document.h"
 #include "tools/gateway/text/dates.h"
+#include "tools/gateway/text/encode.h"
 
 /* ---- options ---- */
 
@@ -41,12 +42,14 @@ static enum cli_exit read_expiry(const struct cli *cli, const char *text, uint64
 {
     uint64_t now_ms = clock_wall_ms();
     uint64_t duration_us = 0;
-    /* A bare 0 could mean "never" as well as "now". */
-    if (strcmp(text, "now") == 0 || (args_parse_duration(text, &duration_us) && duration_us > 0))
+    bool has_unit = text[strspn(text, "0123456789.")] != '\0';
+    /* Zero could mean "never" as well as "now". */
+    if (strcmp(text, "now") == 0 ||
+        (has_unit && args_parse_duration(text, &duration_us) && duration_us > 0))
         *ret_ms = now_ms + duration_us / 1000;
     else if (!gw_iso_time_parse(text, ret_ms))
         return cli_error(cli, CLI_USAGE,
-                         "--expires %s: a duration (90d), a time (2030-01-31, "
+                         "--expires %s: a duration with a unit (90d), a time (2030-01-31, "
                          "2030-01-31T12:00:00Z), now or never is required",
                          text);
     else if (*ret_ms < now_ms)
@@ -142,6 +145,10 @@ enum cli_exit admin_key_explain_run(struct cli *cli, const struct admin_key_opti
     if (exit != CLI_OK)
         return exit;
     const char *path = cli->operand_count > 4 ? cli->operands[4] : "";
+    if (gw_starts_with(path, "s3://"))
+        path += strlen("s3://");
+    else if (gw_policy_resource(path) != NULL)
+        path = gw_policy_resource(path);
     size_t length = strcspn(path, "/");
     char *bucket = cli_format("%.*s", (int)length, path);
     const struct gw_explain_request request = {

@@ -38,7 +38,7 @@ static enum catena_status sample(struct gw_capacity *capacity, struct json *json
         return status;
     pthread_mutex_lock(&capacity->mutex);
     struct trend_sample now = {clock_wall_ms(), cluster->used_bytes, cluster->usable_bytes};
-    if (trend_add(&capacity->trend, now) && capacity->trend.count > 1 && capacity->path.length > 0)
+    if (trend_add(&capacity->trend, now) && capacity->path.length > 0)
         store(capacity);
     if (json != NULL)
         trend_write(&capacity->trend, now, json);

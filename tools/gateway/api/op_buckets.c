@@ -5,6 +5,8 @@
 #include "base/bounds.h"
 #include "tools/gateway/admin/overview.h"
 #include "tools/gateway/api/op_keys.h"
+#include "tools/gateway/s3/policy/bucket_terms.h"
+#include "tools/gateway/s3/policy/policy.h"
 #include "tools/shared/status_document.h"
 
 static void list_buckets(struct api_call *call)
@@ -25,6 +27,12 @@ static void get_bucket(struct api_call *call)
     else
         json_bytes(json, "owner", owner.data, owner.length);
     json_bool(json, "is_public", gw_bucket_config_is_public(config));
+    struct gw_bucket_terms *terms = gw_bucket_terms_of(call->name, config);
+    json_bool(json, "is_public_by_policy",
+              terms != NULL && terms->policy != NULL && !terms->is_restricted &&
+                  gw_policy_is_public(terms->policy));
+    json_bool(json, "is_public_by_acl", terms != NULL && terms->is_listed);
+    gw_bucket_terms_drop(terms);
     gw_bucket_config_drop(config);
 }
 
@@ -94,20 +102,42 @@ static void warn_about_quota(struct api_call *call, const struct catena_quota *q
         api_warn(call, "%s owns no bucket yet, so the quota limits nothing", quota->name);
 }
 
-static void set_quota(struct api_call *call)
+/* Zeros if there is none, or if the masters do not answer. */
+static struct catena_quota fetch_quota(struct api_call *call, bool is_key)
 {
+    struct catena_quota found = {0};
     struct catena_quota *quotas = NULL;
     size_t count = 0;
+    if (catena_quotas_get(call->client, is_key, &quotas, &count) != CATENA_OK)
+        return found;
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(quotas[i].name, call->name) == 0)
+            found = quotas[i];
+    free(quotas);
+    return found;
+}
+
+static void warn_if_dropped(struct api_call *call, const char *member, uint64_t before)
+{
+    if (before != 0 && api_member(call->body, member) == NULL)
+        api_warn(call, "the limit \"%s\": %llu was removed, because PUT replaces the whole quota",
+                 member, (unsigned long long)before);
+}
+
+static void set_quota(struct api_call *call)
+{
+    struct catena_quota before = {0};
     bool is_key = strstr(call->route->path, "{access_key}") != NULL;
     uint64_t bytes = api_integer(call->body, "bytes_max");
     uint64_t objects = api_integer(call->body, "objects_max");
-    if (!api_check(call, catena_quota_set(call->client, is_key, call->name, bytes, objects)) ||
-        catena_quotas_get(call->client, is_key, &quotas, &count) != CATENA_OK)
+    if (strcmp(call->route->method, "PUT") == 0)
+        before = fetch_quota(call, is_key);
+    if (!api_check(call, catena_quota_set(call->client, is_key, call->name, bytes, objects)))
         return;
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(quotas[i].name, call->name) == 0)
-            warn_about_quota(call, &quotas[i]);
-    free(quotas);
+    warn_if_dropped(call, "bytes_max", before.bytes);
+    warn_if_dropped(call, "objects_max", before.objects);
+    const struct catena_quota after = fetch_quota(call, is_key);
+    warn_about_quota(call, &after);
 }
 
 static const struct api_member settings[] = {

@@ -2,6 +2,7 @@
 
 #include "base/bounds.h"
 #include "base/system/clock.h"
+#include "tools/gateway/explain/advice.h"
 #include "tools/gateway/explain/explain.h"
 #include "tools/gateway/s3/policy/policy_document.h"
 #include "tools/gateway/state/key_tables.h"
@@ -196,14 +197,24 @@ static void create_key(struct api_call *call)
         return;
     respond_secret(call, &key);
     policy_search_new_key(call->client, id, warn, call);
+    if (change.grant_count > 0 && change.attributes.policy != NULL)
+        gw_advice_check_grants(call->client, id, warn, call);
 }
 
 static void apply(struct api_call *call, const struct key_change *change)
 {
-    if (check_not_in_file(call, call->name))
-        (void)api_check(call, catena_access_key_update(call->client, call->name, change->grants,
-                                                       change->grant_count, &change->attributes,
-                                                       change->which));
+    if (!check_not_in_file(call, call->name))
+        return;
+    bool revives =
+        gw_advice_revives_key(call->client, call->name, &change->attributes, change->which);
+    if (!api_check(call, catena_access_key_update(call->client, call->name, change->grants,
+                                                  change->grant_count, &change->attributes,
+                                                  change->which)))
+        return;
+    if (revives)
+        warn(call, GW_ADVICE_REVIVED);
+    if (change->grant_count > 0 || change->attributes.policy != NULL)
+        gw_advice_check_grants(call->client, call->name, warn, call);
 }
 
 static void update_key(struct api_call *call)
@@ -211,6 +222,12 @@ static void update_key(struct api_call *call)
     struct key_change change = {0};
     if (!parse_change(call, &change))
         return;
+    if (api_member(call->body, "grants") != NULL && change.grant_count == 0) {
+        api_fail(call, 400, "InvalidRequest",
+                 "\"grants\" is merged into the key's grants, so an empty list removes nothing. "
+                 "To remove a grant, list its bucket with \"right\": \"none\"");
+        return;
+    }
     bool loses_admin = (change.which & CATENA_KEY_ADMIN) != 0 && !change.attributes.is_admin;
     if ((!loses_admin && !has_expired(&change)) || check_not_caller(call))
         apply(call, &change);

@@ -218,7 +218,7 @@ bool s3_may_assume_role(const struct s3 *s3, const char *role_arn)
 }
 
 /* As in S3, headers that configure the new bucket need the actions that would do so later. */
-static bool may_create_bucket(const struct s3 *s3)
+static const char *find_denied_creation(const struct s3 *s3)
 {
     static const struct {
         const char *header;
@@ -234,18 +234,20 @@ static bool may_create_bucket(const struct s3 *s3)
         const char *value = gw_header(s3->request, settings[i].header);
         if (value != NULL && !gw_is_equal_ignoring_case(value, settings[i].neutral) &&
             !s3_may_create_with(s3, settings[i].action))
-            return false;
+            return settings[i].action;
     }
-    return s3_may_create_with(s3, "CreateBucket");
+    return s3_may_create_with(s3, "CreateBucket") ? NULL : "CreateBucket";
 }
 
-static bool may_without_bucket(const struct s3 *s3)
+/* An action that the request needs and may not do. NULL: the request is allowed. */
+static const char *find_denied_without_bucket(const struct s3 *s3)
 {
     if (s3->route.operation == GW_OPERATION_CREATE_BUCKET)
-        return may_create_bucket(s3);
-    return s3->route.operation == GW_OPERATION_LIST_BUCKETS &&
-           decide_by_identity(s3, "", GW_ACTION_LIST_BUCKETS, GW_RIGHT_NONE).verdict ==
-               GW_VERDICT_ALLOW;
+        return find_denied_creation(s3);
+    bool may = s3->route.operation == GW_OPERATION_LIST_BUCKETS &&
+               decide_by_identity(s3, "", GW_ACTION_LIST_BUCKETS, GW_RIGHT_NONE).verdict ==
+                   GW_VERDICT_ALLOW;
+    return may ? NULL : GW_ACTION_LIST_BUCKETS;
 }
 
 /* ---- actions in a bucket ---- */
@@ -353,6 +355,27 @@ static enum gw_verdict decide_route(struct s3 *s3, const struct gw_bucket_terms 
         verdict = both(verdict, decide(s3, terms, &access, route->has_version));
     }
     return verdict;
+}
+
+/* For the error of a refused request, if its key or session has a policy. Not if the object's tags
+ * counted: the error would differ from that for a missing object. So this never blocks. */
+static void name_denied_action(struct s3 *s3, const struct gw_bucket_terms *terms)
+{
+    const struct gw_route *route = &s3->route;
+    const struct gw_permission *permission = gw_permission_of(route);
+    if (has_only_grants(s3, NULL) || s3->has_judged_tags || permission == NULL ||
+        *permission->action == '\0' || (terms != NULL && terms->blocks_acls && has_public_acl(s3)))
+        return;
+    const char *actions[GW_ACTIONS_BESIDE + 2] = {permission->action};
+    gw_actions_beside(route->operation, s3->request, false, actions + 1);
+    for (size_t i = 0; actions[i] != NULL; i++) {
+        const struct s3_access access = access_of_route(s3, actions[i], NULL);
+        if (decide(s3, terms, &access, route->has_version) == GW_VERDICT_ALLOW)
+            continue;
+        const char *of_version = route->has_version ? gw_version_action(actions[i]) : NULL;
+        s3_name(s3, "DeniedAction", of_version != NULL ? of_version : actions[i]);
+        return;
+    }
 }
 
 static bool is_allowed(const struct s3 *s3, enum gw_verdict verdict, enum gw_right right)
@@ -485,8 +508,11 @@ static void keep_terms(struct s3 *s3, struct gw_bucket_terms *terms)
 void s3_judge(struct s3 *s3)
 {
     if (gw_operation_has(s3->route.operation, GW_NEEDS_NO_BUCKET)) {
-        if (!may_without_bucket(s3))
+        const char *denied = find_denied_without_bucket(s3);
+        if (denied != NULL) {
+            s3_name(s3, "DeniedAction", denied);
             s3_fail(s3, S3_AccessDenied, NULL);
+        }
         return;
     }
     struct gw_bucket_terms *terms = NULL;
@@ -499,8 +525,10 @@ void s3_judge(struct s3 *s3)
     enum gw_verdict verdict =
         s3->must_judge_document ? GW_VERDICT_ALLOW : decide_route(s3, terms, NULL);
     s3->hides_absence = must_hide_absence(s3, terms);
-    if (s3->must_be_public ? !is_granted(s3, terms, verdict) : verdict == GW_VERDICT_DENY)
+    if (s3->must_be_public ? !is_granted(s3, terms, verdict) : verdict == GW_VERDICT_DENY) {
+        name_denied_action(s3, terms);
         s3_fail(s3, denial(s3), NULL);
+    }
     keep_terms(s3, terms);
 }
 
@@ -600,6 +628,8 @@ enum s3_error s3_authorize(struct s3 *s3, const char **ret_detail)
     }
     enum gw_verdict verdict =
         may || key_policy(s3) != NULL ? judge_early(s3, may) : GW_VERDICT_NONE;
+    if (verdict == GW_VERDICT_DENY)
+        name_denied_action(s3, s3->terms);
     if (verdict != GW_VERDICT_NONE)
         return verdict == GW_VERDICT_ALLOW ? S3_OK : S3_AccessDenied;
     /* Without a key nobody configures or copies, whatever a policy says. */

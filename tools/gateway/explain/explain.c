@@ -80,7 +80,7 @@ static const char *read_request(const struct gw_explain_request *request, struct
         .now_ms = clock_wall_ms(),
     };
     if (request->action == NULL || !find_action(request->action, inquiry))
-        return "no operation needs this action; examples are s3:GetObject, s3:PutObject and "
+        return "no operation of S3 needs this action; examples are s3:GetObject, s3:PutObject and "
                "s3:ListBucket";
     bool is_of_object = is_object_action(question->action);
     if ((question->operation == GW_OPERATION_LIST_BUCKETS) != (*question->bucket == '\0'))
@@ -212,8 +212,11 @@ static void decide(struct inquiry *inquiry, const struct gw_policy *key_policy,
         text_append(&out->reason, "the %s is public",
                     access == GW_PUBLIC_YES ? "bucket" : "object");
     } else {
-        text_append(&out->reason, "no policy allows it, and the key lacks the grant %s:%s",
-                    question.bucket, key_right_name((enum catena_right)inquiry->needed));
+        text_append(&out->reason, "no policy allows it");
+        if (out->has_conditions && gw_starts_with(question.action, "ListBucket"))
+            text_append(&out->reason, " with the prefix \"%s\"", inquiry->prefix);
+        text_append(&out->reason, ", and the key lacks the grant %s:%s", question.bucket,
+                    key_right_name((enum catena_right)inquiry->needed));
     }
 }
 

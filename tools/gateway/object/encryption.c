@@ -359,7 +359,7 @@ static enum s3_error unwrap_with_masters(struct s3 *s3, const struct gw_meta *me
     explicit_bzero(wrapping, sizeof wrapping);
     if (!has_key) {
         *ret_detail = "The object is encrypted, and this gateway does not have the key: add it to "
-                      "the file of --encryption-keys.";
+                      "the file of --encryption-keys, and send the gateway SIGHUP to reload it.";
         gw_hex_encode(meta->sealed->key_id, sizeof meta->sealed->key_id, name);
         s3_name(s3, "EncryptionKey", name);
         return S3_NotImplemented;

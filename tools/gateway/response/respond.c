@@ -106,6 +106,11 @@ static void append_error(const struct s3 *s3, enum s3_error error, const char *d
         append_sts_error(s3, error, detail, out);
         return;
     }
+    char denial[sizeof s3->named_value + 64];
+    if (error == S3_AccessDenied && s3->named != NULL && strcmp(s3->named, "DeniedAction") == 0)
+        detail =
+            text_format(denial, sizeof denial,
+                        "Access Denied. s3:%s is not allowed for this request.", s3->named_value);
     gw_xml_begin(out);
     bool is_wrapped = gw_operation_has(s3->route.operation, GW_IS_CONTROL);
     if (is_wrapped)

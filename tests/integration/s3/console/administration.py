@@ -87,6 +87,7 @@ class Buckets(Case):
         browser.attempt("Save", {"JSON document": "{"})
         browser.sees("MalformedPolicy")
         browser.answer("Save", {"Start from an example": "Anyone can read a folder"})
+        browser.sees("Public by policy")
         anonymous_gets(200)
         browser.click("Remove policy")
         browser.answer("Remove")
@@ -97,6 +98,13 @@ class Buckets(Case):
         browser.click("Make private")
         browser.answer("Make private")
         anonymous_gets(403)
+
+    def test_public_acl_is_shown(self):
+        self.configure("ownershipControls",
+                       "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>")
+        self.put(None, b"", parameters={"acl": ""}, headers={"x-amz-acl": "public-read"})
+        self.visit("settings")
+        browser.sees("Public by ACL")
 
     def test_owner_and_quotas(self):
         def limits():
@@ -176,9 +184,12 @@ class Keys(Case):
         visit("keys")
         browser.sees("does not have the admin right")
         self.visit("objects")
-        browser.sees("AccessDenied")
+        browser.sees("limited to a prefix")
         browser.fill({"Search by prefix": "FOLDER/"})
         lists(["FOLDER/a"])
+        self.visit("object", key="FOLDER/a")
+        browser.sees("Your key may not see this")
+        self.assertEqual(browser.run("document.querySelectorAll('.note.bad').length"), 0)
 
     def test_sign_in_with_a_wrong_clock_and_only_the_public_address(self):
         self.put("a")

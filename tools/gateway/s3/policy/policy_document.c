@@ -321,6 +321,12 @@ static bool has_role_resource(const cJSON *resources)
     return false;
 }
 
+static bool is_unchecked_sts_action(const char *value)
+{
+    return gw_starts_with_ignoring_case(value, "sts:") &&
+           !gw_policy_action_matches(value, GW_ACTION_ASSUME_ROLE);
+}
+
 /* is_excluded: the action is one of NotAction, so it only has to exist. */
 static enum s3_error check_action(struct reading *reading, const cJSON *statement,
                                   struct culprit value, bool is_excluded)
@@ -340,6 +346,10 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
             return malformed(reading, value,
                              "it applies to none of the resources; it needs * or " GW_ROLE_ARN
                              "NAME.");
+        if (!is_grant && !is_excluded && is_unchecked_sts_action(value.value))
+            return malformed(reading, value,
+                             "the only STS action that a policy can deny is " GW_ACTION_ASSUME_ROLE
+                             ".");
         if (is_of_other_service(value.value))
             return S3_OK;
         is_known = gw_policy_action_matches(value.value, GW_ACTION_LIST_BUCKETS);

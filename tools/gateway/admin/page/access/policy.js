@@ -68,7 +68,8 @@ const policyCard = (examples, send) => loadedCard('Policy', async (reload) => {
 export const keyPolicyCard = (id) =>
   policyCard(KEY_EXAMPLES, (method, body) => admin(method, ['keys', id, 'policy'], body));
 
-export const bucketPolicyCard = (bucket) => policyCard(bucketExamples(bucket), async (method, body) => {
+export const bucketPolicyCard = (bucket, onChange) => policyCard(bucketExamples(bucket), async (method, body) => {
   const {text, headers} = await s3.request(method, {bucket}, {query: {policy: ''}, body});
+  if (method !== 'GET') onChange();
   return method === 'GET' ? JSON.parse(text) : {warnings: [headers['x-catena-warning']].filter(Boolean)};
 });

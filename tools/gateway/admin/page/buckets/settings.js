@@ -19,7 +19,13 @@ import {forgetBucket} from './list.js';
 import {encryptionCard, lockCard, versioningCard} from './protection.js';
 
 const accessCard = (bucket) => loadedCard('Access', async (reload) => {
-  const {owner, is_public: isPublic} = await admin('GET', ['buckets', bucket]);
+  const settings = await admin('GET', ['buckets', bucket]);
+  const {owner, is_public: isPublic} = settings;
+  const openings = [
+    isPublic && 'Anyone can read',
+    settings.is_public_by_policy && 'Public by policy',
+    settings.is_public_by_acl && 'Public by ACL',
+  ].filter(Boolean).map((text) => [badge(text, 'warn'), ' ']);
   const update = (change) => admin('PATCH', ['buckets', bucket], change);
   const action = isPublic ? 'Make private' : 'Make public';
   const toggle = () => ask({
@@ -38,8 +44,8 @@ const accessCard = (bucket) => loadedCard('Access', async (reload) => {
     ask({title: 'Owner', content, run: () => update({owner: key.value}), after: reload});
   };
   return [
-    facts([['Owner', owner ?? 'None'], ['Public', isPublic ? badge('Anyone can read', 'warn') : 'Off']]),
-    !isPublic && hint('A policy or an ACL can still make objects public.'),
+    facts([['Owner', owner ?? 'None'], ['Public', openings.length > 0 ? openings.flat() : 'Off']]),
+    openings.length === 0 && hint('The ACL of an object can still make that object public.'),
     actions(button('Set owner', changeOwner), button(action, toggle)),
   ];
 });
@@ -81,11 +87,12 @@ function askToDelete(bucket) {
 
 export function settingsView({bucket}) {
   const buttons = button('Delete bucket', () => askToDelete(bucket), {kind: 'danger'});
+  const access = session.isAdmin && accessCard(bucket);
   return [
     heading('Settings', {trail: trailTo(bucket, ''), buttons}),
     h('div.columns', versioningCard(bucket), lockCard(bucket), encryptionCard(bucket)),
-    h('div.columns', session.isAdmin && [accessCard(bucket), quotaCard('buckets', bucket)], tagsCard({bucket})),
-    bucketPolicyCard(bucket),
+    h('div.columns', access && [access, quotaCard('buckets', bucket)], tagsCard({bucket})),
+    bucketPolicyCard(bucket, () => access && access.reload()),
     lifecycleCard(bucket),
     corsCard(bucket),
     uploadsCard(bucket),

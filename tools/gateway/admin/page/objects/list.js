@@ -90,7 +90,8 @@ export function objectsView({bucket, prefix = '', search: typed, deleted}, signa
     ['Name', 'Size.number', 'Modified.time', 'Actions.buttons'],
     items.filter((item) => !isFolderMarker(item)).map((item) => row(item, folder, selected, deletedParameter())),
     search.value ? 'No name starts with this prefix.' : 'Nothing here. Drop files or folders to upload them.');
-  const pages = pager(load, render, {hasFields: true});
+  const deniedText = 'Your key may not list this. If it is limited to a prefix, enter that above, such as app/.';
+  const pages = pager(load, render, {hasFields: true, deniedText});
 
   const applyFilter = () => {
     if (signal.aborted) return;

@@ -14,7 +14,7 @@ export function pageOf(items, start = 0) {
  * `load(cursor)` resolves to {items, next}, and `render(items)` makes their elements. Set `hasFields` if those include
  * form fields. Returns {element, reload(), restart()}; nothing is loaded before one of the two is called.
  */
-export function pager(load, render, {hasFields = false} = {}) {
+export function pager(load, render, {hasFields = false, deniedText} = {}) {
   const content = h('div.body', hint('Loading…'));
   const controls = h('div.pager');
   const element = h('div.body', content, controls);
@@ -36,7 +36,7 @@ export function pager(load, render, {hasFields = false} = {}) {
     if (request !== newest) return;
     keepFocus(content, () => {
       if (hasFields) content.replaceChildren();
-      patch(content, error ? failure(error, () => show(cursors)) : render(items));
+      patch(content, error ? failure(error, () => show(cursors), deniedText) : render(items));
     });
     patch(controls, (cursors.length > 1 || next !== undefined) && [
       button('Previous', () => turn(cursors.slice(0, -1)), {disabled: cursors.length === 1}),

@@ -64,10 +64,13 @@ export function loadedCard(title, load) {
     body.removeAttribute('aria-busy');
   };
   reload();
-  return card(title, body);
+  return Object.assign(card(title, body), {reload});
 }
 
-export const failure = (error, retry) => [note(error.message, 'bad'), actions(button('Try again', retry))];
+/** A missing right is normal for a restricted key, so it is not shown as an error. */
+export const failure = (error, retry, deniedText = 'Your key may not see this.') => (error.code === 'AccessDenied'
+  ? [hint(deniedText), hint(error.message)]
+  : [note(error.message, 'bad'), actions(button('Try again', retry))]);
 
 /** A list of [term, value]. Terms without a value are left out. */
 export const facts = (pairs) =>

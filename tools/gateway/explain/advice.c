@@ -1,0 +1,83 @@
+#include "tools/gateway/explain/advice.h"
+
+#include "base/system/clock.h"
+#include "tools/gateway/s3/policy/decision.h"
+#include "tools/gateway/s3/policy/policy_terms.h"
+#include "tools/shared/key_document.h"
+
+/* NULL also if the masters do not answer. The caller releases the table in any case. */
+static const struct catena_key_entry *fetch_key(struct catena_client *client, const char *id,
+                                                struct catena_key_table *table)
+{
+    if (catena_key_table_get(client, false, 0, table) != CATENA_OK)
+        return NULL;
+    return catena_key_table_find(table, id);
+}
+
+static bool has_expired(const struct catena_key_attributes *attributes)
+{
+    return attributes->expires_ms != 0 && attributes->expires_ms <= clock_wall_ms();
+}
+
+bool gw_advice_revives_key(struct catena_client *client, const char *id,
+                           const struct catena_key_attributes *attributes, unsigned which)
+{
+    struct catena_key_table table = {0};
+    if ((which & CATENA_KEY_EXPIRY) == 0 || has_expired(attributes))
+        return false;
+    const struct catena_key_entry *entry = fetch_key(client, id, &table);
+    bool revives = entry != NULL && has_expired(entry->attributes);
+    catena_key_table_release(&table);
+    return revives;
+}
+
+static bool names_bucket(const cJSON *statement, const struct catena_grant *grant)
+{
+    const cJSON *resources = gw_policy_element(statement, "NotResource").values;
+    const cJSON *item = NULL;
+    while ((item = gw_policy_next(resources, item)) != NULL) {
+        char bucket[sizeof grant->bucket];
+        const char *resource = gw_policy_resource(item->valuestring);
+        if (resource == NULL || strcspn(resource, "/") >= sizeof bucket)
+            continue;
+        text_format(bucket, sizeof bucket, "%.*s", (int)strcspn(resource, "/"), resource);
+        if (gw_grant_covers(grant->bucket, bucket) || gw_grant_covers(bucket, grant->bucket))
+            return true;
+    }
+    return false;
+}
+
+static const struct catena_grant *find_overlap(const struct catena_access_key *key,
+                                               const struct gw_policy *policy)
+{
+    const cJSON *statement = NULL;
+    while ((statement = gw_policy_next(policy->statements, statement)) != NULL) {
+        for (size_t i = 0; i < key->grant_count && !gw_policy_denies(statement); i++) {
+            if (names_bucket(statement, &key->grants[i]))
+                return &key->grants[i];
+        }
+    }
+    return NULL;
+}
+
+void gw_advice_check_grants(struct catena_client *client, const char *id,
+                            void (*warn)(void *context, const char *text), void *context)
+{
+    char text[512];
+    struct catena_key_table table = {0};
+    struct gw_policy *policy = NULL;
+    struct gw_policy_problem problem;
+    const struct catena_grant *grant = NULL;
+    const struct catena_key_entry *entry = fetch_key(client, id, &table);
+    if (entry != NULL && entry->attributes->policy != NULL &&
+        gw_policy_reread_identity(slice_of_text(entry->attributes->policy), GW_ACCOUNT, &policy,
+                                  &problem) == S3_OK)
+        grant = find_overlap(&entry->key, policy);
+    if (grant != NULL)
+        warn(context, text_format(text, sizeof text,
+                                  "an Allow in the policy does not narrow the grant %s:%s. To "
+                                  "confine the key to its policy, change the grant to %s:none",
+                                  grant->bucket, key_right_name(grant->right), grant->bucket));
+    gw_policy_free(policy);
+    catena_key_table_release(&table);
+}
