@@ -17,8 +17,9 @@ finish_clusters() {
     finish
 }
 trap finish_clusters EXIT
+bare() { env -i HOME="$HOME" ASAN_OPTIONS="${ASAN_OPTIONS:-}" TSAN_OPTIONS="${TSAN_OPTIONS:-}" "$@"; }
 # knows ADDRESSES: of a shell that has nothing else.
-knows() { env -i HOME="$HOME" CATENA_MASTERS="$1" "$catena" "${@:2}"; }
+knows() { bare CATENA_MASTERS="$1" "$catena" "${@:2}"; }
 
 say "a cluster that takes nothing but TLS"
 ours+=("$work/only")
@@ -30,7 +31,7 @@ knows "$only" mb -q photos && echo kept | knows "$only" put -q - photos/a || com
 curl -sS --noproxy '*' "$(jq -r '.processes[] | select(.role == "gateway") | "http://\(.admin)/health/ready"' only/cluster.json)" \
     >/dev/null || complain "its gateway does not answer"
 # typed PATTERN: the lines of what `up` printed, in a shell that has nothing else.
-typed() { env -i HOME="$HOME" PATH="$PATH" bash -ec "$(grep '^export ' up.log; grep -E "$1" up.log)" 2>typed.err; }
+typed() { bare PATH="$PATH" bash -ec "$(grep '^export ' up.log; grep -E "$1" up.log)" 2>typed.err; }
 for program in '^aws ' '^curl ' '^AWS_CA_BUNDLE= rclone '; do
     typed "$program" >typed.log || complain "what is printed for $program does not work: $(cat typed.err)"
     grep photos typed.log >/dev/null || complain "$program shows no bucket: $(cat typed.log typed.err)"

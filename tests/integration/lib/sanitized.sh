@@ -11,7 +11,8 @@ install -m 644 "$(dirname "$0")/../../style/tsan.supp" "$suppressions"
 # gcc's runtime for undefined behaviour writes no file. So it aborts, and the address sanitizer reports the abort.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-}:log_path=$reports/report:handle_abort=1
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:log_path=$reports/report:abort_on_error=1
-export TSAN_OPTIONS=${TSAN_OPTIONS:-}:log_path=$reports/report:suppressions=$suppressions
+# By default, each command would sleep for a second as it ends.
+export TSAN_OPTIONS=${TSAN_OPTIONS:-}:log_path=$reports/report:suppressions=$suppressions:atexit_sleep_ms=0
 "$@"
 status=$?
 if cat "$reports"/report.* 2>/dev/null; then
