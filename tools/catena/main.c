@@ -7,6 +7,7 @@
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/similar.h"
 #include "tools/catena/common/update.h"
+#include "tools/shared/key_ring.h"
 
 static const struct cli_command *const commands[] = {
     &command_server,    &command_health,  &command_up,      &command_down,       &command_mb,
@@ -317,5 +318,6 @@ int main(int argc, char **argv)
     }
     enum cli_exit exit = run(&cli, argc, argv);
     catena_close(cli.client);
+    key_ring_free(cli.ring);
     return (int)cli_flush(&cli, exit);
 }

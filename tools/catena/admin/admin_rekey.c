@@ -352,6 +352,5 @@ enum cli_exit admin_rekey_run(struct cli *cli)
     if (exit == CLI_OK)
         exit = report(rekey);
     free(rekey);
-    key_ring_free(keys.ring);
     return exit;
 }

@@ -64,6 +64,7 @@ struct cli {
     int literal_count;            /* of the operands: the last ones, which stood behind "--" */
     struct update *update;        /* update.h; NULL: the command changes no objects */
     struct catena_client *client; /* after cli_open() */
+    struct key_ring *ring;        /* after unseal_init() with a key file */
     char *done; /* what cannot be undone, in words: said if its result cannot be printed */
 };
 

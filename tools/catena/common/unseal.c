@@ -17,9 +17,10 @@ enum cli_exit unseal_init(struct cli *cli, const char *key_file, const char *cip
     if (key_file != NULL && ciphertext != NULL)
         return cli_error(cli, CLI_USAGE, "--key-file and --ciphertext exclude each other");
     text_init(&error);
-    if (key_file != NULL && !key_ring_load(key_file, &ret_unseal->ring, &error))
+    if (key_file != NULL && cli->ring == NULL && !key_ring_load(key_file, &cli->ring, &error))
         exit = cli_error(cli, CLI_FAILED, "%s", text_cstr(&error));
     text_release(&error);
+    ret_unseal->ring = cli->ring;
     return exit;
 }
 

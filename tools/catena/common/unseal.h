@@ -17,7 +17,7 @@
     }
 
 struct unseal {
-    struct key_ring *ring; /* NULL: none was given */
+    struct key_ring *ring; /* belongs to the cli; NULL: none was given */
     bool is_ciphertext;
 };
 

@@ -240,7 +240,6 @@ static enum cli_exit run(struct cli *cli)
         exit = import_report_finish(&import.report, exit);
     }
     s3_target_release(&server);
-    key_ring_free(import.ring);
     return exit;
 }
 

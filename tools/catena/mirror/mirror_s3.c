@@ -345,7 +345,6 @@ static void server_free(struct mirror_target *target)
 {
     struct server *server = CONTAINER_OF(target, struct server, target);
     s3_target_release(&server->s3);
-    key_ring_free(server->unseal.ring);
     free(target->place);
     free(server);
 }
