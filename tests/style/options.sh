@@ -78,8 +78,8 @@ for command in $("$bin/catena" --help | awk '/^  [a-z]+ +[A-Z]/ { print $1 }'); 
 done
 
 # Elsewhere: `--option`, and lines that run one of the programs. Two pages are about other programs.
-# Options of Docker, Buildah, Helm and systemctl.
-echo --build-arg --build-context --env-file --format --no-block --no-cache --platform --rm --set >>"$known"
+# Options of Docker, Buildah, Helm, rclone and systemctl.
+echo --build-arg --build-context --env-file --format --no-block --no-cache --platform --rm --s3-no-check-bucket --set >>"$known"
 for page in README.md $(ls docs/*.md | grep -vE 'testing|s3-clients'); do
     for option in $({ grep -oE -- '`--[a-z][a-z0-9-]+' "$page" && grep -E '^ +(\$ |build/bin/)?catena(-[a-z]+)? ' "$page"; } | long_options); do
         grep -qw -- "$option" "$known" || complain "$page has $option, which no program knows"
