@@ -189,7 +189,7 @@ class Files(TwoHosts):
             ["catena", "mount", "--read-only", "-o", f"log={place}.log", source],
             ["mount", "-n", "-T", fstab],
         ):
-            run(*words, place)
+            subprocess.run([*words, place], check=True)  # no pipes: a sanitizer's symbolizer would hold them open
             self.assertEqual((place / "f").read_text(), "x")
             with fails(errno.EROFS):
                 (place / "g").touch()
