@@ -1,7 +1,6 @@
 /* Loaded into each host's programs where a proxy stands for the network: connections come from the
  * host's own address, by which the proxy knows them. */
 #include <arpa/inet.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdint.h>
@@ -18,7 +17,7 @@ static uint32_t host; /* 0: the host has a network of its own */
 __attribute__((constructor)) static void start(void)
 {
     const char *number = getenv("CATENA_CHAOS_HOST");
-    *(void **)&real_connect = dlsym(RTLD_NEXT, "connect");
+    (void)REAL(connect);
     host = number == NULL ? 0 : (uint32_t)strtoul(number, NULL, 10);
 }
 
@@ -33,5 +32,5 @@ LAYER int connect(int fd, const struct sockaddr *address, socklen_t length)
         (void)bind(fd, (const struct sockaddr *)&from, sizeof from);
         errno = error;
     }
-    return real_connect(fd, address, length);
+    return REAL(connect)(fd, address, length);
 }

@@ -2,7 +2,6 @@
  * sync or reads, and remembers what was synced, so that a power cut can take back the rest.
  *
  * Each regular file that is written below the host's directory counts; its log does not. */
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -40,14 +39,13 @@ static ssize_t (*real_pwritev)(int, const struct iovec *, int, off_t);
 
 __attribute__((constructor)) static void start(void)
 {
-    /* POSIX: a function's address may be stored through void *. */
-    *(void **)&real_fsync = dlsym(RTLD_NEXT, "fsync");
-    *(void **)&real_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
-    *(void **)&real_read = dlsym(RTLD_NEXT, "read");
-    *(void **)&real_pread = dlsym(RTLD_NEXT, "pread");
-    *(void **)&real_write = dlsym(RTLD_NEXT, "write");
-    *(void **)&real_pwrite = dlsym(RTLD_NEXT, "pwrite");
-    *(void **)&real_pwritev = dlsym(RTLD_NEXT, "pwritev");
+    (void)REAL(fsync);
+    (void)REAL(fdatasync);
+    (void)REAL(read);
+    (void)REAL(pread);
+    (void)REAL(write);
+    (void)REAL(pwrite);
+    (void)REAL(pwritev);
 }
 
 static bool is_file(int fd, struct stat *ret_info)
@@ -139,18 +137,18 @@ static int sync_file(int fd, int (*real)(int))
 
 LAYER int fsync(int fd)
 {
-    return sync_file(fd, real_fsync);
+    return sync_file(fd, REAL(fsync));
 }
 
 LAYER int fdatasync(int fd)
 {
-    return sync_file(fd, real_fdatasync);
+    return sync_file(fd, REAL(fdatasync));
 }
 
 LAYER ssize_t read(int fd, void *bytes, size_t length)
 {
     before_read(fd);
-    return real_read(fd, bytes, length);
+    return REAL(read)(fd, bytes, length);
 }
 
 LAYER ssize_t pread(int fd, void *bytes, size_t length, off_t offset)
@@ -162,7 +160,7 @@ LAYER ssize_t pread(int fd, void *bytes, size_t length, off_t offset)
         errno = EIO;
         return -1;
     }
-    ssize_t got = real_pread(fd, bytes, length, offset);
+    ssize_t got = REAL(pread)(fd, bytes, length, offset);
     if (got > 0)
         hard_disk_read(fd, (uint64_t)offset, (uint64_t)got);
     return got;
@@ -177,9 +175,9 @@ LAYER ssize_t write(int fd, const void *bytes, size_t length)
 {
     struct stat info;
     if (!is_file(fd, &info))
-        return real_write(fd, bytes, length);
+        return REAL(write)(fd, bytes, length);
     wait_for_disk();
-    ssize_t written = real_write(fd, bytes, length);
+    ssize_t written = REAL(write)(fd, bytes, length);
     if (written > 0) {
         int error = errno;
         off_t end = lseek(fd, 0, SEEK_CUR);
@@ -195,7 +193,7 @@ LAYER ssize_t pwrite(int fd, const void *bytes, size_t length, off_t offset)
     bool counts = is_file(fd, &info);
     if (counts)
         wait_for_disk();
-    ssize_t written = real_pwrite(fd, bytes, length, offset);
+    ssize_t written = REAL(pwrite)(fd, bytes, length, offset);
     if (counts && written > 0)
         after_write(fd, &info, (uint64_t)(offset + written), written);
     return written;
@@ -212,7 +210,7 @@ LAYER ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset
     bool counts = is_file(fd, &info);
     if (counts)
         wait_for_disk();
-    ssize_t written = real_pwritev(fd, parts, count, offset);
+    ssize_t written = REAL(pwritev)(fd, parts, count, offset);
     if (counts && written > 0)
         after_write(fd, &info, (uint64_t)(offset + written), written);
     return written;

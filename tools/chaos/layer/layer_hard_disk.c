@@ -1,6 +1,5 @@
 #include "tools/chaos/layer/layer_hard_disk.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -30,7 +29,7 @@ struct file {
 };
 
 static const char *directory;
-static int (*real_fadvise)(int, off_t, off_t, int);
+static int (*real_posix_fadvise)(int, off_t, off_t, int);
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* for what follows */
 static struct file *files;
@@ -41,7 +40,7 @@ static uint64_t idle_us; /* when the queue is empty */
 
 __attribute__((constructor)) static void start_hard_disk(void)
 {
-    *(void **)&real_fadvise = dlsym(RTLD_NEXT, "posix_fadvise");
+    (void)REAL(posix_fadvise);
     directory = getenv("CATENA_CHAOS_HARD_DISK");
     if (directory != NULL)
         files = calloc(FILES, sizeof *files);
@@ -155,7 +154,7 @@ LAYER int posix_fadvise(int fd, off_t offset, off_t len, int advise)
         set_cached(file, (uint64_t)offset, len == 0 ? UINT64_MAX : (uint64_t)(offset + len), false);
         leave(0);
     }
-    return real_fadvise(fd, offset, len, advise);
+    return REAL(posix_fadvise)(fd, offset, len, advise);
 }
 
 LAYER int posix_fadvise64(int fd, off_t offset, off_t len, int advise)
