@@ -115,6 +115,12 @@
 /* The data key of a stored version can be wrapped again under another encryption key. */
 #define FEATURES_REWRAP 9u
 
+/* Several keys, in any chains, change together. */
+#define FEATURES_TRANSACTIONS 9u
+
+/* Buckets have snapshots. */
+#define FEATURES_SNAPSHOTS 9u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 9u
 
