@@ -29,6 +29,14 @@
 #define BOUND_HISTORY_BYTES 1073741824u
 #define BOUND_POLL_MS 60000u /* a node lets a request for changes or for a lock wait so long */
 
+/* Snapshots of buckets. All of them are in the cluster map of every node, hence the total. */
+#define BOUND_SNAPSHOT_NAME_BYTES 40u
+#define BOUND_BUCKET_SNAPSHOTS 1024u
+#define BOUND_SNAPSHOTS 65536u
+#define BOUND_SNAPSHOT_HOLDS 16u /* buckets whose snapshots are being taken at the same time */
+#define BOUND_SCHEDULE_NAME_BYTES 24u
+#define BOUND_BUCKET_SCHEDULES 8u
+
 /* Access keys and bucket configuration, kept by the masters: all of it is in memory and in each
  * snapshot, hence the totals. */
 #define BOUND_ACCESS_KEYS 10000u
