@@ -4,6 +4,7 @@ target_link_libraries(cost_operation PRIVATE catena_chain_world catena_test_core
 set_target_properties(cost_operation PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CATENA_SANITIZE
    AND CMAKE_C_COMPILER_VERSION VERSION_LESS 13)
+  target_sources(cost_operation PRIVATE allocator.c)
   add_test(NAME cost_instructions
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/instructions $<TARGET_FILE:cost_operation>)
   set_tests_properties(cost_instructions PROPERTIES LABELS unit TIMEOUT 120 SKIP_RETURN_CODE 77)
