@@ -14,6 +14,7 @@ struct scan {
     struct import_pool *pool;
     struct import_cursor target;
     struct text unlisted; /* the last key that was queued because only the target lists it */
+    struct text passed;   /* the last key of the target that the cursor has passed */
     bool has_listed_keys;
     bool has_checked_rights;
 };
@@ -32,6 +33,8 @@ static enum import_result queue_unlisted(struct scan *scan, const struct import_
         int order = listed == NULL ? -1 : slice_compare(key, import_history_key(listed));
         if (order > 0)
             break;
+        text_clear(&scan->passed);
+        text_append_bytes(&scan->passed, key);
         if (order == 0 || slice_equal(key, slice_of(scan->unlisted.data, scan->unlisted.length)) ||
             !import_source_id_is_ours(bucket->id_prefix, catena_version_source_id(item)))
             continue;
@@ -88,6 +91,9 @@ static enum import_result queue_listed(struct scan *scan, struct import_history 
         if (result == IMPORT_OK)
             result = queue_unlisted(scan, list);
         if (result == IMPORT_OK) {
+            /* The cursor is beyond the key, and everything that it passed sorts before it. */
+            list->is_new = slice_compare(slice_of(scan->passed.data, scan->passed.length),
+                                         import_history_key(list)) < 0;
             import_pool_add(scan->pool, list);
             list = next;
         }
@@ -126,6 +132,7 @@ static void copy_keys(struct import_worker *worker)
     s3_listing_release(&listing);
     import_cursor_release(&scan.target);
     text_release(&scan.unlisted);
+    text_release(&scan.passed);
 }
 
 enum cli_exit import_bucket_run(struct import_bucket *bucket)

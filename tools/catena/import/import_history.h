@@ -20,6 +20,7 @@ struct import_history {
     struct text key;
     struct import_version *versions; /* oldest first */
     size_t count;
+    bool is_new; /* the target did not have the key when it was listed */
 };
 
 bool import_version_is_null(const struct import_version *version);

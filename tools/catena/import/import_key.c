@@ -46,11 +46,13 @@ static void take_copies(struct attempt *attempt, const struct catena_versions *a
     attempt->place = attempt->copies[0].place; /* zeros if there is none */
 }
 
-/* The first request is short, because a node also returns the keys that extend this one. */
+/* The first request is short, because a node also returns the keys that extend this one.
+ * A new key needs none: if it was written meanwhile, its import is refused (R73) and retried. */
 static enum import_result load_copies(struct attempt *attempt)
 {
     struct import_worker *worker = attempt->worker;
-    struct catena_versions all = {.truncated = worker->bucket->exists};
+    struct catena_versions all = {.truncated = worker->bucket->exists && !attempt->history->is_new};
+    attempt->history->is_new = false;
     for (uint32_t limit = USUAL_VERSIONS_MAX; all.truncated; limit = UINT32_MAX) {
         catena_versions_release(&all);
         enum catena_status status =

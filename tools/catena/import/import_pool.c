@@ -65,7 +65,7 @@ static void *work(void *context)
     return NULL;
 }
 
-/* With the lock. A step of the wall clock only delays the progress line. */
+/* With the lock. */
 static void wait_a_tick(struct import_pool *pool)
 {
     (void)condition_wait_until(&pool->has_room, &pool->lock, clock_monotonic_us() + TICK_US);
