@@ -1,6 +1,7 @@
 # The judges of histories (tools/chaos/history) have tests of their own.
 catena_unit_test(check/sim_check_linear LIBS catena_history)
 catena_unit_test(check/sim_check_others LIBS catena_history)
+catena_unit_test(check/sim_check_serial LIBS catena_history)
 
 # Whole clusters in one thread. Needs every core.
 catena_sources(sources .)

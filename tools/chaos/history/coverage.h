@@ -28,7 +28,9 @@
     X(QUOTAS, "quotas")                                                                            \
     X(LIFECYCLE, "lifecycle")                                                                      \
     X(ENCRYPTION, "encryption")                                                                    \
-    X(IMPORTS, "imports")
+    X(IMPORTS, "imports")                                                                          \
+    X(TRANSACTIONS, "transactions")                                                                \
+    X(SNAPSHOTS, "snapshots")
 
 #define COVERAGE_EVENT_LIST(X)                                                                     \
     X(FAILOVER, "failover")                                                                        \
