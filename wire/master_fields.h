@@ -60,7 +60,9 @@
     F(ARRAY, jobs, job, BOUND_CHAINS)          /* all that are running */                          \
     F(ARRAY, locked, vacancy, BOUND_VACANCIES) /* buckets being deleted that have locks here */    \
     F(STRUCT, set_aside, set_aside)            /* copies that are ahead of a restart (R62) */      \
-    F(STRUCT, profile, node_profile)
+    F(STRUCT, profile, node_profile)                                                               \
+    F(ARRAY, cuts, cut_report, BOUND_SNAPSHOT_HOLDS)                                               \
+    F(ARRAY, unknown_snapshots, map_snapshot, WIRE_SNAPSHOTS_OFFERED_MAX) /* R91 */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -116,7 +118,9 @@
     F(U32, features, 0)                   /* from a node: the highest level that it was told */    \
     F(BYTES, summary, WIRE_SUMMARY_BYTES) /* from a node: as in BEAT_REPLY; empty: none */         \
     F(U64, summary_index, 0)              /* from a node: as in BEAT_REPLY */                      \
-    F(U64, summary_incarnation, 0)        /* from a node: of its process that stored the summary */
+    F(U64, summary_incarnation, 0) /* from a node: of its process that stored the summary */       \
+    F(ARRAY, snapshots, map_snapshot, BOUND_ROWS_PER_MESSAGE)     /* to and from nodes only */     \
+    F(ARRAY, snapshot_gaps, snapshot_gap, WIRE_SNAPSHOT_GAPS_MAX) /* page 0 of a complete map */
 
 /* leading master -> a removed member only: the removal is decided (R28). It leaves at once. */
 #define WIRE_FIELDS_decided(F) F(STRUCT, row, row)

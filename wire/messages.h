@@ -28,6 +28,7 @@
 #include "wire/raft_fields.h"
 #include "wire/repair_fields.h"
 #include "wire/rescue_fields.h"
+#include "wire/snapshot_fields.h"
 #include "wire/status_fields.h"
 #include "wire/sync_fields.h"
 
@@ -293,7 +294,8 @@ static inline bool origin_is_none(struct origin a)
                                 */                                                                 \
     F(ORIGIN, id, 0)           /* of the version that is wanted (wire/version_id.h) */             \
     F(BOOL, knows_appended, 0) /* it can read a manifest with a tail (wire/manifest.h) */          \
-    F(BOOL, want_lock, 0)      /* not the object, but the claims to its lock (wire/claims.h) */
+    F(BOOL, want_lock, 0)      /* not the object, but the claims to its lock (wire/claims.h) */    \
+    F(U64, snapshot, 0)        /* not 0: as the snapshot with this id shows it (R90) */
 
 #define WIRE_FIELDS_object(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -355,7 +357,8 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, after_id, 0)  /* uploads: start after this id of start_after */                       \
     F(U32, chain_count, 0) /* of the sender's map; 0: it knows of no splits (R50) */               \
     F(BOOL, want_usage, 0)                                                                         \
-    F(BOOL, versions, 0) /* all versions by (key, id), newest first; after_id: start after it */
+    F(BOOL, versions, 0) /* all versions by (key, id), newest first; after_id: start after it */   \
+    F(U64, snapshot, 0)  /* not 0: as the snapshot with this id shows it (R90) */
 
 #define WIRE_FIELDS_listed(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -364,7 +367,9 @@ static inline bool origin_is_none(struct origin a)
     F(BOOL, truncated, 0) /* more follows the last item */                                         \
     F(BOOL, has_usage, 0) /* want_usage: what the whole bucket has in these chains */              \
     F(U64, objects, 0)                                                                             \
-    F(U64, bytes, 0)
+    F(U64, bytes, 0)                                                                               \
+    F(U64, kept_records, 0) /* has_usage: what only snapshots still show (R89) */                  \
+    F(U64, kept_bytes, 0)
 
 /* client -> tail: the parts of a multipart upload, by number. */
 #define WIRE_FIELDS_parts_list(F)                                                                  \
@@ -432,7 +437,9 @@ static inline bool origin_is_none(struct origin a)
     F(U32, spill_index, 0)                  /* from this one on */                                 \
     F(U64, spill_checksum, 0)                                                                      \
     F(U64, session_owner, 0) /* not 0: the session belongs to this client from now on (R63) */     \
-    F(BYTES, source_id, BOUND_SOURCE_ID_BYTES) /* of the version that it carries (R73) */
+    F(BYTES, source_id, BOUND_SOURCE_ID_BYTES) /* of the version that it carries (R73) */          \
+    F(ORIGIN, cut, 0)                          /* the newest cut of the bucket (R89) */            \
+    F(ORIGIN, born, 0)                         /* of the chunks that its value takes over (R89) */
 
 /* base/content_sum.h */
 #define WIRE_CONTENT_SUM(F) F(U64, sum_rows, 0) F(U64, sum_high, 0) F(U64, sum_low, 0)
@@ -511,6 +518,9 @@ static inline bool origin_is_none(struct origin a)
     X(cursor)                                                                                      \
     X(change)                                                                                      \
     X(damaged)                                                                                     \
+    X(map_snapshot)                                                                                \
+    X(snapshot_gap)                                                                                \
+    X(cut_report)                                                                                  \
     X(raft_entry)
 
 #define WIRE_MESSAGES(X)                                                                           \
