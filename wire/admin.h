@@ -64,6 +64,15 @@ enum wire_admin_op {
     /* name = id, a = enum wire_key_update; payload = a record: grants to set, attributes */
     WIRE_ADMIN_KEY_UPDATE = 35,
     WIRE_ADMIN_KEY_USED = 36, /* payload = records: id, created_ms, last_used_ms */
+    /* R93, R94. name = "BUCKET@NAME" (base/snapshot_name.h), a = locked until, or 0 -> value = its
+     * id. They reply when the replicas have stored the change. BUCKET_GET takes such a name too,
+     * and adds the snapshot to its reply. */
+    WIRE_ADMIN_SNAPSHOT_CREATE = 37, /* -> snapshots. CONDITION: it was called off */
+    WIRE_ADMIN_SNAPSHOT_DELETE = 38,
+    WIRE_ADMIN_SNAPSHOT_LOCK = 39,
+    WIRE_ADMIN_SNAPSHOT_LIST = 40,   /* name = bucket -> snapshots, schedules; linearizable */
+    WIRE_ADMIN_SCHEDULE_SET = 41,    /* name = bucket, text = one line of base/schedule.h */
+    WIRE_ADMIN_SCHEDULE_DELETE = 42, /* name = bucket, text = the schedule's name */
 };
 
 #define WIRE_QUOTA_KEEP UINT64_MAX

@@ -148,6 +148,17 @@
     F(U64, nonce, 0) /* same nonce, same effect: a retried create finds its own success */         \
     F(U64, wall_ms, 0)
 
+/* A schedule of snapshots and its state, as in struct catena_schedule. */
+#define WIRE_FIELDS_schedule(F)                                                                    \
+    F(BYTES, name, BOUND_SCHEDULE_NAME_BYTES)                                                      \
+    F(U32, every_s, 0)                                                                             \
+    F(U32, keep, 0)                                                                                \
+    F(U32, lock_s, 0)                                                                              \
+    F(BOOL, is_paused, 0)                                                                          \
+    F(U64, last_ms, 0)                                                                             \
+    F(U64, next_ms, 0)                                                                             \
+    F(BYTES, error, BOUND_NAME_BYTES)
+
 #define WIRE_FIELDS_admin_reply(F)                                                                 \
     F(U64, request, 0)                                                                             \
     F(U32, err, 0)                                                                                 \
@@ -180,6 +191,8 @@
     F(ARRAY, certificate_uses, certificate_use, 2 * BOUND_NODES) /* STATUS */                      \
     F(ARRAY, spaces, node_space, BOUND_NODES)                    /* STATUS */                      \
     F(BYTES, notices, 512)    /* STATUS: sentences that do not affect health */                    \
-    F(STRUCT, layout, layout) /* STATUS */
+    F(STRUCT, layout, layout) /* STATUS */                                                         \
+    F(ARRAY, snapshots, map_snapshot, BOUND_BUCKET_SNAPSHOTS) /* oldest first; with time_ms */     \
+    F(ARRAY, schedules, schedule, BOUND_BUCKET_SCHEDULES)
 
 #endif

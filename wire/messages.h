@@ -520,6 +520,7 @@ static inline bool origin_is_none(struct origin a)
     X(damaged)                                                                                     \
     X(map_snapshot)                                                                                \
     X(snapshot_gap)                                                                                \
+    X(schedule)                                                                                    \
     X(cut_report)                                                                                  \
     X(raft_entry)
 

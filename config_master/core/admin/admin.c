@@ -150,6 +150,12 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_NODE_WEIGHT:
         cm_op_node_weight(core, request);
         break;
+    case WIRE_ADMIN_SNAPSHOT_CREATE:
+    case WIRE_ADMIN_SNAPSHOT_DELETE:
+    case WIRE_ADMIN_SNAPSHOT_LOCK:
+    case WIRE_ADMIN_SNAPSHOT_LIST:
+    case WIRE_ADMIN_SCHEDULE_SET:
+    case WIRE_ADMIN_SCHEDULE_DELETE:
     case WIRE_ADMIN_STATUS:
         IMPOSSIBLE("answered by cm_admin_start");
     }
