@@ -29,6 +29,13 @@
 #define BOUND_HISTORY_BYTES 1073741824u
 #define BOUND_POLL_MS 60000u /* a node lets a request for changes or for a lock wait so long */
 
+/* Transactions (R77-R84). */
+#define BOUND_TRANSACTION_KEYS 100u
+#define BOUND_CHAIN_TRANSACTIONS 1024u /* unfinished ones in one chain */
+#define BOUND_INTENT_MS 1000u          /* a prepared transaction is aborted after this long */
+#define BOUND_INTENT_WAIT_MS 500u /* a request waits this long for a key, and is then retried */
+#define BOUND_RESERVATION_MS 250u /* a reader can delay a write by this much */
+
 /* Snapshots of buckets. All of them are in the cluster map of every node, hence the total. */
 #define BOUND_SNAPSHOT_NAME_BYTES 40u
 #define BOUND_BUCKET_SNAPSHOTS 1024u

@@ -31,6 +31,7 @@
 #include "wire/snapshot_fields.h"
 #include "wire/status_fields.h"
 #include "wire/sync_fields.h"
+#include "wire/transaction_fields.h"
 
 #define WIRE_VERSION 1u
 
@@ -182,7 +183,9 @@ static inline bool origin_is_none(struct origin a)
     F(U32, exactly, 0) /* not 0: enum err; `err` is what older releases know instead */            \
     F(ARRAY, nodes, node_info, BOUND_CHAIN_MEMBERS + 1) /* with a row: where others of it are */   \
     F(U32, chain_count, 0) /* with a row: of the sender's map; 0: not told (R52) */                \
-    F(U32, chains_founded, 0)
+    F(U32, chains_founded, 0)                                                                      \
+    F(U32, part, 0)    /* of a TXN: the index of the part at fault, plus one; 0: none */           \
+    F(U64, absence, 0) /* NO_KEY: equal in two replies only if the key was absent in between */
 
 /* What PUT and DELETE may say besides. */
 #define WIRE_GUARDS(F)                                                                             \
@@ -295,7 +298,8 @@ static inline bool origin_is_none(struct origin a)
     F(ORIGIN, id, 0)           /* of the version that is wanted (wire/version_id.h) */             \
     F(BOOL, knows_appended, 0) /* it can read a manifest with a tail (wire/manifest.h) */          \
     F(BOOL, want_lock, 0)      /* not the object, but the claims to its lock (wire/claims.h) */    \
-    F(U64, snapshot, 0)        /* not 0: as the snapshot with this id shows it (R90) */
+    F(U64, snapshot, 0)        /* not 0: as the snapshot with this id shows it (R90) */            \
+    F(BOOL, want_absence, 0)   /* NO_KEY comes with `absence` (R84) */
 
 #define WIRE_FIELDS_object(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -522,6 +526,8 @@ static inline bool origin_is_none(struct origin a)
     X(snapshot_gap)                                                                                \
     X(schedule)                                                                                    \
     X(cut_report)                                                                                  \
+    X(txn_part)                                                                                    \
+    X(txn_key)                                                                                     \
     X(raft_entry)
 
 #define WIRE_MESSAGES(X)                                                                           \
@@ -568,6 +574,8 @@ static inline bool origin_is_none(struct origin a)
     X(admin_reply, ADMIN_REPLY, 48)                                                                \
     X(records_fetch, RECORDS_FETCH, 50)                                                            \
     X(records_fetched, RECORDS_FETCHED, 51)                                                        \
+    X(txn, TXN, 52)                                                                                \
+    X(resolve, RESOLVE, 53)                                                                        \
     X(raft_vote, RAFT_VOTE, 60)                                                                    \
     X(raft_voted, RAFT_VOTED, 61)                                                                  \
     X(raft_append, RAFT_APPEND, 62)                                                                \
