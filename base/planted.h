@@ -214,6 +214,22 @@
     X(R73_LOCKED_NULL_REPLACED, "R73", "chain", "a head lets an import replace a locked null version") \
     X(R74_WRAP_REPLACED, "R74", "chain", "a re-wrap replaces the wrap of a locked version") \
     X(R74_WRAPS_FROM_CLIENT, "R74", "chain", "a change of metadata drops or adds wraps") \
+    X(R87_RELEASED_AT_OWN_CUT, "R87", "chain", "a head ends a hold once its own chains are cut") \
+    X(R87_HOLD_TIMES_OUT, "R87", "chain", "a write that has waited long enough passes a hold") \
+    X(R87_EPHEMERAL_ENDS, "R87", "chain", "an ephemeral object is deleted during a hold") \
+    X(R88_UNCOMMITTED_CUT_REPORTED, "R88", "chain", "a cut is reported before it is committed") \
+    X(R89_BIRTH_FORGOTTEN, "R89", "chain", "a value forgets that a snapshot shares its chunks") \
+    X(R89_LOST_CUTS_IGNORED, "R89", "chain", "a head that has lost its list of cuts keeps nothing") \
+    X(R89_KEPT_TWICE, "R89", "chain", "a joiner counts a kept record that it has received again") \
+    X(R89_JOINER_RELEASES_KEPT, "R89", "chain", "a joiner releases the chunks of a kept record") \
+    X(R90_ENDED_RECORD_SHOWN, "R90", "chain", "a snapshot shows a record that ended before its cut") \
+    X(R90_READ_BEFORE_STORED, "R90", "chain", "a snapshot is read before its entries are stored") \
+    X(R90_RESTART_IGNORED, "R90", "chain", "a snapshot is read from an incomplete replica") \
+    X(R91_UNKNOWN_IS_DELETED, "R91", "chain", "a snapshot that restored masters lack is deleted") \
+    X(R92_OWNER_DROPPED_EARLY, "R92", "chain", "chunks go although an older kept record shares them") \
+    X(R92_SHARED_CHUNKS_RELEASED, "R92", "chain", "a kept record releases chunks that it does not own") \
+    X(R92_GARBAGE_NOT_FLAGGED, "R92", "chain", "a new head does not finish a collection") \
+    X(R92_DROPPED_BEFORE_STORED, "R92", "chain", "a kept record is dropped in the batch that writes it") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

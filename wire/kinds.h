@@ -25,9 +25,10 @@ enum wire_entry_kind {
     WIRE_ENTRY_PART,           /* a staged upload becomes a part of a multipart upload */
     WIRE_ENTRY_CLOSE,          /* a multipart upload and its parts are dropped */
     /* In buckets with versions (D47); `current` says which one. */
-    WIRE_ENTRY_REMOVE,  /* an older version goes for good */
-    WIRE_ENTRY_UNCOVER, /* the newest version goes for good; the entry carries the next one */
-    WIRE_ENTRY_AMEND,   /* an older version gets other metadata */
+    WIRE_ENTRY_REMOVE,    /* an older version goes for good */
+    WIRE_ENTRY_UNCOVER,   /* the newest version goes for good; the entry carries the next one */
+    WIRE_ENTRY_AMEND,     /* an older version gets other metadata */
+    WIRE_ENTRY_DROP_KEPT, /* a kept record that no snapshot needs is deleted (R92) */
 };
 
 /* What a PUT does (D18). */

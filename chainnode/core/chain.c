@@ -6,6 +6,7 @@
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/sync_state.h"
+#include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/load.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/commit.h"
@@ -27,6 +28,7 @@ void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
 {
     cn_reads_refuse(core, chain, ERR_OK);
     cn_claim_leases_drop(core, chain);
+    cn_cuts_end_epoch(chain);
     cn_source_end(chain);
     cn_target_end(core, chain);
     cn_entries_drop(core, chain);
@@ -78,6 +80,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
         cn_reads_refuse(core, chain, ERR_WRONG_EPOCH);
     core->polls_due_us = 0;
     cn_claim_leases_drop(core, chain);
+    cn_cuts_end_epoch(chain);
     chain->sweep_us = 0;
     mem_free(chain->sweep);
     chain->sweep = NULL;

@@ -17,6 +17,7 @@
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/replication/ack.h"
 #include "chainnode/core/replication/idle.h"
@@ -29,6 +30,7 @@
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/resync/sync_target.h"
 #include "chainnode/core/row.h"
+#include "chainnode/core/snapshot/held_writes.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/map.h"
@@ -76,6 +78,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&core->lists);
     list_init(&core->polls);
     list_init(&core->purges);
+    list_init(&core->snapshots.held);
     list_init(&core->repair.chains);
     list_init(&core->quotas.stale);
     list_init(&core->quotas.waits);
@@ -139,6 +142,8 @@ void cn_core_free(struct cn_core *core)
     cn_uploads_free(core);
     cn_purges_free(core);
     cn_quota_waits_free(core);
+    cn_held_writes_free(core);
+    cn_catalog_free(core);
     cn_usages_release(core);
     cn_set_aside_release(core);
     for (uint32_t i = 0; i < CN_STORES_MAX; i++)
@@ -279,6 +284,7 @@ static void tick(struct cn_core *core)
 {
     cn_idle_tick(core);
     cn_reads_expire(core);
+    cn_held_writes_resume(core, receive_client);
     cn_jobs_tick(core);
     cn_quota_waits_tick(core);
     cn_heartbeat_tick(core);
@@ -304,10 +310,12 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         break;
     case CN_EVENT_RECEIVE_CLIENT:
         cn_pace_note_client(core);
-        receive_client(core, event);
+        if (core->snapshots.holds_count == 0 || !cn_held_writes_add(core, event))
+            receive_client(core, event);
         break;
     case CN_EVENT_RECEIVE_MASTER:
         receive_master(core, event);
+        cn_held_writes_resume(core, receive_client);
         break;
     case CN_EVENT_CLIENT_GONE:
         cn_entries_forget_conn(core, event->conn);
@@ -315,6 +323,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         cn_lists_forget_conn(core, event->conn);
         cn_polls_forget_conn(core, event->conn);
         cn_quota_waits_forget_conn(core, event->conn);
+        cn_held_writes_forget_conn(core, event->conn);
         break;
     case CN_EVENT_NODE_UP:
         node_up(core, event->node);

@@ -5,6 +5,7 @@
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/reports/chain_report.h"
 #include "chainnode/core/reports/disk_health.h"
@@ -12,6 +13,7 @@
 #include "chainnode/core/reports/quota_told.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
+#include "chainnode/core/snapshot/cut.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
@@ -208,7 +210,7 @@ static void send_heartbeat(struct cn_core *core)
         .is_full = core->is_full,
         .features = FEATURES_KNOWN,
         .founding = core->founding_stored,
-        .stored_map = core->stored_map,
+        .stored_map = cn_stored_map_reported(core),
     };
     cn_map_acknowledge(core, &beat);
     if (core->is_dead)
@@ -220,6 +222,8 @@ static void send_heartbeat(struct cn_core *core)
     cn_old_copies_tell(core, &beat);
     beat.set_aside = cn_set_aside_summary(core);
     cn_quotas_tell(core, &beat);
+    cn_cuts_report(core, &beat);
+    cn_catalog_report(core, &beat);
     cn_send_master(core, WIRE_HEARTBEAT)->u.heartbeat = beat;
     core->is_beat_wanted = core->quotas.has_more;
     /* Reports are repeated until the leader answers, so a busy leader would get ever more. */

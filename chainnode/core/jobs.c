@@ -7,6 +7,8 @@
 #include "chainnode/core/rescue.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
+#include "chainnode/core/snapshot/collect.h"
+#include "chainnode/core/snapshot/cut.h"
 #include "chainnode/core/split/foreign.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
@@ -51,6 +53,7 @@ static const struct job jobs[] = {
      .pauses = cn_twin_waits,
      .progress = cn_twin_progress},
     {.due_us = cn_foreign_due_us, .tick = cn_foreign_tick},
+    {.due_us = cn_collect_due_us, .tick = cn_collect_tick, .step = cn_cuts_step},
     {.due_us = cn_purge_due_us,
      .write = cn_purge_write,
      .part = CN_AFTER_CHAINS,

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/chain.h"
 #include "chainnode/core/replica/lease.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
@@ -316,6 +317,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     for (uint32_t i = 0; i < core->pages_count; i++)
         install_page(core, &core->pages[i].u.config);
     install_page(core, config);
+    cn_catalog_install(core, config);
     cn_stored_map_end(core, config);
     cn_config_pages_drop(core);
     core->map_version = config->version;

@@ -9,6 +9,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/apply.h"
+#include "chainnode/core/objects/kept.h"
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"
@@ -149,7 +150,11 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     bool is_applying = limit > chain->apply_emitted;
     is_sync = is_sync || (is_applying && chain->row.frozen); /* R49 */
     while (chain->apply_emitted < limit && !core->is_dead) {
-        apply(core, chain, cn_entry_at(chain, ++chain->apply_emitted), batch);
+        struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted + 1);
+        if (cn_drop_kept_must_wait(chain, &entry->update))
+            break;
+        chain->apply_emitted++;
+        apply(core, chain, entry, batch);
         if (chain->successor.sum_next == chain->apply_emitted + 1)
             cn_sums_compare(core, chain);
         if (chain->target.sum_next == chain->apply_emitted + 1)
@@ -194,6 +199,7 @@ static void emit_batch(struct cn_core *core)
     core->map_batch = NULL;
     core->is_map_wanted = false;
     store->founding = core->founding;
+    store->map_version = core->stored_map;
     cn_jobs_write(core, CN_BEFORE_CHAINS, store, batch);
     LIST_FOREACH (node, &core->dirty) {
         struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, dirty);
@@ -319,8 +325,10 @@ void cn_recv_stored(struct cn_core *core, const struct cn_event *event)
     core->stored_token = store.token;
     if (store.is_sync)
         core->synced_token = store.token;
-    if (store.has_map)
+    if (store.has_map) {
+        cn_stored_map_synced(core, store.map_version);
         touch_active(core); /* R48 */
+    }
     if (store.founding > core->founding_stored) {
         core->founding_stored = store.founding;
         core->is_beat_wanted = true; /* new masters wait for it (R47) */

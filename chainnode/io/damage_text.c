@@ -32,6 +32,8 @@ static void append_row(const struct cn_verified *verified, struct text *text)
         text_append_escaped(text, slice_of(object.name.data, shown));
         text_append(text, "%s%s", shown < object.name.length ? "..." : "",
                     object.is_version ? " (one of its versions)" : "");
+        if (!origin_is_none(object.ended))
+            text_append(text, " in a snapshot");
     }
 }
 

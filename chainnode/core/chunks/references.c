@@ -110,6 +110,11 @@ static struct id128 first_upload(const struct cn_object_state *value)
     return cn_references_next(&references, &first) ? first.upload : (struct id128){0};
 }
 
+bool cn_value_has_chunks(const struct cn_object_state *value)
+{
+    return !id128_is_none(first_upload(value));
+}
+
 bool cn_values_share_chunks(const struct cn_object_state *a, const struct cn_object_state *b)
 {
     if (PLANTED(D18_RESTAMP_PURGES) || !a->exists || !b->exists)

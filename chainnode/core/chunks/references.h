@@ -8,8 +8,9 @@
  *   OBJECTS   an object or a version: one upload, or one for each part of its manifest
  *
  * An upload belongs to one value of one key. It moves from record to record as a whole: when it is
- * published, when its object gets new metadata, and when the object is appended to (R58). So the
- * entry that drops the value drops the last reference, and nothing is counted (release.h). */
+ * published, when its object gets new metadata, when the object is appended to (R58), and when a
+ * snapshot keeps it (R89). So the entry that drops the value drops the last reference, and nothing
+ * is counted (release.h). */
 #ifndef CATENA_CHAINNODE_CORE_CHUNKS_REFERENCES_H
 #define CATENA_CHAINNODE_CORE_CHUNKS_REFERENCES_H
 
@@ -37,6 +38,7 @@ struct cn_references cn_references_of_value(const struct cn_object_state *value)
 /* False: there are no more. Parts without chunks are skipped. */
 bool cn_references_next(struct cn_references *references, struct cn_reference *ret_reference);
 
+bool cn_value_has_chunks(const struct cn_object_state *value);
 /* Whether two states of a key share their chunks: the newer then refers to all of the older's. */
 bool cn_values_share_chunks(const struct cn_object_state *a, const struct cn_object_state *b);
 

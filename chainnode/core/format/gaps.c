@@ -1,5 +1,6 @@
 #include "chainnode/core/format/gaps.h"
 
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
@@ -72,6 +73,23 @@ static bool concern(const struct cn_gaps *gaps, bool is_table, uint32_t chain, u
 bool cn_gaps_hide(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket, struct slice key)
 {
     return concern(gaps, true, chain, bucket, key);
+}
+
+static bool hides_kept(const struct cn_gaps *gaps, struct cn_key first, struct cn_key last)
+{
+    return hides(gaps, true, CN_FAMILY_OBJECTS,
+                 cn_key_kept(cn_key_slice(&first), (struct origin){0}),
+                 cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST));
+}
+
+bool cn_gaps_hide_kept(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket,
+                       struct slice key)
+{
+    if (gaps->count == 0 || key.length == 0 || key.length > BOUND_KEY_BYTES)
+        return false;
+    struct cn_key object = cn_key_object(chain, bucket, key);
+    return hides_kept(gaps, object, object) || hides_kept(gaps, cn_key_versions(chain, bucket, key),
+                                                          cn_key_versions_end(chain, bucket, key));
 }
 
 bool cn_gaps_may_close(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket,

@@ -17,6 +17,9 @@ void cn_gaps_release(struct cn_gaps *gaps);
 const struct cn_gap *cn_gaps_find(const struct cn_gaps *gaps, unsigned family, struct slice key);
 /* Whether an update of this object may depend on a record in a gap of a table. */
 bool cn_gaps_hide(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket, struct slice key);
+/* The same for the kept records of the key (R89). */
+bool cn_gaps_hide_kept(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket,
+                       struct slice key);
 /* Whether an update of this object may replace or delete a single corrupt record. */
 bool cn_gaps_may_close(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket,
                        struct slice key);

@@ -10,12 +10,14 @@ enum {
     FORMAT_PARTS = 2,    /* of an object that was assembled from parts */
     FORMAT_VERSIONS = 3, /* of a bucket with versions */
     FORMAT_IMPORTED = 4, /* the same in any bucket, with a protection and then a source id (R73) */
+    FORMAT_BORN = 5,     /* the same, with `born` before a source id that may be empty (R89) */
     STATE_BYTES = 1 + 16 + 8 + 8 + 8 + 1,
     OBJECT_FIXED_BYTES = 1 + 16 + 8 + 8 + 8 + 16 + 4 + 4 + 4,
     OBJECT_PARTS_BYTES = 4 + 16,     /* more, in FORMAT_PARTS and FORMAT_VERSIONS */
     OBJECT_MORE_HEAD = 2,            /* and after it, in FORMAT_VERSIONS: how many bytes follow, */
     OBJECT_MORE_BYTES = 1 + 16,      /* of which these are known, */
     OBJECT_PROTECTION_BYTES = 1 + 8, /* and these, if it is protected (R54) */
+    OBJECT_BORN_BYTES = 16,
     UPLOAD_FIXED_BYTES = 1 + 8 + 4 + 4 + 8 + 8 + 4,
     SESSION_BYTES = 1 + 8 + 8 + 8,
     FORMAT_OWNED = 2, /* of a session with an owner (R63) */
@@ -32,8 +34,9 @@ enum {
 };
 
 _Static_assert(8 + CN_KEY_BYTES_MAX + OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD +
-                       OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES + (int)BOUND_META_BYTES +
-                       (int)BOUND_SOURCE_ID_BYTES + (int)BOUND_PARTS * WIRE_PART_BYTES_MAX <=
+                       OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES + OBJECT_BORN_BYTES +
+                       (int)BOUND_META_BYTES + (int)BOUND_SOURCE_ID_BYTES +
+                       (int)BOUND_PARTS * WIRE_PART_BYTES_MAX <=
                    (int)BOUND_FRAME_PAYLOAD_BYTES,
                "the longest object row fits one range of a copy");
 
@@ -221,21 +224,24 @@ static size_t read_version(struct slice value, struct cn_object_row *row)
         row->retain_ms = bytes_get_u64(in + OBJECT_MORE_HEAD + OBJECT_MORE_BYTES + 1);
     }
     bool is_sound = (row->kind & CN_VERSION_HAS) != 0 && row->kind < 2 * CN_VERSION_SHOWN;
-    if (value.data[0] == FORMAT_IMPORTED) {
-        const size_t before = OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES;
-        if (more <= before || more - before > BOUND_SOURCE_ID_BYTES ||
+    if (value.data[0] >= FORMAT_IMPORTED) {
+        bool has_born = value.data[0] == FORMAT_BORN;
+        size_t before =
+            OBJECT_MORE_BYTES + OBJECT_PROTECTION_BYTES + (has_born ? OBJECT_BORN_BYTES : 0);
+        if (more < before + (has_born ? 0 : 1) || more - before > BOUND_SOURCE_ID_BYTES ||
             value.length < head + OBJECT_MORE_HEAD + more)
             return 0;
         row->source_id = slice_of(in + OBJECT_MORE_HEAD + before, more - before);
-        is_sound = is_sound || row->kind == 0;
+        if (has_born)
+            row->born = get_origin(row->source_id.data - OBJECT_BORN_BYTES);
+        is_sound = is_sound || row->kind == 0 || (has_born && row->kind == CN_VERSION_SHOWN);
     }
     return is_sound && more >= OBJECT_MORE_BYTES ? head + OBJECT_MORE_HEAD + more : 0;
 }
 
 bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
 {
-    if (value.length < OBJECT_FIXED_BYTES || value.data[0] < FORMAT ||
-        value.data[0] > FORMAT_IMPORTED)
+    if (value.length < OBJECT_FIXED_BYTES || value.data[0] < FORMAT || value.data[0] > FORMAT_BORN)
         return false;
     bool has_parts = value.data[0] != FORMAT;
     size_t fixed = OBJECT_FIXED_BYTES + (has_parts ? OBJECT_PARTS_BYTES : 0);
@@ -261,6 +267,7 @@ bool cn_object_row_decode(struct slice value, struct cn_object_row *ret_row)
         .protection = version.protection,
         .retain_ms = version.retain_ms,
         .source_id = version.source_id,
+        .born = version.born,
     };
     if (has_parts) {
         const uint8_t *more = value.data + OBJECT_FIXED_BYTES;
@@ -279,11 +286,16 @@ bool cn_object_row_lacks_value(const struct cn_object_row *row, size_t length)
     return length == row->value_offset && may_lie_outside(row);
 }
 
+static bool has_user_values(uint64_t bucket)
+{
+    return cn_space_of(bucket) == CN_SPACE_OBJECTS || cn_is_kept(bucket);
+}
+
 size_t cn_object_head_bytes(struct slice key, struct slice start, size_t length)
 {
     struct cn_object_row row;
     bool is_divided = length > CN_OUTSIDE_BYTES_MIN && key.length >= 12 &&
-                      cn_space_of(bytes_get_u64(key.data + 4)) == CN_SPACE_OBJECTS &&
+                      has_user_values(bytes_get_u64(key.data + 4)) &&
                       cn_object_row_decode(start, &row) && may_lie_outside(&row);
     return is_divided ? row.value_offset : length;
 }
@@ -294,7 +306,7 @@ enum err cn_object_head_get(const struct kv *kv, struct slice key, struct buf **
     return kv_get_head(kv, CN_FAMILY_OBJECTS, key, ret_head, &rest);
 }
 
-static void put_imported_object(struct kv_batch *batch, const struct cn_entry *entry)
+static void put_extended_object(struct kv_batch *batch, const struct cn_entry *entry)
 {
     const struct cn_update *update = &entry->update;
     const struct cn_value *put = &update->put.value;
@@ -310,6 +322,7 @@ static void put_imported_object(struct kv_batch *batch, const struct cn_entry *e
         .multi = put->multi,
         .meta = put->meta,
         .source_id = update->source_id,
+        .born = put->born,
     };
     struct cn_key key = cn_key_object(update->chain, update->bucket, update->key);
     cn_version_row_put(batch, &key, &row, entry->payload);
@@ -319,8 +332,8 @@ void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry)
 {
     const struct cn_update *update = &entry->update;
     const struct cn_value *put = &update->put.value;
-    if (update->source_id.length > 0) {
-        put_imported_object(batch, entry);
+    if (update->source_id.length > 0 || !origin_is_none(put->born)) {
+        put_extended_object(batch, entry);
         return;
     }
     uint8_t value[OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + BOUND_META_BYTES];
@@ -357,16 +370,26 @@ void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
                  payload);
 }
 
+/* The oldest format that can hold the row. */
+static uint8_t format_for(const struct cn_object_row *row)
+{
+    if (!origin_is_none(row->born) || row->kind == CN_VERSION_SHOWN)
+        return FORMAT_BORN;
+    if (row->source_id.length > 0)
+        return FORMAT_IMPORTED;
+    return row->kind != 0 ? FORMAT_VERSIONS : FORMAT_BORN;
+}
+
 void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
                         const struct cn_object_row *row, struct buf *payload)
 {
-    bool is_imported = row->source_id.length > 0;
-    bool has_protection = is_imported || row->protection != 0;
-    PRE((row->kind & CN_VERSION_HAS) != 0 || is_imported);
+    uint8_t format = format_for(row);
+    bool has_protection = format >= FORMAT_IMPORTED || row->protection != 0;
     PRE(row->meta.length <= BOUND_META_BYTES && row->source_id.length <= BOUND_SOURCE_ID_BYTES);
     uint8_t value[OBJECT_FIXED_BYTES + OBJECT_PARTS_BYTES + OBJECT_MORE_HEAD + OBJECT_MORE_BYTES +
-                  OBJECT_PROTECTION_BYTES + BOUND_SOURCE_ID_BYTES + BOUND_META_BYTES];
-    value[0] = is_imported ? FORMAT_IMPORTED : FORMAT_VERSIONS;
+                  OBJECT_PROTECTION_BYTES + OBJECT_BORN_BYTES + BOUND_SOURCE_ID_BYTES +
+                  BOUND_META_BYTES];
+    value[0] = format;
     put_origin(value + 1, row->version);
     bytes_put_u64(value + 17, row->size);
     bytes_put_u64(value + 25, row->checksum);
@@ -379,8 +402,9 @@ void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
     bytes_put_u32(out, row->part_count);
     id128_put(out + 4, row->multi);
     out += OBJECT_PARTS_BYTES;
-    size_t more =
-        row->source_id.length + OBJECT_MORE_BYTES + (has_protection ? OBJECT_PROTECTION_BYTES : 0);
+    size_t more = row->source_id.length + OBJECT_MORE_BYTES +
+                  (has_protection ? OBJECT_PROTECTION_BYTES : 0) +
+                  (format == FORMAT_BORN ? OBJECT_BORN_BYTES : 0);
     out[0] = (uint8_t)(more >> 8);
     out[1] = (uint8_t)more;
     out[2] = row->kind;
@@ -391,7 +415,11 @@ void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
         bytes_put_u64(out + 1, row->retain_ms);
         out += OBJECT_PROTECTION_BYTES;
     }
-    if (is_imported)
+    if (format == FORMAT_BORN) {
+        put_origin(out, row->born);
+        out += OBJECT_BORN_BYTES;
+    }
+    if (row->source_id.length > 0)
         memcpy(out, row->source_id.data, row->source_id.length);
     out += row->source_id.length;
     if (row->meta.length > 0)

@@ -32,8 +32,8 @@ void cn_object_row_put(struct kv_batch *batch, const struct cn_entry *entry);
 /* In the form of an object with neither a time nor metadata (spaces.h). */
 void cn_inline_row_put(struct kv_batch *batch, const struct cn_key *key,
                        const struct cn_row_facts *facts, struct buf *payload);
-/* In buckets with versions, and for imported objects; the payload is the inline value or the
- * manifest. */
+/* In buckets with versions, for imported objects and for snapshots; the payload is the inline value
+ * or the manifest. */
 void cn_version_row_put(struct kv_batch *batch, const struct cn_key *key,
                         const struct cn_object_row *row, struct buf *payload);
 bool cn_upload_row_decode(struct slice value, struct cn_upload_row *ret_row);

@@ -1,6 +1,7 @@
 #include "chainnode/core/format/rows_version.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "wire/version_id.h"
@@ -64,7 +65,7 @@ static bool decode_version(struct slice key, struct cn_object_key *ret_key)
     return true;
 }
 
-bool cn_object_key_decode(struct slice key, struct cn_object_key *ret_key)
+static bool decode_current(struct slice key, struct cn_object_key *ret_key)
 {
     if (key.length <= NAME_OFFSET)
         return false;
@@ -76,4 +77,23 @@ bool cn_object_key_decode(struct slice key, struct cn_object_key *ret_key)
     ret_key->name = slice_of(key.data + NAME_OFFSET, key.length - NAME_OFFSET);
     ret_key->id = (struct origin){0};
     return true;
+}
+
+static bool decode_kept(struct slice key, struct cn_object_key *ret_key)
+{
+    struct cn_key current;
+    if (!cn_kept_key_decode(key, &current, &ret_key->ended) ||
+        !decode_current(cn_key_slice(&current), ret_key))
+        return false;
+    memmove(ret_key->name_bytes, ret_key->name.data, ret_key->name.length);
+    ret_key->name.data = ret_key->name_bytes;
+    return true;
+}
+
+bool cn_object_key_decode(struct slice key, struct cn_object_key *ret_key)
+{
+    ret_key->ended = (struct origin){0};
+    if (key.length > NAME_OFFSET && cn_is_kept(bytes_get_u64(key.data + 4)))
+        return decode_kept(key, ret_key);
+    return decode_current(key, ret_key);
 }

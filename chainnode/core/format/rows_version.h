@@ -4,9 +4,7 @@
 #define CATENA_CHAINNODE_CORE_ROWS_VERSION_H
 
 #include "chainnode/core/types/cn_rows.h"
-
-/* No bucket has this bit: their numbers are counted. */
-#define CN_SHADOW_BIT ((uint64_t)1 << 63)
+#include "chainnode/core/types/spaces.h"
 
 /* WIRE_ID_NULL, or the entry that made the version. */
 struct cn_key cn_key_version(uint32_t chain, uint64_t bucket, struct slice name, struct origin id);
@@ -14,7 +12,7 @@ struct cn_key cn_key_version(uint32_t chain, uint64_t bucket, struct slice name,
 struct cn_key cn_key_versions(uint32_t chain, uint64_t bucket, struct slice name);
 /* Behind all versions of the key. */
 struct cn_key cn_key_versions_end(uint32_t chain, uint64_t bucket, struct slice name);
-/* Of any row of the family OBJECTS. */
+/* Of any row of the family OBJECTS. A kept record gives the key that it had. */
 bool cn_object_key_decode(struct slice key, struct cn_object_key *ret_key);
 
 #endif

@@ -1,6 +1,7 @@
 #include "chainnode/core/integrity/content.h"
 
 #include "base/features.h"
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
@@ -103,6 +104,11 @@ void cn_content_copied(struct cn_core *core, struct cn_chain *chain,
         content_sum_add(&content->sum, &sum);
         if (row.version.lsn > content->copied_lsn)
             content->copied_lsn = row.version.lsn;
+        struct cn_key current;
+        struct origin ended;
+        if (items->family == CN_FAMILY_OBJECTS && cn_kept_key_decode(key, &current, &ended) &&
+            ended.lsn > content->copied_lsn)
+            content->copied_lsn = ended.lsn;
     }
 }
 

@@ -146,6 +146,21 @@ bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct 
            cn_gaps_hide(&chain->lost.found, chain->id, bucket, key);
 }
 
+bool cn_lost_records_hide_kept(const struct cn_chain *chain, uint64_t bucket, struct slice key)
+{
+    return cn_gaps_hide_kept(&chain->lost.salvaged, chain->id, bucket, key) ||
+           cn_gaps_hide_kept(&chain->lost.found, chain->id, bucket, key);
+}
+
+static bool touches(const struct cn_gaps *gaps, const struct cn_update *update)
+{
+    if (gaps->count == 0)
+        return false;
+    bool changes_kept = !origin_is_none(update->cut) || update->kind == WIRE_ENTRY_DROP_KEPT;
+    return cn_gaps_hide(gaps, update->chain, update->bucket, update->key) ||
+           (changes_kept && cn_gaps_hide_kept(gaps, update->chain, update->bucket, update->key));
+}
+
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_update *update, struct kv_batch *batch)
 {
@@ -154,8 +169,7 @@ void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
     if (cn_is_serving(chain) &&
         cn_gaps_may_close(&lost->found, chain->id, update->bucket, update->key))
         cn_proof_want_now(core, chain);
-    if (lost->is_tainted ||
-        !(has_skipped || cn_gaps_hide(&lost->salvaged, chain->id, update->bucket, update->key)))
+    if (lost->is_tainted || !(has_skipped || touches(&lost->salvaged, update)))
         return;
     lost->is_tainted = true;
     struct cn_key key = cn_key_gaps(chain->id);

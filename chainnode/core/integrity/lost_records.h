@@ -21,6 +21,8 @@ void cn_lost_records_free(struct cn_chain *chain);
 bool cn_lost_records_are_located(const struct cn_chain *chain);
 /* Whether an update of this key might depend on a record that the replica cannot see. */
 bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct slice key);
+/* Whether it might write a kept record into such a range (R89). */
+bool cn_lost_records_hide_kept(const struct cn_chain *chain, uint64_t bucket, struct slice key);
 /* An entry is applied. If it touches a salvaged gap, or has skipped a corrupt record, the sum no
  * longer says which records belong there: a repair could bring back one that this entry deletes. */
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,

@@ -90,7 +90,8 @@ bool cn_record_link_mend(const struct kv *kv, unsigned family, struct slice key,
                                                                part.name, part.id));
     } else if (family == CN_FAMILY_OBJECTS && cn_object_key_decode(key, &object)) {
         if (cn_space_of(object.bucket) == CN_SPACE_OBJECTS)
-            return mend_version(kv, bytes_get_u32(key.data), &object, value, batch);
+            return origin_is_none(object.ended) &&
+                   mend_version(kv, bytes_get_u32(key.data), &object, value, batch);
         is_orphan = cn_space_of(object.bucket) == CN_SPACE_CHANGES &&
                     is_uncovered_change(kv, bytes_get_u32(key.data), &object);
     }

@@ -15,6 +15,8 @@ void cn_usage_changed(struct cn_core *core, const struct cn_chain *chain, uint64
 {
     if (core->quotas.buckets.count == 0)
         return;
+    if (cn_is_kept(bucket))
+        bucket = cn_without_space(bucket);
     struct cn_quota *quota = map_get(&core->quotas.buckets, bucket & ~CN_SHADOW_BIT);
     struct cn_usage *usage = quota == NULL ? NULL : map_get(&quota->usages, chain->id);
     if (usage == NULL)

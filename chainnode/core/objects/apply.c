@@ -9,6 +9,7 @@
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/objects/apply_version.h"
 #include "chainnode/core/objects/history.h"
+#include "chainnode/core/objects/kept.h"
 #include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/session_table.h"
@@ -228,7 +229,8 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
     cn_object_state_of(entry, &after);
     bool is_same = cn_values_share_chunks(&before, &after);
     if (is_newer) {
-        if (!is_same && after.exists && !lives_on(core, chain, update, &before, &after))
+        if (!is_same && after.exists && !lives_on(core, chain, update, &before, &after) &&
+            !cn_kept_may_own(core, chain, update, &after))
             cn_release_value(core, update, &after, batch);
     } else {
         struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
@@ -243,7 +245,11 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
         } else {
             kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
         }
-        if (!is_same && before.exists && (before.kind & CN_VERSION_SHOWN) == 0)
+        bool is_owner = before.exists && (before.kind & CN_VERSION_SHOWN) == 0;
+        bool is_kept = !origin_is_none(update->cut) &&
+                       cn_keep(core, chain, update, &key, &before,
+                               is_owner && !(is_same && cn_value_has_chunks(&before)), batch);
+        if (is_owner && !is_same && !is_kept)
             cn_release_value(core, update, &before, batch);
     }
     cn_object_state_release(&before);

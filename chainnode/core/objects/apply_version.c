@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/content.h"
+#include "chainnode/core/objects/kept.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/state/effects.h"
@@ -44,29 +45,6 @@ static enum err state_before(struct cn_core *core, const struct cn_chain *chain,
     return state_at(core, chain, update, place, update->origin.lsn - 1, ret_before);
 }
 
-static void put_row(const struct place *place, const struct cn_object_state *state,
-                    struct kv_batch *batch)
-{
-    struct cn_object_row row = {
-        .version = state->version,
-        .size = state->size,
-        .checksum = state->checksum,
-        .mtime_ms = state->mtime_ms,
-        .source_id = state->source_id,
-        .upload = state->upload,
-        .chunk_count = state->chunk_count,
-        .chunk_bytes = state->chunk_bytes,
-        .part_count = state->part_count,
-        .multi = state->multi,
-        .meta = state->meta,
-        .kind = state->kind,
-        .made = state->made,
-        .protection = state->protection,
-        .retain_ms = state->retain_ms,
-    };
-    cn_version_row_put(batch, &place->key, &row, state->payload);
-}
-
 /* The row is `after` from now on, or gone. */
 static void change(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                    const struct place *place, const struct cn_object_state *after,
@@ -81,7 +59,7 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct cn
     }
     bool is_kept = place->is_shown || cn_values_share_chunks(&before, after);
     if (is_newer) {
-        if (!is_kept && after->exists)
+        if (!is_kept && after->exists && !cn_kept_may_own(core, chain, update, after))
             cn_release_value(core, update, after, batch);
         cn_object_state_release(&before);
         return;
@@ -90,12 +68,17 @@ static void change(struct cn_core *core, struct cn_chain *chain, const struct cn
     if (before.exists)
         cn_content_row(core, chain, CN_FAMILY_OBJECTS, &place->key, &facts, false);
     if (after->exists) {
-        put_row(place, after, batch);
+        cn_object_state_put(batch, &place->key, after);
         facts = cn_facts_of(after);
         cn_content_row(core, chain, CN_FAMILY_OBJECTS, &place->key, &facts, true);
     } else {
         kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&place->key));
     }
+    bool is_last =
+        !place->is_shown && !(after->exists && origin_compare(after->made, before.made) == 0);
+    if (!origin_is_none(update->cut) &&
+        cn_keep(core, chain, update, &place->key, &before, is_last, batch))
+        is_kept = true;
     if (!is_kept && before.exists && !PLANTED(D47_REMOVED_CHUNKS_KEPT))
         cn_release_value(core, update, &before, batch);
     cn_object_state_release(&before);

@@ -9,6 +9,7 @@
 #include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
@@ -236,6 +237,8 @@ enum err cn_load(struct cn_core *core)
     enum err err = load_chains(core);
     if (err == ERR_OK)
         err = cn_stored_map_load(core);
+    if (err == ERR_OK)
+        cn_catalog_load(core);
     if (err == ERR_OK)
         err = cn_set_aside_load(core);
     return err == ERR_OK ? load_purges(core) : err;

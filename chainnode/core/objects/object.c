@@ -1,6 +1,7 @@
 #include "chainnode/core/objects/object.h"
 
 #include "base/hash.h"
+#include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/skip_corrupt.h"
@@ -26,6 +27,7 @@ void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *re
         .multi = value->multi,
         .protection = value->protection,
         .retain_ms = value->retain_ms,
+        .born = value->born,
         .meta = value->meta,
         .payload = buf_ref(entry->payload),
     };
@@ -37,6 +39,16 @@ void cn_object_state_of(const struct cn_entry *entry, struct cn_object_state *re
     ret_state->kind =
         (uint8_t)(CN_VERSION_HAS | CN_VERSION_SHOWN | (is_null ? CN_VERSION_NULL : 0));
     ret_state->made = origin_is_none(value->made) ? update->origin : value->made;
+}
+
+struct origin cn_needed_from(const struct cn_object_state *state, bool is_last)
+{
+    return is_last && !origin_is_none(state->born) ? state->born : state->version;
+}
+
+struct origin cn_birth_of(const struct cn_object_state *state)
+{
+    return cn_value_has_chunks(state) ? cn_needed_from(state, true) : (struct origin){0};
 }
 
 struct cn_value cn_value_of(const struct cn_object_state *state, struct slice meta)
@@ -52,6 +64,7 @@ struct cn_value cn_value_of(const struct cn_object_state *state, struct slice me
         .multi = state->multi,
         .protection = state->protection,
         .retain_ms = state->retain_ms,
+        .born = cn_birth_of(state),
     };
 }
 
@@ -85,11 +98,36 @@ bool cn_object_state_of_row(struct buf *value, struct cn_object_state *ret_state
         .made = row.made,
         .protection = row.protection,
         .retain_ms = row.retain_ms,
+        .born = row.born,
         .meta = row.meta,
         .payload = buf_view(value, row.value_offset, value->length - row.value_offset),
         .row = value,
     };
     return true;
+}
+
+void cn_object_state_put(struct kv_batch *batch, const struct cn_key *key,
+                         const struct cn_object_state *state)
+{
+    struct cn_object_row row = {
+        .version = state->version,
+        .size = state->size,
+        .checksum = state->checksum,
+        .mtime_ms = state->mtime_ms,
+        .source_id = state->source_id,
+        .upload = state->upload,
+        .chunk_count = state->chunk_count,
+        .chunk_bytes = state->chunk_bytes,
+        .part_count = state->part_count,
+        .multi = state->multi,
+        .meta = state->meta,
+        .kind = state->kind,
+        .made = state->made,
+        .born = state->born,
+        .protection = state->protection,
+        .retain_ms = state->retain_ms,
+    };
+    cn_version_row_put(batch, key, &row, state->payload);
 }
 
 bool cn_object_state_lacks_value(const struct cn_object_state *state)

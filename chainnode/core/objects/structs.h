@@ -28,6 +28,7 @@ struct cn_object_state {
     struct origin made; /* kind not 0: by this entry */
     uint8_t protection; /* WIRE_PROTECT_* (R54) */
     uint64_t retain_ms;
+    struct origin born;     /* as in struct cn_value */
     struct slice meta;      /* in the entry that it was read from, or in `row` */
     struct slice source_id; /* likewise; empty unless it was imported (R73) */
     struct buf *payload;    /* owned: inline value or manifest */

@@ -4,6 +4,7 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/read/list_merge.h"
 #include "chainnode/core/read/list_parts.h"
+#include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
@@ -22,6 +23,7 @@ struct cn_list {
     struct wire_chain_at one; /* the chain of a PARTS_LIST */
     uint64_t *targets;        /* lsn for each chain */
     uint32_t settled_count;   /* the first so many chains have reached their targets */
+    struct buf *resume;       /* owned or NULL: where the scan of a snapshot goes on */
 };
 
 static void list_free(struct cn_core *core, struct cn_list *list)
@@ -30,6 +32,7 @@ static void list_free(struct cn_core *core, struct cn_list *list)
     core->parked_count--;
     wire_message_release(&list->message);
     mem_free(list->targets);
+    buf_unref(list->resume);
     mem_free(list);
 }
 
@@ -118,6 +121,10 @@ static bool find_usage(struct cn_core *core, const struct cn_list *list, struct 
         listed->objects += row.rows;
         listed->bytes += row.bytes;
         uint64_t bucket = list->message.u.list.bucket;
+        if (!read_count(core, chain, cn_kept_bucket(bucket), &row))
+            return false;
+        listed->kept_records += row.rows;
+        listed->kept_bytes += row.bytes;
         if (cn_bucket_versioning(core, bucket) == WIRE_VERSIONING_OFF)
             continue;
         if (!read_count(core, chain, bucket | CN_SHADOW_BIT, &row))
@@ -128,7 +135,7 @@ static bool find_usage(struct cn_core *core, const struct cn_list *list, struct 
 }
 
 static void answer_list(struct cn_core *core, const struct cn_list *list,
-                        struct wire_list_item *items, uint32_t count, bool is_truncated)
+                        const struct cn_list_page *page)
 {
     size_t bytes = list->chains_count * sizeof *list->chains;
     struct wire_chain_at *chains = cn_arena_alloc(core, bytes);
@@ -137,11 +144,12 @@ static void answer_list(struct cn_core *core, const struct cn_list *list,
         .request = list->message.u.list.request,
         .chains = chains,
         .chains_count = list->chains_count,
-        .items = items,
-        .items_count = count,
-        .truncated = is_truncated,
+        .items = page->items,
+        .items_count = page->count,
+        .truncated = page->is_truncated,
     };
-    listed.has_usage = list->message.u.list.want_usage && find_usage(core, list, &listed);
+    listed.has_usage = list->message.u.list.want_usage && list->message.u.list.snapshot == 0 &&
+                       find_usage(core, list, &listed);
     if (!core->is_dead)
         cn_reply(core, list->conn, WIRE_LISTED)->u.listed = listed;
 }
@@ -151,35 +159,42 @@ static uint32_t limit_of(uint32_t wanted)
     return wanted == 0 || wanted > BOUND_LIST_ITEMS ? BOUND_LIST_ITEMS : wanted;
 }
 
-/* Scans first, then looks whether this node might: the pause may have been in between (R18). */
-static void answer(struct cn_core *core, const struct cn_list *list)
+/* Scans first, then looks whether this node might: the pause may have been in between (R18).
+ * False: the scan goes on in the next step. */
+static bool answer(struct cn_core *core, struct cn_list *list)
 {
     bool is_parts = list->message.type == WIRE_PARTS_LIST;
-    struct wire_list_item *items = NULL;
-    uint32_t count = 0;
-    bool is_truncated = false;
+    bool is_snapshot = !is_parts && list->message.u.list.snapshot != 0;
+    struct cn_list_page page = {0};
     struct wire_parts_listed parts = {0};
     enum err found;
     if (is_parts) {
         found = cn_parts_scan(core, &list->message.u.parts_list,
                               limit_of(list->message.u.parts_list.limit), &parts);
     } else {
-        uint32_t limit = limit_of(list->message.u.list.limit);
-        items = cn_arena_alloc(core, limit * sizeof *items);
-        found = cn_list_scan(core, &list->message.u.list, items, limit, &count, &is_truncated);
+        page.limit = limit_of(list->message.u.list.limit);
+        page.items = cn_arena_alloc(core, page.limit * sizeof *page.items);
+        found = is_snapshot ? cn_list_snapshot(core, &list->message.u.list, &list->resume, &page)
+                            : cn_list_scan(core, &list->message.u.list, &page);
     }
     if (core->is_dead)
-        return;
+        return true;
+    if (found == ERR_OK && page.is_truncated && page.count == 0) {
+        core->is_reading = true;
+        return false;
+    }
     struct cn_chain *missing = NULL;
     enum err err = authority(core, list, &missing);
     if (err != ERR_OK && !PLANTED(R18_NOT_CHECKED_AGAIN))
         refuse(core, list, err, missing);
     else if (found != ERR_OK)
-        refuse(core, list, found, NULL);
+        cn_refuse(core, list->conn, wire_message_request(&list->message), found, NULL,
+                  is_snapshot ? cn_snapshot_error_text(found) : NULL);
     else if (is_parts)
         cn_reply(core, list->conn, WIRE_PARTS_LISTED)->u.parts_listed = parts;
     else
-        answer_list(core, list, items, count, is_truncated);
+        answer_list(core, list, &page);
+    return true;
 }
 
 /* True if the list is finished. */
@@ -193,8 +208,7 @@ static bool try_list(struct cn_core *core, struct cn_list *list)
         refuse(core, list, err, missing);
         return true;
     }
-    answer(core, list);
-    return true;
+    return answer(core, list);
 }
 
 void cn_lists_retry(struct cn_core *core)
@@ -210,7 +224,7 @@ void cn_lists_retry(struct cn_core *core)
 
 static enum err check_list(const struct wire_list *list)
 {
-    if (list->chains_count == 0)
+    if (list->chains_count == 0 || (list->uploads && list->snapshot != 0))
         return ERR_INVALID;
     bool is_long =
         list->prefix.length > BOUND_KEY_BYTES || list->start_after.length > BOUND_KEY_BYTES;

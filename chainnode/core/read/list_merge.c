@@ -5,6 +5,8 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/read/list_versions.h"
+#include "chainnode/core/read/snapshot_read.h"
+#include "chainnode/core/read/snapshot_view.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -38,7 +40,9 @@ struct source {
 struct merge {
     struct cn_core *core;
     const struct wire_list *list;
-    struct source *heap; /* least name first */
+    const struct kv *kv;           /* the store, or the view */
+    struct cn_snapshot_view *view; /* NULL unless a snapshot is listed */
+    struct source *heap;           /* least name first */
     uint32_t count;
     size_t bytes_left;             /* of the reply */
     uint8_t skip[BOUND_KEY_BYTES]; /* names below are folded already */
@@ -93,7 +97,7 @@ static bool next_upload(struct merge *merge, struct source *source)
 {
     struct cn_multi_key *upload = source->upload;
     struct slice key;
-    while (merge->core->kv.ops->iterator_next(source->rows, &key, &source->value)) {
+    while (merge->kv->ops->iterator_next(source->rows, &key, &source->value)) {
         if (!cn_multi_key_decode(key, upload)) {
             source->err = ERR_CORRUPT;
             return false;
@@ -104,7 +108,7 @@ static bool next_upload(struct merge *merge, struct source *source)
             return true;
         struct cn_key next =
             cn_key_part(source->chain, upload->bucket, upload->name, upload->id, UINT32_MAX);
-        merge->core->kv.ops->iterator_seek(source->rows, cn_key_slice(&next));
+        merge->kv->ops->iterator_seek(source->rows, cn_key_slice(&next));
     }
     return false;
 }
@@ -112,7 +116,7 @@ static bool next_upload(struct merge *merge, struct source *source)
 static bool next_object(struct merge *merge, struct source *source)
 {
     struct slice key;
-    while (merge->core->kv.ops->iterator_next(source->rows, &key, &source->value)) {
+    while (merge->kv->ops->iterator_next(source->rows, &key, &source->value)) {
         source->name = slice_of(key.data + NAME_OFFSET, key.length - NAME_OFFSET);
         source->found++;
         if (is_here(merge, source))
@@ -176,7 +180,7 @@ static bool advance(struct merge *merge, struct source *source)
 {
     if (next_row(merge, source))
         return true;
-    enum err err = source->rows == NULL ? ERR_OK : kv_iterator_err(&merge->core->kv, source->rows);
+    enum err err = source->rows == NULL ? ERR_OK : kv_iterator_err(merge->kv, source->rows);
     if (err == ERR_OK)
         err = source->err;
     if (err == ERR_OK)
@@ -191,7 +195,7 @@ static bool advance(struct merge *merge, struct source *source)
 static void close_source(struct merge *merge, struct source *source)
 {
     if (source->rows != NULL)
-        merge->core->kv.ops->iterator_free(source->rows);
+        merge->kv->ops->iterator_free(source->rows);
     cn_version_walk_free(source->versions);
     mem_free(source->upload);
 }
@@ -216,7 +220,7 @@ static void skip_top(struct merge *merge)
         cn_version_walk_seek(top->versions, name);
     } else {
         struct cn_key key = key_of_name(merge, top->chain, name);
-        merge->core->kv.ops->iterator_seek(top->rows, cn_key_slice(&key));
+        merge->kv->ops->iterator_seek(top->rows, cn_key_slice(&key));
     }
     advance_top(merge);
 }
@@ -276,6 +280,8 @@ static bool may_skip(struct merge *merge, struct cn_chain *chain)
         return true;
     if (list->uploads && !PLANTED(R46_UPLOADS_SKIPPED))
         return false;
+    if (list->snapshot != 0 && !has_no_records(merge, chain, cn_kept_bucket(list->bucket)))
+        return false;
     if (!has_no_records(merge, chain, list->bucket))
         return false;
     return !list->versions || PLANTED(R46_VERSIONS_SKIPPED) ||
@@ -295,8 +301,8 @@ static enum err stored_count(const struct merge *merge, const struct cn_chain *c
 static void read_count(struct merge *merge, struct cn_chain *chain, struct source *source)
 {
     const struct wire_list *list = merge->list;
-    source->is_all = !list->uploads && list->prefix.length == 0 && list->start_after.length == 0 &&
-                     chain->counts.id != 0;
+    source->is_all = !list->uploads && list->snapshot == 0 && list->prefix.length == 0 &&
+                     list->start_after.length == 0 && chain->counts.id != 0;
     if (!source->is_all)
         return;
     enum err err = stored_count(merge, chain, list->bucket, &source->counted);
@@ -314,7 +320,7 @@ static void open_rows(struct merge *merge, struct source *source, const uint8_t 
     const struct wire_list *list = merge->list;
     uint32_t chain = source->chain;
     if (list->versions) {
-        source->versions = cn_version_walk_new(merge->core, chain, list, slice_of(end, end_length));
+        source->versions = cn_version_walk_new(merge->kv, chain, list, slice_of(end, end_length));
         return;
     }
     struct cn_key first = first_key(merge, chain);
@@ -326,8 +332,7 @@ static void open_rows(struct merge *merge, struct source *source, const uint8_t 
     else
         last = cn_key_chain(chain + 1);
     unsigned family = list->uploads ? CN_FAMILY_MULTI : CN_FAMILY_OBJECTS;
-    source->rows =
-        kv_iterate_heads(&merge->core->kv, family, cn_key_slice(&first), cn_key_slice(&last));
+    source->rows = kv_iterate_heads(merge->kv, family, cn_key_slice(&first), cn_key_slice(&last));
     if (list->uploads)
         source->upload = mem_alloc(sizeof *source->upload);
 }
@@ -434,29 +439,72 @@ static bool take_top(struct merge *merge, struct wire_list_item *items, uint32_t
     return true;
 }
 
-enum err cn_list_scan(struct cn_core *core, const struct wire_list *list,
-                      struct wire_list_item *items, uint32_t limit, uint32_t *ret_count,
-                      bool *ret_truncated)
+/* False: the chain cannot show all of the snapshot (R90). */
+static bool find_cut(struct merge *merge, struct cn_chain *chain)
 {
-    struct merge merge = {.core = core, .list = list, .err = ERR_OK};
-    merge.heap = mem_alloc(list->chains_count * sizeof *merge.heap);
+    const struct wire_list *list = merge->list;
+    struct cn_snapshot_place place = {0};
+    enum err err = cn_snapshot_find(merge->core, chain, list->bucket, list->snapshot,
+                                    list->map_version, &place);
+    if (place.broken_epoch != 0)
+        err = ERR_CORRUPT;
+    if (err != ERR_OK)
+        merge->err = err;
+    merge->view->cut = place.cut;
+    return err == ERR_OK;
+}
+
+static bool has_next(const struct merge *merge)
+{
+    if (merge->count == 0 || merge->err != ERR_OK)
+        return false;
+    return merge->view == NULL || merge->view->stopped_at.length == 0 ||
+           slice_compare(merge->heap[0].name, cn_name_slice(&merge->view->stopped_at)) < 0;
+}
+
+static void fill(struct merge *merge, struct cn_list_page *page)
+{
+    const struct wire_list *list = merge->list;
+    merge->heap = mem_alloc(list->chains_count * sizeof *merge->heap);
     size_t used = REPLY_BYTES + (size_t)list->chains_count * CHAIN_AT_BYTES;
-    merge.bytes_left = used < BOUND_FRAME_HEADER_BYTES ? BOUND_FRAME_HEADER_BYTES - used : 0;
+    merge->bytes_left = used < BOUND_FRAME_HEADER_BYTES ? BOUND_FRAME_HEADER_BYTES - used : 0;
     for (uint32_t i = 0; i < list->chains_count; i++) {
-        struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        if (!may_skip(&merge, chain))
-            open_source(&merge, chain);
+        struct cn_chain *chain = cn_chain_get(merge->core, list->chains[i].chain);
+        if (merge->view != NULL && !find_cut(merge, chain))
+            break;
+        if (!may_skip(merge, chain))
+            open_source(merge, chain);
     }
-    for (uint32_t at = merge.count; at-- > 0;)
-        sift_down(&merge, at);
-    uint32_t count = 0;
-    bool is_truncated = false;
-    while (merge.count > 0 && merge.err == ERR_OK && !is_truncated)
-        is_truncated = !take_top(&merge, items, limit, &count);
-    while (merge.count > 0)
-        close_source(&merge, &merge.heap[--merge.count]);
-    mem_free(merge.heap);
-    *ret_count = count;
-    *ret_truncated = is_truncated;
+    for (uint32_t at = merge->count; at-- > 0;)
+        sift_down(merge, at);
+    while (has_next(merge) && !page->is_truncated)
+        page->is_truncated = !take_top(merge, page->items, page->limit, &page->count);
+    while (merge->count > 0)
+        close_source(merge, &merge->heap[--merge->count]);
+    mem_free(merge->heap);
+}
+
+enum err cn_list_scan(struct cn_core *core, const struct wire_list *list, struct cn_list_page *page)
+{
+    struct merge merge = {.core = core, .list = list, .kv = &core->kv};
+    fill(&merge, page);
     return merge.err;
+}
+
+enum err cn_list_snapshot(struct cn_core *core, const struct wire_list *list, struct buf **resume,
+                          struct cn_list_page *page)
+{
+    struct cn_snapshot_view view;
+    cn_snapshot_view_init(&view, &core->kv, buf_slice(*resume), list->chains_count);
+    struct merge merge = {.core = core, .list = list, .kv = &view.kv, .view = &view};
+    fill(&merge, page);
+    if (view.stopped_at.length > 0) {
+        struct slice stopped_at = cn_name_slice(&view.stopped_at);
+        struct slice folded = slice_of(merge.skip, merge.skip_length);
+        buf_unref(*resume);
+        *resume = buf_copy(slice_compare(folded, stopped_at) > 0 ? folded : stopped_at);
+        page->is_truncated = true;
+    }
+    bool is_all = !page->is_truncated && list->prefix.length == 0 && list->start_after.length == 0;
+    return merge.err == ERR_OK && is_all ? cn_snapshot_check_counts(core, list) : merge.err;
 }

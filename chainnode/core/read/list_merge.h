@@ -6,8 +6,19 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
+/* The caller sets the first two fields, and clears the others. */
+struct cn_list_page {
+    struct wire_list_item *items;
+    uint32_t limit;
+    uint32_t count;
+    bool is_truncated;
+};
+
 enum err cn_list_scan(struct cn_core *core, const struct wire_list *list,
-                      struct wire_list_item *items, uint32_t limit, uint32_t *ret_count,
-                      bool *ret_truncated);
+                      struct cn_list_page *page);
+/* The same for a snapshot. A page that is truncated and empty is no answer yet: call it again in a
+ * later step. *resume keeps the place in between; it starts as NULL, and the caller releases it. */
+enum err cn_list_snapshot(struct cn_core *core, const struct wire_list *list, struct buf **resume,
+                          struct cn_list_page *page);
 
 #endif

@@ -31,6 +31,12 @@ struct cn_version_walk {
     struct origin null_made;
 };
 
+/* An object from before versioning. A kept one may have another bit (objects/kept.h). */
+static bool is_plain(uint8_t kind)
+{
+    return (kind & CN_VERSION_HAS) == 0;
+}
+
 static void advance(struct cn_version_walk *walk, struct range *range)
 {
     struct slice key;
@@ -63,7 +69,7 @@ static void hold_null(struct cn_version_walk *walk, const struct range *range)
 {
     drop_null(walk);
     walk->null_row = buf_copy(range->row);
-    walk->null_made = range->decoded.kind != 0 ? range->decoded.made : range->decoded.version;
+    walk->null_made = is_plain(range->decoded.kind) ? range->decoded.version : range->decoded.made;
 }
 
 /* The key of the next version. Its object's row shows the newest one and is passed; between the
@@ -77,7 +83,7 @@ static void enter_key(struct cn_version_walk *walk)
     walk->is_in_key = true;
     walk->is_newest = true;
     if (objects->has_row && slice_equal(objects->key.name, name_of(walk))) {
-        if (objects->decoded.kind == 0)
+        if (is_plain(objects->decoded.kind))
             hold_null(walk, objects);
         advance(walk, objects);
     }
@@ -98,7 +104,7 @@ static bool is_of_key(const struct cn_version_walk *walk)
 static uint8_t kind_of(struct cn_version_walk *walk, uint8_t row_kind)
 {
     unsigned kind = WIRE_VERSION_THERE | (walk->is_newest ? WIRE_VERSION_NEWEST : 0);
-    if (row_kind == 0 || (row_kind & CN_VERSION_NULL) != 0)
+    if (is_plain(row_kind) || (row_kind & CN_VERSION_NULL) != 0)
         kind |= WIRE_VERSION_NULL;
     if ((row_kind & CN_VERSION_MARKER) != 0)
         kind |= WIRE_VERSION_MARKER;
@@ -155,7 +161,8 @@ bool cn_version_walk_next(struct cn_version_walk *walk, struct cn_listed_version
             enter_key(walk);
             continue;
         }
-        if (objects->decoded.kind != 0) { /* its versions were removed between both beginnings */
+        if (!is_plain(
+                objects->decoded.kind)) { /* its versions were removed between both beginnings */
             advance(walk, objects);
             continue;
         }
@@ -190,11 +197,11 @@ static void enter_behind(struct cn_version_walk *walk, struct origin after)
         advance(walk, &walk->versions);
 }
 
-struct cn_version_walk *cn_version_walk_new(const struct cn_core *core, uint32_t chain,
+struct cn_version_walk *cn_version_walk_new(const struct kv *kv, uint32_t chain,
                                             const struct wire_list *list, struct slice end)
 {
     struct cn_version_walk *walk = mem_calloc(1, sizeof *walk);
-    walk->kv = &core->kv;
+    walk->kv = kv;
     walk->chain = chain;
     walk->bucket = list->bucket;
     struct slice none = slice_of(NULL, 0);

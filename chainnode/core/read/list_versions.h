@@ -17,7 +17,7 @@ struct cn_listed_version {
 /* From the first key that begins with `list->prefix` and is not before `list->start_after`; if
  * `list->after_id` names a version of that key, the versions behind it come first. `end`: the key
  * behind the last, empty: the bucket's end. */
-struct cn_version_walk *cn_version_walk_new(const struct cn_core *core, uint32_t chain,
+struct cn_version_walk *cn_version_walk_new(const struct kv *kv, uint32_t chain,
                                             const struct wire_list *list, struct slice end);
 void cn_version_walk_free(struct cn_version_walk *walk);
 /* False at the end; *ret_err says whether it was reached. */

@@ -8,6 +8,7 @@
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/read/read_version.h"
+#include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
@@ -55,6 +56,14 @@ static bool may_see(struct cn_core *core, uint64_t conn, const struct wire_get *
     return false;
 }
 
+/* Of an object that no update has touched since versioning was switched on. */
+static struct origin id_of_before(const struct cn_core *core, const struct wire_get *get)
+{
+    bool is_told =
+        !origin_is_none(get->id) && cn_bucket_versioning(core, get->bucket) != WIRE_VERSIONING_OFF;
+    return is_told ? WIRE_ID_NULL : (struct origin){0};
+}
+
 static void answer_version(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
                            const struct wire_get *get, const struct cn_object_state *version)
 {
@@ -75,17 +84,10 @@ static void answer_version(struct cn_core *core, const struct cn_chain *chain, u
     object->multi = version->multi;
     object->protection = version->protection;
     object->retain_ms = version->retain_ms;
-    object->id = cn_version_id(version);
+    bool is_plain = (version->kind & CN_VERSION_HAS) == 0 && !cn_read_wants_version(get);
+    object->id = is_plain ? id_of_before(core, get) : cn_version_id(version);
     if ((version->kind & CN_VERSION_MARKER) != 0)
         object->id = wire_id_with_marker(object->id);
-}
-
-/* Of an object that no update has touched since versioning was switched on. */
-static struct origin id_of_before(const struct cn_core *core, const struct wire_get *get)
-{
-    bool is_told =
-        !origin_is_none(get->id) && cn_bucket_versioning(core, get->bucket) != WIRE_VERSIONING_OFF;
-    return is_told ? WIRE_ID_NULL : (struct origin){0};
 }
 
 static void answer_from_memory(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
@@ -230,6 +232,24 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
     buf_unref(stored);
 }
 
+/* `err` is that of the look-up, and `key` that of the state's record. Releases the state. */
+static void answer_state(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                         const struct wire_get *get, enum err err, struct cn_object_state *state,
+                         const struct cn_key *key)
+{
+    if (err == ERR_CORRUPT)
+        answer_damaged(core, chain, conn, get->request);
+    else if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    else if (get->want_value && cn_object_state_lacks_value(state))
+        answer_lost_value(core, chain, conn, get->request, *key);
+    else if (state->exists)
+        answer_version(core, chain, conn, get, state);
+    else
+        answer_without(core, chain, conn, get->request);
+    cn_object_state_release(state);
+}
+
 static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
                         const struct wire_get *get, uint64_t limit)
 {
@@ -237,18 +257,28 @@ static void answer_that(struct cn_core *core, struct cn_chain *chain, uint64_t c
     enum err err = cn_read_version(core, chain, get, limit, &version);
     if (err == ERR_OK && get->want_value)
         cn_state_load_value(core, chain, get->bucket, get->key, &version);
-    if (err == ERR_CORRUPT)
-        answer_damaged(core, chain, conn, get->request);
-    else if (err != ERR_OK)
-        cn_disk_failed(core, err);
-    else if (get->want_value && cn_object_state_lacks_value(&version))
-        answer_lost_value(core, chain, conn, get->request,
-                          cn_state_key(chain, get->bucket, get->key, &version));
-    else if (version.exists)
-        answer_version(core, chain, conn, get, &version);
+    struct cn_key key = cn_state_key(chain, get->bucket, get->key, &version);
+    answer_state(core, chain, conn, get, err, &version, &key);
+}
+
+/* A snapshot never changes, so no write in flight matters (R90). */
+static void answer_snapshot(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
+                            const struct wire_get *get)
+{
+    struct cn_snapshot_place place;
+    enum err err =
+        cn_snapshot_find(core, chain, get->bucket, get->snapshot, get->map_version, &place);
+    if (err != ERR_OK) {
+        cn_refuse(core, conn, get->request, err, NULL, cn_snapshot_error_text(err));
+        return;
+    }
+    struct cn_object_state state;
+    struct cn_key key;
+    err = cn_snapshot_get(core, chain, get, &place, &state, &key);
+    if (err == ERR_NOT_FOUND)
+        cn_refuse(core, conn, get->request, ERR_CORRUPT, NULL, cn_snapshot_error_text(ERR_CORRUPT));
     else
-        answer_without(core, chain, conn, get->request);
-    cn_object_state_release(&version);
+        answer_state(core, chain, conn, get, err, &state, &key);
 }
 
 /* Has an entry up to there changed what is asked for, and is not known to be committed? */
@@ -316,8 +346,9 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
                   get->key.length == 0 ? ERR_INVALID : ERR_TOO_LARGE, NULL, NULL);
         return;
     }
-    if (get->want_lock && !origin_is_none(get->id)) {
-        cn_refuse(core, event->conn, get->request, ERR_INVALID, NULL, "a lock has no versions");
+    if (get->want_lock && (!origin_is_none(get->id) || get->snapshot != 0)) {
+        cn_refuse(core, event->conn, get->request, ERR_INVALID, NULL,
+                  "a lock has no versions or snapshots");
         return;
     }
     struct cn_chain *chain = cn_chain_get(core, get->chain);
@@ -330,6 +361,8 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
         core->is_beat_wanted = true;
     if (err != ERR_OK && err != ERR_BUCKET_DELETING)
         cn_read_refuse(core, event->conn, get->request, err, chain);
+    else if (get->snapshot != 0)
+        answer_snapshot(core, chain, event->conn, get);
     else if (!cn_is_tail(chain) && !is_dirty(core, chain, get))
         answer(core, chain, event->conn, get);
     else if (!cn_is_tail(chain))

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/stored_snapshot.h"
 #include "chainnode/core/state/effects.h"
 
 enum {
@@ -26,6 +27,7 @@ enum {
     PAGE_ROWS = 512,
     PAGE_NODES = 256,
     PAGE_BUCKETS = 512,
+    PAGE_SNAPSHOTS = 512,
 };
 
 /* ---- keys ---- */
@@ -58,9 +60,26 @@ uint64_t cn_stored_map_due_us(const struct cn_core *core)
     return core->is_map_wanted ? core->now_us : core->map_due_us;
 }
 
+static bool are_snapshots_synced(const struct cn_core *core)
+{
+    return core->synced_map >= core->snapshots.changed_version;
+}
+
+void cn_stored_map_synced(struct cn_core *core, uint64_t version)
+{
+    if (!are_snapshots_synced(core))
+        core->is_beat_wanted = true;
+    core->synced_map = version;
+}
+
+uint64_t cn_stored_map_reported(const struct cn_core *core)
+{
+    return are_snapshots_synced(core) ? core->stored_map : core->synced_map;
+}
+
 /* ---- writing ---- */
 
-static struct kv_batch *batch_of(struct cn_core *core)
+struct kv_batch *cn_stored_map_batch(struct cn_core *core)
 {
     if (core->map_batch == NULL) {
         core->map_batch = kv_batch_new();
@@ -71,7 +90,8 @@ static struct kv_batch *batch_of(struct cn_core *core)
 
 static void put(struct cn_core *core, struct cn_key key, const uint8_t *value, size_t length)
 {
-    kv_batch_put(batch_of(core), CN_FAMILY_META, cn_key_slice(&key), slice_of(value, length), NULL);
+    kv_batch_put(cn_stored_map_batch(core), CN_FAMILY_META, cn_key_slice(&key),
+                 slice_of(value, length), NULL);
 }
 
 static uint8_t *put_text(uint8_t *out, struct slice text)
@@ -87,7 +107,7 @@ void cn_stored_map_begin(struct cn_core *core)
     for (size_t i = 0; i < sizeof kinds; i++) {
         struct cn_key from = key_of(kinds[i]);
         struct cn_key to = key_of((char)(kinds[i] + 1));
-        kv_batch_delete_range(batch_of(core), CN_FAMILY_META, cn_key_slice(&from),
+        kv_batch_delete_range(cn_stored_map_batch(core), CN_FAMILY_META, cn_key_slice(&from),
                               cn_key_slice(&to));
     }
 }
@@ -123,7 +143,7 @@ void cn_stored_map_node(struct cn_core *core, const struct wire_node_info *info)
 {
     struct cn_key key = key_u32('n', info->node);
     if (info->address.length == 0) { /* removed */
-        kv_batch_delete(batch_of(core), CN_FAMILY_META, cn_key_slice(&key));
+        kv_batch_delete(cn_stored_map_batch(core), CN_FAMILY_META, cn_key_slice(&key));
         return;
     }
     uint8_t value[NODE_HEAD + BOUND_ADDRESS_BYTES + BOUND_NAME_BYTES] = {FORMAT};
@@ -140,7 +160,7 @@ void cn_stored_map_bucket(struct cn_core *core, const struct wire_bucket_info *i
 {
     struct cn_key key = key_bucket(info->bucket);
     if (info->state == WIRE_BUCKET_GONE) {
-        kv_batch_delete(batch_of(core), CN_FAMILY_META, cn_key_slice(&key));
+        kv_batch_delete(cn_stored_map_batch(core), CN_FAMILY_META, cn_key_slice(&key));
         return;
     }
     /* Two bits: a release without versions has written and read the state alone there. */
@@ -282,13 +302,12 @@ enum err cn_stored_map_load(struct cn_core *core)
     if (err == ERR_OK)
         err = read_row(&core->kv, 'v', VERSION_BYTES, &row);
     if (err == ERR_OK && row != NULL)
-        core->stored_map = bytes_get_u64(row->data + 1);
+        core->stored_map = core->synced_map = bytes_get_u64(row->data + 1);
     buf_unref(row);
     return err;
 }
 
-/* A page that is being filled. Keys sort buckets before chains before nodes, so a page is full when
- * any of the three is. */
+/* A page that is being filled. It is full when any of its arrays is. */
 struct page {
     struct wire_message message;
     void (*tell)(void *context, const struct wire_message *page);
@@ -300,6 +319,9 @@ struct page {
     uint8_t places[PAGE_NODES][BOUND_ADDRESS_BYTES + BOUND_NAME_BYTES];
     struct wire_bucket_info buckets[PAGE_BUCKETS];
     uint8_t names[PAGE_BUCKETS][BOUND_BUCKET_NAME_MAX];
+    struct wire_map_snapshot snapshots[PAGE_SNAPSHOTS];
+    uint8_t snapshot_names[PAGE_SNAPSHOTS][BOUND_SNAPSHOT_NAME_BYTES];
+    struct wire_snapshot_gap snapshot_gaps[WIRE_SNAPSHOT_GAPS_MAX];
     uint8_t summary[WIRE_SUMMARY_BYTES];
     struct wire_serial revoked[BOUND_REVOCATIONS];
 };
@@ -340,9 +362,10 @@ static void tell_page(struct page *page, bool more)
     config->more = more;
     page->tell(page->context, &page->message);
     config->page++;
-    config->rows_count = config->nodes_count = config->buckets_count = 0;
+    config->rows_count = config->nodes_count = config->buckets_count = config->snapshots_count = 0;
     config->trust_version = 0; /* only the first page has these */
     config->revoked_count = 0;
+    config->snapshot_gaps_count = 0;
     config->summary = slice_of(NULL, 0);
 }
 
@@ -436,17 +459,30 @@ static bool add_bucket(struct page *page, uint64_t bucket, struct slice value)
     return true;
 }
 
+static bool add_snapshot(struct page *page, struct slice key, struct slice value)
+{
+    uint32_t index = page->message.u.config.snapshots_count++;
+    struct wire_map_snapshot *snapshot = &page->snapshots[index];
+    if (!cn_stored_snapshot_decode(key, value, snapshot))
+        return false;
+    (void)put_text(page->snapshot_names[index], snapshot->name);
+    snapshot->name.data = page->snapshot_names[index];
+    return true;
+}
+
 static bool add(struct page *page, struct slice key, struct slice value)
 {
     const struct wire_config *config = &page->message.u.config;
-    if (key.length == KEY_PREFIX)
-        return true; /* m/f, m/s, m/t, m/v */
+    if (key.length == KEY_PREFIX || key.data[2] == CN_STORED_SNAPSHOT_GAP)
+        return true; /* m/f, m/q, m/s, m/t, m/v */
     if (config->rows_count == PAGE_ROWS || config->nodes_count == PAGE_NODES ||
-        config->buckets_count == PAGE_BUCKETS)
+        config->buckets_count == PAGE_BUCKETS || config->snapshots_count == PAGE_SNAPSHOTS)
         tell_page(page, true);
     if (value.length == 0 || value.data[0] != FORMAT)
         return false;
     const uint8_t *id = key.data + KEY_PREFIX;
+    if (key.data[2] == CN_STORED_SNAPSHOT)
+        return add_snapshot(page, key, value);
     if (key.data[2] == 'b')
         return key.length == KEY_PREFIX + 8 && add_bucket(page, bytes_get_u64(id), value);
     if (key.length != KEY_PREFIX + 4)
@@ -472,6 +508,8 @@ enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
     config->rows = page->rows;
     config->nodes = page->nodes;
     config->buckets = page->buckets;
+    config->snapshots = page->snapshots;
+    config->snapshot_gaps = page->snapshot_gaps;
     if (version != NULL) {
         config->version = bytes_get_u64(version->data + 1);
         config->chain_count = bytes_get_u32(version->data + 9);
@@ -484,6 +522,7 @@ enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
         add_trust(page, kv);
         struct kv_scan rows =
             kv_scan_begin(kv, CN_FAMILY_META, slice_of_text("m/"), slice_of_text("m0"));
+        rows.err = cn_stored_gaps_read(kv, page->snapshot_gaps, &config->snapshot_gaps_count);
         while (kv_scan_next(&rows)) {
             if (!add(page, rows.key, rows.value))
                 rows.err = ERR_CORRUPT;

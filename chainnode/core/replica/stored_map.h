@@ -6,6 +6,8 @@
  *     m/c + chain u32   the newest active row that this node knows
  *     m/f               the highest founding number of masters that it was told
  *     m/n + node u32    incarnation, disk, address, zone, weight
+ *     m/p + id u64      a snapshot (snapshot_catalog.h)
+ *     m/q + before u64  a range of snapshot ids that the masters cannot know (R91)
  *     m/s               feature level, log index, incarnation, the masters' summary (D56)
  *     m/t               version of the trust settings, tls-only, revoked certificates
  *     m/v               version of the map, chains, replicas */
@@ -15,6 +17,7 @@
 #include "chainnode/core/types/cn_internal.h"
 
 /* What belongs to the next batch of the store. */
+struct kv_batch *cn_stored_map_batch(struct cn_core *core);
 void cn_stored_map_begin(struct cn_core *core); /* a complete map follows */
 void cn_stored_map_row(struct cn_core *core, const struct cn_chain *chain);
 void cn_stored_map_node(struct cn_core *core, const struct wire_node_info *info);
@@ -25,6 +28,10 @@ void cn_stored_map_summary(struct cn_core *core, const struct wire_beat_reply *r
 
 /* When it has to be written if no other batch takes it along; UINT64_MAX: it need not. */
 uint64_t cn_stored_map_due_us(const struct cn_core *core);
+/* The batch with this version is stored. */
+void cn_stored_map_synced(struct cn_core *core, uint64_t version);
+/* The version for heartbeats. It covers no change of snapshots that is not on the disk yet. */
+uint64_t cn_stored_map_reported(const struct cn_core *core);
 
 /* R47. True: whoever says this was founded before the masters that this node obeys. */
 bool cn_is_of_former_masters(const struct cn_core *core, uint64_t founding);

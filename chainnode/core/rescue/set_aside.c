@@ -31,7 +31,7 @@ struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_ch
 }
 
 /* Locks and change feeds are not objects, and stay. A record that only shows the newest version is
- * deleted, because that version goes. */
+ * deleted, because that version goes. A kept record goes like the record that it was (R89). */
 static bool move_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
                         struct kv_batch *batch)
 {

@@ -5,8 +5,10 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/objects/kept.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/membership.h"
@@ -107,6 +109,10 @@ static bool order_for_object(struct slice key, struct cn_object_key *object,
 {
     if (!cn_object_key_decode(key, object))
         return false;
+    if (!origin_is_none(object->ended)) {
+        *ret_update = cn_drop_kept_of(object);
+        return true;
+    }
     ret_update->kind = object->is_version ? WIRE_ENTRY_REMOVE : WIRE_ENTRY_DELETE;
     ret_update->bucket = object->bucket;
     ret_update->key = object->name;
@@ -142,9 +148,24 @@ static bool order_for(const struct cn_chain *chain, unsigned family, struct slic
     return true;
 }
 
+/* Such entries have no index. A second one would take the record from the content sum again. */
+static bool is_being_dropped(const struct cn_chain *chain, const struct cn_update *drop)
+{
+    for (uint64_t lsn = chain->settled.lsn + 1; lsn <= chain->applied.lsn; lsn++) {
+        const struct cn_update *other = &cn_entry_at(chain, lsn)->update;
+        if (other->kind == WIRE_ENTRY_DROP_KEPT && slice_equal(other->key, drop->key) &&
+            origin_compare(other->drop_kept.ended, drop->drop_kept.ended) == 0 &&
+            origin_compare(other->drop_kept.id, drop->drop_kept.id) == 0)
+            return true;
+    }
+    return false;
+}
+
 static bool is_under_way(const struct cn_core *core, const struct cn_chain *chain,
                          const struct cn_update *update)
 {
+    if (update->kind == WIRE_ENTRY_DROP_KEPT)
+        return is_being_dropped(chain, update);
     if (update->kind == WIRE_ENTRY_ABORT)
         return cn_index_upload(core, chain, update->abort.upload, UINT64_MAX) != NULL;
     if (update->kind == WIRE_ENTRY_CLOSE) {

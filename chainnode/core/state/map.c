@@ -57,3 +57,11 @@ uint8_t cn_bucket_versioning(const struct cn_core *core, uint64_t bucket)
     const struct cn_bucket *known = map_get(&core->buckets, bucket);
     return known == NULL ? WIRE_VERSIONING_OFF : known->versioning;
 }
+
+bool cn_bucket_is_held(const struct cn_core *core, uint64_t bucket)
+{
+    for (uint32_t i = 0; i < core->snapshots.holds_count; i++)
+        if (core->snapshots.holds[i].bucket == bucket)
+            return !(PLANTED(R87_RELEASED_AT_OWN_CUT) && core->snapshots.holds[i].is_cut);
+    return false;
+}

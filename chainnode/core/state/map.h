@@ -15,5 +15,7 @@ enum err cn_bucket_state(const struct cn_core *core, uint64_t bucket, uint64_t m
 const struct cn_bucket *cn_bucket(const struct cn_core *core, uint64_t bucket);
 /* enum wire_versioning, as the installed map says */
 uint8_t cn_bucket_versioning(const struct cn_core *core, uint64_t bucket);
+/* A snapshot of the bucket is being taken, so its objects must not change (R87). */
+bool cn_bucket_is_held(const struct cn_core *core, uint64_t bucket);
 
 #endif

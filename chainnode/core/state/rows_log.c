@@ -19,6 +19,7 @@ enum {
         4, /* and with history, protection or an append; its spill follows the metadata */
     FORMAT_OWNER = 5,    /* and with the owner of its session (R63) */
     FORMAT_IMPORTED = 6, /* and with a source id, which follows the spill (R73) */
+    FORMAT_CUT = 7,      /* and with what snapshots need (R89) */
     KEY_BYTES = 4 + 8,
     FIXED_BYTES = 2 + 8 + 16 + 24 + 4 + 16 + 8 + 24 + 16 + 8 + 4 + 4,
     MORE_BYTES = 16 + 4 + 16 + 8 + 16,
@@ -26,6 +27,7 @@ enum {
     LEVEL_5_BYTES = 2 + 28 + 17 + 16 + 32,
     OWNER_BYTES = 8,
     IMPORTED_BYTES = 4,
+    CUT_BYTES = 16 + 16,
 };
 
 struct reader {
@@ -63,6 +65,8 @@ static struct origin read_origin(struct reader *reader)
 /* An entry has one image. */
 static uint8_t format_of(const struct wire_forward *f)
 {
+    if (!origin_is_none(f->cut) || !origin_is_none(f->born))
+        return FORMAT_CUT;
     if (f->source_id.length > 0)
         return FORMAT_IMPORTED;
     if (f->session_owner != 0)
@@ -82,7 +86,8 @@ static size_t fixed_bytes(uint8_t format)
            (format >= FORMAT_VERSIONS ? VERSIONS_BYTES : 0) +
            (format >= FORMAT_LEVEL_5 ? LEVEL_5_BYTES : 0) +
            (format >= FORMAT_OWNER ? OWNER_BYTES : 0) +
-           (format >= FORMAT_IMPORTED ? IMPORTED_BYTES : 0);
+           (format >= FORMAT_IMPORTED ? IMPORTED_BYTES : 0) +
+           (format >= FORMAT_CUT ? CUT_BYTES : 0);
 }
 
 static void read_more(struct reader *reader, struct wire_forward *f)
@@ -133,7 +138,7 @@ static void name_heir(struct kv_batch *batch, const struct cn_update *update)
 bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pending_row *ret_row)
 {
     if (key.length != KEY_BYTES || value.length < FIXED_BYTES || value.data[0] < FORMAT ||
-        value.data[0] > FORMAT_IMPORTED)
+        value.data[0] > FORMAT_CUT)
         return false;
     size_t fixed = fixed_bytes(value.data[0]);
     struct reader reader = {.at = value.data + 2};
@@ -170,6 +175,10 @@ bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pendi
         f.session_owner = read_u64(&reader);
     if (value.data[0] >= FORMAT_IMPORTED)
         f.source_id.length = read_u32(&reader);
+    if (value.data[0] >= FORMAT_CUT) {
+        f.cut = read_origin(&reader);
+        f.born = read_origin(&reader);
+    }
     size_t offset = fixed + (size_t)key_length + meta_length + f.spill.length + f.source_id.length;
     if (format_of(&f) != value.data[0] || value.length < offset)
         return false;
@@ -208,6 +217,12 @@ static void write_u64(struct writer *writer, uint64_t value)
 {
     bytes_put_u64(writer->at, value);
     writer->at += 8;
+}
+
+static void write_origin(struct writer *writer, struct origin origin)
+{
+    write_u64(writer, origin.epoch);
+    write_u64(writer, origin.lsn);
 }
 
 static void write_id(struct writer *writer, struct id128 id)
@@ -257,7 +272,8 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     cn_entry_encode(entry, &flat);
     const struct wire_forward *f = &flat;
     uint8_t usual[FIXED_BYTES + MORE_BYTES + VERSIONS_BYTES + LEVEL_5_BYTES + OWNER_BYTES +
-                  IMPORTED_BYTES + BOUND_SOURCE_ID_BYTES + BOUND_KEY_BYTES + BOUND_META_BYTES];
+                  IMPORTED_BYTES + CUT_BYTES + BOUND_SOURCE_ID_BYTES + BOUND_KEY_BYTES +
+                  BOUND_META_BYTES];
     uint8_t *value = f->spill.length == 0 ? usual : mem_alloc(sizeof usual + f->spill.length);
     value[0] = format_of(f);
     value[1] = f->kind;
@@ -294,6 +310,10 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
         write_u64(&writer, f->session_owner);
     if (value[0] >= FORMAT_IMPORTED)
         write_u32(&writer, (uint32_t)f->source_id.length);
+    if (value[0] >= FORMAT_CUT) {
+        write_origin(&writer, f->cut);
+        write_origin(&writer, f->born);
+    }
     write_bytes(&writer, f->key);
     write_bytes(&writer, f->meta);
     write_bytes(&writer, f->spill);

@@ -25,6 +25,7 @@
 #include "chainnode/core/replication/structs.h"
 #include "chainnode/core/rescue/structs.h"
 #include "chainnode/core/resync/structs.h"
+#include "chainnode/core/snapshot/structs.h"
 #include "chainnode/core/split/structs.h"
 #include "chainnode/core/state/structs.h"
 #include "chainnode/core/types/changes.h"
@@ -101,6 +102,7 @@ struct cn_chain {
     uint64_t session_floor;     /* applied */
     uint64_t session_floor_accepted;
     uint64_t floor_check_beat; /* not 0: its reply shows whether the floor is too high (R63) */
+    struct cn_chain_snapshots snapshots;
     struct cn_claim_leases claim_leases;
     uint64_t sweep_us; /* at the head: when locks, history and fences are looked through next */
     struct cn_sweep *sweep; /* owned: one that is under way */
@@ -142,7 +144,8 @@ struct cn_store {
     uint64_t since_us; /* handed to the driver */
     bool is_sync;
     bool has_map;
-    uint64_t founding; /* remembered when it is stored */
+    uint64_t map_version; /* of the stored map, once this batch is stored */
+    uint64_t founding;    /* remembered when it is stored */
     struct cn_store_chain *chains;
     uint32_t count;
     uint32_t capacity;
@@ -190,6 +193,7 @@ struct cn_core {
     bool is_map_wanted;         /* on the disk, at once */
     uint64_t map_due_us;        /* else it goes with the next batch, or at this time */
     uint64_t stored_map;        /* its version */
+    uint64_t synced_map;        /* the version that is known to be on the disk */
     uint64_t founding;          /* number of the masters that are obeyed (R47) */
     uint64_t founding_stored;
     uint32_t stored_level;   /* the highest feature level that this node was ever told */
@@ -201,7 +205,7 @@ struct cn_core {
     uint64_t stored_token; /* of the newest batch that is stored */
     uint64_t synced_token; /* of the newest one that was synced */
 
-    bool is_reading;        /* a copy has more to read at once */
+    bool is_reading;        /* a copy or a listing has more to read at once */
     uint32_t proofs_wanted; /* chains that wait for a walk of the driver */
     bool is_proof_running;
     uint64_t proof_token;
@@ -260,6 +264,7 @@ struct cn_core {
     uint64_t next_session;      /* the masters have issued only lower ids (R63); 0: unknown */
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
     struct cn_quotas quotas;
+    struct cn_snapshots snapshots;
     uint64_t dropped; /* messages refused as malformed or out of place */
 };
 

@@ -10,8 +10,8 @@
 
 struct cn_entry;
 
-/* The longest row key: of a part of a multipart upload. */
-enum { CN_KEY_BYTES_MAX = 12 + BOUND_KEY_BYTES + 1 + 16 + 4 };
+/* The longest row key: of a kept version (format/kept_key.h). */
+enum { CN_KEY_BYTES_MAX = 12 + 1 + BOUND_KEY_BYTES + 2 + 16 + 16 };
 
 /* What a session row says, in memory. `applied` as the rows on disk (and batches under way) say;
  * `accepted` with every pending entry on top, kept at the head only. */
@@ -65,6 +65,7 @@ struct cn_object_row {
     uint8_t protection;  /* WIRE_PROTECT_* (R54) */
     uint64_t retain_ms;
     struct slice source_id; /* empty unless it was imported (R73) */
+    struct origin born;     /* as in struct cn_value */
 };
 
 /* Rows of buckets with versions (D47). The bucket's own row of a key shows its newest version, as
@@ -74,7 +75,7 @@ enum {
     CN_VERSION_HAS = 1u,
     CN_VERSION_NULL = 2u,   /* it has no id */
     CN_VERSION_MARKER = 4u, /* a delete marker */
-    CN_VERSION_SHOWN = 8u,  /* of the bucket's own row: its chunks belong to another one */
+    CN_VERSION_SHOWN = 8u,  /* of the bucket's own row, or a kept one: another row has its chunks */
 };
 
 /* The key of a row of the family OBJECTS. */
@@ -82,7 +83,8 @@ struct cn_object_key {
     uint64_t bucket;
     struct slice name; /* points into the row's key, or into name_bytes */
     bool is_version;
-    struct origin id; /* is_version: WIRE_ID_NULL or the entry that made it */
+    struct origin id;    /* is_version: WIRE_ID_NULL or the entry that made it */
+    struct origin ended; /* not none: a kept record, which this entry ended (R89) */
     uint8_t name_bytes[BOUND_KEY_BYTES];
 };
 

@@ -6,7 +6,11 @@
  *   LOCKS    its own the lock's     claims (wire/claims.h)
  *   FENCES   its own the lock's     the newest token
  *   LEDGERS  0       bucket, u64    which changes are kept (history.h)
- *   CHANGES  its own number, u64    one change */
+ *   CHANGES  its own number, u64    one change
+ *   CUTS     its own "cuts"         where its snapshots lie in the log (format/cut_list.h)
+ *
+ * The shadow of CUTS, which is the highest range of all, has the kept records (format/kept_key.h).
+ */
 #ifndef CATENA_CHAINNODE_CORE_SPACES_H
 #define CATENA_CHAINNODE_CORE_SPACES_H
 
@@ -19,7 +23,11 @@ enum cn_space {
     CN_SPACE_FENCES,
     CN_SPACE_LEDGERS,
     CN_SPACE_CHANGES,
+    CN_SPACE_CUTS = 7,
 };
+
+/* Marks the range of a bucket's versions (format/rows_version.h). No bucket has this bit. */
+#define CN_SHADOW_BIT ((uint64_t)1 << 63)
 
 enum { CN_SPACE_SHIFT = 60, CN_SPACE_MASK = 7 }; /* below CN_SHADOW_BIT */
 
@@ -38,10 +46,20 @@ static inline uint64_t cn_without_space(uint64_t bucket)
     return bucket & ~((uint64_t)CN_SPACE_MASK << CN_SPACE_SHIFT);
 }
 
+static inline uint64_t cn_kept_bucket(uint64_t bucket)
+{
+    return cn_in_space(CN_SPACE_CUTS, bucket) | CN_SHADOW_BIT;
+}
+
+static inline bool cn_is_kept(uint64_t bucket)
+{
+    return bucket >= cn_kept_bucket(0);
+}
+
 /* Such rows are the chain's, not a key's: both halves of a split get them (R50). */
 static inline bool cn_is_chain_wide(uint64_t bucket)
 {
-    return cn_space_of(bucket) >= CN_SPACE_FENCES;
+    return cn_space_of(bucket) >= CN_SPACE_FENCES && !cn_is_kept(bucket);
 }
 
 static inline bool cn_row_is_chain_wide(unsigned family, struct slice key)

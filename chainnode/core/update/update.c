@@ -84,6 +84,11 @@ static bool check_amend(const struct cn_update *update)
     return cn_update_has_version(update) && is_value_sound(&update->amend.value);
 }
 
+static bool check_drop(const struct cn_update *update)
+{
+    return update->key.length > 0 && !origin_is_none(update->drop_kept.ended);
+}
+
 /* ---- the column `refs`: each function gets `refs` all zero ---- */
 
 static void no_refs(const struct cn_update *update, struct cn_update_refs *refs)

@@ -34,6 +34,9 @@ struct cn_value {
     struct origin made; /* with versions: the update that made the value; none: this one */
     uint8_t protection; /* object lock: WIRE_PROTECT_* (R54) */
     uint64_t retain_ms; /* when the retention ends */
+    /* If it takes over chunks that a snapshot may show: the position of their first record (R89).
+     */
+    struct origin born;
 };
 
 /* What an append adds besides its new manifest (R58). */
@@ -112,6 +115,12 @@ struct cn_amend_body {
     struct cn_value value;
 };
 
+/* DROP_KEPT: a kept record of the key is deleted, with the chunks that it owns (R92). */
+struct cn_drop_kept_body {
+    struct origin id;    /* of the version whose record it was; none: it was the key's record */
+    struct origin ended; /* the update that ended it */
+};
+
 /* ---- the header ---- */
 
 enum cn_answer_kind {
@@ -181,6 +190,7 @@ struct cn_update {
     bool bypasses_governance; /* a retention in governance mode does not bind it (R54) */
 
     struct cn_feed_step feed;
+    struct origin cut; /* records that it ends are kept if they are older than this (R89) */
 
     union {
         struct cn_put_body put;
@@ -193,6 +203,7 @@ struct cn_update {
         struct cn_close_body close;
         struct cn_uncover_body uncover;
         struct cn_amend_body amend;
+        struct cn_drop_kept_body drop_kept;
     };
 };
 
@@ -258,7 +269,8 @@ struct cn_update_refs {
                                                              | CN_REMOVES_VERSION)                 \
     X(UNCOVER,        check_uncover, uncover_refs, cn_apply_version, CN_CHANGES_KEY | CN_VERSIONED \
                                                              | CN_REMOVES_VERSION)                 \
-    X(AMEND,          check_amend,   amend_refs,   cn_apply_version, CN_VERSIONED)
+    X(AMEND,          check_amend,   amend_refs,   cn_apply_version, CN_VERSIONED) \
+    X(DROP_KEPT,      check_drop,    no_refs,      cn_apply_drop_kept, 0)
 /* clang-format on */
 
 /* Whether the table has a row for this number. */

@@ -20,6 +20,7 @@ static void encode_value(const struct cn_value *value, struct wire_forward *flat
     flat->part = value->part_count;
     flat->multi = value->multi;
     flat->made = value->made;
+    flat->born = value->born;
     flat->protection = value->protection;
     flat->retain_ms = value->retain_ms;
 }
@@ -35,6 +36,7 @@ static void decode_value(const struct wire_forward *flat, struct cn_value *value
     value->part_count = flat->part;
     value->multi = flat->multi;
     value->made = flat->made;
+    value->born = flat->born;
     value->protection = flat->protection;
     value->retain_ms = flat->retain_ms;
 }
@@ -91,6 +93,11 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         break;
     case WIRE_ENTRY_AMEND:
         encode_value(&update->amend.value, flat);
+        break;
+    case WIRE_ENTRY_DROP_KEPT: /* in fields that the digest covers */
+        flat->multi = (struct id128){update->drop_kept.id.epoch, update->drop_kept.id.lsn};
+        flat->checksum = update->drop_kept.ended.epoch;
+        flat->size = update->drop_kept.ended.lsn;
         break;
     case WIRE_ENTRY_DELETE:
     case WIRE_ENTRY_REMOVE:
@@ -151,6 +158,10 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
         break;
     case WIRE_ENTRY_AMEND:
         decode_value(flat, &update->amend.value);
+        break;
+    case WIRE_ENTRY_DROP_KEPT:
+        update->drop_kept = (struct cn_drop_kept_body){.id = {flat->multi.high, flat->multi.low},
+                                                       .ended = {flat->checksum, flat->size}};
         break;
     case WIRE_ENTRY_DELETE:
     case WIRE_ENTRY_REMOVE:
@@ -222,6 +233,7 @@ void cn_update_encode(const struct cn_update *update, struct wire_forward *ret_f
         .key = update->key,
         .mtime_ms = update->mtime_ms,
         .source_id = update->source_id,
+        .cut = update->cut,
         .outcome = update->outcome,
         .current = cn_update_current(update),
         .flags = encode_flags(update),
@@ -263,6 +275,7 @@ void cn_update_decode(const struct wire_forward *flat, struct cn_update *ret_upd
         .key = flat->key,
         .mtime_ms = flat->mtime_ms,
         .source_id = flat->source_id,
+        .cut = flat->cut,
         .outcome = (enum err)flat->outcome,
         .session = flat->session,
         .seq = flat->seq,

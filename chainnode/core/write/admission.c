@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
+#include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/history.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/objects/token.h"
@@ -13,6 +14,7 @@
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/index.h"
@@ -86,6 +88,9 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
     if ((chain->role != CN_ROLE_SINGLE && !chain->proof.is_rotten) || !cn_repair_is_on(core) ||
         update->key.length == 0 || update->key.length > BOUND_KEY_BYTES)
         return false;
+    if (cn_bucket_has_snapshots(core, update->bucket) &&
+        cn_lost_records_hide_kept(chain, update->bucket, update->key))
+        return true;
     struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record = NULL;
     enum err err = cn_object_head_get(&core->kv, cn_key_slice(&key), &record);
@@ -149,7 +154,10 @@ static enum err room(const struct cn_core *core, const struct cn_chain *chain,
     bool is_adding = is_growing || admission->new_version != 0; /* a delete marker is a row too */
     if (is_barred && is_adding)                                 /* emptying it must go on (R37) */
         return bucket;
-    /* R36, and R23: drained is not taken back. */
+    if (cn_bucket_is_held(core, admission->update.bucket) &&
+        cn_update_has(&admission->update, CN_VERSIONED) && !PLANTED(R87_HOLD_TIMES_OUT))
+        return ERR_BUSY; /* R87 */
+                         /* R36, and R23: drained is not taken back. */
     bool is_drained = chain->committed == chain->applied.lsn;
     if (chain->row.frozen && !PLANTED(R36_ADMITS_FROZEN) &&
         !(PLANTED(R23_DRAINED_TAKEN_BACK) && is_drained))
@@ -244,6 +252,7 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
                    cn_update_current(update));
         return;
     }
+    cn_cut_stamp(core, chain, update);
     cn_token_stamp(core, chain, update);
     if (admission->change != WIRE_CHANGE_NONE && update->outcome == ERR_OK)
         cn_history_stamp(core, chain, update, admission->change, admission->cause);

@@ -6,11 +6,13 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/tally.h"
 #include "chainnode/core/integrity/usage.h"
+#include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/multipart.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/state.h"
 #include "wire/admin.h"
 
 enum { TEXT_BYTES = 256, WAITS_MAX = 256, USAGE_WAIT_US = 2000000, PARTS_SAMPLED = 256 };
@@ -37,8 +39,8 @@ static bool has_parts(const struct cn_chain *chain)
     return is_empty || cn_tally_of_own(chain) != NULL || cn_tally_of_parts(chain) != NULL;
 }
 
-/* The bytes of all versions and of open uploads' parts count, and each key once. False: a stored
- * count cannot be read. */
+/* The bytes of all versions, of kept records and of open uploads' parts count, and each key once.
+ * False: a stored count cannot be read. */
 static bool read_usage(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                        struct cn_amount *ret_amount)
 {
@@ -46,16 +48,19 @@ static bool read_usage(const struct cn_core *core, const struct cn_chain *chain,
     if (tally != NULL) {
         *ret_amount = cn_tally_get(tally, bucket);
         ret_amount->bytes += cn_tally_get(tally, bucket | CN_SHADOW_BIT).bytes;
+        ret_amount->bytes += cn_tally_get(tally, cn_kept_bucket(bucket)).bytes;
         return true;
     }
     struct cn_count_row row = {0};
     struct cn_count_row versions = {0};
+    struct cn_count_row kept = {0};
     if (chain->counts.id != 0 &&
         (cn_counts_newest(core, chain, bucket, &row) != ERR_OK ||
-         cn_counts_newest(core, chain, bucket | CN_SHADOW_BIT, &versions) != ERR_OK))
+         cn_counts_newest(core, chain, bucket | CN_SHADOW_BIT, &versions) != ERR_OK ||
+         cn_counts_newest(core, chain, cn_kept_bucket(bucket), &kept) != ERR_OK))
         return false;
     *ret_amount = (struct cn_amount){.objects = (int64_t)row.rows,
-                                     .bytes = (int64_t)(row.bytes + versions.bytes)};
+                                     .bytes = (int64_t)(row.bytes + versions.bytes + kept.bytes)};
     /* Negative if damage has hidden parts from the scan, and they were deleted since. */
     const struct cn_tally *parts = cn_tally_of_parts(chain);
     if (parts != NULL && cn_tally_get(parts, bucket).bytes > 0)
@@ -230,6 +235,18 @@ static uint64_t bytes_brought(const struct cn_update *update)
     return value == NULL ? 0 : value->size;
 }
 
+/* The bytes of a replaced value return unless a snapshot keeps them (R89). */
+static uint64_t bytes_freed(struct cn_core *core, const struct cn_chain *chain,
+                            const struct cn_admission *admission,
+                            const struct cn_object_state *replaced)
+{
+    if (admission->change == WIRE_CHANGE_RESTAMPED || admission->change == WIRE_CHANGE_APPENDED)
+        return replaced->size; /* the new value takes them over */
+    struct origin cut =
+        cn_cut_in_force(core, cn_chain_get(core, chain->id), admission->update.bucket);
+    return origin_compare(cn_needed_from(replaced, true), cut) < 0 ? 0 : replaced->size;
+}
+
 /* What the update must have room for. `newest`: the object that it replaces, or will replace. */
 static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
                       const struct cn_admission *admission, const struct cn_object_state *newest,
@@ -241,7 +258,7 @@ static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
     enum err err = released_parts(core, chain, admission, &released);
     bool is_marker = update->kind == WIRE_ENTRY_DELETE && admission->new_version != 0;
     if (!is_marker && update->kind != WIRE_ENTRY_PART)
-        released += newest->size;
+        released += bytes_freed(core, chain, admission, newest);
     int64_t there = update->kind == WIRE_ENTRY_DELETE ? 0 : 1;
     *ret_needs = (struct cn_amount){.objects = there - (newest->exists ? 1 : 0),
                                     .bytes = (int64_t)size - (int64_t)released};
@@ -286,7 +303,7 @@ bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
     }
     struct cn_amount needs;
     enum err err = weigh(core, chain, admission, newest, &needs);
-    uint64_t replaced_bytes = newest->size;
+    uint64_t replaced_bytes = bytes_freed(core, chain, admission, newest);
     cn_object_state_release(&found);
     if (err != ERR_OK) {
         cn_disk_failed(core, err);

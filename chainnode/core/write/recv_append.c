@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/meta_records.h"
 #include "base/sealed.h"
+#include "chainnode/core/objects/object.h"
 #include "chainnode/core/state/effects.h"
 
 enum {
@@ -170,6 +171,7 @@ enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
         .checksum = checksum_bytes(buf_slice(*ret_manifest)),
         .meta = meta,
         .part_count = value.count,
+        .born = cn_birth_of(newest),
         .multi = wire_is_appended(newest->multi)
                      ? newest->multi
                      : (struct id128){WIRE_APPENDED, chain->applied.lsn + 1},

@@ -119,12 +119,24 @@ static void answer(struct lock *lock, struct cn_admission *admission, enum err o
     cn_admit(lock->core, lock->chain, admission);
 }
 
+static bool owns_object(const struct wire_claim *claim)
+{
+    return holds(claim) && (claim->flags & WIRE_CLAIM_EPHEMERAL) != 0;
+}
+
+/* Its object cannot be deleted while a snapshot is being taken (R87). */
+static bool may_end(const struct lock *lock, const struct wire_claim *claim)
+{
+    return !owns_object(claim) || !cn_bucket_is_held(lock->core, lock->bucket) ||
+           PLANTED(R87_EPHEMERAL_ENDS);
+}
+
 /* The object goes first. The other way round, a head that died in between would leave it for good.
  */
 static void end_claim(struct lock *lock, struct wire_claim *claim, struct cn_admission *admission)
 {
     struct cn_claim_lease *lease = lease_of(lock, claim);
-    if (holds(claim) && (claim->flags & WIRE_CLAIM_EPHEMERAL) != 0)
+    if (owns_object(claim))
         cn_delete_own(lock->core, lock->chain, lock->bucket, lock->key);
     lock->count--;
     memmove(claim, claim + 1, (size_t)(lock->claims + lock->count - claim) * sizeof *claim);
@@ -186,6 +198,8 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
         add_claim(&lock, request, admission);
     else if (claim == NULL)
         answer(&lock, admission, ERR_FENCED);
+    else if (request->step == WIRE_LOCK_RELEASE && !may_end(&lock, claim))
+        cn_refuse(core, admission->conn, admission->request, ERR_BUSY, NULL, NULL);
     else if (request->step == WIRE_LOCK_RELEASE)
         end_claim(&lock, claim, admission);
     else
@@ -295,10 +309,10 @@ static void expire(struct cn_core *core, struct cn_chain *chain, struct cn_claim
           chain->id, (unsigned long long)lease->owner.high, (unsigned long long)lease->owner.low);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
-    else if (claim != NULL)
-        end_claim(&lock, claim, &admission);
-    else
+    else if (claim == NULL)
         cn_claim_lease_end(core, chain, lease); /* the last copy has lost its row (R42) */
+    else if (may_end(&lock, claim))
+        end_claim(&lock, claim, &admission);
     cn_object_state_release(&lock.row);
 }
 

@@ -54,20 +54,24 @@ static void take_value(struct cn_admission *admission, const struct cn_object_st
  * replace. */
 static enum err look_up_replaced(struct cn_core *core, const struct cn_chain *chain,
                                  const struct cn_admission *admission,
-                                 const struct cn_object_state *newest, uint64_t *ret_size)
+                                 const struct cn_object_state *newest,
+                                 struct cn_object_state *replaced)
 {
     const struct cn_update *update = &admission->update;
     uint8_t kind = cn_new_version_kind(core, admission);
     bool replaces_null = (kind & WIRE_VERSION_NULL) != 0;
     bool is_plain = newest->exists && newest->kind == 0;
-    *ret_size = kind == 0 || (replaces_null && is_plain) ? newest->size : 0;
+    replaced->version = cn_needed_from(newest, true);
+    replaced->size = kind == 0 || (replaces_null && is_plain) ? newest->size : 0;
     if (!replaces_null || is_plain)
         return ERR_OK;
     struct cn_object_state null;
     enum err err =
         cn_version_state(core, chain, update->bucket, update->key, WIRE_ID_NULL, UINT64_MAX, &null);
-    if (err == ERR_OK && null.exists)
-        *ret_size = null.size;
+    if (err == ERR_OK && null.exists) {
+        replaced->version = cn_needed_from(&null, true);
+        replaced->size = null.size;
+    }
     cn_object_state_release(&null);
     return err;
 }
@@ -76,7 +80,7 @@ bool cn_version_has_room(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_admission *admission, const struct cn_object_state *newest)
 {
     struct cn_object_state replaced = {.exists = newest->exists};
-    enum err err = look_up_replaced(core, chain, admission, newest, &replaced.size);
+    enum err err = look_up_replaced(core, chain, admission, newest, &replaced);
     if (err == ERR_OK)
         return cn_quota_admits(core, chain, admission, &replaced);
     cn_disk_failed(core, err);

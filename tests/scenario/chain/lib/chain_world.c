@@ -592,6 +592,10 @@ void world_push(struct world *world, uint32_t id)
         .nodes_count = nodes_count,
         .buckets = &bucket,
         .buckets_count = 1,
+        .snapshots = world->snapshots,
+        .snapshots_count = world->snapshots_count,
+        .snapshot_gaps = &world->snapshot_gap,
+        .snapshot_gaps_count = world->snapshot_gap.before != 0 ? 1 : 0,
     };
     struct cn_event event = {.kind = CN_EVENT_RECEIVE_MASTER, .message = &message};
     world_event(world, id, &event);

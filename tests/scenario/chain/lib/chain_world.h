@@ -102,6 +102,9 @@ struct world {
     uint64_t history;   /* R56 */
     uint64_t time_ms;   /* committed; it stands until the test moves it (R55) */
     uint64_t clock_ms;
+    const struct wire_map_snapshot *snapshots; /* the test owns them */
+    uint32_t snapshots_count;
+    struct wire_snapshot_gap snapshot_gap; /* all zero: there is none (R91) */
     bool are_leases_off;
     bool tells_deaths; /* maps say that nodes which do not run are down */
     bool any_replica;  /* every row says that members above the tail read too (R17) */

@@ -109,6 +109,8 @@ static void set_value(struct sample *sample, struct cn_value *value)
     sample->flat.made = (struct origin){2, 29};
     sample->flat.protection = WIRE_PROTECT_COMPLIANCE;
     sample->flat.retain_ms = 32;
+    value->born = sample->flat.born = (struct origin){2, 27};
+    sample->update.cut = sample->flat.cut = (struct origin){2, 28};
     set_version(sample);
 }
 
@@ -168,6 +170,12 @@ static struct sample sample_of(enum wire_entry_kind kind)
         break;
     case WIRE_ENTRY_AMEND:
         set_value(&sample, &update->amend.value);
+        break;
+    case WIRE_ENTRY_DROP_KEPT:
+        update->drop_kept = (struct cn_drop_kept_body){.id = {61, 62}, .ended = {4, 35}};
+        flat->multi = multi;
+        flat->checksum = 4;
+        flat->size = 35;
         break;
     }
     return sample;

@@ -1,0 +1,112 @@
+#include "chainnode/core/objects/cuts.h"
+
+#include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
+
+enum { CACHED_MAX = 1024 }; /* buckets for each chain */
+
+/* Every chain has the cut of a snapshot that is ready, unless an operator has restarted the chain
+ * or restored masters have missed the deletion. Other replicas may hear of that after their head.
+ */
+static bool should_have_list(const struct cn_core *core, const struct cn_chain *chain,
+                             uint64_t bucket)
+{
+    return cn_bucket_has_snapshots(core, bucket) &&
+           (chain->proof.is_lossy || (cn_is_head(chain) && chain->row.restarts_count == 0 &&
+                                      core->snapshots.gaps_count == 0));
+}
+
+enum err cn_cuts_read(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                      struct cn_cut_list *ret_list)
+{
+    struct cn_object_state record;
+    enum err err = cn_object_state(core, chain, cn_in_space(CN_SPACE_CUTS, bucket),
+                                   slice_of_text(CN_CUT_LIST_NAME), UINT64_MAX, &record);
+    if (!cn_cut_list_decode(buf_slice(record.payload), ret_list) ||
+        (err == ERR_OK && !record.exists && should_have_list(core, chain, bucket)))
+        err = ERR_CORRUPT;
+    cn_object_state_release(&record);
+    return err;
+}
+
+static void empty_cache(struct cn_chain *chain)
+{
+    size_t cursor = 0;
+    struct cn_cut *cut;
+    while ((cut = map_next(&chain->snapshots.newest, &cursor, NULL)) != NULL)
+        mem_free(cut);
+    map_release(&chain->snapshots.newest);
+}
+
+enum err cn_cut_newest(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                       struct cn_cut *ret_cut)
+{
+    struct cn_cut *cached = map_get(&chain->snapshots.newest, bucket);
+    if (cached != NULL) {
+        *ret_cut = *cached;
+        return ERR_OK;
+    }
+    struct cn_cut_list list;
+    enum err err = cn_cuts_read(core, chain, bucket, &list);
+    *ret_cut = list.count == 0 ? (struct cn_cut){0} : list.cuts[list.count - 1];
+    cn_cut_list_release(&list);
+    if (err != ERR_OK)
+        return err;
+    if (chain->snapshots.newest.count == CACHED_MAX)
+        empty_cache(chain);
+    cached = mem_alloc(sizeof *cached);
+    *cached = *ret_cut;
+    (void)map_put(&chain->snapshots.newest, bucket, cached);
+    return ERR_OK;
+}
+
+void cn_cut_forget(struct cn_chain *chain, uint64_t bucket)
+{
+    mem_free(map_remove(&chain->snapshots.newest, bucket));
+}
+
+void cn_cuts_end_epoch(struct cn_chain *chain)
+{
+    empty_cache(chain);
+    mem_free(chain->snapshots.collection);
+    chain->snapshots.collection = NULL;
+}
+
+/* A head that cannot read the list has every record kept until it is repaired or replaced. */
+struct origin cn_cut_in_force(struct cn_core *core, struct cn_chain *chain, uint64_t bucket)
+{
+    struct cn_cut cut;
+    enum err err = cn_cut_newest(core, chain, bucket, &cut);
+    if (err == ERR_OK || !cn_bucket_has_snapshots(core, bucket) || PLANTED(R89_LOST_CUTS_IGNORED))
+        return cut.position;
+    if (!chain->proof.is_rotten)
+        cn_proof_want(core, chain);
+    return (struct origin){chain->epoch, chain->applied.lsn + 1};
+}
+
+static struct cn_value *value_of(struct cn_update *update)
+{
+    if (update->kind == WIRE_ENTRY_PUT)
+        return &update->put.value;
+    if (update->kind == WIRE_ENTRY_UNCOVER)
+        return &update->uncover.value;
+    return update->kind == WIRE_ENTRY_AMEND ? &update->amend.value : NULL;
+}
+
+void cn_cut_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update)
+{
+    if (!cn_update_has(update, CN_VERSIONED) || cn_space_of(update->bucket) != CN_SPACE_OBJECTS)
+        return;
+    update->cut = cn_cut_in_force(core, chain, update->bucket);
+    /* The other half of a split keeps the records of its own keys (R50). */
+    if (!origin_is_none(update->cut) && !cn_has_key(core, chain, update->bucket, update->key))
+        update->cut = (struct origin){0};
+    struct cn_value *value = value_of(update);
+    if (value != NULL &&
+        (origin_compare(value->born, update->cut) > 0 || PLANTED(R89_BIRTH_FORGOTTEN)))
+        value->born = (struct origin){0};
+}

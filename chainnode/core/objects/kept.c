@@ -1,0 +1,133 @@
+#include "chainnode/core/objects/kept.h"
+
+#include "chainnode/core/chunks/references.h"
+#include "chainnode/core/chunks/release.h"
+#include "chainnode/core/format/kept_key.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/content.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/objects/versions.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/skip_corrupt.h"
+#include "chainnode/core/state/state.h"
+#include "wire/version_id.h"
+
+static enum err read_kept(struct cn_core *core, const struct cn_key *key,
+                          struct cn_object_state *ret_state)
+{
+    struct buf *record;
+    *ret_state = (struct cn_object_state){0};
+    enum err err = cn_object_head_get(&core->kv, cn_key_slice(key), &record);
+    if (record != NULL && !cn_object_state_of_row(record, ret_state))
+        err = ERR_CORRUPT;
+    return cn_skip_corrupt(core, err);
+}
+
+/* A range that is still to come is read after this entry was applied at the source. */
+static bool comes_by_resync(struct cn_core *core, const struct cn_chain *chain,
+                            const struct cn_update *update, const struct cn_key *key)
+{
+    if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(key)))
+        return true;
+    if (update->origin.lsn > chain->content.copied_lsn || PLANTED(R89_KEPT_TWICE))
+        return false;
+    struct cn_object_state copied;
+    enum err err = read_kept(core, key, &copied);
+    bool exists = copied.exists;
+    cn_object_state_release(&copied);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    return exists;
+}
+
+bool cn_keep(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
+             const struct cn_key *key, struct cn_object_state *before, bool is_last,
+             struct kv_batch *batch)
+{
+    if (!before->exists || origin_compare(cn_needed_from(before, is_last), update->cut) >= 0)
+        return false;
+    struct cn_key kept_key = cn_key_kept(cn_key_slice(key), update->origin);
+    if (comes_by_resync(core, chain, update, &kept_key))
+        return true;
+    /* A record whose value is corrupt is kept all the same, and then repaired (R60). */
+    cn_state_load_value(core, chain, update->bucket, update->key, before);
+    if (cn_object_state_lacks_value(before) && cn_is_serving(chain))
+        cn_unreadable(core, chain, false, ERR_CORRUPT);
+    struct cn_object_state kept = *before;
+    if (!is_last)
+        kept.kind |= CN_VERSION_SHOWN;
+    struct cn_row_facts facts = cn_facts_of(&kept);
+    cn_object_state_put(batch, &kept_key, &kept);
+    cn_content_row(core, chain, CN_FAMILY_OBJECTS, &kept_key, &facts, true);
+    return true;
+}
+
+static bool may_own(struct cn_core *core, const struct cn_chain *chain,
+                    const struct cn_key *current, const struct cn_object_state *value)
+{
+    struct cn_key from = cn_key_kept(cn_key_slice(current), value->version);
+    struct cn_key to = cn_key_kept(cn_key_slice(current), CN_ENDED_LAST);
+    if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&to)))
+        return true; /* the orders to purge come later still, and decide */
+    struct kv_scan records =
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    bool is_owned = false;
+    while (!is_owned && kv_scan_next(&records)) {
+        struct cn_object_state kept = {0};
+        if (!cn_object_state_of_row(buf_copy(records.value), &kept))
+            records.err = ERR_CORRUPT;
+        is_owned = (kept.kind & CN_VERSION_SHOWN) == 0 && cn_values_share_chunks(&kept, value);
+        cn_object_state_release(&kept);
+    }
+    enum err err = kv_scan_end(&records);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    return is_owned;
+}
+
+bool cn_kept_may_own(struct cn_core *core, const struct cn_chain *chain,
+                     const struct cn_update *update, const struct cn_object_state *value)
+{
+    if (!cn_value_has_chunks(value) || PLANTED(R89_JOINER_RELEASES_KEPT))
+        return false;
+    /* An object from before versioning may have become the null version in between (D47). */
+    struct cn_key version =
+        cn_key_version(chain->id, update->bucket, update->key, cn_version_id(value));
+    struct cn_key object = cn_key_object(chain->id, update->bucket, update->key);
+    return may_own(core, chain, &version, value) || may_own(core, chain, &object, value);
+}
+
+struct cn_update cn_drop_kept_of(const struct cn_object_key *key)
+{
+    return (struct cn_update){.kind = WIRE_ENTRY_DROP_KEPT,
+                              .bucket = key->bucket,
+                              .key = key->name,
+                              .drop_kept = {.id = key->id, .ended = key->ended}};
+}
+
+void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                        struct kv_batch *batch)
+{
+    const struct cn_update *update = &entry->update;
+    const struct cn_drop_kept_body *drop = &update->drop_kept;
+    struct cn_key current = origin_is_none(drop->id)
+                                ? cn_key_object(chain->id, update->bucket, update->key)
+                                : cn_key_version(chain->id, update->bucket, update->key, drop->id);
+    struct cn_key key = cn_key_kept(cn_key_slice(&current), drop->ended);
+    if (!cn_content_has(chain, CN_FAMILY_OBJECTS, cn_key_slice(&key)))
+        return;
+    struct cn_object_state kept;
+    enum err err = read_kept(core, &key, &kept);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    kv_batch_delete(batch, CN_FAMILY_OBJECTS, cn_key_slice(&key));
+    if (!kept.exists) /* a joiner got the range without it (R25) */
+        return;
+    struct cn_row_facts facts = cn_facts_of(&kept);
+    cn_content_row(core, chain, CN_FAMILY_OBJECTS, &key, &facts, false);
+    if ((kept.kind & CN_VERSION_SHOWN) == 0 || PLANTED(R92_SHARED_CHUNKS_RELEASED))
+        cn_release_value(core, update, &kept, batch);
+    cn_object_state_release(&kept);
+}

@@ -1,0 +1,37 @@
+/* Kept records (R89): what the entry that ends a record leaves behind for snapshots, and the entry
+ * that deletes it again (R92).
+ *
+ * A kept record has the form of the record that it was. It has CN_VERSION_SHOWN unless it is the
+ * last record of its value. So each upload still has exactly one owner (chunks/references.h). */
+#ifndef CATENA_CHAINNODE_CORE_OBJECTS_KEPT_H
+#define CATENA_CHAINNODE_CORE_OBJECTS_KEPT_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* `update` is being applied, and ends the record `before` of `key`. `is_last`: no other record
+ * continues its value. True: the record is kept, and its chunks must not be released. */
+bool cn_keep(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
+             const struct cn_key *key, struct cn_object_state *before, bool is_last,
+             struct kv_batch *batch);
+
+/* At a joiner whose record is newer than `update` (R25): whether a kept record owns the chunks of
+ * the update's value, or may do so once it has arrived. */
+bool cn_kept_may_own(struct cn_core *core, const struct cn_chain *chain,
+                     const struct cn_update *update, const struct cn_object_state *value);
+
+/* The update that deletes the kept record with this key. It points into `key`. */
+struct cn_update cn_drop_kept_of(const struct cn_object_key *key);
+void cn_apply_drop_kept(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                        struct kv_batch *batch);
+
+/* A kept record is read from the store when it is deleted, so the batch that wrote it has to be
+ * stored first. */
+static inline bool cn_drop_kept_must_wait(const struct cn_chain *chain,
+                                          const struct cn_update *update)
+{
+    return update->kind == WIRE_ENTRY_DROP_KEPT &&
+           update->drop_kept.ended.lsn > chain->settled.lsn &&
+           chain->apply_emitted > chain->settled.lsn && !PLANTED(R92_DROPPED_BEFORE_STORED);
+}
+
+#endif

@@ -1,0 +1,32 @@
+/* What a snapshot shows of one key (R90). Everything comes from the store: the entries before the
+ * cut are settled, and a later one moves a record to the kept ones in a single batch. */
+#ifndef CATENA_CHAINNODE_CORE_READ_SNAPSHOT_READ_H
+#define CATENA_CHAINNODE_CORE_READ_SNAPSHOT_READ_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* A snapshot in one chain. */
+struct cn_snapshot_place {
+    struct origin cut;
+    uint64_t broken_epoch; /* not 0: the chain was then restarted from an incomplete replica */
+};
+
+/* Errors are for the client, and cn_snapshot_error_text explains them. */
+enum err cn_snapshot_find(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                          uint64_t snapshot, uint64_t map_version,
+                          struct cn_snapshot_place *ret_place);
+/* NULL: the error's usual text will do. */
+const char *cn_snapshot_error_text(enum err err);
+
+/* The object or version that `get` asks for, and the key of its record. If the value is wanted and
+ * corrupt, the state lacks it. Errors are those of the store, or ERR_NOT_FOUND if a restart may
+ * have lost the answer. Release the state in any case. */
+enum err cn_snapshot_get(struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_get *get, const struct cn_snapshot_place *place,
+                         struct cn_object_state *ret_state, struct cn_key *ret_key);
+
+/* After a listing of a whole snapshot: ERR_CORRUPT if a chain has fewer records than it has counted
+ * (R46). Chains with too many records for one step are left to the scrub. */
+enum err cn_snapshot_check_counts(struct cn_core *core, const struct wire_list *list);
+
+#endif

@@ -1,0 +1,216 @@
+#include "chainnode/core/replica/snapshot_catalog.h"
+
+#include "chainnode/core/format/stored_snapshot.h"
+#include "chainnode/core/replica/stored_map.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/map.h"
+
+struct snapshot {
+    struct wire_map_snapshot info; /* its name points to `name` */
+    uint8_t name[BOUND_SNAPSHOT_NAME_BYTES];
+    bool is_listed; /* by the installed map; otherwise it is left from an earlier one */
+};
+
+static bool is_in_gap(const struct cn_snapshots *catalog, uint64_t id)
+{
+    for (uint32_t i = 0; i < catalog->gaps_count; i++)
+        if (id > catalog->gaps[i].after && id < catalog->gaps[i].before)
+            return !PLANTED(R91_UNKNOWN_IS_DELETED);
+    return false;
+}
+
+/* ---- the catalog in memory ---- */
+
+static void forget(struct cn_snapshots *catalog, uint64_t id)
+{
+    struct snapshot *snapshot = map_remove(&catalog->by_id, id);
+    if (snapshot == NULL)
+        return;
+    if (snapshot->info.state == WIRE_SNAPSHOT_READY) {
+        uint32_t *count = map_get(&catalog->buckets, snapshot->info.bucket);
+        if (--*count == 0)
+            mem_free(map_remove(&catalog->buckets, snapshot->info.bucket));
+    }
+    catalog->unknown_count -= snapshot->is_listed ? 0 : 1;
+    mem_free(snapshot);
+}
+
+static void remember(struct cn_snapshots *catalog, const struct wire_map_snapshot *info,
+                     bool is_listed)
+{
+    forget(catalog, info->id);
+    struct snapshot *snapshot = mem_alloc(sizeof *snapshot);
+    *snapshot = (struct snapshot){.info = *info, .is_listed = is_listed};
+    PRE(info->name.length <= sizeof snapshot->name);
+    if (info->name.length > 0)
+        memcpy(snapshot->name, info->name.data, info->name.length);
+    snapshot->info.name.data = snapshot->name;
+    (void)map_put(&catalog->by_id, info->id, snapshot);
+    catalog->unknown_count += is_listed ? 0 : 1;
+    if (info->state != WIRE_SNAPSHOT_READY)
+        return;
+    uint32_t *count = map_get(&catalog->buckets, info->bucket);
+    if (count == NULL) {
+        count = mem_calloc(1, sizeof *count);
+        (void)map_put(&catalog->buckets, info->bucket, count);
+    }
+    ++*count;
+}
+
+static void free_values(struct map *map)
+{
+    size_t cursor = 0;
+    void *value;
+    while ((value = map_next(map, &cursor, NULL)) != NULL)
+        mem_free(value);
+    map_release(map);
+}
+
+void cn_catalog_free(struct cn_core *core)
+{
+    free_values(&core->snapshots.by_id);
+    free_values(&core->snapshots.buckets);
+}
+
+void cn_catalog_load(struct cn_core *core)
+{
+    struct cn_snapshots *catalog = &core->snapshots;
+    struct cn_key from = cn_key_stored_snapshot(0);
+    struct cn_key to = cn_key_stored_snapshot(UINT64_MAX);
+    struct kv_scan records =
+        kv_scan_begin(&core->kv, CN_FAMILY_META, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&records)) {
+        struct wire_map_snapshot info;
+        catalog->is_stored = true;
+        if (cn_stored_snapshot_decode(records.key, records.value, &info))
+            remember(catalog, &info, false);
+    }
+    if (kv_scan_end(&records) != ERR_OK)
+        catalog->is_stored = true;
+}
+
+/* ---- a new map ---- */
+
+/* The masters answer their client only when the change is on the nodes' disks. */
+static struct kv_batch *batch_for(struct cn_core *core, const struct wire_config *config)
+{
+    core->snapshots.is_stored = true;
+    core->snapshots.changed_version = config->version;
+    core->is_map_wanted = true;
+    return cn_stored_map_batch(core);
+}
+
+/* A complete map replaces everything but the snapshots that its masters cannot know (R91). */
+static void start_over(struct cn_core *core, const struct wire_config *first)
+{
+    struct cn_snapshots *catalog = &core->snapshots;
+    catalog->deletions++;
+    if (!catalog->is_stored && first->snapshot_gaps_count == 0)
+        return;
+    struct kv_batch *batch = batch_for(core, first);
+    cn_stored_snapshots_delete(batch);
+    PRE(first->snapshot_gaps_count <= ARRAY_COUNT(catalog->gaps));
+    catalog->gaps_count = first->snapshot_gaps_count;
+    for (uint32_t i = 0; i < catalog->gaps_count; i++) {
+        catalog->gaps[i] = first->snapshot_gaps[i];
+        cn_stored_gap_put(batch, &catalog->gaps[i]);
+    }
+    struct map before = catalog->by_id;
+    map_init(&catalog->by_id);
+    free_values(&catalog->buckets);
+    catalog->unknown_count = 0;
+    size_t cursor = 0;
+    const struct snapshot *snapshot;
+    while ((snapshot = map_next(&before, &cursor, NULL)) != NULL) {
+        if (snapshot->info.state != WIRE_SNAPSHOT_READY || !is_in_gap(catalog, snapshot->info.id))
+            continue;
+        remember(catalog, &snapshot->info, false);
+        cn_stored_snapshot_put(batch, &snapshot->info);
+    }
+    free_values(&before);
+}
+
+static void install_page(struct cn_core *core, const struct wire_config *page)
+{
+    struct cn_snapshots *catalog = &core->snapshots;
+    for (uint32_t i = 0; i < page->snapshots_count; i++) {
+        const struct wire_map_snapshot *info = &page->snapshots[i];
+        bool is_gone = info->state == WIRE_SNAPSHOT_GONE;
+        catalog->deletions += is_gone ? 1 : 0;
+        if (is_gone && !is_in_gap(catalog, info->id)) { /* its absence says the same */
+            struct cn_key key = cn_key_stored_snapshot(info->id);
+            forget(catalog, info->id);
+            kv_batch_delete(batch_for(core, page), CN_FAMILY_META, cn_key_slice(&key));
+        } else {
+            remember(catalog, info, true);
+            cn_stored_snapshot_put(batch_for(core, page), info);
+        }
+    }
+}
+
+static void find_holds(struct cn_snapshots *catalog)
+{
+    size_t cursor = 0;
+    const struct snapshot *snapshot;
+    catalog->holds_count = 0;
+    while (catalog->holds_count < ARRAY_COUNT(catalog->holds) &&
+           (snapshot = map_next(&catalog->by_id, &cursor, NULL)) != NULL)
+        if (snapshot->info.state == WIRE_SNAPSHOT_HOLDING)
+            catalog->holds[catalog->holds_count++] =
+                (struct cn_hold){.snapshot = snapshot->info.id, .bucket = snapshot->info.bucket};
+}
+
+void cn_catalog_install(struct cn_core *core, const struct wire_config *last)
+{
+    struct cn_snapshots *catalog = &core->snapshots;
+    if (last->from_version == 0)
+        start_over(core, core->pages_count > 0 ? &core->pages[0].u.config : last);
+    for (uint32_t i = 0; i < core->pages_count; i++)
+        install_page(core, &core->pages[i].u.config);
+    install_page(core, last);
+    /* Any map resets the reports of cuts: it may make this node the head of another chain. */
+    if (catalog->changed_version == last->version || catalog->holds_count > 0)
+        find_holds(catalog);
+}
+
+void cn_catalog_report(struct cn_core *core, struct wire_heartbeat *beat)
+{
+    if (core->snapshots.unknown_count == 0 || core->map_version == 0)
+        return;
+    struct wire_map_snapshot *offers =
+        cn_arena_alloc(core, WIRE_SNAPSHOTS_OFFERED_MAX * sizeof *offers);
+    size_t cursor = 0;
+    const struct snapshot *snapshot;
+    while (beat->unknown_snapshots_count < WIRE_SNAPSHOTS_OFFERED_MAX &&
+           (snapshot = map_next(&core->snapshots.by_id, &cursor, NULL)) != NULL)
+        if (!snapshot->is_listed && cn_bucket(core, snapshot->info.bucket) != NULL)
+            offers[beat->unknown_snapshots_count++] = snapshot->info;
+    beat->unknown_snapshots = offers;
+}
+
+/* ---- questions ---- */
+
+enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t id,
+                           uint64_t map_version)
+{
+    const struct snapshot *snapshot = map_get(&core->snapshots.by_id, id);
+    if (snapshot == NULL)
+        return core->map_version < id || core->map_version < map_version ? ERR_NOT_READY
+                                                                         : ERR_NO_BUCKET;
+    if (snapshot->info.bucket != bucket || snapshot->info.state == WIRE_SNAPSHOT_GONE)
+        return ERR_NO_BUCKET;
+    return snapshot->info.state == WIRE_SNAPSHOT_READY ? ERR_OK : ERR_NOT_READY;
+}
+
+bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)
+{
+    const struct snapshot *snapshot = map_get(&core->snapshots.by_id, id);
+    if (snapshot != NULL)
+        return snapshot->info.state == WIRE_SNAPSHOT_GONE;
+    return id <= core->map_version && !is_in_gap(&core->snapshots, id);
+}
+
+bool cn_bucket_has_snapshots(const struct cn_core *core, uint64_t bucket)
+{
+    return map_get(&core->snapshots.buckets, bucket) != NULL;
+}

@@ -1,0 +1,238 @@
+#include "chainnode/core/snapshot/collect.h"
+
+#include "base/features.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/objects/cuts.h"
+#include "chainnode/core/objects/kept.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/replica/snapshot_catalog.h"
+#include "chainnode/core/snapshot/cut.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/write/admission.h"
+
+/* Work is counted in records read. A node reads up to 100,000 a second, or deletes 11,000. */
+enum { ROUND_WORK = 1024, DROP_WORK = 8, SCAN_WORK = 32, PAUSE_US = 10000, REST_US = 100000 };
+
+struct round {
+    struct cn_core *core;
+    struct cn_chain *chain; /* whose turn it is */
+    struct cn_collection *pass;
+    unsigned work;
+};
+
+static struct cn_key start_of(const struct cn_chain *chain, uint64_t range)
+{
+    return cn_key_object(chain->id, range, slice_of(NULL, 0));
+}
+
+static bool may_work(const struct round *round)
+{
+    return round->work < ROUND_WORK && round->pass->is_running &&
+           round->chain->settled.lsn >= round->pass->wait_lsn &&
+           cn_may_change_cuts(round->core, round->chain);
+}
+
+static void end_bucket(struct cn_collection *pass)
+{
+    pass->bucket++;
+    pass->cursor.length = 0;
+}
+
+/* ---- the kept records of one bucket ---- */
+
+static enum err visit(struct round *round, const struct cn_cut_list *list,
+                      const struct kv_scan *records)
+{
+    struct cn_object_key key;
+    struct cn_object_state kept;
+    if (!cn_object_key_decode(records->key, &key) ||
+        !cn_object_state_of_row(buf_copy(records->value), &kept))
+        return ERR_CORRUPT;
+    bool is_last = (kept.kind & CN_VERSION_SHOWN) == 0 && !PLANTED(R92_OWNER_DROPPED_EARLY);
+    bool is_needed = cn_cut_list_has_between(list, cn_needed_from(&kept, is_last), key.ended);
+    cn_object_state_release(&kept);
+    round->work++;
+    /* split/foreign.c deletes those of keys that the chain has given away. */
+    if (is_needed || !cn_has_key(round->core, round->chain, key.bucket, key.name))
+        return ERR_OK;
+    struct cn_admission drop = {.update = cn_drop_kept_of(&key)};
+    cn_admit(round->core, round->chain, &drop);
+    round->work += DROP_WORK;
+    return ERR_OK;
+}
+
+/* ERR_BUSY: it goes on at the cursor in another round. */
+static enum err walk(struct round *round, const struct cn_cut_list *list)
+{
+    struct cn_collection *pass = round->pass;
+    struct cn_key from = pass->cursor;
+    struct cn_key to = start_of(round->chain, cn_kept_bucket(pass->bucket) + 1);
+    struct kv_scan records =
+        kv_scan_heads(&round->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&records)) {
+        if (records.key.length > sizeof pass->cursor.bytes) {
+            records.err = ERR_CORRUPT;
+            break;
+        }
+        memcpy(pass->cursor.bytes, records.key.data, records.key.length);
+        pass->cursor.length = records.key.length;
+        records.err = may_work(round) ? visit(round, list, &records) : ERR_BUSY;
+    }
+    return kv_scan_end(&records);
+}
+
+static void continue_bucket(struct round *round, struct cn_cut_list *list)
+{
+    enum err err = walk(round, list);
+    if (err == ERR_BUSY)
+        return;
+    if (err != ERR_OK) {
+        cn_unreadable(round->core, round->chain, true, err);
+        return;
+    }
+    if (list->has_garbage) {
+        list->has_garbage = false;
+        cn_cuts_order(round->core, round->chain, round->pass->bucket, list);
+    }
+    end_bucket(round->pass);
+}
+
+static void begin_bucket(struct round *round, struct cn_cut_list *list)
+{
+    struct cn_collection *pass = round->pass;
+    uint32_t left = 0;
+    for (uint32_t i = 0; i < list->count; i++)
+        if (!cn_snapshot_is_deleted(round->core, list->cuts[i].snapshot))
+            list->cuts[left++] = list->cuts[i];
+    round->work += list->count / SCAN_WORK;
+    if (left < list->count) {
+        list->count = left;
+        list->has_garbage = !PLANTED(R92_GARBAGE_NOT_FLAGGED);
+        cn_cuts_order(round->core, round->chain, pass->bucket, list);
+    } else if (!list->has_garbage &&
+               (left > 0 || cn_bucket_has_snapshots(round->core, pass->bucket))) {
+        end_bucket(pass);
+        return;
+    }
+    pass->cursor = start_of(round->chain, cn_kept_bucket(pass->bucket));
+    pass->wait_lsn = round->chain->applied.lsn; /* earlier entries still keep for those cuts */
+}
+
+/* ---- the buckets of one chain ---- */
+
+/* Lowers *next to the first bucket, from that of the pass on, with a record in `space`. */
+static enum err find_bucket(const struct round *round, uint64_t space, uint64_t *next)
+{
+    struct cn_key from = start_of(round->chain, space | round->pass->bucket);
+    struct cn_key to = start_of(round->chain, space | *next);
+    struct kv_scan records =
+        kv_scan_heads(&round->core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    struct cn_object_key key;
+    if (kv_scan_next(&records)) {
+        if (cn_object_key_decode(records.key, &key))
+            *next = cn_without_space(key.bucket);
+        else
+            records.err = ERR_CORRUPT;
+    }
+    return kv_scan_end(&records);
+}
+
+/* Kept records without a list are left if an operator has given up a lost list (R64). */
+static bool next_bucket(struct round *round)
+{
+    const uint64_t none = ((uint64_t)1 << CN_SPACE_SHIFT) - 1;
+    uint64_t next = none;
+    enum err err = find_bucket(round, cn_in_space(CN_SPACE_CUTS, 0), &next);
+    if (err == ERR_OK && next > round->pass->bucket)
+        err = find_bucket(round, cn_kept_bucket(0), &next);
+    if (err != ERR_OK) {
+        cn_unreadable(round->core, round->chain, true, err);
+        return false;
+    }
+    round->pass->bucket = next;
+    round->pass->is_running = next != none;
+    return round->pass->is_running;
+}
+
+static void take_step(struct round *round)
+{
+    bool is_in_bucket = round->pass->cursor.length > 0;
+    round->work += SCAN_WORK;
+    if (!is_in_bucket && !next_bucket(round))
+        return;
+    struct cn_cut_list list;
+    enum err err = cn_cuts_read(round->core, round->chain, round->pass->bucket, &list);
+    if (err != ERR_OK)
+        cn_unreadable(round->core, round->chain, true, err);
+    else if (is_in_bucket)
+        continue_bucket(round, &list);
+    else
+        begin_bucket(round, &list);
+    cn_cut_list_release(&list);
+}
+
+/* A pass first waits for all earlier entries, so that no record is dropped twice. */
+static void take_turn(struct round *round, struct cn_chain *chain)
+{
+    if (chain->snapshots.collection == NULL)
+        chain->snapshots.collection = mem_calloc(1, sizeof *chain->snapshots.collection);
+    round->chain = chain;
+    round->pass = chain->snapshots.collection;
+    if (!round->pass->is_running)
+        *round->pass = (struct cn_collection){.deletions = round->core->snapshots.deletions,
+                                              .is_running = true,
+                                              .wait_lsn = chain->applied.lsn};
+    while (may_work(round))
+        take_step(round);
+    round->work += SCAN_WORK;
+}
+
+/* ---- the chains of this node ---- */
+
+static bool has_work(const struct cn_core *core, const struct cn_chain *chain)
+{
+    const struct cn_collection *pass = chain->snapshots.collection;
+    if (!cn_may_change_cuts(core, chain))
+        return false;
+    if (pass != NULL && pass->is_running)
+        return chain->settled.lsn >= pass->wait_lsn;
+    return pass == NULL || pass->deletions != core->snapshots.deletions;
+}
+
+/* Chains take turns in the order of their numbers. */
+static struct cn_chain *next_chain(const struct cn_core *core)
+{
+    uint32_t first = core->snapshots.collect_chain + 1;
+    struct cn_chain *next = NULL;
+    LIST_FOREACH (node, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
+        if ((next == NULL || chain->id - first < next->id - first) && has_work(core, chain))
+            next = chain;
+    }
+    return next;
+}
+
+void cn_collect_tick(struct cn_core *core)
+{
+    struct cn_snapshots *snapshots = &core->snapshots;
+    if (core->now_us < snapshots->collect_us || core->features < FEATURES_SNAPSHOTS)
+        return;
+    struct round round = {.core = core};
+    struct cn_chain *chain;
+    snapshots->is_collecting = false;
+    while (round.work < ROUND_WORK && (chain = next_chain(core)) != NULL) {
+        snapshots->collect_chain = chain->id;
+        take_turn(&round, chain);
+        if (round.pass->is_running || round.work >= ROUND_WORK)
+            snapshots->is_collecting = true;
+    }
+    snapshots->collect_us = core->now_us + (snapshots->is_collecting ? PAUSE_US : REST_US);
+}
+
+/* An idle collector wakes nobody: the ticks for heartbeats are frequent enough. */
+uint64_t cn_collect_due_us(const struct cn_core *core)
+{
+    return core->snapshots.is_collecting ? core->snapshots.collect_us : UINT64_MAX;
+}

@@ -1,0 +1,198 @@
+/* What snapshots show and keep, what that costs, and how their space returns (R89, R90, R92). */
+#include "tests/scenario/snapshot/snapshots.h"
+#include "wire/version_id.h"
+
+static size_t chunks(void)
+{
+    return world_rows(world, 2, CN_FAMILY_CHUNKS, 0);
+}
+
+static uint64_t kept_bytes(void)
+{
+    uint64_t request = send_list((struct wire_list){.want_usage = true});
+    return expect_reply(request, WIRE_LISTED)->u.listed.kept_bytes;
+}
+
+START_TEST(each_snapshot_shows_its_own_state)
+{
+    put("a", "1");
+    put_chunked("b", "1");
+    put("same", "1");
+    uint64_t first = take_snapshot();
+    put("a", "unseen");
+    put("a", "2");
+    expect(world_delete(world, 0, "b"), ERR_OK);
+    put("c", "2");
+    uint64_t second = take_snapshot();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    put("b", "3");
+    world_advance(world, 3000000);
+    ck_assert_str_eq(show(first), "a=1 b=1 same=1");
+    ck_assert_str_eq(show(second), "a=2 c=2 same=1");
+    assert_refused(world, send_get("b", (struct wire_get){.snapshot = second}), ERR_NO_KEY);
+    assert_refused(world, send_get("c", (struct wire_get){.snapshot = first}), ERR_NO_KEY);
+    ck_assert_uint_eq(kept_bytes(), 3);
+
+    delete_snapshot(first);
+    assert_refused(world, send_list((struct wire_list){.snapshot = first}), ERR_NO_BUCKET);
+    ck_assert_str_eq(show(second), "a=2 c=2 same=1");
+    ck_assert(kept_bytes() == 1 && chunks() == 0);
+    delete_snapshot(second);
+    ck_assert_uint_eq(world_rows(world, 2, CN_FAMILY_OBJECTS, 0), 3);
+    assert_whole();
+}
+END_TEST
+
+START_TEST(shared_chunks_stay_as_long_as_any_snapshot_shows_them)
+{
+    uint64_t empty = take_snapshot();
+    put_chunked("log", "a");
+    uint64_t first = take_snapshot();
+    expect(send_chunked("log", "b", (struct wire_put){.step = WIRE_PUT_APPEND}), ERR_OK);
+    uint64_t second = take_snapshot();
+    expect(world_restamp(world, 0, "log", "meta", false), ERR_OK);
+    ck_assert_uint_eq(kept_bytes(), 0);
+    expect(world_delete(world, 0, "log"), ERR_OK);
+    world_advance(world, 3000000);
+    ck_assert_str_eq(show(second), "log=ab");
+    ck_assert_uint_eq(kept_bytes(), 2);
+    delete_snapshot(second);
+    ck_assert_str_eq(show(first), "log=a");
+    delete_snapshot(first);
+    ck_assert(count_kept(2) == 0 && chunks() == 0);
+    ck_assert_str_eq(show(empty), "");
+}
+END_TEST
+
+START_TEST(versions_that_are_deleted_by_id_stay_in_the_snapshot)
+{
+    char key[BOUND_KEY_BYTES + 1] = {0};
+    memset(key, 'k', BOUND_KEY_BYTES);
+    put_chunked(key, "0");
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    struct origin ids[] = {WIRE_ID_NULL,
+                           expect(send_chunked(key, "1", (struct wire_put){0}), ERR_OK)};
+    uint64_t id = take_snapshot();
+    for (size_t i = 0; i < ARRAY_COUNT(ids); i++)
+        expect(send_delete(key,
+                           (struct wire_delete){.condition = WIRE_CONDITION_THAT, .match = ids[i]}),
+               ERR_OK);
+    world_advance(world, 3000000);
+    ck_assert_str_eq(show_by((struct wire_list){.versions = true}), "");
+    ck_assert_str_eq(show_by((struct wire_list){.versions = true, .snapshot = id, .limit = 1}),
+                     "kkkkkkkkkkkkkkkk=1 kkkkkkkkkkkkkkkk=0");
+    begin_to_join();
+    end_joining();
+    delete_snapshot(id);
+    ck_assert(world_rows(world, 3, CN_FAMILY_OBJECTS, 0) == 0 && chunks() == 0);
+}
+END_TEST
+
+static uint64_t reads(void)
+{
+    const struct kv_memory *store = world->nodes[2].store;
+    return kv_memory_gets(store) + kv_memory_scans(store) + kv_memory_seeks(store);
+}
+
+START_TEST(a_read_costs_a_few_look_ups_with_a_hundred_snapshots)
+{
+    uint64_t ids[100];
+    char value[8];
+    for (unsigned i = 0; i < ARRAY_COUNT(ids); i++) {
+        put("a", text_format(value, sizeof value, "%u", i));
+        ids[i] = take_snapshot();
+    }
+    for (unsigned i = 0; i < ARRAY_COUNT(ids); i++) {
+        uint64_t before = reads();
+        uint64_t request = send_get("a", (struct wire_get){.snapshot = ids[i]});
+        assert_value(world, request, text_format(value, sizeof value, "%u", i));
+        ck_assert_uint_le(reads() - before, 4);
+    }
+    uint64_t before = reads();
+    assert_value(world, world_get(world, 0, "a"), "99");
+    ck_assert_uint_eq(reads() - before, 1);
+}
+END_TEST
+
+static void put_many(const char *prefix, unsigned count)
+{
+    char key[32];
+    world->judged_every = 1000;
+    world->are_disks_broken = true; /* to save the scan after each run */
+    for (unsigned i = 0; i < count; i++) {
+        send_put(text_format(key, sizeof key, "%s%05u", prefix, i), slice_of_text("x"),
+                 (struct wire_put){.seq_floor = world->seq[0]});
+        if (i % 100 == 99)
+            world_run(world);
+    }
+    world_run(world);
+    world_forget_replies(world);
+}
+
+START_TEST(a_listing_passes_many_newer_keys_in_several_steps)
+{
+    reconfigure("1");
+    put("a", "1");
+    put("dir/z", "2");
+    put("z", "3");
+    uint64_t id = take_snapshot();
+    put_many("dir/", 9000);
+    struct wire_list list = {.snapshot = id, .prefix = slice_of_text("dir/")};
+    uint64_t request = world_list_by(world, 1, list);
+    world_flush(world);
+    assert_no_reply(world, request);
+    ck_assert_uint_eq(cn_core_deadline_us(world->nodes[1].core), world->now_us);
+    ck_assert_str_eq(show_by(list), "dir/z=2");
+    ck_assert_str_eq(show(id), "a=1 dir/z=2 z=3");
+    list = (struct wire_list){.snapshot = id, .delimiter = slice_of_text("/"), .limit = 1};
+    ck_assert_str_eq(show_by(list), "a=1 dir/ z=3");
+    list.versions = true;
+    ck_assert_str_eq(show_by(list), "a=1 dir/ z=3");
+}
+END_TEST
+
+START_TEST(a_new_head_finishes_a_collection)
+{
+    put_many("k", 500);
+    uint64_t id = take_snapshot();
+    put_many("k", 500);
+    take_snapshot();
+    unlist_snapshot(id);
+    for (unsigned i = 0; i < 100 && count_kept(2) == 500; i++)
+        world_advance(world, 5000);
+    ck_assert(count_kept(2) > 0 && count_kept(2) < 500);
+    world_crash(world, 1, 0);
+    reconfigure("2");
+    world_advance(world, 500000);
+    ck_assert_uint_eq(count_kept(2), 0);
+    world->are_disks_broken = false;
+    assert_whole();
+}
+END_TEST
+
+START_TEST(a_full_disk_takes_snapshots_and_gets_their_space_back)
+{
+    put_chunked("a", "1");
+    world_event(world, 1, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
+    uint64_t id = take_snapshot();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    ck_assert_str_eq(show(id), "a=1");
+    delete_snapshot(id);
+    ck_assert_uint_eq(chunks(), 0);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        each_snapshot_shows_its_own_state,
+        shared_chunks_stay_as_long_as_any_snapshot_shows_them,
+        versions_that_are_deleted_by_id_stay_in_the_snapshot,
+        a_read_costs_a_few_look_ups_with_a_hundred_snapshots,
+        a_listing_passes_many_newer_keys_in_several_steps,
+        a_new_head_finishes_a_collection,
+        a_full_disk_takes_snapshots_and_gets_their_space_back,
+    };
+    return fixture_run("chain_snapshot_data", tests, ARRAY_COUNT(tests), snapshots_set_up);
+}

@@ -1,0 +1,180 @@
+/* Snapshots under resyncs, slow disks, corruption and restarts by an operator (R89, R90, R92). */
+#include "chainnode/core/format/cut_list.h"
+#include "chainnode/core/types/spaces.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
+#include "tests/scenario/snapshot/snapshots.h"
+
+/* The snapshot shows "a=1 b=1 c=1", and the first two are kept. */
+static uint64_t take_and_overwrite(void)
+{
+    put("a", "1");
+    put_chunked("b", "1");
+    put("c", "1");
+    uint64_t id = take_snapshot();
+    put("a", "2");
+    expect(world_delete(world, 0, "b"), ERR_OK);
+    return id;
+}
+
+static void scrub(uint32_t node)
+{
+    world_scrub(world, node, 0);
+    world_advance(world, 4000000);
+}
+
+START_TEST(a_joiner_gets_the_same_changes_as_entries_and_as_records)
+{
+    begin_to_join();
+    uint64_t id = take_and_overwrite();
+    put("b", "3");
+    put("d", "3");
+    take_snapshot();
+    expect(world_delete(world, 0, "d"), ERR_OK);
+    end_joining();
+    world_advance(world, 3000000);
+    ck_assert_str_eq(show(id), "a=1 b=1 c=1");
+    assert_whole();
+}
+END_TEST
+
+START_TEST(a_joiner_keeps_and_drops_a_record_that_its_source_no_longer_has)
+{
+    begin_to_join();
+    unlist_snapshot(take_and_overwrite());
+    world_advance(world, 300000);
+    ck_assert_uint_eq(count_kept(2), 0);
+    end_joining();
+}
+END_TEST
+
+START_TEST(a_tail_shows_a_snapshot_only_when_its_entries_are_stored)
+{
+    put("a", "1");
+    world->nodes[2].are_stores_late = world->nodes[2].are_stores_held = true;
+    world_put(world, 0, "a", "2");
+    uint64_t id = begin_snapshot();
+    for (unsigned i = 0; i < 10 && !is_cut(id); i++) {
+        world_complete_store(world, 2);
+        world_advance(world, 20000);
+    }
+    set_snapshot(id, WIRE_SNAPSHOT_READY);
+    assert_refused(world, send_get("a", (struct wire_get){.snapshot = id}), ERR_NOT_READY);
+    world->nodes[2].are_stores_held = false;
+    ck_assert_str_eq(show(id), "a=2");
+}
+END_TEST
+
+START_TEST(a_lost_kept_record_is_an_error_until_it_is_repaired)
+{
+    uint64_t id = take_and_overwrite();
+    world->are_disks_broken = true;
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    struct cn_key key = first_kept(1);
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    assert_refused(world, send_list((struct wire_list){.snapshot = id}), ERR_CORRUPT);
+    assert_refused(world, send_get("a", (struct wire_get){.snapshot = id}), ERR_CORRUPT);
+    world_restart(world, 2);
+    scrub(1);
+    ck_assert_str_eq(show(id), "a=1 b=1 c=1");
+}
+END_TEST
+
+START_TEST(a_value_that_is_corrupt_when_it_is_kept_is_repaired)
+{
+    char value[1000] = {0};
+    memset(value, 'v', sizeof value - 1);
+    put("a", value);
+    uint64_t id = take_snapshot();
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("a"));
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    put("a", "2");
+    assert_refused(world, send_get("a", (struct wire_get){.snapshot = id}), ERR_NOT_READY);
+    world_advance(world, 4000000);
+    assert_value(world, send_get("a", (struct wire_get){.snapshot = id}), value);
+}
+END_TEST
+
+START_TEST(a_scrub_repairs_a_chunk_that_only_a_snapshot_has)
+{
+    uint64_t id = take_and_overwrite();
+    uint64_t request = send_get("b", (struct wire_get){.snapshot = id});
+    struct cn_key key = cn_key_chunk(0, expect_reply(request, WIRE_OBJECT)->u.object.upload, 0);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_lose(world->nodes[2].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    scrub(2);
+    ck_assert_str_eq(show(id), "a=1 b=1 c=1");
+}
+END_TEST
+
+START_TEST(a_head_that_has_lost_its_cuts_has_everything_kept)
+{
+    uint64_t id = take_and_overwrite();
+    struct cn_key key =
+        cn_key_object(0, cn_in_space(CN_SPACE_CUTS, WORLD_BUCKET), slice_of_text(CN_CUT_LIST_NAME));
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    reconfigure("12");
+    put("c", "2");
+    ck_assert_str_eq(show(id), "a=1 b=1 c=1");
+}
+END_TEST
+
+static void restart_from_node_2(struct origin position)
+{
+    struct world_row *row = &world->rows[0];
+    world->tells_deaths = true;
+    world_crash(world, 1, SIZE_MAX);
+    row->restarts[row->restarts_count++] = (struct wire_restart){row->epoch + 1, position};
+    reconfigure("2");
+}
+
+START_TEST(a_restart_loses_only_later_snapshots_and_their_objects_are_set_aside)
+{
+    put("old", "0");
+    uint64_t early = take_snapshot();
+    world_run(world);
+    reconfigure("1");
+    uint64_t late = take_and_overwrite();
+    restart_from_node_2(world_view(world, 2, 0).applied);
+    put("old", "3");
+    ck_assert_str_eq(show(early), "old=0");
+    assert_refused(world, send_list((struct wire_list){.snapshot = late}), ERR_CORRUPT);
+    assert_refused(world, send_get("b", (struct wire_get){.snapshot = late}), ERR_CORRUPT);
+    ck_assert_str_eq(show(take_snapshot()), "old=3");
+
+    world_restart(world, 1);
+    world_advance(world, 1000000);
+    struct wire_copy copy = aside_listed();
+    ck_assert_uint_eq(copy.objects, 4); /* two current values, and two kept ones */
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, copy.number), 1);
+}
+END_TEST
+
+START_TEST(after_a_restart_from_an_incomplete_replica_nothing_is_called_absent)
+{
+    uint64_t id = take_and_overwrite();
+    restart_from_node_2((struct origin){0});
+    assert_refused(world, send_list((struct wire_list){.snapshot = id}), ERR_CORRUPT);
+    assert_refused(world, send_get("d", (struct wire_get){.snapshot = id}), ERR_CORRUPT);
+    assert_value(world, send_get("a", (struct wire_get){.snapshot = id}), "1");
+    ck_assert_str_eq(show(take_snapshot()), "a=2 c=1");
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        a_joiner_gets_the_same_changes_as_entries_and_as_records,
+        a_joiner_keeps_and_drops_a_record_that_its_source_no_longer_has,
+        a_tail_shows_a_snapshot_only_when_its_entries_are_stored,
+        a_lost_kept_record_is_an_error_until_it_is_repaired,
+        a_value_that_is_corrupt_when_it_is_kept_is_repaired,
+        a_scrub_repairs_a_chunk_that_only_a_snapshot_has,
+        a_head_that_has_lost_its_cuts_has_everything_kept,
+        a_restart_loses_only_later_snapshots_and_their_objects_are_set_aside,
+        after_a_restart_from_an_incomplete_replica_nothing_is_called_absent,
+    };
+    return fixture_run("chain_snapshot_faults", tests, ARRAY_COUNT(tests), snapshots_set_up);
+}
