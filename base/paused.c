@@ -1,9 +1,8 @@
 #include "base/paused.h"
 
-#include "base/bytes.h"
 #include "base/sections.h"
 
-enum { NUMBERS = 256, POLICY_BYTES = 512 };
+enum { POLICY_BYTES = 512 };
 
 /* The numbers are those of enum gw_section. */
 static const struct {
@@ -14,46 +13,8 @@ static const struct {
     [PAUSED_POLICY] = {11, "policy"},
     [PAUSED_PUBLIC] = {1, "public"},
     [PAUSED_ACLS] = {8, "acls"},
+    [PAUSED_SCHEDULES] = {SECTION_SCHEDULES, "schedules"},
 };
-
-/* A document's sections by number; data is NULL for those that it lacks. */
-struct parts {
-    struct slice at[NUMBERS];
-};
-
-/* Bytes that are not a well-formed list have no sections. */
-static void split(struct slice document, struct parts *ret_parts)
-{
-    *ret_parts = (struct parts){0};
-    if (document.length == 0 || document.data[0] != SECTIONS_FORMAT)
-        return;
-    struct slice rest = slice_of(document.data + 1, document.length - 1);
-    struct slice bytes;
-    unsigned number = 0;
-    unsigned last = 0;
-    bool is_sorted = true;
-    while (is_sorted && section_next(&rest, &number, &bytes)) {
-        is_sorted = number > last;
-        ret_parts->at[number] = bytes;
-        last = number;
-    }
-    if (!is_sorted || rest.length > 0)
-        *ret_parts = (struct parts){0};
-}
-
-static void join(const struct parts *parts, struct text *out)
-{
-    static const uint8_t format = SECTIONS_FORMAT;
-    text_append_bytes(out, slice_of(&format, 1));
-    for (unsigned number = 1; number < NUMBERS; number++) {
-        if (parts->at[number].data == NULL)
-            continue;
-        uint8_t head[SECTION_HEAD_BYTES] = {(uint8_t)number};
-        bytes_put_u32(head + 1, (uint32_t)parts->at[number].length);
-        text_append_bytes(out, slice_of(head, sizeof head));
-        text_append_bytes(out, parts->at[number]);
-    }
-}
 
 /* What is in force while a section is paused; data is NULL for nothing. */
 static struct slice stand_in(const char *bucket, unsigned kind, char room[POLICY_BYTES])
@@ -68,7 +29,7 @@ static struct slice stand_in(const char *bucket, unsigned kind, char room[POLICY
                     bucket, bucket));
 }
 
-static bool has_stand_in(const struct parts *parts, const char *bucket, unsigned kind)
+static bool has_stand_in(const struct sections *parts, const char *bucket, unsigned kind)
 {
     char room[POLICY_BYTES];
     struct slice expected = stand_in(bucket, kind, room);
@@ -83,9 +44,9 @@ const char *paused_name(enum paused_kind kind)
 
 unsigned paused_kinds(struct slice document)
 {
-    struct parts parts;
+    struct sections parts;
     unsigned kinds = 0;
-    split(document, &parts);
+    (void)sections_split(document, &parts);
     for (unsigned kind = 0; kind < PAUSED_KINDS; kind++)
         if (parts.at[sections[kind].number + PAUSED_OFFSET].data != NULL)
             kinds |= 1u << kind;
@@ -94,24 +55,24 @@ unsigned paused_kinds(struct slice document)
 
 struct slice paused_section(struct slice document, enum paused_kind kind)
 {
-    struct parts parts;
-    split(document, &parts);
+    struct sections parts;
+    (void)sections_split(document, &parts);
     return parts.at[sections[kind].number + PAUSED_OFFSET];
 }
 
 bool paused_is_replaced(struct slice document, const char *bucket, enum paused_kind kind)
 {
-    struct parts parts;
-    split(document, &parts);
+    struct sections parts;
+    (void)sections_split(document, &parts);
     return !has_stand_in(&parts, bucket, kind);
 }
 
 bool paused_begin(struct slice document, const char *bucket, unsigned kinds, struct text *out)
 {
     char room[POLICY_BYTES];
-    struct parts parts;
+    struct sections parts;
     bool is_changed = false;
-    split(document, &parts);
+    (void)sections_split(document, &parts);
     for (unsigned kind = 0; kind < PAUSED_KINDS; kind++) {
         unsigned number = sections[kind].number;
         /* A backup that was made during a pause has stand-ins already. */
@@ -123,16 +84,16 @@ bool paused_begin(struct slice document, const char *bucket, unsigned kinds, str
         is_changed = true;
     }
     if (is_changed)
-        join(&parts, out);
+        sections_join(&parts, out);
     return is_changed;
 }
 
 bool paused_end(struct slice document, const char *bucket, unsigned kinds, bool is_confirmed,
                 struct text *out)
 {
-    struct parts parts;
+    struct sections parts;
     bool is_changed = false;
-    split(document, &parts);
+    (void)sections_split(document, &parts);
     for (unsigned kind = 0; kind < PAUSED_KINDS; kind++) {
         unsigned number = sections[kind].number;
         struct slice *paused = &parts.at[number + PAUSED_OFFSET];
@@ -144,6 +105,6 @@ bool paused_end(struct slice document, const char *bucket, unsigned kinds, bool 
         is_changed = true;
     }
     if (is_changed)
-        join(&parts, out);
+        sections_join(&parts, out);
     return is_changed;
 }

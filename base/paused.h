@@ -16,11 +16,18 @@
 
 enum { PAUSED_OFFSET = 128 };
 
-enum paused_kind { PAUSED_LIFECYCLE, PAUSED_POLICY, PAUSED_PUBLIC, PAUSED_ACLS, PAUSED_KINDS };
+enum paused_kind {
+    PAUSED_LIFECYCLE,
+    PAUSED_POLICY,
+    PAUSED_PUBLIC,
+    PAUSED_ACLS,
+    PAUSED_SCHEDULES,
+    PAUSED_KINDS
+};
 /* Sets of kinds have the bit 1u << kind for each. */
 #define PAUSED_ALL ((1u << PAUSED_KINDS) - 1)
 
-/* "lifecycle", "policy", "public", "acls". */
+/* "lifecycle", "policy", "public", "acls", "schedules". */
 const char *paused_name(enum paused_kind kind);
 
 /* The set of kinds that are paused in the document; 0 also if it is not a list of sections. */

@@ -230,6 +230,15 @@
     X(R92_SHARED_CHUNKS_RELEASED, "R92", "chain", "a kept record releases chunks that it does not own") \
     X(R92_GARBAGE_NOT_FLAGGED, "R92", "chain", "a new head does not finish a collection") \
     X(R92_DROPPED_BEFORE_STORED, "R92", "chain", "a kept record is dropped in the batch that writes it") \
+    X(R93_RELEASED_EARLY, "R93", "master", "a hold ends when the first chain has its cut") \
+    X(R93_OLD_REPORT, "R93", "master", "a cut report from before the chain's configuration counts") \
+    X(R94_LOCKED_DELETED, "R94", "master", "a locked snapshot can be deleted") \
+    X(R94_LOCK_SHORTENED, "R94", "master", "a snapshot's lock can be shortened") \
+    X(R94_BUCKET_DELETED, "R94", "master", "a bucket with snapshots can be deleted") \
+    X(R95_LOCKED_EXPIRES, "R95", "master", "a schedule deletes a locked snapshot") \
+    X(R95_UNFINISHED_COUNTS, "R95", "master", "a snapshot that is still being taken displaces an older one") \
+    X(R96_ANSWERED_UNSTORED, "R96", "master", "a change of a snapshot is acknowledged before nodes have stored it") \
+    X(R96_LOCK_LOST, "R96", "master", "restored masters forget the locks of snapshots") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -1,7 +1,7 @@
 /* What is configured for a bucket is a list of sections (tools/shared/bucket_document.h): u8 1;
  * then for each, in the order of their numbers, u8 section, u32 length (big-endian), bytes.
  *
- * Here is what programs and masters share: how to walk over it, and the one section that masters
+ * Here is what programs and masters share: how to walk over it, and the sections that masters
  * read, too. */
 #ifndef CATENA_BASE_SECTIONS_H
 #define CATENA_BASE_SECTIONS_H
@@ -10,7 +10,19 @@
 
 #include "base/slice.h"
 
-enum { SECTIONS_FORMAT = 1, SECTION_HEAD_BYTES = 5, SECTION_OWNER = 5 };
+enum { SECTIONS_FORMAT = 1, SECTION_HEAD_BYTES = 5, SECTION_NUMBERS = 256 };
+enum { SECTION_OWNER = 5, SECTION_SCHEDULES = 40 };
+
+struct text;
+
+/* A document's sections by number; data is NULL for those that it lacks. */
+struct sections {
+    struct slice at[SECTION_NUMBERS];
+};
+
+/* False, and no sections, unless the document is empty or a well-formed list. */
+bool sections_split(struct slice document, struct sections *ret_sections);
+void sections_join(const struct sections *sections, struct text *out);
 
 /* The next section of what follows the format byte; false at the end, or where the bytes are no
  * document any more. */

@@ -46,6 +46,11 @@ struct slice snapshot_ref_bucket(struct slice text)
     return before(text, '@');
 }
 
+bool snapshot_is_named(struct slice text)
+{
+    return snapshot_ref_bucket(text).length < text.length;
+}
+
 bool snapshot_ref_parse(struct slice text, struct snapshot_ref *ret_ref)
 {
     *ret_ref = (struct snapshot_ref){.bucket = snapshot_ref_bucket(text)};

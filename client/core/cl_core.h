@@ -108,7 +108,7 @@ struct cl_submit {
     enum cl_op_kind kind;
     uint64_t op; /* the caller's number: not 0, not in use */
     uint64_t deadline_us;
-    struct slice bucket; /* name */
+    struct slice bucket; /* name; GET, STAT and LIST also take a snapshot (base/snapshot_name.h) */
     struct slice key;
     enum wire_condition condition;
     struct origin match;
@@ -214,6 +214,8 @@ struct cl_result {
     bool truncated;
     bool has_usage; /* LIST with want_usage: objects, and size is that of all their values */
     uint64_t objects;
+    uint64_t kept_objects; /* has_usage: what only snapshots still show */
+    uint64_t kept_bytes;
     uint8_t protection; /* GET, STAT: of the version; PROTECTED: what forbids the update */
     uint64_t retain_ms;
     uint64_t offset;                    /* APPEND: where the record begins; `size` is where it ends.

@@ -63,7 +63,7 @@ CATENA_API enum catena_status catena_snapshot_lock(struct catena_client *client,
                                                    const char *name, uint64_t until_ms);
 
 /* Copies a bucket argument to ret_pinned; "BUCKET@NAME" becomes catena_snapshot.pinned. A plain
- * bucket name costs no request. */
+ * or pinned name costs no request. */
 CATENA_API enum catena_status catena_snapshot_pin(struct catena_client *client, const char *bucket,
                                                   char ret_pinned[CATENA_SNAPSHOT_PINNED_SIZE]);
 

@@ -2,6 +2,7 @@
  * is sent in vain. */
 #include "client/io/rights.h"
 
+#include "base/snapshot_name.h"
 #include "base/tls/tls.h"
 #include "client/io/client.h"
 #include "client/io/status.h"
@@ -34,6 +35,9 @@ enum catena_status target_begin_put(struct catena_client *client, const char *bu
                                     const struct catena_op_options *options, bool may_block,
                                     struct target *ret_target)
 {
+    /* The core would refuse it too, but only after a stream has been written. */
+    if (bucket != NULL && strchr(bucket, '@') != NULL)
+        return fail_text(CATENA_INVALID, "put %s: " SNAPSHOT_READ_ONLY, bucket);
     enum catena_status status = check_granted(client, bucket, GRANT_WRITE);
     return status != CATENA_OK
                ? status

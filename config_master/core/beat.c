@@ -24,6 +24,7 @@
 #include "config_master/core/leader/rescue.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
+#include "config_master/core/snapshots/snapshots.h"
 #include "config_master/core/status/jobs.h"
 
 enum { SPACE_PERIOD_US = 10000000 };
@@ -134,12 +135,17 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
         return; /* a pulse: nobody would be there to use the lease */
     cm_quotas_order(core, beat, message);
     cm_op_bucket_delete_told(core, beat);
+    if (live->stored_map != beat->stored_map)
+        core->admin->heads_due = true;
+    live->stored_map = beat->stored_map;
     if ((!is_fenced || PLANTED(R28_LEASE_AFTER_DECISION)) &&
         cm_lease_grant(core, node, live, reply)) {
         reply->next_session = core->state->last_session + 1;
         cm_old_copies_order(core, beat, reply);
     }
-    cm_op_quota_heard(core); /* last: it emits, which invalidates `message` */
+    /* Last: these emit, which invalidates `message`. */
+    cm_op_quota_heard(core);
+    cm_snapshots_heard(core, beat);
 }
 
 void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat)

@@ -29,6 +29,9 @@
 #include "config_master/core/leader/split.h"
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/leader/swap.h"
+#include "config_master/core/snapshots/holds.h"
+#include "config_master/core/snapshots/scheduler.h"
+#include "config_master/core/snapshots/snapshots.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/status/certificates.h"
 #include "config_master/core/status/jobs.h"
@@ -92,6 +95,7 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     map_init(&core->lives);
     map_init(&core->conns);
     map_init(&core->stale_copies);
+    map_init(&core->scheduler.waiters);
     core->status = mem_calloc(1, sizeof *core->status);
     core->admin = cm_admin_new();
     cm_quotas_begin(core);
@@ -104,6 +108,7 @@ void cm_core_free(struct cm_core *core)
     if (core == NULL)
         return;
     cm_admin_free(core);
+    cm_snapshots_release(core);
     mem_free(core->status);
     cm_quotas_reset(core);
     cm_map_free(&core->lives);
@@ -362,6 +367,17 @@ static void on_features(void *context)
 static void on_bucket(void *context, uint64_t bucket)
 {
     cm_op_bucket_delete_note(context, bucket);
+    cm_scheduler_forget(context, bucket);
+}
+
+static void on_snapshot(void *context, const struct cm_bucket *bucket,
+                        const struct cm_snapshot *snapshot, enum cm_snapshot_change change)
+{
+    struct cm_core *core = context;
+    if (!core->is_leader)
+        return;
+    cm_snapshots_changed(core, bucket, snapshot, change);
+    core->admin->heads_due = true;
 }
 
 /* R50 */
@@ -387,6 +403,7 @@ static void on_apply(struct cm_core *core, const struct cm_event *event)
                                          .on_placement = on_placement,
                                          .on_bucket = on_bucket,
                                          .on_chains = on_chains,
+                                         .on_snapshot = on_snapshot,
                                          .context = core};
     uint64_t before = core->state->version;
     enum err err = cm_state_apply(core->state, event->index, buf_slice(event->data), &observer);
@@ -418,6 +435,7 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
     reset_chains(core);
     cm_replan_all(core);
     cm_op_bucket_delete_reset(core);
+    cm_snapshots_reset(core);
     cm_publish_again(core);
     TRACE(&core->options.trace, "restored index=%llu version=%llu",
           (unsigned long long)event->index, (unsigned long long)state->version);
@@ -444,6 +462,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
     cm_detector_reset(core);
     reset_chains(core);
     cm_op_bucket_delete_reset(core);
+    cm_snapshots_reset(core);
     cm_features_reset(core);
     cm_time_reset(core);
     cm_stop_reset(core);
@@ -508,6 +527,7 @@ static void on_tick(struct cm_core *core)
     cm_time_tick(core);
     cm_admin_tick(core);
     cm_op_bucket_delete_tick(core);
+    cm_snapshots_tick(core);
 }
 
 static void on_proposed(struct cm_core *core, const struct cm_event *event)
@@ -520,6 +540,7 @@ static void on_proposed(struct cm_core *core, const struct cm_event *event)
     cm_stop_proposed(core, event->id);
     cm_planner_proposed(core, event->id, event->err);
     cm_op_bucket_delete_proposed(core, event->id);
+    cm_holds_proposed(core, event->id);
 }
 
 static void dispatch(struct cm_core *core, const struct cm_event *event)
@@ -631,6 +652,7 @@ void cm_core_check(const struct cm_core *core)
     INVARIANT(ERGO(!core->is_leader, core->dirty_count == 0));
     INVARIANT(core->swap_count <= CM_SWAPS && core->swap_plan_next <= core->swap_plan_count);
     INVARIANT(core->watch_count <= CM_WATCHES && core->admin->request_count <= CM_REQUESTS);
+    INVARIANT(core->hold_count == (core->is_leader ? core->state->snapshots.hold_count : 0));
     uint32_t decided = 0;
     LIST_FOREACH (link, &core->state->decided_chains) {
         INVARIANT(CONTAINER_OF(link, struct cm_chain, decided_link)->has_decided);

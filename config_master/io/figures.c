@@ -5,6 +5,7 @@
 #include "base/features.h"
 #include "base/system/clock.h"
 #include "config_master/core/admin/op_backup.h"
+#include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/io/figures_internal.h"
 
@@ -69,6 +70,8 @@ static void begin_cluster(struct figures *figures)
     for (enum cm_job job = 0; job < CM_JOB_COUNT; job++)
         cluster->jobs[job] = *cm_job_summary(core, job);
     cluster->scrubs_overdue = cm_scrubs_overdue(core);
+    cluster->snapshots = state->snapshots.live_count - state->snapshots.hold_count;
+    cluster->snapshots_overdue = cm_scheduler_overdue(core);
     for (uint32_t i = 0; i < state->node_count; i++)
         cluster->nodes[i] = (struct figures_node){
             .id = state->nodes[i]->id,

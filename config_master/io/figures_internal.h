@@ -52,6 +52,8 @@ struct figures_cluster {
     uint32_t keys;
     struct cm_job_summary jobs[CM_JOB_COUNT];
     uint32_t scrubs_overdue;
+    uint32_t snapshots;
+    uint32_t snapshots_overdue;
 };
 
 /* Everything that the loop knows, at one moment. */

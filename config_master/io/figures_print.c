@@ -156,6 +156,10 @@ static void print_cluster(const struct figures_copy *copy, struct text *out)
     metrics_one(out, "catena_cluster_copies_running", "gauge", chains->copies,
                 "Resyncs in progress.");
     metrics_one(out, "catena_cluster_buckets", "gauge", copy->cluster.buckets, "Buckets.");
+    metrics_one(out, "catena_cluster_snapshots", "gauge", copy->cluster.snapshots,
+                "Snapshots of buckets.");
+    metrics_one(out, "catena_cluster_snapshots_overdue", "gauge", copy->cluster.snapshots_overdue,
+                "Buckets with a scheduled snapshot that is more than a minute late.");
     metrics_one(out, "catena_cluster_access_keys", "gauge", copy->cluster.keys,
                 "Access keys that the masters store.");
     name = "catena_cluster_master_up";
@@ -209,7 +213,7 @@ static void print_status(const struct figures_status *status, struct text *out)
                 "1 from the start of a planned stop until the cluster has started again.");
     metrics_one(out, "catena_cluster_time_seconds", "gauge", status->time_ms / 1000,
                 "Committed time that decides when retentions end, as Unix time; 0 if no bucket has "
-                "object lock.");
+                "object lock and no snapshot has a lock.");
 }
 
 void master_figures_print(void *context, struct text *out)

@@ -1,7 +1,9 @@
 /* What arrives, by connection: our own ones to the other masters, probes of storage nodes, and the
  * accepted ones, whose every message the server judges. */
 #include "base/buf.h"
+#include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/snapshot_name.h"
 #include "config_master/core/state/trust.h"
 #include "config_master/io/master.h"
 #include "config_master/io/plain.h"
@@ -58,8 +60,10 @@ static const char *why_not_granted(struct master *master, const struct transport
     char who[CERTIFICATE_HOLDER_SIZE];
     const struct buf *grants = map_get(&master->grants, event->conn);
     enum grant_right needed = grants == NULL ? GRANT_NOTHING : rights_needed(&event->message);
-    struct slice bucket = event->message.u.admin.name;
-    if (needed == GRANT_NOTHING || grants_right(buf_slice(grants), bucket) >= needed)
+    if (needed == GRANT_NOTHING)
+        return NULL;
+    struct slice bucket = snapshot_ref_bucket(event->message.u.admin.name);
+    if (grants_right(buf_slice(grants), bucket) >= needed)
         return NULL;
     const struct certificate_name name = {.role = (enum certificate_role)event->role,
                                           .number = event->number};
@@ -115,6 +119,31 @@ static bool has_right(struct master *master, const struct transport_event *event
     return false;
 }
 
+/* The core logs what happens to snapshots, but does not know who has asked for it. */
+static void log_snapshot_request(const struct master *master, const struct transport_event *event)
+{
+    static const char *const actions[] = {
+        [WIRE_ADMIN_SNAPSHOT_CREATE] = "create",
+        [WIRE_ADMIN_SNAPSHOT_DELETE] = "delete",
+        [WIRE_ADMIN_SNAPSHOT_LOCK] = "lock",
+        [WIRE_ADMIN_SCHEDULE_SET] = "schedule-set",
+        [WIRE_ADMIN_SCHEDULE_DELETE] = "schedule-delete",
+    };
+    const struct wire_admin *admin = &event->message.u.admin;
+    if (event->message.type != WIRE_ADMIN || master->role != RAFT_LEADER ||
+        admin->op >= ARRAY_COUNT(actions) || actions[admin->op] == NULL)
+        return;
+    char who[CERTIFICATE_HOLDER_SIZE];
+    char name[256];
+    char schedule[256];
+    const struct certificate_name holder = {.role = (enum certificate_role)event->role,
+                                            .number = event->number};
+    log_info("snapshot_request", "action=%s name=%s schedule=%s certificate=\"%s\"",
+             actions[admin->op], log_quote(admin->name, name, sizeof name),
+             log_quote(admin->text, schedule, sizeof schedule),
+             event->is_proven ? certificate_holder_format(&holder, who) : "none");
+}
+
 /* Status tells operators about servers that are locked out; clients see their own errors. */
 static void on_rejected(struct master *master, const struct transport_event *event)
 {
@@ -146,6 +175,7 @@ static void on_accepted(struct master *master, const struct transport_event *eve
     case TRANSPORT_MESSAGE:
         if (!has_right(master, event) || plain_answer(master, event))
             return;
+        log_snapshot_request(master, event);
         out.kind = SERVER_EVENT_RECEIVE;
         out.message = &event->message;
         break;

@@ -1,5 +1,6 @@
 #include "config_master/io/rights.h"
 
+#include "base/snapshot_name.h"
 #include "wire/admin.h"
 
 enum {
@@ -22,6 +23,12 @@ static unsigned who_may_ask(const struct wire_admin *admin)
     case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
     case WIRE_ADMIN_BUCKET_HISTORY:
     case WIRE_ADMIN_STATUS:
+    case WIRE_ADMIN_SNAPSHOT_CREATE:
+    case WIRE_ADMIN_SNAPSHOT_DELETE:
+    case WIRE_ADMIN_SNAPSHOT_LOCK:
+    case WIRE_ADMIN_SCHEDULE_SET:
+    case WIRE_ADMIN_SCHEDULE_DELETE:
+    case WIRE_ADMIN_SNAPSHOT_LIST:
         return USERS;
     case WIRE_ADMIN_KEY_LIST:
     case WIRE_ADMIN_KEY_USED:
@@ -63,11 +70,19 @@ enum grant_right rights_needed(const struct wire_message *message)
     case WIRE_ADMIN_BUCKET_CREATE:
     case WIRE_ADMIN_BUCKET_DELETE:
     case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
+    case WIRE_ADMIN_SNAPSHOT_CREATE:
+    case WIRE_ADMIN_SNAPSHOT_DELETE:
+    case WIRE_ADMIN_SNAPSHOT_LOCK:
+    case WIRE_ADMIN_SCHEDULE_SET:
+    case WIRE_ADMIN_SCHEDULE_DELETE:
         return GRANT_OWNER;
     case WIRE_ADMIN_BUCKET_HISTORY: /* who drops it ends the watches of others */
         return message->u.admin.a == 1 ? GRANT_READ : GRANT_OWNER;
     case WIRE_ADMIN_BUCKET_CONFIG_GET:
+    case WIRE_ADMIN_SNAPSHOT_LIST:
         return GRANT_READ;
+    case WIRE_ADMIN_BUCKET_GET:
+        return snapshot_is_named(message->u.admin.name) ? GRANT_READ : GRANT_NOTHING;
     default:
         return GRANT_NOTHING;
     }

@@ -33,7 +33,8 @@ enum gw_section {
     /* An encryption rule without a default. Older gateways take any section 12 for a default. */
     GW_SECTION_BLOCKED_ENCRYPTION = 16,
     GW_SECTION_LIFECYCLE_SCAN = 17, /* gateway/lifecycle/lifecycle_progress.h */
-    GW_SECTIONS = 255,              /* numbers end here; from 129 on: base/paused.h */
+    /* 40 is SECTION_SCHEDULES of base/sections.h, which the masters write. */
+    GW_SECTIONS = 255, /* numbers end here; from 129 on: base/paused.h */
 };
 
 struct gw_bucket_config; /* never changes; shared by those who took it */

@@ -1,5 +1,6 @@
 #include "client/core/ops/op_admin.h"
 
+#include "base/text.h"
 #include "client/core/outcome/bucket_delete.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/retry.h"
@@ -70,6 +71,30 @@ static void bucket_created(struct cl_core *core, struct op *op,
     bucket_put(core, op->in.bucket, reply->value, reply->version);
 }
 
+/* The masters refuse such a request in the same way for every copy, and in a complete sentence. */
+static bool is_snapshot_refusal(const struct op *op, enum err err)
+{
+    uint32_t admin_op = admin_op_of(op);
+    if (admin_op == WIRE_ADMIN_BUCKET_GET)
+        return err == ERR_NO_BUCKET && snapshot_is_named(op->in.bucket);
+    return admin_op >= WIRE_ADMIN_SNAPSHOT_CREATE && admin_op <= WIRE_ADMIN_SCHEDULE_DELETE &&
+           (err == ERR_NO_BUCKET || err == ERR_NO_KEY || err == ERR_EXISTS || err == ERR_INVALID ||
+            err == ERR_TOO_LARGE || err == ERR_PROTECTED || err == ERR_CONDITION);
+}
+
+static void end_snapshot_refused(struct cl_core *core, struct op *op, enum err err,
+                                 struct slice words)
+{
+    bool is_called_off = op->in.admin_op == WIRE_ADMIN_SNAPSHOT_CREATE && err == ERR_CONDITION;
+    struct text text;
+    text_init(&text);
+    text_append_escaped(&text, words);
+    op_note_reason(op, err, "%s", text_cstr(&text));
+    text_release(&text);
+    op->is_explained = true;
+    op_fail(core, op, is_called_off ? ERR_TIMEOUT : err);
+}
+
 void admin_receive(struct cl_core *core, struct request *request,
                    const struct wire_message *message)
 {
@@ -92,6 +117,10 @@ void admin_receive(struct cl_core *core, struct request *request,
     if (op->in.kind == CL_OP_BUCKET_DELETE && op->phase == PHASE_FINISH && err == ERR_NO_BUCKET &&
         op->unsettled > 1)
         err = ERR_OK; /* an earlier copy finished it */
+    if (is_snapshot_refusal(op, err)) {
+        end_snapshot_refused(core, op, err, reply->text);
+        return;
+    }
     if (err != ERR_OK) {
         retry_refused(core, request, err, reply->text, false);
         return;

@@ -95,6 +95,7 @@ static void send_part(struct cl_core *core, struct op *op, uint32_t number)
     message.u.list = (struct wire_list){
         .map_version = op_map_version(core, op),
         .bucket = op->bucket_id,
+        .snapshot = op->snapshot_id,
         .prefix = op->in.key,
         .start_after = op->in.start_after,
         .delimiter = op->in.delimiter,
@@ -194,6 +195,8 @@ static void add_usage(const struct op *op, struct cl_result *result)
         result->has_usage = result->has_usage && listed->has_usage;
         result->objects += listed->objects;
         result->size += listed->bytes;
+        result->kept_objects += listed->kept_records;
+        result->kept_bytes += listed->kept_bytes;
     }
 }
 

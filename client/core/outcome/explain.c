@@ -62,6 +62,12 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_BUCKET_HISTORY] = "history of bucket",
     [WIRE_ADMIN_CERTIFICATE_REVOKE] = "revoke a certificate",
     [WIRE_ADMIN_CERTIFICATE_LIST] = "list revoked certificates",
+    [WIRE_ADMIN_SNAPSHOT_CREATE] = "create snapshot",
+    [WIRE_ADMIN_SNAPSHOT_DELETE] = "delete snapshot",
+    [WIRE_ADMIN_SNAPSHOT_LOCK] = "lock snapshot",
+    [WIRE_ADMIN_SNAPSHOT_LIST] = "list the snapshots of",
+    [WIRE_ADMIN_SCHEDULE_SET] = "set a schedule of",
+    [WIRE_ADMIN_SCHEDULE_DELETE] = "delete a schedule of",
 };
 
 static const char *const step_verbs[] = {
@@ -151,6 +157,12 @@ static const char *how_to_check(const struct op *op)
         return "catena admin key list shows whether it took effect";
     case WIRE_ADMIN_CERTIFICATE_REVOKE:
         return "catena cert revoked shows whether it took effect";
+    case WIRE_ADMIN_SNAPSHOT_CREATE:
+    case WIRE_ADMIN_SNAPSHOT_DELETE:
+    case WIRE_ADMIN_SNAPSHOT_LOCK:
+        return "catena snapshot ls shows whether it took effect";
+    case WIRE_ADMIN_SCHEDULE_SET:
+    case WIRE_ADMIN_SCHEDULE_DELETE:
     case WIRE_ADMIN_QUOTA_SET:
     case WIRE_ADMIN_SETTING_SET:
     case WIRE_ADMIN_BUCKET_CONFIG_PUT:
@@ -172,7 +184,7 @@ static const char *advice_for_masters(const struct op *op, enum err err)
     case ERR_NO_BUCKET:
         return "create it first, or check the name";
     case ERR_BUCKET_NOT_EMPTY:
-        return "delete its objects first";
+        return op->has_words ? NULL : "delete its objects first";
     case ERR_CONDITION:
         if (op->in.admin_op == WIRE_ADMIN_BUCKET_OBJECT_LOCK ||
             op->in.admin_op == WIRE_ADMIN_BUCKET_VERSIONING)
@@ -343,7 +355,9 @@ void explain(const struct cl_core *core, const struct op *op, const struct cl_re
     struct text text;
     text_init(&text);
     name_object(op, &text);
-    if (is_reason_wanted(op, result->err) || !explain_outcome(op, result, &text))
+    if (op->is_explained)
+        text_append(&text, "%s", op->last_reason);
+    else if (is_reason_wanted(op, result->err) || !explain_outcome(op, result, &text))
         explain_failure(core, op, result->err, &text);
     text_format(out, size, "%s", text_cstr(&text));
     text_release(&text);

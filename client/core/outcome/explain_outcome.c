@@ -1,32 +1,7 @@
 #include "client/core/outcome/explain_outcome.h"
 
+#include "base/date.h"
 #include "client/core/state/submit.h"
-
-enum { DAY_S = 86400, DAYS_OF_400_YEARS = 146097 };
-
-static unsigned days_of_month(uint64_t year, unsigned month)
-{
-    static const unsigned days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    return days[month] + (month == 1 && is_leap ? 1u : 0u);
-}
-
-/* As in RFC 3339. Cores have no time.h. */
-static void append_date(struct text *text, uint64_t ms)
-{
-    uint64_t days = ms / 1000u / DAY_S;
-    unsigned second = (unsigned)(ms / 1000u % DAY_S);
-    uint64_t year = 1970 + days / DAYS_OF_400_YEARS * 400;
-    unsigned day = (unsigned)(days % DAYS_OF_400_YEARS);
-    unsigned month = 0;
-    while (day >= days_of_month(year, month)) {
-        day -= days_of_month(year, month);
-        month = (month + 1) % 12;
-        year += month == 0;
-    }
-    text_append(text, "%llu-%02u-%02uT%02u:%02u:%02uZ", (unsigned long long)year, month + 1,
-                day + 1, second / 3600, second / 60 % 60, second % 60);
-}
 
 static void explain_protected(const struct cl_result *result, struct text *text)
 {
@@ -39,8 +14,8 @@ static void explain_protected(const struct cl_result *result, struct text *text)
     text_append(text, "the version is %sretained in %s mode until ",
                 is_held ? "under legal hold, and " : "",
                 is_compliance ? "compliance" : "governance");
-    append_date(text, result->retain_ms);
-    text_append(text, "; %s",
+    char date[DATE_TEXT_SIZE];
+    text_append(text, "%s; %s", date_format(result->retain_ms, date),
                 is_compliance ? "nobody can shorten that"
                               : "wait, or bypass the retention as an owner of the bucket");
 }

@@ -75,8 +75,18 @@ static void end_bucket_waiters(struct cl_core *core, const struct op *lookup, en
     const struct cl_result result = {.err = err};
     LIST_FOREACH_SAFE (node, &core->ops) {
         struct op *op = CONTAINER_OF(node, struct op, node);
-        if (bucket_is_awaited(op, lookup))
-            end_one(core, op, &result, NULL);
+        if (!bucket_is_awaited(op, lookup))
+            continue;
+        if (snapshot_is_named(op->in.bucket)) {
+            /* The snapshot may have been created between the look-up and this operation. */
+            if (op->submitted_us > lookup->submitted_us) {
+                op_wake(core, op);
+                continue;
+            }
+            op_note_reason(op, err, "%s", lookup->last_reason);
+            op->is_explained = true;
+        }
+        end_one(core, op, &result, NULL);
     }
 }
 

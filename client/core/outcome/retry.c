@@ -116,7 +116,7 @@ static void check_bucket(struct cl_core *core, struct op *op)
         return;
     }
     const struct bucket *bucket = bucket_find(core, op->in.bucket);
-    if (bucket != NULL && bucket->id == op->bucket_id)
+    if (bucket != NULL && bucket->id == op->bucket_id && bucket->snapshot_id == op->snapshot_id)
         bucket_remove(core, op->in.bucket, UINT64_MAX);
     session_leave(core, op);
     op->is_routed = false;

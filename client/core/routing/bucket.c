@@ -4,6 +4,8 @@
 #include "base/hash.h"
 #include "client/core/state/backoff.h"
 
+enum { CL_SNAPSHOTS_CACHED = 4096 };
+
 static uint64_t hash_of(struct slice name)
 {
     return hash_bytes(name, 0);
@@ -22,9 +24,11 @@ struct bucket *bucket_find(const struct cl_core *core, struct slice name)
     return NULL;
 }
 
-void bucket_put(struct cl_core *core, struct slice name, uint64_t id, uint64_t version)
+static void put(struct cl_core *core, struct slice name, uint64_t id, uint64_t snapshot_id,
+                uint64_t version)
 {
-    if (name.length == 0 || name.length > BOUND_BUCKET_NAME_MAX || id == 0)
+    if (name.length == 0 || name.length > SNAPSHOT_REF_BYTES || id == 0 ||
+        snapshot_is_named(name) != (snapshot_id != 0))
         return;
     struct bucket *bucket = bucket_find(core, name);
     if (bucket == NULL) {
@@ -36,7 +40,13 @@ void bucket_put(struct cl_core *core, struct slice name, uint64_t id, uint64_t v
         return;
     }
     bucket->id = id;
+    bucket->snapshot_id = snapshot_id;
     bucket->version = version;
+}
+
+void bucket_put(struct cl_core *core, struct slice name, uint64_t id, uint64_t version)
+{
+    put(core, name, id, 0, version);
 }
 
 static void unlink_bucket(struct cl_core *core, struct bucket *bucket)
@@ -72,13 +82,15 @@ void bucket_drop_older(struct cl_core *core, uint64_t version)
     while ((bucket = map_next(&old, &cursor, NULL)) != NULL) {
         while (bucket != NULL) {
             struct bucket *next = bucket->next;
-            if (bucket->version > version) /* learnt from the leader after that map */
+            /* Keeps the buckets that were learnt from the leader after that map. */
+            if (bucket->version > version && bucket->snapshot_id == 0)
                 bucket_put(core, slice_of_text(bucket->name), bucket->id, bucket->version);
             mem_free(bucket);
             bucket = next;
         }
     }
     map_release(&old);
+    core->snapshots_cached = 0;
 }
 
 void bucket_release_all(struct cl_core *core)
@@ -104,6 +116,7 @@ bool bucket_resolve(struct cl_core *core, struct op *op)
     if (bucket != NULL) {
         op->bucket_id = bucket->id;
         op->bucket_version = bucket->version;
+        op->snapshot_id = bucket->snapshot_id;
         return true;
     }
     op_wait(op, OP_WAIT_BUCKET);
@@ -125,13 +138,22 @@ bool bucket_is_awaited(const struct op *op, const struct op *lookup)
     return op->state == OP_WAIT_BUCKET && slice_equal(op->in.bucket, lookup->in.bucket);
 }
 
+/* No map removes the entry of a deleted snapshot, so all snapshots are dropped now and then. */
+static void remember(struct cl_core *core, struct slice name, const struct wire_admin_reply *reply)
+{
+    uint64_t snapshot_id = reply->snapshots_count == 1 ? reply->snapshots[0].id : 0;
+    if (snapshot_id != 0 && ++core->snapshots_cached > CL_SNAPSHOTS_CACHED)
+        bucket_drop_older(core, 0);
+    put(core, name, reply->value, snapshot_id, reply->version);
+}
+
 bool bucket_answered(struct cl_core *core, const struct op *lookup, enum err err,
                      const struct wire_admin_reply *reply)
 {
-    if (err == ERR_NO_BUCKET || err == ERR_INVALID)
+    if (err == ERR_NO_BUCKET || err == ERR_INVALID || err == ERR_ACCESS)
         return false;
     if (err == ERR_OK && reply != NULL)
-        bucket_put(core, lookup->in.bucket, reply->value, reply->version);
+        remember(core, lookup->in.bucket, reply);
     LIST_FOREACH_SAFE (node, &core->ops) {
         struct op *op = CONTAINER_OF(node, struct op, node);
         if (!bucket_is_awaited(op, lookup))

@@ -1,13 +1,18 @@
 /* Bucket names -> ids. Known names come with the map; an unknown one is asked of the leading master
- * (linearizable), once for all operations that wait for it. */
+ * (linearizable), once for all operations that wait for it.
+ *
+ * "BUCKET@NAME" is such a name too, and resolves to the ids of the bucket and of the snapshot. It
+ * is in no map. If its entry is stale, a node answers NO_BUCKET, and the operation starts over. */
 #ifndef CATENA_CLIENT_CORE_ROUTING_BUCKET_H
 #define CATENA_CLIENT_CORE_ROUTING_BUCKET_H
 
+#include "base/snapshot_name.h"
 #include "client/core/state/op.h"
 
 struct bucket {
-    char name[BOUND_BUCKET_NAME_MAX + 1];
+    char name[SNAPSHOT_REF_BYTES + 1];
     uint64_t id;
+    uint64_t snapshot_id; /* 0: the bucket itself */
     uint64_t version;
     struct bucket *next; /* same hash */
 };

@@ -78,6 +78,7 @@ struct op {
     bool is_routed;
     uint64_t bucket_id;
     uint64_t bucket_version;
+    uint64_t snapshot_id; /* what in.bucket names besides the bucket; 0: no snapshot */
     uint64_t nonce;
     struct lane *lane;
     struct list_node lane_node;
@@ -95,7 +96,8 @@ struct op {
     uint32_t steps_open;
     enum err verdict; /* BUCKET_DELETE: what to report after REVERT; FENCE: the first failure */
     enum err last_err;
-    bool has_words; /* last_reason quotes more than the error's own sentence */
+    bool has_words;    /* last_reason quotes more than the error's own sentence */
+    bool is_explained; /* last_reason is the whole explanation of the failure */
     char last_reason[CL_REASON_BYTES];
     char *text; /* of the failure, once ended */
 };

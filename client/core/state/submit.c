@@ -2,6 +2,7 @@
 
 #include "base/bucket_name.h"
 #include "base/features.h"
+#include "base/snapshot_name.h"
 #include "base/text.h"
 #include "wire/manifest.h"
 
@@ -115,12 +116,34 @@ static enum err check_keyed(const struct cl_submit *in, const char **ret_why)
     return ERR_OK;
 }
 
+/* For what is not a plain bucket name: NULL if it names a snapshot that the operation can read. */
+static const char *name_problem(const struct cl_submit *in)
+{
+    struct snapshot_ref ref;
+    if (!snapshot_ref_parse(in->bucket, &ref))
+        return bucket_name_is_possible(ref.bucket) ? "a snapshot name has " SNAPSHOT_NAME_RULE
+                                                   : "a bucket's name is " BUCKET_NAME_RULE;
+    if (in->kind == CL_OP_BUCKET_CREATE)
+        return "a bucket's name is " BUCKET_NAME_RULE;
+    bool is_read = in->kind == CL_OP_GET || in->kind == CL_OP_STAT || in->kind == CL_OP_LIST;
+    return is_read && !in->want_lock && !in->uploads ? NULL : SNAPSHOT_READ_ONLY;
+}
+
+static bool changes_bucket_setting(uint32_t admin_op)
+{
+    return admin_op == WIRE_ADMIN_BUCKET_CONFIG_PUT || admin_op == WIRE_ADMIN_BUCKET_VERSIONING ||
+           admin_op == WIRE_ADMIN_BUCKET_OBJECT_LOCK || admin_op == WIRE_ADMIN_BUCKET_HISTORY;
+}
+
 enum err submit_check(const struct cl_submit *in, const char **ret_why)
 {
     /* Whether a new one is good the masters say: they know which are there. */
     if (in->kind != CL_OP_CHUNK && in->kind != CL_OP_MAP && in->kind != CL_OP_ADMIN &&
-        in->kind != CL_OP_TIMER && !bucket_name_is_possible(in->bucket))
-        return refuse(ret_why, ERR_INVALID, "a bucket's name is " BUCKET_NAME_RULE);
+        in->kind != CL_OP_TIMER && !bucket_name_is_possible(in->bucket) && name_problem(in) != NULL)
+        return refuse(ret_why, ERR_INVALID, name_problem(in));
+    if (in->kind == CL_OP_ADMIN && changes_bucket_setting(in->admin_op) &&
+        snapshot_is_named(in->bucket))
+        return refuse(ret_why, ERR_INVALID, SNAPSHOT_READ_ONLY);
     if (in->kind == CL_OP_LIST &&
         (in->key.length > BOUND_KEY_BYTES || in->start_after.length > BOUND_KEY_BYTES ||
          in->delimiter.length > 16))

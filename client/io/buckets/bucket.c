@@ -43,6 +43,17 @@ enum catena_status catena_bucket_delete(struct catena_client *client, const char
     return run_bucket(client, CL_OP_BUCKET_DELETE, bucket);
 }
 
+enum catena_status bucket_pin(struct catena_client *client, const char **bucket,
+                              char pinned[CATENA_SNAPSHOT_PINNED_SIZE])
+{
+    if (strchr(*bucket, '@') == NULL)
+        return CATENA_OK;
+    enum catena_status status = catena_snapshot_pin(client, *bucket, pinned);
+    if (status == CATENA_OK)
+        *bucket = pinned;
+    return status;
+}
+
 /* ---- settings ---- */
 
 static void take_bucket(struct wait *wait, const struct call_end *end)

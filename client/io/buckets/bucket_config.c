@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/snapshot_name.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
@@ -33,7 +34,7 @@ enum catena_status catena_bucket_config_get(struct catena_client *client, const 
     wait.call.submit = (struct cl_submit){
         .kind = CL_OP_ADMIN,
         .admin_op = WIRE_ADMIN_BUCKET_CONFIG_GET,
-        .bucket = slice_of_text(bucket),
+        .bucket = snapshot_ref_bucket(slice_of_text(bucket)),
         .deadline_us = deadline_after(client, 0),
     };
     (void)wait_run(&wait);

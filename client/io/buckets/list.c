@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "base/snapshot_name.h"
+#include "client/io/buckets/bucket.h"
 #include "client/io/buckets/fold.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
@@ -136,7 +138,10 @@ static enum catena_status run_list(struct catena_client *client, const char *buc
     if (client == NULL || bucket == NULL || ret_list == NULL)
         return fail_text(CATENA_INVALID, "client, bucket and ret_list must not be NULL");
     *ret_list = (struct catena_list){0};
+    char pinned[CATENA_SNAPSHOT_PINNED_SIZE];
     enum catena_status status = check_may_block(client);
+    if (status == CATENA_OK)
+        status = bucket_pin(client, &bucket, pinned);
     if (status != CATENA_OK)
         return status;
     if (!slot_take(client, true, deadline_after(client, 0)))
@@ -181,33 +186,59 @@ static void take_usage(struct wait *wait, const struct call_end *end)
 }
 
 /* A listing of one object, which every chain answers with what it has counted. */
+static enum catena_status ask_usage(struct catena_client *client, const char *bucket,
+                                    struct cl_result *ret_usage)
+{
+    struct wait wait;
+    wait_init(&wait, client);
+    wait.take = take_usage;
+    wait.context = ret_usage;
+    wait.call.submit = (struct cl_submit){
+        .kind = CL_OP_LIST,
+        .bucket = snapshot_ref_bucket(slice_of_text(bucket)),
+        .limit = 1,
+        .want_usage = true,
+        .deadline_us = deadline_after(client, 0),
+    };
+    enum catena_status status = wait_finish(&wait);
+    if (status == CATENA_OK && !ret_usage->has_usage)
+        return fail_text(CATENA_UNSUPPORTED,
+                         "%s: some node has not counted its objects: list them instead", bucket);
+    return status;
+}
+
 enum catena_status catena_bucket_usage(struct catena_client *client, const char *bucket,
                                        uint64_t *ret_objects, uint64_t *ret_bytes)
 {
     if (client == NULL || bucket == NULL || ret_objects == NULL || ret_bytes == NULL)
         return fail_text(CATENA_INVALID,
                          "client, bucket, ret_objects and ret_bytes must not be NULL");
-    struct cl_result usage = {0};
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_usage;
-    wait.context = &usage;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_LIST,
-        .bucket = slice_of_text(bucket),
-        .limit = 1,
-        .want_usage = true,
-        .deadline_us = deadline_after(client, 0),
-    };
-    enum catena_status status = wait_finish(&wait);
-    if (status != CATENA_OK)
-        return status;
-    if (!usage.has_usage)
+    if (strchr(bucket, '@') != NULL)
         return fail_text(CATENA_UNSUPPORTED,
-                         "%s: some node has not counted its objects: list them instead", bucket);
-    *ret_objects = usage.objects;
-    *ret_bytes = usage.size;
-    return succeed();
+                         "%s: nodes do not count the objects of a snapshot: list them instead",
+                         bucket);
+    struct cl_result usage = {0};
+    enum catena_status status = ask_usage(client, bucket, &usage);
+    if (status == CATENA_OK) {
+        *ret_objects = usage.objects;
+        *ret_bytes = usage.size;
+    }
+    return status;
+}
+
+enum catena_status catena_snapshot_usage(struct catena_client *client, const char *bucket,
+                                         uint64_t *ret_objects, uint64_t *ret_bytes)
+{
+    if (client == NULL || bucket == NULL || ret_objects == NULL || ret_bytes == NULL)
+        return fail_text(CATENA_INVALID,
+                         "client, bucket, ret_objects and ret_bytes must not be NULL");
+    struct cl_result usage = {0};
+    enum catena_status status = ask_usage(client, bucket, &usage);
+    if (status == CATENA_OK) {
+        *ret_objects = usage.kept_objects;
+        *ret_bytes = usage.kept_bytes;
+    }
+    return status;
 }
 
 void catena_list_release(struct catena_list *list)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "client/io/buckets/bucket.h"
 #include "client/io/buckets/fold.h"
 #include "client/io/call.h"
 #include "client/io/client.h"
@@ -206,7 +207,10 @@ static enum catena_status list_versions(struct catena_client *client, const char
     if (options->struct_size != sizeof *options)
         return fail_text(CATENA_INVALID, "begin options with CATENA_VERSIONS_OPTIONS_INIT");
     *ret_versions = (struct catena_versions){0};
+    char pinned[CATENA_SNAPSHOT_PINNED_SIZE];
     enum catena_status status = check_may_block(client);
+    if (status == CATENA_OK)
+        status = bucket_pin(client, &bucket, pinned);
     if (status != CATENA_OK)
         return status;
     if (!slot_take(client, true, deadline_after(client, 0)))

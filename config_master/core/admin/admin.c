@@ -11,6 +11,8 @@
 #include "config_master/core/admin/bucket/op_bucket_list.h"
 #include "config_master/core/admin/bucket/op_bucket_object_lock.h"
 #include "config_master/core/admin/bucket/op_bucket_versioning.h"
+#include "config_master/core/admin/bucket/op_schedule.h"
+#include "config_master/core/admin/bucket/op_snapshot.h"
 #include "config_master/core/admin/context.h"
 #include "config_master/core/admin/op_backup.h"
 #include "config_master/core/admin/op_certificates.h"
@@ -153,9 +155,15 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_SNAPSHOT_CREATE:
     case WIRE_ADMIN_SNAPSHOT_DELETE:
     case WIRE_ADMIN_SNAPSHOT_LOCK:
+        cm_op_snapshot_change(core, request);
+        break;
     case WIRE_ADMIN_SNAPSHOT_LIST:
+        cm_request_read(core, request);
+        break;
     case WIRE_ADMIN_SCHEDULE_SET:
     case WIRE_ADMIN_SCHEDULE_DELETE:
+        cm_op_schedule(core, request);
+        break;
     case WIRE_ADMIN_STATUS:
         IMPOSSIBLE("answered by cm_admin_start");
     }
@@ -185,6 +193,11 @@ static bool concerns_heads(enum wire_admin_op op)
            op == WIRE_ADMIN_BUCKET_HISTORY;
 }
 
+static bool changes_snapshot(enum wire_admin_op op)
+{
+    return op >= WIRE_ADMIN_SNAPSHOT_CREATE && op <= WIRE_ADMIN_SNAPSHOT_LOCK;
+}
+
 /* The outcome of an earlier request with the same nonce, if the operation is one whose outcome is
  * kept. */
 static bool answered_before(struct cm_core *core, struct cm_request *request)
@@ -196,6 +209,8 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
         cm_op_bucket_marked(core, request, answer);
     else if (concerns_heads(request->op) && answer->err == ERR_OK)
         cm_heads_await(core, request, answer);
+    else if (changes_snapshot(request->op) && answer->err == ERR_OK)
+        cm_op_snapshot_applied(core, request, answer);
     else if (request->op == WIRE_ADMIN_QUOTA_SET && answer->err == ERR_OK)
         cm_op_quota_ordered(core, request);
     else
@@ -207,7 +222,7 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_KEY_USED);
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_SCHEDULE_DELETE);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)
@@ -281,6 +296,8 @@ void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err)
         cm_op_bucket_config_get_ready(core, request);
     } else if (request->op == WIRE_ADMIN_BACKUP) {
         cm_op_backup_ready(core, request);
+    } else if (request->op == WIRE_ADMIN_SNAPSHOT_LIST) {
+        cm_op_snapshot_list_ready(core, request);
     } else {
         cm_op_bucket_list_ready(core, request);
     }
@@ -293,6 +310,10 @@ void cm_admin_check_heads(struct cm_core *core)
     bool is_known = false;
     LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
+        if (request->phase == CM_PHASE_REPLICAS) {
+            cm_op_snapshot_check(core, request);
+            continue;
+        }
         if (request->phase != CM_PHASE_HEADS)
             continue;
         if (!is_known)
@@ -336,6 +357,8 @@ void cm_admin_tick(struct cm_core *core)
             cm_op_init_chains(core, request);
             continue;
         }
+        if (request->phase == CM_PHASE_REPLICAS)
+            core->admin->heads_due = true; /* the lease of a silent replica may have ended */
         if (core->now_us < request->deadline_us)
             continue;
         if (request->phase == CM_PHASE_QUOTA)

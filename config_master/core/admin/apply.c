@@ -8,6 +8,7 @@
 #include "config_master/core/admin/bucket/op_bucket_history.h"
 #include "config_master/core/admin/bucket/op_bucket_object_lock.h"
 #include "config_master/core/admin/bucket/op_bucket_versioning.h"
+#include "config_master/core/admin/bucket/op_schedule.h"
 #include "config_master/core/admin/op_certificates.h"
 #include "config_master/core/admin/op_chain_forget.h"
 #include "config_master/core/admin/op_chains_split.h"
@@ -25,6 +26,7 @@
 #include "config_master/core/state/apply_chains.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/apply_nodes.h"
+#include "config_master/core/state/apply_snapshots.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/node_profile.h"
 
@@ -107,6 +109,19 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_BUCKET_HISTORY:
         cm_apply_bucket_history(apply, item, &answer);
         break;
+    case CM_ITEM_SNAPSHOT_BEGIN:
+        cm_apply_snapshot_begin(apply, item, &answer);
+        break;
+    case CM_ITEM_SNAPSHOT_DELETE:
+        cm_apply_snapshot_delete(apply, item, &answer);
+        break;
+    case CM_ITEM_SNAPSHOT_LOCK:
+        cm_apply_snapshot_lock(apply, item, &answer);
+        break;
+    case CM_ITEM_SCHEDULE_SET:
+    case CM_ITEM_SCHEDULE_DELETE:
+        cm_apply_schedule(apply, item, &answer);
+        break;
     case CM_ITEM_REGISTER_NODE:
     case CM_ITEM_NODE_STATE:
     case CM_ITEM_ROWS:
@@ -115,11 +130,14 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_NODE_PROFILE:
     case CM_ITEM_CHAIN_MARKS:
     case CM_ITEM_TIME:
+    case CM_ITEM_SNAPSHOT_END:
+    case CM_ITEM_SNAPSHOT_ADOPT:
+    case CM_ITEM_SNAPSHOTS_EXPIRE:
         IMPOSSIBLE("not an administrative item");
     }
     if (answer.version == 0)
         answer.version = apply->state->version;
-    if (item->nonce != 0)
+    if (answer.nonce != 0)
         cm_state_add_answer(apply->state, &answer);
 }
 
@@ -158,6 +176,15 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_TIME:
         apply_time(apply, item);
         break;
+    case CM_ITEM_SNAPSHOT_END:
+        cm_apply_snapshot_end(apply, item);
+        break;
+    case CM_ITEM_SNAPSHOT_ADOPT:
+        cm_apply_snapshot_adopt(apply, item);
+        break;
+    case CM_ITEM_SNAPSHOTS_EXPIRE:
+        cm_apply_snapshots_expire(apply, item);
+        break;
     case CM_ITEM_INIT_CHAINS:
     case CM_ITEM_SESSION_OPEN:
     case CM_ITEM_BUCKET_CREATE:
@@ -185,6 +212,11 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_BUCKET_VERSIONING:
     case CM_ITEM_BUCKET_OBJECT_LOCK:
     case CM_ITEM_BUCKET_HISTORY:
+    case CM_ITEM_SNAPSHOT_BEGIN:
+    case CM_ITEM_SNAPSHOT_DELETE:
+    case CM_ITEM_SNAPSHOT_LOCK:
+    case CM_ITEM_SCHEDULE_SET:
+    case CM_ITEM_SCHEDULE_DELETE:
         apply_admin(apply, item);
         break;
     }

@@ -82,8 +82,8 @@ struct wire_message *cm_request_answer(struct cm_core *core, struct cm_request *
     return message;
 }
 
-void cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
-                              const struct cm_bucket *bucket)
+struct wire_message *cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
+                                              const struct cm_bucket *bucket)
 {
     struct wire_message *message = cm_request_answer(core, request);
     struct wire_bucket_info *info = cm_message_alloc(message, sizeof *info);
@@ -91,6 +91,7 @@ void cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
     message->u.admin_reply.value = bucket->id;
     message->u.admin_reply.buckets = info;
     message->u.admin_reply.buckets_count = 1;
+    return message;
 }
 
 void cm_request_reply(struct cm_core *core, struct cm_request *request, enum err err,

@@ -14,6 +14,7 @@ enum cm_request_phase {
     CM_PHASE_READING,  /* waits for READ_READY */
     CM_PHASE_CHANGING, /* waits for CHANGED */
     CM_PHASE_HEADS,    /* a bucket has changed; waits for all heads (R37) */
+    CM_PHASE_REPLICAS, /* a snapshot has changed; waits until the replicas have stored that */
     CM_PHASE_TELLING,  /* waits until nodes have heard of it */
     CM_PHASE_QUOTA,    /* the same of a quota (R51) */
     CM_PHASE_REPORTS,  /* waits until every living node has said what its disk holds */
@@ -33,7 +34,8 @@ struct cm_request {
     enum cm_request_phase phase;
     uint64_t deadline_us;
     uint64_t bucket;         /* HEADS */
-    uint64_t marked_version; /* HEADS */
+    uint64_t marked_version; /* HEADS, REPLICAS */
+    uint64_t snapshot;       /* REPLICAS: its id */
     bool is_occupied;        /* HEADS: a head has versions of the bucket (R54) */
     bool is_locked;          /* HEADS: is_occupied is set because a head has a lock (R57) */
     struct buf *payload;     /* owned; may hold a secret */
@@ -57,8 +59,8 @@ struct wire_message *cm_emit_admin_reply(struct cm_core *core, uint64_t conn, ui
 /* Emits an empty ADMIN_REPLY for the caller to fill, and frees the request. */
 struct wire_message *cm_request_answer(struct cm_core *core, struct cm_request *request);
 /* Answers with the bucket and frees the request. */
-void cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
-                              const struct cm_bucket *bucket);
+struct wire_message *cm_request_answer_bucket(struct cm_core *core, struct cm_request *request,
+                                              const struct cm_bucket *bucket);
 /* Answers with that outcome and frees the request. version 0: that of the map. */
 void cm_request_reply(struct cm_core *core, struct cm_request *request, enum err err,
                       uint64_t value, uint64_t version, const char *format, ...)

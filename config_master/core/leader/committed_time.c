@@ -58,8 +58,10 @@ void cm_time_proposed(struct cm_core *core, uint64_t id)
         core->time.proposal = 0;
 }
 
-uint64_t cm_time_begin(struct cm_core *core)
+uint64_t cm_time_for_lock(struct cm_core *core)
 {
+    if (core->state->time_ms != 0)
+        return core->state->time_ms;
     core->time.counted_us = core->now_us;
     return clocks_disagree(core) ? 0 : core->time.clocks.low_ms;
 }

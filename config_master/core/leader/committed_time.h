@@ -1,5 +1,5 @@
 /* The committed time, by which retention is judged (R55). It is in the replicated state for as long
- * as a bucket has object lock, and no part of the map. Internal to config_master/core.
+ * as a bucket has object lock or a snapshot has a lock date, and is no part of the map.
  *
  * The leader advances it by what has passed on its clock of leases, which nobody sets. The masters'
  * wall clocks only decide whether it runs at up to twice that pace or stands still: so it catches
@@ -11,11 +11,14 @@
 #include "config_master/core/cm_core.h"
 #include "config_master/core/leader/live.h"
 
+#define CM_NO_TIME "a lock needs the time, and the clocks of the masters disagree; set them"
+
 void cm_time_reset(struct cm_core *core);
 void cm_time_tick(struct cm_core *core);
 void cm_time_proposed(struct cm_core *core, uint64_t id);
-/* There is none yet: where it begins now; 0: the masters' clocks are not known, or disagree. */
-uint64_t cm_time_begin(struct cm_core *core);
+/* The committed time, or where it would begin now; 0: the masters' clocks are unknown or disagree.
+ */
+uint64_t cm_time_for_lock(struct cm_core *core);
 void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply);
 /* An alarm; nothing if it is near the clocks. */
 void cm_time_print(const struct cm_core *core, struct text *text);

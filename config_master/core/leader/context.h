@@ -129,6 +129,21 @@ struct cm_time_book {
     uint64_t proposal;       /* id, 0: none */
 };
 
+/* A snapshot that is being taken (R93, snapshots/holds.c). */
+struct cm_hold {
+    uint64_t snapshot;
+    uint64_t deadline_us;
+    uint64_t proposal;  /* id of the proposal of its end, 0: none */
+    struct map reports; /* node id -> that node's latest report of its cuts */
+};
+
+/* How far the schedules of snapshots have been run (R95, snapshots/scheduler.c). */
+struct cm_scheduler {
+    uint64_t pass_us;     /* when the next pass over the buckets begins */
+    uint32_t next_bucket; /* position in cm_state.buckets */
+    struct map waiters;   /* by bucket id: those with a snapshot that is due */
+};
+
 struct cm_core {
     struct cm_options options;
     struct prng prng;
@@ -224,6 +239,9 @@ struct cm_core {
     struct cm_split_book split;
     struct cm_quotas quotas;
     struct cm_time_book time;
+    struct cm_hold holds[BOUND_SNAPSHOT_HOLDS];
+    uint32_t hold_count;
+    struct cm_scheduler scheduler;
 };
 
 /* Releases the map and frees its values. */

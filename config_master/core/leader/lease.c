@@ -6,6 +6,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/publish.h"
+#include "config_master/core/state/bucket_snapshots.h"
 
 /* R28: as long as a decided removal of this member is not acknowledged by it, no lease is granted
  * to it at all: it could use it with the older row. Tells it again. */
@@ -41,7 +42,12 @@ bool cm_lease_grant(struct cm_core *core, const struct cm_node *node, struct cm_
         return false;
     reply->lease = true;
     reply->lease_ms = core->options.lease_us / 1000;
-    reply->lease_map_version = node->fence_version;
+    /* R96: deletions of snapshots have not waited for a node without a lease. */
+    if (core->now_us >= live->lease_end_us)
+        live->snapshots_version = cm_snapshots_version(core->state);
+    reply->lease_map_version = node->fence_version > live->snapshots_version
+                                   ? node->fence_version
+                                   : live->snapshots_version;
     /* It counts from when the heartbeat was sent (R30): before now. */
     live->lease_end_us = core->now_us + cm_with_drift(core, core->options.lease_us);
     return true;

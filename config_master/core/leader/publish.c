@@ -5,6 +5,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/state/bucket_snapshots.h"
 #include "config_master/core/state/summary.h"
 #include "config_master/core/state/trust.h"
 
@@ -73,6 +74,18 @@ static uint32_t count_buckets(const struct cm_state *state, uint64_t from, uint3
     return count;
 }
 
+static uint32_t count_snapshots(const struct cm_state *state, uint64_t from, uint32_t most)
+{
+    uint32_t count = 0;
+    for (const struct list_node *at = state->snapshots.changes.previous;
+         at != &state->snapshots.changes && count < most; at = at->previous) {
+        if (CONTAINER_OF(at, struct cm_snapshot, change)->version <= from)
+            break;
+        count++;
+    }
+    return count;
+}
+
 static uint32_t count_tombstones(const struct cm_state *state, uint64_t from)
 {
     uint32_t count = 0;
@@ -88,9 +101,19 @@ static uint32_t page_rows(const struct cm_core *core)
     return core->options.page_rows == 0 ? CM_PAGE_ROWS : core->options.page_rows;
 }
 
-static bool fits_a_delta(const struct cm_core *core, uint64_t from)
+/* Clients look snapshots up by name, which takes the right to read the bucket. */
+static bool gets_snapshots(const struct cm_conn *conn)
+{
+    return conn->role == WIRE_ROLE_NODE;
+}
+
+static bool fits_a_delta(const struct cm_core *core, const struct cm_conn *conn, uint64_t from)
 {
     const struct cm_state *state = core->state;
+    if (gets_snapshots(conn) &&
+        (from < state->snapshots.floor ||
+         count_snapshots(state, from, page_rows(core) + 1) > page_rows(core)))
+        return false;
     return from > 0 && from >= state->tombstone_floor &&
            count_chains(state, from, page_rows(core) + 1) <= page_rows(core) &&
            count_nodes(state, from) + count_tombstones(state, from) <= CM_PAGE_NODES &&
@@ -156,6 +179,39 @@ static void fill_delta_buckets(const struct cm_state *state, struct wire_message
     message->u.config.buckets_count = filled + count;
 }
 
+static void fill_delta_snapshots(const struct cm_state *state, struct wire_message *message,
+                                 uint64_t from)
+{
+    uint32_t count = count_snapshots(state, from, CM_PAGE_ROWS);
+    struct wire_map_snapshot *snapshots = cm_message_alloc(message, count * sizeof *snapshots);
+    const struct list_node *at = state->snapshots.changes.previous;
+    for (uint32_t i = 0; i < count; i++, at = at->previous)
+        snapshots[count - 1 - i] =
+            cm_snapshot_to_wire(CONTAINER_OF(at, struct cm_snapshot, change));
+    message->u.config.snapshots = snapshots;
+    message->u.config.snapshots_count = count;
+}
+
+/* True if more snapshots follow on later pages. */
+static bool fill_page_snapshots(const struct cm_core *core, struct cm_stream *stream,
+                                struct wire_message *message)
+{
+    const struct cm_snapshots *all = &core->state->snapshots;
+    struct wire_config *config = &message->u.config;
+    uint32_t from = cm_snapshots_after(core->state, stream->last_snapshot);
+    uint32_t count = all->count - from < page_rows(core) ? all->count - from : page_rows(core);
+    struct wire_map_snapshot *snapshots = cm_message_alloc(message, count * sizeof *snapshots);
+    for (uint32_t i = 0; i < count; i++) {
+        snapshots[i] = cm_snapshot_to_wire(all->by_id[from + i]);
+        stream->last_snapshot = snapshots[i].id;
+    }
+    config->snapshots = snapshots;
+    config->snapshots_count = count;
+    config->snapshot_gaps = all->gaps;
+    config->snapshot_gaps_count = stream->page == 0 ? all->gap_count : 0;
+    return from + count < all->count;
+}
+
 /* The revocations, if they have changed since that version of the map. */
 static void fill_trust(const struct cm_state *state, struct wire_message *message, uint64_t from)
 {
@@ -173,14 +229,17 @@ static void fill_trust(const struct cm_state *state, struct wire_message *messag
     config->revoked_count = trust->revocation_count;
 }
 
-static void send_delta(struct cm_core *core, uint64_t conn, uint64_t request, uint64_t from)
+static void send_delta(struct cm_core *core, const struct cm_conn *conn, uint64_t request,
+                       uint64_t from)
 {
-    struct wire_message *message = cm_emit_message(core, conn, WIRE_CONFIG);
+    struct wire_message *message = cm_emit_message(core, conn->conn, WIRE_CONFIG);
     fill_common(core, message, request, from, core->state->version);
     fill_trust(core->state, message, from);
     fill_delta_rows(core->state, message, from);
     fill_delta_nodes(core, message, from);
     fill_delta_buckets(core->state, message, from);
+    if (gets_snapshots(conn))
+        fill_delta_snapshots(core->state, message, from);
 }
 
 /* The next page of a complete map. */
@@ -221,6 +280,7 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
         memcpy(stream->last_bucket, state->buckets[from + buckets_count - 1]->name,
                sizeof stream->last_bucket);
     bool more_buckets = from + buckets_count < state->bucket_count;
+    bool more_snapshots = gets_snapshots(conn) && fill_page_snapshots(core, stream, message);
 
     config->rows = rows;
     config->rows_count = rows_count;
@@ -229,7 +289,8 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
     config->buckets = buckets;
     config->buckets_count = buckets_count;
     config->page = stream->page++;
-    config->more = stream->next_chain < state->chain_count || more_nodes || more_buckets;
+    config->more =
+        stream->next_chain < state->chain_count || more_nodes || more_buckets || more_snapshots;
     stream->is_open = config->more;
 }
 
@@ -244,8 +305,8 @@ static void open_stream(struct cm_core *core, struct cm_conn *conn, uint64_t req
 static void send_map(struct cm_core *core, struct cm_conn *conn, uint64_t request, uint64_t from)
 {
     conn->sent_version = core->state->version;
-    if (fits_a_delta(core, from))
-        send_delta(core, conn->conn, request, from);
+    if (fits_a_delta(core, conn, from))
+        send_delta(core, conn, request, from);
     else
         open_stream(core, conn, request);
 }

@@ -6,6 +6,7 @@
 #include "base/prng.h"
 #include "base/text.h"
 #include "config_master/core/restore/restore_evidence.h"
+#include "config_master/core/restore/restore_snapshots.h"
 #include "config_master/core/state/restore_pause.h"
 #include "placement/placement.h"
 
@@ -648,15 +649,19 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
     struct cm_state *state = restore->state;
     uint64_t index = restore->claim;
     bool is_newer = is_map_newer(restore);
+    uint64_t known_version = is_newer ? restore->newest.version : state->version;
     if (is_newer) {
         restore_nodes(restore, index);
+        cm_state_clear_snapshots(state);
         restore_buckets(restore, index);
+        cm_restore_snapshots(state, restore->newest.pages, restore->newest.count, index);
     }
     settle_nodes(restore, index);
     restore_chains(restore, index, is_newer);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
+    cm_restore_snapshot_gap(state, known_version, index);
     if (cm_evidence_doubts_keys(&restore->evidence, state))
         cm_pause_keys(state, &restore->prng, index);
     cm_pause_configs(state, index);

@@ -167,7 +167,7 @@ void cm_evidence_apply(const struct cm_evidence *evidence, const struct wire_con
     /* A planned stop does not outlive its masters: the restored rows are not frozen. */
     if (cm_state_setting(state, CM_STOP_SETTING, WIRE_STOP_NONE) != WIRE_STOP_NONE)
         set(state, CM_STOP_SETTING, WIRE_STOP_NONE);
-    if (!cm_state_has_object_lock(state))
+    if (!cm_state_needs_time(state))
         state->time_ms = 0;
     else if (state->time_ms == 0)
         state->time_ms = made_ms;

@@ -6,6 +6,16 @@
 
 #include "config_master/core/state/cm_state.h"
 
+enum cm_snapshot_change {
+    CM_SNAPSHOT_BEGUN,
+    CM_SNAPSHOT_CREATED,
+    CM_SNAPSHOT_CALLED_OFF,
+    CM_SNAPSHOT_LOCKED,
+    CM_SNAPSHOT_DELETED,
+    CM_SNAPSHOT_EXPIRED, /* deleted by its schedule */
+    CM_SNAPSHOT_ADOPTED, /* from a node that missed a restore of the masters */
+};
+
 /* What a command did, told while it is applied: for traces and for the leader's books. */
 struct cm_observer {
     /* kind 0: an initial row. */
@@ -19,6 +29,8 @@ struct cm_observer {
     void (*on_placement)(void *context, uint32_t node); /* its host or weight has changed */
     void (*on_bucket)(void *context, uint64_t bucket);
     void (*on_chains)(void *context); /* there are more, or are to be */
+    void (*on_snapshot)(void *context, const struct cm_bucket *bucket,
+                        const struct cm_snapshot *snapshot, enum cm_snapshot_change change);
     void *context;
 };
 

@@ -1,6 +1,7 @@
 /* What is true of every cluster state: asserted after each step of a test, and asked of a snapshot
  * before it replaces a state, because a snapshot comes from a disk or from another master. */
 #include "base/contract.h"
+#include "config_master/core/state/bucket_snapshots.h"
 #include "config_master/core/state/cm_state.h"
 
 /* Names the first fact that does not hold. */
@@ -53,12 +54,35 @@ static const char *bucket_problem(const struct cm_state *state, uint32_t positio
     FACT(bucket->id > 0 && bucket->id <= state->last_bucket);
     FACT(bucket->state != WIRE_BUCKET_GONE && bucket->version <= state->version);
     FACT(bucket->config_version <= state->applied);
+    FACT(bucket->snapshot_count <= BOUND_BUCKET_SNAPSHOTS);
+    FACT(ERGO(bucket->snapshot_count > 0, bucket->state == WIRE_BUCKET_ACTIVE));
     FACT(ERGO(bucket->has_object_lock, bucket->versioning == WIRE_VERSIONING_ON));
     FACT(ERGO(bucket->retention.mode != 0, bucket->has_object_lock));
     FACT(cm_retention_is_sound(&bucket->retention) && bucket->history <= bucket->version);
     FACT(ERGO(bucket->config_version == 0, bucket->config == NULL && bucket->config_length == 0));
     FACT(ERGO(position > 0, slice_compare(slice_of_text(state->buckets[position - 1]->name),
                                           slice_of_text(bucket->name)) < 0));
+    return NULL;
+}
+
+static const char *snapshots_problem(const struct cm_snapshots *all)
+{
+    uint64_t version = 0;
+    uint32_t live = 0;
+    uint32_t holds = 0;
+    uint32_t locks = 0;
+    LIST_FOREACH (link, &all->changes) {
+        const struct cm_snapshot *snapshot = CONTAINER_OF(link, struct cm_snapshot, change);
+        bool is_holding = snapshot->state == WIRE_SNAPSHOT_HOLDING;
+        FACT(snapshot->id > 0 && snapshot->id <= snapshot->version && snapshot->version >= version);
+        FACT(ERGO(is_holding, snapshot->link.next == &snapshot->parent->snapshots));
+        version = snapshot->version;
+        live += snapshot->parent != NULL;
+        locks += snapshot->parent != NULL && snapshot->locked_until_ms != 0;
+        holds += is_holding;
+    }
+    FACT(live == all->live_count && holds == all->hold_count && locks == all->lock_count);
+    FACT(live <= BOUND_SNAPSHOTS && holds <= BOUND_SNAPSHOT_HOLDS);
     return NULL;
 }
 
@@ -108,12 +132,14 @@ const char *cm_state_problem(const struct cm_state *state)
 {
     FACT(state->version <= state->applied);
     FACT(state->trust.version <= state->version);
-    FACT((state->time_ms != 0) == cm_state_has_object_lock(state));
+    FACT((state->time_ms != 0) == cm_state_needs_time(state));
     FACT(state->chains_founded <= state->chain_count);
     FACT(ERGO(state->chains_wanted != 0, state->chains_founded != 0 &&
                                              state->chains_wanted > state->chain_count &&
                                              state->chains_wanted <= state->chain_capacity));
     const char *problem = book_problem(state);
+    if (problem == NULL)
+        problem = snapshots_problem(&state->snapshots);
     for (uint32_t i = 0; problem == NULL && i < state->chain_count; i++)
         problem = chain_problem(&state->chains[i], i, state->applied);
     for (uint32_t i = 0; problem == NULL && i < state->node_count; i++)

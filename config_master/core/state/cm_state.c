@@ -13,6 +13,7 @@ struct cm_state *cm_state_new(const struct uuid *cluster)
     list_init(&state->node_changes);
     list_init(&state->bucket_changes);
     list_init(&state->decided_chains);
+    cm_state_clear_snapshots(state);
     return state;
 }
 
@@ -35,6 +36,7 @@ void cm_state_free(struct cm_state *state)
 {
     if (state == NULL)
         return;
+    cm_state_clear_snapshots(state);
     for (uint32_t i = 0; i < state->node_count; i++)
         mem_free(state->nodes[i]);
     for (uint32_t i = 0; i < state->bucket_count; i++) {
@@ -182,8 +184,10 @@ struct cm_bucket *cm_state_bucket_by_id(const struct cm_state *state, uint64_t i
     return NULL;
 }
 
-bool cm_state_has_object_lock(const struct cm_state *state)
+bool cm_state_needs_time(const struct cm_state *state)
 {
+    if (state->snapshots.lock_count > 0)
+        return true;
     for (uint32_t i = 0; i < state->bucket_count; i++) {
         if (state->buckets[i]->has_object_lock)
             return true;
@@ -205,6 +209,7 @@ struct cm_bucket *cm_state_add_bucket(struct cm_state *state, struct slice name)
     state->quotas_changes++;
     memcpy(bucket->name, name.data, name.length);
     list_init(&bucket->change);
+    list_init(&bucket->snapshots);
     memmove(&state->buckets[position + 1], &state->buckets[position],
             (state->bucket_count - position) * sizeof(struct cm_bucket *));
     state->buckets[position] = bucket;
@@ -222,6 +227,7 @@ void cm_state_touch_bucket(struct cm_state *state, struct cm_bucket *bucket, uin
 
 void cm_state_remove_bucket(struct cm_state *state, struct cm_bucket *bucket, uint64_t index)
 {
+    PRE(bucket->snapshot_count == 0);
     struct cm_tombstone *tombstone = tombstone_add(state, index);
     tombstone->bucket = bucket->id;
     memcpy(tombstone->name, bucket->name, sizeof tombstone->name);
@@ -234,6 +240,20 @@ void cm_state_remove_bucket(struct cm_state *state, struct cm_bucket *bucket, ui
     state->bucket_count--;
     memmove(&state->buckets[position], &state->buckets[position + 1],
             (state->bucket_count - position) * sizeof(struct cm_bucket *));
+}
+
+void cm_state_clear_snapshots(struct cm_state *state)
+{
+    for (uint32_t i = 0; i < state->bucket_count; i++) {
+        list_init(&state->buckets[i]->snapshots);
+        state->buckets[i]->snapshot_count = 0;
+    }
+    for (uint32_t i = 0; i < state->snapshots.count; i++)
+        mem_free(state->snapshots.by_id[i]);
+    mem_free(state->snapshots.by_id);
+    state->snapshots = (struct cm_snapshots){0};
+    list_init(&state->snapshots.changes);
+    list_init(&state->snapshots.tombstones);
 }
 
 bool cm_state_set_bucket_config(struct cm_state *state, struct cm_bucket *bucket,
@@ -254,7 +274,7 @@ bool cm_state_set_bucket_config(struct cm_state *state, struct cm_bucket *bucket
     return true;
 }
 
-struct slice cm_bucket_owner(const struct cm_bucket *bucket)
+struct slice cm_bucket_section(const struct cm_bucket *bucket, unsigned number)
 {
     struct slice rest = slice_of(NULL, 0);
     if (bucket->config_length > 0 && bucket->config[0] == SECTIONS_FORMAT)
@@ -262,9 +282,14 @@ struct slice cm_bucket_owner(const struct cm_bucket *bucket)
     unsigned section;
     struct slice bytes;
     while (section_next(&rest, &section, &bytes))
-        if (section == SECTION_OWNER)
+        if (section == number)
             return bytes;
     return slice_of(NULL, 0);
+}
+
+struct slice cm_bucket_owner(const struct cm_bucket *bucket)
+{
+    return cm_bucket_section(bucket, SECTION_OWNER);
 }
 
 void cm_bucket_to_wire(const struct cm_bucket *bucket, struct wire_bucket_info *ret_wire)

@@ -133,8 +133,26 @@ struct cm_bucket {
     /* Configuration: bytes that mean nothing here; no part of the published map (D20). */
     uint8_t *config;
     uint32_t config_length;
-    uint64_t config_version; /* index of its last change, 0 = there is none */
-    struct cm_limit quota;   /* of its objects (R51) */
+    uint64_t config_version;    /* index of its last change, 0 = there is none */
+    struct cm_limit quota;      /* of its objects (R51) */
+    struct list_node snapshots; /* those that are not GONE, by ascending id */
+    uint32_t snapshot_count;
+};
+
+/* The snapshots of all buckets (bucket_snapshots.h). They are in the maps of nodes only. */
+struct cm_snapshots {
+    struct cm_snapshot **by_id; /* ascending, tombstones included */
+    uint32_t count;
+    uint32_t capacity;
+    uint32_t live_count; /* those that are not GONE */
+    uint32_t hold_count; /* those that are HOLDING */
+    uint32_t lock_count; /* live ones with a lock date, even if it has passed */
+    struct list_node changes;
+    struct list_node tombstones; /* those that may be forgotten, oldest first */
+    uint32_t tombstone_count;
+    uint64_t floor; /* removals at or below this version may be forgotten */
+    struct wire_snapshot_gap gaps[WIRE_SNAPSHOT_GAPS_MAX]; /* one per restore (R91) */
+    uint32_t gap_count;
 };
 
 /* An access key: its record (wire/access_key.h), which begins with its id. */
@@ -219,7 +237,8 @@ struct cm_state {
     uint32_t retired_count;
     struct uuid retired[CM_RETIRED]; /* disks of nodes that were drained and removed: not again */
     struct cm_trust trust;
-    uint64_t time_ms; /* the committed time (R55); 0 exactly when no bucket has object lock */
+    uint64_t time_ms; /* the committed time (R55); 0 unless cm_state_needs_time() */
+    struct cm_snapshots snapshots;
 };
 
 struct cm_state *cm_state_new(const struct uuid *cluster);
@@ -241,8 +260,8 @@ void cm_state_check(const struct cm_state *state);
 struct cm_node *cm_state_node(const struct cm_state *state, uint32_t id);
 struct cm_bucket *cm_state_bucket(const struct cm_state *state, struct slice name);
 struct cm_bucket *cm_state_bucket_by_id(const struct cm_state *state, uint64_t id);
-/* Whether any bucket has it; looks at all of them. */
-bool cm_state_has_object_lock(const struct cm_state *state);
+/* Whether a snapshot has a lock date or a bucket has object lock; may look at all buckets. */
+bool cm_state_needs_time(const struct cm_state *state);
 /* Index of the first bucket whose name is greater. */
 uint32_t cm_state_bucket_after(const struct cm_state *state, struct slice name);
 const struct cm_key *cm_state_key(const struct cm_state *state, struct slice id);
@@ -253,6 +272,8 @@ struct slice cm_key_id(const struct cm_key *key);
 void cm_key_read(const struct cm_key *key, struct wire_access_key *ret_record);
 /* To be changed by the apply functions; NULL: no such key. */
 struct cm_limit *cm_state_key_quota(struct cm_state *state, struct slice id);
+/* A section of its configuration (base/sections.h); data is NULL if there is none. */
+struct slice cm_bucket_section(const struct cm_bucket *bucket, unsigned number);
 /* The access key that made the bucket, or was given it: empty if nobody is named. */
 struct slice cm_bucket_owner(const struct cm_bucket *bucket);
 /* Position of the first node whose id is greater. */
@@ -282,6 +303,8 @@ void cm_state_touch_node(struct cm_state *state, struct cm_node *node, uint64_t 
 struct cm_bucket *cm_state_add_bucket(struct cm_state *state, struct slice name);
 void cm_state_remove_bucket(struct cm_state *state, struct cm_bucket *bucket, uint64_t index);
 void cm_state_touch_bucket(struct cm_state *state, struct cm_bucket *bucket, uint64_t index);
+/* Forgets all snapshots of buckets, and leaves no tombstones. */
+void cm_state_clear_snapshots(struct cm_state *state);
 /* False: over BOUND_BUCKET_CONFIGS_BYTES; nothing is changed. */
 bool cm_state_set_bucket_config(struct cm_state *state, struct cm_bucket *bucket,
                                 struct slice config, uint64_t index);

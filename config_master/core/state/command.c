@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/features.h"
+#include "base/snapshot_name.h"
 
 enum { MEMBER_BYTES = 12, CHANGE_BYTES_MIN = 21, MARK_BYTES = 28 };
 
@@ -140,6 +141,30 @@ void cm_retention_read(struct cm_reader *reader, struct cm_retention *ret_retent
     ret_retention->days = cm_read_u32(reader);
     ret_retention->years = cm_read_u32(reader);
     if (!cm_retention_is_sound(ret_retention))
+        reader->failed = true;
+}
+
+void cm_map_snapshot_write(struct cm_writer *writer, const struct wire_map_snapshot *snapshot)
+{
+    cm_write_u64(writer, snapshot->id);
+    cm_write_u64(writer, snapshot->bucket);
+    cm_write_u8(writer, snapshot->state);
+    cm_write_bytes(writer, snapshot->name);
+    cm_write_u64(writer, snapshot->created_ms);
+    cm_write_u64(writer, snapshot->locked_until_ms);
+    cm_write_u8(writer, snapshot->is_scheduled);
+}
+
+void cm_map_snapshot_read(struct cm_reader *reader, struct wire_map_snapshot *ret_snapshot)
+{
+    ret_snapshot->id = cm_read_u64(reader);
+    ret_snapshot->bucket = cm_read_u64(reader);
+    ret_snapshot->state = cm_read_u8(reader);
+    ret_snapshot->name = cm_read_bytes(reader, BOUND_SNAPSHOT_NAME_BYTES);
+    ret_snapshot->created_ms = cm_read_u64(reader);
+    ret_snapshot->locked_until_ms = cm_read_u64(reader);
+    ret_snapshot->is_scheduled = cm_read_bool(reader);
+    if (ret_snapshot->state > WIRE_SNAPSHOT_GONE || !snapshot_name_is_valid(ret_snapshot->name))
         reader->failed = true;
 }
 
@@ -328,6 +353,25 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
     case CM_ITEM_TIME:
         cm_write_u64(writer, item->u.time.from_ms);
         cm_write_u64(writer, item->u.time.to_ms);
+        break;
+    case CM_ITEM_SNAPSHOT_BEGIN:
+    case CM_ITEM_SNAPSHOT_DELETE:
+    case CM_ITEM_SNAPSHOT_LOCK:
+    case CM_ITEM_SNAPSHOT_ADOPT:
+        cm_write_bytes(writer, item->u.snapshot.bucket);
+        cm_map_snapshot_write(writer, &item->u.snapshot.fields);
+        cm_write_u64(writer, item->u.snapshot.time_ms);
+        break;
+    case CM_ITEM_SNAPSHOT_END:
+        cm_write_u64(writer, item->u.snapshot_end.id);
+        cm_write_u8(writer, item->u.snapshot_end.is_cut);
+        cm_write_u32(writer, item->u.snapshot_end.silent_chain);
+        break;
+    case CM_ITEM_SNAPSHOTS_EXPIRE:
+    case CM_ITEM_SCHEDULE_SET:
+    case CM_ITEM_SCHEDULE_DELETE:
+        cm_write_bytes(writer, item->u.schedule.bucket);
+        cm_write_bytes(writer, item->u.schedule.text);
         break;
     }
 }
@@ -520,13 +564,34 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.time.from_ms = cm_read_u64(body);
         item->u.time.to_ms = cm_read_u64(body);
         break;
+    case CM_ITEM_SNAPSHOT_BEGIN:
+    case CM_ITEM_SNAPSHOT_DELETE:
+    case CM_ITEM_SNAPSHOT_LOCK:
+    case CM_ITEM_SNAPSHOT_ADOPT:
+        item->u.snapshot.bucket = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
+        cm_map_snapshot_read(body, &item->u.snapshot.fields);
+        item->u.snapshot.time_ms = cm_read_u64(body);
+        if (item->u.snapshot.fields.locked_until_ms != 0 && item->u.snapshot.time_ms == 0)
+            body->failed = true;
+        break;
+    case CM_ITEM_SNAPSHOT_END:
+        item->u.snapshot_end.id = cm_read_u64(body);
+        item->u.snapshot_end.is_cut = cm_read_bool(body);
+        item->u.snapshot_end.silent_chain = cm_read_u32(body);
+        break;
+    case CM_ITEM_SNAPSHOTS_EXPIRE:
+    case CM_ITEM_SCHEDULE_SET:
+    case CM_ITEM_SCHEDULE_DELETE:
+        item->u.schedule.bucket = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
+        item->u.schedule.text = cm_read_bytes(body, BOUND_ADDRESS_BYTES);
+        break;
     }
 }
 
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_KEY_USED) ||
+           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_SCHEDULE_DELETE) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
 }
 

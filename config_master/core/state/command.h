@@ -106,6 +106,14 @@ enum cm_item_kind {
     CM_ITEM_NODE_WEIGHT = 36,
     CM_ITEM_KEY_UPDATE = 37,
     CM_ITEM_KEY_USED = 38,
+    CM_ITEM_SNAPSHOT_BEGIN = 39,
+    CM_ITEM_SNAPSHOT_END = 40,
+    CM_ITEM_SNAPSHOT_DELETE = 41,
+    CM_ITEM_SNAPSHOT_LOCK = 42,
+    CM_ITEM_SNAPSHOT_ADOPT = 43,
+    CM_ITEM_SNAPSHOTS_EXPIRE = 44,
+    CM_ITEM_SCHEDULE_SET = 45,
+    CM_ITEM_SCHEDULE_DELETE = 46,
 };
 
 struct cm_item {
@@ -250,6 +258,21 @@ struct cm_item {
             uint64_t ends_s;
             struct slice holder;
         } certificate_revoke;
+        struct {
+            struct slice bucket;
+            /* DELETE and LOCK find the snapshot by its name and, unless it is 0, its id. */
+            struct wire_map_snapshot fields;
+            uint64_t time_ms; /* with a lock: where the committed time begins, if there is none */
+        } snapshot;
+        struct {
+            uint64_t id;
+            bool is_cut;           /* false calls the snapshot off */
+            uint32_t silent_chain; /* the chain for which it is called off */
+        } snapshot_end;
+        struct {
+            struct slice bucket;
+            struct slice text; /* as in the request; empty for SNAPSHOTS_EXPIRE */
+        } schedule;
     } u;
 };
 
@@ -272,5 +295,8 @@ void cm_mark_read(struct cm_reader *reader, struct cm_mark *ret_mark);
 bool cm_retention_is_sound(const struct cm_retention *retention);
 void cm_retention_write(struct cm_writer *writer, const struct cm_retention *retention);
 void cm_retention_read(struct cm_reader *reader, struct cm_retention *ret_retention);
+void cm_map_snapshot_write(struct cm_writer *writer, const struct wire_map_snapshot *snapshot);
+/* Fails unless state and name are valid. */
+void cm_map_snapshot_read(struct cm_reader *reader, struct wire_map_snapshot *ret_snapshot);
 
 #endif

@@ -48,6 +48,8 @@ static void describe_keeping(const struct cm_bucket *bucket, struct text *out)
                     retention->days != 0 ? "days" : "years", retention->days + retention->years);
     if (bucket->history != 0)
         text_append(out, ", \"history\": true");
+    if (bucket->snapshot_count != 0)
+        text_append(out, ", \"snapshots\": %u", bucket->snapshot_count);
 }
 
 static void describe_buckets(const struct cm_state *state, struct text *out)

@@ -62,7 +62,7 @@ void cm_pause_print(const struct cm_state *state, struct text *text)
     text_append(text, "Paused since the restore of the masters: %s%s",
                 has_keys ? "all access keys" : "", has_keys && buckets > 0 ? ", and " : "");
     if (buckets > 0)
-        text_append(text, "lifecycle rules or access settings of %u bucket%s", buckets,
-                    buckets == 1 ? "" : "s");
+        text_append(text, "snapshot schedules, lifecycle rules or access settings of %u bucket%s",
+                    buckets, buckets == 1 ? "" : "s");
     text_append(text, ". Review them with `catena admin restore-confirm`. ");
 }

@@ -4,6 +4,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/planted.h"
+#include "config_master/core/state/bucket_snapshots.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/codec.h"
 #include "config_master/core/state/node_history.h"
@@ -26,6 +27,7 @@ enum snapshot_format {
     SNAPSHOT_KEEPING = 13,    /* object lock, its time, and histories, if there are any (R54-R56) */
     SNAPSHOT_LEVEL_6 = 14,    /* the state that feature level 6 adds */
     SNAPSHOT_PROFILES = 15,   /* hosts, capacities and weight overrides (D90) */
+    SNAPSHOT_LEVEL_9 = 16,    /* the snapshots of buckets (D111) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -503,6 +505,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (state->snapshots.count != 0 || state->snapshots.gap_count != 0)
+        return SNAPSHOT_LEVEL_9;
     if (!cm_profiles_are_empty(state))
         return SNAPSHOT_PROFILES;
     if (!cm_history_is_empty(state))
@@ -582,6 +586,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_restarts_write(&writer, state);
     if (format >= SNAPSHOT_PROFILES)
         cm_profiles_write(&writer, state);
+    if (format >= SNAPSHOT_LEVEL_9)
+        cm_snapshots_write(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -695,6 +701,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_restarts_read(reader, state);
     if (format >= SNAPSHOT_PROFILES && !reader->failed)
         cm_profiles_read(reader, state);
+    if (format >= SNAPSHOT_LEVEL_9 && !reader->failed)
+        cm_snapshots_read(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -703,7 +711,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_PROFILES)
+    if (format == 0 || format > SNAPSHOT_LEVEL_9)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)

@@ -10,6 +10,7 @@
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/node_start.h"
+#include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/status/certificates.h"
 #include "config_master/core/status/jobs.h"
 #include "config_master/core/status/layout.h"
@@ -137,6 +138,7 @@ static const struct source sources[] = {
     {.of_cluster = cm_jobs_print_stuck},
     {.of_node = cm_jobs_print_overdue},
     {.of_chain = cm_corruption_print},
+    {.of_cluster = cm_scheduler_print},
     /* Clocks put no data at risk. */
     {.of_cluster = print_master_clock},
     {.of_node = print_node_clock},

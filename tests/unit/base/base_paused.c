@@ -27,7 +27,8 @@ START_TEST(confirming_gives_back_the_same_document)
 {
     struct slice document = DOCUMENT(PUBLIC TAGS RULE POLICY);
     ck_assert(paused_begin(document, "b", PAUSED_ALL, &first));
-    ck_assert_uint_eq(paused_kinds(bytes_of(&first)), PAUSED_ALL & ~(1u << PAUSED_ACLS));
+    ck_assert_uint_eq(paused_kinds(bytes_of(&first)),
+                      PAUSED_ALL & ~(1u << PAUSED_ACLS | 1u << PAUSED_SCHEDULES));
     ck_assert(slice_equal(paused_section(bytes_of(&first), PAUSED_POLICY), slice_of_text("{}")));
     ck_assert(paused_end(bytes_of(&first), "b", PAUSED_ALL, true, &second));
     ck_assert(slice_equal(bytes_of(&second), document));

@@ -14,6 +14,7 @@ static const char *const effects[PAUSED_KINDS] = {
     [PAUSED_POLICY] = "this policy applies; until then S3 requests to the bucket are denied",
     [PAUSED_PUBLIC] = "anyone may read or list the bucket",
     [PAUSED_ACLS] = "this decides whether ACLs may make objects public",
+    [PAUSED_SCHEDULES] = "these schedules take snapshots, and delete those that they do not keep",
 };
 
 struct review {
@@ -46,9 +47,10 @@ static enum cli_exit take_operands(struct review *review)
     if (is_keys && review->bucket != NULL)
         return cli_error(cli, CLI_USAGE, "admin restore-confirm keys: too many arguments");
     if (!is_keys && review->kinds == 0)
-        return cli_error(cli, CLI_USAGE,
-                         "admin %s: \"%s\" is not one of all, lifecycle, policy, public, acls%s",
-                         cli->operands[0], kind, review->is_confirmed ? ", keys" : "");
+        return cli_error(
+            cli, CLI_USAGE,
+            "admin %s: \"%s\" is not one of all, lifecycle, policy, public, acls, schedules%s",
+            cli->operands[0], kind, review->is_confirmed ? ", keys" : "");
     return CLI_OK;
 }
 

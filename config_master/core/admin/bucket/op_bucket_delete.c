@@ -272,6 +272,12 @@ void cm_apply_bucket_mark(struct cm_apply *apply, const struct cm_item *item,
         cm_answer_refuse(answer, ERR_NO_BUCKET, "no such bucket");
         return;
     }
+    if (bucket->snapshot_count > 0 && !PLANTED(R94_BUCKET_DELETED)) {
+        cm_answer_refuse(answer, ERR_BUCKET_NOT_EMPTY,
+                         "the bucket has %u snapshot%s; delete its schedules and snapshots first",
+                         bucket->snapshot_count, bucket->snapshot_count == 1 ? "" : "s");
+        return;
+    }
     if (bucket->state == WIRE_BUCKET_ACTIVE) {
         bucket->state = WIRE_BUCKET_DELETING;
         cm_state_touch_bucket(apply->state, bucket, apply->index);
@@ -310,7 +316,7 @@ void cm_apply_bucket_finish(struct cm_apply *apply, const struct cm_item *item,
         return;
     }
     cm_state_remove_bucket(apply->state, bucket, apply->index);
-    if (!cm_state_has_object_lock(apply->state))
+    if (!cm_state_needs_time(apply->state))
         apply->state->time_ms = 0;
     cm_apply_on_bucket(apply, answer->value);
 }

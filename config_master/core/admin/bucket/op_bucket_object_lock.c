@@ -25,9 +25,8 @@ static bool parse_retention(const struct cm_request *request, struct cm_retentio
 void cm_op_bucket_object_lock(struct cm_core *core, struct cm_request *request)
 {
     struct cm_item item = {.kind = CM_ITEM_BUCKET_OBJECT_LOCK};
-    uint64_t time_ms = core->state->time_ms;
     item.u.bucket_object_lock.name = cm_request_name(request);
-    item.u.bucket_object_lock.time_ms = time_ms != 0 ? time_ms : cm_time_begin(core);
+    item.u.bucket_object_lock.time_ms = cm_time_for_lock(core);
     if (!bucket_name_is_possible(item.u.bucket_object_lock.name))
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "not a bucket name");
     else if (!parse_retention(request, &item.u.bucket_object_lock.retention))

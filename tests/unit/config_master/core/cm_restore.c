@@ -6,7 +6,9 @@
 #include "base/paused.h"
 #include "config_master/core/leader/publish.h"
 #include "config_master/core/restore/restore.h"
+#include "config_master/core/state/bucket_snapshots.h"
 #include "config_master/core/state/restore_pause.h"
+#include "config_master/core/state/schedules.h"
 #include "config_master/core/state/summary.h"
 #include "tests/unit/config_master/core/world.h"
 
@@ -41,8 +43,9 @@ static void keep_map(void)
 {
     struct wire_message message = {.type = WIRE_WATCH};
     message.u.watch.request = 5;
+    uint64_t as_node = world_connect(&world, WIRE_ROLE_NODE, 0, 0);
     world_step(&world,
-               &(struct cm_event){.kind = CM_EVENT_RECEIVE, .conn = conn, .message = &message});
+               &(struct cm_event){.kind = CM_EVENT_RECEIVE, .conn = as_node, .message = &message});
     wire_message_release(&map);
     wire_message_copy(&world.last_config, &map);
     ck_assert_uint_eq(map.u.config.from_version, 0);
@@ -590,6 +593,82 @@ START_TEST(lifecycle_rules_are_paused_in_a_document_of_any_length)
 }
 END_TEST
 
+/* ---- snapshots of buckets (R96) ---- */
+
+#define CLOCK_MS UINT64_C(1700000000000)
+#define LOCK_MS (CLOCK_MS + 86400000)
+
+static enum err change_snapshot(enum wire_admin_op op, const char *name, uint64_t until_ms)
+{
+    world.clocks = (struct cm_clocks){.low_ms = CLOCK_MS, .high_ms = CLOCK_MS};
+    world_admin(&world, conn, op, until_ms, 0, name, 0);
+    world_run(&world, 300000);
+    return world_reply_err(&world);
+}
+
+static const struct cm_snapshot *snapshot_in(const struct cm_state *state, const char *bucket_name,
+                                             const char *name)
+{
+    return cm_snapshot_by_name(cm_state_bucket(state, slice_of_text(bucket_name)),
+                               slice_of_text(name), 0);
+}
+
+/* In the second run the backup is newer than the nodes' maps. */
+START_TEST(snapshots_and_locks_are_the_newest_known_and_holds_are_called_off)
+{
+    raise_level();
+    ck_assert_int_eq(change_snapshot(WIRE_ADMIN_SNAPSHOT_CREATE, "one@deleted", 0), ERR_OK);
+    ck_assert_int_eq(change_snapshot(WIRE_ADMIN_SNAPSHOT_CREATE, "one@locked", 0), ERR_OK);
+    world.admin_text = "daily every=86400s keep=1 lock=0s\n";
+    bucket(WIRE_ADMIN_SCHEDULE_SET, "two");
+    world_run(&world, 1000000);
+    back_up();
+    ck_assert_int_eq(change_snapshot(WIRE_ADMIN_SNAPSHOT_DELETE, "one@deleted", 0), ERR_OK);
+    ck_assert_int_eq(change_snapshot(WIRE_ADMIN_SNAPSHOT_LOCK, "one@locked", LOCK_MS), ERR_OK);
+    bucket(WIRE_ADMIN_BUCKET_CREATE, "four");
+    ck_assert_int_eq(change_snapshot(WIRE_ADMIN_SNAPSHOT_CREATE, "four@newer", 0), ERR_OK);
+    world_node(&world, 1)->never_cuts = true;
+    world_admin(&world, conn, WIRE_ADMIN_SNAPSHOT_CREATE, 0, 0, "one@held", 0);
+    ck_assert_uint_eq(cm_core_state(world.core)->snapshots.hold_count, 1);
+    if (_i == 0)
+        keep_map_and_summary();
+    else
+        back_up();
+
+    const struct cm_state *state = restore_all();
+    ck_assert_ptr_null(snapshot_in(state, "one", "deleted"));
+    ck_assert_ptr_nonnull(snapshot_in(state, "four", "newer"));
+    ck_assert_uint_eq(snapshot_in(state, "one", "locked")->locked_until_ms, LOCK_MS);
+    ck_assert(cm_snapshot_is_locked(state, snapshot_in(state, "one", "locked")));
+    ck_assert_uint_eq(state->snapshots.live_count, 3);
+    ck_assert_uint_eq(state->snapshots.hold_count, 0);
+    uint64_t known = cm_core_state(world.core)->version;
+    ck_assert(!cm_snapshot_is_in_gap(state, known) && cm_snapshot_is_in_gap(state, known + 1));
+    struct cm_schedules schedules;
+    cm_schedules_of(cm_state_bucket(state, slice_of_text("two")), &schedules);
+    ck_assert(schedules.is_paused && schedules.count == 1);
+}
+END_TEST
+
+START_TEST(the_gaps_of_earlier_restores_and_their_tombstones_stay)
+{
+    struct wire_snapshot_gap gaps[WIRE_SNAPSHOT_GAPS_MAX];
+    for (uint64_t i = 0; i < WIRE_SNAPSHOT_GAPS_MAX; i++)
+        gaps[i] = (struct wire_snapshot_gap){10 * i, 10 * i + 2};
+    const struct wire_map_snapshot gone = {
+        .id = 1, .state = WIRE_SNAPSHOT_GONE, .name = slice_of_text("x")};
+    map.u.config.snapshot_gaps = gaps;
+    map.u.config.snapshot_gaps_count = WIRE_SNAPSHOT_GAPS_MAX;
+    map.u.config.snapshots = &gone;
+    map.u.config.snapshots_count = 1;
+    const struct cm_state *state = restore_all();
+    ck_assert_uint_eq(state->snapshots.gap_count, WIRE_SNAPSHOT_GAPS_MAX);
+    ck_assert(state->snapshots.gaps[0].after == 0 && state->snapshots.gaps[0].before == 12);
+    ck_assert_ptr_nonnull(cm_snapshot_by_id(state, 1));
+    ck_assert_uint_eq(state->snapshots.tombstone_count, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_restore");
@@ -617,6 +696,9 @@ int main(void)
     tcase_add_test(tcase, the_committed_time_goes_on_from_that_of_the_nodes);
     tcase_add_test(tcase, a_planned_stop_and_maintenance_end_with_their_masters);
     tcase_add_loop_test(tcase, lifecycle_rules_are_paused_in_a_document_of_any_length, 0, 2);
+    tcase_add_loop_test(tcase, snapshots_and_locks_are_the_newest_known_and_holds_are_called_off, 0,
+                        2);
+    tcase_add_test(tcase, the_gaps_of_earlier_restores_and_their_tombstones_stay);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

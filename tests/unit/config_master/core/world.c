@@ -186,12 +186,19 @@ static void node_receive(struct world *world, struct world_node *node,
             node_take_twin(node, config, &config->rows[i]);
             node_install(node, &config->rows[i]);
         }
+        for (uint32_t i = 0; i < config->snapshots_count; i++) {
+            if (config->snapshots[i].state == WIRE_SNAPSHOT_HOLDING)
+                node->cut.snapshot = config->snapshots[i].id;
+            else if (config->snapshots[i].id == node->cut.snapshot)
+                node->cut.snapshot = 0;
+        }
+        node->snapshots_sent += config->snapshots_count;
         node->is_splitting = config->chains_wanted != 0;
         if (node->is_splitting)
             node->splits = pl_split_parent(config->chains_founded, config->chain_count);
         if (!config->more) {
             node->is_beat_due = config->version != node->map_version;
-            node->map_version = config->version;
+            node->map_version = node->cut.map_version = config->version;
         }
     } else if (message->type == WIRE_DECIDED) {
         world_say(world, "  decided -> node %u: chain %u epoch %llu", node->id,
@@ -593,6 +600,11 @@ void world_beat(struct world *world, struct world_node *node)
         .locked_count = node->locked.bucket != 0 ? 1 : 0,
         .vacancies = &node->vacancy,
         .vacancies_count = node->vacancy.bucket != 0 ? 1 : 0,
+        .cuts = &node->cut,
+        .cuts_count = node->cut.snapshot != 0 && !node->never_cuts ? 1 : 0,
+        .stored_map = node->stored_map != 0 ? node->stored_map : node->map_version,
+        .unknown_snapshots = &node->offer,
+        .unknown_snapshots_count = node->offer.id != 0 ? 1 : 0,
         .founding = node->founding,
         .disk_wait_ms = node->disk_since_us == 0 ? 0 : (world->now_us - node->disk_since_us) / 1000,
         .disk_done_ms =

@@ -89,8 +89,13 @@ struct world_node {
     bool may_delete;             /* the newest answer */
     struct wire_vacancy vacancy; /* in each heartbeat; bucket 0: none (R54) */
     struct wire_vacancy locked;  /* a bucket with a lock, in each heartbeat; 0: none (R57) */
-    uint64_t next_session;       /* as it was told last (R63) */
-    uint64_t time_ms;            /* as it was told last (R55) */
+    struct wire_cut_report cut;  /* of the snapshot that its map is holding for; snapshot 0: none */
+    bool never_cuts;             /* it does not report that cut */
+    uint64_t stored_map;         /* what it reports instead of map_version, unless 0 */
+    struct wire_map_snapshot offer; /* an unknown snapshot in each heartbeat, unless its id is 0 */
+    uint32_t snapshots_sent;        /* in all the maps that it has received */
+    uint64_t next_session;          /* as it was told last (R63) */
+    uint64_t time_ms;               /* as it was told last (R55) */
     uint64_t clock_ms;
     struct {
         const struct wire_usage *usages; /* that it tells */

@@ -8,7 +8,7 @@
 #include "tests/unit/config_master/server/masters.h"
 #include "wire/admin.h"
 
-enum { OP_COUNT = WIRE_ADMIN_KEY_USED + 2 }; /* and one that does not exist yet */
+enum { OP_COUNT = WIRE_ADMIN_SCHEDULE_DELETE + 2 }; /* and one that does not exist yet */
 
 /* Columns: authority master node gateway operator client. */
 static const char *const table[OP_COUNT] = {
@@ -47,7 +47,13 @@ static const char *const table[OP_COUNT] = {
     [WIRE_ADMIN_NODE_WEIGHT] = "....o.",
     [WIRE_ADMIN_KEY_UPDATE] = "....o.",
     [WIRE_ADMIN_KEY_USED] = "...go.",
-    [WIRE_ADMIN_KEY_USED + 1] = "....o.",
+    [WIRE_ADMIN_SNAPSHOT_CREATE] = "...goc",
+    [WIRE_ADMIN_SNAPSHOT_DELETE] = "...goc",
+    [WIRE_ADMIN_SNAPSHOT_LOCK] = "...goc",
+    [WIRE_ADMIN_SNAPSHOT_LIST] = "...goc",
+    [WIRE_ADMIN_SCHEDULE_SET] = "...goc",
+    [WIRE_ADMIN_SCHEDULE_DELETE] = "...goc",
+    [WIRE_ADMIN_SCHEDULE_DELETE + 1] = "....o.",
 };
 
 static void expect(const struct wire_message *message, const char *row, const char *what)

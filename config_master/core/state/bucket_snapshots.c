@@ -1,0 +1,287 @@
+#include "config_master/core/state/bucket_snapshots.h"
+
+#include "base/contract.h"
+#include "base/snapshot_name.h"
+#include "base/text.h"
+
+/* ---- look-ups ---- */
+
+uint32_t cm_snapshots_after(const struct cm_state *state, uint64_t id)
+{
+    uint32_t low = 0;
+    uint32_t high = state->snapshots.count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (state->snapshots.by_id[middle]->id <= id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct cm_snapshot *cm_snapshot_by_id(const struct cm_state *state, uint64_t id)
+{
+    uint32_t after = cm_snapshots_after(state, id);
+    struct cm_snapshot *snapshot = after == 0 ? NULL : state->snapshots.by_id[after - 1];
+    return snapshot != NULL && snapshot->id == id ? snapshot : NULL;
+}
+
+struct cm_snapshot *cm_snapshot_by_name(const struct cm_bucket *bucket, struct slice name,
+                                        uint64_t id)
+{
+    LIST_FOREACH (link, &bucket->snapshots) {
+        struct cm_snapshot *snapshot = CONTAINER_OF(link, struct cm_snapshot, link);
+        if (snapshot->state == WIRE_SNAPSHOT_READY && (id == 0 || id == snapshot->id) &&
+            slice_equal(slice_of_text(snapshot->name), name))
+            return snapshot;
+    }
+    return NULL;
+}
+
+uint64_t cm_snapshots_version(const struct cm_state *state)
+{
+    const struct list_node *last = list_last(&state->snapshots.changes);
+    return last == NULL ? 0 : CONTAINER_OF(last, struct cm_snapshot, change)->version;
+}
+
+bool cm_bucket_is_held(const struct cm_bucket *bucket)
+{
+    const struct list_node *newest = list_last(&bucket->snapshots);
+    return newest != NULL &&
+           CONTAINER_OF(newest, struct cm_snapshot, link)->state == WIRE_SNAPSHOT_HOLDING;
+}
+
+bool cm_snapshot_is_locked(const struct cm_state *state, const struct cm_snapshot *snapshot)
+{
+    return snapshot->locked_until_ms > state->time_ms;
+}
+
+bool cm_snapshot_is_in_gap(const struct cm_state *state, uint64_t id)
+{
+    for (uint32_t i = 0; i < state->snapshots.gap_count; i++)
+        if (id > state->snapshots.gaps[i].after && id < state->snapshots.gaps[i].before)
+            return true;
+    return false;
+}
+
+const char *cm_snapshots_limit(const struct cm_state *state, const struct cm_bucket *bucket)
+{
+    _Static_assert(BOUND_BUCKET_SNAPSHOTS == 1024 && BOUND_SNAPSHOTS == 65536, "as in the texts");
+    if (bucket->snapshot_count >= BOUND_BUCKET_SNAPSHOTS)
+        return "the bucket has 1024 snapshots, which is the limit; delete some";
+    if (state->snapshots.live_count >= BOUND_SNAPSHOTS)
+        return "the cluster has 65536 snapshots, which is the limit; delete some";
+    return NULL;
+}
+
+struct wire_map_snapshot cm_snapshot_to_wire(const struct cm_snapshot *snapshot)
+{
+    return (struct wire_map_snapshot){
+        .id = snapshot->id,
+        .bucket = snapshot->bucket,
+        .state = (uint8_t)snapshot->state,
+        .name = slice_of_text(snapshot->name),
+        .created_ms = snapshot->created_ms,
+        .locked_until_ms = snapshot->locked_until_ms,
+        .is_scheduled = snapshot->is_scheduled,
+    };
+}
+
+/* ---- changes ---- */
+
+static void touch(struct cm_state *state, struct cm_snapshot *snapshot, uint64_t index)
+{
+    snapshot->version = index;
+    if (index > state->version)
+        state->version = index;
+    list_remove(&snapshot->change);
+    list_append(&state->snapshots.changes, &snapshot->change);
+}
+
+static void insert_by_id(struct cm_state *state, struct cm_snapshot *snapshot)
+{
+    struct cm_snapshots *all = &state->snapshots;
+    if (all->count == all->capacity) {
+        all->capacity = all->capacity == 0 ? 16 : all->capacity * 2;
+        all->by_id = mem_realloc(all->by_id, all->capacity * sizeof(struct cm_snapshot *));
+    }
+    uint32_t at = cm_snapshots_after(state, snapshot->id);
+    memmove(&all->by_id[at + 1], &all->by_id[at], (all->count - at) * sizeof(struct cm_snapshot *));
+    all->by_id[at] = snapshot;
+    all->count++;
+}
+
+static void forget_oldest_tombstone(struct cm_state *state)
+{
+    struct cm_snapshots *all = &state->snapshots;
+    struct cm_snapshot *oldest = CONTAINER_OF(all->tombstones.next, struct cm_snapshot, link);
+    uint32_t after = cm_snapshots_after(state, oldest->id);
+    memmove(&all->by_id[after - 1], &all->by_id[after],
+            (all->count - after) * sizeof(struct cm_snapshot *));
+    all->count--;
+    all->tombstone_count--;
+    all->floor = oldest->version;
+    list_remove(&oldest->link);
+    list_remove(&oldest->change);
+    mem_free(oldest);
+}
+
+static void link_tombstone(struct cm_state *state, struct cm_snapshot *snapshot)
+{
+    if (cm_snapshot_is_in_gap(state, snapshot->id))
+        return;
+    if (state->snapshots.tombstone_count == CM_TOMBSTONES)
+        forget_oldest_tombstone(state);
+    list_append(&state->snapshots.tombstones, &snapshot->link);
+    state->snapshots.tombstone_count++;
+}
+
+static void link_to_parent(struct cm_state *state, struct cm_snapshot *snapshot)
+{
+    struct list_node *list = &snapshot->parent->snapshots;
+    struct list_node *next = list;
+    while (next->previous != list &&
+           CONTAINER_OF(next->previous, struct cm_snapshot, link)->id > snapshot->id)
+        next = next->previous;
+    list_insert_before(next, &snapshot->link);
+    snapshot->parent->snapshot_count++;
+    state->snapshots.live_count++;
+    state->snapshots.hold_count += snapshot->state == WIRE_SNAPSHOT_HOLDING;
+    state->snapshots.lock_count += snapshot->locked_until_ms != 0;
+}
+
+struct cm_snapshot *cm_snapshot_add(struct cm_state *state, struct cm_bucket *parent,
+                                    const struct wire_map_snapshot *from, uint64_t index)
+{
+    PRE(cm_snapshot_by_id(state, from->id) == NULL && snapshot_name_is_valid(from->name));
+    PRE((parent == NULL) == (from->state == WIRE_SNAPSHOT_GONE));
+    struct cm_snapshot *snapshot = mem_alloc(sizeof *snapshot);
+    *snapshot = (struct cm_snapshot){
+        .id = from->id,
+        .bucket = parent == NULL ? from->bucket : parent->id,
+        .parent = parent,
+        .state = (enum wire_snapshot_state)from->state,
+        .created_ms = from->created_ms,
+        .locked_until_ms = from->locked_until_ms,
+        .is_scheduled = from->is_scheduled,
+    };
+    memcpy(snapshot->name, from->name.data, from->name.length);
+    list_init(&snapshot->change);
+    list_init(&snapshot->link);
+    insert_by_id(state, snapshot);
+    touch(state, snapshot, index);
+    if (parent == NULL)
+        link_tombstone(state, snapshot);
+    else
+        link_to_parent(state, snapshot);
+    return snapshot;
+}
+
+struct cm_snapshot *cm_snapshot_recover(struct cm_state *state, struct cm_bucket *parent,
+                                        const struct wire_map_snapshot *from, uint64_t index)
+{
+    if (parent == NULL || parent->state != WIRE_BUCKET_ACTIVE || cm_bucket_is_held(parent) ||
+        cm_snapshots_limit(state, parent) != NULL || from->state != WIRE_SNAPSHOT_READY ||
+        from->id == 0 || from->id >= index || cm_snapshot_by_id(state, from->id) != NULL)
+        return NULL;
+    char name[BOUND_SNAPSHOT_NAME_BYTES + 1];
+    struct wire_map_snapshot copy = *from;
+    for (unsigned long long number = from->id;
+         !snapshot_name_is_valid(copy.name) || cm_snapshot_by_name(parent, copy.name, 0) != NULL;
+         number++) {
+        copy.name = slice_of_text(text_format(name, sizeof name, "recovered-%llu", number));
+        copy.is_scheduled = false;
+    }
+    return cm_snapshot_add(state, parent, &copy, index);
+}
+
+void cm_snapshot_set_ready(struct cm_state *state, struct cm_snapshot *snapshot, uint64_t index)
+{
+    PRE(snapshot->state == WIRE_SNAPSHOT_HOLDING);
+    snapshot->state = WIRE_SNAPSHOT_READY;
+    state->snapshots.hold_count--;
+    touch(state, snapshot, index);
+}
+
+void cm_snapshot_set_lock(struct cm_state *state, struct cm_snapshot *snapshot, uint64_t until_ms,
+                          uint64_t index)
+{
+    PRE(snapshot->state == WIRE_SNAPSHOT_READY && until_ms != 0);
+    state->snapshots.lock_count += snapshot->locked_until_ms == 0;
+    snapshot->locked_until_ms = until_ms;
+    touch(state, snapshot, index);
+}
+
+void cm_snapshot_remove(struct cm_state *state, struct cm_snapshot *snapshot, uint64_t index)
+{
+    PRE(snapshot->state != WIRE_SNAPSHOT_GONE);
+    snapshot->is_called_off = snapshot->state == WIRE_SNAPSHOT_HOLDING;
+    state->snapshots.live_count--;
+    state->snapshots.hold_count -= snapshot->is_called_off;
+    state->snapshots.lock_count -= snapshot->locked_until_ms != 0;
+    if (snapshot->locked_until_ms != 0 && !cm_state_needs_time(state))
+        state->time_ms = 0;
+    snapshot->parent->snapshot_count--;
+    snapshot->parent = NULL;
+    snapshot->state = WIRE_SNAPSHOT_GONE;
+    list_remove(&snapshot->link);
+    touch(state, snapshot, index);
+    link_tombstone(state, snapshot);
+}
+
+/* ---- as bytes: in the order of their last changes, from which all lists follow ---- */
+
+enum { GAP_BYTES = 16, SNAPSHOT_BYTES_MIN = 51 };
+
+void cm_snapshots_write(struct cm_writer *writer, const struct cm_state *state)
+{
+    const struct cm_snapshots *all = &state->snapshots;
+    cm_write_u64(writer, all->floor);
+    cm_write_u32(writer, all->gap_count);
+    for (uint32_t i = 0; i < all->gap_count; i++) {
+        cm_write_u64(writer, all->gaps[i].after);
+        cm_write_u64(writer, all->gaps[i].before);
+    }
+    cm_write_u32(writer, all->count);
+    LIST_FOREACH (link, &all->changes) {
+        const struct cm_snapshot *snapshot = CONTAINER_OF(link, struct cm_snapshot, change);
+        struct wire_map_snapshot wire = cm_snapshot_to_wire(snapshot);
+        cm_map_snapshot_write(writer, &wire);
+        cm_write_bytes(writer,
+                       slice_of_text(snapshot->parent == NULL ? "" : snapshot->parent->name));
+        cm_write_u64(writer, snapshot->version);
+        cm_write_u8(writer, snapshot->is_called_off);
+        cm_write_u32(writer, snapshot->silent_chain);
+    }
+}
+
+static void read_one(struct cm_reader *reader, struct cm_state *state)
+{
+    struct wire_map_snapshot wire;
+    cm_map_snapshot_read(reader, &wire);
+    struct cm_bucket *parent = cm_state_bucket(state, cm_read_bytes(reader, BOUND_BUCKET_NAME_MAX));
+    uint64_t version = cm_read_u64(reader);
+    if (reader->failed || version > state->version || cm_snapshot_by_id(state, wire.id) != NULL ||
+        (parent == NULL) != (wire.state == WIRE_SNAPSHOT_GONE)) {
+        reader->failed = true;
+        return;
+    }
+    struct cm_snapshot *snapshot = cm_snapshot_add(state, parent, &wire, version);
+    snapshot->is_called_off = cm_read_bool(reader);
+    snapshot->silent_chain = cm_read_u32(reader);
+}
+
+void cm_snapshots_read(struct cm_reader *reader, struct cm_state *state)
+{
+    struct cm_snapshots *all = &state->snapshots;
+    all->floor = cm_read_u64(reader);
+    all->gap_count = cm_read_count(reader, WIRE_SNAPSHOT_GAPS_MAX, GAP_BYTES);
+    for (uint32_t i = 0; i < all->gap_count; i++) {
+        all->gaps[i].after = cm_read_u64(reader);
+        all->gaps[i].before = cm_read_u64(reader);
+    }
+    uint32_t count = cm_read_count(reader, UINT32_MAX, SNAPSHOT_BYTES_MIN);
+    for (uint32_t i = 0; i < count && !reader->failed; i++)
+        read_one(reader, state);
+}
