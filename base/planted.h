@@ -170,6 +170,13 @@
     X(R59_MEMBERS_ONLY, "R59", "chain", "a corrupt chunk is not fetched from a stale replica")     \
     X(R67_NODE_TRUSTS_BLOCKS, "R67", "chain", "a node sends blocks without verifying them")        \
     X(R67_TABLE_NOT_CHECKED, "R67", "chain", "a replica stores a block table that arrived corrupt") \
+    X(R84_ONE_ROUND, "R84", "client", "a multi-get reads its keys only once") \
+    X(R84_ABSENCE_NOT_COMPARED, "R84", "client", "a key that came and went counts as unchanged") \
+    X(R85_COMMIT_RENUMBERED, "R85", "client", "a COMMIT is sent again in a new session") \
+    X(R85_SESSIONS_MIXED, "R85", "client", "PREPARE and COMMIT use different sessions") \
+    X(R85_COMMIT_WITHOUT_PREPARE, "R85", "client", "a COMMIT follows a failed PREPARE") \
+    X(R85_RETRIED_IN_DOUBT, "R85", "client", "an unanswered COMMIT counts as failed") \
+    X(R86_REPETITION_FAILS, "R86", "client", "a repeated transaction reports a failure") \
     X(R67_CLIENT_TRUSTS_BLOCKS, "R67", "client", "a client accepts blocks without verifying them") \
     X(R59_DELETED_FETCHED, "R59", "chain", "a chunk that was deleted is fetched again")            \
     X(R59_OWN_CHUNK_REPLACED, "R59", "chain", "a placeholder overwrites the joiner's intact chunk") \

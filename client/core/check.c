@@ -1,6 +1,7 @@
 /* cl_core_check: every documented invariant, asserted after each simulated step. */
 #include "base/contract.h"
 #include "client/core/send/session.h"
+#include "client/core/state/group.h"
 #include "client/core/state/op.h"
 #include "client/core/state/peer.h"
 #include "client/core/state/upload.h"
@@ -20,12 +21,28 @@ static void check_lane(const struct lane *lane)
     }
 }
 
+static void check_group(const struct op *op)
+{
+    const struct group *group = op->group;
+    uint32_t open = 0;
+    for (uint32_t i = 0; i < group->count; i++) {
+        const struct op *step = group->members[i].step;
+        INVARIANT(ERGO(step != NULL, step->state != OP_ENDED && step->group == group));
+        open += step != NULL;
+    }
+    INVARIANT(group->op == op && group->steps_open == open);
+    INVARIANT(ERGO(op->state == OP_WAIT_CHAINS, open > 0));
+}
+
 static void check_op(const struct cl_core *core, const struct op *op)
 {
     INVARIANT(op->state != OP_ENDED);
     INVARIANT(
         ERGO(op->internal == OP_NOT_INTERNAL, map_get(&core->ops_by_number, op->in.op) == op));
     INVARIANT(op->unsettled <= op->attempts);
+    if (op_has_members(op))
+        check_group(op);
+    INVARIANT(ERGO(op->group != NULL && op->group->op == NULL, op->in.deadline_us != CL_NEVER));
     INVARIANT(ERGO(op->fence != NULL, op->fence->state != OP_ENDED && op->fence->steps_open > 0));
     INVARIANT(ERGO(op->seq != 0, op->lane != NULL && op_has_session(op)));
     INVARIANT((op->state == OP_READY) == !list_is_empty(&op->ready));

@@ -100,8 +100,16 @@ enum cl_op_kind {
                       -> changed. WRONG_EPOCH: these chains have different tails, or there are more
                       chains by now. cl_feed.h makes these operations */
     CL_OP_TIMER,   /* done at its deadline */
+    /* members (PUT with step VALUE or COMPLETE and perhaps an mtime_ms, DELETE, STAT = a check),
+     * index = the home key among them, token, wall_ms = its age (R82), owner = a reservation that
+     * it takes over -> members, is_repetition. only_asks: nothing but the token is looked up */
+    CL_OP_TRANSACTION,
+    /* members (GET, STAT), wall_ms -> members. With an owner, the keys are reserved under that id
+     * first and stay so for a transaction; txn_step UNRESERVE only ends that reservation */
+    CL_OP_MULTI_GET,
+    CL_OP_TXN_STEP, /* only the core submits it (state/group.h) */
 };
-enum { CL_OP_KINDS = CL_OP_TIMER + 1 };
+enum { CL_OP_KINDS = CL_OP_TXN_STEP + 1 };
 
 /* Everything is copied (payload: referenced). Fields that a kind does not name are ignored. */
 struct cl_submit {
@@ -154,6 +162,10 @@ struct cl_submit {
     uint64_t mtime_ms;
     bool is_null;
     bool want_lock;
+    bool want_absence; /* set by the core for the reads of a multi-get */
+    bool knows_sealed; /* GET, STAT: as in cl_options, for this read */
+    bool only_asks;
+    uint8_t txn_step;  /* enum wire_txn_step */
     struct slice lock; /* not empty: only while the lock of this key is held with `fence` */
     struct origin fence;
     enum wire_lock_step lock_step;
@@ -161,6 +173,8 @@ struct cl_submit {
     uint8_t claim_flags; /* WIRE_CLAIM_* */
     uint32_t ttl_ms;
     uint32_t wait_ms; /* the server may keep the answer back for so long */
+    uint32_t members_count;
+    const struct cl_submit *members;
     uint64_t bucket_id;
     uint64_t history;
     const struct wire_cursor *cursors; /* in the order of their chains; epochs are filled in */
@@ -212,7 +226,8 @@ struct cl_result {
     const struct wire_part_item *parts; /* PARTS_LIST; meta and mtime_ms are the upload's */
     uint32_t parts_count;
     bool truncated;
-    bool has_usage; /* LIST with want_usage: objects, and size is that of all their values */
+    bool is_repetition; /* an earlier transaction has committed under the token */
+    bool has_usage;     /* LIST with want_usage: objects, and size is that of all their values */
     uint64_t objects;
     uint64_t kept_objects; /* has_usage: what only snapshots still show */
     uint64_t kept_bytes;
@@ -224,6 +239,14 @@ struct cl_result {
     const struct wire_changed *changed; /* CHANGES: checked against what was asked */
     const struct wire_admin_reply *admin; /* ADMIN, BUCKET_CREATE: the answer; else NULL. A payload
                                              that came with it is the effect's. */
+    /* One for each member, or NULL if their number is invalid. Of a failed transaction, only the
+     * member at fault has an error. */
+    const struct cl_member_result *members;
+};
+
+struct cl_member_result {
+    struct cl_result result;
+    struct buf *payload; /* borrowed */
 };
 
 enum cl_effect_kind {

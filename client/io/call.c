@@ -91,6 +91,13 @@ bool slot_take(struct catena_client *client, bool may_block, uint64_t deadline_u
     return is_taken;
 }
 
+void slot_add(struct catena_client *client)
+{
+    pthread_mutex_lock(&client->mutex);
+    client->slots_used++;
+    pthread_mutex_unlock(&client->mutex);
+}
+
 void slot_give(struct catena_client *client)
 {
     pthread_mutex_lock(&client->mutex);
@@ -112,10 +119,16 @@ static void wait_done(struct call *call, const struct call_end *end)
     wait->result.parts = NULL;
     wait->result.admin = NULL;
     wait->result.changed = NULL;
+    wait->result.members = NULL;
     wait->result.meta = (struct slice){0};
     wait->payload = buf_ref(end->payload);
     if (wait->take != NULL)
         wait->take(wait, end);
+    wait_wake(wait);
+}
+
+void wait_wake(struct wait *wait)
+{
     pthread_mutex_lock(&wait->client->mutex);
     wait->is_done = true;
     /* Signalled with the mutex held: the waiter may free the condition as soon as it has it. */
@@ -157,6 +170,12 @@ enum err wait_run_unless(struct wait *wait, bool (*is_cancelled)(void *context),
             break;
         }
     }
+    return wait_join(wait);
+}
+
+enum err wait_join(struct wait *wait)
+{
+    struct catena_client *client = wait->client;
     pthread_mutex_lock(&client->mutex);
     while (!wait->is_done)
         pthread_cond_wait(&wait->is_done_cond, &client->mutex);

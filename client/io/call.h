@@ -11,6 +11,8 @@ void call_start_in_batch(struct catena_client *client, struct call *call);
 void call_cancel(struct catena_client *client, const struct call *call);
 /* One of requests_max slots. Blocks until the deadline if `may_block`. False: none. */
 bool slot_take(struct catena_client *client, bool may_block, uint64_t deadline_us);
+/* A slot beyond requests_max if need be, for the results of an operation that was admitted. */
+void slot_add(struct catena_client *client);
 void slot_give(struct catena_client *client);
 uint64_t deadline_after(const struct catena_client *client, uint32_t timeout_ms);
 
@@ -35,6 +37,10 @@ void wait_init(struct wait *wait, struct catena_client *client);
 enum err wait_run(struct wait *wait);
 /* The same, but asks every few moments whether to cancel it. is_cancelled may be NULL. */
 enum err wait_run_unless(struct wait *wait, bool (*is_cancelled)(void *context), void *context);
+/* Waits for a call that call_start() has started, or for wait_wake(). */
+enum err wait_join(struct wait *wait);
+/* Lets the waiter go on, who may free the wait at once. */
+void wait_wake(struct wait *wait);
 /* As a status of this thread, with its text. */
 enum catena_status wait_status(const struct wait *wait);
 /* Moves the info out; ret_info may be NULL. */

@@ -80,6 +80,21 @@ enum catena_status fail_text(enum catena_status status, const char *format, ...)
     return status;
 }
 
+enum catena_status fail_at(enum catena_status status, const char *action,
+                           const struct catena_key *key, const char *why)
+{
+    enum { SHOWN_BYTES = 200 };
+    bool is_long = key->key_length > SHOWN_BYTES;
+    struct text name;
+    text_init(&name);
+    text_append_escaped(&name, slice_of_text(key->bucket));
+    text_append(&name, "/");
+    text_append_escaped(&name, slice_of(key->key, is_long ? SHOWN_BYTES : key->key_length));
+    (void)fail_text(status, "%s %s%s: %s", action, text_cstr(&name), is_long ? "..." : "", why);
+    text_release(&name);
+    return status;
+}
+
 enum catena_status succeed(void)
 {
     error_text[0] = '\0';

@@ -11,6 +11,9 @@ enum catena_status status_of_call(const struct cl_submit *submit, enum err err);
 /* Sets this thread's error text and returns the status. */
 enum catena_status fail_text(enum catena_status status, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* The same with the text "ACTION BUCKET/KEY: WHY". A long key is shortened. */
+enum catena_status fail_at(enum catena_status status, const char *action,
+                           const struct catena_key *key, const char *why);
 enum catena_status succeed(void);
 
 #endif

@@ -5,10 +5,14 @@
 #include "client/core/ops/op_changes.h"
 #include "client/core/ops/op_get.h"
 #include "client/core/ops/op_list.h"
+#include "client/core/ops/op_multi_get.h"
 #include "client/core/ops/op_parts.h"
+#include "client/core/ops/op_transaction.h"
+#include "client/core/ops/op_txn_step.h"
 #include "client/core/ops/op_update.h"
 #include "client/core/outcome/chunk_search.h"
 #include "client/core/outcome/finish.h"
+#include "client/core/outcome/group_outcome.h"
 #include "client/core/routing/ask.h"
 #include "client/core/routing/bucket.h"
 #include "client/core/routing/reader.h"
@@ -97,6 +101,8 @@ static void advance_keyed(struct cl_core *core, struct op *op)
     }
     if (op_has_session(op) && !session_number(core, op))
         return;
+    if (op->in.kind == CL_OP_TXN_STEP && !txn_step_may_send(core, op))
+        return;
     reader_choose(core, op);
     uint32_t target = route_target(core, op);
     if (op->in.kind == CL_OP_STAGE && !upload_may_stage(op, target)) {
@@ -111,6 +117,8 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         parts_fill(core, op, row, &message);
     else if (op_is_read(op))
         get_fill(core, op, row, &message);
+    else if (op->in.kind == CL_OP_TXN_STEP)
+        txn_step_fill(core, op, row, &message);
     else
         update_fill(core, op, row, &message);
     request_send(core, op, peer, row->epoch, 0, &message);
@@ -200,13 +208,20 @@ void advance_map_overdue(struct cl_core *core, struct op *op)
         op->next_us = core->now_us + CL_OPEN_GRACE_US / 8;
 }
 
+/* It is a step of an operation that has ended. */
+static bool is_abandoned(const struct op *op)
+{
+    return (op->internal == OP_INTERNAL_FENCE && op->fence == NULL) ||
+           (op->internal == OP_INTERNAL_STEP && group_step_is_abandoned(op));
+}
+
 void op_advance(struct cl_core *core, struct op *op)
 {
     if (op->in.kind == CL_OP_MAP) {
         advance_map(core, op);
     } else if (op->in.kind == CL_OP_TIMER) {
         op_wait(op, OP_WAIT_TIME);
-    } else if (op->internal == OP_INTERNAL_FENCE && op->fence == NULL) {
+    } else if (is_abandoned(op)) {
         op_fail(core, op, ERR_CANCELLED);
     } else if (op_asks_leader(op)) {
         advance_admin(core, op);
@@ -221,6 +236,10 @@ void op_advance(struct cl_core *core, struct op *op)
     } else if (op->in.kind == CL_OP_FENCE) {
         if (!fence_advance(core, op))
             op_fail(core, op, op->verdict);
+    } else if (op->in.kind == CL_OP_TRANSACTION) {
+        transaction_advance(core, op);
+    } else if (op->in.kind == CL_OP_MULTI_GET) {
+        multi_get_advance(core, op);
     } else {
         advance_keyed(core, op);
     }
@@ -230,9 +249,9 @@ void op_submit(struct cl_core *core, const struct cl_submit *submit)
 {
     PRE(submit->op != 0 && map_get(&core->ops_by_number, submit->op) == NULL);
     const char *why = "";
-    enum err err = submit_check(submit, &why);
     bool is_full = core->ops_count >= core->options.ops_max && submit->kind != CL_OP_TIMER;
     struct op *op = op_new(core, submit);
+    enum err err = op_has_members(op) ? group_create(op, &why) : submit_check(submit, &why);
     (void)map_put(&core->ops_by_number, submit->op, op);
     if (err != ERR_OK) {
         op_note_reason(op, err, "%s", why);

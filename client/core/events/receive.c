@@ -7,11 +7,13 @@
 #include "client/core/ops/op_get.h"
 #include "client/core/ops/op_list.h"
 #include "client/core/ops/op_parts.h"
+#include "client/core/ops/op_txn_step.h"
 #include "client/core/ops/op_update.h"
 #include "client/core/outcome/retry.h"
 #include "client/core/routing/route.h"
 #include "client/core/routing/watch.h"
 #include "client/core/send/window.h"
+#include "client/core/state/group.h"
 #include "client/core/state/peer.h"
 
 /* Answers to requests that we do not know (any more) are late copies: ignored. */
@@ -27,7 +29,9 @@ static void receive_answer(struct cl_core *core, const struct peer *peer,
     switch ((unsigned)message->type) {
     case WIRE_UPDATED:
         is_expected = op_is_update(op);
-        if (is_expected)
+        if (op->in.kind == CL_OP_TXN_STEP)
+            txn_step_receive(core, request, &message->u.updated);
+        else if (is_expected)
             update_receive(core, request, &message->u.updated);
         break;
     case WIRE_OBJECT:
@@ -87,6 +91,10 @@ static void receive_refused(struct cl_core *core, struct peer *peer,
         return;
     if (err == ERR_NOT_LEADER || err == ERR_NO_LEADER)
         route_note_leader(core, peer, refused->leader, refused->leader_address);
+    if (request->op->internal == OP_INTERNAL_STEP) {
+        member_of(request->op)->blamed_part = refused->part;
+        member_of(request->op)->absence = refused->absence;
+    }
     retry_refused(core, request, err, refused->text, is_newer);
 }
 

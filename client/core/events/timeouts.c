@@ -4,6 +4,7 @@
 #include "client/core/events/advance.h"
 #include "client/core/outcome/bucket_delete.h"
 #include "client/core/outcome/finish.h"
+#include "client/core/outcome/group_outcome.h"
 #include "client/core/outcome/retry.h"
 #include "client/core/send/window.h"
 #include "client/core/state/backoff.h"
@@ -21,6 +22,8 @@ static bool admin_changes_nothing(uint32_t admin_op)
 /* May it have happened although we do not know? */
 static bool may_have_happened(const struct op *op)
 {
+    if (op_has_members(op))
+        return group_is_in_doubt(op->group);
     if (op->unsettled == 0)
         return false;
     if (op->in.kind == CL_OP_ADMIN)
@@ -30,15 +33,10 @@ static bool may_have_happened(const struct op *op)
     return op_has_session(op) || op->in.kind == CL_OP_BUCKET_CREATE;
 }
 
-static bool waits_for_server(const struct op *op)
-{
-    return op->state == OP_WAIT_PEER || op->state == OP_WAIT_BUCKET || op->state == OP_WAIT_SESSION;
-}
-
 /* Nothing was ever sent, or the replicas that can be reached do not have the chunk. */
 static bool lacks_server(const struct cl_core *core, const struct op *op)
 {
-    return (op->attempts == 0 && (waits_for_server(op) || !core->map.is_installed)) ||
+    return (op->attempts == 0 && (op_waits_for_server(op) || !core->map.is_installed)) ||
            (op->in.kind == CL_OP_CHUNK && op->state == OP_WAIT_PEER);
 }
 
@@ -47,6 +45,8 @@ static void reach_deadline(struct cl_core *core, struct op *op)
     enum err err = ERR_TIMEOUT;
     if (op->in.kind == CL_OP_TIMER)
         err = ERR_OK;
+    else if (op_has_members(op))
+        err = group_overdue(op);
     else if (may_have_happened(op))
         err = ERR_OUTCOME_UNKNOWN;
     else if (lacks_server(core, op))

@@ -53,13 +53,12 @@ static void fill_put(struct cl_core *core, const struct op *op, uint64_t epoch,
     };
 }
 
-/* What has to hold of the version that is deleted. */
-static struct id128 version_condition(const struct op *op)
+struct id128 update_version_condition(const struct cl_submit *in)
 {
-    bool has_match = op->in.condition == WIRE_CONDITION_MATCH;
-    return (struct id128){.high = has_match ? op->in.match.epoch : 0,
-                          .low = (has_match ? op->in.match.lsn : 0) |
-                                 (op->in.if_older ? WIRE_IF_OLDER_BIT : 0)};
+    bool has_match = in->condition == WIRE_CONDITION_MATCH;
+    return (struct id128){.high = has_match ? in->match.epoch : 0,
+                          .low = (has_match ? in->match.lsn : 0) |
+                                 (in->if_older ? WIRE_IF_OLDER_BIT : 0)};
 }
 
 static void fill_delete(struct cl_core *core, const struct op *op, uint64_t epoch,
@@ -78,7 +77,7 @@ static void fill_delete(struct cl_core *core, const struct op *op, uint64_t epoc
         .key = op->in.key,
         .condition = (uint8_t)(is_that ? WIRE_CONDITION_THAT : op->in.condition),
         .match = is_that ? op->in.id : op->in.match,
-        .multi = is_that ? version_condition(op) : op->in.multi,
+        .multi = is_that ? update_version_condition(&op->in) : op->in.multi,
         .bypass = op->in.bypass && is_that,
         .lock = op->in.lock,
         .fence = op->in.fence,
@@ -192,17 +191,43 @@ void update_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
     case CL_OP_FENCE:
     case CL_OP_CHANGES:
     case CL_OP_TIMER:
+    case CL_OP_TRANSACTION:
+    case CL_OP_MULTI_GET:
+    case CL_OP_TXN_STEP:
         IMPOSSIBLE("not an update");
+    }
+}
+
+enum err update_outcome(const struct wire_updated *updated)
+{
+    bool is_exact = updated->exactly != ERR_OK && err_is_valid(updated->exactly);
+    uint32_t number = is_exact ? updated->exactly : updated->outcome;
+    return err_is_valid(number) ? (enum err)number : ERR_PROTOCOL;
+}
+
+void update_take_protection(struct cl_result *result)
+{
+    if (result->err != ERR_PROTECTED)
+        return;
+    result->protection = (uint8_t)(result->current.epoch & WIRE_PROTECT_KEPT);
+    result->retain_ms = result->current.lsn;
+}
+
+void update_describe_value(const struct cl_submit *put, struct cl_result *result)
+{
+    if (put->step == WIRE_PUT_VALUE || put->step == WIRE_PUT_PART) {
+        result->size = put->size;
+        result->checksum = put->checksum;
+    } else if (put->step == WIRE_PUT_COMPLETE && result->err == ERR_OK) {
+        result->part_count = put->part;
+        result->multi = put->multi;
     }
 }
 
 /* What `current` means depends on the question and the outcome (wire/messages.h). */
 static void take_current(const struct op *op, struct origin current, struct cl_result *result)
 {
-    if (result->err == ERR_PROTECTED) {
-        result->protection = (uint8_t)(current.epoch & WIRE_PROTECT_KEPT);
-        result->retain_ms = current.lsn;
-    }
+    update_take_protection(result);
     if (result->err != ERR_OK)
         return;
     if (op->in.kind == CL_OP_LOCK) {
@@ -219,9 +244,7 @@ void update_receive(struct cl_core *core, struct request *request,
                     const struct wire_updated *updated)
 {
     struct op *op = request->op;
-    bool is_exact = updated->exactly != ERR_OK && err_is_valid(updated->exactly);
-    uint32_t number = is_exact ? updated->exactly : updated->outcome;
-    enum err outcome = err_is_valid(number) ? (enum err)number : ERR_PROTOCOL;
+    enum err outcome = update_outcome(updated);
     map_note_epoch(core, updated->chain, updated->epoch);
     /* Whether it came too early, or too late, retry.c knows from the chunks before it. */
     bool is_early =
@@ -237,14 +260,7 @@ void update_receive(struct cl_core *core, struct request *request,
         .replicas_durable = updated->replicas_durable,
     };
     take_current(op, updated->current, &result);
-    bool is_value =
-        op->in.kind == CL_OP_PUT && (op->in.step == WIRE_PUT_VALUE || op->in.step == WIRE_PUT_PART);
-    if (is_value) {
-        result.size = op->in.size;
-        result.checksum = op->in.checksum;
-    } else if (op->in.step == WIRE_PUT_COMPLETE && outcome == ERR_OK) {
-        result.part_count = op->in.part;
-        result.multi = op->in.multi;
-    }
+    if (op->in.kind == CL_OP_PUT)
+        update_describe_value(&op->in, &result);
     op_end(core, op, &result, NULL);
 }

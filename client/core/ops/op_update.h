@@ -11,4 +11,14 @@ void update_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
 void update_receive(struct cl_core *core, struct request *request,
                     const struct wire_updated *updated);
 
+/* The rest also serves the parts of transactions. */
+
+/* What has to hold of the version that is deleted. */
+struct id128 update_version_condition(const struct cl_submit *in);
+enum err update_outcome(const struct wire_updated *updated);
+/* If the result is PROTECTED, decodes from its `current` what forbids the update. */
+void update_take_protection(struct cl_result *result);
+/* Adds to the result what the put itself says about its value. */
+void update_describe_value(const struct cl_submit *put, struct cl_result *result);
+
 #endif

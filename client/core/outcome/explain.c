@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "client/core/outcome/explain_outcome.h"
+#include "client/core/state/group.h"
 #include "client/core/state/map.h"
 #include "client/core/state/peer.h"
 
@@ -26,6 +27,8 @@ static const char *const verbs[CL_OP_KINDS] = {
     [CL_OP_FENCE] = "guard the bucket with lock",
     [CL_OP_CHANGES] = "watch",
     [CL_OP_TIMER] = "wait",
+    [CL_OP_TRANSACTION] = "transaction",
+    [CL_OP_MULTI_GET] = "multi-get",
 };
 
 static const char *const admin_verbs[] = {
@@ -89,6 +92,8 @@ static const char *verb_of(const struct op *op)
         return admin_verbs[op->in.admin_op];
     if (op->in.kind == CL_OP_LOCK && op->in.lock_step == WIRE_LOCK_RELEASE)
         return "unlock";
+    if (op->in.kind == CL_OP_STAT && op->group != NULL && !op->in.want_absence)
+        return "check";
     if (op->in.want_lock)
         return "look at lock";
     if (op->in.kind == CL_OP_PUT && (op->in.protection & WIRE_PROTECT_SET_HOLD) != 0)
@@ -238,6 +243,9 @@ static const char *advice(const struct op *op, enum err err)
         return "the position is too old, or the bucket or its change feed was deleted; start a new "
                "watch, then list the bucket again";
     case ERR_OUTCOME_UNKNOWN:
+        if (op->in.kind == CL_OP_TRANSACTION)
+            return "it takes effect as a whole or not at all; repeat it if it has an idempotency "
+                   "key, or read one of its keys";
         if (op->in.kind == CL_OP_LOCK || op->in.kind == CL_OP_FENCE)
             return "a claim that is left behind expires with its lease";
         return is_multi ? "list the parts of the upload, or read the object, to see"
@@ -247,6 +255,8 @@ static const char *advice(const struct op *op, enum err err)
     case ERR_NOT_READY:
         return "the cluster has no chains yet: start its nodes and initialise the chains";
     case ERR_BUSY:
+        if (op_has_members(op))
+            return "others use the same keys, or the cluster is overloaded; nothing was changed";
         return "the cluster is overloaded; nothing was changed; try again later";
     case ERR_CORRUPT:
         return op->in.kind == CL_OP_CHUNK
@@ -354,6 +364,13 @@ void explain(const struct cl_core *core, const struct op *op, const struct cl_re
 {
     struct text text;
     text_init(&text);
+    struct op part; /* the member at fault, as if it had been an operation of its own */
+    if (op->group != NULL && op->group->culprit != GROUP_NO_MEMBER) {
+        text_append(&text, "%s: ", verb_of(op));
+        part = *op;
+        part.in = op->group->members[op->group->culprit].in;
+        op = &part;
+    }
     name_object(op, &text);
     if (op->is_explained)
         text_append(&text, "%s", op->last_reason);

@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "client/core/outcome/explain.h"
+#include "client/core/outcome/group_outcome.h"
 #include "client/core/routing/bucket.h"
 #include "client/core/send/fence.h"
 #include "client/core/send/request.h"
@@ -24,6 +25,8 @@ static void detach(struct cl_core *core, struct op *op)
     upload_leave(core, op);
     if (op->steps_open > 0)
         fence_abandon(core, op);
+    if (op->group != NULL && op->group->op == op)
+        group_abandon(core, op->group);
     if (op->internal == OP_NOT_INTERNAL)
         (void)map_remove(&core->ops_by_number, op->in.op);
     list_append(&core->grave, &op->node);
@@ -38,6 +41,8 @@ static void report_done(struct cl_core *core, struct op *op, const struct cl_res
     effect->result.chain = op->chain;
     effect->result.text = "";
     effect->message.payload = buf_ref(payload);
+    if (op->group != NULL)
+        effect->result.members = group_report(op, &effect->result);
     if (result->err != ERR_OK) {
         op->text = mem_alloc(CL_TEXT_BYTES);
         explain(core, op, result, op->text, CL_TEXT_BYTES);
@@ -63,6 +68,9 @@ static void end_one(struct cl_core *core, struct op *op, const struct cl_result 
         break;
     case OP_INTERNAL_FENCE:
         fence_step_ended(core, op, result->err);
+        break;
+    case OP_INTERNAL_STEP:
+        group_step_ended(core, op, result, payload);
         break;
     case OP_INTERNAL_BUCKET: /* may end others: see op_end() */
         break;
@@ -109,6 +117,10 @@ static void op_free(struct op *op)
 {
     list_remove(&op->node);
     scan_release(op);
+    if (op->group != NULL) {
+        group_unref(op->group);
+        mem_free(op->body);
+    }
     buf_unref(op->in.payload);
     mem_free(op->memory);
     mem_free(op->cursors);

@@ -5,6 +5,7 @@
 #include "client/core/outcome/bucket_delete.h"
 #include "client/core/outcome/chunk_search.h"
 #include "client/core/outcome/finish.h"
+#include "client/core/outcome/group_outcome.h"
 #include "client/core/routing/bucket.h"
 #include "client/core/routing/reader.h"
 #include "client/core/send/request.h"
@@ -13,10 +14,6 @@
 #include "client/core/state/peer.h"
 #include "client/core/state/scan.h"
 #include "client/core/state/upload.h"
-
-enum {
-    CL_NO_BUCKET_CHECKS = 5, /* how often a node's NO_BUCKET is checked with the leader */
-};
 
 /* Given only before admission, so the copy will never run. WRONG_EPOCH and its like may also be the
  * word of a deposed head on an update that it had admitted and that its successor commits. */
@@ -164,9 +161,27 @@ static void note_refusal(struct cl_core *core, const struct request *request, en
     text_release(&line);
 }
 
+/* R85: a TXN step never gets another number or bucket. Its transaction starts over instead. */
+static void end_txn_step(struct cl_core *core, struct op *step, enum err err, enum verdict verdict)
+{
+    if (verdict == VERDICT_SESSION && PLANTED(R85_COMMIT_RENUMBERED)) {
+        renew_session(core, step);
+    } else if (verdict == VERDICT_SESSION) {
+        session_expired(core, step->lane);
+        op_fail(core, step, err);
+    } else if (!group_abort_refused(core, step, err)) {
+        op_fail(core, step, err);
+    }
+}
+
 static void act_on_verdict(struct cl_core *core, struct op *op, enum err err, bool has_newer_row)
 {
-    switch (judge(op, err, has_newer_row)) {
+    enum verdict verdict = judge(op, err, has_newer_row);
+    if (op->in.kind == CL_OP_TXN_STEP && verdict != VERDICT_RETRY && verdict != VERDICT_REDIRECT) {
+        end_txn_step(core, op, err, verdict);
+        return;
+    }
+    switch (verdict) {
     case VERDICT_RETRY:
         backoff_begin(core, op, err != ERR_NOT_LEADER);
         break;

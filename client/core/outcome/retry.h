@@ -5,6 +5,10 @@
 
 #include "client/core/state/op.h"
 
+enum {
+    CL_NO_BUCKET_CHECKS = 5, /* how often a node's NO_BUCKET is checked with the leader */
+};
+
 /* The server refused the request, or its answer is unusable. Frees the request. has_newer_row: the
  * refusal brought a newer chain configuration. */
 void retry_refused(struct cl_core *core, struct request *request, enum err err, struct slice text,

@@ -66,6 +66,9 @@ static void set_request_id(struct wire_message *message, uint64_t id)
     case WIRE_LOCK:
         message->u.lock.request = id;
         break;
+    case WIRE_TXN:
+        message->u.txn.request = id;
+        break;
     case WIRE_CHANGES:
         message->u.changes.request = id;
         break;

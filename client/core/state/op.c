@@ -43,23 +43,29 @@ static void keep_cursors(struct op *op)
     op->is_routed = true;
 }
 
+char *op_copy_submit(const struct cl_submit *submit, struct cl_submit *ret_copy)
+{
+    *ret_copy = *submit;
+    char *memory = mem_alloc(submit->bucket.length + submit->key.length + submit->meta.length +
+                             submit->start_after.length + submit->delimiter.length +
+                             submit->text.length + submit->lock.length + submit->source_id.length);
+    char *cursor = memory;
+    ret_copy->bucket = keep(&cursor, submit->bucket);
+    ret_copy->key = keep(&cursor, submit->key);
+    ret_copy->meta = keep(&cursor, submit->meta);
+    ret_copy->start_after = keep(&cursor, submit->start_after);
+    ret_copy->delimiter = keep(&cursor, submit->delimiter);
+    ret_copy->text = keep(&cursor, submit->text);
+    ret_copy->lock = keep(&cursor, submit->lock);
+    ret_copy->source_id = keep(&cursor, submit->source_id);
+    ret_copy->payload = buf_ref(submit->payload);
+    return memory;
+}
+
 struct op *op_new(struct cl_core *core, const struct cl_submit *submit)
 {
     struct op *op = mem_calloc(1, sizeof *op);
-    op->in = *submit;
-    op->memory = mem_alloc(submit->bucket.length + submit->key.length + submit->meta.length +
-                           submit->start_after.length + submit->delimiter.length +
-                           submit->text.length + submit->lock.length + submit->source_id.length);
-    char *cursor = op->memory;
-    op->in.bucket = keep(&cursor, submit->bucket);
-    op->in.key = keep(&cursor, submit->key);
-    op->in.meta = keep(&cursor, submit->meta);
-    op->in.start_after = keep(&cursor, submit->start_after);
-    op->in.delimiter = keep(&cursor, submit->delimiter);
-    op->in.text = keep(&cursor, submit->text);
-    op->in.lock = keep(&cursor, submit->lock);
-    op->in.source_id = keep(&cursor, submit->source_id);
-    op->in.payload = buf_ref(submit->payload);
+    op->memory = op_copy_submit(submit, &op->in);
     op->submitted_us = core->now_us;
     op->next_us = CL_NEVER;
     op->chain = submit->chain;

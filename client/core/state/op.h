@@ -24,13 +24,19 @@ enum op_state {
     OP_WAIT_PEER,    /* target is not connected; 0 = any master (LIST, CHUNK: any node) */
     OP_WAIT_BACKOFF, /* until next_us */
     OP_WAIT_ANSWER,  /* sent; repeated at next_us */
-    OP_WAIT_CHAINS,  /* FENCE: for its steps in single chains */
+    OP_WAIT_CHAINS,  /* for its steps in single chains; a TXN_STEP: for the other steps */
     OP_WAIT_TIME,    /* TIMER */
     OP_ENDED,
 };
 
 /* Why the core itself submitted an operation. */
-enum op_internal { OP_NOT_INTERNAL, OP_INTERNAL_SESSION, OP_INTERNAL_BUCKET, OP_INTERNAL_FENCE };
+enum op_internal {
+    OP_NOT_INTERNAL,
+    OP_INTERNAL_SESSION,
+    OP_INTERNAL_BUCKET,
+    OP_INTERNAL_FENCE,
+    OP_INTERNAL_STEP,
+};
 
 /* BUCKET_DELETE's phases (R37); other kinds stay in PHASE_ONLY. */
 enum op_phase { PHASE_ONLY, PHASE_MARK, PHASE_LOOK, PHASE_FINISH, PHASE_REVERT };
@@ -94,6 +100,8 @@ struct op {
     struct op *fence;            /* OP_INTERNAL_FENCE: whose step it is; NULL: that has ended */
     uint32_t steps_begun;        /* FENCE: one for each chain below this */
     uint32_t steps_open;
+    struct group *group;   /* of a transaction or multi-get, and of its steps */
+    struct txn_body *body; /* TXN_STEP */
     enum err verdict; /* BUCKET_DELETE: what to report after REVERT; FENCE: the first failure */
     enum err last_err;
     bool has_words;    /* last_reason quotes more than the error's own sentence */
@@ -106,7 +114,7 @@ struct op {
 static inline bool op_is_update(const struct op *op)
 {
     return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE || op->in.kind == CL_OP_STAGE ||
-           op->in.kind == CL_OP_ABORT || op->in.kind == CL_OP_LOCK;
+           op->in.kind == CL_OP_ABORT || op->in.kind == CL_OP_LOCK || op->in.kind == CL_OP_TXN_STEP;
 }
 
 /* It carries a session and a sequence number, so that it runs at most once. STAGE and ABORT are
@@ -115,7 +123,8 @@ static inline bool op_is_update(const struct op *op)
 static inline bool op_has_session(const struct op *op)
 {
     return op->in.kind == CL_OP_PUT || op->in.kind == CL_OP_DELETE ||
-           (op->in.kind == CL_OP_LOCK && op->in.lock_step != WIRE_LOCK_RENEW);
+           (op->in.kind == CL_OP_LOCK && op->in.lock_step != WIRE_LOCK_RENEW) ||
+           (op->in.kind == CL_OP_TXN_STEP && op->in.txn_step <= WIRE_TXN_ABORT);
 }
 
 /* A read of one key or of the parts of one upload (R13, R19). */
@@ -143,12 +152,25 @@ static inline bool op_asks_leader(const struct op *op)
            (op->in.kind == CL_OP_BUCKET_DELETE && op->phase != PHASE_LOOK);
 }
 
+/* It concerns several keys, and works through steps (group.h). */
+static inline bool op_has_members(const struct op *op)
+{
+    return op->in.kind == CL_OP_TRANSACTION || op->in.kind == CL_OP_MULTI_GET;
+}
+
+static inline bool op_waits_for_server(const struct op *op)
+{
+    return op->state == OP_WAIT_PEER || op->state == OP_WAIT_BUCKET || op->state == OP_WAIT_SESSION;
+}
+
 /* Parts, completing, and what drops or lists an upload: UPLOAD_GONE is about that one. */
 bool op_names_multi(const struct op *op);
 /* The oldest map with which a server knows the bucket as this operation does. */
 uint64_t op_map_version(const struct cl_core *core, const struct op *op);
 /* How much longer the server may hold back its answer to a long poll. */
 uint32_t op_wait_ms(const struct cl_core *core, const struct op *op);
+/* The copy has a reference to the payload. Returns the memory that its slices point into. */
+char *op_copy_submit(const struct cl_submit *submit, struct cl_submit *ret_copy);
 /* Copies what was submitted, and queues the operation as ready. outcome/finish.h frees it. */
 struct op *op_new(struct cl_core *core, const struct cl_submit *submit);
 /* The same for an operation that the core needs itself. It ends without a DONE effect. */

@@ -173,6 +173,9 @@ enum err submit_check(const struct cl_submit *in, const char **ret_why)
     case CL_OP_ADMIN:
     case CL_OP_MAP:
     case CL_OP_TIMER:
+    case CL_OP_TRANSACTION:
+    case CL_OP_MULTI_GET:
+    case CL_OP_TXN_STEP:
         break;
     }
     return ERR_OK;
@@ -185,6 +188,8 @@ uint32_t submit_features(const struct cl_submit *in)
 {
     bool is_put = in->kind == CL_OP_PUT || in->kind == CL_OP_STAGE;
     uint32_t admin_op = in->kind == CL_OP_ADMIN ? in->admin_op : 0;
+    if (in->kind >= CL_OP_TRANSACTION || in->want_absence)
+        return FEATURES_TRANSACTIONS;
     if (in->source_id.length > 0)
         return FEATURES_IMPORT;
     if (is_put && in->step == WIRE_PUT_REWRAP)

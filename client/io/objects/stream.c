@@ -135,6 +135,28 @@ enum catena_status catena_put_stream_commit(struct catena_put_stream *stream,
     return end_stream(stream, true, ret_info);
 }
 
+const struct target *put_stream_target(struct catena_put_stream *stream,
+                                       const struct catena_client *client)
+{
+    if (stream == NULL || stream->client != client || upload_part(stream->upload) != 0)
+        return NULL;
+    const struct target *target = upload_target(stream->upload);
+    return target->is_append ? NULL : target;
+}
+
+enum catena_status put_stream_detach(struct catena_put_stream *stream, struct target *ret_target,
+                                     struct cl_submit *put)
+{
+    if (stream->failed != CATENA_OK)
+        return fail_text(stream->failed, "%s", stream->text);
+    enum catena_status status = upload_detach(stream->upload, put);
+    if (status == CATENA_OK && ret_target != NULL) {
+        *ret_target = *upload_target(stream->upload);
+        *upload_target(stream->upload) = (struct target){0};
+    }
+    return status;
+}
+
 void catena_put_stream_abort(struct catena_put_stream *stream)
 {
     if (stream == NULL || client_is_inherited(stream->client))
@@ -147,6 +169,23 @@ struct catena_get_stream {
     struct download *download;
     struct catena_client *client;
 };
+
+struct catena_get_stream *get_stream_new(struct catena_client *client, const struct catena_key *key,
+                                         uint32_t timeout_ms, const struct cl_result *object,
+                                         struct buf *payload)
+{
+    struct target target;
+    enum catena_status status =
+        target_make(client, key->bucket, key->key, key->key_length, NULL, &target);
+    PRE(status == CATENA_OK);
+    target.options.timeout_ms = timeout_ms;
+    slot_add(client);
+    struct catena_get_stream *stream = mem_calloc(1, sizeof *stream);
+    stream->client = client;
+    stream->download = download_new(client, &target, object, payload, 0, UINT64_MAX);
+    target_release(&target);
+    return stream;
+}
 
 enum catena_status catena_get_stream_open(struct catena_client *client, const char *bucket,
                                           const void *key, size_t key_length, uint64_t offset,

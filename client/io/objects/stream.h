@@ -6,5 +6,16 @@
 
 /* Takes ownership of the target. */
 struct catena_put_stream *put_stream_new(struct catena_client *client, struct target *target);
+/* NULL unless the stream puts a whole object through this client. */
+const struct target *put_stream_target(struct catena_put_stream *stream,
+                                       const struct catena_client *client);
+/* As upload_detach(), and moves the target out unless ret_target is NULL. The caller then frees the
+ * stream with catena_put_stream_abort(). */
+enum catena_status put_stream_detach(struct catena_put_stream *stream, struct target *ret_target,
+                                     struct cl_submit *put);
+/* A stream of the whole value that a GET of this key has found. Does not block. */
+struct catena_get_stream *get_stream_new(struct catena_client *client, const struct catena_key *key,
+                                         uint32_t timeout_ms, const struct cl_result *object,
+                                         struct buf *payload);
 
 #endif

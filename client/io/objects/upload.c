@@ -239,20 +239,10 @@ static bool is_inline(const struct upload *upload)
     return upload->part == 0 && upload->next_index == 0 && upload->total <= BOUND_INLINE_BYTES;
 }
 
-/* The PUT that makes the value visible, or a part of its upload. The payload, if any, stays the
- * upload's. */
-static void fill_publish(struct upload *upload, struct cl_submit *submit)
+static void fill_value(struct upload *upload, struct cl_submit *submit)
 {
-    target_fill(&upload->target, submit);
-    submit->kind = CL_OP_PUT;
     submit->size = upload->total;
     submit->checksum = checksum_stream_value(upload->sum);
-    submit->deadline_us = deadline_after(upload->client, upload->target.options.timeout_ms);
-    if (upload->part != 0) {
-        submit->step = WIRE_PUT_PART;
-        submit->multi = id_of_upload(upload->multi);
-        submit->part = upload->part;
-    }
     if (upload->next_index == 0) {
         if (upload->chunk != NULL)
             upload->chunk->length = upload->filled;
@@ -263,6 +253,21 @@ static void fill_publish(struct upload *upload, struct cl_submit *submit)
     submit->chunk_count = upload->next_index;
     submit->chunk_bytes =
         upload->total < upload->chunk_bytes ? (uint32_t)upload->total : upload->chunk_bytes;
+}
+
+/* The PUT that makes the value visible, or a part of its upload. The payload, if any, stays the
+ * upload's. */
+static void fill_publish(struct upload *upload, struct cl_submit *submit)
+{
+    target_fill(&upload->target, submit);
+    submit->kind = CL_OP_PUT;
+    submit->deadline_us = deadline_after(upload->client, upload->target.options.timeout_ms);
+    if (upload->part != 0) {
+        submit->step = WIRE_PUT_PART;
+        submit->multi = id_of_upload(upload->multi);
+        submit->part = upload->part;
+    }
+    fill_value(upload, submit);
 }
 
 static void fill_abort(struct upload *upload, struct cl_submit *submit)
@@ -318,6 +323,18 @@ static enum catena_status finish_staging(struct upload *upload)
             stage_filled(upload);
     }
     return await(upload, true);
+}
+
+enum catena_status upload_detach(struct upload *upload, struct cl_submit *put)
+{
+    enum catena_status status = finish_staging(upload);
+    if (status != CATENA_OK)
+        return status;
+    fill_value(upload, put);
+    if (put->payload != NULL) /* its buffer has the size of a whole chunk */
+        put->payload = buf_copy(buf_slice(put->payload));
+    upload->next_index = 0;
+    return CATENA_OK;
 }
 
 /* The abort's own text must not replace the thread's. */

@@ -1,0 +1,289 @@
+/* Committing a transaction. It is driven by completions on the engine: small values that do not fit
+ * one message are staged, and then the core gets the parts. A blocking commit waits for that. */
+#include "client/io/transactions/commit.h"
+
+#include "base/contract.h"
+#include "client/io/info.h"
+#include "client/io/status.h"
+#include "client/io/transactions/transaction.h"
+#include "wire/transaction.h"
+
+struct commit {
+    struct call call;
+    struct catena_transaction *transaction;
+    catena_callback callback;
+    void *context;
+    size_t spills_open;
+    struct cl_submit members[];
+};
+
+/* The staging of one inline value. */
+struct spill {
+    struct call call;
+    struct commit *commit;
+    size_t part;
+};
+
+/* The callback may free the transaction, so it gets nothing that points into it. */
+static void finish(struct commit *commit)
+{
+    struct catena_transaction *transaction = commit->transaction;
+    size_t shown = transaction->failed_part == NO_PART ? 0 : transaction->failed_part;
+    char text[CL_TEXT_BYTES];
+    struct catena_info info;
+    memcpy(text, transaction->text, strlen(transaction->text) + 1);
+    catena_info_copy(&transaction->parts[shown].info, &info);
+    const struct catena_result result = {
+        .status = transaction->status, .error_text = text, .info = &info};
+    slot_give(transaction->client);
+    commit->callback(commit->context, &result);
+    catena_info_release(&info);
+    mem_free(commit);
+}
+
+static void note_result(struct catena_transaction *transaction, const struct cl_result *result)
+{
+    transaction->status =
+        result->err == ERR_UPLOAD_GONE ? CATENA_NO_UPLOAD : status_of_err(result->err);
+    (void)text_format(transaction->text, sizeof transaction->text, "%s", result->text);
+}
+
+static void commit_done(struct call *call, const struct call_end *end)
+{
+    struct commit *commit = CONTAINER_OF(call, struct commit, call);
+    struct catena_transaction *transaction = commit->transaction;
+    const struct cl_result *result = end->result;
+    note_result(transaction, result);
+    for (size_t i = 0; i < transaction->count; i++) {
+        catena_info_release(&transaction->parts[i].info);
+        info_fill(&transaction->parts[i].info, &result->members[i].result);
+        if (result->members[i].result.err != ERR_OK)
+            transaction->failed_part = i;
+    }
+    if (result->err == ERR_OK)
+        transaction->state = result->is_repetition ? TRANSACTION_REPEATED : TRANSACTION_COMMITTED;
+    else if (result->err == ERR_OUTCOME_UNKNOWN)
+        transaction->state = TRANSACTION_IN_DOUBT;
+    finish(commit);
+}
+
+static void fill_members(struct commit *commit)
+{
+    for (size_t i = 0; i < commit->transaction->count; i++) {
+        const struct part *part = &commit->transaction->parts[i];
+        commit->members[i] = part->submit;
+        target_fill(&part->target, &commit->members[i]);
+        commit->members[i].step = part->submit.step;
+    }
+}
+
+static void spill_done(struct call *call, const struct call_end *end)
+{
+    struct spill *spill = CONTAINER_OF(call, struct spill, call);
+    struct commit *commit = spill->commit;
+    struct catena_transaction *transaction = commit->transaction;
+    if (end->result->err == ERR_OK) {
+        struct cl_submit *value = &transaction->parts[spill->part].submit;
+        buf_unref(value->payload);
+        value->payload = NULL;
+        value->upload = call->submit.upload;
+        value->chunk_count = 1;
+        value->chunk_bytes = (uint32_t)value->size;
+    } else if (spill->part < transaction->failed_part) {
+        transaction->failed_part = spill->part;
+        note_result(transaction, end->result);
+    }
+    mem_free(spill);
+    if (--commit->spills_open > 0)
+        return;
+    if (transaction->failed_part != NO_PART) {
+        finish(commit);
+        return;
+    }
+    fill_members(commit);
+    call_start(transaction->client, &commit->call);
+}
+
+static struct call *spill_new(struct commit *commit, size_t part)
+{
+    const struct cl_submit *member = &commit->members[part];
+    struct spill *spill = mem_alloc(sizeof *spill);
+    *spill = (struct spill){.call.done = spill_done, .commit = commit, .part = part};
+    spill->call.submit = (struct cl_submit){
+        .kind = CL_OP_STAGE,
+        .bucket = member->bucket,
+        .key = member->key,
+        .upload = {random_u64(), random_u64() | 1u},
+        .payload = member->payload,
+        .checksum = member->checksum,
+        .deadline_us = commit->call.submit.deadline_us,
+    };
+    return &spill->call;
+}
+
+/* All keys may be in one chain, so all parts together have to fit one message. */
+static size_t plan_spills(struct commit *commit, struct call **calls)
+{
+    size_t parts = commit->transaction->count;
+    size_t room = WIRE_TXN_BYTES_MAX;
+    size_t count = 0;
+    for (size_t i = 0; i < parts; i++)
+        room -= commit->members[i].key.length + commit->members[i].meta.length;
+    for (size_t i = 0; i < parts; i++) {
+        size_t bytes = buf_slice(commit->members[i].payload).length;
+        if (bytes <= room)
+            room -= bytes;
+        else
+            calls[count++] = spill_new(commit, i);
+    }
+    return count;
+}
+
+/* R86: the same for every repetition. */
+static size_t home_of(const struct catena_transaction *transaction)
+{
+    if (transaction->home != NO_PART)
+        return transaction->home;
+    for (size_t i = 0; i < transaction->count; i++)
+        if (transaction->parts[i].submit.kind != CL_OP_STAT)
+            return i;
+    return 0;
+}
+
+static struct commit *commit_new(struct catena_transaction *transaction, struct id128 token,
+                                 uint64_t deadline_us)
+{
+    struct commit *commit =
+        mem_calloc(1, sizeof *commit + transaction->count * sizeof *commit->members);
+    if (transaction->begun_ms == 0)
+        transaction->begun_ms = engine_wall_ms();
+    commit->transaction = transaction;
+    commit->call.done = commit_done;
+    commit->call.submit = (struct cl_submit){
+        .kind = CL_OP_TRANSACTION,
+        .members = commit->members,
+        .members_count = (uint32_t)transaction->count,
+        .index = (uint32_t)home_of(transaction),
+        .token = token,
+        .wall_ms = transaction->begun_ms,
+        .owner = transaction->reservation,
+        .only_asks = transaction->only_asks,
+        .deadline_us = deadline_us,
+    };
+    transaction->reservation = (struct id128){0};
+    fill_members(commit);
+    return commit;
+}
+
+/* Once the last call has started, the commit and its transaction may be gone. */
+static void commit_start(struct commit *commit, bool is_awaited)
+{
+    struct catena_client *client = commit->transaction->client;
+    struct call *calls[CATENA_TRANSACTION_KEYS_MAX];
+    size_t count = plan_spills(commit, calls);
+    commit->spills_open = count;
+    if (count == 0)
+        calls[count++] = &commit->call;
+    for (size_t i = 0; i < count; i++) {
+        if (is_awaited)
+            call_start(client, calls[i]);
+        else
+            call_start_in_batch(client, calls[i]);
+    }
+}
+
+static enum catena_status begin(struct catena_transaction *transaction,
+                                const struct catena_transaction_options *options, bool may_block,
+                                catena_callback callback, void *context)
+{
+    struct catena_client *client = transaction->client;
+    struct catena_transaction_options all;
+    transaction->failed_part = NO_PART;
+    enum catena_status status = transaction_options_read(options, &all);
+    if (status != CATENA_OK)
+        return status;
+    if (transaction->count == 0)
+        return fail_text(CATENA_INVALID, "the transaction is empty; add a part before the commit");
+    uint64_t deadline_us = deadline_after(client, all.timeout_ms);
+    if (!slot_take(client, may_block, deadline_us))
+        return fail_text(CATENA_BUSY,
+                         "transaction: %u operations are in flight already; try again later",
+                         client->requests_max);
+    struct commit *commit =
+        commit_new(transaction, (struct id128){all.token_high, all.token_low}, deadline_us);
+    commit->callback = callback;
+    commit->context = context;
+    commit_start(commit, may_block);
+    return succeed();
+}
+
+enum catena_status catena_transaction_commit_async(struct catena_transaction *transaction,
+                                                   const struct catena_transaction_options *options,
+                                                   catena_callback callback, void *context)
+{
+    if (callback == NULL)
+        return fail_text(CATENA_INVALID, "the callback is NULL");
+    enum catena_status status = transaction_check_open(transaction);
+    return status != CATENA_OK ? status : begin(transaction, options, false, callback, context);
+}
+
+static void wake_waiter(void *context, const struct catena_result *result)
+{
+    (void)result;
+    wait_wake(context);
+}
+
+enum catena_status catena_transaction_commit(struct catena_transaction *transaction,
+                                             const struct catena_transaction_options *options)
+{
+    enum catena_status status = transaction_check_open(transaction);
+    if (status == CATENA_OK)
+        status = check_may_block(transaction->client);
+    if (status != CATENA_OK)
+        return status;
+    struct wait wait;
+    wait_init(&wait, transaction->client);
+    status = begin(transaction, options, true, wake_waiter, &wait);
+    if (status == CATENA_OK) {
+        (void)wait_join(&wait);
+        status = fail_text(transaction->status, "%s", transaction->text);
+    }
+    wait_release(&wait);
+    return status;
+}
+
+enum catena_status
+catena_transaction_has_committed(struct catena_client *client, const struct catena_key *first,
+                                 const struct catena_transaction_options *options,
+                                 bool *ret_committed)
+{
+    struct catena_transaction *question;
+    if (first == NULL || ret_committed == NULL || options == NULL ||
+        (options->token_high | options->token_low) == 0)
+        return fail_text(CATENA_INVALID,
+                         "the key, the idempotency key or ret_committed is missing");
+    enum catena_status status = catena_transaction_begin(client, &question);
+    if (status != CATENA_OK)
+        return status;
+    question->only_asks = true;
+    (void)transaction_add(question, CL_OP_STAT, first, NULL);
+    status = catena_transaction_commit(question, options);
+    if (status == CATENA_OK)
+        *ret_committed = question->state == TRANSACTION_REPEATED;
+    catena_transaction_free(question);
+    return status;
+}
+
+enum catena_status fail_unless_repeated(struct catena_client *client, const struct catena_key *home,
+                                        const struct catena_transaction_options *options,
+                                        enum catena_status failure)
+{
+    char text[CL_TEXT_BYTES];
+    bool has_committed = false;
+    if ((options->token_high | options->token_low) == 0)
+        return failure;
+    (void)text_format(text, sizeof text, "%s", catena_error_text());
+    enum catena_status status =
+        catena_transaction_has_committed(client, home, options, &has_committed);
+    return status != CATENA_OK || has_committed ? status : fail_text(failure, "%s", text);
+}
