@@ -45,13 +45,30 @@ static void fill_coordination(struct walk *w, struct cl_submit *submit)
     submit->chain_count = BENCH_CHAINS;
 }
 
+static void fill_members(struct walk *w, struct cl_submit *submit)
+{
+    static struct cl_submit members[3];
+    static char keys[3][16];
+    submit->members = members;
+    submit->members_count = (uint32_t)prng_between(&w->prng, 1, 3);
+    submit->token.low = prng_below(&w->prng, 2);
+    submit->owner.low = prng_below(&w->prng, 2);
+    for (uint32_t i = 0; i < submit->members_count; i++)
+        members[i] = (struct cl_submit){
+            .kind = submit->kind == CL_OP_MULTI_GET ? CL_OP_GET : CL_OP_DELETE,
+            .bucket = submit->bucket,
+            .key = random_key(w, keys[i]),
+        };
+}
+
 static void submit_something(struct walk *w)
 {
     static const enum cl_op_kind kinds[] = {
-        CL_OP_PUT,   CL_OP_PUT,   CL_OP_DELETE,  CL_OP_GET,           CL_OP_GET,
-        CL_OP_STAT,  CL_OP_STAGE, CL_OP_STAGE,   CL_OP_LIST,          CL_OP_CHUNK,
-        CL_OP_ADMIN, CL_OP_ABORT, CL_OP_MAP,     CL_OP_BUCKET_DELETE, CL_OP_BUCKET_CREATE,
-        CL_OP_LOCK,  CL_OP_FENCE, CL_OP_CHANGES, CL_OP_TIMER};
+        CL_OP_PUT,      CL_OP_PUT,   CL_OP_DELETE,  CL_OP_GET,           CL_OP_GET,
+        CL_OP_STAT,     CL_OP_STAGE, CL_OP_STAGE,   CL_OP_LIST,          CL_OP_CHUNK,
+        CL_OP_ADMIN,    CL_OP_ABORT, CL_OP_MAP,     CL_OP_BUCKET_DELETE, CL_OP_BUCKET_CREATE,
+        CL_OP_LOCK,     CL_OP_FENCE, CL_OP_CHANGES, CL_OP_TIMER,         CL_OP_TRANSACTION,
+        CL_OP_MULTI_GET};
     static const char *const buckets[] = {"photos", "photos", "photos", "music"};
     char key[16];
     struct cl_submit submit = {
@@ -81,7 +98,9 @@ static void submit_something(struct walk *w)
         submit.version = w->version + prng_below(&w->prng, 2);
     if (submit.kind == CL_OP_LIST)
         submit.key = slice_of(NULL, 0);
-    if (submit.kind >= CL_OP_LOCK)
+    if (submit.kind >= CL_OP_TRANSACTION)
+        fill_members(w, &submit);
+    else if (submit.kind >= CL_OP_LOCK)
         fill_coordination(w, &submit);
     bench_submit(w->b, submit);
 }
@@ -120,6 +139,7 @@ static void answer_well(struct walk *w, const struct bench_sent *sent)
     case WIRE_STAGE:
     case WIRE_ABORT:
     case WIRE_LOCK:
+    case WIRE_TXN:
         answer_updated(w->b, sent, prng_once_in(&w->prng, 5) ? ERR_CONDITION : ERR_OK);
         break;
     case WIRE_GET:
