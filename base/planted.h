@@ -221,9 +221,42 @@
     X(R73_LOCKED_NULL_REPLACED, "R73", "chain", "a head lets an import replace a locked null version") \
     X(R74_WRAP_REPLACED, "R74", "chain", "a re-wrap replaces the wrap of a locked version") \
     X(R74_WRAPS_FROM_CLIENT, "R74", "chain", "a change of metadata drops or adds wraps") \
+    X(R77_CONDITION_IGNORED, "R77", "chain", "the condition of a part is not checked") \
+    X(R77_CHECK_WITHOUT_INTENT, "R77", "chain", "a key that is only checked gets no intent") \
+    X(R77_PREPARED_TWICE, "R77", "chain", "a late duplicate of a PREPARE runs again") \
+    X(R78_TOLD_BEFORE_COMMIT, "R78", "chain", "participants resolve before the commit record is committed") \
+    X(R79_WRITTEN_TWICE, "R79", "chain", "a new head repeats writes of a half-resolved transaction") \
+    X(R79_WAITS_FOR_SPACE, "R79", "chain", "a full disk keeps a transaction from being resolved") \
+    X(R79_DONE_AT_ONCE, "R79", "chain", "a participant reports a resolution that is not committed") \
+    X(R79_FORGOTTEN_EARLY, "R79", "chain", "the home deletes a commit record without waiting for participants") \
+    X(R80_OWN_TIMER_ABORTS, "R80", "chain", "a participant aborts without asking the home") \
+    X(R80_NUMBER_NOT_SPENT, "R80", "chain", "a COMMIT can still run after the home has answered that it aborted") \
+    X(R80_ANSWERED_AT_ONCE, "R80", "chain", "the home reports an abort that is not committed") \
+    X(R80_FOREIGN_NUMBER_SPENT, "R80", "chain", "an abort spends a sequence number of another client") \
+    X(R80_ID_IS_ENOUGH, "R80", "chain", "a participant obeys the outcome of another COMMIT with the same id") \
+    X(R81_READ_PASSES, "R81", "chain", "a read ignores intents") \
+    X(R81_REPLICA_READ_PASSES, "R81", "chain", "a replica above the tail ignores intents") \
+    X(R81_LISTING_PASSES, "R81", "chain", "a listing ignores intents") \
+    X(R81_WRITE_PASSES, "R81", "chain", "a plain write ignores intents") \
+    X(R81_INHERITED_INTENT_PASSED, "R81", "chain", "a new tail ignores intents that it has inherited") \
+    X(R81_UNCOMMITTED_END_COUNTS, "R81", "chain", "a read passes an intent whose resolution is not committed") \
+    X(R81_INTENTS_NOT_LOADED, "R81", "chain", "a replica forgets its intents at a restart or a resync") \
+    X(R81_UPLOAD_NOT_HELD, "R81", "chain", "the upload of a prepared put can be dropped") \
+    X(R81_FENCE_NOT_HELD, "R81", "chain", "a fence is raised past a prepared write that it guards") \
+    X(R81_QUOTA_NOT_HELD, "R81", "chain", "prepared puts do not count towards a quota") \
+    X(R81_DELETION_ACKNOWLEDGED, "R81", "chain", "a head acknowledges a bucket's deletion despite an uncommitted intent") \
+    X(R82_NOBODY_WOUNDED, "R82", "chain", "transactions that wait for each other are left to their timers") \
+    X(R82_AGE_IGNORED, "R82", "chain", "an older transaction queues behind younger ones") \
+    X(R83_CHILD_FORGOTTEN, "R83", "chain", "the home does not wait for the child of a participant") \
+    X(R83_OTHER_HALF_ANSWERS, "R83", "chain", "a chain answers for a home key that a split has moved") \
+    X(R83_LOST_RECORD_UNNOTICED, "R83", "chain", "a lost commit record reads as an abort") \
+    X(R83_RESTART_IGNORED, "R83", "chain", "an attempt commits across chain-restart-from") \
+    X(R84_DELETION_NOT_COUNTED, "R84", "chain", "a key that came and went looks as if it had stayed absent") \
+    X(R84_RESERVATION_IGNORED, "R84", "chain", "a reservation delays no writer") \
     X(R87_RELEASED_AT_OWN_CUT, "R87", "chain", "a head ends a hold once its own chains are cut") \
     X(R87_HOLD_TIMES_OUT, "R87", "chain", "a write that has waited long enough passes a hold") \
     X(R87_EPHEMERAL_ENDS, "R87", "chain", "an ephemeral object is deleted during a hold") \
+    X(R88_CUT_WITH_INTENT, "R88", "chain", "a chain is cut while the bucket has an intent") \
     X(R88_UNCOMMITTED_CUT_REPORTED, "R88", "chain", "a cut is reported before it is committed") \
     X(R89_BIRTH_FORGOTTEN, "R89", "chain", "a value forgets that a snapshot shares its chunks") \
     X(R89_LOST_CUTS_IGNORED, "R89", "chain", "a head that has lost its list of cuts keeps nothing") \

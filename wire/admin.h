@@ -134,6 +134,7 @@ enum wire_job_kind {
     WIRE_JOB_CLEANUP,    /* deleting the replica of a chain that the node has left */
     WIRE_JOB_RESCUE, /* splitting or setting aside stale replicas, which resyncs to the node wait
                         for */
+    WIRE_JOB_TRANSACTION, /* finishing the oldest transaction of the chains that the node heads */
 };
 
 /* What the scrub of a node does. */

@@ -21,6 +21,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/transaction/load.h"
 #include "chainnode/core/types/ranges.h"
 #include "chainnode/core/write/claim_lease.h"
 
@@ -204,6 +205,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_waiters_refuse(core, chain);
     if (role == CN_ROLE_SINGLE && cn_is_restarted_now(chain) && chain->proof.is_rotten)
         cn_lost_records_accept(core, chain);
+    if (chain->txns.state != CN_TXNS_COMPLETE)
+        cn_txns_load(core, chain);
     enum err err = ERR_OK;
     chain->token_floor = 0;
     if (cn_is_head(chain))

@@ -94,7 +94,7 @@ enum cn_event_kind {
     CN_EVENT_TICK,
     CN_EVENT_RECEIVE_NODE,   /* node, incarnation (of the sender's hello), message */
     CN_EVENT_RECEIVE_CLIENT, /* conn, message: PUT, DELETE, STAGE, ABORT, GET, LIST,
-                                PARTS_LIST, LOCK, CHANGES, DAMAGE_LIST */
+                                PARTS_LIST, LOCK, CHANGES, DAMAGE_LIST, TXN */
     CN_EVENT_RECEIVE_MASTER, /* message: BEAT_REPLY, CONFIG, DECIDED, REFUSED */
     CN_EVENT_CLIENT_GONE,    /* conn */
     CN_EVENT_NODE_UP,        /* node: our connection to it is established (resend marks, R9) */
@@ -263,6 +263,16 @@ struct cn_resyncs {
 void cn_core_resyncs(const struct cn_core *core, struct cn_resyncs *ret_resyncs);
 const char *cn_resync_kind_name(enum wire_resync_reason reason);
 const char *cn_resync_reason_name(enum wire_resync_reason reason);
+
+/* Transactions in the chains that this node heads. Counters are since its start. */
+struct cn_transaction_counts {
+    uint64_t committed; /* as their home */
+    uint64_t aborted;   /* attempts, as their home */
+    uint64_t waits;     /* writes and transactions that had to wait for a key */
+    uint64_t open;      /* records that exist now */
+    uint64_t oldest_us; /* the age of the oldest of them */
+};
+void cn_core_transactions(const struct cn_core *core, struct cn_transaction_counts *ret_counts);
 
 /* A number for everything that decides what the core does next, disk excepted: for models that
  * explore states (tests/model). Equal states give equal numbers, whatever their history. Of clocks

@@ -36,6 +36,10 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/store.h"
+#include "chainnode/core/transaction/finish.h"
+#include "chainnode/core/transaction/queue.h"
+#include "chainnode/core/transaction/recv_resolve.h"
+#include "chainnode/core/transaction/recv_txn.h"
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/write/quota_again.h"
 #include "chainnode/core/write/recv_delete.h"
@@ -82,6 +86,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&core->repair.chains);
     list_init(&core->quotas.stale);
     list_init(&core->quotas.waits);
+    cn_txns_init(core);
     map_init(&core->chains);
     map_init(&core->peers);
     map_init(&core->buckets);
@@ -142,6 +147,7 @@ void cn_core_free(struct cn_core *core)
     cn_uploads_free(core);
     cn_purges_free(core);
     cn_quota_waits_free(core);
+    cn_txns_free(core);
     cn_held_writes_free(core);
     cn_catalog_free(core);
     cn_usages_release(core);
@@ -165,6 +171,8 @@ static void receive_node(struct cn_core *core, const struct cn_event *event)
         cn_recv_mark(core, event);
     else if (type == WIRE_ACK)
         cn_recv_ack(core, event);
+    else if (type == WIRE_RESOLVE)
+        cn_recv_resolve(core, &event->message->u.resolve);
     else if (type == WIRE_SYNC_BEGIN)
         cn_recv_sync_begin(core, event);
     else if (type == WIRE_SYNC_ITEMS)
@@ -190,6 +198,8 @@ static void receive_node(struct cn_core *core, const struct cn_event *event)
 static void receive_client(struct cn_core *core, const struct cn_event *event)
 {
     unsigned type = event->message->type;
+    if ((core->txns.is_active || type == WIRE_TXN) && cn_queue_takes(core, event))
+        return;
     if (type == WIRE_PUT)
         cn_recv_put(core, event);
     else if (type == WIRE_DELETE)
@@ -202,6 +212,8 @@ static void receive_client(struct cn_core *core, const struct cn_event *event)
         cn_recv_get(core, event);
     else if (type == WIRE_LIST || type == WIRE_PARTS_LIST)
         cn_recv_list(core, event);
+    else if (type == WIRE_TXN)
+        cn_recv_txn(core, event);
     else if (type == WIRE_LOCK)
         cn_recv_lock(core, event);
     else if (type == WIRE_CHANGES)
@@ -286,7 +298,7 @@ static void tick(struct cn_core *core)
     cn_reads_expire(core);
     cn_held_writes_resume(core, receive_client);
     cn_jobs_tick(core);
-    cn_quota_waits_tick(core);
+    cn_quota_waits_tick(core, receive_client);
     cn_heartbeat_tick(core);
 }
 
@@ -323,6 +335,7 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         cn_lists_forget_conn(core, event->conn);
         cn_polls_forget_conn(core, event->conn);
         cn_quota_waits_forget_conn(core, event->conn);
+        cn_queue_forget_conn(core, event->conn);
         cn_held_writes_forget_conn(core, event->conn);
         break;
     case CN_EVENT_NODE_UP:
@@ -338,8 +351,10 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         space(core, event);
         break;
     case CN_EVENT_FLUSH:
-        cn_quota_waits_tick(core);
+        cn_quota_waits_tick(core, receive_client);
         cn_jobs_step(core);
+        if (core->txns.is_active)
+            cn_txns_flush(core, receive_client);
         cn_flush(core);
         cn_heartbeat_tick(core);
         break;

@@ -13,6 +13,7 @@
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/transaction/finish.h"
 #include "chainnode/core/write/upload.h"
 
 /* Every function but `due_us` may be NULL. `tick`, `step` and `write` are also called when the job
@@ -54,6 +55,7 @@ static const struct job jobs[] = {
      .progress = cn_twin_progress},
     {.due_us = cn_foreign_due_us, .tick = cn_foreign_tick},
     {.due_us = cn_collect_due_us, .tick = cn_collect_tick, .step = cn_cuts_step},
+    {.due_us = cn_txns_due_us, .progress = cn_txns_progress},
     {.due_us = cn_purge_due_us,
      .write = cn_purge_write,
      .part = CN_AFTER_CHAINS,

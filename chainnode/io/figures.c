@@ -87,6 +87,7 @@ void node_figures_look(struct figures *figures)
     verifier_tell(node->verifier, &copy.scrub);
     cn_core_corruption(node->core, &copy.corruption);
     cn_core_resyncs(node->core, &copy.resyncs);
+    cn_core_transactions(node->core, &copy.transactions);
     (void)pthread_mutex_lock(&figures->mutex);
     figures->copy = copy;
     (void)pthread_mutex_unlock(&figures->mutex);

@@ -27,6 +27,7 @@ struct figures_copy {
     struct wire_scrub scrub; /* its numbers; what it points to is gone */
     struct cn_corruption corruption;
     struct cn_resyncs resyncs;
+    struct cn_transaction_counts transactions;
     struct node_counters counters;
     uint32_t clients;
     uint32_t nodes;

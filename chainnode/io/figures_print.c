@@ -81,6 +81,21 @@ static void print_resyncs(const struct cn_resyncs *resyncs, struct text *out)
                 "Size of the logs of keys that absent replicas have missed.");
 }
 
+static void print_transactions(const struct cn_transaction_counts *counts, struct text *out)
+{
+    const char *name = "catena_node_transactions_total";
+    metrics_begin(out, name, "counter",
+                  "Attempts of transactions that this node has decided: committed or aborted.");
+    metrics_add(out, name, counts->committed, "outcome=\"committed\"");
+    metrics_add(out, name, counts->aborted, "outcome=\"aborted\"");
+    metrics_one(out, "catena_node_transaction_waits_total", "counter", counts->waits,
+                "Writes and transactions that had to wait for a key.");
+    metrics_one(out, "catena_node_transactions_open", "gauge", counts->open,
+                "Unfinished transactions in the chains that this node heads.");
+    metrics_one(out, "catena_node_transaction_oldest_seconds", "gauge", counts->oldest_us / 1000000,
+                "Age of the oldest unfinished transaction in the chains that this node heads.");
+}
+
 static void print_space(const struct figures_copy *copy, struct text *out)
 {
     metrics_one(out, "catena_node_data_bytes", "gauge", copy->space.data_bytes,
@@ -222,6 +237,7 @@ void node_figures_print(void *context, struct text *out)
         return;
     print_chains(&copy.chains, out);
     print_resyncs(&copy.resyncs, out);
+    print_transactions(&copy.transactions, out);
     print_space(&copy, out);
     print_scrub(&copy, out);
     print_traffic(&copy, out);

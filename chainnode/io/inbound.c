@@ -22,7 +22,7 @@ static enum route route_client(enum wire_type type)
 {
     if (type == WIRE_PUT || type == WIRE_DELETE || type == WIRE_STAGE || type == WIRE_ABORT ||
         type == WIRE_GET || type == WIRE_LIST || type == WIRE_PARTS_LIST || type == WIRE_LOCK ||
-        type == WIRE_CHANGES || type == WIRE_DAMAGE_LIST || type == WIRE_RESCUE)
+        type == WIRE_CHANGES || type == WIRE_DAMAGE_LIST || type == WIRE_RESCUE || type == WIRE_TXN)
         return ROUTE_CLIENT;
     return type == WIRE_CHUNK_GET ? ROUTE_CHUNK : ROUTE_REFUSE;
 }
@@ -32,7 +32,7 @@ static enum route route_node(enum wire_type type)
     if (type == WIRE_FORWARD || type == WIRE_MARK || type == WIRE_ACK || type == WIRE_SYNC_BEGIN ||
         type == WIRE_SYNC_ITEMS || type == WIRE_SYNC_ACK || type == WIRE_ROWS ||
         type == WIRE_ROW_ASK || type == WIRE_CHUNK_FETCH || type == WIRE_CHUNK_FETCHED ||
-        type == WIRE_RECORDS_FETCH || type == WIRE_RECORDS_FETCHED)
+        type == WIRE_RECORDS_FETCH || type == WIRE_RECORDS_FETCHED || type == WIRE_RESOLVE)
         return ROUTE_NODE;
     /* A refusal is the last word about one of our messages; answering it would never end. */
     return type == WIRE_REFUSED ? ROUTE_NODE : ROUTE_REFUSE;
@@ -75,6 +75,11 @@ static void on_chunk_get(struct node *node, const struct inbound *inbound,
            "too many chunk reads are queued; try again");
 }
 
+static struct slice name_of_bucket(const void *core, uint64_t bucket)
+{
+    return cn_core_bucket_name(core, bucket);
+}
+
 /* False: it was refused. */
 static bool has_right(struct node *node, const struct inbound *inbound,
                       const struct wire_message *message)
@@ -83,10 +88,19 @@ static bool has_right(struct node *node, const struct inbound *inbound,
     struct slice bucket = {0};
     if (inbound->holder.grants != NULL)
         bucket = cn_core_bucket_name(node->core, rights_bucket(message));
-    if (rights_allow(&inbound->holder, message, bucket, why, sizeof why))
+    uint32_t part = 0;
+    if (rights_allow(&inbound->holder, message, bucket, why, sizeof why) &&
+        (message->type != WIRE_TXN ||
+         rights_allow_parts(&inbound->holder, &message->u.txn, name_of_bucket, node->core, &part,
+                            why, sizeof why)))
         return true;
     node->counters.refused_rights++;
-    refuse(node, inbound->conn, wire_message_request(message), ERR_ACCESS, why);
+    struct wire_message refusal = {.type = WIRE_REFUSED,
+                                   .u.refused = {.request = wire_message_request(message),
+                                                 .err = ERR_ACCESS,
+                                                 .text = slice_of_text(why),
+                                                 .part = part}};
+    (void)transport_send(node->transport, inbound->conn, &refusal);
     return false;
 }
 

@@ -32,7 +32,7 @@ struct kv_store;
 enum {
     NODE_TAG_MASTERS = 1,
     NODE_TAG_PEERS = 2,
-    NODE_REQUEST_TYPES = WIRE_RESCUED + 1, /* those of clients are below */
+    NODE_REQUEST_TYPES = WIRE_TXN + 1, /* those of clients are below */
 };
 
 /* Who is at the other end of an accepted connection, from its hello. */

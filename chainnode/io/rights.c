@@ -70,6 +70,23 @@ uint64_t rights_bucket(const struct wire_message *message)
     }
 }
 
+static bool is_granted(const struct rights_holder *holder, struct slice bucket,
+                       enum grant_right needed, char *why, size_t why_size)
+{
+    if (holder->grants == NULL || needed == GRANT_NOTHING || bucket.length == 0 ||
+        grants_right(buf_slice(holder->grants), bucket) >= needed)
+        return true;
+    char who[CERTIFICATE_HOLDER_SIZE];
+    const struct certificate_name name = {.role = holder->role, .number = holder->number};
+    int length = (int)bucket.length;
+    text_format(
+        why, why_size,
+        "the certificate of %s does not grant this: it needs %.*s:%s (catena cert issue --grant)",
+        certificate_holder_format(&name, who), length, (const char *)bucket.data,
+        grant_right_name(needed));
+    return false;
+}
+
 bool rights_allow(const struct rights_holder *holder, const struct wire_message *message,
                   struct slice bucket, char *why, size_t why_size)
 {
@@ -90,19 +107,29 @@ bool rights_allow(const struct rights_holder *holder, const struct wire_message 
                     "use an operator's certificate");
         return false;
     }
-    enum grant_right needed = rights_needed(message);
-    if (holder->grants == NULL || needed == GRANT_NOTHING || bucket.length == 0 ||
-        grants_right(buf_slice(holder->grants), bucket) >= needed)
+    return is_granted(holder, bucket, rights_needed(message), why, why_size);
+}
+
+/* A check keeps others from writing, so it takes the right to write. So does the home key, in whose
+ * chain the request can spend a sequence number (R80). */
+bool rights_allow_parts(const struct rights_holder *holder, const struct wire_txn *txn,
+                        struct slice (*name_of)(const void *context, uint64_t bucket),
+                        const void *context, uint32_t *ret_part, char *why, size_t why_size)
+{
+    if (!holder->is_proven || holder->grants == NULL || txn->step == WIRE_TXN_UNRESERVE)
         return true;
-    char who[CERTIFICATE_HOLDER_SIZE];
-    const struct certificate_name name = {.role = holder->role, .number = holder->number};
-    int length = (int)bucket.length;
-    text_format(
-        why, why_size,
-        "the certificate of %s does not grant this: it needs %.*s:%s (catena cert issue --grant)",
-        certificate_holder_format(&name, who), length, (const char *)bucket.data,
-        grant_right_name(needed));
-    return false;
+    bool is_reader = txn->step == WIRE_TXN_RESERVE;
+    for (uint32_t i = 0; i < txn->parts_count; i++) {
+        const struct wire_txn_part *part = &txn->parts[i];
+        enum grant_right to_write = part->bypass ? GRANT_OWNER : GRANT_WRITE;
+        if (!is_granted(holder, name_of(context, part->bucket), is_reader ? GRANT_READ : to_write,
+                        why, why_size)) {
+            *ret_part = i + 1;
+            return false;
+        }
+    }
+    return is_reader ||
+           is_granted(holder, name_of(context, txn->home.bucket), GRANT_WRITE, why, why_size);
 }
 
 /* The top bit keeps secrets apart from certificates. The result is stored, so it must not change
@@ -122,4 +149,6 @@ void rights_set_session_owner(const struct rights_holder *holder, struct wire_me
         message->u.delete.session_owner = session_owner(holder, message->u.delete.session_owner);
     else if (message->type == WIRE_LOCK)
         message->u.lock.session_owner = session_owner(holder, message->u.lock.session_owner);
+    else if (message->type == WIRE_TXN)
+        message->u.txn.session_owner = session_owner(holder, message->u.txn.session_owner);
 }

@@ -27,6 +27,11 @@ uint64_t rights_bucket(const struct wire_message *message);
  * False: `why` says what is missing and what to do. */
 bool rights_allow(const struct rights_holder *holder, const struct wire_message *message,
                   struct slice bucket, char *why, size_t why_size);
+/* The same for all buckets of a TXN that has passed rights_allow. If a part is refused, *ret_part
+ * is its index plus one. */
+bool rights_allow_parts(const struct rights_holder *holder, const struct wire_txn *txn,
+                        struct slice (*name_of)(const void *context, uint64_t bucket),
+                        const void *context, uint32_t *ret_part, char *why, size_t why_size);
 /* Replaces the session_owner that a client has sent by one that no other client can claim (R63): it
  * follows from the client's secret or, for older releases that send none, from its certificate.
  * Older clients without a certificate are all one owner. */

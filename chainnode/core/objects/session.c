@@ -71,11 +71,9 @@ static bool check_floor(struct cn_core *core, struct cn_chain *chain)
     return true;
 }
 
-/* May a session that the chain does not know begin? False: the update was refused. */
-static bool may_begin(struct cn_core *core, struct cn_chain *chain,
-                      const struct cn_admission *admission)
+/* Whether the floor can tell if an unknown session is new. If not, a heartbeat is sent. */
+static bool is_confirmed(struct cn_core *core, struct cn_chain *chain, uint64_t id)
 {
-    uint64_t id = admission->update.session;
     uint64_t next = core->next_session;
     /* A client that has just opened its session should not wait for the next heartbeat. */
     bool is_unissued = next != 0 && id >= next && id - next >= BOUND_SESSIONS_AHEAD;
@@ -83,6 +81,17 @@ static bool may_begin(struct cn_core *core, struct cn_chain *chain,
         next != 0 && id <= chain->session_floor_accepted && chain->session_floor_accepted >= next;
     if (is_unissued || (is_floor_suspect && !check_floor(core, chain))) {
         core->is_beat_wanted = true;
+        return false;
+    }
+    return true;
+}
+
+/* May a session that the chain does not know begin? False: the update was refused. */
+static bool may_begin(struct cn_core *core, struct cn_chain *chain,
+                      const struct cn_admission *admission)
+{
+    uint64_t id = admission->update.session;
+    if (!is_confirmed(core, chain, id)) {
         cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL,
                   "the masters have not confirmed this session id to the node yet");
         return false;
@@ -148,4 +157,36 @@ bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain, struct cn_a
         return false;
     }
     return true;
+}
+
+static bool is_used(struct cn_core *core, const struct cn_chain *chain,
+                    const struct cn_session *session, uint64_t seq)
+{
+    if (seq < session->accepted.floor || cn_index_session(core, chain, session->id, seq) != NULL)
+        return true;
+    struct cn_outcome_row row;
+    bool is_found = false;
+    enum err err = read_outcome(core, chain, session->id, seq, &row, &is_found);
+    if (err != ERR_OK)
+        cn_disk_failed(core, err);
+    return is_found;
+}
+
+bool cn_session_spend(struct cn_core *core, struct cn_chain *chain, uint64_t id, uint64_t seq,
+                      uint64_t owner, struct cn_update *note)
+{
+    const struct cn_session *session = map_get(&chain->sessions, id);
+    bool is_known = session != NULL && session->accepted.exists;
+    if (!is_known && !is_confirmed(core, chain, id))
+        return false;
+    uint64_t bound_to = is_known ? session->accepted.owner : 0;
+    bool is_foreign = bound_to != 0 && bound_to != owner && !PLANTED(R80_FOREIGN_NUMBER_SPENT);
+    bool is_usable = is_known ? !is_foreign && !is_used(core, chain, session, seq)
+                              : id > chain->session_floor_accepted;
+    if (is_usable) {
+        note->session = id;
+        note->seq = seq;
+        note->session_owner = bound_to == 0 ? owner : 0;
+    }
+    return !core->is_dead;
 }

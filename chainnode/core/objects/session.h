@@ -11,5 +11,9 @@ void cn_answer_with(struct cn_core *core, struct cn_chain *chain,
  * The first update of a session in a chain is marked to bind the session to its sender (R63). */
 bool cn_session_is_new(struct cn_core *core, struct cn_chain *chain,
                        struct cn_admission *admission);
+/* Once `note` is ordered, no request of `owner` with this session and number can run any more
+ * (R80). The note takes the number only if it could still be used. False: try again later. */
+bool cn_session_spend(struct cn_core *core, struct cn_chain *chain, uint64_t id, uint64_t seq,
+                      uint64_t owner, struct cn_update *note);
 
 #endif

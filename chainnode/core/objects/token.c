@@ -58,6 +58,17 @@ bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
     return false;
 }
 
+bool cn_token_is_known(struct cn_core *core, const struct cn_chain *chain,
+                       const struct cn_update *update)
+{
+    struct cn_outcome_row row;
+    enum err err =
+        cn_index_token(core, chain, update) != NULL ? ERR_OK : read_row(core, update, &row);
+    if (err != ERR_OK && err != ERR_NOT_FOUND)
+        cn_disk_failed(core, err);
+    return err == ERR_OK;
+}
+
 /* Are the oldest old enough? They are in the order of their positions. */
 void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update)
 {

@@ -18,5 +18,8 @@ bool cn_token_is_new(struct cn_core *core, struct cn_chain *chain,
 void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update);
 void cn_token_apply(struct cn_core *core, const struct cn_chain *chain,
                     const struct cn_entry *entry, struct kv_batch *batch);
+/* Whether an accepted entry has the token and the key of `update`. Nobody is answered. */
+bool cn_token_is_known(struct cn_core *core, const struct cn_chain *chain,
+                       const struct cn_update *update);
 
 #endif

@@ -9,6 +9,7 @@
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
@@ -17,6 +18,7 @@
 struct cn_list {
     struct list_node node;
     uint64_t conn;
+    uint64_t since_us;
     struct wire_message message; /* LIST or PARTS_LIST */
     const struct wire_chain_at *chains;
     uint32_t chains_count;
@@ -84,6 +86,20 @@ static enum err authority(const struct cn_core *core, const struct cn_list *list
     return ERR_OK;
 }
 
+/* R81, in the chain that the listing has reached. No transaction changes a snapshot. */
+static bool meets_intent(const struct cn_list *list, const struct cn_chain *chain)
+{
+    const struct wire_message *message = &list->message;
+    uint64_t limit = list->targets[list->settled_count];
+    if (list_is_empty(&chain->txns.all) || PLANTED(R81_LISTING_PASSES))
+        return false;
+    if (message->type == WIRE_PARTS_LIST)
+        return cn_intents_hide_prefix(chain, message->u.parts_list.bucket,
+                                      message->u.parts_list.key, limit);
+    return message->u.list.snapshot == 0 &&
+           cn_intents_hide_prefix(chain, message->u.list.bucket, message->u.list.prefix, limit);
+}
+
 /* Runs at every FLUSH while the listing waits, so it goes on at the chain where it stopped. A chain
  * that this node may not read any more ends the wait: the listing is then refused. */
 static bool must_wait(const struct cn_core *core, struct cn_list *list)
@@ -91,7 +107,7 @@ static bool must_wait(const struct cn_core *core, struct cn_list *list)
     for (; list->settled_count < list->chains_count; list->settled_count++) {
         uint32_t i = list->settled_count;
         const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        if (chain == NULL || chain->settled.lsn < list->targets[i])
+        if (chain == NULL || chain->settled.lsn < list->targets[i] || meets_intent(list, chain))
             return chain_authority(core, chain, list->chains[i].epoch) == ERR_OK;
     }
     return false;
@@ -197,11 +213,22 @@ static bool answer(struct cn_core *core, struct cn_list *list)
     return true;
 }
 
+/* For a listing that must wait. An intent lasts for as long as its home is unreachable. */
+static bool gives_up(struct cn_core *core, const struct cn_list *list)
+{
+    if (core->now_us - list->since_us < BOUND_INTENT_WAIT_MS * 1000 ||
+        !meets_intent(list, cn_chain_get(core, list->chains[list->settled_count].chain)))
+        return false;
+    cn_refuse(core, list->conn, wire_message_request(&list->message), ERR_BUSY, NULL,
+              CN_INTENT_TEXT);
+    return true;
+}
+
 /* True if the list is finished. */
 static bool try_list(struct cn_core *core, struct cn_list *list)
 {
     if (must_wait(core, list))
-        return false;
+        return gives_up(core, list);
     struct cn_chain *missing = NULL;
     enum err err = authority(core, list, &missing);
     if (err != ERR_OK && !PLANTED(R18_NOT_CHECKED_AGAIN)) {
@@ -296,6 +323,7 @@ void cn_recv_list(struct cn_core *core, const struct cn_event *event)
     list_append(&core->lists, &list->node);
     core->parked_count++;
     list->conn = event->conn;
+    list->since_us = core->now_us;
     wire_message_copy(event->message, &list->message);
     find_chains(list);
     struct cn_chain *missing = NULL;

@@ -13,8 +13,10 @@
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/absence.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
@@ -90,6 +92,14 @@ static void answer_version(struct cn_core *core, const struct cn_chain *chain, u
         object->id = wire_id_with_marker(object->id);
 }
 
+static void answer_absent(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
+                          const struct wire_get *get)
+{
+    struct wire_refused *refused = cn_refuse(core, conn, get->request, ERR_NO_KEY, NULL, NULL);
+    if (get->want_absence)
+        refused->absence = cn_absence_of(core, chain, get->bucket, get->key);
+}
+
 static void answer_from_memory(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
                                const struct wire_get *get, const struct cn_entry *entry)
 {
@@ -100,7 +110,7 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
         if (cn_read_marker_of(get, entry, &marker))
             answer_version(core, chain, conn, get, &marker);
         else
-            cn_refuse(core, conn, get->request, ERR_NO_KEY, NULL, NULL);
+            answer_absent(core, chain, conn, get);
         return;
     }
     if (!may_see(core, conn, get, shown->meta, shown->multi))
@@ -131,13 +141,13 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
 /* R42: a member whose rows are rotten, and which nobody can replace, shows what it can read. That
  * something is not there it cannot know. */
 static void answer_without(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
-                           uint64_t request)
+                           const struct wire_get *get)
 {
     if (chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
-        cn_refuse(core, conn, request, ERR_CORRUPT, NULL,
+        cn_refuse(core, conn, get->request, ERR_CORRUPT, NULL,
                   "records of this chain's only replica are lost, possibly including this one");
     else
-        cn_refuse(core, conn, request, ERR_NO_KEY, NULL, NULL);
+        answer_absent(core, chain, conn, get);
 }
 
 /* The row is there and cannot be read. */
@@ -186,7 +196,7 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
             cn_object_state_release(&marker);
             return;
         }
-        answer_without(core, chain, conn, get->request);
+        answer_without(core, chain, conn, get);
         return;
     }
     struct cn_object_row row;
@@ -246,7 +256,7 @@ static void answer_state(struct cn_core *core, struct cn_chain *chain, uint64_t 
     else if (state->exists)
         answer_version(core, chain, conn, get, state);
     else
-        answer_without(core, chain, conn, get->request);
+        answer_without(core, chain, conn, get);
     cn_object_state_release(state);
 }
 
@@ -292,11 +302,29 @@ static bool is_open(const struct cn_core *core, const struct cn_chain *chain,
     return entry != NULL && entry->update.origin.lsn > chain->committed;
 }
 
+/* R81: a transaction that writes the key may have committed in another chain. */
+static bool meets_intent(const struct cn_core *core, const struct cn_chain *chain,
+                         const struct wire_get *get, uint64_t limit)
+{
+    return !list_is_empty(&chain->txns.all) && !PLANTED(R81_READ_PASSES) &&
+           cn_intents_hide_key(core, chain, row_bucket(get), get->key, limit);
+}
+
+/* A transaction with a later record commits after the read has arrived. */
+static uint64_t arrival_lsn(const struct cn_chain *chain)
+{
+    return chain->committed > chain->inherited || PLANTED(R81_INHERITED_INTENT_PASSED)
+               ? chain->committed
+               : chain->inherited;
+}
+
 /* R17: the tail may have shown an update that is not known to be committed here. */
 static bool is_dirty(const struct cn_core *core, const struct cn_chain *chain,
                      const struct wire_get *get)
 {
-    return !PLANTED(R17_ANSWERS_DIRTY) && is_open(core, chain, get, chain->applied.lsn);
+    return (!PLANTED(R17_ANSWERS_DIRTY) && is_open(core, chain, get, chain->applied.lsn)) ||
+           (!PLANTED(R81_REPLICA_READ_PASSES) &&
+            meets_intent(core, chain, get, chain->applied.lsn));
 }
 
 /* R15: an inherited update of the key is undecided; the old version may be older than what a dead
@@ -329,10 +357,13 @@ static void park(struct cn_core *core, struct cn_chain *chain, const struct cn_e
         cn_refuse(core, event->conn, get->request, ERR_BUSY, NULL, NULL);
         return;
     }
-    TRACE(&core->options.trace, "chain %u epoch %llu: a read waits for inherited updates",
-          chain->id, (unsigned long long)chain->epoch);
+    TRACE(&core->options.trace, "chain %u epoch %llu: a read waits for %s", chain->id,
+          (unsigned long long)chain->epoch,
+          is_undecided(core, chain, get) ? "inherited updates" : "a transaction");
     struct cn_read *read = mem_calloc(1, sizeof *read);
     read->conn = event->conn;
+    read->since_us = core->now_us;
+    read->arrival_lsn = arrival_lsn(chain);
     wire_message_copy(event->message, &read->message);
     list_append(&chain->parked, &read->node);
     core->parked_count++;
@@ -368,7 +399,7 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
     else if (!cn_is_tail(chain))
         cn_refuse(core, event->conn, get->request, ERR_WRONG_ROLE, NULL,
                   "a write to the key is in flight: ask the tail");
-    else if (is_undecided(core, chain, get))
+    else if (is_undecided(core, chain, get) || meets_intent(core, chain, get, arrival_lsn(chain)))
         park(core, chain, event);
     else
         answer(core, chain, event->conn, get);
@@ -386,9 +417,12 @@ void cn_reads_retry(struct cn_core *core, struct cn_chain *chain)
             err = ERR_OK;
         if (PLANTED(R16_ANSWERED_LATER) && err == ERR_NO_LEASE)
             continue;
+        bool is_held = meets_intent(core, chain, get, read->arrival_lsn);
         if (err != ERR_OK)
             cn_read_refuse(core, read->conn, get->request, err, chain);
-        else if (is_undecided(core, chain, get))
+        else if (is_held && core->now_us - read->since_us >= BOUND_INTENT_WAIT_MS * 1000)
+            cn_refuse(core, read->conn, get->request, ERR_BUSY, NULL, CN_INTENT_TEXT);
+        else if (is_held || is_undecided(core, chain, get))
             continue;
         else
             answer(core, chain, read->conn, get);

@@ -1,6 +1,7 @@
 #include "chainnode/core/replica/commit.h"
 
 #include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/state/absence.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/update/update_wire.h"
@@ -50,6 +51,8 @@ void cn_commit_to(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
             chain->changed_lsn = chain->committed;
         if (entry->update.feed.change != WIRE_CHANGE_NONE || was_inherited)
             core->polls_due_us = 0;
+        if (core->txns.deletions != NULL)
+            cn_absence_committed(core, entry);
         answer_waiters(core, chain, entry);
     }
     if (was_inherited && chain->committed >= chain->inherited && chain->role != CN_ROLE_JOINER)

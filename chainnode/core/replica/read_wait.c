@@ -28,6 +28,8 @@ static enum err authority(const struct cn_core *core, const struct cn_chain *cha
         return ERR_OK;
     if (chain->is_halted || cn_is_replaced(chain) || (!is_tail && chain->proof.is_lossy))
         return ERR_NOT_READY;
+    if (chain->txns.state == CN_TXNS_INCOMPLETE) /* R83 */
+        return chain->lost.is_lost ? ERR_CORRUPT : ERR_NOT_READY;
     return cn_lease_is_valid(core) ? ERR_OK : ERR_NO_LEASE;
 }
 

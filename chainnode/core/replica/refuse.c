@@ -42,8 +42,8 @@ static void tell_places(struct cn_core *core, const struct cn_row *row,
     refused->chains_founded = core->chains_founded;
 }
 
-void cn_refuse(struct cn_core *core, uint64_t conn, uint64_t request, enum err err,
-               const struct cn_chain *chain, const char *text)
+struct wire_refused *cn_refuse(struct cn_core *core, uint64_t conn, uint64_t request, enum err err,
+                               const struct cn_chain *chain, const char *text)
 {
     struct wire_row *row = NULL;
     if (chain != NULL && chain->row.epoch != 0) {
@@ -59,4 +59,5 @@ void cn_refuse(struct cn_core *core, uint64_t conn, uint64_t request, enum err e
     refused->rows_count = row == NULL ? 0 : 1;
     if (row != NULL)
         tell_places(core, &chain->row, refused);
+    return refused;
 }

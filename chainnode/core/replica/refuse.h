@@ -7,7 +7,7 @@
 void cn_updated(struct cn_core *core, const struct cn_chain *chain, uint64_t conn, uint64_t request,
                 uint32_t outcome, struct origin version, struct origin current);
 /* REFUSED; with the row of `chain` when it is not NULL and known. */
-void cn_refuse(struct cn_core *core, uint64_t conn, uint64_t request, enum err err,
-               const struct cn_chain *chain, const char *text);
+struct wire_refused *cn_refuse(struct cn_core *core, uint64_t conn, uint64_t request, enum err err,
+                               const struct cn_chain *chain, const char *text);
 
 #endif

@@ -27,6 +27,8 @@ struct cn_key_log {
 struct cn_read {
     struct list_node node;
     uint64_t conn;
+    uint64_t since_us;
+    uint64_t arrival_lsn;        /* it waits for no intent that is newer (R81) */
     struct wire_message message; /* copy */
 };
 

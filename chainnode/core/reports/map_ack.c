@@ -6,6 +6,7 @@
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
@@ -44,12 +45,31 @@ static bool holds_back(const struct cn_core *core, const struct cn_chain *chain,
     return bucket->history != 0 && is_change && update->feed.change == WIRE_CHANGE_NONE;
 }
 
+/* R37, R56: a listing waits for an intent, but only once that is committed. */
+static bool has_uncommitted_intent(const struct cn_core *core, const struct cn_chain *chain)
+{
+    LIST_FOREACH (node, &chain->txns.all) {
+        const struct cn_txn *txn = CONTAINER_OF(node, struct cn_txn, node);
+        if (txn->origin.lsn <= chain->committed || txn->map_version == core->map_version)
+            continue;
+        for (uint32_t i = 0; i < txn->record.parts_count; i++) {
+            const struct cn_bucket *bucket = cn_bucket(core, txn->record.parts[i].bucket);
+            if (bucket != NULL &&
+                (bucket->state == WIRE_BUCKET_DELETING || bucket->history > txn->map_version))
+                return !PLANTED(R81_DELETION_ACKNOWLEDGED);
+        }
+    }
+    return false;
+}
+
 static bool is_held_back(const struct cn_core *core)
 {
     LIST_FOREACH (node, &core->active) {
         const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
         if (!cn_is_head(chain))
             continue;
+        if (has_uncommitted_intent(core, chain))
+            return true;
         for (uint64_t lsn = chain->settled.lsn + 1; lsn <= chain->applied.lsn; lsn++)
             if (holds_back(core, chain, &cn_entry_at(chain, lsn)->update))
                 return true;
@@ -64,7 +84,8 @@ static enum err look_for_versions(const struct cn_core *core, const struct cn_ch
 {
     uint64_t shadow = bucket | CN_SHADOW_BIT;
     struct cn_count_row counted = {0};
-    if (!cn_is_head(chain) || chain->proof.is_lossy)
+    if (!cn_is_head(chain) || chain->proof.is_lossy ||
+        cn_intents_hide_prefix(chain, bucket, slice_of(NULL, 0), UINT64_MAX))
         return ERR_BUCKET_NOT_EMPTY; /* for all that is known here */
     enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);
     if (err != ERR_OK)

@@ -2,6 +2,7 @@
 
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
@@ -49,7 +50,8 @@ static bool cut_chain(struct cn_core *core, struct cn_chain *chain, const struct
         return false;
     if (newest.snapshot == hold->snapshot)
         return newest.position.lsn <= chain->committed || PLANTED(R88_UNCOMMITTED_CUT_REPORTED);
-    if (cn_may_change_cuts(core, chain))
+    bool has_intents = cn_intents_hurry(core, chain, hold->bucket) && !PLANTED(R88_CUT_WITH_INTENT);
+    if (!has_intents && cn_may_change_cuts(core, chain))
         order_cut(core, chain, hold);
     return false;
 }

@@ -2,7 +2,9 @@
 
 #include "base/hash.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
 #include "chainnode/core/update/update_wire.h"
 
 enum { RING_MIN = 16, ENTRY_OVERHEAD_BYTES = 256 };
@@ -120,6 +122,8 @@ void cn_entry_append(struct cn_core *core, struct cn_chain *chain, struct cn_ent
     chain->uncommitted_bytes += entry->bytes;
     core->bytes += entry->bytes;
     cn_index_add(core, entry);
+    if (entry->update.bucket == CN_TXN_BUCKET)
+        cn_intents_appended(core, chain, entry);
     cn_chain_touch(core, chain);
 }
 
@@ -161,6 +165,8 @@ void cn_entries_trim(struct cn_core *core, struct cn_chain *chain)
         struct cn_entry *entry = cn_entry_at(chain, chain->trimmed.lsn + 1);
         INVARIANT(entry != NULL && entry->waiters == NULL);
         cn_session_settled(chain, entry);
+        if (entry->update.bucket == CN_TXN_BUCKET)
+            cn_intents_trimmed(core, chain, entry);
         bury(core, chain, entry);
         chain->trimmed = entry->update.origin;
     }
@@ -185,6 +191,7 @@ void cn_entries_reset(struct cn_core *core, struct cn_chain *chain, struct origi
     chain->predecessor_stable = 0;
     chain->uncommitted_bytes = 0;
     cn_sessions_clear(chain);
+    cn_intents_drop(core, chain);
     POST(chain->bytes == 0);
 }
 

@@ -14,6 +14,8 @@ struct cn_chain *cn_chain_make(struct cn_core *core, uint32_t id)
     chain->id = id;
     map_init(&chain->sessions);
     list_init(&chain->parked);
+    list_init(&chain->txns.node);
+    list_init(&chain->txns.all);
     list_init(&chain->active);
     list_init(&chain->dirty);
     (void)map_put(&core->chains, id, chain);

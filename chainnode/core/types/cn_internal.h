@@ -28,6 +28,7 @@
 #include "chainnode/core/snapshot/structs.h"
 #include "chainnode/core/split/structs.h"
 #include "chainnode/core/state/structs.h"
+#include "chainnode/core/transaction/structs.h"
 #include "chainnode/core/types/changes.h"
 #include "chainnode/core/types/cn_rows.h"
 #include "chainnode/core/write/structs.h"
@@ -103,6 +104,7 @@ struct cn_chain {
     uint64_t session_floor_accepted;
     uint64_t floor_check_beat; /* not 0: its reply shows whether the floor is too high (R63) */
     struct cn_chain_snapshots snapshots;
+    struct cn_chain_txns txns;
     struct cn_claim_leases claim_leases;
     uint64_t sweep_us; /* at the head: when locks, history and fences are looked through next */
     struct cn_sweep *sweep; /* owned: one that is under way */
@@ -264,8 +266,12 @@ struct cn_core {
     uint64_t next_session;      /* the masters have issued only lower ids (R63); 0: unknown */
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
     struct cn_quotas quotas;
+    struct cn_txns txns;
     struct cn_snapshots snapshots;
     uint64_t dropped; /* messages refused as malformed or out of place */
 };
+
+/* Handles a client's request. Code that has made one wait passes it here again. */
+typedef void cn_client_receiver(struct cn_core *core, const struct cn_event *event);
 
 #endif

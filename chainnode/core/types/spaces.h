@@ -9,6 +9,7 @@
  *   CHANGES  its own number, u64    one change
  *   CUTS     its own "cuts"         where its snapshots lie in the log (format/cut_list.h)
  *
+ * TRANSACTIONS has the transaction records (format/txn_record.h), under bucket 0 and their ids.
  * The shadow of CUTS, which is the highest range of all, has the kept records (format/kept_key.h).
  */
 #ifndef CATENA_CHAINNODE_CORE_SPACES_H
@@ -23,6 +24,7 @@ enum cn_space {
     CN_SPACE_FENCES,
     CN_SPACE_LEDGERS,
     CN_SPACE_CHANGES,
+    CN_SPACE_TRANSACTIONS,
     CN_SPACE_CUTS = 7,
 };
 
@@ -30,6 +32,9 @@ enum cn_space {
 #define CN_SHADOW_BIT ((uint64_t)1 << 63)
 
 enum { CN_SPACE_SHIFT = 60, CN_SPACE_MASK = 7 }; /* below CN_SHADOW_BIT */
+
+#define CN_TXN_BUCKET ((uint64_t)CN_SPACE_TRANSACTIONS << CN_SPACE_SHIFT)
+enum { CN_TXN_KEY_BYTES = 16, CN_TXN_RECORD_BYTES_MAX = BOUND_CHUNK_BYTES };
 
 static inline uint64_t cn_in_space(enum cn_space space, uint64_t bucket)
 {

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/planted.h"
 #include "base/text.h"
+#include "chainnode/core/types/spaces.h"
 #include "wire/chunk_blocks.h"
 #include "wire/version_id.h"
 
@@ -218,7 +219,9 @@ bool cn_update_fits_payload(const struct cn_update *update, struct slice payload
                (wire_is_appended(value->multi) ||
                 payload.length <= (size_t)value->part_count * WIRE_PART_BYTES_MAX);
     if (value != NULL && id128_is_none(value->upload))
-        return payload.length == value->size && payload.length <= BOUND_INLINE_BYTES;
+        return payload.length == value->size &&
+               payload.length <=
+                   (update->bucket == CN_TXN_BUCKET ? CN_TXN_RECORD_BYTES_MAX : BOUND_INLINE_BYTES);
     return payload.length == 0;
 }
 

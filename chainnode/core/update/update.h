@@ -128,6 +128,7 @@ enum cn_answer_kind {
     CN_ANSWER_PROTECTION,
     CN_ANSWER_LOCK_TOKEN,
     CN_ANSWER_APPEND_OFFSET,
+    CN_ANSWER_COMMIT, /* a transaction has committed, and this entry makes no version (R78) */
 };
 
 /* Why object lock forbids an update (R54). */

@@ -3,6 +3,8 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/hash.h"
+#include "chainnode/core/types/spaces.h"
+#include "wire/transaction.h"
 
 /* An append offset of 0 must differ from no answer, so it travels with this epoch. */
 enum { APPEND_OFFSET_EPOCH = 1 };
@@ -185,6 +187,8 @@ struct origin cn_update_current(const struct cn_update *update)
         return answer->lock_token;
     case CN_ANSWER_APPEND_OFFSET:
         return (struct origin){APPEND_OFFSET_EPOCH, answer->append_offset};
+    case CN_ANSWER_COMMIT:
+        return WIRE_TXN_NO_VERSION;
     }
     IMPOSSIBLE("the kinds of answer are listed above");
 }
@@ -201,6 +205,8 @@ static struct cn_answer decode_answer(const struct wire_forward *flat)
     bool is_flagged = (flat->flags & WIRE_ENTRY_ANSWERS) != 0;
     if (is_flagged && flat->kind == WIRE_ENTRY_PUT && wire_is_appended(flat->multi))
         return (struct cn_answer){.kind = CN_ANSWER_APPEND_OFFSET, .append_offset = current.lsn};
+    if (is_flagged && flat->bucket == CN_TXN_BUCKET)
+        return (struct cn_answer){.kind = CN_ANSWER_COMMIT};
     if (is_flagged)
         return (struct cn_answer){.kind = CN_ANSWER_LOCK_TOKEN, .lock_token = current};
     if (flat->outcome == ERR_PROTECTED)
@@ -214,7 +220,8 @@ static struct cn_answer decode_answer(const struct wire_forward *flat)
 static uint8_t encode_flags(const struct cn_update *update)
 {
     bool is_answer_flagged = update->answer.kind == CN_ANSWER_LOCK_TOKEN ||
-                             update->answer.kind == CN_ANSWER_APPEND_OFFSET;
+                             update->answer.kind == CN_ANSWER_APPEND_OFFSET ||
+                             update->answer.kind == CN_ANSWER_COMMIT;
     return (uint8_t)((update->bypasses_governance ? WIRE_ENTRY_BYPASSES : 0) |
                      (is_answer_flagged ? WIRE_ENTRY_ANSWERS : 0) |
                      (update->feed.is_end ? WIRE_ENTRY_ENDS_HISTORY : 0) |

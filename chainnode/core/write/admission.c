@@ -131,7 +131,8 @@ struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission 
         return NULL;
     }
     core->updated_chain = chain->id;
-    if (cn_lost_records_hide(chain, admission->update.bucket, admission->update.key) ||
+    if (chain->txns.state == CN_TXNS_INCOMPLETE ||
+        cn_lost_records_hide(chain, admission->update.bucket, admission->update.key) ||
         meets_corrupt_record(core, chain, admission)) {
         refuse_as_corrupt(core, chain, admission);
         return NULL;
@@ -230,15 +231,23 @@ static struct cn_entry *entry_of(const struct cn_admission *admission)
     return cn_entry_new(&admission->update, admission->payload);
 }
 
+bool cn_admit_value(struct cn_core *core, struct cn_chain *chain,
+                    const struct cn_admission *admission)
+{
+    if (!admission->has_corrupt_value)
+        return true;
+    if (!chain->proof.is_rotten)
+        cn_unreadable(core, chain, false, ERR_CORRUPT);
+    if (admission->conn != 0)
+        refuse_as_corrupt(core, chain, admission);
+    return false;
+}
+
 void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
     PRE(cn_is_head(chain) && chain->are_sessions_accepted);
-    if (admission->has_corrupt_value) { /* the entry would replace the intact copies by it */
-        if (!chain->proof.is_rotten)
-            cn_unreadable(core, chain, false, ERR_CORRUPT);
-        refuse_as_corrupt(core, chain, admission);
+    if (!cn_admit_value(core, chain, admission))
         return;
-    }
     struct cn_update *update = &admission->update;
     update->chain = chain->id;
     update->origin = (struct origin){.epoch = chain->epoch, .lsn = chain->applied.lsn + 1};

@@ -18,6 +18,9 @@ bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
 uint32_t cn_full_node(const struct cn_core *core, const struct cn_chain *chain);
 /* May a head order something of its own now, that no client asked for? */
 bool cn_may_admit_own(const struct cn_chain *chain);
+/* False: it was refused, because its entry would replace intact copies by a corrupt value. */
+bool cn_admit_value(struct cn_core *core, struct cn_chain *chain,
+                    const struct cn_admission *admission);
 /* Gives the entry its origin, keeps it, forwards it; the client waits. conn 0: nobody waits. */
 void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission);
 /* The same for an entry that makes `value` the row of its key in that space (spaces.h); an empty

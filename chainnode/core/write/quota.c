@@ -12,6 +12,7 @@
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/state.h"
 #include "wire/admin.h"
 
@@ -267,10 +268,14 @@ static enum err weigh(struct cn_core *core, const struct cn_chain *chain,
 
 /* NULL: there is room. Otherwise the text for the client. */
 static const char *check_room(struct cn_core *core, struct cn_quota *quota,
-                              const struct cn_chain *chain, const struct cn_update *update,
+                              const struct cn_chain *chain, const struct cn_admission *admission,
                               uint64_t replaced_bytes, struct cn_amount needs)
 {
+    const struct cn_update *update = &admission->update;
     struct cn_amount more = growth(core, quota, chain);
+    struct cn_amount promised = cn_intents_amount(chain, update->bucket);
+    more.objects += promised.objects + admission->earlier_adds.objects;
+    more.bytes += promised.bytes + admission->earlier_adds.bytes;
     /* Parts may use the space of the object that they will replace, so that a full bucket can still
      * be overwritten. All uploads of a key share that space, because all their parts are counted.
      */
@@ -311,7 +316,7 @@ bool cn_quota_admits(struct cn_core *core, const struct cn_chain *chain,
     }
     const char *text = PLANTED(R51_QUOTA_IGNORED)
                            ? NULL
-                           : check_room(core, quota, chain, update, replaced_bytes, needs);
+                           : check_room(core, quota, chain, admission, replaced_bytes, needs);
     if (text != NULL && wait_for_news(core, admission))
         return false;
     if (text != NULL) {

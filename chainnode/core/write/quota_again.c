@@ -1,8 +1,5 @@
 #include "chainnode/core/write/quota_again.h"
 
-#include "chainnode/core/write/recv_put.h"
-#include "chainnode/core/write/recv_stage.h"
-
 /* What was deleted before the update came is with the masters by then; and the longest wait. */
 enum { TOLD_WITHIN_US = 15000, MOST_US = 300000 };
 
@@ -24,7 +21,7 @@ static bool is_over(struct cn_core *core, struct cn_quota_wait *wait)
     return waited_us >= MOST_US || (wait->beat != 0 && core->quotas.replied >= wait->beat);
 }
 
-void cn_quota_waits_tick(struct cn_core *core)
+void cn_quota_waits_tick(struct cn_core *core, cn_client_receiver *receive)
 {
     LIST_FOREACH_SAFE (node, &core->quotas.waits) {
         struct cn_quota_wait *wait = CONTAINER_OF(node, struct cn_quota_wait, node);
@@ -35,10 +32,7 @@ void cn_quota_waits_tick(struct cn_core *core)
                                        .conn = wait->conn,
                                        .message = &wait->message};
         core->quotas.is_answer_due = true;
-        if (wait->message.type == WIRE_STAGE)
-            cn_recv_stage(core, &event);
-        else
-            cn_recv_put(core, &event);
+        receive(core, &event);
         core->quotas.is_answer_due = false;
         wait_free(core, wait);
         if (core->is_dead)

@@ -143,12 +143,8 @@ void cn_recv_delete(struct cn_core *core, const struct cn_event *event)
     };
     if (has_multi)
         admission.update.close.multi = request->multi;
-    if (is_that) {
-        admission.match = wire_id_of(request->match);
-        admission.seen = (struct origin){.epoch = request->multi.high,
-                                         .lsn = request->multi.low & ~WIRE_IF_OLDER_BIT};
-        admission.if_older = (request->multi.low & WIRE_IF_OLDER_BIT) != 0;
-    }
+    if (is_that)
+        cn_removal_begin(&admission, request->match, request->multi);
     if (request->source_id.length > 0)
         cn_import_begin(&admission, request->source_id, request->mtime_ms, request->is_null);
     if (!cn_admit_key(core, &admission))

@@ -5,6 +5,7 @@
 #include "chainnode/core/objects/session.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/write/admission.h"
@@ -316,6 +317,17 @@ static void expire(struct cn_core *core, struct cn_chain *chain, struct cn_claim
     cn_object_state_release(&lock.row);
 }
 
+/* R81: the claim may guard a prepared write, and its end may delete the key. */
+static bool waits_for_intent(struct cn_core *core, const struct cn_chain *chain,
+                             const struct cn_claim_lease *lease)
+{
+    struct cn_txn *txn =
+        cn_txn_holding(core, chain, cn_intent_hash(core, lease->bucket, lease->key));
+    if (txn != NULL)
+        cn_txn_hurry(core, txn);
+    return txn != NULL || chain->txns.state == CN_TXNS_INCOMPLETE;
+}
+
 void cn_locks_expire(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_claim_lease *due[EXPIRED_AT_ONCE];
@@ -326,7 +338,7 @@ void cn_locks_expire(struct cn_core *core, struct cn_chain *chain)
             continue;
         if (due[i]->conn != 0)
             cn_claim_lease_renew(core, chain, due[i]);
-        else if (cn_may_admit_own(chain))
+        else if (cn_may_admit_own(chain) && !waits_for_intent(core, chain, due[i]))
             expire(core, chain, due[i]);
     }
 }

@@ -52,8 +52,7 @@ static enum err check_part(const struct wire_put *put, size_t payload)
     return put->size != 0 || put->chunk_count != 0 || put->chunk_bytes != 0 ? ERR_INVALID : ERR_OK;
 }
 
-/* The shape of the request, before anything is looked up. */
-static enum err check_shape(const struct wire_put *put, struct slice payload)
+enum err cn_put_check_shape(const struct wire_put *put, struct slice payload)
 {
     unsigned step = put->step;
     bool is_version_id =
@@ -224,8 +223,7 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
     cn_object_state_release(&older);
 }
 
-/* The kind and the body, as far as the request gives them. */
-static void set_body(struct cn_update *update, const struct wire_put *put)
+void cn_put_set_body(struct cn_update *update, const struct wire_put *put)
 {
     if (put->step == WIRE_PUT_OPEN) {
         update->kind = WIRE_ENTRY_OPEN;
@@ -300,12 +298,12 @@ void cn_recv_put(struct cn_core *core, const struct cn_event *event)
                    .key = put->key,
                    .token = put->token},
     };
-    set_body(&admission.update, put);
+    cn_put_set_body(&admission.update, put);
     if (put->source_id.length > 0)
         cn_import_begin(&admission, put->source_id, put->mtime_ms, put->is_null);
     if (!cn_admit_key(core, &admission))
         return;
-    enum err err = check_shape(put, buf_slice(admission.payload));
+    enum err err = cn_put_check_shape(put, buf_slice(admission.payload));
     if (err != ERR_OK) {
         cn_refuse(core, event->conn, put->request, err, NULL, NULL);
         return;

@@ -254,6 +254,13 @@ static enum err decide_version(struct cn_core *core, const struct cn_chain *chai
     return ERR_OK;
 }
 
+void cn_removal_begin(struct cn_admission *admission, struct origin match, struct id128 multi)
+{
+    admission->match = wire_id_of(match);
+    admission->seen = (struct origin){.epoch = multi.high, .lsn = multi.low & ~WIRE_IF_OLDER_BIT};
+    admission->if_older = (multi.low & WIRE_IF_OLDER_BIT) != 0;
+}
+
 enum err cn_decide_removal(struct cn_core *core, struct cn_chain *chain,
                            struct cn_admission *admission, struct cn_object_state *ret_next)
 {
@@ -266,7 +273,8 @@ enum err cn_decide_removal(struct cn_core *core, struct cn_chain *chain,
     } else if (is_plain) {
         err = judge(admission, &shown, &shown, true);
     }
-    if (err == ERR_OK && is_plain && cn_version_kind(core, update->bucket) != 0) {
+    if (err == ERR_OK && is_plain && !admission->is_trial &&
+        cn_version_kind(core, update->bucket) != 0) {
         cn_keep_null_version(core, chain, admission, &shown);
         admission->seen = (struct origin){0}; /* it has another one now */
         cn_object_state_release(&shown);

@@ -25,6 +25,8 @@ void cn_version_of_put(struct cn_core *core, struct cn_chain *chain, struct cn_a
 enum err cn_decide_amend(struct cn_core *core, const struct cn_chain *chain,
                          struct cn_admission *admission, struct origin id, bool keep_mtime,
                          const struct cn_object_state *newest, struct cn_object_state *ret_older);
+/* Takes the fields of a deletion with WIRE_CONDITION_THAT (wire/version_id.h). */
+void cn_removal_begin(struct cn_admission *admission, struct origin match, struct id128 multi);
 /* The version `match` goes for good, if it is as the client has seen it. *ret_next: what the entry
  * points at, the caller's. ERR_BUSY is no outcome: the client asks again. */
 enum err cn_decide_removal(struct cn_core *core, struct cn_chain *chain,

@@ -29,6 +29,7 @@ struct cn_admission {
     struct buf *payload;                /* borrowed */
     const struct wire_message *message; /* that it came with, NULL: it cannot wait */
     struct cn_amount adds;
+    struct cn_amount earlier_adds; /* what earlier parts of its transaction add to the bucket */
     uint8_t new_version;    /* WIRE_VERSION_*; 0, or the entry makes one that gets its id from it */
     uint8_t change;         /* enum wire_change_kind: what watchers are told if it succeeds */
     uint8_t cause;          /* enum wire_change_cause: recorded with that change */
@@ -36,6 +37,7 @@ struct cn_admission {
     struct origin fence;    /* with this token (R57) */
     uint64_t session_owner; /* who sent it (R63) */
     bool has_corrupt_value; /* it would copy a stored value that fails its checksum */
+    bool is_trial;          /* it is only checked, so nothing may be ordered for it (R77) */
     bool is_import;         /* `match` is then the entry that made the newest version (R73) */
     bool imports_null;      /* the import makes the null version */
 };

@@ -5,6 +5,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
@@ -42,6 +43,9 @@ static void abort_upload(struct cn_core *core, struct cn_chain *chain,
 {
     if (cn_index_upload(core, chain, id, UINT64_MAX) != NULL || !cn_may_admit_own(chain))
         return; /* something happens to it right now, or nothing is admitted */
+    if (chain->txns.state == CN_TXNS_INCOMPLETE ||
+        cn_txn_holding(core, chain, cn_intent_hash_of_id(core, id)) != NULL)
+        return; /* a transaction may still publish it (R81) */
     TRACE(&core->options.trace, "chain %u: abandoned upload %016llx%016llx is dropped", chain->id,
           (unsigned long long)id.high, (unsigned long long)id.low);
     struct cn_admission admission = {

@@ -28,12 +28,14 @@ struct cm_node_jobs {
     uint64_t split_position;
     uint64_t purge_position;
     uint64_t cleanup_position;
+    uint64_t transaction_position;
     uint64_t rescue_position; /* as last reported; stays when the job ends */
     uint64_t rescue_us;       /* when it last changed */
     uint64_t read_bytes;      /* of the scrub and of verifications */
     struct cm_progress scrub;
     struct cm_progress purge;
     struct cm_progress cleanup;
+    struct cm_progress transaction;
 };
 
 #endif

@@ -18,7 +18,8 @@ enum cm_job {
     CM_JOB_SCRUB,
     CM_JOB_PURGE,   /* of chunks that no object refers to */
     CM_JOB_CLEANUP, /* of replicas of chains that a node has left */
-    CM_JOB_STOP,    /* a planned stop, or the start after it */
+    CM_JOB_TRANSACTION,
+    CM_JOB_STOP, /* a planned stop, or the start after it */
     CM_JOB_COUNT
 };
 

@@ -36,10 +36,13 @@ void cm_jobs_told(struct cm_core *core, struct cm_live *live, const struct wire_
     bool has_read = beat->scrub.read_bytes != jobs->read_bytes;
     jobs->read_bytes = beat->scrub.read_bytes;
     jobs->split_position = jobs->purge_position = jobs->cleanup_position = 0;
+    jobs->transaction_position = 0;
     for (uint32_t i = 0; i < beat->jobs_count; i++) {
         const struct wire_job *job = &beat->jobs[i];
         if (job->kind == WIRE_JOB_PURGE)
             jobs->purge_position = job->position;
+        if (job->kind == WIRE_JOB_TRANSACTION)
+            jobs->transaction_position = job->position;
         if (job->kind == WIRE_JOB_CLEANUP)
             jobs->cleanup_position = job->position;
         if (job->kind == WIRE_JOB_RESCUE && job->position != jobs->rescue_position) {
@@ -197,6 +200,15 @@ static struct sample sample_cleanup(struct cm_core *core, uint32_t node)
                            .chains_left = live->old_copies};
 }
 
+static struct sample sample_transaction(struct cm_core *core, uint32_t node)
+{
+    struct cm_live *live = cm_live(core, node);
+    struct cm_node_jobs *jobs = &live->jobs;
+    return (struct sample){.progress = jobs->transaction_position != 0 ? &jobs->transaction : NULL,
+                           .identity = live->incarnation,
+                           .position = jobs->transaction_position};
+}
+
 static struct sample sample_stop(struct cm_core *core, uint32_t subject)
 {
     (void)subject;
@@ -246,6 +258,15 @@ static void advise_node(const struct cm_core *core, uint32_t node, struct text *
     text_append(text, "check the disk and the log of node %u, then restart it", node);
 }
 
+static void advise_transaction(const struct cm_core *core, uint32_t node, struct text *text)
+{
+    (void)core;
+    text_append(text,
+                "its keys may be blocked; repair any chain that is down or corrupt, and check that "
+                "node %u and all other nodes can reach each other",
+                node);
+}
+
 static void advise_stop(const struct cm_core *core, uint32_t subject, struct text *text)
 {
     (void)core;
@@ -273,6 +294,7 @@ static const struct kind kinds[CM_JOB_COUNT] = {
     [CM_JOB_SCRUB] = {"scrub", SCOPE_NODE, sample_scrub, advise_node},
     [CM_JOB_PURGE] = {"purge", SCOPE_NODE, sample_purge, advise_node},
     [CM_JOB_CLEANUP] = {"cleanup", SCOPE_NODE, sample_cleanup, advise_node},
+    [CM_JOB_TRANSACTION] = {"transaction", SCOPE_NODE, sample_transaction, advise_transaction},
     [CM_JOB_STOP] = {"stop", SCOPE_CLUSTER, sample_stop, advise_stop},
 };
 

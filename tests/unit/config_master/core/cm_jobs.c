@@ -191,6 +191,9 @@ START_TEST(a_scrub_a_purge_and_a_cleanup_are_watched)
     node->job.kind = WIRE_JOB_CLEANUP;
     crawl(&node->job.position);
     expect_stuck_after_crawl(CM_JOB_CLEANUP, "the cleanup on node 2 is stuck");
+    node->job.kind = WIRE_JOB_TRANSACTION;
+    crawl(&node->job.position);
+    expect_stuck_after_crawl(CM_JOB_TRANSACTION, "the transaction on node 2 is stuck");
     world_release(&world);
 }
 END_TEST

@@ -1,0 +1,108 @@
+#include "chainnode/core/transaction/notice.h"
+
+#include "chainnode/core/integrity/donor.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "placement/placement.h"
+
+enum { CONNECT_US = 20000 }; /* the first message to a node waits this long for the connection */
+
+struct notice {
+    struct list_node node;
+    const struct cn_chain *from;
+    uint64_t epoch;
+    uint64_t lsn;
+    uint64_t connect_until_us;
+    struct wire_resolve message;
+    uint8_t home_key[];
+};
+
+uint32_t cn_txn_chain_of(const struct cn_core *core, uint64_t bucket, struct slice key)
+{
+    return pl_chain(bucket, key, cn_chains_founded(core), core->chain_count);
+}
+
+/* 0: not known. */
+static uint32_t head_of(const struct cn_core *core, uint32_t id)
+{
+    const struct cn_chain *chain = cn_chain_get(core, id);
+    return chain == NULL || chain->row.members_count == 0 ? 0 : chain->row.members[0].node;
+}
+
+void cn_notice_add(struct cn_core *core, const struct cn_chain *from, uint64_t lsn,
+                   enum wire_resolve_kind kind, const struct cn_txn_name *name, uint32_t to_chain)
+{
+    struct notice *notice = mem_calloc(1, sizeof *notice + name->home_key.length);
+    if (name->home_key.length > 0)
+        memcpy(notice->home_key, name->home_key.data, name->home_key.length);
+    notice->from = from;
+    notice->epoch = from->epoch;
+    notice->lsn = lsn;
+    notice->message = (struct wire_resolve){
+        .kind = (uint8_t)kind,
+        .chain = to_chain,
+        .from_chain = from->id,
+        .from_splits = from->row.splits,
+        .id = name->id,
+        .home_bucket = name->home_bucket,
+        .home_key = slice_of(notice->home_key, name->home_key.length),
+        .session = name->session,
+        .commit_seq = name->commit_seq,
+        .session_owner = name->session_owner,
+    };
+    list_append(&core->txns.notices, &notice->node);
+    core->txns.is_active = true;
+    const struct cn_peer *peer = cn_peer(core, head_of(core, to_chain));
+    if (peer != NULL && !peer->is_wanted) {
+        cn_donor_connect(core, peer->node);
+        notice->connect_until_us = core->now_us + CONNECT_US;
+    }
+}
+
+static void notice_free(struct notice *notice)
+{
+    list_remove(&notice->node);
+    mem_free(notice);
+}
+
+/* False: it has to wait. */
+static bool deliver(struct cn_core *core, const struct notice *notice, cn_resolve_receiver *receive)
+{
+    if (notice->from->committed < notice->lsn)
+        return false;
+    uint32_t head = head_of(core, notice->message.chain);
+    if (head == core->options.node) {
+        receive(core, &notice->message);
+        core->txns.has_news = true;
+        return true;
+    }
+    const struct cn_peer *peer = cn_peer(core, head);
+    if (peer == NULL)
+        return true; /* it is lost like any other message */
+    if (!peer->is_up && core->now_us < notice->connect_until_us)
+        return false;
+    struct wire_resolve *message = &cn_send_node(core, head, WIRE_RESOLVE)->u.resolve;
+    *message = notice->message;
+    message->home_key = cn_arena_keep(core, message->home_key);
+    return true;
+}
+
+void cn_notices_send(struct cn_core *core, cn_resolve_receiver *receive)
+{
+    LIST_FOREACH_SAFE (node, &core->txns.notices) {
+        struct notice *notice = CONTAINER_OF(node, struct notice, node);
+        const struct cn_chain *from = notice->from;
+        bool is_void =
+            core->is_dead || from->epoch != notice->epoch || !cn_is_head(from) || from->is_halted;
+        if (is_void || deliver(core, notice, receive))
+            notice_free(notice);
+    }
+}
+
+void cn_notices_free(struct cn_core *core)
+{
+    LIST_FOREACH_SAFE (node, &core->txns.notices)
+        notice_free(CONTAINER_OF(node, struct notice, node));
+}

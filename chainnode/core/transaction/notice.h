@@ -1,0 +1,19 @@
+/* RESOLVE messages on their way out. A head may have been deposed without knowing it, so it reports
+ * only what is committed (R10): a *notice* waits for its entry, and ends with the epoch. */
+#ifndef CATENA_CHAINNODE_CORE_TRANSACTION_NOTICE_H
+#define CATENA_CHAINNODE_CORE_TRANSACTION_NOTICE_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+typedef void cn_resolve_receiver(struct cn_core *core, const struct wire_resolve *message);
+
+/* The key's chain in the installed map, which must exist. */
+uint32_t cn_txn_chain_of(const struct cn_core *core, uint64_t bucket, struct slice key);
+/* The head of `to_chain` gets the message once `from` has committed the position `lsn`. */
+void cn_notice_add(struct cn_core *core, const struct cn_chain *from, uint64_t lsn,
+                   enum wire_resolve_kind kind, const struct cn_txn_name *name, uint32_t to_chain);
+/* Sends those that are ready. Those for this node go to `receive`. */
+void cn_notices_send(struct cn_core *core, cn_resolve_receiver *receive);
+void cn_notices_free(struct cn_core *core);
+
+#endif
