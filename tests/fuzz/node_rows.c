@@ -3,9 +3,13 @@
 
 #include "base/bytes.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/format/cut_list.h"
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_token.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/format/stored_snapshot.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
@@ -24,6 +28,28 @@ static void decode_multi_key(struct slice key)
     struct cn_key again = at.number == 0 ? cn_key_multi(chain, at.bucket, at.name, at.id)
                                          : cn_key_part(chain, at.bucket, at.name, at.id, at.number);
     PRE(slice_equal(cn_key_slice(&again), key));
+}
+
+static void decode_snapshot_records(struct slice key, struct slice value)
+{
+    struct cn_key current;
+    struct origin ended;
+    struct cn_object_key object;
+    if (cn_kept_key_decode(key, &current, &ended)) {
+        struct cn_key again = cn_key_kept(cn_key_slice(&current), ended);
+        PRE(slice_equal(cn_key_slice(&again), key));
+        PRE(!cn_object_key_decode(key, &object) || object.name.length <= BOUND_KEY_BYTES);
+    }
+    struct cn_cut_list list;
+    if (cn_cut_list_decode(value, &list) && list.count > 0) {
+        struct buf *again = cn_cut_list_encode(&list);
+        PRE(slice_equal(buf_slice(again), value));
+        buf_unref(again);
+    }
+    cn_cut_list_release(&list);
+    struct wire_map_snapshot snapshot;
+    if (cn_stored_snapshot_decode(key, value, &snapshot))
+        PRE(snapshot.name.length <= BOUND_SNAPSHOT_NAME_BYTES);
 }
 
 static void decode_each(struct slice key, struct slice value)
@@ -57,6 +83,7 @@ static void decode_each(struct slice key, struct slice value)
     if (cn_token_age_decode(key, value, &age))
         PRE(age.lsn <= CN_LSN_MAX);
     decode_multi_key(key);
+    decode_snapshot_records(key, value);
     (void)cn_purge_row_decode(value, &lsn);
     (void)cn_purge_key(key, &id);
     if (!cn_pending_row_decode(key, value, &pending))

@@ -139,6 +139,32 @@ START_TEST(what_goes_beyond_the_bytes_is_refused_and_smaller_objects_are_not)
 }
 END_TEST
 
+static void push_snapshot(struct wire_map_snapshot *snapshot, enum wire_snapshot_state state)
+{
+    snapshot->state = (uint8_t)state;
+    world->snapshots = snapshot;
+    world->snapshots_count = 1;
+    world->version++;
+    world_push_all(world);
+    world_advance(world, 500000);
+}
+
+START_TEST(bytes_that_a_snapshot_keeps_count_until_it_is_deleted)
+{
+    limit(0, 10);
+    assert_outcome(world, settled(world_put(world, 0, "a", "123456")), ERR_OK);
+    struct wire_map_snapshot snapshot = {.id = world->version + 1, .bucket = WORLD_BUCKET};
+    push_snapshot(&snapshot, WIRE_SNAPSHOT_HOLDING);
+    push_snapshot(&snapshot, WIRE_SNAPSHOT_READY);
+    assert_over(world_put(world, 0, "a", "12345"));
+    assert_outcome(world, settled(world_put(world, 0, "a", "1234")), ERR_OK);
+    assert_outcome(world, settled(world_put(world, 0, "a", "4321")), ERR_OK);
+    ck_assert(master.usages[0].bytes == 10 && master.usages[0].objects == 1);
+    push_snapshot(&snapshot, WIRE_SNAPSHOT_GONE);
+    ck_assert_uint_eq(master.usages[0].bytes, 4);
+}
+END_TEST
+
 static uint64_t remove_version(const char *key, struct origin id)
 {
     struct wire_message message = {.type = WIRE_DELETE};
@@ -631,6 +657,7 @@ int main(void)
     tcase_add_test(tests, a_full_bucket_stays_full_through_three_splits);
     tcase_add_test(tests, usage_after_a_split_is_exact_after_failover_resync_and_restart);
     tcase_add_test(tests, usage_is_reported_again_for_a_quota_that_is_removed_and_set_again);
+    tcase_add_test(tests, bytes_that_a_snapshot_keeps_count_until_it_is_deleted);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
