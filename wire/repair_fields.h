@@ -43,7 +43,8 @@
     F(U64, pieces, 0) /* number of corrupt chunks or records; 0: not known */                      \
     F(BOOL, lost, 0)  /* every running node was asked, and none has one of these pieces */         \
     F(BYTES, end_bucket, BOUND_BUCKET_NAME_MAX) /* a range of records ends before this key */      \
-    F(BYTES, end_key, BOUND_KEY_BYTES)
+    F(BYTES, end_key, BOUND_KEY_BYTES)                                                             \
+    F(BOOL, is_kept, 0) /* only snapshots still show this value (R89) */
 
 #define WIRE_FIELDS_damage_listed(F)                                                               \
     F(U64, request, 0)                                                                             \

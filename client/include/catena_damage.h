@@ -20,7 +20,7 @@ enum { CATENA_DAMAGED_NODES_MAX = 8 };
 struct catena_damaged {
     enum catena_damaged_kind kind;
     uint32_t chain;
-    char *bucket; /* empty if it is not known */
+    char *bucket; /* empty if it is not known; "BUCKET@*" if only snapshots show the object */
     char *key;    /* key_length bytes, then a NUL */
     size_t key_length;
     struct catena_version version; /* as catena_info.version */

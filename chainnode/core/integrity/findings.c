@@ -161,6 +161,7 @@ void cn_findings_look(struct cn_findings *findings, unsigned family, struct slic
     if (family == CN_FAMILY_OBJECTS && cn_object_key_decode(key, &object) &&
         cn_object_row_decode(value, &row)) {
         owner = (struct cn_owner){.kind = WIRE_DAMAGED_OBJECT,
+                                  .is_kept = !origin_is_none(object.ended),
                                   .bucket = object.bucket,
                                   .version = row.version,
                                   .id = object.is_version ? object.id : (struct origin){0}};

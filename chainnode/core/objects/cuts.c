@@ -10,14 +10,15 @@
 enum { CACHED_MAX = 1024 }; /* buckets for each chain */
 
 /* Every chain has the cut of a snapshot that is ready, unless an operator has restarted the chain
- * or restored masters have missed the deletion. Other replicas may hear of that after their head.
- */
+ * or restored masters have missed the deletion. Only a head with a current map knows of every
+ * deletion that has reached the chain. */
 static bool should_have_list(const struct cn_core *core, const struct cn_chain *chain,
                              uint64_t bucket)
 {
     return cn_bucket_has_snapshots(core, bucket) &&
-           (chain->proof.is_lossy || (cn_is_head(chain) && chain->row.restarts_count == 0 &&
-                                      core->snapshots.gaps_count == 0));
+           (chain->proof.is_lossy ||
+            (cn_is_head(chain) && core->map_version >= chain->row.version &&
+             chain->row.restarts_count == 0 && core->snapshots.gaps_count == 0));
 }
 
 enum err cn_cuts_read(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,

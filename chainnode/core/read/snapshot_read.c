@@ -13,7 +13,7 @@
 #include "chainnode/core/state/state.h"
 #include "wire/version_id.h"
 
-enum { COUNTED_MAX = 8192 }; /* records that are counted for one listing */
+enum { CHECKED_RECORDS_MAX = 8192 }; /* records that are counted for one listing */
 
 static uint64_t broken_epoch_of(const struct cn_chain *chain, struct origin cut)
 {
@@ -159,7 +159,7 @@ static enum err check_count(const struct cn_core *core, const struct cn_chain *c
 
 enum err cn_snapshot_check_counts(struct cn_core *core, const struct wire_list *list)
 {
-    uint64_t budget = COUNTED_MAX;
+    uint64_t budget = CHECKED_RECORDS_MAX;
     for (uint32_t i = 0; i < list->chains_count; i++) {
         struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
         if (chain->counts.id == 0)

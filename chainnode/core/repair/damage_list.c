@@ -45,6 +45,7 @@ static void describe_gap(struct cn_core *core, const struct cn_gap *gap, struct 
     }
     name_record(core, from, &item->bucket, &item->key, &item->id);
     item->kind = item->key.length > 0 ? WIRE_DAMAGED_OBJECT : WIRE_DAMAGED_RECORDS;
+    item->is_kept = item->key.length > 0 && cn_is_kept(bytes_get_u64(from.data + 4));
     item->pieces = 1;
     struct buf *record = NULL;
     struct cn_object_row row;
@@ -110,6 +111,7 @@ static bool upload_item(struct cn_core *core, const struct cn_chain *chain, uint
         cn_arena_keep(core, slice_of(known->data + sizeof owner, known->length - sizeof owner));
     ret_item->version = owner.version;
     ret_item->id = owner.id;
+    ret_item->is_kept = owner.is_kept;
     return cn_has_key(core, chain, owner.bucket, ret_item->key);
 }
 

@@ -37,6 +37,7 @@ struct cn_gap {
 /* What names a chunk. In a buffer, followed by the bytes of the object's key. */
 struct cn_owner {
     uint8_t kind; /* enum wire_damaged_kind */
+    bool is_kept; /* only snapshots still show it (R89) */
     uint64_t bucket;
     struct origin version;
     struct origin id; /* of the version; none in a bucket without versions */

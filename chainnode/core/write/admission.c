@@ -8,8 +8,10 @@
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/history.h"
+#include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/objects/token.h"
+#include "chainnode/core/objects/versions.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/positions.h"
 #include "chainnode/core/replica/refuse.h"
@@ -196,10 +198,41 @@ static void refuse_for_space(struct cn_core *core, const struct cn_chain *chain,
     refuse(core, admission, ERR_NO_SPACE, NULL, (const char *)kept.data);
 }
 
+/* Keeping a record writes its inline value again (R89). Such a deletion frees nothing, and many of
+ * them would use up the reserve of a full disk before the old values are reclaimed. */
+static bool would_copy_value(struct cn_core *core, struct cn_chain *chain,
+                             const struct cn_admission *admission)
+{
+    const struct cn_update *update = &admission->update;
+    if (update->kind != WIRE_ENTRY_DELETE || !cn_bucket_has_snapshots(core, update->bucket))
+        return false;
+    struct cn_object_state state = {0};
+    bool is_by_id = admission->condition == WIRE_CONDITION_THAT;
+    /* The deletion reads the same records, and deals with errors. */
+    if (is_by_id)
+        (void)cn_version_state(core, chain, update->bucket, update->key, admission->match,
+                               UINT64_MAX, &state);
+    if (!state.exists && (!is_by_id || wire_id_is_null(admission->match)))
+        (void)cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &state);
+    bool is_copied =
+        state.size >= CN_OUTSIDE_BYTES_MIN && state.part_count == 0 &&
+        id128_is_none(state.upload) &&
+        origin_compare(state.version, cn_cut_in_force(core, chain, update->bucket)) < 0;
+    cn_object_state_release(&state);
+    return is_copied;
+}
+
 bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
                    const struct cn_admission *admission, bool is_growing)
 {
     enum err err = room(core, chain, admission, is_growing);
+    if (err == ERR_OK && (core->is_full || chain->successor.is_full) &&
+        would_copy_value(core, chain, admission)) {
+        refuse(core, admission, ERR_NO_SPACE, NULL,
+               "a disk is full, and a snapshot keeps this object, so deleting it would free "
+               "nothing: delete the snapshot first");
+        return false;
+    }
     if (err == ERR_OK)
         return true;
     if (err == ERR_NO_SPACE) {

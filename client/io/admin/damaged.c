@@ -49,6 +49,18 @@ static char *copy_text(struct slice bytes)
     return text;
 }
 
+/* Under the bucket's own name, a value of its snapshots would be taken for the current object. */
+static char *copy_bucket(const struct wire_damaged *item)
+{
+    static const char suffix[] = "@*";
+    char *text = copy_text(item->bucket);
+    if (item->is_kept) {
+        text = mem_realloc(text, item->bucket.length + sizeof suffix);
+        memcpy(text + item->bucket.length, suffix, sizeof suffix);
+    }
+    return text;
+}
+
 static void add_item(struct asking *asking, uint32_t node, const struct wire_damaged *item)
 {
     struct catena_damaged_list *list = asking->list;
@@ -60,7 +72,7 @@ static void add_item(struct asking *asking, uint32_t node, const struct wire_dam
         .kind = item->kind <= WIRE_DAMAGED_RECORDS ? (enum catena_damaged_kind)item->kind
                                                    : CATENA_DAMAGED_UNNAMED,
         .chain = item->chain,
-        .bucket = copy_text(item->bucket),
+        .bucket = copy_bucket(item),
         .key = copy_text(item->key),
         .key_length = item->key.length,
         .version = {.epoch = item->version.epoch, .lsn = item->version.lsn},

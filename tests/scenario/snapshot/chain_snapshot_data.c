@@ -173,12 +173,17 @@ END_TEST
 
 START_TEST(a_full_disk_takes_snapshots_and_gets_their_space_back)
 {
+    static const uint8_t small[CN_OUTSIDE_BYTES_MIN];
+    expect(send_put("small", slice_of(small, sizeof small), (struct wire_put){0}), ERR_OK);
     put_chunked("a", "1");
     world_event(world, 1, &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
     uint64_t id = take_snapshot();
     expect(world_delete(world, 0, "a"), ERR_OK);
-    ck_assert_str_eq(show(id), "a=1");
+    assert_refused(world, world_delete(world, 0, "small"), ERR_NO_SPACE); /* it would be copied */
+    ck_assert_str_eq(show_by((struct wire_list){.snapshot = id, .prefix = slice_of_text("a")}),
+                     "a=1");
     delete_snapshot(id);
+    expect(world_delete(world, 0, "small"), ERR_OK);
     ck_assert_uint_eq(chunks(), 0);
 }
 END_TEST

@@ -108,6 +108,31 @@ START_TEST(a_scrub_repairs_a_chunk_that_only_a_snapshot_has)
 }
 END_TEST
 
+static const struct wire_damage_listed *list_damage(void)
+{
+    struct wire_message message = {.type = WIRE_DAMAGE_LIST,
+                                   .u.damage_list.request = ++world->next_request};
+    world_client(world, 1, 1, &message);
+    return &expect_reply(world->next_request, WIRE_DAMAGE_LISTED)->u.damage_listed;
+}
+
+START_TEST(a_lost_chunk_is_listed_as_kept_until_its_snapshot_is_deleted)
+{
+    reconfigure("1");
+    uint64_t id = take_and_overwrite();
+    uint64_t request = send_get("b", (struct wire_get){.snapshot = id});
+    struct cn_key key = cn_key_chunk(0, expect_reply(request, WIRE_OBJECT)->u.object.upload, 0);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    scrub(1);
+    const struct wire_damage_listed *listed = list_damage();
+    ck_assert(listed->items_count == 1 && listed->items[0].is_kept);
+    ck_assert(slice_equal(listed->items[0].key, slice_of_text("b")));
+    delete_snapshot(id);
+    ck_assert_uint_eq(list_damage()->items_count, 0);
+}
+END_TEST
+
 START_TEST(a_head_that_has_lost_its_cuts_has_everything_kept)
 {
     uint64_t id = take_and_overwrite();
@@ -172,6 +197,7 @@ int main(void)
         a_lost_kept_record_is_an_error_until_it_is_repaired,
         a_value_that_is_corrupt_when_it_is_kept_is_repaired,
         a_scrub_repairs_a_chunk_that_only_a_snapshot_has,
+        a_lost_chunk_is_listed_as_kept_until_its_snapshot_is_deleted,
         a_head_that_has_lost_its_cuts_has_everything_kept,
         a_restart_loses_only_later_snapshots_and_their_objects_are_set_aside,
         after_a_restart_from_an_incomplete_replica_nothing_is_called_absent,
