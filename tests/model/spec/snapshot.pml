@@ -5,7 +5,16 @@
  * leader can be replaced at any step, and the masters can call the snapshot off. Each key gets one
  * plain write, and one transaction, whose home is in another bucket, writes both.
  *
- * The claim: a snapshot that is ready shows what the bucket was at one instant of its hold. */
+ * The claim: a snapshot that is ready shows what the bucket was at one instant of its hold.
+ *
+ * holds:
+ * fails: -DBREAK=RELEASE_AT_OWN_CUT
+ * fails: -DBREAK=OLD_MAP_ADMITS
+ * fails: -DBREAK=PREPARE_WHILE_HELD
+ * fails: -DBREAK=CUT_WITH_INTENT
+ * fails: -DBREAK=REPORT_UNCOMMITTED
+ * fails: -DBREAK=READY_AFTER_CALL_OFF
+ */
 #define RELEASE_AT_OWN_CUT 1   /* R87: a head ends the hold by itself */
 #define OLD_MAP_ADMITS 2       /* R87: a new head admits writes before it has the map */
 #define PREPARE_WHILE_HELD 3   /* R87 */
@@ -16,7 +25,7 @@
 #define BREAK 0
 #endif
 
-#define FAILOVERS 2
+#define FAILOVERS (BREAK == 0 -> 2 : 1)
 #define NO_CUT 3
 #define PAIR(a) (1 << (a[0] * 3 + a[1]))
 #define IS_CURRENT(c) (map[c] >= configured[c] || BREAK == OLD_MAP_ADMITS)

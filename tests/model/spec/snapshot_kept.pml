@@ -6,7 +6,21 @@
  * With COPY=RESYNC a joiner is filled meanwhile, and with COPY=SPLIT the child of a split.
  *
  * The claims: a snapshot that nobody has deleted shows its record and has its chunks; no record or
- * chunk outlives its snapshots; and a finished copy has what its source has. */
+ * chunk outlives its snapshots; and a finished copy has what its source has.
+ *
+ * holds:
+ * holds: -DCOPY=RESYNC
+ * holds: -DCOPY=SPLIT
+ * fails: -DBREAK=BIRTH_FORGOTTEN
+ * fails: -DBREAK=KEPT_COPIED_FIRST -DCOPY=RESYNC
+ * fails: -DBREAK=KEPT_COPIED_FIRST -DCOPY=SPLIT
+ * fails: -DBREAK=JOINER_RELEASES_KEPT -DCOPY=RESYNC
+ * fails: -DBREAK=ENDED_SHOWN
+ * fails: -DBREAK=UNKNOWN_IS_DELETED
+ * fails: -DBREAK=OWNER_DROPPED_EARLY
+ * fails: -DBREAK=SHARER_RELEASES
+ * fails: -DBREAK=GARBAGE_NOT_FLAGGED
+ */
 #define BIRTH_FORGOTTEN 1      /* R89: the owner of shared chunks is not kept */
 #define KEPT_COPIED_FIRST 2    /* R89: kept records sort before current ones */
 #define JOINER_RELEASES_KEPT 3 /* R89 */
