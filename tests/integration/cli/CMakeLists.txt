@@ -5,6 +5,8 @@ integration_program(catena_raced catena_raced.c ${CMAKE_SOURCE_DIR}/tools/catena
 target_link_options(catena_raced PRIVATE LINKER:--wrap=catena_versions_list,--wrap=catena_append)
 integration_program(catena_meddled catena_meddled.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
 target_link_options(catena_meddled PRIVATE LINKER:--wrap=upload_confirm,--wrap=sync_check_removals)
+integration_program(catena_paused catena_paused.c ${CMAKE_SOURCE_DIR}/tools/catena/main.c LIBS catena_cli)
+target_link_options(catena_paused PRIVATE LINKER:--wrap=catena_put_stream_commit)
 
 integration_script(cli cli_test.sh 300 ${bin})
 integration_script(home home.sh 300 ${bin})
@@ -31,6 +33,11 @@ integration_script(cli_import cli_import.sh 300 ${bin} import_gateway.py test_ob
   test_corrupt_version_holds_back_newer_ones test_killed_run_is_resumed)
 integration_script(cli_import_all cli_import.sh 600 long ${bin} import_gateway.py)
 integration_script(cli_import_servers import_servers.sh 1200 long ${bin} ${CMAKE_BINARY_DIR}/s3-servers)
+
+# Snapshots and transactions.
+integration_script(cli_snapshot_txn cli_cases.sh 300 ${bin} ${helpers} 9 cli_snapshot.Quick cli_txn.Quick)
+integration_script(cli_snapshot_txn_slow cli_cases.sh 600 long ${bin} ${helpers} 9 cli_snapshot.Reading cli_snapshot.Restoring cli_txn.Slow)
+integration_script(cli_snapshot_txn_level_8 cli_cases.sh 300 ${bin} ${helpers} 8 cli_snapshot.Level8 cli_txn.Level8)
 
 integration_script(cli_retention cli_retention.sh 300 ${bin} ${helpers}/catena_raced)
 integration_script(cli_follow cli_follow.sh 300 ${bin} ${helpers}/catena_raced)

@@ -90,7 +90,7 @@ rm --versions jobs/dir/a
 rb -f jobs
 mirror --once --to-masters $CATENA_MASTERS other jobs
 COMMANDS
-refused 12 'cannot remove' "$catena" mv --fence "${stale%,*}" catena:jobs/dir/a catena:other/a
+refused 12 'cannot move' "$catena" mv --fence "${stale%,*}" catena:jobs/dir/a catena:other/a
 gives "$before" ls -r --versions jobs
 refused 2 'does not cover this write' "$catena" put --fence "${stale%,*}" file other/a
 refused 2 'not a token' "$catena" put --fence '' file jobs/a

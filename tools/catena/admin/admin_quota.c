@@ -7,6 +7,7 @@
 
 #include "base/daemon/args.h"
 #include "tools/catena/common/name.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/shared/bucket_document.h"
 #include "tools/shared/status_document.h"
 
@@ -40,18 +41,36 @@ void view_print_quotas(const struct catena_cluster *cluster)
 
 /* ---- list ---- */
 
-static void print_line(const struct catena_quota *quota)
+static void print_line(const struct catena_quota *quota, const struct snapshots_usage *held)
 {
+    char amount[SHOW_SIZE];
     (void)printf("%-32s  ", quota->name);
     quota_print(quota);
     if (quota->is_key)
         (void)printf(" in %" PRIu32 " buckets", quota->buckets);
+    if (held->objects > 0)
+        (void)printf("; snapshots hold %s of that", show_bytes(held->bytes, amount));
     if (!quota->is_known)
         (void)printf("; being counted");
     if (quota->uncounted_chains > 0)
         (void)printf("; %" PRIu32 " chains are still counting their objects",
                      quota->uncounted_chains);
     (void)printf("\n");
+}
+
+/* Quotas come from the masters, and are shown even while a chain is down. So nodes are asked only
+ * about buckets with snapshots, and *ret_may_repeat is false after an outage. */
+static bool find_held(struct cli *cli, const char *bucket, struct snapshots_usage *held,
+                      bool *ret_may_repeat)
+{
+    struct catena_snapshot *snapshots = NULL;
+    size_t count = 0;
+    enum catena_status status = catena_snapshot_list(cli->client, bucket, &snapshots, &count);
+    free(snapshots);
+    if (count > 0)
+        status = snapshots_get_usage(cli, bucket, held);
+    *ret_may_repeat = !cli_is_outage(status);
+    return status == CATENA_OK;
 }
 
 /* All, or the one of that name. */
@@ -67,6 +86,7 @@ static enum cli_exit show(struct cli *cli, bool is_key, const char *name)
         return cli_status_error(cli, status, NULL, "admin %s", cli->operands[0]);
     struct json json;
     size_t shown = 0;
+    bool asks_held = !is_key;
     if (cli->is_json) {
         json_begin(&json, stdout);
         json_array(&json, "quotas");
@@ -75,12 +95,16 @@ static enum cli_exit show(struct cli *cli, bool is_key, const char *name)
         if (name != NULL && strcmp(name, quotas[i].name) != 0)
             continue;
         shown++;
+        struct snapshots_usage held = {0};
+        bool knows_held = asks_held && find_held(cli, quotas[i].name, &held, &asks_held);
         if (!cli->is_json) {
-            print_line(&quotas[i]);
+            print_line(&quotas[i], &held);
             continue;
         }
         json_object(&json, NULL);
         status_document_quota(&json, &quotas[i]);
+        if (knows_held)
+            snapshots_usage_json(&json, &held);
         json_end(&json);
     }
     if (cli->is_json) {

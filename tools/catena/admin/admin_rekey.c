@@ -46,6 +46,8 @@ struct rekey {
     uint64_t listed;
     bool had_conflict; /* another writer changed a version between its listing and its re-wrap */
     struct rekey_count count;
+    bool is_in_snapshot; /* `bucket` is a snapshot, which is counted apart first */
+    struct rekey_count snapshot_count;
 
     /* The current page. Each job belongs to the thread that drew its index. */
     struct job jobs[PAGE_ITEMS];
@@ -156,8 +158,8 @@ static enum cli_exit run_jobs(struct rekey *rekey)
 
 static enum cli_exit listing_failed(const struct rekey *rekey, enum catena_status status)
 {
-    if (status == CATENA_NO_BUCKET && rekey->only_bucket == NULL) /* deleted since the pass began */
-        return CLI_OK;
+    if (status == CATENA_NO_BUCKET && (rekey->only_bucket == NULL || rekey->is_in_snapshot))
+        return CLI_OK; /* deleted since it was listed */
     return cli_status_error(rekey->cli, status, NULL,
                             "admin rekey is incomplete, so keep all keys");
 }
@@ -165,8 +167,9 @@ static enum cli_exit listing_failed(const struct rekey *rekey, enum catena_statu
 static void take_version(struct rekey *rekey, const struct catena_version_item *item)
 {
     struct job job = {.item = item};
+    struct rekey_count *count = rekey->is_in_snapshot ? &rekey->snapshot_count : &rekey->count;
     enum rekey_state state =
-        rekey_count_add(&rekey->count, slice_of(item->meta, item->meta_length), false, job.wrap);
+        rekey_count_add(count, slice_of(item->meta, item->meta_length), false, job.wrap);
     job.only_if_unlocked = state == REKEY_OLD_WRAPS;
     if (rekey->is_writing && (state == REKEY_OLD_KEY || state == REKEY_OLD_WRAPS))
         rekey->jobs[rekey->job_count++] = job;
@@ -247,12 +250,57 @@ static enum cli_exit count_uploads(struct rekey *rekey)
     return CLI_OK;
 }
 
-/* Uploads come first: one that completes in between is then counted twice, rather than never. */
+static enum cli_exit count_snapshot(struct rekey *rekey, const struct catena_snapshot *snapshot)
+{
+    const char *bucket = rekey->bucket;
+    rekey_count_init(&rekey->snapshot_count, rekey->ring);
+    rekey->bucket = snapshot->pinned;
+    rekey->is_in_snapshot = true;
+    enum cli_exit exit = scan_versions(rekey);
+    rekey->is_in_snapshot = false;
+    rekey->bucket = bucket;
+    rekey_count_add_snapshot(&rekey->count, &rekey->snapshot_count);
+    uint64_t remaining = rekey_count_remaining(&rekey->snapshot_count);
+    if (remaining > 0)
+        cli_warn(rekey->cli,
+                 "snapshot %s@%s needs an old key for %" PRIu64
+                 " of its versions; keep the key until the snapshot is removed",
+                 bucket, snapshot->name, remaining);
+    return exit;
+}
+
+/* Counts the snapshots that are newer than *last_id, and advances it. */
+static enum cli_exit count_snapshots(struct rekey *rekey, uint64_t *last_id)
+{
+    struct catena_snapshot *snapshots = NULL;
+    size_t count = 0;
+    enum catena_status status =
+        catena_snapshot_list(rekey->cli->client, rekey->bucket, &snapshots, &count);
+    enum cli_exit exit = status == CATENA_OK ? CLI_OK : listing_failed(rekey, status);
+    for (size_t i = 0; i < count && exit == CLI_OK; i++) {
+        if (snapshots[i].id > *last_id) {
+            *last_id = snapshots[i].id;
+            exit = count_snapshot(rekey, &snapshots[i]);
+        }
+    }
+    free(snapshots);
+    return exit;
+}
+
+/* Data moves from uploads and snapshots into the bucket, and from there into new snapshots.
+ * Counting in that order finds what moves meanwhile twice, rather than never. */
 static enum cli_exit scan_bucket(struct rekey *rekey, const char *bucket)
 {
     rekey->bucket = bucket;
-    enum cli_exit exit = rekey->is_writing ? CLI_OK : count_uploads(rekey);
-    return exit == CLI_OK ? scan_versions(rekey) : exit;
+    if (rekey->is_writing)
+        return scan_versions(rekey);
+    uint64_t last_id = 0;
+    enum cli_exit exit = count_uploads(rekey);
+    if (exit == CLI_OK)
+        exit = count_snapshots(rekey, &last_id);
+    if (exit == CLI_OK)
+        exit = scan_versions(rekey);
+    return exit == CLI_OK ? count_snapshots(rekey, &last_id) : exit;
 }
 
 static enum cli_exit run_pass(struct rekey *rekey, bool is_writing)
@@ -313,10 +361,11 @@ static enum cli_exit report(const struct rekey *rekey)
                          "; keep all keys until these are replaced or deleted",
                          rekey->count.corrupt);
     if (remaining > 0)
-        return cli_error(cli, CLI_DEGRADED,
-                         "versions and uploads that need a key other than the first: %" PRIu64
-                         "; do not remove those keys",
-                         remaining);
+        return cli_error(
+            cli, CLI_DEGRADED,
+            "versions, uploads and snapshots that need a key other than the first: %" PRIu64
+            "; do not remove those keys",
+            remaining);
     return CLI_OK;
 }
 

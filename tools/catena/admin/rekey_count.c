@@ -99,17 +99,37 @@ enum rekey_state rekey_count_add(struct rekey_count *count, struct slice meta, b
     return state;
 }
 
+void rekey_count_add_snapshot(struct rekey_count *count, const struct rekey_count *snapshot)
+{
+    count->corrupt += snapshot->corrupt;
+    for (size_t i = 0; i < snapshot->key_count; i++) {
+        const struct rekey_key *counted = &snapshot->keys[i];
+        struct rekey_key *key = key_of(count, counted->id);
+        if (key == NULL) {
+            count->corrupt += counted->versions;
+            continue;
+        }
+        key->snapshots += counted->versions > 0;
+        key->also_opens += counted->also_opens;
+    }
+}
+
+static uint64_t users_of(const struct rekey_key *key)
+{
+    return key->versions + key->uploads + key->snapshots;
+}
+
 uint64_t rekey_count_remaining(const struct rekey_count *count)
 {
     uint64_t remaining = 0;
     for (size_t i = 1; i < count->key_count; i++)
-        remaining += count->keys[i].versions + count->keys[i].uploads;
+        remaining += users_of(&count->keys[i]);
     return remaining;
 }
 
 static const char *state_of(const struct rekey_count *count, size_t index)
 {
-    bool is_needed = count->keys[index].versions + count->keys[index].uploads > 0;
+    bool is_needed = users_of(&count->keys[index]) > 0;
     if (index == 0)
         return "current";
     if (index < key_ring_count(count->ring))
@@ -124,16 +144,16 @@ static const char *id_text(const struct rekey_key *key, char text[ID_TEXT_SIZE])
 
 void rekey_count_print(const struct rekey_count *count)
 {
-    (void)printf("KEY  ID                STATE       VERSIONS   UPLOADS  ALSO OPENS\n");
+    (void)printf("KEY  ID                STATE       VERSIONS   UPLOADS  ALSO OPENS  SNAPSHOTS\n");
     for (size_t i = 0; i < count->key_count; i++) {
         const struct rekey_key *key = &count->keys[i];
         char id[ID_TEXT_SIZE];
         char position[8] = "-";
         if (i < key_ring_count(count->ring))
             text_format(position, sizeof position, "%zu", i + 1);
-        (void)printf("%-3s  %s  %-8s  %10" PRIu64 "  %8" PRIu64 "  %10" PRIu64 "\n", position,
-                     id_text(key, id), state_of(count, i), key->versions, key->uploads,
-                     key->also_opens);
+        (void)printf("%-3s  %s  %-8s  %10" PRIu64 "  %8" PRIu64 "  %10" PRIu64 "  %9" PRIu64 "\n",
+                     position, id_text(key, id), state_of(count, i), key->versions, key->uploads,
+                     key->also_opens, key->snapshots);
     }
     if (count->sse_c > 0)
         (void)printf("encrypted with clients' keys (SSE-C), not affected: %" PRIu64 "\n",
@@ -151,6 +171,7 @@ void rekey_count_write(const struct rekey_count *count, struct json *json)
         json_text(json, "state", state_of(count, i));
         json_number(json, "versions", key->versions);
         json_number(json, "uploads", key->uploads);
+        json_number(json, "snapshots", key->snapshots);
         json_number(json, "also_opens", key->also_opens);
         json_end(json);
     }

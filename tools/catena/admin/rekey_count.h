@@ -11,6 +11,7 @@ struct rekey_key {
     uint8_t id[SEAL_KEY_ID_BYTES];
     uint64_t versions; /* that no earlier key of the file opens */
     uint64_t uploads;
+    uint64_t snapshots;  /* that show a version which needs this key */
     uint64_t also_opens; /* versions that have a wrap of this key, but need another */
 };
 
@@ -36,7 +37,9 @@ void rekey_count_init(struct rekey_count *count, const struct key_ring *ring);
  * REKEY_OLD_KEY and REKEY_OLD_WRAPS, ret_wrap is the wrap under the current key. */
 enum rekey_state rekey_count_add(struct rekey_count *count, struct slice meta, bool is_upload,
                                  uint8_t ret_wrap[SEALED_WRAP_BYTES]);
-/* How many versions and uploads need a key other than the current one. */
+/* Adds what was counted in one snapshot, with the same ring. */
+void rekey_count_add_snapshot(struct rekey_count *count, const struct rekey_count *snapshot);
+/* How many versions, uploads and snapshots need a key other than the current one. */
 uint64_t rekey_count_remaining(const struct rekey_count *count);
 void rekey_count_print(const struct rekey_count *count);
 void rekey_count_write(const struct rekey_count *count, struct json *json);

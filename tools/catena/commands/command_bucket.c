@@ -94,6 +94,49 @@ static enum cli_exit check_nothing_stays(struct cli *cli, const struct name *nam
     return exit;
 }
 
+/* is_forced: objects are about to be deleted, so the question must have an answer. */
+static enum cli_exit check_no_snapshots(struct cli *cli, const char *bucket, bool is_forced)
+{
+    struct catena_snapshot *snapshots = NULL;
+    size_t count = 0;
+    uint64_t until_ms = 0;
+    char time[SHOW_SIZE];
+    enum catena_status status = catena_snapshot_list(cli->client, bucket, &snapshots, &count);
+    if (status != CATENA_OK && (is_forced || cli_is_outage(status)))
+        return cli_status_error(cli, status, NULL, "cannot remove bucket %s", bucket);
+    for (size_t i = 0; i < count; i++)
+        if (snapshots[i].is_locked && snapshots[i].locked_until_ms > until_ms)
+            until_ms = snapshots[i].locked_until_ms;
+    free(snapshots);
+    if (until_ms != 0)
+        return cli_error(
+            cli, CLI_PROTECTED,
+            "nothing of bucket %s was removed: it has a snapshot that is locked until %s", bucket,
+            show_time(until_ms, time));
+    if (count > 0)
+        return cli_status_error(cli, CATENA_BUCKET_NOT_EMPTY,
+                                "it has snapshots; remove them first (catena snapshot ls, rm)",
+                                "nothing of bucket %s was removed", bucket);
+    return CLI_OK;
+}
+
+/* A schedule could take a snapshot of the half-emptied bucket, which would then stay. */
+static enum cli_exit check_no_schedules(struct cli *cli, const char *bucket)
+{
+    struct catena_schedule *schedules = NULL;
+    size_t count = 0;
+    enum catena_status status = catena_schedule_list(cli->client, bucket, &schedules, &count);
+    free(schedules);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot remove bucket %s", bucket);
+    if (count > 0)
+        return cli_error(cli, CLI_CONDITION,
+                         "nothing of bucket %s was removed: it has a snapshot schedule; remove "
+                         "that first (catena snapshot unschedule)",
+                         bucket);
+    return CLI_OK;
+}
+
 static bool note_version(void *context, const struct catena_version_item *item)
 {
     (void)item;
@@ -124,6 +167,10 @@ static enum cli_exit run_rb(struct cli *cli)
         exit = cli_open(cli);
     if (exit == CLI_OK && is_forced)
         exit = check_nothing_stays(cli, &name);
+    if (exit == CLI_OK && is_forced)
+        exit = check_no_schedules(cli, name.bucket);
+    if (exit == CLI_OK)
+        exit = check_no_snapshots(cli, name.bucket, is_forced);
     if (exit == CLI_OK && is_forced) {
         uint64_t removed = 0;
         exit = remove_tree(cli, &name, &removed);
@@ -175,8 +222,9 @@ const struct cli_command command_rb = {
     .name = "rb",
     .operands = "BUCKET",
     .summary = "Remove a bucket",
-    .details = "Exit status 4: it still holds objects (see --force); 3: no such bucket; 10: object "
-               "lock keeps versions.\n",
+    .details =
+        "Exit status 4: it still holds objects (see --force) or snapshots; 3: no such bucket;\n"
+        "10: a version or a snapshot is locked.\n",
     .operands_min = 1,
     .operands_max = 1,
     .options = rb_options,

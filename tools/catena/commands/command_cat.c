@@ -1,5 +1,6 @@
 /* cat: objects to standard output, one after the other. */
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/copy/single.h"
 
 static enum cli_exit run(struct cli *cli)
@@ -8,9 +9,9 @@ static enum cli_exit run(struct cli *cli)
     enum cli_exit exit = CLI_OK;
     /* All names are checked before the first byte is written. */
     for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++)
-        exit = name_parse(cli, cli->operands[i], true, &name);
+        exit = snapshots_parse_source(cli, cli->operands[i], true, &name);
     for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++) {
-        (void)name_parse(cli, cli->operands[i], true, &name);
+        (void)snapshots_parse_source(cli, cli->operands[i], true, &name);
         exit = single_down(cli, &name, "-", 0, UINT64_MAX, NULL, NULL, (struct catena_version){0});
     }
     return exit;

@@ -7,6 +7,7 @@
 
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/condition.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/common/walk.h"
 #include "tools/catena/copy/across.h"
@@ -45,7 +46,7 @@ struct command {
 
 static enum cli_exit check_source(const struct command *command, const char *source)
 {
-    const struct cli *cli = command->cli;
+    struct cli *cli = command->cli;
     struct name name;
     bool is_remote = name_is_marked(source);
     bool is_to_remote = name_is_marked(command->target);
@@ -62,7 +63,7 @@ static enum cli_exit check_source(const struct command *command, const char *sou
         return cli_error(cli, CLI_USAGE, "--if-none-match is for copies into the cluster");
     if (strcmp(source, "-") == 0 && command->source_count > 1)
         return cli_error(cli, CLI_USAGE, "standard input cannot be one of several sources");
-    return is_remote ? name_parse(cli, source, !command->is_recursive, &name) : CLI_OK;
+    return is_remote ? snapshots_parse_source(cli, source, !command->is_recursive, &name) : CLI_OK;
 }
 
 /* The name that one of several sources has in the target; "" for "." and "..", whose contents go
@@ -181,7 +182,7 @@ static enum cli_exit copy_alone(const struct command *command)
     keep_init(&keep, command->options.is_sidecar);
     keep.preserves = command->options.preserves;
     enum cli_exit exit = name_is_marked(source)
-                             ? name_parse(cli, source, true, &name)
+                             ? snapshots_parse_source(cli, source, true, &name)
                              : parse_target(cli, source, command->target, &name, &text);
     if (exit == CLI_OK && name_is_marked(source))
         exit = single_down(cli, &name, command->target, 0, UINT64_MAX, &keep, &command->unseal,
@@ -201,7 +202,8 @@ static void copy_file(const struct command *command, struct copy *copy, const ch
     char *text = NULL;
     if (!filter_selects(&command->options.filter, name_last_part(name_without_mark(source))))
         return;
-    enum cli_exit exit = name_is_marked(source) ? name_parse(cli, source, true, &from) : CLI_OK;
+    enum cli_exit exit =
+        name_is_marked(source) ? snapshots_parse_source(cli, source, true, &from) : CLI_OK;
     if (exit == CLI_OK && name_is_marked(target))
         exit = parse_target(cli, source, target, &to, &text);
     if (exit != CLI_OK)
@@ -218,12 +220,12 @@ static void copy_file(const struct command *command, struct copy *copy, const ch
 /* ---- trees ---- */
 
 /* catena:BUCKET/DIRECTORY; *ret_key as name_make_directory() says. A local path is left alone. */
-static enum cli_exit parse_tree(const struct cli *cli, const char *text, struct name *ret_name,
+static enum cli_exit parse_tree(struct cli *cli, const char *text, struct name *ret_name,
                                 char **ret_key)
 {
     if (!name_is_marked(text))
         return CLI_OK;
-    enum cli_exit exit = name_parse(cli, text, false, ret_name);
+    enum cli_exit exit = snapshots_parse_source(cli, text, false, ret_name);
     if (exit == CLI_OK)
         name_make_directory(ret_name, ret_key);
     return exit;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/walk.h"
 #include "tools/shared/json.h"
 #include "tools/shared/status_document.h"
@@ -51,12 +52,16 @@ static enum cli_exit count(struct cli *cli, const struct name *name, const struc
                            struct json *json)
 {
     struct sum sum = {0};
+    struct snapshots_usage held = {0};
+    bool is_bucket = name->key_length == 0 && name_snapshot(name) == NULL;
     char amount[SHOW_SIZE];
     enum catena_status status = CATENA_UNSUPPORTED;
-    if (name->key_length == 0) /* of whole buckets the nodes know it */
+    if (is_bucket) /* of whole buckets the nodes know it */
         status = catena_bucket_usage(cli->client, name->bucket, &sum.objects, &sum.bytes);
     if (status == CATENA_UNSUPPORTED)
         status = walk_keys(cli, name, add, &sum);
+    if (status == CATENA_OK && is_bucket)
+        status = snapshots_get_usage(cli, name->bucket, &held);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "cannot list %s/%s", name->bucket, name->key);
     if (interrupt_seen())
@@ -64,10 +69,12 @@ static enum cli_exit count(struct cli *cli, const struct name *name, const struc
     const struct catena_quota *quota = find_quota(quotas, name);
     if (cli->is_json) {
         json_object(json, NULL);
-        json_text(json, "bucket", name->bucket);
+        json_text(json, "bucket", name->typed);
         json_bytes(json, "prefix", name->key, name->key_length);
         json_number(json, "objects", sum.objects);
         json_number(json, "bytes", sum.bytes);
+        if (is_bucket)
+            snapshots_usage_json(json, &held);
         if (quota != NULL) {
             json_object(json, "quota");
             status_document_quota(json, quota);
@@ -77,8 +84,10 @@ static enum cli_exit count(struct cli *cli, const struct name *name, const struc
         return CLI_OK;
     }
     (void)printf("%10s  %9" PRIu64 " objects  %s%s", show_bytes(sum.bytes, amount), sum.objects,
-                 name->bucket, name->key_length > 0 ? "/" : "");
+                 name->typed, name->key_length > 0 ? "/" : "");
     name_print(stdout, name->key, name->key_length);
+    if (held.objects > 0)
+        (void)printf("  (snapshots hold another %s)", show_bytes(held.bytes, amount));
     if (quota != NULL)
         print_quota(quota);
     (void)printf("\n");
@@ -109,7 +118,7 @@ static enum cli_exit run(struct cli *cli)
     struct json json;
     enum cli_exit exit = CLI_OK;
     for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++)
-        exit = name_parse(cli, cli->operands[i], false, &name);
+        exit = snapshots_parse_source(cli, cli->operands[i], false, &name);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit != CLI_OK)
@@ -124,7 +133,7 @@ static enum cli_exit run(struct cli *cli)
     if (cli->operand_count == 0)
         exit = count_buckets(cli, &quotas, &json);
     for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++) {
-        (void)name_parse(cli, cli->operands[i], false, &name);
+        (void)snapshots_parse_source(cli, cli->operands[i], false, &name);
         exit = count(cli, &name, &quotas, &json);
     }
     if (cli->is_json) {
@@ -142,7 +151,8 @@ const struct cli_command command_du = {
     .summary = "Count objects and their bytes",
     .details = "Counts each bucket, or the keys that begin with PREFIX (BUCKET/photos/ for what is "
                "inside photos). Sizes\n"
-               "are those of the objects; on disk each replica takes that much.\n",
+               "are those of the objects; on disk each replica takes that much.\n"
+               "For a whole bucket it also shows the bytes that only its snapshots hold.\n",
     .operands_min = 0,
     .operands_max = -1,
     .run = run,

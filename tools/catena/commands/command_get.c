@@ -1,6 +1,7 @@
 /* get: fetches one object. */
 #include "base/daemon/args.h"
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/versions.h"
 #include "tools/catena/copy/single.h"
 
@@ -41,7 +42,7 @@ static enum cli_exit run_get(struct cli *cli)
     if (cli->values[GET_LENGTH] != NULL && !args_parse_size(cli->values[GET_LENGTH], &length))
         return cli_error(cli, CLI_USAGE, "--length %s: not a number of bytes (4096, 10M, 10MB)",
                          cli->values[GET_LENGTH]);
-    enum cli_exit exit = name_parse(cli, cli->operands[0], true, &name);
+    enum cli_exit exit = snapshots_parse_source(cli, cli->operands[0], true, &name);
     struct catena_version id;
     if (exit == CLI_OK)
         exit = versions_parse(cli, cli->values[GET_VERSION], &id);

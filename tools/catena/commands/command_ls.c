@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/versions.h"
 #include "tools/shared/json.h"
 
@@ -142,7 +143,7 @@ static enum cli_exit run(struct cli *cli)
         return cli_error(cli, CLI_USAGE,
                          "--versions needs a bucket and cannot be used with --start-after");
     if (!is_bucket_list)
-        exit = name_parse(cli, cli->operands[0], false, &listing.name);
+        exit = snapshots_parse_source(cli, cli->operands[0], false, &listing.name);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit != CLI_OK)
@@ -159,7 +160,7 @@ static enum cli_exit run(struct cli *cli)
     listing.is_long = cli->values[LS_LONG] != NULL;
     if (cli->is_json) {
         json_begin(&listing.json, stdout);
-        json_text(&listing.json, "bucket", listing.name.bucket);
+        json_text(&listing.json, "bucket", listing.name.typed);
         json_array(&listing.json, "items");
     }
     enum catena_status status =

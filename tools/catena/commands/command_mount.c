@@ -81,6 +81,7 @@ const struct cli_command command_mount = {
     .details =
         "Returns when it is mounted; `fusermount3 -u DIR` unmounts. What one host has closed,\n"
         "another sees at its next open. `" PROGRAM " --help` lists all options.\n"
+        "A snapshot, BUCKET@NAME, is mounted read-only.\n"
         "Exit status 3: no such bucket or directory.\n",
     .operands_min = 2,
     .operands_max = 2,

@@ -7,6 +7,7 @@
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/protection.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/versions.h"
 #include "tools/shared/json.h"
 
@@ -61,7 +62,7 @@ static enum cli_exit stat_object(struct cli *cli, const struct name *name,
     if (cli->is_json) {
         struct json json;
         json_begin(&json, stdout);
-        json_text(&json, "bucket", name->bucket);
+        json_text(&json, "bucket", name->typed);
         json_bytes(&json, "key", name->key, name->key_length);
         json_number(&json, "size", info.size);
         json_text(&json, "version", version);
@@ -71,7 +72,7 @@ static enum cli_exit stat_object(struct cli *cli, const struct name *name,
         json_particulars(&json, &info);
         json_finish(&json);
     } else {
-        (void)printf("object   %s/", name->bucket);
+        (void)printf("object   %s/", name->typed);
         name_print(stdout, name->key, name->key_length);
         (void)printf("\nsize     %" PRIu64 " bytes (%s)\nversion  %s\nmodified %s\nxxh3     %s\n"
                      "meta     %zu bytes\n",
@@ -128,14 +129,21 @@ static enum cli_exit run(struct cli *cli)
 {
     struct name name;
     struct catena_op_options op = CATENA_OP_OPTIONS_INIT;
-    enum cli_exit exit = name_parse(cli, cli->operands[0], cli->values[0] != NULL, &name);
+    enum cli_exit exit =
+        snapshots_parse_source(cli, cli->operands[0], cli->values[0] != NULL, &name);
     if (exit == CLI_OK)
         exit = versions_parse(cli, cli->values[0], &op.id);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;
-    return name.key_length > 0 ? stat_object(cli, &name, &op) : stat_bucket(cli, &name);
+    if (name.key_length > 0)
+        return stat_object(cli, &name, &op);
+    if (name_snapshot(&name) == NULL)
+        return stat_bucket(cli, &name);
+    struct name live = name_of_live(&name);
+    snapshots_print(cli, live.bucket, snapshots_find(cli, &name));
+    return CLI_OK;
 }
 
 const struct cli_command command_stat = {

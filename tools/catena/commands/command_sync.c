@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/across.h"
 
@@ -31,12 +32,14 @@ struct side {
     char *key; /* the memory of the name */
 };
 
-static enum cli_exit parse_side(const struct cli *cli, const char *text, struct side *ret_side)
+static enum cli_exit parse_side(struct cli *cli, const char *text, bool is_source,
+                                struct side *ret_side)
 {
     *ret_side = (struct side){.text = text, .is_remote = name_is_marked(text)};
     if (!ret_side->is_remote)
         return CLI_OK;
-    enum cli_exit exit = name_parse(cli, text, false, &ret_side->name);
+    enum cli_exit exit = is_source ? snapshots_parse_source(cli, text, false, &ret_side->name)
+                                   : name_parse(cli, text, false, &ret_side->name);
     if (exit == CLI_OK)
         name_make_directory(&ret_side->name, &ret_side->key);
     return exit;
@@ -92,9 +95,9 @@ static enum cli_exit run(struct cli *cli)
     if (exit == CLI_OK)
         exit = update_check_target(cli, cli->operands[1]);
     if (exit == CLI_OK)
-        exit = parse_side(cli, cli->operands[0], &from);
+        exit = parse_side(cli, cli->operands[0], true, &from);
     if (exit == CLI_OK)
-        exit = parse_side(cli, cli->operands[1], &to);
+        exit = parse_side(cli, cli->operands[1], false, &to);
     if (exit == CLI_OK)
         exit = sync_sides(cli, &wanted, &from, &to);
     free(to.key);

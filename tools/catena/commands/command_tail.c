@@ -7,6 +7,7 @@
 #include "tools/catena/commands/follow.h"
 #include "tools/catena/common/commands.h"
 #include "tools/catena/common/name.h"
+#include "tools/catena/common/snapshots.h"
 
 enum { TAIL_LINES, TAIL_BYTES, TAIL_FOLLOW, TAIL_INTERVAL };
 enum { LINES_DEFAULT = 10, INTERVAL_DEFAULT_MS = 250, BLOCK_BYTES = 262144, END_BYTES = 4096 };
@@ -264,7 +265,9 @@ static enum cli_exit run(struct cli *cli)
                          "--sleep-interval %s: not a time (2, 0.5, 100ms; not zero)", interval);
     enum cli_exit exit = parse_count(cli, &tail);
     if (exit == CLI_OK)
-        exit = name_parse(cli, cli->operands[0], true, &tail.name);
+        exit = cli->values[TAIL_FOLLOW] != NULL
+                   ? name_parse(cli, cli->operands[0], true, &tail.name)
+                   : snapshots_parse_source(cli, cli->operands[0], true, &tail.name);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit != CLI_OK)

@@ -65,6 +65,7 @@ struct cli {
     struct update *update;        /* update.h; NULL: the command changes no objects */
     struct catena_client *client; /* after cli_open() */
     struct key_ring *ring;        /* after unseal_init() with a key file */
+    struct snapshots_pin *pins;   /* the snapshots that were looked up (snapshots.h) */
     char *done; /* what cannot be undone, in words: said if its result cannot be printed */
 };
 

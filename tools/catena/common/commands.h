@@ -38,6 +38,8 @@ extern const struct cli_command command_watch;
 extern const struct cli_command command_mirror;
 extern const struct cli_command command_import;
 extern const struct cli_command command_mount;
+extern const struct cli_command command_snapshot;
+extern const struct cli_command command_txn;
 
 /* Prints this program's release: `catena --version`. */
 void version_print_own(void);

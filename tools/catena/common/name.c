@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/bucket_name.h"
+#include "base/snapshot_name.h"
 #include "tools/shared/json.h"
 #include "tools/shared/mount_keys.h"
 
@@ -24,7 +26,36 @@ const char *name_key_problem(const char *key, size_t length)
     return NULL;
 }
 
-enum cli_exit name_parse(const struct cli *cli, const char *text, bool needs_key,
+const char *name_snapshot(const struct name *name)
+{
+    const char *at = strchr(name->bucket, '@');
+    return at == NULL ? NULL : at + 1;
+}
+
+struct name name_of_live(const struct name *name)
+{
+    struct name live = *name;
+    size_t length = strcspn(name->bucket, "@");
+    live.bucket[length] = live.typed[length] = '\0';
+    return live;
+}
+
+static const char *bucket_problem(struct slice text)
+{
+    struct snapshot_ref ref;
+    struct slice bucket = snapshot_ref_bucket(text);
+    if (bucket.length > BOUND_BUCKET_NAME_MAX)
+        return "the bucket's name is longer than 63 bytes";
+    if (bucket.length == text.length)
+        return NULL;
+    if (!bucket_name_is_possible(bucket))
+        return "a bucket's name is " BUCKET_NAME_RULE;
+    if (text.length >= CATENA_SNAPSHOT_PINNED_SIZE || !snapshot_ref_parse(text, &ref))
+        return "a snapshot name has " SNAPSHOT_NAME_RULE;
+    return NULL;
+}
+
+enum cli_exit name_split(const struct cli *cli, const char *text, bool needs_key,
                          struct name *ret_name)
 {
     const char *whole = text;
@@ -32,20 +63,33 @@ enum cli_exit name_parse(const struct cli *cli, const char *text, bool needs_key
     size_t length = strcspn(text, "/");
     if (length == 0)
         return cli_error(cli, CLI_USAGE, "\"%s\" names no bucket: write BUCKET/KEY", whole);
-    if (length >= sizeof ret_name->bucket)
-        return cli_error(cli, CLI_USAGE, "\"%.80s\": the bucket's name is longer than 63 bytes",
-                         whole);
+    const char *problem = bucket_problem(slice_of(text, length));
+    if (problem != NULL)
+        return cli_error(cli, CLI_USAGE, "\"%.80s\": %s", whole, problem);
     memcpy(ret_name->bucket, text, length);
     ret_name->bucket[length] = '\0';
+    memcpy(ret_name->typed, ret_name->bucket, length + 1);
     ret_name->key = text[length] == '/' ? text + length + 1 : "";
     ret_name->key_length = strlen(ret_name->key);
     if (ret_name->key_length == 0 && !needs_key)
         return CLI_OK;
-    const char *problem = name_key_problem(ret_name->key, ret_name->key_length);
+    problem = name_key_problem(ret_name->key, ret_name->key_length);
     if (problem != NULL)
         return cli_error(cli, CLI_USAGE, "\"%.80s\": %s%s", whole, problem,
                          ret_name->key_length == 0 ? ": write BUCKET/KEY" : "");
     return CLI_OK;
+}
+
+enum cli_exit name_parse(const struct cli *cli, const char *text, bool needs_key,
+                         struct name *ret_name)
+{
+    enum cli_exit exit = name_split(cli, text, needs_key, ret_name);
+    if (exit == CLI_OK && name_snapshot(ret_name) != NULL)
+        return cli_error(cli, CLI_USAGE,
+                         "%s is a read-only snapshot, but a bucket is required here (see catena "
+                         "snapshot --help)",
+                         ret_name->bucket);
+    return exit;
 }
 
 void name_make_directory(struct name *name, char **ret_key)

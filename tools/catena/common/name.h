@@ -18,16 +18,25 @@
 enum { NAME_KEY_BYTES_MAX = 1024 };
 
 struct name {
-    char bucket[64];
-    const char *key; /* points into the text; "" when there is none */
+    char bucket[CATENA_SNAPSHOT_PINNED_SIZE]; /* the argument for the library */
+    char
+        typed[CATENA_SNAPSHOT_PINNED_SIZE]; /* the same before a snapshot was pinned, for results */
+    const char *key;                        /* points into the text; "" when there is none */
     size_t key_length;
 };
 
 bool name_is_marked(const char *text);
 /* Splits; prints the error and returns CLI_USAGE if the text names no bucket, its key is too long
  * or not UTF-8, or (needs_key) there is no key. */
+enum cli_exit name_split(const struct cli *cli, const char *text, bool needs_key,
+                         struct name *ret_name);
+/* The same, but refuses BUCKET@NAME. Commands that read use snapshots_parse_source(). */
 enum cli_exit name_parse(const struct cli *cli, const char *text, bool needs_key,
                          struct name *ret_name);
+/* What follows the '@'; NULL if the name is not in a snapshot. */
+const char *name_snapshot(const struct name *name);
+/* The same key in the bucket itself, rather than in its snapshot. */
+struct name name_of_live(const struct name *name);
 /* Why bytes cannot be a key; NULL if they can. */
 const char *name_key_problem(const char *key, size_t length);
 /* Makes the key that of a directory: with a slash at its end. No key is the whole bucket and stays.

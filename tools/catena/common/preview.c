@@ -137,16 +137,7 @@ static enum cli_exit move_to_object(struct cli *cli, char *from, const char *buc
     return CLI_OK;
 }
 
-static enum cli_exit check_not_encrypted(const struct cli *cli, const char *bucket, const char *key,
-                                         struct slice meta)
-{
-    if (!meta_is_sealed(meta))
-        return CLI_OK;
-    return cli_error(cli, CLI_FAILED, "cannot move %s/%s: it is encrypted; use an S3 client",
-                     bucket, key);
-}
-
-static enum cli_exit check_source(struct cli *cli, const struct name *from)
+static enum cli_exit check_source(struct cli *cli, const struct name *from, bool is_download)
 {
     struct catena_info info = {0};
     enum cli_exit exit = cli_open(cli);
@@ -154,10 +145,11 @@ static enum cli_exit check_source(struct cli *cli, const struct name *from)
         return exit;
     enum catena_status status =
         catena_stat(cli->client, from->bucket, from->key, from->key_length, NULL, &info);
-    exit = status == CATENA_OK
-               ? check_not_encrypted(cli, from->bucket, from->key,
-                                     slice_of(info.meta, info.meta_length))
-               : cli_status_error(cli, status, NULL, "cannot fetch %s/%s", from->bucket, from->key);
+    if (status != CATENA_OK)
+        exit = cli_status_error(cli, status, NULL, "cannot fetch %s/%s", from->bucket, from->key);
+    else if (is_download && meta_is_sealed(slice_of(info.meta, info.meta_length)))
+        exit = cli_error(cli, CLI_FAILED, "cannot move %s/%s: it is encrypted; use an S3 client",
+                         from->bucket, from->key);
     catena_info_release(&info);
     return exit;
 }
@@ -171,7 +163,7 @@ enum cli_exit preview_move_up(struct cli *cli, const char *path, const struct na
 enum cli_exit preview_move_down(struct cli *cli, const struct name *from, const char *path)
 {
     struct stat status;
-    enum cli_exit exit = check_source(cli, from);
+    enum cli_exit exit = check_source(cli, from, true);
     if (exit != CLI_OK)
         return exit;
     char *file = stat(path, &status) == 0 && S_ISDIR(status.st_mode)
@@ -199,7 +191,7 @@ static enum cli_exit move_object(struct move *move, const char *target)
     if (exit == CLI_OK && strcmp(from->bucket, to.bucket) == 0 && strcmp(from->key, to.key) == 0)
         exit = cli_error(cli, CLI_USAGE, "%s/%s is on both sides", to.bucket, to.key);
     if (exit == CLI_OK)
-        exit = check_source(cli, from);
+        exit = check_source(cli, from, false);
     if (exit == CLI_OK)
         exit = move_to_object(cli, marked(from->bucket, from->key), to.bucket, to.key);
     free(full);
@@ -221,12 +213,11 @@ static bool move_item(void *context, const struct catena_list_item *item)
                                                                 : name_key_problem(to, strlen(to));
     bool is_marker_of_top = to[0] == '\0' && item->size == 0; /* a bucket needs none */
     bool goes_on = true;
-    enum cli_exit exit =
-        check_not_encrypted(move->cli, bucket, item->key, slice_of(item->meta, item->meta_length));
-    if (exit == CLI_OK && problem == NULL) {
+    enum cli_exit exit = CLI_OK;
+    if (problem == NULL) {
         exit = move_to_object(move->cli, marked(bucket, item->key), move->to.bucket, to);
         goes_on = exit == CLI_OK;
-    } else if (exit == CLI_OK && !is_marker_of_top) {
+    } else if (!is_marker_of_top) {
         exit =
             cli_error(move->cli, CLI_FAILED, "cannot move %s/%s: %s", bucket, item->key, problem);
     }

@@ -73,31 +73,46 @@ bool protection_parse_date(const char *text, time_t *ret_time)
     return false;
 }
 
-const char *protection_parse(const char *text, uint64_t now_ms,
-                             struct catena_protection *protection)
+bool protection_parse_seconds(const char *text, uint32_t *ret_seconds)
+{
+    uint32_t count = 0;
+    char unit = 0;
+    if (!parse_period(text, "smhd", &count, &unit) || after_period(0, count, unit) > UINT32_MAX)
+        return false;
+    *ret_seconds = (uint32_t)after_period(0, count, unit);
+    return true;
+}
+
+const char *protection_parse_until(const char *text, uint64_t now_ms, uint64_t *ret_until_ms)
 {
     /* Whole seconds, so that a time that was printed can be given again and shortens nothing. */
     time_t now = (time_t)((now_ms + 999) / 1000);
     time_t until = 0;
     uint32_t count = 0;
     char unit = 0;
-    const char *rest = parse_mode(text, &protection->mode);
-    protection->until_ms = 0;
-    if (rest == NULL)
-        return no_mode;
-    if (protection->mode == CATENA_RETENTION_NONE)
-        return NULL;
-    if (parse_period(rest, "smhdy", &count, &unit))
+    if (parse_period(text, "smhdy", &count, &unit))
         until = after_period(now, count, unit);
-    else if (!protection_parse_date(rest, &until))
+    else if (!protection_parse_date(text, &until))
         return "neither a period (12h, 30d, 7y) nor a time in UTC (2040-01-31, "
                "2040-01-31T12:00:00Z)";
     if (until < now)
         return "that time has passed";
     if (until > after_period(now, RETAINED_YEARS_MAX, 'y'))
         return too_long;
-    protection->until_ms = (uint64_t)until * 1000;
+    *ret_until_ms = (uint64_t)until * 1000;
     return NULL;
+}
+
+const char *protection_parse(const char *text, uint64_t now_ms,
+                             struct catena_protection *protection)
+{
+    const char *rest = parse_mode(text, &protection->mode);
+    protection->until_ms = 0;
+    if (rest == NULL)
+        return no_mode;
+    if (protection->mode == CATENA_RETENTION_NONE)
+        return NULL;
+    return protection_parse_until(rest, now_ms, &protection->until_ms);
 }
 
 const char *protection_parse_default(const char *text, struct catena_object_lock *ret_lock)

@@ -9,6 +9,8 @@
 
 /* A time in UTC: 2040-01-31, or 2040-01-31T12:00:00Z. */
 bool protection_parse_date(const char *text, time_t *ret_time);
+/* A period of a fixed length, with its unit: 30s, 15m, 12h or 365d. */
+bool protection_parse_seconds(const char *text, uint32_t *ret_seconds);
 
 /* The parsers are pure, and return what is wrong (a constant), or NULL. */
 
@@ -16,6 +18,8 @@ bool protection_parse_date(const char *text, time_t *ret_time);
  * ("2040-01-31", "2040-01-31T12:00:00Z"). Leaves the legal hold as it is. */
 const char *protection_parse(const char *text, uint64_t now_ms,
                              struct catena_protection *protection);
+/* UNTIL alone. */
+const char *protection_parse_until(const char *text, uint64_t now_ms, uint64_t *ret_until_ms);
 /* A bucket's default: "none", or MODE:PERIOD in days or years. */
 const char *protection_parse_default(const char *text, struct catena_object_lock *ret_lock);
 

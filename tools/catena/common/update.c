@@ -26,6 +26,7 @@ static bool guards_an_operand(const struct cli *cli, const struct fences *fences
     for (int i = 0; i < cli->operand_count && !is_guarded; i++) {
         char *key = cli_format("%s", name_without_mark(cli->operands[i]));
         char *bucket = strsep(&key, "/");
+        bucket[strcspn(bucket, "@")] = '\0'; /* a restore writes to the snapshot's bucket */
         is_guarded = fences_find(fences, bucket, slice_of_text(key != NULL ? key : "")) != NULL;
         free(bucket);
     }

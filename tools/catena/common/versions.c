@@ -139,7 +139,7 @@ enum cli_exit versions_print(struct cli *cli, const struct name *name, const cha
     struct listing listing = {.cli = cli};
     if (cli->is_json) {
         json_begin(&listing.json, stdout);
-        json_text(&listing.json, "bucket", name->bucket);
+        json_text(&listing.json, "bucket", name->typed);
         json_array(&listing.json, "items");
     }
     enum catena_status status = versions_walk(cli, name, delimiter, limit, print_version, &listing);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/copy/sync_target.h"
 #include "tools/catena/copy/transfer.h"
@@ -155,6 +156,40 @@ static struct outcome copy_object(struct cli *cli, const struct name *from, cons
     return outcome;
 }
 
+static bool is_not_interrupted(void *context, uint64_t copied_bytes, uint64_t total_bytes)
+{
+    (void)context;
+    (void)copied_bytes;
+    (void)total_bytes;
+    return !interrupt_seen();
+}
+
+/* Any thread. A cluster without transactions gets a copy and a deletion instead. */
+static struct outcome move_object(struct cli *cli, const struct name *from, const struct name *to,
+                                  const struct catena_op_options *condition,
+                                  struct catena_info *ret_info)
+{
+    const struct catena_key source = {from->bucket, from->key, from->key_length};
+    const struct catena_key target = {to->bucket, to->key, to->key_length};
+    struct catena_op_options source_op =
+        update_options(cli, from->bucket, slice_of(from->key, from->key_length), NULL);
+    struct catena_op_options target_op =
+        update_options(cli, to->bucket, slice_of(to->key, to->key_length), condition);
+    struct catena_rename_options options = CATENA_RENAME_OPTIONS_INIT;
+    enum catena_rename_side side = CATENA_RENAME_NEITHER;
+    options.source = &source_op;
+    options.target = &target_op;
+    options.progress = is_not_interrupted;
+    enum catena_status status =
+        catena_rename(cli->client, &source, &target, &options, ret_info, &side);
+    if (status == CATENA_UNSUPPORTED)
+        return copy_object(cli, from, to, condition, true, NULL, ret_info);
+    struct outcome outcome = {.size = ret_info->size};
+    bool is_target = side == CATENA_RENAME_TARGET;
+    (void)fails(&outcome, status, is_target ? "store" : "move", is_target ? to : from);
+    return outcome;
+}
+
 static void print_copied(struct cli *cli, const struct name *to, const struct catena_info *info,
                          bool is_move)
 {
@@ -193,7 +228,8 @@ static enum cli_exit across_object(struct cli *cli, const struct name *from, con
         return exit;
     interrupt_catch();
     struct catena_info info = {0};
-    struct outcome outcome = copy_object(cli, from, to, op, is_move, NULL, &info);
+    struct outcome outcome = is_move ? move_object(cli, from, to, op, &info)
+                                     : copy_object(cli, from, to, op, false, NULL, &info);
     if (outcome.status == CATENA_OK)
         print_copied(cli, to, &info, is_move);
     else if (interrupt_seen() && outcome.status == CATENA_CANCELLED)
@@ -229,7 +265,8 @@ static void copy_counted(struct copy *copy, const struct name *from, const struc
                          const struct catena_op_options *op, bool is_move)
 {
     struct catena_info info = {0};
-    struct outcome outcome = copy_object(copy->cli, from, to, op, is_move, NULL, &info);
+    struct outcome outcome = is_move ? move_object(copy->cli, from, to, op, &info)
+                                     : copy_object(copy->cli, from, to, op, false, NULL, &info);
     if (outcome.status == CATENA_OK)
         copy_done(copy, outcome.size);
     else if (outcome.status == CATENA_CONDITION_FAILED && copy->options->keeps_existing)
@@ -424,7 +461,8 @@ static enum cli_exit run_object(struct cli *cli, const char *from, const char *t
 {
     struct name source;
     struct name target;
-    enum cli_exit exit = name_parse(cli, from, true, &source);
+    enum cli_exit exit = is_move ? name_parse(cli, from, true, &source)
+                                 : snapshots_parse_source(cli, from, true, &source);
     if (exit != CLI_OK)
         return exit;
     char *full = name_of_target(to, source.key);

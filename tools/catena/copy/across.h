@@ -6,7 +6,7 @@
 
 /* From BUCKET/KEY to BUCKET/KEY; with is_tree everything below the directory `from` goes below the
  * directory `to`. One inside the other is refused: the copy would meet its own objects.
- * is_move: a source goes, if it still is what was copied. op: the condition for one object.
+ * is_move: each object is renamed, atomically if the cluster can. op: the condition for one object.
  * Connects. */
 enum cli_exit across_run(struct cli *cli, const char *from, const char *to, bool is_tree,
                          const struct catena_op_options *op, bool is_move);

@@ -370,11 +370,16 @@ static void note_removed(const struct copy *copy)
              is_to_files ? "file" : "object", plural, is_from_files ? "a file" : "a source");
 }
 
-enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal)
+void copy_end(struct copy *copy)
 {
     (void)copy_drain(copy);
     workers_stop(&copy->workers);
     progress_clear(&copy->progress);
+}
+
+enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal)
+{
+    copy_end(copy);
     if (refusal != CLI_OK)
         return refusal;
     keep_report(&copy->keep, copy->cli);

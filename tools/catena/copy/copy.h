@@ -48,6 +48,8 @@ enum cli_exit copy_begin(struct copy *copy, struct cli *cli, const struct copy_o
 /* Waits for everything in flight and prints the summary. refusal other than CLI_OK: the copy did
  * not start, and that was printed; it is returned without a summary. */
 enum cli_exit copy_finish(struct copy *copy, enum cli_exit refusal);
+/* The same without the summary, for a caller that prints its own. */
+void copy_end(struct copy *copy);
 
 /* Any thread may call these. They take `text`. */
 void copy_done(struct copy *copy, uint64_t bytes);

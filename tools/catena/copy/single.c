@@ -187,7 +187,7 @@ static void print_fetched(const struct cli *cli, const struct name *name, const 
     if (cli->is_json) {
         struct json json;
         json_begin(&json, stdout);
-        json_text(&json, "bucket", name->bucket);
+        json_text(&json, "bucket", name->typed);
         json_bytes(&json, "key", name->key, name->key_length);
         json_text(&json, "file", path);
         json_number(&json, "size", size);

@@ -143,6 +143,8 @@ static enum cli_exit send_stream(const struct transfer *transfer, struct sending
         exit = confirm(transfer, sending);
     if (exit == CLI_OK && sending->upload != NULL)
         exit = outcome(transfer, catena_put_stream_set_options(stream, &sending->op));
+    if (exit == CLI_OK && transfer->transaction != NULL)
+        return outcome(transfer, catena_transaction_put_stream(transfer->transaction, stream));
     if (exit == CLI_OK)
         return outcome(transfer, catena_put_stream_commit(stream, ret_info));
     catena_put_stream_abort(stream);
@@ -158,7 +160,11 @@ static enum cli_exit send_whole(const struct transfer *transfer, struct sending 
     if (exit != CLI_OK || (sending->length == 0 && transfer->is_append))
         return exit;
     enum catena_status status;
-    if (transfer->is_append)
+    if (transfer->transaction != NULL)
+        status =
+            catena_transaction_put(transfer->transaction, name->bucket, name->key, name->key_length,
+                                   sending->buffer, sending->length, &sending->op);
+    else if (transfer->is_append)
         status = catena_append(client, name->bucket, name->key, name->key_length, sending->buffer,
                                sending->length, &sending->op, NULL, ret_info);
     else
@@ -371,6 +377,25 @@ enum cli_exit transfer_down_fd(const struct transfer *transfer, int fd, uint64_t
     char path[] = "standard output";
     struct local_file file = {.fd = fd, .path = path};
     exit = pump_down(transfer, &source, &file);
+    close_source(&source);
+    return exit;
+}
+
+enum cli_exit transfer_down_read(const struct transfer *transfer, struct catena_read *read,
+                                 struct local_file *file)
+{
+    const struct name *name = transfer->name;
+    struct source source = {.stream = read->stream, .sum = checksum_stream_new()};
+    struct seal_range stored;
+    char *error = NULL;
+    read->stream = NULL;
+    if (unseal_is_due(transfer->unseal, slice_of(read->info.meta, read->info.meta_length)))
+        error = unseal_open(transfer->cli, transfer->unseal, name->bucket,
+                            slice_of(name->key, name->key_length), &read->info,
+                            (struct seal_range){.length = UINT64_MAX}, &source.reader, &stored,
+                            &source.size);
+    enum cli_exit exit =
+        error != NULL ? local_error(transfer, error) : pump_down(transfer, &source, file);
     close_source(&source);
     return exit;
 }

@@ -18,6 +18,7 @@ struct transfer {
     void (*moved)(void *context, uint64_t bytes);
     void (*before_error)(void *context); /* told before a line is printed; may be NULL */
     void *context;
+    struct catena_transaction *transaction; /* up: the put is only added to this; may be NULL */
     bool expects_condition;                 /* up: CLI_CONDITION is returned without a message */
     bool is_append;                         /* up: as one record; of no bytes nothing is made */
     const struct catena_op_options *source; /* down: which version; NULL: the newest */
@@ -40,5 +41,8 @@ enum cli_exit transfer_down_fd(const struct transfer *transfer, int fd, uint64_t
 /* The same to a file that appears when it is complete. */
 enum cli_exit transfer_down_file(const struct transfer *transfer, const struct local_place *place,
                                  uint64_t offset, uint64_t length, struct catena_info *ret_info);
+/* Writes the value that a multi-get has found to an open file. Closes the read's stream. */
+enum cli_exit transfer_down_read(const struct transfer *transfer, struct catena_read *read,
+                                 struct local_file *file);
 
 #endif

@@ -9,6 +9,7 @@
 #include "tools/catena/common/preview.h"
 #include "tools/catena/common/protection.h"
 #include "tools/catena/common/s3_options.h"
+#include "tools/catena/common/snapshots.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/mirror/mirror.h"
 
@@ -111,13 +112,15 @@ static enum cli_exit parse_rules(const struct mirror_plan *plan, struct mirror_r
     return CLI_OK;
 }
 
-static enum cli_exit parse_directory(const struct cli *cli, const char *text, struct name *ret_name,
-                                     char **ret_key)
+static enum cli_exit parse_directory(struct cli *cli, const char *text, bool is_source,
+                                     struct name *ret_name, char **ret_key)
 {
-    enum cli_exit exit = name_parse(cli, text, false, ret_name);
+    enum cli_exit exit = is_source ? snapshots_parse_source(cli, text, false, ret_name)
+                                   : name_parse(cli, text, false, ret_name);
     if (exit != CLI_OK)
         return exit;
-    if (!bucket_name_is_possible(slice_of_text(ret_name->bucket)))
+    if (name_snapshot(ret_name) == NULL &&
+        !bucket_name_is_possible(slice_of_text(ret_name->bucket)))
         return cli_error(cli, CLI_USAGE, "\"%s\": a bucket's name is " BUCKET_NAME_RULE,
                          ret_name->bucket);
     name_make_directory(ret_name, ret_key);
@@ -129,12 +132,13 @@ static enum cli_exit check_target(const struct mirror_plan *plan)
 {
     struct mirror_target *target = plan->target;
     const struct name *to = target->name;
+    struct name live = name_of_live(plan->from);
     struct mirror_page page = {0};
     bool feeds_itself = false;
     enum cli_exit exit = CLI_OK;
     void *link = target->link_open(target);
     struct mirror_result result = target->list(link, &page);
-    if (result.outcome == MIRROR_DONE && name_overlaps(plan->from, to))
+    if (result.outcome == MIRROR_DONE && name_overlaps(&live, to))
         result = target->is_source(link, &feeds_itself);
     if (result.why != NULL)
         exit = cli_error(plan->cli, result.exit, "cannot mirror to %s/%s: %s", to->bucket, to->key,
@@ -193,9 +197,15 @@ static enum cli_exit run(struct cli *cli)
     if (exit == CLI_OK)
         exit = parse_rules(&plan, &rules);
     if (exit == CLI_OK)
-        exit = parse_directory(cli, cli->operands[0], &from, &from_key);
+        exit = parse_directory(cli, cli->operands[0], true, &from, &from_key);
+    if (exit == CLI_OK && name_snapshot(&from) != NULL) {
+        plan.is_once = true;
+        if (cli->values[OPTION_STATE] != NULL)
+            exit =
+                cli_error(cli, CLI_USAGE, "a snapshot has no changes to follow: leave out --state");
+    }
     if (exit == CLI_OK)
-        exit = parse_directory(cli, cli->operands[1], &to, &to_key);
+        exit = parse_directory(cli, cli->operands[1], false, &to, &to_key);
     if (exit == CLI_OK)
         exit = cli_open(cli);
     if (exit == CLI_OK && (plan.deletes || cli->values[OPTION_VERSIONS] != NULL)) {
@@ -230,6 +240,7 @@ const struct cli_command command_mirror = {
         "  catena mirror --state photos.state --to-masters far:7000 photos photos\n"
         "  catena mirror --once --endpoint https://s3.example.com photos/2023 backup/photos/2023\n"
         "Without --versions, only the newest version of each object is copied, without its lock.\n"
+        "A snapshot as the source, BUCKET@NAME, implies --once.\n"
         "docs/second-site.md explains failover and failback.\n",
     .operands_min = 2,
     .operands_max = 2,

@@ -8,6 +8,7 @@
 
 #include "base/contract.h"
 #include "base/features.h"
+#include "base/snapshot_name.h"
 #include "tools/catena/common/preview.h"
 #include "tools/catena/common/update.h"
 #include "tools/catena/mirror/mirror_object.h"
@@ -268,7 +269,8 @@ static enum cli_exit check_buckets(const struct cluster *cluster, const char *fr
     if (cluster->aside == NULL)
         return CLI_OK;
     if (strcmp(cluster->aside, cluster->target.name->bucket) == 0 ||
-        (cluster->is_source && strcmp(cluster->aside, from) == 0))
+        (cluster->is_source &&
+         slice_equal(slice_of_text(cluster->aside), snapshot_ref_bucket(slice_of_text(from)))))
         return cli_error(cluster->cli, CLI_USAGE, "--set-aside needs a bucket of its own");
     return check_versioned(cluster->cli, cluster->client, cluster->aside, "--set-aside", false);
 }

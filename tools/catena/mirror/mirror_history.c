@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/hash.h"
+#include "base/snapshot_name.h"
 #include "base/text.h"
 #include "tools/catena/common/versions.h"
 
@@ -18,7 +19,9 @@ enum { ID_NUMBERS = 4, ID_DIGITS = 16 };
 uint64_t mirror_site(const char *cluster, const char *bucket, uint64_t created_ms, struct slice key)
 {
     struct text name = {0};
-    text_append(&name, "%s/%s/%" PRIu64 "/", cluster, bucket, created_ms);
+    /* A snapshot is the same site as its bucket, so that a mirror can continue from either. */
+    int length = (int)snapshot_ref_bucket(slice_of_text(bucket)).length;
+    text_append(&name, "%s/%.*s/%" PRIu64 "/", cluster, length, bucket, created_ms);
     text_append_bytes(&name, key);
     uint64_t site = checksum_bytes(slice_of(name.data, name.length));
     text_release(&name);

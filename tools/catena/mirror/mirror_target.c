@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/snapshot_name.h"
+
 enum { PAGE_ITEMS = 1000 };
 
 struct mirror_result mirror_find_bucket(struct catena_client *client, const char *bucket,
@@ -10,8 +12,9 @@ struct mirror_result mirror_find_bucket(struct catena_client *client, const char
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
     size_t at = 0;
+    struct slice name = snapshot_ref_bucket(slice_of_text(bucket));
     enum catena_status status = catena_bucket_list(client, &buckets, &count);
-    while (at < count && strcmp(buckets[at].name, bucket) != 0)
+    while (at < count && !slice_equal(slice_of_text(buckets[at].name), name))
         at++;
     if (at < count)
         *ret_created_ms = buckets[at].created_ms;

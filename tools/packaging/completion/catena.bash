@@ -9,11 +9,15 @@ _catena() {
             sed -nE 's/^ +(-[a-z], )?(--[a-z0-9-]+).*/\2/p')" -- "$current")
     elif [[ $1 == *catena && -z $command ]]; then
         mapfile -t COMPREPLY < <(compgen -W "$("$1" --help | sed -nE 's/^  ([a-z]+) +[A-Z].*/\1/p')" -- "$current")
+    elif [[ $command == snapshot && ${COMP_WORDS[COMP_CWORD-1]} == snapshot ]]; then
+        for word in create ls rm lock diff restore schedule unschedule; do
+            [[ $word != "$current"* ]] || COMPREPLY+=("$word")
+        done
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         case $command in
         health) mapfile -t COMPREPLY < <(compgen -W 'live ready started replicated' -- "$current") ;;
-        append | cat | cp | du | get | hold | locate | lock | ls | mirror | mount | mv | presign | put | rb | restore | retention | rm | stat | sync | tail | uploads | versioning | watch)
+        append | cat | cp | du | get | hold | locate | lock | ls | mirror | mount | mv | presign | put | rb | restore | retention | rm | snapshot | stat | sync | tail | txn | uploads | versioning | watch)
             # Buckets first; then what is in one, a directory at a time.
             word= edit='s|$|/|'
             [[ $current != */* ]] || { word=${current%%/*} && edit="s|^|$word/|"; }

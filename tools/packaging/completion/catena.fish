@@ -9,6 +9,7 @@ for program in catena catena-master catena-node catena-gateway catena-bench
     complete -c $program -n 'string match -q -- "-*" (commandline -ct)' -a '(__catena_options)'
 end
 complete -c catena -n __fish_use_subcommand -f -a "(catena --help | string replace -rf '^  ([a-z]+) +([A-Z].*)' '\$1\t\$2')"
-complete -c catena -n '__fish_seen_subcommand_from append cat cp du get hold locate lock ls mirror mount mv presign put rb restore retention rm stat sync tail uploads versioning watch' \
+complete -c catena -n '__fish_seen_subcommand_from append cat cp du get hold locate lock ls mirror mount mv presign put rb restore retention rm snapshot stat sync tail txn uploads versioning watch' \
     -a '(catena ls --timeout 1 2>/dev/null | string replace -r "\$" /)'
 complete -c catena -n '__fish_seen_subcommand_from health' -f -a 'live ready started replicated'
+complete -c catena -n 'test (commandline -opc)[-1] = snapshot' -f -a 'create ls rm lock diff restore schedule unschedule'

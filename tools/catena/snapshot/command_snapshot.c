@@ -1,0 +1,152 @@
+/* snapshot: finds the operation, and checks its operands and options. */
+#include <stdlib.h>
+
+#include "base/contract.h"
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/preview.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/snapshot/operations.h"
+
+static const struct cli_option options[] = {
+    {"lock", 0, "UNTIL", "create, schedule: lock the snapshot; this cannot be undone"},
+    {"every", 0, "PERIOD", "schedule: time between snapshots, such as 15m, 1h or 7d"},
+    {"keep", 0, "N", "schedule: number of snapshots to keep"},
+    {"keep-new", 0, NULL, "restore: do not delete objects that the snapshot lacks"},
+    {"no-undo", 0, NULL, "restore: do not save the current state as a snapshot first"},
+    PREVIEW_OPTION,
+    UPDATE_FENCE,
+};
+
+/* What the first operands name. */
+enum subject { SUBJECT_BUCKET, SUBJECT_BUCKET_OR_ALL, SUBJECT_SNAPSHOT, SUBJECT_SNAPSHOT_TREE };
+
+static const struct operation {
+    const char *name;
+    const char *usage; /* shows every option that it takes */
+    enum subject subject;
+    int arguments_min;
+    int arguments_max;
+    enum cli_exit (*run)(const struct snapshot_request *request);
+} operations[] = {
+    {"create", "[--lock UNTIL] BUCKET NAME", SUBJECT_SNAPSHOT, 0, 0, snapshot_create},
+    {"ls", "[BUCKET]", SUBJECT_BUCKET_OR_ALL, 0, 0, snapshot_list},
+    {"rm", "BUCKET NAME", SUBJECT_SNAPSHOT, 0, 0, snapshot_remove},
+    {"lock", "BUCKET NAME UNTIL", SUBJECT_SNAPSHOT, 1, 1, snapshot_lock},
+    {"diff", "BUCKET@NAME[/PATH] [BUCKET@OTHER]", SUBJECT_SNAPSHOT_TREE, 0, 1, snapshot_diff},
+    {"restore", "[--dry-run] [--keep-new] [--no-undo] [--fence TOKEN] BUCKET@NAME[/PATH]",
+     SUBJECT_SNAPSHOT_TREE, 0, 0, snapshot_restore},
+    {"schedule", "BUCKET [NAME --every PERIOD --keep N [--lock PERIOD]]", SUBJECT_BUCKET, 0, 1,
+     snapshot_schedule},
+    {"unschedule", "BUCKET NAME", SUBJECT_BUCKET, 1, 1, snapshot_unschedule},
+};
+
+static enum cli_exit usage_error(const struct cli *cli, const struct operation *operation)
+{
+    return cli_error(cli, CLI_USAGE, "usage: catena snapshot %s %s", operation->name,
+                     operation->usage);
+}
+
+static bool takes_option(const struct operation *operation, const char *name)
+{
+    for (const char *at = operation->usage; (at = strstr(at, "--")) != NULL;) {
+        at += strlen("--");
+        if (slice_equal(slice_of(at, strcspn(at, " ]")), slice_of_text(name)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_of_snapshot(const struct operation *operation)
+{
+    return operation->subject == SUBJECT_SNAPSHOT || operation->subject == SUBJECT_SNAPSHOT_TREE;
+}
+
+/* Consumes the operands that name the subject: "BUCKET[/PATH] NAME" becomes "BUCKET@NAME[/PATH]".
+ * Returns NULL if they are missing or malformed. The caller frees the result. */
+static char *take_subject(const struct cli *cli, const struct operation *operation, int *next)
+{
+    if (*next == cli->operand_count)
+        return NULL;
+    const char *text = name_without_mark(cli->operands[(*next)++]);
+    size_t length = strcspn(text, "/");
+    if (!is_of_snapshot(operation) || memchr(text, '@', length) != NULL)
+        return cli_format("%s", text);
+    if (*next == cli->operand_count || strchr(cli->operands[*next], '/') != NULL)
+        return NULL;
+    return cli_format("%.*s@%s%s", (int)length, text, cli->operands[(*next)++], text + length);
+}
+
+static enum cli_exit parse_subject(struct cli *cli, const struct operation *operation,
+                                   const char *text, struct name *ret_name)
+{
+    if (text == NULL)
+        return operation->subject == SUBJECT_BUCKET_OR_ALL ? CLI_OK : usage_error(cli, operation);
+    if (operation->subject == SUBJECT_SNAPSHOT_TREE)
+        return snapshots_parse_source(cli, text, false, ret_name);
+    enum cli_exit exit =
+        (is_of_snapshot(operation) ? name_split : name_parse)(cli, text, false, ret_name);
+    if (exit == CLI_OK && ret_name->key_length > 0)
+        return cli_error(cli, CLI_USAGE, "\"%s\" names a key, but a snapshot covers a whole bucket",
+                         text);
+    return exit;
+}
+
+static enum cli_exit run_operation(struct cli *cli, const struct operation *operation)
+{
+    for (size_t i = 0; i < cli->given_count; i++)
+        if (!takes_option(operation, cli->given[i].option->name))
+            return cli_error(cli, CLI_USAGE, "--%s is not an option of catena snapshot %s %s",
+                             cli->given[i].option->name, operation->name, operation->usage);
+    int next = 1;
+    char *text = take_subject(cli, operation, &next);
+    int arguments = cli->operand_count - next;
+    struct snapshot_request request = {.cli = cli,
+                                       .argument = arguments > 0 ? cli->operands[next] : NULL};
+    enum cli_exit exit =
+        arguments < operation->arguments_min || arguments > operation->arguments_max
+            ? usage_error(cli, operation)
+            : parse_subject(cli, operation, text, &request.name);
+    if (exit == CLI_OK) {
+        request.live = name_of_live(&request.name);
+        exit = operation->run(&request);
+    }
+    free(text);
+    return exit;
+}
+
+static enum cli_exit run(struct cli *cli)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(operations); i++)
+        if (strcmp(cli->operands[0], operations[i].name) == 0)
+            return run_operation(cli, &operations[i]);
+    return cli_error(cli, CLI_USAGE,
+                     "unknown operation \"%s\": use create, ls, rm, lock, diff, restore, schedule "
+                     "or unschedule",
+                     cli->operands[0]);
+}
+
+const struct cli_command command_snapshot = {
+    .name = "snapshot",
+    .operands = "OPERATION [ARGUMENT...]",
+    .summary = "Create, compare, restore and schedule snapshots of a bucket",
+    .details =
+        "  create BUCKET NAME                      save the bucket's state at one instant\n"
+        "  ls [BUCKET]                             list snapshots, oldest first\n"
+        "  rm BUCKET NAME                          delete a snapshot\n"
+        "  lock BUCKET NAME UNTIL                  forbid its deletion: 30d, 7y or 2040-01-31\n"
+        "  diff BUCKET@NAME[/PATH] [BUCKET@OTHER]  list the keys that have changed since\n"
+        "  restore BUCKET@NAME[/PATH]              make the bucket or PATH match the snapshot\n"
+        "  schedule BUCKET [NAME]                  list schedules, or set one (--every, --keep)\n"
+        "  unschedule BUCKET NAME                  remove a schedule, but not its snapshots\n"
+        "Read a snapshot as BUCKET@NAME in ls, stat, cat, get, tail, du, cp, sync, mirror and "
+        "mount.\n"
+        "A restore first saves the current state as a snapshot named undo-DATE-TIME, and never\n"
+        "overwrites what is written after that. If it is interrupted, run it again.\n"
+        "Exit status 3: no such snapshot; 4: the name is in use, or a key changed during the\n"
+        "restore; 10: the snapshot is locked.\n",
+    .operands_min = 1,
+    .operands_max = -1,
+    .options = options,
+    .option_count = ARRAY_COUNT(options),
+    .run = run,
+};

@@ -1,0 +1,298 @@
+/* snapshot restore (D114).
+ *
+ * It takes an undo snapshot, and applies the differences between that and the wanted snapshot. Each
+ * write requires the key to be as the undo snapshot shows it. So whatever a restore replaces is in
+ * the undo snapshot, and later writes stay. It keeps no state: a second run compares again. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/system/clock.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/copy/copy.h"
+#include "tools/catena/mirror/mirror_transfer.h"
+#include "tools/catena/snapshot/compare.h"
+#include "tools/catena/snapshot/operations.h"
+
+enum { POLL_MS = 100 };
+
+struct restore {
+    const struct snapshot_request *request;
+    struct comparison comparison;
+    struct catena_snapshot undo; /* its id is 0 if there is none */
+    struct copy copy;            /* threads, messages and counts; `skipped` counts conflicts */
+    atomic_bool has_tried_writes;
+    atomic_bool is_stopping;
+};
+
+struct job {
+    struct restore *restore;
+    enum compare_result difference;
+    struct catena_version version; /* that the key must still have, unless it was removed */
+    size_t key_length;
+    char key[];
+};
+
+/* ---- one key, on a worker ---- */
+
+static struct mirror_result write_key(const struct job *job, uint64_t *ret_bytes)
+{
+    struct restore *restore = job->restore;
+    struct cli *cli = restore->request->cli;
+    struct slice key = slice_of(job->key, job->key_length);
+    struct mirror_destination to = {
+        .client = cli->client, .bucket = restore->request->live.bucket, .key = key};
+    struct catena_op_options op = update_options(cli, to.bucket, key, NULL);
+    op.condition = job->difference == COMPARE_REMOVED ? CATENA_IF_ABSENT : CATENA_IF_VERSION;
+    op.version = job->version;
+    restore->has_tried_writes = true;
+    if (job->difference == COMPARE_ADDED)
+        return mirror_result_of(
+            catena_delete(to.client, to.bucket, key.data, key.length, &op, NULL), "target");
+    struct mirror_source source = {.client = cli->client,
+                                   .bucket = restore->comparison.old_bucket,
+                                   .key = key,
+                                   .is_stopping = &restore->is_stopping};
+    struct mirror_result result = mirror_source_open_stored(&source, 0);
+    op.meta = source.info.meta;
+    op.meta_length = source.info.meta_length;
+    op.cause = CATENA_CAUSE_COPY;
+    if (result.outcome == MIRROR_DONE)
+        result = mirror_transfer(&source, &to, &op, NULL);
+    *ret_bytes = source.size;
+    mirror_source_release(&source);
+    return result;
+}
+
+/* Takes the result. */
+static void report_failure(const struct job *job, struct mirror_result result)
+{
+    struct copy *copy = &job->restore->copy;
+    struct text name = {0};
+    text_append(&name, "%s/", job->restore->request->live.bucket);
+    text_append_escaped(&name, slice_of(job->key, job->key_length));
+    if (result.outcome != MIRROR_RACED)
+        copy_failed(copy, result.exit,
+                    cli_format("cannot restore %s: %s", text_cstr(&name), result.why));
+    else if (!interrupt_seen())
+        copy_skipped(copy,
+                     cli_format("skipped %s: it changed during the restore", text_cstr(&name)));
+    if (result.exit == CLI_NOT_FOUND ||
+        result.exit == CLI_UNKNOWN) /* the next key would fail too */
+        copy_stop(copy);
+    text_release(&name);
+    free(result.why);
+}
+
+static void restore_key(const struct job *job)
+{
+    struct restore *restore = job->restore;
+    struct copy *copy = &restore->copy;
+    bool is_deletion = job->difference == COMPARE_ADDED;
+    bool is_same = false;
+    uint64_t bytes = 0;
+    enum catena_status status = CATENA_OK;
+    if (job->difference == COMPARE_UNDECIDED)
+        status =
+            compare_values(&restore->comparison, slice_of(job->key, job->key_length), &is_same);
+    if (interrupt_seen())
+        return;
+    if (status != CATENA_OK) {
+        report_failure(job, mirror_result_of(status, "comparison"));
+    } else if (is_same) {
+        copy_count(copy, &copy->unchanged);
+    } else if (!copy_only_tells(copy, is_deletion ? "remove" : "restore",
+                                restore->request->live.bucket, job->key)) {
+        struct mirror_result result = write_key(job, &bytes);
+        if (result.outcome != MIRROR_DONE)
+            report_failure(job, result);
+        else if (is_deletion)
+            copy_count(copy, &copy->removed);
+        else
+            copy_done(copy, bytes);
+    }
+}
+
+static void run_job(void *context)
+{
+    struct job *job = context;
+    struct copy *copy = &job->restore->copy;
+    if (copy_goes_on(copy))
+        restore_key(job);
+    free(job);
+    pool_leave(&copy->pool, 0);
+}
+
+/* ---- the two passes ---- */
+
+static bool start_job(struct restore *restore, enum compare_result difference,
+                      const struct catena_list_item *item)
+{
+    if (!copy_enter(&restore->copy, 0))
+        return false;
+    struct job *job = cli_alloc(sizeof *job + item->key_length + 1);
+    *job =
+        (struct job){.restore = restore, .difference = difference, .key_length = item->key_length};
+    if (difference != COMPARE_REMOVED)
+        job->version = item->version;
+    memcpy(job->key, item->key, item->key_length + 1);
+    workers_add(&restore->copy.workers, run_job, job);
+    return true;
+}
+
+static bool delete_if_new(void *restore, enum compare_result result,
+                          const struct catena_list_item *item)
+{
+    return result != COMPARE_ADDED || start_job(restore, result, item);
+}
+
+static bool copy_if_different(void *context, enum compare_result result,
+                              const struct catena_list_item *item)
+{
+    struct restore *restore = context;
+    if (result == COMPARE_SAME)
+        copy_count(&restore->copy, &restore->copy.unchanged);
+    return result == COMPARE_SAME || result == COMPARE_ADDED || start_job(restore, result, item);
+}
+
+static void run_pass(struct restore *restore, compare_visit visit)
+{
+    struct copy *copy = &restore->copy;
+    enum catena_status status = compare_walk(&restore->comparison, visit, restore);
+    if (status != CATENA_OK && status != CATENA_CANCELLED) {
+        copy_failed(copy, cli_exit_of(status),
+                    cli_format("cannot compare: %s", catena_error_text()));
+        copy_stop(copy);
+    }
+    for (bool is_idle = false; !is_idle; copy_pump(copy)) {
+        restore->is_stopping = interrupt_seen();
+        is_idle = pool_is_empty(&copy->pool, POLL_MS);
+    }
+}
+
+/* ---- before and after ---- */
+
+/* With a mistyped path, or one that is newer than the snapshot, a restore would only delete. */
+static enum cli_exit check_path(const struct restore *restore)
+{
+    const struct cli *cli = restore->request->cli;
+    const struct name *name = &restore->request->name;
+    bool exists = true;
+    enum catena_status status =
+        name->key_length == 0 ? CATENA_OK : compare_has_old(&restore->comparison, &exists);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot list %s", name->bucket);
+    if (!exists)
+        return cli_error(cli, CLI_NOT_FOUND, "%s has nothing at %s: check the path with catena ls",
+                         name->typed, name->key);
+    return CLI_OK;
+}
+
+static enum cli_exit create_undo(struct restore *restore)
+{
+    const struct cli *cli = restore->request->cli;
+    const char *bucket = restore->request->live.bucket;
+    char name[CATENA_SNAPSHOT_NAME_MAX + 1];
+    uint64_t now_ms = clock_wall_ms();
+    time_t now = (time_t)(now_ms / 1000);
+    struct tm parts = {0};
+    (void)gmtime_r(&now, &parts);
+    size_t length = strftime(name, sizeof name, "undo-%Y%m%d-%H%M%S", &parts);
+    text_format(name + length, sizeof name - length, "-%03" PRIu64, now_ms % 1000);
+    enum catena_status status =
+        catena_snapshot_create(cli->client, bucket, name, 0, &restore->undo);
+    if (status != CATENA_OK)
+        return cli_status_error(
+            cli, status, NULL, "nothing was restored (see --no-undo): cannot create snapshot %s@%s",
+            bucket, name);
+    restore->comparison.new_bucket = restore->undo.pinned;
+    return CLI_OK;
+}
+
+static void delete_unused_undo(struct restore *restore)
+{
+    const struct snapshot_request *request = restore->request;
+    if (restore->undo.id != 0 && !restore->has_tried_writes &&
+        catena_snapshot_delete(request->cli->client, request->live.bucket, restore->undo.name) ==
+            CATENA_OK)
+        restore->undo.id = 0;
+}
+
+static void print_summary(const struct restore *restore)
+{
+    const struct copy *copy = &restore->copy;
+    bool is_dry_run = copy->options->is_dry_run;
+    uint64_t restored = is_dry_run ? copy->to_copy : copy->files;
+    uint64_t removed = is_dry_run ? copy->to_remove : copy->removed;
+    char amount[SHOW_SIZE];
+    if (copy->cli->is_json) {
+        struct json json;
+        (is_dry_run ? json_begin_line : json_begin)(&json, stdout);
+        json_number(&json, "restored", restored);
+        json_number(&json, "bytes", copy->bytes);
+        json_number(&json, "removed", removed);
+        json_number(&json, "unchanged", copy->unchanged);
+        json_number(&json, "skipped", copy->skipped);
+        json_number(&json, "failed", copy->failed);
+        json_text(&json, "undo", restore->undo.id != 0 ? restore->undo.name : NULL);
+        json_bool(&json, "is_complete", copy->failed + copy->skipped == 0 && !interrupt_seen());
+        json_bool(&json, "dry_run", is_dry_run);
+        json_finish(&json);
+    } else if (is_dry_run) {
+        (void)printf("dry run: %" PRIu64 " to restore, %" PRIu64 " to remove, %" PRIu64
+                     " unchanged\n",
+                     restored, removed, copy->unchanged);
+    } else {
+        (void)printf("%" PRIu64 " restored (%s), %" PRIu64 " removed, %" PRIu64 " unchanged\n",
+                     restored, show_bytes(copy->bytes, amount), removed, copy->unchanged);
+        if (restore->undo.id != 0)
+            (void)printf("the previous state is in %s@%s; catena snapshot rm frees its space\n",
+                         restore->request->live.bucket, restore->undo.name);
+    }
+}
+
+static enum cli_exit report(const struct restore *restore)
+{
+    const struct copy *copy = &restore->copy;
+    struct cli *cli = copy->cli;
+    if (!copy->options->is_dry_run)
+        cli_done(cli, "%s was restored", restore->request->name.typed);
+    if (cli->is_json || !cli->is_quiet)
+        print_summary(restore);
+    if (interrupt_seen())
+        return cli_error(cli, CLI_INTERRUPTED, "interrupted: run the restore again to finish it");
+    if (copy->exit != CLI_OK)
+        return cli_error(cli, copy->exit,
+                         "the restore is incomplete: fix the cause, and run it again to finish it");
+    if (copy->skipped > 0)
+        return cli_error(cli, CLI_CONDITION,
+                         "keys that changed during the restore and were left alone: %" PRIu64
+                         "; run it again to restore them too",
+                         copy->skipped);
+    return CLI_OK;
+}
+
+enum cli_exit snapshot_restore(const struct snapshot_request *request)
+{
+    struct cli *cli = request->cli;
+    const struct copy_options options = {.is_dry_run = preview_is_on(cli)};
+    struct restore restore = {
+        .request = request,
+        .comparison = {cli->client, request->name.bucket, request->live.bucket, request->name.key},
+    };
+    enum cli_exit exit = check_path(&restore);
+    if (exit == CLI_OK && !options.is_dry_run && cli_value(cli, "no-undo") == NULL)
+        exit = create_undo(&restore);
+    if (exit == CLI_OK)
+        exit = copy_begin(&restore.copy, cli, &options, request->name.typed);
+    if (exit != CLI_OK)
+        return exit;
+    /* Deletions come first, because under a quota the copies may need the space. */
+    if (cli_value(cli, "keep-new") == NULL)
+        run_pass(&restore, delete_if_new);
+    if (copy_goes_on(&restore.copy))
+        run_pass(&restore, copy_if_different);
+    copy_end(&restore.copy);
+    delete_unused_undo(&restore);
+    return report(&restore);
+}

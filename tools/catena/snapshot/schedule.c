@@ -1,0 +1,159 @@
+/* snapshot schedule and unschedule. The masters run the schedules. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/contract.h"
+#include "base/snapshot_name.h"
+#include "base/text.h"
+#include "tools/catena/common/protection.h"
+#include "tools/catena/snapshot/operations.h"
+
+static const struct {
+    char letter;
+    uint32_t seconds;
+} units[] = {{'d', 86400}, {'h', 3600}, {'m', 60}, {'s', 1}};
+
+static const char *show_period(uint32_t seconds, char out[SHOW_SIZE])
+{
+    size_t i = 0;
+    while (i + 1 < ARRAY_COUNT(units) && seconds % units[i].seconds != 0)
+        i++;
+    return text_format(out, SHOW_SIZE, "%" PRIu32 "%c", seconds / units[i].seconds,
+                       units[i].letter);
+}
+
+static void print_schedule(const struct catena_schedule *schedule)
+{
+    char text[SHOW_SIZE];
+    (void)printf("%s  every %s, keep %" PRIu32, schedule->name,
+                 show_period(schedule->every_s, text), schedule->keep);
+    if (schedule->lock_s != 0)
+        (void)printf(", lock %s", show_period(schedule->lock_s, text));
+    (void)printf("  last %s",
+                 schedule->last_ms != 0 ? show_time(schedule->last_ms, text) : "never");
+    if (schedule->is_paused)
+        (void)printf("  PAUSED (see catena admin restore-confirm)");
+    else
+        (void)printf("  next %s", show_time(schedule->next_ms, text));
+    if (schedule->error[0] != '\0')
+        (void)printf("  FAILING: %s", schedule->error);
+    (void)printf("\n");
+}
+
+static void print_json(const char *bucket, const struct catena_schedule *schedules, size_t count)
+{
+    struct json json;
+    json_begin(&json, stdout);
+    json_text(&json, "bucket", bucket);
+    json_array(&json, "schedules");
+    for (size_t i = 0; i < count; i++) {
+        const struct catena_schedule *schedule = &schedules[i];
+        json_object(&json, NULL);
+        json_text(&json, "name", schedule->name);
+        json_number(&json, "every_s", schedule->every_s);
+        json_number(&json, "keep", schedule->keep);
+        json_number(&json, "lock_s", schedule->lock_s);
+        json_bool(&json, "is_paused", schedule->is_paused);
+        json_number(&json, "last_ms", schedule->last_ms);
+        json_number(&json, "next_ms", schedule->next_ms);
+        json_text(&json, "error", schedule->error[0] != '\0' ? schedule->error : NULL);
+        json_end(&json);
+    }
+    json_finish(&json);
+}
+
+static enum cli_exit list_schedules(struct cli *cli, const char *bucket)
+{
+    struct catena_schedule *schedules = NULL;
+    size_t count = 0;
+    enum cli_exit exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status = catena_schedule_list(cli->client, bucket, &schedules, &count);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot list the schedules of %s", bucket);
+    if (cli->is_json)
+        print_json(bucket, schedules, count);
+    for (size_t i = 0; i < count && !cli->is_json; i++)
+        print_schedule(&schedules[i]);
+    free(schedules);
+    return CLI_OK;
+}
+
+static enum cli_exit parse_period(const struct cli *cli, const char *option, uint32_t *ret_seconds)
+{
+    const char *text = cli_value(cli, option);
+    if (text == NULL || protection_parse_seconds(text, ret_seconds))
+        return CLI_OK;
+    return cli_error(cli, CLI_USAGE, "--%s %s: a period is required, such as 15m, 12h or 365d",
+                     option, text);
+}
+
+static enum cli_exit parse_schedule(const struct cli *cli, const char *name,
+                                    struct catena_schedule *schedule)
+{
+    const char *keep = cli_value(cli, "keep");
+    uint64_t count = 0;
+    if (name == NULL || keep == NULL || cli_value(cli, "every") == NULL)
+        return cli_error(cli, CLI_USAGE,
+                         "a schedule needs a name, --every and --keep, as in: catena snapshot "
+                         "schedule photos daily --every 1d --keep 30");
+    if (strlen(name) > CATENA_SCHEDULE_NAME_MAX || !snapshot_name_is_valid(slice_of_text(name)))
+        return cli_error(cli, CLI_USAGE,
+                         "\"%.80s\": a schedule name has 1 to %d characters: a-z, 0-9, and single "
+                         "hyphens between them",
+                         name, CATENA_SCHEDULE_NAME_MAX);
+    if (!cli_parse_u64(keep, UINT32_MAX, &count) || count == 0)
+        return cli_error(cli, CLI_USAGE, "--keep %s: a number from 1 up is required", keep);
+    text_format(schedule->name, sizeof schedule->name, "%s", name);
+    schedule->keep = (uint32_t)count;
+    enum cli_exit exit = parse_period(cli, "every", &schedule->every_s);
+    return exit == CLI_OK ? parse_period(cli, "lock", &schedule->lock_s) : exit;
+}
+
+static enum cli_exit report(const struct snapshot_request *request, enum catena_status status,
+                            const char *verb, const char *result)
+{
+    struct cli *cli = request->cli;
+    const char *bucket = request->live.bucket;
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "cannot %s schedule %s of %s", verb,
+                                request->argument, bucket);
+    cli_done(cli, "schedule %s of %s was %s", request->argument, bucket, result);
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_text(&json, "bucket", bucket);
+        json_text(&json, "schedule", request->argument);
+        json_text(&json, "result", result);
+        json_finish(&json);
+    } else if (!cli->is_quiet) {
+        (void)printf("schedule %s of %s: %s\n", request->argument, bucket, result);
+    }
+    return CLI_OK;
+}
+
+enum cli_exit snapshot_schedule(const struct snapshot_request *request)
+{
+    struct cli *cli = request->cli;
+    const char *bucket = request->live.bucket;
+    struct catena_schedule schedule = {0};
+    if (request->argument == NULL && cli->given_count == 0)
+        return list_schedules(cli, bucket);
+    enum cli_exit exit = parse_schedule(cli, request->argument, &schedule);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    return report(request, catena_schedule_set(cli->client, bucket, &schedule), "set", "set");
+}
+
+enum cli_exit snapshot_unschedule(const struct snapshot_request *request)
+{
+    enum cli_exit exit = cli_open(request->cli);
+    if (exit != CLI_OK)
+        return exit;
+    enum catena_status status =
+        catena_schedule_delete(request->cli->client, request->live.bucket, request->argument);
+    return report(request, status, "remove", "removed");
+}

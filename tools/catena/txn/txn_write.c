@@ -1,0 +1,165 @@
+/* The transaction of `catena txn`: uploads the values, commits, and reports the outcome. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/hash.h"
+#include "tools/catena/common/update.h"
+#include "tools/catena/common/versions.h"
+#include "tools/catena/copy/transfer.h"
+#include "tools/catena/txn/txn.h"
+#include "tools/shared/json.h"
+
+static enum cli_exit add_file(struct cli *cli, const struct txn_operation *operation,
+                              struct catena_transaction *transaction)
+{
+    const char *path = operation->argument;
+    const struct transfer transfer = {
+        .cli = cli, .name = &operation->name, .path = path, .transaction = transaction};
+    struct upload upload;
+    char *error = NULL;
+    enum cli_exit exit;
+    int why = upload_open(&upload, path, operation->name.key);
+    if (why != 0)
+        exit = cli_error(cli, why == ENOENT ? CLI_NOT_FOUND : CLI_FAILED,
+                         "cannot read %s: %s; nothing was stored", path, strerror(why));
+    else if (!upload_describe(&upload, cli, NULL, &error))
+        exit = cli_error(cli, CLI_FAILED, "%s", error);
+    else
+        exit = transfer_up_file(&transfer, &upload, &operation->op, NULL);
+    free(error);
+    upload_close(&upload);
+    return exit;
+}
+
+static enum cli_exit add_operation(struct cli *cli, const struct txn_operation *operation,
+                                   struct catena_transaction *transaction)
+{
+    const struct name *name = &operation->name;
+    if (operation->kind == TXN_PUT)
+        return add_file(cli, operation, transaction);
+    struct catena_op_options op =
+        update_options(cli, name->bucket, slice_of(name->key, name->key_length), &operation->op);
+    enum catena_status status;
+    if (operation->kind == TXN_SET) {
+        status = catena_transaction_put(transaction, name->bucket, name->key, name->key_length,
+                                        operation->argument, strlen(operation->argument), &op);
+    } else {
+        op.protection = NULL;
+        status = (operation->kind == TXN_RM ? catena_transaction_delete : catena_transaction_check)(
+            transaction, name->bucket, name->key, name->key_length, &op);
+    }
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "nothing was written: cannot %s %s/%s",
+                                operation->verb, name->bucket, name->key);
+    return CLI_OK;
+}
+
+/* NULL: the key is absent, or the cluster did not report its version. */
+static const char *version_of(const struct catena_transaction *transaction, size_t index,
+                              char text[CATENA_VERSION_TEXT_SIZE])
+{
+    const struct catena_info *info = catena_transaction_info(transaction, index);
+    return info == NULL || versions_equal(info->version, (struct catena_version){0})
+               ? NULL
+               : catena_version_format(info->version, text);
+}
+
+static void json_operation(struct json *json, const struct txn_operation *operation)
+{
+    json_text(json, "operation", operation->verb);
+    json_text(json, "bucket", operation->name.bucket);
+    json_bytes(json, "key", operation->name.key, operation->name.key_length);
+}
+
+static void report_commit(const struct txn *txn, const struct catena_transaction *transaction)
+{
+    struct json json;
+    cli_done(txn->cli, "the transaction was committed");
+    if (!txn->cli->is_json) {
+        if (!txn->cli->is_quiet)
+            (void)printf("committed %zu operation%s\n", txn->count, txn->count == 1 ? "" : "s");
+        return;
+    }
+    json_begin(&json, stdout);
+    json_bool(&json, "committed", true);
+    json_array(&json, "items");
+    for (size_t i = 0; i < txn->count; i++) {
+        const struct txn_operation *operation = &txn->operations[i];
+        char version[CATENA_VERSION_TEXT_SIZE];
+        json_object(&json, NULL);
+        json_operation(&json, operation);
+        if (operation->kind == TXN_PUT || operation->kind == TXN_SET)
+            json_text(&json, "version", version_of(transaction, i, version));
+        json_end(&json);
+    }
+    json_finish(&json);
+}
+
+static enum cli_exit report_refusal(const struct txn *txn,
+                                    const struct catena_transaction *transaction,
+                                    enum catena_status status, size_t index)
+{
+    const struct txn_operation *operation = &txn->operations[index];
+    char version[CATENA_VERSION_TEXT_SIZE];
+    const char *found = version_of(transaction, index, version);
+    bool is_condition = status == CATENA_CONDITION_FAILED && operation->condition != NULL;
+    if (txn->cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        json_bool(&json, "committed", false);
+        json_object(&json, "failed");
+        json_number(&json, "index", index);
+        json_operation(&json, operation);
+        if (is_condition) {
+            json_text(&json, "condition", operation->condition);
+            json_text(&json, "found", found != NULL ? found : "absent");
+        }
+        json_finish(&json);
+    }
+    char *why =
+        is_condition
+            ? cli_format("\"if %s\" does not hold: the key %s%s", operation->condition,
+                         found != NULL ? "has version " : "is absent", found != NULL ? found : "")
+            : NULL;
+    enum cli_exit exit =
+        cli_status_error(txn->cli, status, why, "nothing was written: cannot %s %s/%s",
+                         operation->verb, operation->name.bucket, operation->name.key);
+    free(why);
+    return exit;
+}
+
+static enum cli_exit commit(const struct txn *txn, struct catena_transaction *transaction)
+{
+    struct catena_transaction_options options = CATENA_TRANSACTION_OPTIONS_INIT;
+    const char *key = cli_value(txn->cli, "idempotency-key");
+    size_t index = 0;
+    if (interrupt_seen())
+        return cli_error(txn->cli, CLI_INTERRUPTED, "interrupted: nothing was written");
+    if (key != NULL)
+        hash_bytes_wide(slice_of_text(key), 0, &options.token_high, &options.token_low);
+    enum catena_status status = catena_transaction_commit(transaction, &options);
+    if (status == CATENA_OK) {
+        report_commit(txn, transaction);
+        return CLI_OK;
+    }
+    if (status == CATENA_OUTCOME_UNKNOWN)
+        return cli_status_error(txn->cli, status, NULL, "either all or nothing was written");
+    if (catena_transaction_failed_part(transaction, &index))
+        return report_refusal(txn, transaction, status, index);
+    return cli_status_error(txn->cli, status, NULL, "nothing was written");
+}
+
+enum cli_exit txn_write(const struct txn *txn)
+{
+    struct catena_transaction *transaction = NULL;
+    enum catena_status status = catena_transaction_begin(txn->cli->client, &transaction);
+    if (status != CATENA_OK)
+        return cli_status_error(txn->cli, status, NULL, "cannot begin a transaction");
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < txn->count && exit == CLI_OK; i++)
+        exit = add_operation(txn->cli, &txn->operations[i], transaction);
+    if (exit == CLI_OK)
+        exit = commit(txn, transaction);
+    catena_transaction_free(transaction);
+    return exit;
+}
