@@ -22,6 +22,7 @@ enum { TRANSFER_BYTES_MAX = 256 * 1024 * 1024 };
 struct mount {
     struct mount_options options;
     struct fs fs;
+    char pinned_bucket[CATENA_SNAPSHOT_PINNED_SIZE];
     char directory[PATH_MAX];
     char cache_directory[PATH_MAX];
     int log_fd;   /* -1: standard error */
@@ -208,6 +209,8 @@ static void leave_terminal(struct mount *mount)
 static void check_status(const struct mount *mount, enum catena_status status)
 {
     const char *bucket = mount->options.bucket;
+    if (status == CATENA_NO_BUCKET && mount->options.is_snapshot)
+        fail(EXIT_NOT_FOUND, "there is no snapshot %s: catena snapshot ls lists them", bucket);
     if (status == CATENA_NO_BUCKET)
         fail(EXIT_NOT_FOUND, "there is no bucket %s: catena mb %s makes it", bucket, bucket);
     if (status != CATENA_OK && status != CATENA_NO_KEY)
@@ -233,7 +236,7 @@ static void open_store(struct mount *mount)
     char certificate[PATH_MAX];
     struct store *store = &mount->fs.store;
     struct catena_options options = CATENA_OPTIONS_INIT;
-    store->bucket = mount->options.bucket;
+    store->bucket = mount->pinned_bucket;
     store->timeout_ms = (uint32_t)(mount->options.timeout_us / 1000);
     store->guesses_content_type = !mount->options.has_no_content_guess;
     options.masters = mount->options.masters;
@@ -242,6 +245,8 @@ static void open_store(struct mount *mount)
     options.memory_bytes = TRANSFER_BYTES_MAX;
     options.knows_encrypted = true; /* to list and remove them; they are never opened */
     check_status(mount, catena_open(&options, &store->client));
+    check_status(mount,
+                 catena_snapshot_pin(store->client, mount->options.bucket, mount->pinned_bucket));
     check_status(mount,
                  catena_stat(store->client, store->bucket, PATH_OWN, strlen(PATH_OWN), NULL, NULL));
 }
@@ -285,6 +290,7 @@ static void open_fs(struct mount *mount)
     fs->lock_ttl_ms = (uint32_t)(options->lock_ttl_us / 1000);
     fs->is_write_behind = options->is_write_behind;
     fs->has_local_mmap = options->has_local_mmap;
+    fs->has_local_locks = options->is_snapshot;
     fs_init(fs, &options->top);
     if (!options->is_read_only) {
         refuse_encrypting_bucket(mount);

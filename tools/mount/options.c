@@ -80,14 +80,19 @@ static char **spell_out(int argc, char *const *argv, struct text *words, int *re
 static const char *take_operands(struct mount_options *options)
 {
     struct path prefix;
+    struct snapshot_ref ref;
     if (options->args.operand_count != 2)
         return "name a bucket and a directory: catena-mount BUCKET[/PREFIX] DIR (see --help)";
     options->source = name_without_mark(options->args.operands[0]);
     options->directory = options->args.operands[1];
     struct slice rest = slice_of_text(options->source);
     struct slice bucket = path_next_name(&rest);
-    if (!bucket_name_is_possible(bucket))
+    if (!bucket_name_is_possible(snapshot_ref_bucket(bucket)))
         return "a bucket's name is " BUCKET_NAME_RULE;
+    if (bucket.length >= sizeof options->bucket || !snapshot_ref_parse(bucket, &ref))
+        return "a snapshot name has " SNAPSHOT_NAME_RULE;
+    if (ref.name.length > 0)
+        options->is_snapshot = options->is_read_only = options->has_no_watch = true;
     memcpy(options->bucket, bucket.data, bucket.length);
     while (rest.length > 0)
         if (path_descend(&options->top, path_next_name(&rest)) != 0 ||
@@ -154,6 +159,7 @@ enum args_outcome mount_options_parse(int argc, char *const *argv,
         .operands = "BUCKET[/PREFIX] DIR",
         .operands_max = 2,
         .footer = "-o NAME[=VALUE],... gives the same options as mount(8) and fstab write them.\n"
+                  "A snapshot, BUCKET@NAME, is mounted read-only.\n"
                   "Unmount with: fusermount3 -u DIR",
         .options = table,
         .option_count = ARRAY_COUNT(table),

@@ -4,11 +4,12 @@
 #define CATENA_TOOLS_MOUNT_OPTIONS_H
 
 #include "base/daemon/args.h"
+#include "base/snapshot_name.h"
 #include "tools/mount/rules/path.h"
 
 struct mount_options {
     const char *source; /* BUCKET[/PREFIX], as it was written but for "s3://" and the like */
-    char bucket[BOUND_BUCKET_NAME_MAX + 1];
+    char bucket[SNAPSHOT_REF_BYTES + 1]; /* may be BUCKET@NAME */
     struct path top;
     const char *directory;
     const char *masters; /* this and the next three may be NULL */
@@ -22,6 +23,7 @@ struct mount_options {
     uint32_t gid;
     uint32_t umask;
     bool is_foreground;
+    bool is_snapshot; /* implies is_read_only and has_no_watch */
     bool is_read_only;
     bool is_noexec;
     bool allows_others;

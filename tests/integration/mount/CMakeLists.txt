@@ -1,7 +1,8 @@
 # Real mounts. The arguments of mount.sh are the number of nodes, then those of Python.
 integration_script(mount mount.sh 600 ${bin} 1 -m unittest -v mount_files mount_hosts mount_model mount_failures.Quick mount_access)
 integration_script(mount_contents mount.sh 600 ${bin} 1 -m unittest -v mount_contents mount_versions)
-integration_script(mount_renames mount.sh 600 ${bin} 1 -m unittest -v mount_renames.Quick mount_scans mount_command)
+integration_script(mount_renames mount.sh 600 ${bin} 1 -m unittest -v mount_renames.Quick mount_renames.Atomic mount_scans mount_command
+                   mount_snapshots)
 integration_script(tree_model mount.sh 600 ${bin} 1 -m tree_model 1 1 3)
 
 # The only test of real processes that the default run repeats under the thread sanitizer.
@@ -12,6 +13,9 @@ set_tests_properties(threads PROPERTIES COST 1000)
 integration_script(mount_failures mount.sh 900 long ${bin} 1 -m unittest -v mount_failures.Slow)
 integration_script(mount_contents_load mount.sh 900 long ${bin} 1 -m unittest -v mount_contents_load)
 integration_script(mount_renames_slow mount.sh 900 long ${bin} 1 -m unittest -v mount_renames.Slow mount_renames.Corrupt)
+# Below feature level 9, files are renamed with a journal.
+integration_script(mount_level_8 mount.sh 900 long ${bin} 1 -m unittest -v mount_renames.Quick mount_hosts mount_files)
+set_property(TEST mount_level_8 APPEND PROPERTY ENVIRONMENT MOUNT_FEATURES_MAX=8)
 integration_script(mount_programs mount.sh 3600 long ${bin} 3 -m unittest -v mount_programs)
 integration_script(mount_times mount.sh 3600 long ${bin} 3 -m mount_times --files 20000)
 set_tests_properties(mount_programs mount_times PROPERTIES COST 1000)

@@ -5,7 +5,7 @@
 #   mount.sh BIN NODES PYTHON-ARGUMENT...       mount.sh build/bin 1 -m unittest -v mount_hosts.Locks
 #
 # A single node keeps its data in memory, where a test can fill it up. More are as `catena up` makes them.
-# The admin port of the master is 9100, that of node N is 9100 + N.
+# The admin port of the master is 9100, that of node N is 9100 + N. MOUNT_FEATURES_MAX limits the feature level.
 set -uo pipefail
 . "$(dirname "$0")/../lib/skip.sh"
 if [ $$ -ne 1 ]; then
@@ -24,7 +24,7 @@ export HOME=$work
 unset XDG_CACHE_HOME CATENA_CERTIFICATE
 chmod 711 "$work"
 
-found 1 --admin-listen 127.0.0.1:9100
+found 1 --admin-listen 127.0.0.1:9100 ${MOUNT_FEATURES_MAX:+--features-max "$MOUNT_FEATURES_MAX"}
 if [ "$nodes" -eq 1 ]; then
     mkdir "$work/node-1" && mount -t tmpfs -o size=1g catena-test "$work/node-1" || die "tmpfs"
     mounts+=("$work/node-1")

@@ -133,6 +133,29 @@ class Quick(Case):
         self.assertEqual(self.versions().count("a/g"), 3)
 
 
+class Atomic(Case):
+    """From feature level 9 on."""
+
+    def test_file_is_renamed_without_a_journal(self):
+        self.bucket += "-locked"  # so that a journal could not be erased
+        run("catena", "mb", "--object-lock", self.bucket)
+        run("catena", "retention", self.bucket, "compliance:1d")
+        self.fill({"f": b"f"})
+        mount = self.mount()
+        os.rename(mount / "a/f", mount / "a/g")
+        self.assertEqual(self.versions(), ["a/", "a/f", "a/f", "a/g"])
+
+    def test_rename_that_an_older_mount_has_begun_wins(self):
+        self.fill({"f": b"f"})
+        mount = self.mount()
+        version = json.loads(run("catena", "stat", "--json", f"{self.bucket}/a/f"))["version"]
+        head = struct.pack(">BQQQQQI", COMMITTED, 7, *map(int, version.split(".")), 0, 0, 3)
+        put(self.bucket, ".catena-mount/renames/e474e8ae31a8ff8b2456c493964a8114", head + b"a/fa/g")  # XXH3-128 of a/f
+        with fails(errno.ENOENT):
+            os.rename(mount / "a/f", mount / "a/h")
+        self.assertEqual(self.contents(), {"a/": b"", "a/g": b"f"})
+
+
 class Slow(Case):
     # A rename has copied one page of the listing before it begins with the next.
     NAMES = [f"{i:04}" for i in range(1000)] + ["large"]

@@ -250,7 +250,8 @@ static int lock_first(struct request *request, struct inode *inode, const struct
     list_append(&fs->locks, &lock->node);
     inode->lock = lock;
     uint32_t wait_ms = may_wait ? CATENA_WAIT_FOREVER : wanted->is_flock ? FLOCK_GRACE_MS : 0;
-    int error = inode->state == INODE_UNLINKED ? 0 : acquire(request, lock, wait_ms);
+    bool is_local = fs->has_local_locks || inode->state == INODE_UNLINKED;
+    int error = is_local ? 0 : acquire(request, lock, wait_ms);
     if (error == 0) {
         request_claim(request, inode);
         error = catch_up(fs, inode);
@@ -361,7 +362,8 @@ int file_lock_test(struct request *request, struct inode *inode, struct range_lo
     enum range_kind theirs = RANGE_UNLOCKED;
     bool has_lease = here != NULL && here->lease != NULL;
     int error = fence_is_lost(inode) ? EIO : 0;
-    if (error == 0 && (!has_lease || here->is_shared) && fs_key(request->fs, inode, &key))
+    if (error == 0 && !request->fs->has_local_locks && (!has_lease || here->is_shared) &&
+        fs_key(request->fs, inode, &key))
         error = ask_cluster(request->fs, &key, has_lease ? 1 : 0, &theirs);
     if (theirs == RANGE_SHARED && lock->kind == RANGE_SHARED)
         theirs = RANGE_UNLOCKED;

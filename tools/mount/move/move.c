@@ -1,5 +1,6 @@
 #include "tools/mount/move/move.h"
 
+#include "base/features.h"
 #include "base/sealed.h"
 #include "base/system/clock.h"
 #include "tools/mount/move/move_internal.h"
@@ -7,15 +8,18 @@
 /* The lease of the lock on a directory's journal, and how long recovery waits for it to end. */
 enum { RENAME_LEASE_MS = 3000, RECOVERY_WAIT_MS = RENAME_LEASE_MS + 2000 };
 
-/* The cluster's feature level allows uncommitted journals. Only recovery asks, so that no rename
- * waits for the masters. */
+/* What the cluster's feature level allows: uncommitted journals, and transactions. Only recovery
+ * asks, so that no rename waits for the masters. */
 static atomic_bool has_two_phases;
+static atomic_bool has_transactions;
 
 static void learn_feature_level(struct store *store)
 {
     struct catena_cluster *cluster = NULL;
-    if (!has_two_phases && catena_cluster_get(store->client, &cluster) == CATENA_OK)
-        has_two_phases = cluster->features >= FEATURES_RENAME_ROLLBACK;
+    if (!has_transactions && catena_cluster_get(store->client, &cluster) == CATENA_OK) {
+        has_two_phases = has_two_phases || cluster->features >= FEATURES_RENAME_ROLLBACK;
+        has_transactions = cluster->features >= FEATURES_TRANSACTIONS;
+    }
     catena_cluster_free(cluster);
 }
 
@@ -185,14 +189,19 @@ static void begin(struct move *move, struct store *store, const struct journal *
 /* STORE_CONFLICT: somebody else was faster; look at both names again. */
 static int try_file(struct move *move, bool may_replace)
 {
+    bool is_atomic = has_transactions;
     int error = find_versions(move, may_replace);
     if (error == 0)
-        error = move_write(move, JOURNAL_COMMITTED);
+        error = is_atomic ? move_atomically(move) : move_write(move, JOURNAL_COMMITTED);
+    if (error == ENOTSUP && is_atomic) { /* a node has not heard of the new level yet */
+        has_transactions = false;
+        return STORE_CONFLICT;
+    }
     if (error == STORE_CONFLICT) {
         error = take_over(move->store, &move->key);
         return error == 0 ? STORE_CONFLICT : error;
     }
-    if (error != 0)
+    if (error != 0 || is_atomic)
         return error;
     error = move_copy_named(move);
     if (error == 0)

@@ -1,6 +1,9 @@
-/* Renames, in a store that has none: the two keys are on different chains. Any thread; blocks.
+/* Renames of files and directories. Any thread; blocks.
  *
- * A committed rename (move.c), which is all that a file needs:
+ * A file is renamed by one transaction, which puts the new key, deletes the old one, and checks
+ * that no older mount has a journal for the old name (D116).
+ *
+ * Directories need a journal, and so do files below feature level 9. A committed rename (move.c):
  *
  *   1. The journal is put, if there is none for the old name. Of two hosts that rename one file,
  *      one gets here first; the other finishes that rename and finds the name gone.

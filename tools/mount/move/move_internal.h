@@ -63,15 +63,19 @@ int move_check_origin(struct store *store, struct slice key, uint64_t origin,
 struct move_job {
     struct slice from;
     struct slice to;
-    struct catena_version version;  /* of the source */
-    struct catena_version replaced; /* zeros: there must be no object at `to` */
-    bool may_be_repeat;             /* this rename may have made the same copy before */
+    struct catena_version version;     /* of the source */
+    struct catena_version replaced;    /* zeros: there must be no object at `to` */
+    bool may_be_repeat;                /* this rename may have made the same copy before */
+    const struct store_rename *rename; /* set only by move_atomically() */
 };
 /* 0: the copy is made, by whomever. STORE_CONFLICT: one of the two keys has changed. */
 int move_copy_object(const struct move *move, const struct move_job *job,
                      struct catena_version *ret_made);
 /* The same for the object that the journal names: the file, or the directory's marker. */
 int move_copy_named(const struct move *move);
+/* Renames the file that move->journal names in one transaction, and stores no journal.
+ * STORE_CONFLICT: one of the two keys has changed, or a journal exists for the old name. */
+int move_atomically(const struct move *move);
 /* Reads an object to its end. 0 also if it is gone or replaced. */
 int move_read_object(struct store *store, struct slice key);
 /* That version is gone afterwards; a newer one is somebody's file. */

@@ -74,12 +74,11 @@ static int check_still_there(struct store *store, struct slice key, const struct
     return error;
 }
 
-int move_copy_object(const struct move *move, const struct move_job *job,
-                     struct catena_version *ret_made)
+static int put_copy(const struct move *move, const struct move_job *job, uint64_t origin,
+                    struct catena_version *ret_made)
 {
     struct source source = {.store = move->store};
     struct object object = {0};
-    uint64_t origin = file_meta_stamp(job->from, job->version);
     int error =
         as_read_error(store_open(move->store, job->from, 0, UINT64_MAX, &source.stream, &object));
     if (error == 0 &&
@@ -93,7 +92,7 @@ int move_copy_object(const struct move *move, const struct move_job *job,
             .key = job->to,
             .replaces = job->replaced,
             /* Or a slow second host would bring back a file that was renamed, then removed. */
-            .token = origin ^ move->journal.nonce,
+            .token = job->rename != NULL ? 0 : origin ^ move->journal.nonce,
             .size = object.size,
             .read = read_source,
             .context = &source,
@@ -101,6 +100,7 @@ int move_copy_object(const struct move *move, const struct move_job *job,
             .old_meta = buf_slice(object.meta),
             .is_move = true,
             .moved_from = job->from,
+            .rename = job->rename,
         };
         error = store_put(move->store, &put, &made);
         if (error == 0 && job->may_be_repeat)
@@ -110,9 +110,31 @@ int move_copy_object(const struct move *move, const struct move_job *job,
     }
     catena_get_stream_close(source.stream);
     object_release(&object);
-    return error == STORE_CONFLICT || error == ESTALE
-               ? move_check_origin(move->store, job->to, origin, ret_made)
-               : error;
+    return error == ESTALE ? STORE_CONFLICT : error;
+}
+
+int move_copy_object(const struct move *move, const struct move_job *job,
+                     struct catena_version *ret_made)
+{
+    uint64_t origin = file_meta_stamp(job->from, job->version);
+    int error = put_copy(move, job, origin, ret_made);
+    return error == STORE_CONFLICT ? move_check_origin(move->store, job->to, origin, ret_made)
+                                   : error;
+}
+
+/* The file gets no origin, or an older mount that tries the same rename would take it for its own
+ * copy, and both would succeed. */
+int move_atomically(const struct move *move)
+{
+    struct catena_version made;
+    struct store_rename rename = {.source = move->journal.source,
+                                  .absent_key = path_slice(&move->key)};
+    struct move_job job = {.from = path_slice(&move->journal.from),
+                           .to = path_slice(&move->journal.to),
+                           .version = move->journal.source,
+                           .replaced = move->journal.replaced,
+                           .rename = &rename};
+    return put_copy(move, &job, 0, &made);
 }
 
 int move_copy_named(const struct move *move)

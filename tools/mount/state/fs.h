@@ -25,6 +25,7 @@ struct fs {
     uint32_t lock_ttl_ms;
     bool is_write_behind;
     bool has_local_mmap;
+    bool has_local_locks; /* in a snapshot there is no writer to exclude */
     /* These guard themselves. */
     struct store store;
     struct cache cache;

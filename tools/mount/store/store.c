@@ -392,6 +392,29 @@ static int put_whole(struct store *store, struct upload *upload)
                                                         : send_whole(store, upload));
 }
 
+/* Frees the stream. */
+static enum catena_status commit_rename(struct store *store, const struct store_put *put,
+                                        struct catena_put_stream *stream)
+{
+    struct catena_transaction *transaction = NULL;
+    struct catena_op_options unchanged = options_of(store, &put->rename->source);
+    struct catena_op_options absent = options_of(store, &(struct catena_version){0});
+    enum catena_status status = catena_transaction_begin(store->client, &transaction);
+    if (status != CATENA_OK) {
+        catena_put_stream_abort(stream);
+        return status;
+    }
+    /* The commit reports a failure of these. */
+    (void)catena_transaction_put_stream(transaction, stream);
+    (void)catena_transaction_delete(transaction, store->bucket, put->moved_from.data,
+                                    put->moved_from.length, &unchanged);
+    (void)catena_transaction_check(transaction, store->bucket, put->rename->absent_key.data,
+                                   put->rename->absent_key.length, &absent);
+    status = catena_transaction_commit(transaction, NULL);
+    catena_transaction_free(transaction);
+    return status;
+}
+
 static int put_pieces(struct store *store, struct upload *upload)
 {
     const struct store_put *put = upload->put;
@@ -411,6 +434,8 @@ static int put_pieces(struct store *store, struct upload *upload)
         error = make_meta(store, upload);
     if (error == 0)
         error = store_errno(store, catena_put_stream_set_options(stream, &upload->options));
+    if (error == 0 && put->rename != NULL)
+        return store_errno(store, commit_rename(store, put, stream));
     if (error == 0)
         return upload_errno(store, upload, catena_put_stream_commit(stream, &upload->info));
     catena_put_stream_abort(stream);
@@ -450,7 +475,8 @@ int store_put(struct store *store, const struct store_put *put, struct object *r
         EVP_MD_CTX_free(upload.md5);
         upload.md5 = NULL;
     }
-    error = put->size <= STORE_PIECE_BYTES ? put_whole(store, &upload) : put_pieces(store, &upload);
+    bool is_whole = put->size <= STORE_PIECE_BYTES && put->rename == NULL;
+    error = is_whole ? put_whole(store, &upload) : put_pieces(store, &upload);
     if (error == 0) {
         store->writable_until_us = clock_monotonic_us() + WRITABLE_TRUST_US;
         *ret_object = (struct object){

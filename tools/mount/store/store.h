@@ -86,6 +86,13 @@ enum store_how {
     STORE_APPEND_TO_ANY, /* the same behind whatever object is there, which keeps its metadata */
 };
 
+/* Makes a put one transaction with the deletion of its `moved_from`. ENOTSUP: the cluster has no
+ * transactions. The object that is returned has no version and no checksum. */
+struct store_rename {
+    struct catena_version source; /* that the old key must have */
+    struct slice absent_key;      /* a key that must not exist */
+};
+
 struct store_put {
     enum store_how how;
     struct slice key;
@@ -100,6 +107,7 @@ struct store_put {
     struct slice old_meta;
     bool is_move;            /* file_meta_move(), not file_meta_write() */
     struct slice moved_from; /* the old key of a renamed file, whose content type may change */
+    const struct store_rename *rename; /* may be NULL */
     /* Not NULL: it is a placeholder (placeholder.h), and this gets the id of its version. */
     struct catena_version *ret_placeholder_id;
 };
