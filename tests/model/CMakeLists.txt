@@ -47,3 +47,11 @@ catena_model_long(long_chain_removal chain --scripts p/g --faults 1 --kinds susp
 catena_model_long(long_chain_crash chain --scripts p/gg --faults 1 --kinds crash,power --depth 16 --budget-seconds 240)
 catena_model_long(long_chain_handover chain --scripts p/g --begin handover --faults 0 --depth 300 --budget-seconds 240)
 catena_model_long(long_raft_crash raft --elected --faults 1 --kinds crash --depth 15 --budget-seconds 240)
+
+# Specifications for Spin. Each file lists its own variants (spec/run.py).
+file(GLOB specs CONFIGURE_DEPENDS spec/*.pml)
+foreach(spec ${specs})
+  get_filename_component(name ${spec} NAME_WE)
+  add_test(NAME model_spec_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/spec/run.py ${spec})
+  set_tests_properties(model_spec_${name} PROPERTIES TIMEOUT 1200 LABELS "model;long")
+endforeach()
