@@ -237,6 +237,7 @@
     X(R81_READ_PASSES, "R81", "chain", "a read ignores intents") \
     X(R81_REPLICA_READ_PASSES, "R81", "chain", "a replica above the tail ignores intents") \
     X(R81_LISTING_PASSES, "R81", "chain", "a listing ignores intents") \
+    X(R81_WATCH_PASSES, "R81", "chain", "a request for changes ignores intents") \
     X(R81_WRITE_PASSES, "R81", "chain", "a plain write ignores intents") \
     X(R81_INHERITED_INTENT_PASSED, "R81", "chain", "a new tail ignores intents that it has inherited") \
     X(R81_UNCOMMITTED_END_COUNTS, "R81", "chain", "a read passes an intent whose resolution is not committed") \
@@ -250,6 +251,7 @@
     X(R83_CHILD_FORGOTTEN, "R83", "chain", "the home does not wait for the child of a participant") \
     X(R83_OTHER_HALF_ANSWERS, "R83", "chain", "a chain answers for a home key that a split has moved") \
     X(R83_LOST_RECORD_UNNOTICED, "R83", "chain", "a lost commit record reads as an abort") \
+    X(R83_INTENT_NOT_SET_ASIDE, "R83", "chain", "a returning replica drops the only copy of a committed put") \
     X(R83_RESTART_IGNORED, "R83", "chain", "an attempt commits across chain-restart-from") \
     X(R84_DELETION_NOT_COUNTED, "R84", "chain", "a key that came and went looks as if it had stayed absent") \
     X(R84_RESERVATION_IGNORED, "R84", "chain", "a reservation delays no writer") \

@@ -10,6 +10,7 @@
 #include "chainnode/core/format/rows_token.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/format/stored_snapshot.h"
+#include "chainnode/core/format/txn_record.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/rows_log.h"
@@ -52,6 +53,17 @@ static void decode_snapshot_records(struct slice key, struct slice value)
         PRE(snapshot.name.length <= BOUND_SNAPSHOT_NAME_BYTES);
 }
 
+static void decode_txn_record(struct slice key, struct slice value)
+{
+    struct cn_txn_record record;
+    if (!cn_txn_record_decode(key, value, &record))
+        return;
+    struct buf *again = cn_txn_record_encode(&record);
+    PRE(slice_equal(buf_slice(again), value));
+    buf_unref(again);
+    cn_txn_record_release(&record);
+}
+
 static void decode_each(struct slice key, struct slice value)
 {
     struct cn_state_row state;
@@ -83,6 +95,7 @@ static void decode_each(struct slice key, struct slice value)
     if (cn_token_age_decode(key, value, &age))
         PRE(age.lsn <= CN_LSN_MAX);
     decode_multi_key(key);
+    decode_txn_record(key, value);
     decode_snapshot_records(key, value);
     (void)cn_purge_row_decode(value, &lsn);
     (void)cn_purge_key(key, &id);

@@ -638,6 +638,29 @@ static void copy_range(struct node *node)
     receive(node, CN_EVENT_RECEIVE_NODE, &message, 2 + fuzz_below(&node->input, 3));
 }
 
+/* A transaction that is well formed as a whole. Its last part is as the bytes choose. */
+static void transact(struct node *node)
+{
+    struct wire_message message;
+    struct wire_txn *txn = &message.u.txn;
+    struct wire_txn_part parts[2] = {{.bucket = 1, .key = slice_of_text("a")}};
+    learn(node);
+    fuzz_message(&node->input, &node->domain, WIRE_TXN, &message);
+    set_payload(&message, NULL);
+    parts[0].action = (uint8_t)fuzz_below(&node->input, WIRE_ACTION_DELETE + 1);
+    if (txn->parts_count > 0)
+        parts[1] = txn->parts[0];
+    parts[0].checksum = parts[1].checksum = checksum_bytes(slice_of(NULL, 0));
+    parts[1].payload_bytes = 0;
+    txn->step %= WIRE_TXN_UNRESERVE + 1;
+    txn->parts_count = txn->step == WIRE_TXN_ABORT ? 0 : 1 + txn->parts_count % 2;
+    txn->parts = parts;
+    txn->home = (struct wire_txn_key){.bucket = 1, .key = parts[0].key};
+    txn->commit_seq = 1 + txn->commit_seq % 4;
+    txn->seq_floor = txn->session_owner = 0;
+    receive(node, CN_EVENT_RECEIVE_CLIENT, &message, 0);
+}
+
 static bool one_event(struct node *node)
 {
     static const enum wire_type peers[] = {WIRE_FORWARD,    WIRE_MARK,       WIRE_ACK,
@@ -736,6 +759,7 @@ static bool one_event(struct node *node)
             node->reading.fail_at = node->reading.reads + 1 + fuzz_below(&node->input, 4);
             break;
         default:
+            transact(node);
             break;
         }
         break;

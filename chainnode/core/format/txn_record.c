@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/contract.h"
+#include "base/text.h"
 #include "chainnode/core/types/spaces.h"
 #include "wire/manifest.h"
 #include "wire/transaction.h"
@@ -170,7 +171,7 @@ struct buf *cn_txn_record_encode(const struct cn_txn_record *record)
 
 static bool is_part_sound(const struct cn_txn_part *part)
 {
-    if (part->key.length == 0 || part->action > WIRE_ACTION_DELETE ||
+    if (part->key.length == 0 || !utf8_is_valid(part->key) || part->action > WIRE_ACTION_DELETE ||
         cn_space_of(part->bucket) != CN_SPACE_OBJECTS)
         return false;
     return part->action != WIRE_ACTION_COMPLETE ||

@@ -136,3 +136,25 @@ enum err cn_parts_collect(struct cn_core *core, const struct cn_chain *chain,
     }
     return collect_rows(core, chain, name, parts);
 }
+
+struct buf *cn_manifest_of_parts(const struct cn_parts *parts, struct slice choices, uint32_t count,
+                                 uint64_t *ret_size)
+{
+    struct buf *manifest = buf_new((size_t)count * WIRE_PART_BYTES_MAX);
+    size_t used = 0;
+    *ret_size = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct wire_choice choice = wire_choice_at(choices, i);
+        const struct cn_part *part = parts->items[choice.number];
+        bool is_any = origin_is_none(choice.version) || PLANTED(D18_OTHER_VERSION);
+        if (part == NULL || (!is_any && origin_compare(part->version, choice.version) != 0)) {
+            buf_unref(manifest);
+            return NULL;
+        }
+        used += wire_part_encode(&part->part, manifest->data + used);
+        *ret_size += part->part.size;
+    }
+    struct buf *exact = buf_copy(slice_of(manifest->data, used));
+    buf_unref(manifest);
+    return exact;
+}

@@ -18,5 +18,8 @@ enum err cn_part_state(struct cn_core *core, const struct cn_chain *chain,
 enum err cn_parts_collect(struct cn_core *core, const struct cn_chain *chain,
                           const struct cn_multi_name *name, uint64_t limit,
                           struct cn_parts **ret_parts);
+/* The chosen parts as the object will name them; NULL: one is not there, or not in that version. */
+struct buf *cn_manifest_of_parts(const struct cn_parts *parts, struct slice choices, uint32_t count,
+                                 uint64_t *ret_size);
 
 #endif

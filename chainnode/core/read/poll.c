@@ -6,6 +6,7 @@
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
@@ -23,6 +24,8 @@ struct poll {
     uint64_t until_us;
     struct wire_cursor *cursors; /* they pass what does not match the prefix */
     uint64_t *read_below;        /* for each: no entry before this one has anything to tell */
+    uint64_t *arrival_lsns;      /* for each, while it waits for intents; otherwise NULL */
+    uint64_t give_up_us;         /* when that wait ends */
 };
 
 struct answer {
@@ -41,6 +44,7 @@ static void poll_free(struct cn_core *core, struct poll *poll)
     wire_message_release(&poll->message);
     mem_free(poll->cursors);
     mem_free(poll->read_below);
+    mem_free(poll->arrival_lsns);
     mem_free(poll);
 }
 
@@ -169,6 +173,34 @@ static void look_again(struct cn_core *core, uint64_t at_us)
         core->polls_due_us = at_us;
 }
 
+/* R81: the feed lacks the changes of a committed transaction until that is resolved. */
+static bool meets_intent(struct cn_core *core, struct poll *poll)
+{
+    const struct wire_changes *request = &poll->message.u.changes;
+    for (uint32_t i = 0; poll->arrival_lsns != NULL && i < request->cursors_count; i++) {
+        if (cn_intents_hide_prefix(cn_chain_get(core, request->cursors[i].chain), request->bucket,
+                                   request->prefix, poll->arrival_lsns[i])) {
+            core->txns.is_poll_waiting = true;
+            look_again(core, poll->give_up_us);
+            return true;
+        }
+    }
+    mem_free(poll->arrival_lsns);
+    poll->arrival_lsns = NULL;
+    return false;
+}
+
+static void note_arrival(const struct cn_core *core, struct poll *poll)
+{
+    const struct wire_changes *request = &poll->message.u.changes;
+    poll->give_up_us = core->now_us + BOUND_INTENT_WAIT_MS * 1000;
+    poll->arrival_lsns = mem_calloc(request->cursors_count, sizeof *poll->arrival_lsns);
+    for (uint32_t i = 0; i < request->cursors_count; i++) {
+        const struct cn_chain *chain = cn_chain_get(core, request->cursors[i].chain);
+        poll->arrival_lsns[i] = chain == NULL ? 0 : cn_arrival_lsn(chain);
+    }
+}
+
 /* Answers and frees it, or notes when it needs the next look. Returns how many chains and changes
  * it has looked at. */
 static uint32_t try_poll(struct cn_core *core, struct poll *poll)
@@ -181,6 +213,10 @@ static uint32_t try_poll(struct cn_core *core, struct poll *poll)
     enum err err = check_bucket(core, request);
     if (err == ERR_OK)
         err = check_chains(core, request, &chain, &is_undecided);
+    if (err == ERR_OK && meets_intent(core, poll)) {
+        is_undecided = true;
+        err = core->now_us < poll->give_up_us ? ERR_OK : ERR_BUSY;
+    }
     if (err == ERR_OK && !is_undecided)
         err = read_chains(core, poll, &answer);
     uint32_t work = request->cursors_count + answer.read;
@@ -195,6 +231,8 @@ static uint32_t try_poll(struct cn_core *core, struct poll *poll)
     }
     if (err == ERR_OK)
         reply(core, poll, &answer);
+    else if (err == ERR_BUSY)
+        cn_refuse(core, poll->conn, request->request, err, NULL, CN_INTENT_TEXT);
     else
         cn_read_refuse(core, poll->conn, request->request, err, chain);
     poll_free(core, poll);
@@ -253,6 +291,8 @@ void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
             wait_ms = 0;
     }
     poll->until_us = core->now_us + wait_ms * 1000;
+    if (core->txns.is_active && !PLANTED(R81_WATCH_PASSES))
+        note_arrival(core, poll);
     list_append(&core->polls, &poll->node);
     core->polls_count++;
     (void)try_poll(core, poll);

@@ -310,14 +310,6 @@ static bool meets_intent(const struct cn_core *core, const struct cn_chain *chai
            cn_intents_hide_key(core, chain, row_bucket(get), get->key, limit);
 }
 
-/* A transaction with a later record commits after the read has arrived. */
-static uint64_t arrival_lsn(const struct cn_chain *chain)
-{
-    return chain->committed > chain->inherited || PLANTED(R81_INHERITED_INTENT_PASSED)
-               ? chain->committed
-               : chain->inherited;
-}
-
 /* R17: the tail may have shown an update that is not known to be committed here. */
 static bool is_dirty(const struct cn_core *core, const struct cn_chain *chain,
                      const struct wire_get *get)
@@ -363,7 +355,7 @@ static void park(struct cn_core *core, struct cn_chain *chain, const struct cn_e
     struct cn_read *read = mem_calloc(1, sizeof *read);
     read->conn = event->conn;
     read->since_us = core->now_us;
-    read->arrival_lsn = arrival_lsn(chain);
+    read->arrival_lsn = cn_arrival_lsn(chain);
     wire_message_copy(event->message, &read->message);
     list_append(&chain->parked, &read->node);
     core->parked_count++;
@@ -388,6 +380,8 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
         err = ERR_WRONG_EPOCH; /* the row says so (R50) */
     if (err == ERR_OK)
         err = cn_bucket_state(core, get->bucket, get->map_version);
+    if (get->want_absence && err == ERR_OK && core->features < FEATURES_TRANSACTIONS)
+        err = ERR_UNSUPPORTED;
     if (err == ERR_NOT_READY)
         core->is_beat_wanted = true;
     if (err != ERR_OK && err != ERR_BUCKET_DELETING)
@@ -399,7 +393,8 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
     else if (!cn_is_tail(chain))
         cn_refuse(core, event->conn, get->request, ERR_WRONG_ROLE, NULL,
                   "a write to the key is in flight: ask the tail");
-    else if (is_undecided(core, chain, get) || meets_intent(core, chain, get, arrival_lsn(chain)))
+    else if (is_undecided(core, chain, get) ||
+             meets_intent(core, chain, get, cn_arrival_lsn(chain)))
         park(core, chain, event);
     else
         answer(core, chain, event->conn, get);

@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/rescue/rescue_steps.h"
+#include "chainnode/core/rescue/set_aside_intents.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/record_facts.h"
@@ -50,11 +51,15 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
     if (!cn_object_key_decode(key, &name) || !cn_object_row_decode(value, &row) ||
         !cn_record_is_of(core, copy->chain, aside->splits, family, key, value, &is_of))
         return false;
-    if (!is_of || cn_space_of(name.bucket) != CN_SPACE_OBJECTS ||
+    bool is_txn = name.bucket == CN_TXN_BUCKET;
+    if (!is_of || (cn_space_of(name.bucket) != CN_SPACE_OBJECTS && !is_txn) ||
         origin_compare(row.version, copy->restart.position) <= 0)
         return true;
+    struct slice payload = slice_of(value.data + row.value_offset, value.length - row.value_offset);
+    if (is_txn && !cn_set_aside_intents(core, aside, name.name, row.version, payload, batch))
+        return false;
     kv_batch_delete(batch, family, key);
-    if ((row.kind & CN_VERSION_SHOWN) != 0)
+    if (is_txn || (row.kind & CN_VERSION_SHOWN) != 0)
         return true;
     struct origin made = row.kind != 0 ? row.made : row.version;
     struct cn_key moved =

@@ -139,6 +139,9 @@ void cn_intents_trimmed(struct cn_core *core, struct cn_chain *chain, const stru
     struct cn_txn *ended = find(core, chain, id128_get(update->key.data), update->origin.lsn);
     if (ended != NULL)
         txn_free(core, ended);
+    if (core->txns.is_poll_waiting)
+        core->polls_due_us = 0;
+    core->txns.is_poll_waiting = false;
 }
 
 void cn_intents_set_state(struct cn_core *core, struct cn_chain *chain, enum cn_txns_state state)

@@ -49,5 +49,13 @@ bool cn_intents_hide_key(const struct cn_core *core, const struct cn_chain *chai
 /* The same for the stored records of the keys with this prefix. */
 bool cn_intents_hide_prefix(const struct cn_chain *chain, uint64_t bucket, struct slice prefix,
                             uint64_t limit);
+/* The limit for a read that arrives now: a transaction with a later record has not committed yet.
+ */
+static inline uint64_t cn_arrival_lsn(const struct cn_chain *chain)
+{
+    return chain->committed > chain->inherited || PLANTED(R81_INHERITED_INTENT_PASSED)
+               ? chain->committed
+               : chain->inherited;
+}
 
 #endif

@@ -7,8 +7,8 @@
 #include "chainnode/core/state/state.h"
 
 enum {
-    QUEUE_MAX = 1024,
-    QUEUE_BYTES_MAX = 32 << 20,
+    KEY_QUEUE_MAX = 1024,
+    KEY_QUEUE_BYTES_MAX = 32 << 20,
     WAIT_US = BOUND_INTENT_WAIT_MS * 1000,
     RESERVATION_US = BOUND_RESERVATION_MS * 1000,
     READER_AGE_MS_MAX = 1000, /* so that a reader's claim to be old cannot starve a transaction */
@@ -249,8 +249,8 @@ bool cn_queue_takes(struct cn_core *core, const struct cn_event *event)
     bool must_wait = meets_intent(core, &needs) || is_reservation(message);
     if (!must_wait && !meets_older_request(core, &needs))
         return false;
-    if (core->txns.queue_count < QUEUE_MAX &&
-        core->txns.queue_bytes + needs.bytes <= QUEUE_BYTES_MAX) {
+    if (core->txns.queue_count < KEY_QUEUE_MAX &&
+        core->txns.queue_bytes + needs.bytes <= KEY_QUEUE_BYTES_MAX) {
         enqueue(core, event, &needs);
         return true;
     }

@@ -108,7 +108,7 @@ static bool complete(struct write *write)
         cn_proof_want(write->core, write->chain);
         return false;
     }
-    cn_alarm(write->core, write->chain, "LOST",
+    cn_alarm(write->core, write->chain, "TRANSACTION_LOST",
              "a committed transaction lacks one of its objects: the parts were among the records "
              "that chain-restart-from gave up");
     return true;

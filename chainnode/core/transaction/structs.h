@@ -107,6 +107,7 @@ struct cn_chain_txns {
 struct cn_txns {
     bool is_active;           /* one of the three lists may have items */
     bool has_news;            /* something has become possible that the running FLUSH has passed */
+    bool is_poll_waiting;     /* a request for changes waits for an intent to go */
     bool is_resuming;         /* the request being handled comes from the queue */
     struct list_node chains;  /* those with records in memory, or with records in doubt */
     struct list_node notices; /* messages that wait for an entry to commit (notice.h) */

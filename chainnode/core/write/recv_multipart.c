@@ -51,29 +51,6 @@ enum err cn_decide_part(struct cn_core *core, const struct cn_chain *chain,
     return err;
 }
 
-/* The chosen parts as the object will name them; NULL: one is not there, or not in that version. */
-static struct buf *build_manifest(const struct cn_parts *parts, struct slice choices,
-                                  uint32_t count, uint64_t *ret_size)
-{
-    struct buf *manifest = buf_new((size_t)count * WIRE_PART_BYTES_MAX);
-    size_t used = 0;
-    *ret_size = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        struct wire_choice choice = wire_choice_at(choices, i);
-        const struct cn_part *part = parts->items[choice.number];
-        bool is_any = origin_is_none(choice.version) || PLANTED(D18_OTHER_VERSION);
-        if (part == NULL || (!is_any && origin_compare(part->version, choice.version) != 0)) {
-            buf_unref(manifest);
-            return NULL;
-        }
-        used += wire_part_encode(&part->part, manifest->data + used);
-        *ret_size += part->part.size;
-    }
-    struct buf *exact = buf_copy(slice_of(manifest->data, used));
-    buf_unref(manifest);
-    return exact;
-}
-
 enum err cn_decide_complete(struct cn_core *core, const struct cn_chain *chain,
                             struct cn_admission *admission, const struct cn_object_state *newest,
                             struct buf **ret_manifest)
@@ -94,7 +71,7 @@ enum err cn_decide_complete(struct cn_core *core, const struct cn_chain *chain,
         return err;
     }
     *ret_manifest =
-        build_manifest(parts, buf_slice(admission->payload), value->part_count, &value->size);
+        cn_manifest_of_parts(parts, buf_slice(admission->payload), value->part_count, &value->size);
     if (*ret_manifest == NULL)
         return ERR_NO_PART;
     value->checksum = checksum_bytes(buf_slice(*ret_manifest));

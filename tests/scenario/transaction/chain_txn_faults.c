@@ -1,4 +1,6 @@
 /* Transactions through failovers, power loss, resyncs, splits and corruption (R78-R81, R83). */
+#include "base/hash.h"
+#include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/transaction/attempt.h"
 
 static void cut_link(uint32_t a, uint32_t b)
@@ -282,6 +284,50 @@ START_TEST(no_attempt_commits_across_a_restart_from_a_stale_replica)
 }
 END_TEST
 
+static const struct wire_message *ask_copy(struct wire_copy copy, enum wire_rescue_step step,
+                                           const char *key)
+{
+    struct wire_rescue request = aside_order(copy, step);
+    request.bucket = WORLD_BUCKET;
+    request.key = slice_of_text(key);
+    request.upload.low = ASIDE_UPLOAD;
+    return expect_reply(aside_ask(request), WIRE_RESCUED);
+}
+
+START_TEST(committed_puts_that_a_lost_replica_never_resolved_are_set_aside)
+{
+    uint8_t choice[WIRE_CHOICE_BYTES];
+    wire_choice_encode(&(struct wire_choice){.number = 1}, choice);
+    set_members(HOME, "1");
+    expect(world_open(world, HOME, home_key_2, 5), ERR_OK);
+    expect(world_part(world, HOME, home_key_2, 5, 1, ASIDE_UPLOAD, "part"), ERR_OK);
+    struct attempt *attempt = attempt_new();
+    add(attempt, WIRE_ACTION_DELETE, other_key, NULL);
+    add(attempt, WIRE_ACTION_PUT, home_key, "only copy");
+    struct wire_txn_part *part = add(attempt, WIRE_ACTION_COMPLETE, home_key_2, NULL);
+    attempt->payloads[2] = slice_of(choice, sizeof choice);
+    part->checksum = checksum_bytes(attempt->payloads[2]);
+    part->multi.low = 5;
+    part->part = 1;
+    expect(prepare(attempt), ERR_OK);
+    world_crash(world, 1, 0);
+    expect(commit(attempt), ERR_OK);
+    restart_from(HOME, "2", world_view(world, 2, HOME).applied);
+    assert_finished();
+    world_restart(world, 1);
+    world_advance(world, INTENT_US);
+
+    struct wire_copy copy = aside_listed();
+    ck_assert(copy.objects == 2 && copy.flags == 0);
+    const struct wire_message *reply = ask_copy(copy, WIRE_RESCUE_NEXT, home_key);
+    ck_assert(slice_equal(buf_slice(reply->payload), slice_of_text("only copy")));
+    reply = ask_copy(copy, WIRE_RESCUE_NEXT, home_key_2);
+    ck_assert_uint_eq(reply->u.rescued.object.checksum, checksum_bytes(buf_slice(reply->payload)));
+    reply = ask_copy(copy, WIRE_RESCUE_CHUNK, home_key_2);
+    ck_assert(slice_equal(buf_slice(reply->payload), slice_of_text("part")));
+}
+END_TEST
+
 /* The chain's head becomes its only replica, without the record of a committed transaction. */
 static void commit_and_lose_record(uint32_t chain, bool is_silent)
 {
@@ -361,6 +407,7 @@ int main(void)
         a_participant_with_an_old_map_gets_no_answer_from_the_wrong_half,
         a_commit_whose_keys_a_split_has_separated_is_aborted,
         no_attempt_commits_across_a_restart_from_a_stale_replica,
+        committed_puts_that_a_lost_replica_never_resolved_are_set_aside,
         a_lost_commit_record_is_no_abort,
         an_unreadable_commit_record_is_no_abort,
         a_lost_intent_uncovers_no_old_value,

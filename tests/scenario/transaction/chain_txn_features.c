@@ -264,17 +264,35 @@ START_TEST(earlier_parts_and_intents_count_towards_a_quota)
 }
 END_TEST
 
+static uint64_t ask_for_changes(void)
+{
+    const struct wire_cursor cursor = {
+        .chain = OTHER, .epoch = world->rows[OTHER].epoch, .next = 1};
+    struct wire_message message = {.type = WIRE_CHANGES};
+    message.u.changes = (struct wire_changes){.request = ++world->next_request,
+                                              .bucket = WORLD_BUCKET,
+                                              .history = world->history,
+                                              .cursors = &cursor,
+                                              .cursors_count = 1};
+    world_client(world, 4, 1, &message);
+    return world->next_request;
+}
+
 START_TEST(the_change_feed_has_committed_writes_and_nothing_else)
 {
     world->history = world->version + 1;
     push_map();
-    size_t before = world_rows(world, 4, CN_FAMILY_OBJECTS, OTHER);
     expect(prepare(put_both("aborted")), ERR_OK);
+    uint64_t request = ask_for_changes();
     assert_finished();
-    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, OTHER), before);
-    run_attempt(put_both("new"));
-    /* The feed's ledger, and one change. */
-    ck_assert_uint_eq(world_rows(world, 4, CN_FAMILY_OBJECTS, OTHER), before + 2);
+    assert_refused(world, request, ERR_BUSY);
+    struct attempt *attempt = put_both("new");
+    expect(prepare(attempt), ERR_OK);
+    request = ask_for_changes();
+    expect(commit(attempt), ERR_OK);
+    const struct wire_changed *changed = &expect_reply(request, WIRE_CHANGED)->u.changed;
+    ck_assert_uint_eq(changed->items_count, 1);
+    ck_assert(slice_equal(changed->items[0].key, slice_of_text(other_key)));
 }
 END_TEST
 

@@ -283,6 +283,7 @@ START_TEST(nothing_is_ordered_below_the_feature_level)
     world->features = FEATURES_TRANSACTIONS - 1;
     reconfigure("12");
     assert_refused(world, commit(put_both("new")), ERR_UNSUPPORTED);
+    assert_refused(world, get(home_key), ERR_UNSUPPORTED);
 }
 END_TEST
 

@@ -323,8 +323,8 @@ static void assert_only(uint64_t conn, const enum wire_type *types, size_t count
 START_TEST(a_client_may_send_requests_and_nothing_else)
 {
     static const enum wire_type types[] = {
-        WIRE_PUT,        WIRE_DELETE, WIRE_STAGE,   WIRE_ABORT,       WIRE_GET,   WIRE_LIST,
-        WIRE_PARTS_LIST, WIRE_LOCK,   WIRE_CHANGES, WIRE_DAMAGE_LIST, WIRE_RESCUE};
+        WIRE_PUT,        WIRE_DELETE, WIRE_STAGE,   WIRE_ABORT,       WIRE_GET,    WIRE_LIST,
+        WIRE_PARTS_LIST, WIRE_LOCK,   WIRE_CHANGES, WIRE_DAMAGE_LIST, WIRE_RESCUE, WIRE_TXN};
     assert_only(CONN_CLIENT, types, ARRAY_COUNT(types), CN_EVENT_RECEIVE_CLIENT);
 }
 END_TEST
@@ -363,6 +363,8 @@ static bool is_served(uint64_t conn, enum wire_type type, uint64_t bucket)
         event.message.u.lock.bucket = bucket;
     else if (type == WIRE_CHANGES)
         event.message.u.changes.bucket = bucket;
+    else if (type == WIRE_TXN)
+        event.message.u.txn.home.bucket = bucket;
     node_on_event(&node, &event);
     bool is_served = fake.steps + fake.chunks > before;
     return is_served;
@@ -400,6 +402,7 @@ static uint64_t owner_of(enum wire_type type, uint32_t certificate, uint64_t sec
     struct wire_message message = {.type = type};
     uint64_t *owner = type == WIRE_PUT      ? &message.u.put.session_owner
                       : type == WIRE_DELETE ? &message.u.delete.session_owner
+                      : type == WIRE_TXN    ? &message.u.txn.session_owner
                                             : &message.u.lock.session_owner;
     *owner = secret;
     rights_set_session_owner(&holder, &message);
@@ -408,7 +411,7 @@ static uint64_t owner_of(enum wire_type type, uint32_t certificate, uint64_t sec
 
 START_TEST(no_client_can_pose_as_the_owner_of_an_older_client_s_sessions)
 {
-    static const enum wire_type types[] = {WIRE_PUT, WIRE_DELETE, WIRE_LOCK};
+    static const enum wire_type types[] = {WIRE_PUT, WIRE_DELETE, WIRE_LOCK, WIRE_TXN};
     uint64_t older = owner_of(WIRE_PUT, 7, 0);
     for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
         ck_assert_uint_eq(owner_of(types[i], 7, 0), older);
@@ -432,6 +435,43 @@ START_TEST(only_an_owner_takes_the_locks_of_notifications)
     for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
         message.u.lock.key = slice_of_text(files[i]);
         ck_assert_int_eq(rights_needed(&message), GRANT_WRITE);
+    }
+}
+END_TEST
+
+START_TEST(each_part_of_a_transaction_needs_its_own_right)
+{
+    enum { PHOTOS = 1, LOGS = 2 };
+    static const struct {
+        uint64_t home;
+        uint64_t second;
+        uint8_t step;
+        bool bypass;
+        bool may;
+    } cases[] = {
+        {LOGS, LOGS, WIRE_TXN_COMMIT, false, true},
+        {LOGS, PHOTOS, WIRE_TXN_COMMIT, false, false},
+        {LOGS, LOGS, WIRE_TXN_COMMIT, true, false},
+        {PHOTOS, LOGS, WIRE_TXN_PREPARE, false, false},
+        {PHOTOS, LOGS, WIRE_TXN_ABORT, false, false},
+        {PHOTOS, PHOTOS, WIRE_TXN_RESERVE, false, true},
+    };
+    open_certified(20, CERTIFICATE_CLIENT, "photos:read,logs-*:write");
+    open_certified(21, CERTIFICATE_CLIENT, "other:owner");
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        const struct wire_txn_part parts[] = {
+            {.bucket = LOGS}, {.bucket = cases[i].second, .bypass = cases[i].bypass}};
+        for (uint64_t conn = 20; conn <= 21; conn++) {
+            struct transport_event event = {
+                .kind = TRANSPORT_MESSAGE, .conn = conn, .message.type = WIRE_TXN};
+            event.message.u.txn = (struct wire_txn){.step = cases[i].step,
+                                                    .home.bucket = cases[i].home,
+                                                    .parts = parts,
+                                                    .parts_count = 2};
+            uint32_t before = fake.steps;
+            node_on_event(&node, &event);
+            ck_assert_int_eq(fake.steps > before, conn == 20 && cases[i].may);
+        }
     }
 }
 END_TEST
@@ -478,7 +518,7 @@ START_TEST(a_node_may_send_chain_messages_and_nothing_else)
         WIRE_FORWARD,     WIRE_MARK,          WIRE_ACK,           WIRE_SYNC_BEGIN,
         WIRE_SYNC_ITEMS,  WIRE_SYNC_ACK,      WIRE_ROWS,          WIRE_ROW_ASK,
         WIRE_CHUNK_FETCH, WIRE_CHUNK_FETCHED, WIRE_RECORDS_FETCH, WIRE_RECORDS_FETCHED,
-    };
+        WIRE_RESOLVE};
     assert_only(CONN_NODE, types, ARRAY_COUNT(types), CN_EVENT_RECEIVE_NODE);
     receive(CONN_NODE, WIRE_MARK);
     ck_assert_uint_eq(fake.last.node, 4);
@@ -742,6 +782,7 @@ int main(void)
     tcase_add_test(tcase, only_an_owner_takes_the_locks_of_notifications);
     tcase_add_test(tcase, no_client_can_pose_as_the_owner_of_an_older_client_s_sessions);
     tcase_add_test(tcase, only_an_owner_lifts_a_protection);
+    tcase_add_test(tcase, each_part_of_a_transaction_needs_its_own_right);
     tcase_add_test(tcase, a_certificate_with_grants_opens_these_buckets_and_no_others);
     tcase_add_test(tcase, objects_are_not_for_the_certificates_of_servers);
     tcase_add_test(tcase, page_says_who_sends_what_to_a_node);
