@@ -81,6 +81,8 @@ struct bench_result {
     uint64_t not_begun;                  /* due, and not begun when the time was over */
     uint64_t samples;                    /* latencies of the curve */
     double curve_us[BENCH_CURVE_POINTS]; /* see above */
+    uint32_t writers;                    /* that contended for keys; 0 in other measurements */
+    uint64_t fewest_commits;             /* of any of these writers */
     char first_error[256];
 };
 
@@ -115,6 +117,14 @@ void bench_stream_put(const struct bench_settings *settings, struct catena_clien
                       struct bench_result *result);
 void bench_stream_get(const struct bench_settings *settings, struct catena_client *client,
                       struct bench_result *result);
+
+/* transaction_load.c, contention.c and snapshots.c. */
+void bench_transactions(const struct bench_settings *settings, struct catena_client *client,
+                        struct bench_result *result);
+void bench_contention(const struct bench_settings *settings, struct catena_client *client,
+                      struct bench_result *result);
+void bench_snapshots(const struct bench_settings *settings, struct catena_client *client,
+                     struct bench_result *result);
 
 /* The machine (baseline.c). */
 void bench_disk_sequential(const struct bench_settings *settings, struct bench_result *result);

@@ -25,12 +25,12 @@ class Cluster(Group):
         self.uuid, self.master_addresses, self.node_addresses = json.loads(layout.read_text())
         self.masters = ",".join(self.master_addresses)
 
-    def create(self, nodes: int, replicas: int) -> None:
+    def create(self, nodes: int, replicas: int, chains: int | None = None) -> None:
         for number in range(1, len(self.master_addresses) + 1):
             self.start_master(number)
         for number in range(1, nodes + 1):
             self.start_node(number)
-        self.catena("admin", "init", "--replicas", replicas)
+        self.catena("admin", "init", "--replicas", replicas, *(["--chains", chains] if chains else []))
         self.wait_replicated()
         self.catena("mb", BUCKET)
 

@@ -1,4 +1,4 @@
-"""What scale.py and aged.py share: option types, a working directory, and the table of results."""
+"""What the benchmarks share: option types, a working directory, and the table of results."""
 
 import argparse
 import contextlib
@@ -51,11 +51,12 @@ def programs(text: str) -> Path:
     return Path(text).resolve()
 
 
-def add_common_options(parser: argparse.ArgumentParser) -> None:
+def add_common_options(parser: argparse.ArgumentParser, seconds: int = 5, rounds: int = 1) -> None:
     parser.add_argument("--bin", type=programs, default=str(BUILD / "bin"), help="Catena's programs (build/bin)")
     parser.add_argument("--dir", type=Path, default=BUILD, help="a directory on the disk to measure (build)")
-    parser.add_argument("--seconds", type=between(1, 3600), default=5, help="duration of each timed load (5)")
-    parser.add_argument("--rounds", type=between(1, 100), default=1, help="repeat, and report medians (1)")
+    parser.add_argument("--seconds", type=between(1, 3600), default=seconds,
+                        help=f"duration of each timed load ({seconds})")
+    parser.add_argument("--rounds", type=between(1, 100), default=rounds, help=f"repeat, and report medians ({rounds})")
     parser.add_argument("--json", action="store_true", help="print each figure as a line of JSON, and no table")
 
 

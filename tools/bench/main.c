@@ -146,6 +146,20 @@ static void run_large(struct bench *bench)
         bench_stream_get(&bench->settings, bench->client, result);
 }
 
+/* These need feature level 9, so they run only if --only names them. */
+static void run_transactions(struct bench *bench)
+{
+    struct bench_result *result;
+    if (bench->settings.only[0] == '\0')
+        return;
+    if ((result = next_result(bench, "txn", "transactions of two puts in two chains")))
+        bench_transactions(&bench->settings, bench->client, result);
+    if ((result = next_result(bench, "txn-contended", "16 writers increment 2 of 10 counters")))
+        bench_contention(&bench->settings, bench->client, result);
+    if ((result = next_result(bench, "snapshot", "snapshots created, with pauses between them")))
+        bench_snapshots(&bench->settings, bench->client, result);
+}
+
 static void on_interrupt(int number)
 {
     (void)number;
@@ -245,7 +259,8 @@ static enum args_outcome parse(int argc, char *const *argv, struct bench_setting
                  "disk-write disk-sync tcp-echo put get put-single get-single\n"
                  "put-large get-large stream-put stream-get list;\n"
                  "with --s3 s3-put s3-get s3-put-large s3-get-large s3-list;\n"
-                 "with --mix mixed s3-mixed"},
+                 "with --mix mixed s3-mixed;\n"
+                 "only if named: txn txn-contended snapshot"},
         {.name = "s3",
          .kind = ARGS_STRING,
          .value = &s->s3,
@@ -475,6 +490,7 @@ static int run(struct bench *bench)
             return 1;
         run_small(bench);
         run_large(bench);
+        run_transactions(bench);
         run_mixed(bench, false);
         run_mixed(bench, true);
         s3_server_release(&bench->server);

@@ -25,6 +25,9 @@ void bench_report_text(const struct bench_result *results, uint32_t count, struc
         if (r->missing > 0)
             text_append(text, "  %llu operations found their key deleted\n",
                         (unsigned long long)r->missing);
+        if (r->writers > 0)
+            text_append(text, "  the slowest writer committed %llu times\n",
+                        (unsigned long long)r->fewest_commits);
         if (r->errors > 0)
             text_append(text, "  first error: %s\n", r->first_error);
     }
@@ -53,7 +56,10 @@ void bench_report_json(const struct bench_settings *settings, const struct bench
                     r->maximum_us, r->p999_us, r->rate, (unsigned long long)r->not_begun,
                     (unsigned long long)r->missing);
         text_append_json(text, slice_of_text(r->first_error));
-        text_append(text, "\"}");
+        text_append(text, "\"");
+        if (r->writers > 0)
+            text_append(text, ",\"fewest_commits\":%llu", (unsigned long long)r->fewest_commits);
+        text_append(text, "}");
     }
     text_append(text, "]}\n");
 }

@@ -24,6 +24,9 @@ static const struct {
     {.name = "stream-put", .is_of_cluster = true},
     {.name = "stream-get", .is_of_cluster = true, .needs = "stream-put"},
     {.name = "list", .is_of_cluster = true},
+    {.name = "txn", .is_of_cluster = true},
+    {.name = "txn-contended", .is_of_cluster = true},
+    {.name = "snapshot", .is_of_cluster = true},
     {.name = "s3-put", .is_of_cluster = true, .is_of_gateway = true},
     {.name = "s3-get", .is_of_cluster = true, .is_of_gateway = true, .needs = "s3-put"},
     {.name = "s3-put-large", .is_of_cluster = true, .is_of_gateway = true},
@@ -33,6 +36,8 @@ static const struct {
     {.name = "s3-mixed", .is_of_cluster = true, .is_of_gateway = true, .is_mixed = true},
 };
 
+/* Adding a larger value to a transaction blocks, which a callback must not. */
+enum { TRANSACTION_VALUE_MAX = 64 << 10 };
 enum { MEASUREMENTS = sizeof measurements / sizeof measurements[0] };
 
 /* Is the name in the list, between commas? */
@@ -90,6 +95,10 @@ static bool has_what_it_needs(const struct bench_settings *settings, size_t i)
 bool bench_only_is_good(const struct bench_settings *settings, char *ret_text, size_t size)
 {
     const char *only = settings->only;
+    if (is_listed(only, "txn") && settings->size_bytes > TRANSACTION_VALUE_MAX) {
+        (void)snprintf(ret_text, size, "--only txn needs a --size of at most 64KiB");
+        return false;
+    }
     while (*only != '\0') {
         size_t length = strcspn(only, ",");
         size_t i = find(only, length);

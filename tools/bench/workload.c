@@ -212,3 +212,10 @@ void bench_note_error(struct bench_result *result, const char *what, const char 
         text_format(result->first_error, sizeof result->first_error, "%s: %s", what,
                     detail == NULL ? "" : detail);
 }
+
+bool bench_succeeded(struct bench_result *result, enum catena_status status)
+{
+    if (status != CATENA_OK)
+        bench_note_error(result, catena_status_name(status), catena_error_text());
+    return status == CATENA_OK;
+}

@@ -55,5 +55,7 @@ void workload_count_waiting(struct workload *workload, struct pace *pace, uint64
                             uint64_t now_ns);
 /* Counts an error, and keeps the text of the first. `detail` may be NULL. */
 void bench_note_error(struct bench_result *result, const char *what, const char *detail);
+/* Whether a blocking call returned CATENA_OK. If not, counts its error. */
+bool bench_succeeded(struct bench_result *result, enum catena_status status);
 
 #endif
