@@ -2,6 +2,7 @@
 integration_script(install install_test.sh 120 ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 integration_script(measured measured.sh 300 long ${bin})
 integration_script(bench_mixed bench_mixed.sh 300 long ${bin})
+integration_script(bench_transactions bench_transactions.sh 600 long ${bin})
 # bulk_load is named so that tests/run builds it.
 integration_script(bench_scale bench_scale.sh 900 long ${bin} ${helpers}/bulk_load)
 if(NOT CATENA_SANITIZE)
@@ -31,3 +32,9 @@ set_tests_properties(released_build_${last} PROPERTIES COST 800)
 
 integration_script(quotas_upgrade quotas_upgrade.sh 300 long ${bin} ${first})
 set_tests_properties(quotas_upgrade PROPERTIES FIXTURES_REQUIRED released_${first})
+
+# Transactions and snapshots, with clients of feature level 5 and with servers of level 8.
+integration_script(transactions_old_clients transactions_old_clients.sh 300 long ${bin} bf6944b)
+set_tests_properties(transactions_old_clients PROPERTIES FIXTURES_REQUIRED released_bf6944b)
+integration_script(transactions_upgrade transactions_upgrade.sh 300 long ${bin} 0c545c7)
+set_tests_properties(transactions_upgrade PROPERTIES FIXTURES_REQUIRED released_0c545c7)
