@@ -72,7 +72,7 @@ DEFAULT = [
     Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]
 
-SOAKS = "^(chaos_(long|pairs|campaign)|mount_model_long)_"
+SOAKS = "^(chaos_(long|pairs|campaign|bank)|mount_model_long)_"
 
 
 def integration(minutes, summary, folders, parallel, packages="test"):
@@ -131,6 +131,9 @@ PARTS = {
     "planted-3": planted(3),
     "planted-chaos": Part(45, "catena-chaos has to notice bugs that are planted in real processes", [
         Step("planted bugs in real processes", "planted", "-R ^planted_chaos_", all_three),
+    ]),
+    "bank": Part(48, "transactions and snapshots under pairs of faults, and during splits", [
+        Step("the bank under faults", "release", "-R ^chaos_bank_", few_wait),
     ]),
     "soak-1": soak(1),
     "soak-2": soak(2),

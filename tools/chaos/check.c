@@ -54,7 +54,8 @@ static int check(const char *path, const char *html, const char *json)
     book_init(&book);
     if (!history_read(path, &book, &faults, &text)) {
         (void)fprintf(stderr, "catena-chaos: %s\n", text_cstr(&text));
-    } else if (book.count == 0) { /* a good verdict would be about nothing */
+    } else if (book.count == 0 &&
+               book.logs_count == 0) { /* a good verdict would be about nothing */
         (void)fprintf(stderr, "catena-chaos: %s has no operation\n", path);
     } else {
         struct verdict verdict;

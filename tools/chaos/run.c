@@ -268,10 +268,8 @@ static uint64_t inspect(struct run *run, const struct book *book, const struct f
     history_write_judged(&rig->history, PROMISE_ALIVE);
     bool is_read = load_read_again(rig->client, book, run->history, &why);
     judge_logs(rig, faults);
-    if (rig_expect(rig, PROMISE_READABLE, is_read, "%s", text_cstr(&why))) {
-        bool are_equal = rig_replicas_are_equal(rig, &rows, &why);
-        (void)rig_expect(rig, PROMISE_REPLICAS, are_equal, "%s", text_cstr(&why));
-    }
+    if (rig_expect(rig, PROMISE_READABLE, is_read, "%s", text_cstr(&why)))
+        rows = rig_inspect_stores(rig);
     text_release(&why);
     return rows;
 }

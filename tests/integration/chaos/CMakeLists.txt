@@ -30,6 +30,9 @@ if(NOT CATENA_PLANTED)
     integration_script(chaos_campaign_${part} chaos_campaign.sh 2400 long ${bin} --seconds 1320 --pace 10 --events ${events})
     set_tests_properties(chaos_pairs_${part} PROPERTIES COST 3000)
   endforeach()
+  # The part bank. A cluster is split only twice, so a campaign adds splits during every other event on new clusters.
+  integration_script(chaos_bank_pairs chaos_bank.sh 3300 long ${bin} 2400)
+  integration_script(chaos_bank_splits chaos_campaign.sh 3300 long ${bin} --seconds 2100 --events split --workloads txn,snapshot --pace 20)
   integration_script(chaos_skipped chaos_skipped.sh 200 long ${bin})
   return()
 endif()
@@ -49,7 +52,7 @@ target_compile_definitions(catena-node PRIVATE IN_NODE)
 target_link_options(catena-node PRIVATE LINKER:--wrap=cn_halt,--wrap=pread)
 target_compile_definitions(catena-chaos PRIVATE IN_CLIENT)
 foreach(call put list append lock_fence cluster_get access_key_revoke admin_node_drain lock_acquire watch_next
-             get admin_scrub_start bucket_delete quota_set)
+             get admin_scrub_start bucket_delete quota_set multi_get transaction_check snapshot_delete)
   target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
 endforeach()
 

@@ -312,6 +312,37 @@ WRAP(enum catena_status, catena_admin_node_drain, (struct catena_client * client
     return is_made("lost-orders") ? CATENA_OK : __real_catena_admin_node_drain(client, id);
 }
 
+/* torn-reads: a multi-get reads each key at another instant. */
+WRAP(enum catena_status, catena_multi_get,
+     (struct catena_client * client, const struct catena_key *keys, size_t count,
+      enum catena_read_mode mode, const struct catena_transaction_options *options,
+      struct catena_read *ret_reads))
+{
+    size_t step = is_made("torn-reads") ? 1 : count;
+    enum catena_status status = CATENA_OK;
+    for (size_t i = 0; status == CATENA_OK && i < count; i += step)
+        status = __real_catena_multi_get(client, &keys[i], step, mode, options, &ret_reads[i]);
+    return status;
+}
+
+/* no-checks: a transaction ignores the keys that it only reads, as under snapshot isolation. */
+WRAP(enum catena_status, catena_transaction_check,
+     (struct catena_transaction * transaction, const char *bucket, const void *key,
+      size_t key_length, const struct catena_op_options *options))
+{
+    return is_made("no-checks")
+               ? CATENA_OK
+               : __real_catena_transaction_check(transaction, bucket, key, key_length, options);
+}
+
+/* snapshots-kept: deleting a snapshot does nothing. */
+WRAP(enum catena_status, catena_snapshot_delete,
+     (struct catena_client * client, const char *bucket, const char *name))
+{
+    return is_made("snapshots-kept") ? CATENA_OK
+                                     : __real_catena_snapshot_delete(client, bucket, name);
+}
+
 /* endless-locks: the lease of a holder that died does not end. */
 WRAP(enum catena_status, catena_lock_acquire,
      (struct catena_client * client, const char *bucket, const void *key, size_t key_length,

@@ -1,5 +1,6 @@
 catena_unit_test(chaos_coverage LIBS catena_history)
-foreach(name chaos_book chaos_outage chaos_claims chaos_history_file chaos_parts chaos_models chaos_verdict chaos_events chaos_corruption)
+foreach(name chaos_book chaos_outage chaos_claims chaos_history_file chaos_parts chaos_models chaos_verdict chaos_events chaos_corruption
+             chaos_transactions)
   catena_unit_test(${name} LIBS catena_chaos)
 endforeach()
 if(NOT CATENA_SANITIZE)

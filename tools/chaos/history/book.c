@@ -24,9 +24,24 @@ void book_release(struct book *book)
         mem_free(book->lists[i].prefix);
         map_release(&book->lists[i].names);
     }
+    for (uint32_t i = 0; i < book->logs_count; i++)
+        transaction_log_release(&book->logs[i]);
+    mem_free(book->logs);
     mem_free(book->lists);
     mem_free(book->pages);
     map_release(&book->by_name);
+}
+
+struct transaction_log *book_transaction_log(struct book *book, const char *group,
+                                             uint32_t accounts)
+{
+    for (uint32_t i = 0; i < book->logs_count; i++) {
+        if (strcmp(book->logs[i].group, group) == 0)
+            return &book->logs[i];
+    }
+    book->logs = mem_realloc(book->logs, (book->logs_count + 1) * sizeof *book->logs);
+    transaction_log_init(&book->logs[book->logs_count], group, accounts);
+    return &book->logs[book->logs_count++];
 }
 
 static char *copy_of(struct slice text)

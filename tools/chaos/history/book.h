@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "tools/chaos/history/check_linear.h"
 #include "tools/chaos/history/check_listing.h"
+#include "tools/chaos/history/transaction_log.h"
 
 enum record_outcome {
     RECORD_DONE,    /* READ: `value` was there, 0 = nothing; PUT, DELETE: took effect */
@@ -61,6 +62,8 @@ struct book {
     struct book_list *lists;
     uint32_t lists_count;
     uint32_t lists_capacity;
+    struct transaction_log *logs; /* one for each group of keys that transactions use */
+    uint32_t logs_count;
 };
 
 void book_init(struct book *book);
@@ -69,6 +72,9 @@ void book_add(struct book *book, struct slice key, const struct record *record);
 /* A list that was answered to its end. Its names are added with book_list_name() at once. */
 void book_add_list(struct book *book, const char *prefix, uint64_t call_us, uint64_t return_us);
 void book_list_name(struct book *book, const char *name);
+/* The log of that group, created if it is new. Valid until the next call. */
+struct transaction_log *book_transaction_log(struct book *book, const char *group,
+                                             uint32_t accounts);
 /* After the last record and list: tells each page which lists covered it. Once. */
 void book_spread_lists(struct book *book);
 

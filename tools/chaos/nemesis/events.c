@@ -35,12 +35,22 @@ static const struct {
     const char *workload;
     enum coverage_feature feature;
 } features[] = {
-    {"register", COVERAGE_OBJECTS},      {"s3.upload", COVERAGE_MULTIPART},
-    {"version", COVERAGE_VERSIONS},      {"s3.version", COVERAGE_VERSIONS},
-    {"retain", COVERAGE_OBJECT_LOCK},    {"lock", COVERAGE_LOCKS},
-    {"append", COVERAGE_APPENDS},        {"watch", COVERAGE_WATCHES},
-    {"quota", COVERAGE_QUOTAS},          {"s3.lifecycle", COVERAGE_LIFECYCLE},
+    {"register", COVERAGE_OBJECTS},
+    {"s3.upload", COVERAGE_MULTIPART},
+    {"version", COVERAGE_VERSIONS},
+    {"s3.version", COVERAGE_VERSIONS},
+    {"retain", COVERAGE_OBJECT_LOCK},
+    {"lock", COVERAGE_LOCKS},
+    {"append", COVERAGE_APPENDS},
+    {"watch", COVERAGE_WATCHES},
+    {"quota", COVERAGE_QUOTAS},
+    {"s3.lifecycle", COVERAGE_LIFECYCLE},
     {"s3.encrypt", COVERAGE_ENCRYPTION},
+    {"txn.bank", COVERAGE_TRANSACTIONS},
+    {"txn.skew", COVERAGE_TRANSACTIONS},
+    {"txn.append", COVERAGE_TRANSACTIONS},
+    {"txn.rename", COVERAGE_TRANSACTIONS},
+    {"snapshot", COVERAGE_SNAPSHOTS},
 };
 
 /* Only the simulator has a workload of imports. */

@@ -4,9 +4,11 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/types/spaces.h"
 #include "chainnode/io/families.h"
 
 enum { CACHE_BYTES = 8 << 20, UPLOAD_KEY_BYTES = 20 /* chain, upload */ };
+enum { BUCKET_OFFSET = 4, NAME_OFFSET = 12 }; /* in the key of an object record */
 
 struct replicas {
     struct kv_store **stores;
@@ -141,4 +143,23 @@ bool replicas_compare(const struct replicas *replicas, uint32_t chain, size_t on
                     replicas->directories[one], replicas->directories[other], text_cstr(&where));
     text_release(&where);
     return is_equal;
+}
+
+bool replicas_have_none(const struct replicas *replicas, uint32_t chain, size_t node,
+                        enum replicas_records kind, struct text *why)
+{
+    unsigned space = kind == REPLICAS_OF_SNAPSHOTS ? CN_SPACE_CUTS : CN_SPACE_TRANSACTIONS;
+    struct walk walk;
+    begin(&walk, replicas->stores[node], chain, CN_FAMILY_OBJECTS);
+    while (walk.is_at_row && (walk.key.length < NAME_OFFSET ||
+                              cn_space_of(bytes_get_u64(walk.key.data + BUCKET_OFFSET)) != space))
+        advance(&walk);
+    if (walk.is_at_row) {
+        text_append(why, "chain %u in %s still has a record of a %s: ", chain,
+                    replicas->directories[node],
+                    kind == REPLICAS_OF_SNAPSHOTS ? "snapshot" : "transaction");
+        text_append_escaped(why, walk.key);
+    }
+    (void)end(&walk); /* replicas_compare() reports what cannot be read */
+    return !walk.is_at_row;
 }

@@ -165,6 +165,13 @@ void report_text(const struct verdict *verdict, const struct faults *faults, str
                     (unsigned long long)group->operations, (unsigned long long)group->unknown,
                     (unsigned long long)group->failed, group->bad);
     }
+    for (uint32_t i = 0; i < verdict->book->logs_count; i++) {
+        const struct transaction_log *log = &verdict->book->logs[i];
+        text_append(out, "%s: %u commits, %u reads and %u snapshots checked\n", log->group,
+                    transaction_log_committed(log, TRANSACTION_WRITE),
+                    transaction_log_committed(log, TRANSACTION_READ),
+                    transaction_log_committed(log, TRANSACTION_SNAPSHOT));
+    }
     if (verdict->rows > 0)
         text_append(out, "replicas: %llu rows compared\n", (unsigned long long)verdict->rows);
     append_promises(verdict, out);

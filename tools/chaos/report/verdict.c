@@ -131,6 +131,25 @@ static void judge_pages(struct verdict *verdict, struct book *book, const struct
     text_release(&why);
 }
 
+static void judge_transactions(struct verdict *verdict, const struct transaction_log *log,
+                               const struct faults *faults)
+{
+    struct verdict_group *group = group_of(verdict, log->group);
+    struct text why;
+    uint64_t at_us = 0;
+    text_init(&why);
+    if (group->operations == 0) /* our own workloads also record each call as an operation */
+        group->operations = log->calls.count;
+    verdict->is_judged[PROMISE_SERIALIZABLE] = true;
+    if (!transaction_log_judge(log, &why, &at_us)) {
+        group->bad++;
+        verdict->broken[PROMISE_SERIALIZABLE]++;
+        date(verdict, faults, group, at_us, &why);
+        verdict_blame(verdict, "%s: %s", log->group, text_cstr(&why));
+    }
+    text_release(&why);
+}
+
 /* A fault from which the cluster did not recover counts until the next begins, or to the end. */
 static uint64_t end_of(const struct book *book, const struct faults *faults, uint32_t at)
 {
@@ -222,6 +241,8 @@ void verdict_make(struct verdict *verdict, struct book *book, const struct fault
     verdict->outages = mem_calloc(faults->count + 1u, sizeof *verdict->outages);
     judge_pages(verdict, book, faults);
     take_findings(verdict, faults);
+    for (uint32_t i = 0; i < book->logs_count; i++)
+        judge_transactions(verdict, &book->logs[i], faults);
     for (uint32_t g = 0; g < verdict->groups_count; g++)
         measure_group(verdict, faults, g);
     for (uint32_t i = 0; i < faults->count; i++)

@@ -78,9 +78,13 @@ bool rig_stop_clients(struct rig *rig);
 bool rig_hold_clients(struct rig *rig);
 void rig_release_clients(struct rig *rig);
 void rig_stop_servers(struct rig *rig);
-/* Stops the servers and compares the disks of each chain's members. False: *why says where they
- * differ. *rows: how many rows were compared. */
-bool rig_replicas_are_equal(struct rig *rig, uint64_t *rows, struct text *why);
+/* After the clients have ended: stops the servers, compares the disks of each chain's replicas, and
+ * searches them for leftovers. If there are snapshots, deletes them and does all that again.
+ * Findings go into the history. Returns how many records were compared. */
+uint64_t rig_inspect_stores(struct rig *rig);
+/* Whether all chains are fully replicated, all servers answer, and there is no alarm. Otherwise
+ * appends what is wrong to *why. */
+bool rig_is_whole(struct rig *rig, struct text *why);
 void rig_close(struct rig *rig);
 
 /* Until it is whole and every client was answered after `since_us`. Time of that moment; 0: not

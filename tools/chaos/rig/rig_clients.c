@@ -132,7 +132,14 @@ void rig_pause_client(struct rig *rig, struct host *client)
     siginfo_t info;
     struct timespec tick = {.tv_nsec = 200000};
     uint64_t until_us = clock_monotonic_us() + CATCH_LIMIT_US;
-    while (!progress_is_updating(rig->progress[client->id - 1]) && clock_monotonic_us() < until_us)
+    const struct progress *progress = rig->progress[client->id - 1];
+    unsigned begun = atomic_load(&progress->transactions);
+    bool wants_transaction = begun > 0 && prng_once_in(&rig->prng, 2);
+    while ((wants_transaction ? atomic_load(&progress->transactions) == begun
+                              : !progress_is_updating(progress)) &&
+           clock_monotonic_us() < until_us)
+        (void)nanosleep(&tick, NULL);
+    if (wants_transaction) /* lets its first requests leave */
         (void)nanosleep(&tick, NULL);
     host_signal(client, SIGSTOP);
     if (client->pid > 0)
@@ -179,5 +186,7 @@ bool rig_stop_clients(struct rig *rig)
     /* What one of them still tried would change replicas while they are compared. */
     for (uint32_t id = 1; id <= RIG_GATEWAYS; id++)
         rig_kill(rig, rig_gateway(rig, id));
+    for (uint32_t i = RIG_SERVERS; i < RIG_HOSTS; i++)
+        rig->hosts[i].is_taken_away = true;
     return is_good;
 }

@@ -1,21 +1,59 @@
+/* The last checks of a run, on the stores of the stopped nodes. */
+#include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
+#include "base/features.h"
 #include "base/text.h"
 #include "tools/chaos/replicas/replicas.h"
 #include "tools/chaos/rig/rig.h"
 
-enum { QUIET_US = 1000000 }; /* what was committed last is applied everywhere long before */
+enum {
+    QUIET_US = 1000000, /* what was committed last is applied everywhere long before */
+    COLLECTION_LIMIT_US = 60000000,
+};
 
-/* Who joins has half a copy. */
-static bool is_whole(const struct catena_member *member)
+struct inspection {
+    struct rig *rig;
+    struct replicas *replicas;
+    bool has_snapshots;
+    uint64_t rows;
+    struct text why;
+};
+
+/* ---- the stores ---- */
+
+static size_t store_of(struct rig *rig, const struct catena_member *member)
 {
-    return strcmp(member->role, "joiner") != 0;
+    return rig_host_of_node(rig, member->node)->index - (RIG_SERVERS - rig_node_count(rig));
 }
 
-static bool compare(struct rig *rig, const struct catena_cluster *cluster, uint64_t *rows,
-                    struct text *why)
+static bool are_equal(struct inspection *inspection, const struct catena_chain *chain)
 {
+    struct rig *rig = inspection->rig;
+    bool is_equal = true;
+    for (size_t m = 1; is_equal && m < chain->member_count; m++)
+        is_equal = strcmp(chain->members[m].role, "joiner") == 0 || /* its copy is incomplete */
+                   replicas_compare(
+                       inspection->replicas, chain->chain, store_of(rig, &chain->members[0]),
+                       store_of(rig, &chain->members[m]), &inspection->rows, &inspection->why);
+    return rig_expect(rig, PROMISE_REPLICAS, is_equal, "%s", text_cstr(&inspection->why));
+}
+
+/* The replicas are equal, so the head stands for all. */
+static bool has_none(struct inspection *inspection, const struct catena_chain *chain,
+                     enum replicas_records kind)
+{
+    struct rig *rig = inspection->rig;
+    if (rig->level < FEATURES_TRANSACTIONS || chain->member_count == 0)
+        return true;
+    bool is_clean = replicas_have_none(inspection->replicas, chain->chain,
+                                       store_of(rig, &chain->members[0]), kind, &inspection->why);
+    return rig_expect(rig, PROMISE_LEFTOVERS, is_clean, "%s", text_cstr(&inspection->why));
+}
+
+static bool read_stores(struct inspection *inspection, const struct catena_cluster *cluster)
+{
+    struct rig *rig = inspection->rig;
     char paths[RIG_SERVERS][HOST_PATH_BYTES + 8];
     const char *directories[RIG_SERVERS];
     uint32_t count = rig_node_count(rig);
@@ -23,31 +61,82 @@ static bool compare(struct rig *rig, const struct catena_cluster *cluster, uint6
     for (uint32_t i = 0; i < count; i++)
         directories[i] = text_format(paths[i], sizeof paths[i], "%s%s", rig->hosts[first + i].dir,
                                      rig->with_server ? "/node" : "");
-    struct replicas *replicas = replicas_open(directories, count, why);
-    bool is_equal = replicas != NULL;
-    for (size_t i = 0; is_equal && i < cluster->chain_count; i++) {
+    inspection->replicas = replicas_open(directories, count, &inspection->why);
+    bool is_good = rig_expect(rig, PROMISE_REPLICAS, inspection->replicas != NULL, "%s",
+                              text_cstr(&inspection->why));
+    for (size_t i = 0; is_good && i < cluster->chain_count; i++) {
         const struct catena_chain *chain = &cluster->chains[i];
-        for (size_t m = 1; is_equal && m < chain->member_count; m++)
-            is_equal = !is_whole(&chain->members[m]) ||
-                       replicas_compare(
-                           replicas, chain->chain,
-                           rig_host_of_node(rig, chain->members[0].node)->index - first,
-                           rig_host_of_node(rig, chain->members[m].node)->index - first, rows, why);
+        is_good = are_equal(inspection, chain) &&
+                  has_none(inspection, chain, REPLICAS_OF_TRANSACTIONS) &&
+                  (inspection->has_snapshots || has_none(inspection, chain, REPLICAS_OF_SNAPSHOTS));
     }
-    replicas_close(replicas);
-    return is_equal;
+    replicas_close(inspection->replicas);
+    return is_good;
 }
 
-bool rig_replicas_are_equal(struct rig *rig, uint64_t *rows, struct text *why)
+static bool stop_and_read_stores(struct inspection *inspection)
 {
+    struct rig *rig = inspection->rig;
     struct catena_cluster *cluster = NULL;
-    *rows = 0;
-    if (!rig_wait(rig, QUIET_US) || catena_cluster_get(rig->client, &cluster) != CATENA_OK) {
-        text_append(why, "who has replicas cannot be asked: %s", catena_error_text());
-        return false;
-    }
+    if (!rig_wait(rig, QUIET_US) || catena_cluster_get(rig->client, &cluster) != CATENA_OK)
+        return rig_expect(rig, PROMISE_REPLICAS, false,
+                          "the masters do not say where the replicas are: %s", catena_error_text());
     rig_stop_servers(rig);
-    bool is_equal = compare(rig, cluster, rows, why);
+    bool is_good = read_stores(inspection, cluster);
     catena_cluster_free(cluster);
-    return is_equal;
+    return is_good;
+}
+
+/* ---- snapshots ---- */
+
+/* Whether the bucket is known to have no snapshot and to keep nothing for one. */
+static bool is_bucket_clear(struct catena_client *client, const char *bucket, bool deletes)
+{
+    struct catena_snapshot *snapshots = NULL;
+    size_t count = 0;
+    uint64_t objects = 0;
+    uint64_t bytes = 0;
+    if (catena_snapshot_list(client, bucket, &snapshots, &count) != CATENA_OK)
+        return false;
+    for (size_t i = 0; deletes && i < count; i++)
+        (void)catena_snapshot_delete(client, bucket, snapshots[i].name);
+    free(snapshots);
+    return count == 0 && catena_snapshot_usage(client, bucket, &objects, &bytes) == CATENA_OK &&
+           objects == 0 && bytes == 0;
+}
+
+static bool are_buckets_clear(struct catena_client *client, bool deletes)
+{
+    struct catena_bucket *buckets = NULL;
+    size_t count = 0;
+    bool are_clear = catena_bucket_list(client, &buckets, &count) == CATENA_OK;
+    for (size_t i = 0; are_clear && i < count; i++)
+        are_clear = is_bucket_clear(client, buckets[i].name, deletes);
+    free(buckets);
+    return are_clear;
+}
+
+static bool delete_snapshots(struct rig *rig, void *why)
+{
+    text_clear(why);
+    return rig_is_whole(rig, why) && are_buckets_clear(rig->client, true);
+}
+
+uint64_t rig_inspect_stores(struct rig *rig)
+{
+    struct inspection inspection = {.rig = rig};
+    struct text *why = &inspection.why;
+    text_init(why);
+    inspection.has_snapshots =
+        rig->level >= FEATURES_SNAPSHOTS && !are_buckets_clear(rig->client, false);
+    if (stop_and_read_stores(&inspection) && inspection.has_snapshots) {
+        rig_start_missing(rig);
+        inspection.has_snapshots = !rig_until(rig, COLLECTION_LIMIT_US, delete_snapshots, why);
+        if (rig_expect(rig, PROMISE_LEFTOVERS, !inspection.has_snapshots,
+                       "deleting all snapshots did not free their space within a minute%s%s",
+                       why->length > 0 ? ": " : "", text_cstr(why)))
+            (void)stop_and_read_stores(&inspection);
+    }
+    text_release(why);
+    return inspection.rows;
 }

@@ -68,9 +68,7 @@ static bool cluster_is_whole(const struct catena_cluster *cluster, uint32_t node
     return cluster->chain_count > 0;
 }
 
-/* Every chain has all its replicas and nothing is being copied, all nodes are alive, all masters
- * answer, there is no alarm. Otherwise *why is appended what is missing. */
-static bool rig_is_whole(struct rig *rig, struct text *why)
+bool rig_is_whole(struct rig *rig, struct text *why)
 {
     struct catena_cluster *cluster = rig_ask(rig);
     if (cluster == NULL) {

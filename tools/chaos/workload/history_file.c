@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/text.h"
+#include "tools/chaos/workload/transaction_line.h"
 
 static const char *const kinds[] = {"get", "put", "delete"};
 static const char *const outcomes[] = {"done",   "refused", "missing", "unknown",
@@ -82,6 +83,15 @@ void history_write_list(struct history_writer *writer, const struct history_list
         text_append(text, "\"");
     }
     text_append(text, "]}\n");
+    flush(writer);
+    (void)pthread_mutex_unlock(&writer->lock);
+}
+
+void history_write_transaction(struct history_writer *writer, const char *group, uint32_t accounts,
+                               const struct transaction_entry *entry)
+{
+    (void)pthread_mutex_lock(&writer->lock);
+    transaction_line_format(group, accounts, entry, &writer->lines);
     flush(writer);
     (void)pthread_mutex_unlock(&writer->lock);
 }
@@ -374,6 +384,8 @@ static bool read_line(const char *text, struct book *book, struct faults *faults
         is_good = read_fault(line, fault, faults);
     else if (list != NULL)
         is_good = read_list(line, list, book);
+    else if (cJSON_GetObjectItemCaseSensitive(line, "transaction") != NULL)
+        is_good = transaction_line_read(line, book);
     else if (promise != NULL)
         is_good = read_promise(line, promise, faults);
     else if (skipped != NULL || untried != NULL)

@@ -42,6 +42,8 @@ struct history_list {
     uint64_t return_us;
 };
 void history_write_list(struct history_writer *writer, const struct history_list *list);
+void history_write_transaction(struct history_writer *writer, const char *group, uint32_t accounts,
+                               const struct transaction_entry *entry);
 /* How to make such a history again: for the report. */
 void history_write_repeat(struct history_writer *writer, const char *command);
 /* What else a reader of the report has to know; sentences, one a line. */

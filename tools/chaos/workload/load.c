@@ -22,7 +22,8 @@ const struct workload *const workloads[] = {
     &work_registers,  &work_swaps,       &work_races,   &work_large,     &work_lists,
     &work_versions,   &work_locks,       &work_appends, &work_retention, &work_watches,
     &work_commands,   &work_versions_s3, &work_keys,    &work_quotas,    &work_lifecycle,
-    &work_encryption, &work_mount,
+    &work_encryption, &work_mount,       &work_bank,    &work_skew,      &work_list_append,
+    &work_renames,    &work_snapshots,
 };
 const size_t workloads_count = ARRAY_COUNT(workloads);
 

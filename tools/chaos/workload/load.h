@@ -83,6 +83,11 @@ extern const struct workload work_quotas;
 extern const struct workload work_lifecycle;
 extern const struct workload work_encryption;
 extern const struct workload work_mount;
+extern const struct workload work_bank;
+extern const struct workload work_skew;
+extern const struct workload work_list_append;
+extern const struct workload work_renames;
+extern const struct workload work_snapshots;
 extern const struct workload *const workloads[];
 extern const size_t workloads_count;
 
@@ -98,6 +103,9 @@ void worker_return(struct worker *worker, const char *key, struct record *record
  * answered, as a read of `key`, which nobody writes in load_bucket. */
 void worker_note(struct worker *worker, const char *key, uint64_t call_us,
                  enum catena_status status);
+/* The same under the workload's name, for calls on several keys. A failed condition is an answer.
+ */
+void worker_note_call(struct worker *worker, uint64_t call_us, enum catena_status status);
 /* Judges; the sentence says what was seen if the promise does not hold. Returns `holds`. */
 bool worker_expect(struct worker *worker, enum promise promise, const char *key, bool holds,
                    const char *format, ...) __attribute__((format(printf, 5, 6)));

@@ -20,6 +20,7 @@ struct progress_call {
 
 struct progress {
     atomic_uint_fast64_t answered_us[PROGRESS_WORKERS]; /* 0: no such worker */
+    atomic_uint transactions;                           /* how many writing ones have begun */
     /* Written by the run. */
     atomic_bool is_of_run;         /* the cluster is thrown away afterwards */
     atomic_uint_fast64_t asked_us; /* it waits for everybody to be answered after that time */

@@ -32,6 +32,10 @@ static const struct {
     [PROMISE_LIFECYCLE] = {"lifecycle", "lifecycle rules delete what they match"},
     [PROMISE_ENCRYPTED] = {"encrypted", "encrypted objects read as they were written"},
     [PROMISE_FILES] = {"files", "what a mount has closed or renamed is there"},
+    [PROMISE_SERIALIZABLE] = {"serializable", "transactions are strictly serializable"},
+    [PROMISE_RENAMED] = {"renamed", "a renamed object has exactly one key"},
+    [PROMISE_SNAPSHOTS] = {"snapshots", "a snapshot stays the same until deleted"},
+    [PROMISE_LEFTOVERS] = {"leftovers", "transactions and snapshots leave nothing"},
 };
 
 const char *promise_name(enum promise promise)

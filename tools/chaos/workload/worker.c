@@ -83,6 +83,12 @@ void worker_note(struct worker *worker, const char *key, uint64_t call_us,
     worker_return(worker, key, &record, status, &info);
 }
 
+void worker_note_call(struct worker *worker, uint64_t call_us, enum catena_status status)
+{
+    worker_note(worker, worker->workload->name, call_us,
+                status == CATENA_CONDITION_FAILED ? CATENA_OK : status);
+}
+
 bool worker_expect(struct worker *worker, enum promise promise, const char *key, bool holds,
                    const char *format, ...)
 {

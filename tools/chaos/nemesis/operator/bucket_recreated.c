@@ -13,6 +13,7 @@ static const char name[] = "name"; /* of the lock, of the appended object and of
 static struct catena_lock *former_lock; /* NULL once it is released */
 static struct catena_fence former_fence = {.key = name, .key_length = sizeof name - 1};
 static struct catena_upload_id former_upload;
+static struct catena_snapshot former_snapshot;
 
 static enum catena_status acquire(struct rig *rig, struct catena_lock **ret_lock)
 {
@@ -32,6 +33,24 @@ static bool put_objects(struct rig *rig)
     return true;
 }
 
+/* A rename is a transaction. */
+static bool rename_and_take_snapshot(struct rig *rig)
+{
+    const struct catena_key source = {bucket, name, strlen(name)};
+    const struct catena_key target = {bucket, "renamed", strlen("renamed")};
+    (void)catena_snapshot_delete(rig->client, bucket, name); /* of a round that was declined */
+    return catena_rename(rig->client, &source, &target, NULL, NULL, NULL) == CATENA_OK &&
+           catena_snapshot_create(rig->client, bucket, name, 0, &former_snapshot) == CATENA_OK;
+}
+
+/* The bucket is empty by now, but its snapshot is not. */
+static bool delete_snapshot(struct rig *rig)
+{
+    (void)rig_expect(rig, PROMISE_SNAPSHOTS, catena_bucket_delete(rig->client, bucket) != CATENA_OK,
+                     "a bucket was deleted although it had a snapshot");
+    return catena_snapshot_delete(rig->client, bucket, name) == CATENA_OK;
+}
+
 /* Uses the features that tools/chaos/nemesis/events.c counts for this event. */
 static bool prepare(struct rig *rig)
 {
@@ -43,10 +62,13 @@ static bool prepare(struct rig *rig)
         catena_bucket_history_set(client, bucket, true) == CATENA_OK &&
         catena_bucket_versioning_set(client, bucket, CATENA_VERSIONING_ON) == CATENA_OK &&
         catena_bucket_object_lock_set(client, bucket, &object_lock) == CATENA_OK &&
-        put_objects(rig) && catena_quota_set(client, false, bucket, 0, 1) == CATENA_OK &&
+        put_objects(rig) && rename_and_take_snapshot(rig) &&
+
         catena_multipart_create(client, bucket, name, strlen(name), NULL, &former_upload) ==
             CATENA_OK &&
-        probe_empty_bucket(rig, bucket) == CATENA_OK && acquire(rig, &former_lock) == CATENA_OK;
+        catena_quota_set(client, false, bucket, 0, 1) == CATENA_OK &&
+        probe_empty_bucket(rig, bucket) == CATENA_OK && delete_snapshot(rig) &&
+        acquire(rig, &former_lock) == CATENA_OK;
     if (is_ready)
         former_fence.token = catena_lock_fence(former_lock)->token;
     return is_ready || probe_decline(rig);
@@ -153,6 +175,22 @@ static const char *find_objects(struct rig *rig)
     return count == 0 ? "" : "is not empty";
 }
 
+static const char *find_snapshot(struct rig *rig)
+{
+    struct catena_list list = {0};
+    uint64_t objects = 0;
+    uint64_t bytes = 0;
+    enum catena_status status =
+        catena_list(rig->client, former_snapshot.pinned, "", 0, "", 0, "", 0, &list);
+    catena_list_release(&list);
+    if (status == CATENA_OK)
+        return "has a snapshot of the deleted one";
+    if (status != CATENA_NO_BUCKET ||
+        catena_snapshot_usage(rig->client, bucket, &objects, &bytes) != CATENA_OK)
+        return NULL;
+    return objects == 0 ? "" : "keeps objects for a snapshot of the deleted one";
+}
+
 struct search {
     const char *(*find)(struct rig *rig);
     const char *found;
@@ -167,11 +205,9 @@ static bool is_answered(struct rig *rig, void *context)
 
 static void check(struct rig *rig)
 {
-    struct search searches[] = {{find_objects, NULL},
-                                {find_settings, NULL},
-                                {find_upload, NULL},
-                                {find_quota, NULL},
-                                {find_second_holder, NULL}};
+    struct search searches[] = {{find_objects, NULL},  {find_settings, NULL},
+                                {find_upload, NULL},   {find_quota, NULL},
+                                {find_snapshot, NULL}, {find_second_holder, NULL}};
     for (size_t i = 0; i < sizeof searches / sizeof *searches; i++) {
         bool is_known = rig_until(rig, PROBE_LIMIT_US, is_answered, &searches[i]);
         if (!rig_expect(rig, PROMISE_RECREATED, is_known && searches[i].found[0] == '\0',
