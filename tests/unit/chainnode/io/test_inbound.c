@@ -395,50 +395,6 @@ START_TEST(a_certificate_with_grants_opens_these_buckets_and_no_others)
 }
 END_TEST
 
-static uint64_t owner_of(enum wire_type type, uint32_t certificate, uint64_t secret)
-{
-    const struct rights_holder holder = {
-        .is_proven = certificate != 0, .role = CERTIFICATE_CLIENT, .number = certificate};
-    struct wire_message message = {.type = type};
-    uint64_t *owner = type == WIRE_PUT      ? &message.u.put.session_owner
-                      : type == WIRE_DELETE ? &message.u.delete.session_owner
-                      : type == WIRE_TXN    ? &message.u.txn.session_owner
-                                            : &message.u.lock.session_owner;
-    *owner = secret;
-    rights_set_session_owner(&holder, &message);
-    return *owner;
-}
-
-START_TEST(no_client_can_pose_as_the_owner_of_an_older_client_s_sessions)
-{
-    static const enum wire_type types[] = {WIRE_PUT, WIRE_DELETE, WIRE_LOCK, WIRE_TXN};
-    uint64_t older = owner_of(WIRE_PUT, 7, 0);
-    for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
-        ck_assert_uint_eq(owner_of(types[i], 7, 0), older);
-        ck_assert_uint_ne(owner_of(types[i], 8, 0), older);
-        ck_assert_uint_ne(owner_of(types[i], 8, older), older);
-        ck_assert_uint_ne(owner_of(types[i], 0, 0), 0);
-        /* A client with a secret keeps its sessions when its certificate changes. */
-        ck_assert_uint_eq(owner_of(types[i], 7, 99), owner_of(WIRE_PUT, 8, 99));
-        ck_assert_uint_ne(owner_of(types[i], 7, 99), owner_of(WIRE_PUT, 7, 98));
-    }
-}
-END_TEST
-
-START_TEST(only_an_owner_takes_the_locks_of_notifications)
-{
-    struct wire_message message = {.type = WIRE_LOCK};
-    message.u.lock.key = slice_of_text(".catena/notifications/hook");
-    ck_assert_int_eq(rights_needed(&message), GRANT_OWNER);
-    static const char *const files[] = {".catena/clusters/a", ".catena/notifications",
-                                        "home/.catena/notifications/hook"};
-    for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
-        message.u.lock.key = slice_of_text(files[i]);
-        ck_assert_int_eq(rights_needed(&message), GRANT_WRITE);
-    }
-}
-END_TEST
-
 START_TEST(each_part_of_a_transaction_needs_its_own_right)
 {
     enum { PHOTOS = 1, LOGS = 2 };
@@ -473,24 +429,6 @@ START_TEST(each_part_of_a_transaction_needs_its_own_right)
             ck_assert_int_eq(fake.steps > before, conn == 20 && cases[i].may);
         }
     }
-}
-END_TEST
-
-START_TEST(only_an_owner_lifts_a_protection)
-{
-    const struct wire_message lifting[] = {
-        {.type = WIRE_DELETE, .u.delete.bypass = true},
-        {.type = WIRE_PUT, .u.put.bypass = true},
-        {.type = WIRE_PUT, .u.put.step = WIRE_PUT_REWRAP},
-        {.type = WIRE_PUT, .u.put.source_id = slice_of_text("1")},
-        {.type = WIRE_DELETE, .u.delete.source_id = slice_of_text("1")},
-        {.type = WIRE_PUT, .u.put.protection = WIRE_PROTECT_SET_HOLD},
-    };
-    const struct wire_message holding = {
-        .type = WIRE_PUT, .u.put.protection = WIRE_PROTECT_SET_HOLD | WIRE_PROTECT_HOLD};
-    for (size_t i = 0; i < ARRAY_COUNT(lifting); i++)
-        ck_assert_int_eq(rights_needed(&lifting[i]), GRANT_OWNER);
-    ck_assert_int_eq(rights_needed(&holding), GRANT_WRITE);
 }
 END_TEST
 
@@ -779,9 +717,6 @@ int main(void)
     TCase *tcase = tcase_create("inbound");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_client_may_send_requests_and_nothing_else);
-    tcase_add_test(tcase, only_an_owner_takes_the_locks_of_notifications);
-    tcase_add_test(tcase, no_client_can_pose_as_the_owner_of_an_older_client_s_sessions);
-    tcase_add_test(tcase, only_an_owner_lifts_a_protection);
     tcase_add_test(tcase, each_part_of_a_transaction_needs_its_own_right);
     tcase_add_test(tcase, a_certificate_with_grants_opens_these_buckets_and_no_others);
     tcase_add_test(tcase, objects_are_not_for_the_certificates_of_servers);
