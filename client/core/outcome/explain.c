@@ -225,6 +225,8 @@ static const char *advice(const struct op *op, enum err err)
         return is_multi ? "it was completed or aborted, or never begun; nothing was changed; look "
                           "at the object, or begin another upload"
                         : NULL;
+    case ERR_UNSUPPORTED:
+        return op_has_members(op) ? "transactions need feature level 9" : NULL;
     case ERR_NO_PART:
         return "nothing was changed and the upload goes on; list its parts and name those";
     case ERR_NO_BUCKET:

@@ -1,10 +1,15 @@
 # Programs that use catena.h against a real cluster.
 
-# Retention, watches, locks and appends.
+# Retention, watches, locks, appends and transactions.
 integration_program(library_test appends.c harness.c imports.c locks.c main.c versions.c watches.c ${lib}/cluster.c ${lib}/history.c
+                    renames.c transaction_helpers.c transaction_races.c transactions.c
                     LIBS catena_client_io Threads::Threads)
+target_link_options(library_test PRIVATE -Wl,--wrap=links_send)
 integration_script(library ${helpers}/library_test 300 ${bin} calm)
 integration_script(library_failures ${helpers}/library_test 900 long ${bin} failures)
+
+integration_program(transaction_refusals transaction_refusals.c LIBS catena_static)
+integration_script(transaction_refusals transaction_refusals.sh 300 long ${bin} ${helpers}/transaction_refusals)
 
 integration_program(multipart multipart.c multipart_load.c ${lib}/cluster.c ${lib}/history.c ${lib}/parts.c
                     LIBS catena_static catena_node_parts Threads::Threads)
