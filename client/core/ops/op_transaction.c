@@ -11,7 +11,11 @@
 
 static void begin_attempt(struct cl_core *core, struct group *group)
 {
-    if (group->rounds++ > 0 || id128_is_none(group->id))
+    /* Ids break ties between equal ages (R82). With a smaller one, an attempt aborts what its
+     * predecessor has left prepared, instead of waiting for a timer to do so. */
+    if (group->rounds++ > 0)
+        group->id.high--;
+    else if (id128_is_none(group->id))
         group->id = group_new_id(core);
     group->phase = GROUP_NUMBERING;
     group->failure.err = ERR_OK;

@@ -165,14 +165,14 @@ START_TEST(a_failed_prepare_is_aborted_at_once_and_named)
 }
 END_TEST
 
-START_TEST(an_aborted_attempt_is_repeated_with_its_age_and_a_new_id)
+START_TEST(an_aborted_attempt_is_repeated_with_its_age_and_a_smaller_id)
 {
     struct bench *b = start();
     submit_pair(b, HOME, OTHER, (struct cl_submit){.owner = token});
     struct bench_sent *first = reach_commit(b);
     answer_updated(b, first, ERR_CANCELLED);
     struct bench_sent *second = reach_commit(b);
-    ck_assert(txn(first)->id.low == token.low && txn(second)->id.low != token.low);
+    ck_assert(txn(first)->id.high == token.high && txn(second)->id.high < token.high);
     ck_assert(txn(second)->seq > txn(first)->seq && txn(second)->begun_ms == BEGUN_MS);
     bench_free(b);
 }
@@ -426,7 +426,7 @@ int main(void)
         commit_waits_for_every_prepare_and_has_the_number_that_they_name,
         keys_of_one_chain_take_one_message_with_the_home_key_first,
         a_failed_prepare_is_aborted_at_once_and_named,
-        an_aborted_attempt_is_repeated_with_its_age_and_a_new_id,
+        an_aborted_attempt_is_repeated_with_its_age_and_a_smaller_id,
         an_expired_session_restarts_the_whole_attempt_in_one_new_session,
         a_lost_commit_whose_session_expired_is_unknown,
         the_abort_settles_a_lost_commit_whose_copy_was_refused,
