@@ -95,13 +95,15 @@ catena_transaction_commit_async(struct catena_transaction *transaction,
 CATENA_API bool catena_transaction_failed_part(const struct catena_transaction *transaction,
                                                size_t *ret_part);
 /* After CATENA_CONDITION_FAILED, for the failed part: the version that was found. After CATENA_OK:
- * the size and checksum of a put, and the new version and id if the cluster reported them (zeros
- * otherwise). Valid until the next commit or the free. NULL: there is no such part. */
+ * the size and checksum of a put, and for the first part that writes, its new version and id. Those
+ * are zeros if the reply was lost and the commit retried; after a repetition, everything is. Valid
+ * until the next commit or the free. NULL: there is no such part. */
 CATENA_API const struct catena_info *
 catena_transaction_info(const struct catena_transaction *transaction, size_t part);
 
 /* Asks whether a transaction has committed under the idempotency key of the options. `first` is the
- * first key that it writes; for a rename, the target. One that is in flight may commit later. */
+ * first key that it writes; for a rename, the target; for catena_transact(), keys[0]. One that is
+ * in flight may commit later. */
 CATENA_API enum catena_status
 catena_transaction_has_committed(struct catena_client *client, const struct catena_key *first,
                                  const struct catena_transaction_options *options,
@@ -145,7 +147,8 @@ typedef enum catena_status (*catena_transact_function)(void *context,
                                                        struct catena_transaction *transaction);
 /* Reads the keys, calls the function, and commits its parts on condition that none of the keys has
  * changed. If one has, it starts over after a random delay, until the timeout (CATENA_BUSY). Parts
- * on these keys take no condition and no id of their own; parts on other keys may. */
+ * on these keys take no condition and no id of their own; parts on other keys may. All of them
+ * count towards the limit, and need the right to write. */
 CATENA_API enum catena_status catena_transact(struct catena_client *client,
                                               const struct catena_key *keys, size_t count,
                                               catena_transact_function function, void *context,
@@ -166,6 +169,9 @@ struct catena_rename_options {
     /* Called by the renaming thread while it copies. False: CATENA_CANCELLED. */
     bool (*progress)(void *context, uint64_t copied_bytes, uint64_t total_bytes);
     void *context;
+    /* The target gets the current time, as it always does in a bucket with versions. Otherwise it
+     * keeps the source's, and lifecycle rules count from that. */
+    bool renews_mtime;
 };
 
 #define CATENA_RENAME_OPTIONS_INIT                                                                 \

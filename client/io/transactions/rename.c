@@ -246,7 +246,7 @@ static enum catena_status stage(struct attempt *attempt)
     if (status != CATENA_OK)
         return status;
     struct cl_submit *put = &attempt->transaction->parts[TARGET_PART].submit;
-    put->mtime_ms = found->mtime_ms;
+    put->mtime_ms = attempt->rename->options.renews_mtime ? 0 : found->mtime_ms;
     bool has_parts = found->part_count > 0 && !catena_info_is_appended(found);
     return has_parts ? copy_parts(attempt, put) : copy_whole(attempt, put);
 }

@@ -60,6 +60,10 @@ static void rename_keeps_time_and_etag_and_says_which_side_failed(struct scene *
     gw_etag_derive(before.checksum, before.version.epoch, before.version.lsn, etag);
     CHECK(meta_records_find(slice_of(after.meta, after.meta_length), GW_RECORD_ETAG, &stored));
     CHECK(slice_equal(stored, slice_of_text(etag)));
+    catena_info_release(&after);
+    OK(move(scene, "to", "trash", RENAME(.renews_mtime = true)));
+    OK(catena_stat(AT(scene, "trash"), NULL, &after));
+    CHECK(after.mtime_ms > before.mtime_ms);
     catena_info_release(&before);
     catena_info_release(&after);
 }

@@ -180,6 +180,7 @@ static struct outcome move_object(struct cli *cli, const struct name *from, cons
     options.source = &source_op;
     options.target = &target_op;
     options.progress = is_not_interrupted;
+    options.renews_mtime = true; /* a lifecycle rule at the target must not expire it at once */
     enum catena_status status =
         catena_rename(cli->client, &source, &target, &options, ret_info, &side);
     if (status == CATENA_UNSUPPORTED)
