@@ -83,7 +83,10 @@ static void finish_commit(struct cn_core *core, struct cn_txn *txn)
     if (txn->origin.lsn > txn->chain->committed && !PLANTED(R78_TOLD_BEFORE_COMMIT))
         return;
     if (!is_needed(core, txn)) {
-        if (cn_txn_may_order(core, txn->chain))
+        /* Nobody waits for this entry, so it shares a sync with others. */
+        bool has_company =
+            txn->chain->written < txn->chain->applied.lsn || core->now_us >= core->txns.due_us;
+        if (has_company && cn_txn_may_order(core, txn->chain))
             cn_txn_delete(core, txn);
         return;
     }

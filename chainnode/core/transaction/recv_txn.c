@@ -118,8 +118,7 @@ static bool has_room(struct request *request)
     struct cn_chain *chain = request->chain;
     if (!cn_admit_room(core, chain, &request->admission, false))
         return false;
-    if (core->chain_count == 0)
-        return refuse(request, ERR_NOT_READY, NULL);
+
     if (chain->txns.state != CN_TXNS_COMPLETE)
         return refuse(request, chain->lost.is_lost ? ERR_CORRUPT : ERR_NOT_READY,
                       "records of this chain are corrupt on its head; see `catena admin damaged`");
@@ -130,8 +129,8 @@ static bool has_room(struct request *request)
     return true;
 }
 
-/* False: the request was answered or refused, or waits with its first copy. */
-static bool admit(struct request *request)
+/* False: the request was refused. */
+static bool find_chain(struct request *request)
 {
     struct cn_core *core = request->core;
     const struct wire_txn *txn = request->txn;
@@ -143,13 +142,20 @@ static bool admit(struct request *request)
     request->chain = cn_admit_key(core, admission) ? cn_admit_chain(core, admission) : NULL;
     if (request->chain == NULL)
         return false;
+    if (core->chain_count == 0)
+        return refuse(request, ERR_NOT_READY, NULL);
     if (txn->step == WIRE_TXN_RESERVE) /* the queue takes every one that is valid */
         return knows_buckets(request) && refuse(request, ERR_BUSY, NULL);
-    if (txn->step == WIRE_TXN_PREPARE && PLANTED(R77_PREPARED_TWICE) &&
-        cn_txn_by_id(core, request->chain, txn->id) == NULL)
-        return knows_buckets(request) && has_room(request);
-    return cn_session_is_new(core, request->chain, admission) && knows_buckets(request) &&
-           has_room(request);
+    return true;
+}
+
+/* False: the request was answered or refused, or waits with its first copy. */
+static bool is_new(struct request *request)
+{
+    if (PLANTED(R77_PREPARED_TWICE) && request->txn->step == WIRE_TXN_PREPARE &&
+        cn_txn_by_id(request->core, request->chain, request->txn->id) == NULL)
+        return true;
+    return cn_session_is_new(request->core, request->chain, &request->admission);
 }
 
 /* ---- the outcome ---- */
@@ -262,16 +268,39 @@ static bool decide(struct request *request)
 
 /* ---- ordering it ---- */
 
-/* At the home this spends the number of the COMMIT, so the participants can let go (R80). */
-static void order_failure(struct request *request)
+/* Once `note` is committed the COMMIT can never run, so the participants can let go (R80). */
+static void order_abort(const struct request *request, struct cn_admission *note)
 {
     const struct cn_txn_record *record = &request->record;
-    cn_admit(request->core, request->chain, &request->admission);
+    cn_admit(request->core, request->chain, note);
     for (uint32_t i = 0; i < record->participants_count; i++)
         cn_notice_add(request->core, request->chain, request->chain->applied.lsn,
                       WIRE_RESOLVE_ABORTED, &record->name, record->participants[i].chain);
-    if (request->txn->step == WIRE_TXN_COMMIT || record->participants_count > 0)
+}
+
+static void order_failure(struct request *request)
+{
+    order_abort(request, &request->admission);
+    if (request->txn->step == WIRE_TXN_COMMIT || request->record.participants_count > 0)
         request->core->txns.counts.aborted++;
+}
+
+/* For a request that did not run. If one participant's question has spent its number, the home
+ * learns only now who the others are. They get the answer that they would get if they asked. */
+static void release_participants(struct request *request)
+{
+    struct cn_core *core = request->core;
+    const struct wire_txn *txn = request->txn;
+    if (request->record.participants_count == 0 || !cn_txn_may_order(core, request->chain) ||
+        cn_bucket(core, txn->home.bucket) == NULL ||
+        cn_txn_by_id(core, request->chain, txn->id) != NULL)
+        return;
+    struct cn_admission note = {.update.kind = WIRE_ENTRY_NOTE};
+    bool is_spent = cn_session_spend(core, request->chain, txn->session, txn->seq,
+                                     txn->session_owner, &note.update) &&
+                    note.update.session == 0;
+    if (is_spent)
+        order_abort(request, &note);
 }
 
 /* The client waits for the write of the home key, whose reply has the new version. A duplicate gets
@@ -319,10 +348,14 @@ void cn_recv_txn(struct cn_core *core, const struct cn_event *event)
                                  .seq = txn->seq,
                                  .seq_floor = txn->seq_floor}},
     };
-    if (!admit(&request))
+    if (!find_chain(&request))
         return;
     begin_record(&request);
-    if (!decide(&request))
+    if (!is_new(&request)) {
+        release_participants(&request);
+        return;
+    }
+    if (!knows_buckets(&request) || !has_room(&request) || !decide(&request))
         return;
     if (request.admission.update.outcome != ERR_OK)
         order_failure(&request);

@@ -14,6 +14,7 @@ START_TEST(all_parts_take_effect_and_no_record_stays)
     assert_both("new");
     assert_shows(home_key_2, NULL);
     assert_shows(other_key_2, "old");
+    world_advance(world, 50000);
     ck_assert_uint_eq(count_records(1, HOME) + count_records(3, OTHER), 0);
     assert_whole();
 }
@@ -28,6 +29,7 @@ START_TEST(one_node_can_head_both_chains)
     set_members(HOME, "1");
     run_attempt(put_both("new"));
     assert_both("new");
+    world_advance(world, 50000);
     ck_assert_uint_eq(count_records(1, HOME) + count_records(1, OTHER), 0);
 }
 END_TEST
@@ -180,6 +182,20 @@ START_TEST(the_older_of_two_that_wait_for_each_other_wins_at_once)
 }
 END_TEST
 
+START_TEST(a_wounded_transaction_frees_its_keys_in_all_chains_at_its_commit)
+{
+    ck_assert(world_split_now(world));
+    struct attempt *older = put_both("older");
+    struct attempt *younger = put_both("younger");
+    expect(prepare(younger), ERR_OK);
+    add(younger, WIRE_ACTION_PUT, home_key_2, "younger");
+    expect(prepare(younger), ERR_OK);
+    run_attempt(older);
+    expect(commit(younger), ERR_CANCELLED);
+    assert_shows(home_key_2, "old");
+}
+END_TEST
+
 START_TEST(a_younger_transaction_takes_no_key_that_an_older_one_waits_for)
 {
     struct attempt *holder = put_both("holder");
@@ -302,6 +318,7 @@ int main(void)
         a_checked_key_can_be_read_and_its_writers_wait_in_order,
         the_older_of_two_that_wait_for_each_other_wins_at_once,
         a_younger_transaction_takes_no_key_that_an_older_one_waits_for,
+        a_wounded_transaction_frees_its_keys_in_all_chains_at_its_commit,
         a_reader_notices_a_key_that_came_and_went,
         readers_delay_a_writer_but_cannot_stop_it,
         bad_requests_are_refused_and_hold_nothing,
