@@ -66,7 +66,7 @@ class Slow(TxnCase):
             (2, "is empty", "--idempotency-key= rm ~/a"),
             (2, "does not apply", "--legal-hold stat ~/a"),
             (2, "needs standard output", "--json get ~/a -"),
-            (3, "missing/b", "rm ~/a set missing/b x"),
+            (3, "cannot set missing/b: no such bucket", "rm ~/a set missing/b x"),
             (3, "cannot read missing", "rm ~/a put missing ~/b"),
             (3, "no file was written", "get ~/a f get ~/b g"),
             (1, "directory", "rm ~/a put . ~/b"),

@@ -113,9 +113,12 @@ enum cli_exit cli_error(const struct cli *cli, enum cli_exit exit, const char *f
     return exit;
 }
 
-/* If `text` is "VERB NAME: REASON" for this name, returns REASON; otherwise NULL. */
+/* If `text` is "[transaction: ]VERB NAME: REASON" for this name, returns REASON; otherwise NULL. */
 static const char *reason_after(const char *text, const char *name, size_t length)
 {
+    static const char prefix[] = "transaction: ";
+    if (strncmp(text, prefix, strlen(prefix)) == 0 && strncmp(name, prefix, length) != 0)
+        text += strlen(prefix);
     const char *verb_end = text + strspn(text, "abcdefghijklmnopqrstuvwxyz ");
     for (const char *at = text; at <= verb_end; at++) {
         bool starts_word = at == text || at[-1] == ' ';
