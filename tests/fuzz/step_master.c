@@ -312,7 +312,7 @@ static void apply_foreign(struct master *master)
     for (uint32_t items = 1 + fuzz_below(&master->input, 3); items > 0; items--) {
         if (fuzz_below(&master->input, 3) == 0) {
             struct slice body = fuzz_bytes(&master->input, fuzz_u8(&master->input));
-            cm_write_u8(&writer, fuzz_u8(&master->input) & 0x1f);
+            cm_write_u8(&writer, fuzz_u8(&master->input) & 0x3f);
             cm_write_u32(&writer, (uint32_t)body.length);
             for (size_t i = 0; i < body.length; i++)
                 cm_write_u8(&writer, body.data[i]);

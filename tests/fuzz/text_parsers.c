@@ -8,6 +8,8 @@
 
 #include "base/daemon/args.h"
 #include "base/daemon/identity.h"
+#include "base/schedule.h"
+#include "base/snapshot_name.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "base/uuid.h"
@@ -33,8 +35,26 @@ static void need_directory(void)
     (void)atexit(remove_directory);
 }
 
+static void parse_snapshot_texts(struct slice bytes)
+{
+    struct snapshot_ref ref;
+    if (snapshot_ref_parse(bytes, &ref))
+        PRE(bytes.length <= SNAPSHOT_REF_BYTES &&
+            snapshot_is_named(bytes) == (ref.name.length > 0));
+    struct schedule schedule;
+    while (schedule_next(&bytes, &schedule)) {
+        char line[SCHEDULE_LINE_SIZE];
+        char name[BOUND_SNAPSHOT_NAME_BYTES + 1];
+        struct slice again = slice_of_text(schedule_format(&schedule, line));
+        PRE(schedule_next(&again, &schedule) && again.length == 0);
+        schedule_snapshot_name(&schedule, (uint64_t)schedule.keep << 32, name);
+        PRE(snapshot_name_is_valid(slice_of_text(name)) && schedule_has_named(&schedule, name));
+    }
+}
+
 static void parse_values(const char *text, struct slice bytes)
 {
+    parse_snapshot_texts(bytes);
     uint64_t number;
     bool flag;
     struct uuid uuid;

@@ -187,7 +187,7 @@ static void take_usage(struct wait *wait, const struct call_end *end)
 
 /* A listing of one object, which every chain answers with what it has counted. */
 static enum catena_status ask_usage(struct catena_client *client, const char *bucket,
-                                    struct cl_result *ret_usage)
+                                    const char *advice, struct cl_result *ret_usage)
 {
     struct wait wait;
     wait_init(&wait, client);
@@ -202,8 +202,8 @@ static enum catena_status ask_usage(struct catena_client *client, const char *bu
     };
     enum catena_status status = wait_finish(&wait);
     if (status == CATENA_OK && !ret_usage->has_usage)
-        return fail_text(CATENA_UNSUPPORTED,
-                         "%s: some node has not counted its objects: list them instead", bucket);
+        return fail_text(CATENA_UNSUPPORTED, "%s: some node has not counted its objects: %s",
+                         bucket, advice);
     return status;
 }
 
@@ -218,7 +218,7 @@ enum catena_status catena_bucket_usage(struct catena_client *client, const char 
                          "%s: nodes do not count the objects of a snapshot: list them instead",
                          bucket);
     struct cl_result usage = {0};
-    enum catena_status status = ask_usage(client, bucket, &usage);
+    enum catena_status status = ask_usage(client, bucket, "list them instead", &usage);
     if (status == CATENA_OK) {
         *ret_objects = usage.objects;
         *ret_bytes = usage.size;
@@ -233,7 +233,7 @@ enum catena_status catena_snapshot_usage(struct catena_client *client, const cha
         return fail_text(CATENA_INVALID,
                          "client, bucket, ret_objects and ret_bytes must not be NULL");
     struct cl_result usage = {0};
-    enum catena_status status = ask_usage(client, bucket, &usage);
+    enum catena_status status = ask_usage(client, bucket, "try again later", &usage);
     if (status == CATENA_OK) {
         *ret_objects = usage.kept_objects;
         *ret_bytes = usage.kept_bytes;

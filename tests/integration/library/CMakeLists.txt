@@ -1,8 +1,8 @@
 # Programs that use catena.h against a real cluster.
 
-# Retention, watches, locks, appends and transactions.
+# Retention, watches, locks, appends, transactions and snapshots.
 integration_program(library_test appends.c harness.c imports.c locks.c main.c versions.c watches.c ${lib}/cluster.c ${lib}/history.c
-                    renames.c transaction_helpers.c transaction_races.c transactions.c
+                    renames.c snapshots.c transaction_helpers.c transaction_races.c transactions.c
                     LIBS catena_client_io Threads::Threads)
 target_link_options(library_test PRIVATE -Wl,--wrap=links_send)
 integration_script(library ${helpers}/library_test 300 ${bin} calm)

@@ -36,7 +36,7 @@ struct test_case {
     }
 
 extern const struct test_case append_cases[], import_cases[], lock_cases[], version_cases[],
-    watch_cases[], transaction_cases[], transaction_race_cases[], rename_cases[];
+    watch_cases[], transaction_cases[], transaction_race_cases[], rename_cases[], snapshot_cases[];
 /* locks.c: this program as a process of its own that holds a lock. Returns its exit status. */
 int paused_holder_main(const char *masters, const char *bucket);
 /* transaction_races.c: this program as a client that is killed just before its COMMIT. */

@@ -24,8 +24,9 @@ static void run_case(struct scene *scene, const struct test_case *test, unsigned
 int main(int argc, char **argv)
 {
     static const struct test_case *const lists[] = {
-        watch_cases,  lock_cases,        append_cases,           version_cases,
-        import_cases, transaction_cases, transaction_race_cases, rename_cases};
+        watch_cases,   lock_cases,        append_cases,           version_cases,
+        import_cases,  transaction_cases, transaction_race_cases, rename_cases,
+        snapshot_cases};
     if (argc == 4 && strcmp(argv[1], "--holder") == 0)
         return paused_holder_main(argv[2], argv[3]);
     if (argc == 4 && strcmp(argv[1], "--dying") == 0)

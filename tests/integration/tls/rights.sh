@@ -66,6 +66,18 @@ as client-8 "$catena" rb -q mine-1 || complain "mine-*:owner removes no bucket"
 [ "$("$catena" get photos/a -)" = photos ] || complain "something has changed in photos"
 as node-1 refused 2 'for a node' "$catena" get photos/a -
 
+say "snapshots have the rights of their bucket"
+until_true 60 "the feature level is on" status_is '.features >= 9'
+for bucket in photos other logs-1; do "$catena" snapshot create -q "$bucket" old || complain "no snapshot of $bucket"; done
+[ "$(as client-7 "$catena" get photos@old/a -)" = photos ] || complain "photos:read does not read a snapshot"
+as client-7 refused 2 "$missing other:read" "$catena" get other@old/a -
+as client-7 refused 2 "$missing other:read" "$catena" get other@old~1/a -
+as client-7 refused 2 "$missing other:read" "$catena" snapshot ls other
+as client-7 refused 2 "$missing logs-1:owner" "$catena" snapshot rm logs-1 old
+as client-8 "$catena" mb -q mine-2 || complain "mine-*:owner makes no bucket"
+as client-8 "$catena" snapshot create -q mine-2 old || complain "mine-*:owner takes no snapshot"
+grep -q 'snapshot_request action=create .*mine-2@old.*client 8' master-1.log || complain "the log does not say who asked"
+
 say "a certificate that was revoked"
 cert issue client 9
 cert issue operator 2

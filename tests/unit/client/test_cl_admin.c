@@ -183,6 +183,26 @@ START_TEST(a_bucket_that_the_leader_does_not_know_ends_all_who_wait)
 }
 END_TEST
 
+START_TEST(a_snapshot_is_not_missed_because_of_an_earlier_look_up)
+{
+    struct bench *b = bench_new();
+    for (uint64_t op = 1; op <= 2; op++) {
+        bench_submit(b, (struct cl_submit){.kind = CL_OP_STAT,
+                                           .op = op,
+                                           .bucket = slice_of_text("music@a"),
+                                           .key = slice_of_text("cat")});
+        bench_advance(b, 1000);
+    }
+    answer_admin(b, expect_sent(b, WIRE_ADMIN), ERR_NO_BUCKET, 0, 0);
+    (void)expect_done(b, 1, ERR_NO_BUCKET);
+    expect_not_done(b, 2);
+    /* An answer that names no snapshot must not make the bucket itself stand in for it. */
+    answer_admin(b, expect_sent(b, WIRE_ADMIN), ERR_OK, 8, 500);
+    expect_nothing_sent(b, WIRE_GET);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(a_recreated_bucket_is_found_under_its_new_id)
 {
     struct bench *b = bench_new();
@@ -480,6 +500,7 @@ int main(void)
         calls_to_the_masters_get_no_advice_about_objects,
         an_unknown_bucket_is_asked_once_of_the_leader,
         a_bucket_that_the_leader_does_not_know_ends_all_who_wait,
+        a_snapshot_is_not_missed_because_of_an_earlier_look_up,
         a_recreated_bucket_is_found_under_its_new_id,
         create_bucket_makes_it_known,
         an_empty_bucket_is_marked_looked_at_and_finished,

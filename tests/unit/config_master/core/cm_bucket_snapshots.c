@@ -1,6 +1,7 @@
 /* Snapshots of buckets and their schedules, in the masters (R93-R96). */
 #include "base/contract.h"
 #include "base/features.h"
+#include "config_master/core/admin/apply.h"
 #include "config_master/core/snapshots/holds.h"
 #include "config_master/core/snapshots/scheduler.h"
 #include "config_master/core/state/restore_pause.h"
@@ -19,6 +20,7 @@ enum { NODES = 3, NONCE = 77, UNANSWERED = -1 };
 
 static struct world world;
 static uint64_t conn;
+static uint64_t last_nonce = NONCE;
 
 static const struct cm_state *state(void)
 {
@@ -40,7 +42,7 @@ static int request(enum wire_admin_op op, const char *name, uint64_t a, uint64_t
 {
     wire_message_release(&world.last_reply);
     world.last_reply.type = WIRE_NONE;
-    world_admin(&world, conn, op, a, 0, name, nonce);
+    world_admin(&world, conn, op, a, 0, name, nonce != 0 ? nonce : ++last_nonce);
     return outcome();
 }
 
@@ -571,6 +573,56 @@ START_TEST(schedules_that_cannot_work_are_refused)
 }
 END_TEST
 
+/* ---- decoding ---- */
+
+/* Each bit of the last `count` bytes in turn; returns how many of these variants were accepted. */
+static unsigned flip_bits(struct buf *bytes, size_t count, bool (*is_accepted)(struct slice bytes))
+{
+    unsigned accepted = 0;
+    for (size_t bit = 8 * (bytes->length - count); bit < 8 * (size_t)bytes->length; bit++) {
+        bytes->data[bit / 8] ^= (uint8_t)(1U << bit % 8);
+        accepted += is_accepted(buf_slice(bytes));
+        bytes->data[bit / 8] ^= (uint8_t)(1U << bit % 8);
+    }
+    return accepted;
+}
+
+static bool is_a_state(struct slice bytes)
+{
+    struct cm_state *read = NULL;
+    enum err err = cm_state_restore(bytes, &state()->cluster, UINT64_MAX, &read);
+    cm_state_free(read);
+    return err == ERR_OK;
+}
+
+static bool is_a_command(struct slice bytes)
+{
+    struct cm_state *copy = copy_state();
+    copy->answer_count = copy->answer_next = 0;
+    enum err err = cm_state_apply(copy, copy->applied + 1, bytes, NULL);
+    cm_state_check(copy);
+    cm_state_free(copy);
+    return err == ERR_OK;
+}
+
+START_TEST(a_flipped_bit_is_rejected_or_leaves_a_sound_state)
+{
+    begin();
+    uint64_t index = world.index;
+    ck_assert_int_eq(ask(CREATE, "data@a"), ERR_OK);
+    ck_assert_int_eq(ask(DELETE, "data@a"), ERR_OK);
+    ck_assert_int_eq(ask(CREATE, "data@c"), ERR_OK);
+    ck_assert_int_eq(request(LOCK, "data@c", TODAY_MS + DAY_MS, 0), ERR_OK);
+    ck_assert_int_eq(schedule("d every=1s keep=1 lock=0s\n"), ERR_OK);
+    while (index++ < world.index)
+        ck_assert_uint_gt(flip_bits(world.log[index], world.log[index]->length, is_a_command), 0);
+    struct buf *bytes = cm_state_snapshot(state());
+    ck_assert_uint_gt(flip_bits(bytes, 128, is_a_state), 0);
+    buf_unref(bytes);
+    end();
+}
+END_TEST
+
 SUITE_MAIN("cm_bucket_snapshots", a_snapshot_takes_two_log_entries_and_waits_for_no_timer,
            a_silent_head_calls_it_off_for_every_copy_of_the_request, a_new_head_has_to_report_again,
            a_new_leader_finishes_the_hold_or_calls_it_off,
@@ -587,4 +639,5 @@ SUITE_MAIN("cm_bucket_snapshots", a_snapshot_takes_two_log_entries_and_waits_for
            a_clock_that_was_far_ahead_costs_one_snapshot, a_locked_snapshot_outlasts_its_retention,
            a_failing_schedule_deletes_nothing_backs_off_and_raises_an_alarm,
            a_stopped_cluster_holds_no_bucket_for_a_schedule,
-           a_paused_schedule_neither_creates_nor_deletes, schedules_that_cannot_work_are_refused)
+           a_paused_schedule_neither_creates_nor_deletes, schedules_that_cannot_work_are_refused,
+           a_flipped_bit_is_rejected_or_leaves_a_sound_state)

@@ -248,6 +248,12 @@ START_TEST(page_says_who_asks_what_of_a_master)
         NAME(NODE_WEIGHT),
         NAME(KEY_UPDATE),
         NAME(KEY_USED),
+        NAME(SNAPSHOT_CREATE),
+        NAME(SNAPSHOT_DELETE),
+        NAME(SNAPSHOT_LOCK),
+        NAME(SNAPSHOT_LIST),
+        NAME(SCHEDULE_SET),
+        NAME(SCHEDULE_DELETE),
 #undef NAME
     };
     struct text text;
