@@ -10,8 +10,30 @@ static bool has_level_9(struct catena_client *client)
     return has;
 }
 
+static void scene_start(struct scene *scene, const char *bin)
+{
+    cluster_start(scene->cluster, bin, scene->has_failures ? 3 : 6);
+    for (unsigned i = 0; i < CLIENTS; i++)
+        scene->clients[i] = cluster_client(scene->cluster, PATIENCE_MS);
+    scene->client = scene->clients[0];
+    EVENTUALLY(has_level_9(scene->client));
+}
+
+static void scene_end(struct scene *scene)
+{
+    for (unsigned i = 0; i < CLIENTS; i++)
+        catena_close(scene->clients[i]);
+    cluster_free(scene->cluster);
+}
+
 static void run_case(struct scene *scene, const struct test_case *test, unsigned number)
 {
+    enum { SPLITS_MAX = 6 }; /* each case with failures doubles the chains */
+    if (scene->has_failures && number > 0 && number % SPLITS_MAX == 0) {
+        const struct cluster old = *scene->cluster;
+        scene_end(scene);
+        scene_start(scene, old.bin);
+    }
     uint64_t began_us = now_us();
     (void)snprintf(scene->bucket, sizeof scene->bucket, "case-%u", number);
     OK(catena_bucket_create(scene->client, scene->bucket));
@@ -35,11 +57,7 @@ int main(int argc, char **argv)
         test_fail("usage: library_test BIN calm|failures [WORD]");
     struct cluster cluster;
     struct scene scene = {.cluster = &cluster, .has_failures = strcmp(argv[2], "failures") == 0};
-    cluster_start(&cluster, argv[1], scene.has_failures ? 3 : 6);
-    for (unsigned i = 0; i < CLIENTS; i++)
-        scene.clients[i] = cluster_client(&cluster, PATIENCE_MS);
-    scene.client = scene.clients[0];
-    EVENTUALLY(has_level_9(scene.client));
+    scene_start(&scene, argv[1]);
     unsigned count = 0;
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
         for (const struct test_case *test = lists[i]; test->name != NULL; test++)
@@ -47,8 +65,6 @@ int main(int argc, char **argv)
                 (argc == 3 || strstr(test->name, argv[3]) != NULL))
                 run_case(&scene, test, count++);
     CHECK(count > 0);
-    for (unsigned i = 0; i < CLIENTS; i++)
-        catena_close(scene.clients[i]);
-    cluster_free(&cluster);
+    scene_end(&scene);
     return 0;
 }

@@ -9,6 +9,7 @@
 enum { ACCOUNTS = 10, WRITERS = 16, IN_FLIGHT = 64, BLOCKED_US_MAX = 2000000 };
 
 static enum { SEND_DECISIONS, DROP_DECISIONS, DIE_AT_DECISION } _Atomic fault;
+static atomic_uint uploads_aborted;
 
 /* The linker routes the library's messages through this (--wrap). */
 __typeof__(links_send) real_send __asm__("__real_links_send");
@@ -16,6 +17,8 @@ __typeof__(links_send) faulty_send __asm__("__wrap_links_send");
 
 bool faulty_send(struct links *links, uint32_t peer, const struct wire_message *message)
 {
+    if (message->type == WIRE_ABORT)
+        uploads_aborted++;
     if (fault == SEND_DECISIONS || message->type != WIRE_TXN ||
         message->u.txn.step == WIRE_TXN_PREPARE)
         return real_send(links, peer, message);
@@ -89,6 +92,7 @@ static void transactions_in_flight_on_one_condition_have_one_winner(struct scene
     static struct pending all[IN_FLIGHT];
     struct pair pairs[IN_FLIGHT];
     unsigned winners = 0;
+    unsigned aborts_due = uploads_aborted;
     for (unsigned i = 0; i < IN_FLIGHT; i++) {
         pairs[i] = (struct pair){.b = "prize"};
         (void)snprintf(pairs[i].a, KEY_SIZE, "own-%u", i);
@@ -107,9 +111,11 @@ static void transactions_in_flight_on_one_condition_have_one_winner(struct scene
             winners++;
         } else {
             CHECK(all[i].status == CATENA_CONDITION_FAILED && has_text(scene, pairs[i].a, NULL));
+            aborts_due += i % 16 == 0;
         }
     }
     CHECK(winners == 1);
+    EVENTUALLY(uploads_aborted >= aborts_due);
 }
 
 /* An account without money is absent, so that keys come and go. */
