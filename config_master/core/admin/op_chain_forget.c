@@ -39,6 +39,14 @@ void cm_op_chain_forget(struct cm_core *core, struct cm_request *request)
             return;
         }
     }
+    /* Without its report, an intact replica would count as incomplete (R62), and every older
+     * snapshot as lost (R90). Clients retry BUSY. */
+    const struct cm_live *live = map_get(&core->lives, node->id);
+    if (live == NULL || !live->is_reported || live->incarnation != node->incarnation) {
+        cm_request_reply(core, request, ERR_BUSY, 0, 0,
+                         "node %u has not reported its replicas yet; try again", node->id);
+        return;
+    }
     struct cm_item item = {.kind = CM_ITEM_CHAIN_FORGET};
     struct cm_change *change = &item.u.chain_forget;
     if (core->state->features >= FEATURES_RESCUE) {

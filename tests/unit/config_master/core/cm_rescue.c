@@ -65,6 +65,21 @@ START_TEST(later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_resta
 }
 END_TEST
 
+START_TEST(a_restart_waits_until_the_node_has_reported_its_position)
+{
+    lose_the_chain();
+    world_take_over(&world);
+    world_become_leader(&world);
+    uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+    world_admin(&world, conn, WIRE_ADMIN_CHAIN_FORGET, 0, 3, "", 8);
+    ck_assert_int_eq(world_reply_err(&world), ERR_BUSY);
+    world_run(&world, 300000);
+    restart_from_3();
+    ck_assert_uint_eq(world_row(&world, 0)->restarts[0].position.lsn, 203);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_corrupt_copy_vouches_for_no_position)
 {
     lose_the_chain();
@@ -135,6 +150,7 @@ END_TEST
 
 SUITE_MAIN("cm_rescue", a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
+           a_restart_waits_until_the_node_has_reported_its_position,
            a_corrupt_copy_vouches_for_no_position,
            a_chain_with_living_replicas_is_restarted_only_if_all_of_them_lack_records,
            the_oldest_restarts_are_merged_so_that_more_is_set_aside)
