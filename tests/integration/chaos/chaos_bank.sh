@@ -12,7 +12,7 @@ faults+=,kill-host,disk-hang,lose-packets,power-cut-host,delay-one-way,kill-all
 output=$(mktemp)
 trap 'rm -f -- "$output"' EXIT
 "$(dirname "$0")/chaos.sh" "$bin" held --seconds "$seconds" --pairs --only "$faults" --workloads txn,snapshot \
-    --pace 10 "${@:3}" | tee "$output" || exit
+    --pace 15 "${@:3}" | tee "$output" || exit
 
 require() { # EXPRESSION WHAT
     grep -qE -- "$1" "$output" || { echo "FAILED: the run had no $2" >&2 && exit 1; }
