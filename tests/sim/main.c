@@ -165,6 +165,9 @@ static void live(struct world *world, struct outcome *outcome)
     workload_read_all(world->workload);
     if (!run_until(world, is_idle, QUIET_US))
         world_fail(world, "the last reads are under way for ever");
+    snapshots_delete_all();
+    if (!run_until(world, is_idle, QUIET_US))
+        world_fail(world, "a snapshot cannot be deleted");
     if (!world->failed)
         settle(world);
     if (!world->failed)
@@ -224,6 +227,13 @@ static bool is_regression(uint64_t seed)
     return false;
 }
 
+/* In none of the worlds that CMakeLists.txt pins. */
+static bool has_snapshots(uint64_t seed)
+{
+    uint64_t end = topic_of_seed(seed) == &topic_transactions ? 30 : 20;
+    return seed % 41 >= 10 && seed % 41 < end && !is_regression(seed);
+}
+
 static struct sim_options options_of(uint64_t seed, uint64_t ticks)
 {
     /* The shape of the cluster follows from the seed too. */
@@ -251,6 +261,7 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
     options.topic =
         wanted.topic != NULL || is_regression(seed) ? wanted.topic : topic_of_seed(seed);
     options.short_history = options.topic != NULL && seed % 23 < 10;
+    options.snapshots = wanted.snapshots || has_snapshots(seed);
     options.events = wanted.events;
     if (wanted.events == 0 && seed % 29 < 9 && !is_regression(seed))
         options.events = COVERAGE_ALL_EVENTS;
@@ -479,7 +490,9 @@ static int usage(void)
         "     --drains: nodes are drained and come again in every world\n"
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
         "     --versions: a bucket keeps versions in every world\n"
-        "     --topic retention|history|locks|appends|imports: that workload in every world\n"
+        "     --snapshots: buckets get snapshots in every world\n"
+        "     --topic retention|history|locks|appends|imports|transactions: that workload\n"
+        "       in every world\n"
         "     --ledger FILE: append what was hit by what\n"
         "     --coverage FILE: append the cells of features and events reached; - prints them\n"
         "     --corrupt-records: records in use get corrupt too, or unreadable\n"
@@ -567,6 +580,8 @@ int main(int argc, char **argv)
             wanted.splits = true;
         else if (strcmp(argv[i], "--versions") == 0)
             wanted.versions = true;
+        else if (strcmp(argv[i], "--snapshots") == 0)
+            wanted.snapshots = true;
         else if (strcmp(argv[i], "--readers") == 0)
             wanted.readers = true;
         else if (strcmp(argv[i], "--alone") == 0)

@@ -327,6 +327,7 @@ static void record(struct world *world, const struct conn *conn, const struct wi
 static bool may_repeat(const struct sim_process *from, const struct wire_message *message)
 {
     bool is_update = message->type == WIRE_PUT || message->type == WIRE_DELETE ||
+                     (message->type == WIRE_TXN && message->u.txn.session != 0) ||
                      (message->type == WIRE_LOCK && message->u.lock.session != 0);
     return from->kind != SIM_CLIENT || !is_update;
 }

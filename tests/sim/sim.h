@@ -29,7 +29,8 @@ enum {
     SIM_MASTERS_MAX = 5,
     SIM_NODES_MAX = 8,
     SIM_CLIENTS_MAX = 8,
-    SIM_PROCESSES_MAX = SIM_MASTERS_MAX + 2 * SIM_NODES_MAX + SIM_CLIENTS_MAX,
+    SIM_PROCESSES_MAX =
+        SIM_MASTERS_MAX + 2 * SIM_NODES_MAX + SIM_CLIENTS_MAX + 1, /* a topic's own client */
     SIM_RUNS = 32, /* at least as many: a bit for each fits a word */
     SIM_LINKS_MAX = 64,
     SIM_ADDRESS_BYTES = 32,
@@ -80,6 +81,7 @@ struct sim_options {
     uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */
+    bool snapshots;            /* of the buckets of its workloads */
     bool short_history;        /* R56: nodes keep few changes, and not for long */
 
     uint32_t events;      /* the set that the world draws its pair from (events.h); 0: no pair */
@@ -387,6 +389,8 @@ void sim_client_submit(struct sim_process *process, const struct cl_submit *subm
                        void *context);
 /* Cancels its operations and starts it again without a map or a session, unless it is paused. */
 void sim_client_restart(struct sim_process *process);
+/* The same, but it sends nothing more: its operations end as by kill -9. */
+void sim_client_crash(struct sim_process *process);
 const struct cl_map *sim_client_map(const struct sim_process *process);
 
 /* ---- faults.c ---- */

@@ -22,6 +22,7 @@ struct sim_client {
     struct list_node queue;
     uint64_t last_op;
     uint64_t steps;
+    bool is_crashing;
 };
 
 static void run_effects(struct sim_client *client)
@@ -37,7 +38,8 @@ static void run_effects(struct sim_client *client)
                 process_link(process, effect->peer, effect->address);
             break;
         case CL_EFFECT_SEND:
-            (void)process_link_send(process, effect->peer, &effect->message);
+            if (!client->is_crashing)
+                (void)process_link_send(process, effect->peer, &effect->message);
             break;
         case CL_EFFECT_DONE: {
             struct pending *pending = map_remove(&client->pending, effect->op);
@@ -95,6 +97,14 @@ void sim_client_restart(struct sim_process *process)
     process_start(process);
 }
 
+void sim_client_crash(struct sim_process *process)
+{
+    struct sim_client *client = process->self;
+    client->is_crashing = true;
+    sim_client_restart(process);
+    client->is_crashing = false;
+}
+
 const struct cl_map *sim_client_map(const struct sim_process *process)
 {
     return cl_core_map(((const struct sim_client *)process->self)->core);
@@ -132,6 +142,7 @@ static void client_start(struct sim_process *process)
     const struct cl_options options = {.masters = masters,
                                        .masters_count = world->options.masters,
                                        .reads_lead = 1,
+                                       .knows_sealed = true,
                                        .trace = process->trace};
     cl_effects_init(&client->effects);
     map_init(&client->pending);

@@ -293,8 +293,10 @@ static struct update *cause_of(const struct watch *watch, uint32_t key,
     for (struct update *update = all.updates[key]; update != NULL; update = update->older) {
         if (update->outcome == ERR_OK && origin_compare(update->version, change->version) == 0)
             return fits(update, change) ? update : NULL;
-        if (update->outcome == ERR_OUTCOME_UNKNOWN && update->told_to != watch &&
-            fits(update, change))
+        /* A transaction need not report the versions of its parts. */
+        bool has_no_version = update->outcome == ERR_OUTCOME_UNKNOWN ||
+                              (update->outcome == ERR_OK && origin_is_none(update->version));
+        if (has_no_version && update->told_to != watch && fits(update, change))
             unknown = update;
     }
     return unknown;

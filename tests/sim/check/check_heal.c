@@ -105,7 +105,8 @@ static uint64_t count_objects(struct world *world, const struct plan_row *row, u
     return count;
 }
 
-/* The bytes of a bucket's objects, versions and parts on the disk of a chain's head. */
+/* The bytes of a bucket's objects, versions, kept records and parts on the disk of a chain's head.
+ */
 static uint64_t count_bytes(struct world *world, const struct plan_row *row, uint64_t bucket)
 {
     const struct {
@@ -113,6 +114,7 @@ static uint64_t count_bytes(struct world *world, const struct plan_row *row, uin
         uint64_t bucket;
     } ranges[] = {{CN_FAMILY_OBJECTS, bucket},
                   {CN_FAMILY_OBJECTS, bucket | CN_SHADOW_BIT},
+                  {CN_FAMILY_OBJECTS, cn_kept_bucket(bucket)},
                   {CN_FAMILY_MULTI, bucket}};
     struct sim_process *head = process_find(world, SIM_NODE, row->members[0].node);
     struct kv store = kv_memory_interface(disk_store(sim_node_disk(head)));

@@ -60,7 +60,8 @@ static void compare_family(struct world *world, const struct plan_row *row, uint
     }
 }
 
-/* Every object is in the chain of its key, and nowhere else (R50). */
+/* Every object is in the chain of its key, and nowhere else (R50). Nothing is left of transactions
+ * (R79) or of snapshots, which are all deleted by now (R92). */
 static void expect_own_keys(struct world *world, const struct cm_state *state,
                             const struct plan_row *row)
 {
@@ -79,6 +80,10 @@ static void expect_own_keys(struct world *world, const struct cm_state *state,
             world_fail(world, "chain %u: node %u has a key of nothing", row->chain, node);
             break;
         }
+        unsigned space = cn_space_of(key.bucket);
+        if (space == CN_SPACE_TRANSACTIONS || space == CN_SPACE_CUTS)
+            world_fail(world, "chain %u: node %u still has a record of a %s", row->chain, node,
+                       space == CN_SPACE_CUTS ? "deleted snapshot" : "transaction");
         uint32_t chain = pl_chain(cn_without_space(key.bucket), key.name, state->chains_founded,
                                   state->chain_count);
         if (chain != row->chain && !cn_is_chain_wide(key.bucket))

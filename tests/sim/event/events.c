@@ -102,6 +102,11 @@ void events_note(enum coverage_event event)
 
 static enum coverage_feature feature_of(const struct cl_submit *submit)
 {
+    if (submit->kind == CL_OP_TRANSACTION)
+        return COVERAGE_TRANSACTIONS;
+    if (submit->bucket.length > 0 &&
+        memchr(submit->bucket.data, '@', submit->bucket.length) != NULL)
+        return COVERAGE_SNAPSHOTS;
     if (submit->kind == CL_OP_CHANGES)
         return COVERAGE_WATCHES;
     if (submit->kind == CL_OP_LOCK || submit->kind == CL_OP_FENCE)

@@ -7,6 +7,7 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "tests/sim/ledger.h"
+#include "tests/sim/workload/topic.h"
 #include "tests/sim/workload/workload.h"
 
 enum { ARMED_US = 3000000, COUNTDOWN_MAX = 12 };
@@ -99,7 +100,7 @@ static const struct point points[] = {
     {MASTERS, SIM_SENDS, WIRE_DECIDED, L},
     {MASTERS, SIM_SENDS, WIRE_OBITUARY_REPLY, L},
     {MASTERS, SIM_SENDS, WIRE_ADMIN_REPLY, L | F},
-    /* Multipart uploads, in worlds that have them: the last ones of the list. */
+    /* Multipart uploads, in worlds that have them. */
     {NODES, SIM_RECEIVES, WIRE_PUT, H | S},
     {NODES, SIM_RECEIVES, WIRE_PUT, H | S},
     {NODES, SIM_RECEIVES, WIRE_PUT, H | S},
@@ -112,9 +113,15 @@ static const struct point points[] = {
     {NODES, SIM_RECEIVES, WIRE_FORWARD, M | T | J},
     {NODES, SIM_RECEIVES, WIRE_PARTS_LIST, T | S},
     {NODES, SIM_SENDS, WIRE_PARTS_LISTED, T | S},
+    /* Transactions, in worlds that have them. */
+    {NODES, SIM_RECEIVES, WIRE_TXN, H | S},
+    {NODES, SIM_SENDS, WIRE_RESOLVE, H | S},
+    {NODES, SIM_RECEIVES, WIRE_RESOLVE, H | S},
 };
 
-/* What the last ones are about. */
+enum { FIRST_OF_TRANSACTIONS = ARRAY_COUNT(points) - 3 };
+
+/* What the points of multipart uploads are about. */
 static const enum about abouts[] = {
     OPENING, PART,       COMPLETION, RESTAMP, CLOSING,  PART,
     PART,    COMPLETION, COMPLETION, CLOSING, ANYTHING, ANYTHING,
@@ -122,8 +129,8 @@ static const enum about abouts[] = {
 
 static enum about about_of(size_t point)
 {
-    size_t others = ARRAY_COUNT(points) - ARRAY_COUNT(abouts);
-    return point < others ? ANYTHING : abouts[point - others];
+    size_t others = FIRST_OF_TRANSACTIONS - ARRAY_COUNT(abouts);
+    return point < others || point >= FIRST_OF_TRANSACTIONS ? ANYTHING : abouts[point - others];
 }
 
 _Static_assert(2 * ARRAY_COUNT(points) <= LEDGER_KILLS_MAX, "the ledger has a line for each");
@@ -188,7 +195,7 @@ bool kill_point_is_possible(unsigned number, enum ledger_role role)
 void kill_points_arm(struct world *world)
 {
     struct sim_kill_plan *plan = &world->kill_plan;
-    size_t count = ARRAY_COUNT(points) - (multi_is_on(world) ? 0 : ARRAY_COUNT(abouts));
+    size_t count = FIRST_OF_TRANSACTIONS - (multi_is_on(world) ? 0 : ARRAY_COUNT(abouts));
     *plan = (struct sim_kill_plan){
         .is_armed = true,
         .point = (unsigned)world_draw(world, 0, count - 1),
@@ -198,6 +205,8 @@ void kill_points_arm(struct world *world)
         .with_host = world_once_in(world, 3),
         .until_us = world->now_us + ARMED_US,
     };
+    if (world->options.topic == &topic_transactions && world_once_in(world, 2))
+        plan->point = (unsigned)world_draw(world, FIRST_OF_TRANSACTIONS, ARRAY_COUNT(points) - 1);
     plan->countdown = world_once_in(world, 2) ? 1 : (uint32_t)world_draw(world, 1, COUNTDOWN_MAX);
     do
         plan->role = (unsigned)world_draw(world, 0, LEDGER_ROLES - 1);
@@ -205,7 +214,7 @@ void kill_points_arm(struct world *world)
 }
 
 /* The chain that a message is about; of several, or none, the one that the plan looks at. */
-static uint32_t chain_of(const struct wire_message *message, uint32_t otherwise)
+static uint32_t chain_of(const struct wire_message *message, enum sim_way way, uint32_t otherwise)
 {
     if (message == NULL)
         return otherwise;
@@ -218,6 +227,10 @@ static uint32_t chain_of(const struct wire_message *message, uint32_t otherwise)
         return message->u.stage.chain;
     case WIRE_ABORT:
         return message->u.abort.chain;
+    case WIRE_TXN:
+        return message->u.txn.chain;
+    case WIRE_RESOLVE:
+        return way == SIM_SENDS ? message->u.resolve.from_chain : message->u.resolve.chain;
     case WIRE_GET:
         return message->u.get.chain;
     case WIRE_PARTS_LIST:
@@ -262,7 +275,7 @@ bool kill_point(struct sim_process *process, enum sim_way way, const struct wire
         plan->is_armed = false;
         return false;
     }
-    enum ledger_role role = ledger_role_of(process, chain_of(message, plan->chain));
+    enum ledger_role role = ledger_role_of(process, chain_of(message, way, plan->chain));
     if (plan->any_role ? role == LEDGER_OUTSIDE : role != plan->role)
         return false;
     if (--plan->countdown > 0)

@@ -10,11 +10,12 @@
 enum { AGAIN_US = 200000 };
 
 static const struct topic *const topics[] = {&topic_retention, &topic_history, &topic_locks,
-                                             &topic_appends, &topic_imports};
+                                             &topic_appends,   &topic_imports, &topic_transactions};
 
 static struct {
     struct world *world; /* NULL: it has no topic */
-    const struct topic *topic;
+    const struct topic *topics[2];
+    uint32_t topic_count;
     struct prng prng;
     bool is_running;
     uint32_t under_way; /* operations and pauses */
@@ -26,10 +27,15 @@ static struct {
 /* By a number that no other choice of a world divides by, so that all of them meet. */
 const struct topic *topic_of_seed(uint64_t seed)
 {
-    if (seed % 19 == 8) /* a pinned seed of CMakeLists.txt needs its world without a topic */
-        return NULL;
-    uint64_t choice = seed % 19 / 2;
-    return choice < ARRAY_COUNT(topics) ? topics[choice] : NULL;
+    /* The pinned seeds of CMakeLists.txt need 8, 10, 16 and 18 to stay without a topic. */
+    static const struct topic *const choices[19] = {
+        [0] = &topic_retention,     [1] = &topic_retention,     [2] = &topic_history,
+        [3] = &topic_history,       [4] = &topic_locks,         [5] = &topic_locks,
+        [6] = &topic_appends,       [7] = &topic_appends,       [9] = &topic_imports,
+        [11] = &topic_transactions, [12] = &topic_transactions, [13] = &topic_transactions,
+        [14] = &topic_transactions,
+    };
+    return choices[seed % ARRAY_COUNT(choices)];
 }
 
 const struct topic *topic_named(const char *name)
@@ -164,6 +170,8 @@ static void send(void *self)
         process_find(all.world, SIM_CLIENT, (uint32_t)topic_draw(1, clients));
     if (client == all.world->alone) /* it may never learn of the bucket */
         client = process_find(all.world, SIM_CLIENT, clients);
+    if (actor->client != NULL)
+        client = actor->client;
     all.under_way++;
     actor->called_us = all.world->now_us;
     actor->update = changes_called(&actor->submit);
@@ -177,6 +185,8 @@ void actor_submit(struct actor *actor, const struct cl_submit *submit, sim_done 
     if (submit->bucket.length == 0)
         actor->submit.bucket = slice_of_text(TOPIC_BUCKET);
     actor->submit.deadline_us = TOPIC_DEADLINE_US;
+    if (submit->members_count > 0) /* its age (R82), by a clock that may be wrong */
+        actor->submit.wall_ms = SIM_WALL_MS + all.world->now_us / 1000 + topic_draw(0, 20);
     actor->insists = false;
     actor->done = done;
     send(actor);
@@ -194,16 +204,22 @@ static void bucket_made(void *context, const struct cl_effect *effect)
 {
     (void)context;
     (void)effect;
-    changes_begin(all.topic == &topic_history ? 2 : (uint32_t)topic_draw(0, 1));
-    all.topic->begin();
+    const struct topic *topic = all.world->options.topic;
+    if (topic != NULL)
+        changes_begin(topic == &topic_history ? 2 : (uint32_t)topic_draw(0, 1));
+    for (uint32_t i = 0; i < all.topic_count; i++)
+        all.topics[i]->begin();
 }
 
 void topic_begin(struct world *world)
 {
-    if (world->options.topic == NULL)
+    if (world->options.topic != NULL)
+        all.topics[all.topic_count++] = world->options.topic;
+    if (world->options.snapshots)
+        all.topics[all.topic_count++] = &topic_snapshots;
+    if (all.topic_count == 0)
         return;
     all.world = world;
-    all.topic = world->options.topic;
     all.is_running = true;
     prng_init(&all.prng, world->options.seed ^ 0x746f706963u);
     all.rest_max_us = topic_once_in(5) ? 40000 : 200000;
@@ -228,8 +244,9 @@ void topic_read_all(void)
     if (all.world == NULL)
         return;
     changes_read_all();
-    if (all.topic->read_all != NULL)
-        all.topic->read_all();
+    for (uint32_t i = 0; i < all.topic_count; i++)
+        if (all.topics[i]->read_all != NULL)
+            all.topics[i]->read_all();
 }
 
 void topic_check(void)
@@ -237,8 +254,9 @@ void topic_check(void)
     if (all.world == NULL)
         return;
     changes_check();
-    if (all.topic->check != NULL)
-        all.topic->check();
+    for (uint32_t i = 0; i < all.topic_count; i++)
+        if (all.topics[i]->check != NULL)
+            all.topics[i]->check();
 }
 
 void topic_release(void)
@@ -246,8 +264,9 @@ void topic_release(void)
     if (all.world == NULL)
         return;
     changes_release();
-    if (all.topic->release != NULL)
-        all.topic->release();
+    for (uint32_t i = 0; i < all.topic_count; i++)
+        if (all.topics[i]->release != NULL)
+            all.topics[i]->release();
     LIST_FOREACH (link, &all.actors)
         buf_unref(CONTAINER_OF(link, struct actor, link)->submit.payload);
     LIST_FOREACH_SAFE (block, &all.blocks)

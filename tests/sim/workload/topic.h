@@ -1,7 +1,6 @@
-/* A topic is one more workload of a world, in a bucket of its own and with its own judge: object
- * lock, locks, appends, or plain updates for watchers. A world has at most one, so that it stays
- * cheap. Its *actors* each do one thing at a time. Watchers (check_changes.c) may follow any topic.
- */
+/* A topic is one more workload of a world, in a bucket of its own and with its own judge, such as
+ * locks, appends or transactions. A world has at most one, so that it stays cheap. Its *actors*
+ * each do one thing at a time. Watchers (check_changes.c) may follow any topic. */
 #ifndef CATENA_TESTS_SIM_TOPIC_H
 #define CATENA_TESTS_SIM_TOPIC_H
 
@@ -20,7 +19,10 @@ struct topic {
     void (*release)(void);
 };
 
-extern const struct topic topic_retention, topic_history, topic_locks, topic_appends, topic_imports;
+extern const struct topic topic_retention, topic_history, topic_locks, topic_appends, topic_imports,
+    topic_transactions;
+/* Runs in addition to the world's topic, or without one, if options.snapshots is set. */
+extern const struct topic topic_snapshots;
 
 /* ---- for main.c and workload.c ---- */
 
@@ -33,6 +35,8 @@ bool topic_is_idle(void);
 void topic_read_all(void);
 void topic_check(void);
 void topic_release(void);
+/* After the last reads. It is done when the topic is idle again. */
+void snapshots_delete_all(void);
 
 /* ---- for topics ---- */
 
@@ -51,7 +55,8 @@ typedef void actor_step(void *actor);
 
 struct actor {
     struct list_node link;
-    struct cl_submit submit; /* the newest; owns its payload */
+    struct sim_process *client; /* NULL: any */
+    struct cl_submit submit;    /* the newest; owns its payload */
     uint64_t called_us;
     struct update *update; /* what watchers are to hear of it, or NULL */
     bool insists;
@@ -61,7 +66,7 @@ struct actor {
 
 /* Of `bytes`, zeroed; lives as long as the world. */
 void *actor_new(size_t bytes);
-/* Through any client. Takes the payload over; the bucket is the topic's unless one is named. */
+/* Takes the payload over; the bucket is the topic's unless one is named. */
 void actor_submit(struct actor *actor, const struct cl_submit *submit, sim_done *done);
 /* Again and again until it is done, or there is no such key. If it never is, the world fails. */
 void actor_insist(struct actor *actor, const struct cl_submit *submit, sim_done *done);

@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/contract.h"
-#include "tests/sim/workload/topic.h"
+#include "tests/sim/workload/fetch.h"
 #include "tests/sim/workload/workload.h"
 #include "wire/manifest.h"
 
@@ -34,19 +34,13 @@ struct deed {
 };
 
 struct writer {
-    struct actor actor;
+    struct fetcher fetcher;
     struct deed *deed;
     struct id128 upload;
-    uint32_t chunk; /* next to be staged or read */
+    uint32_t chunk; /* next to be staged */
     /* Of a read. */
     bool is_last;
-    uint32_t chain;
     struct origin at_least; /* acknowledged before it began */
-    struct buf *manifest;
-    struct wire_manifest parts; /* that are left */
-    struct wire_part part;
-    struct buf *bytes; /* of the object; `length` is how many have come */
-    uint64_t size;
 };
 
 static struct {
@@ -145,7 +139,7 @@ static void publish(struct writer *writer)
         submit.chunk_count = writer->chunk;
         submit.chunk_bytes = deed->size < CHUNK_BYTES ? (uint32_t)deed->size : CHUNK_BYTES;
     }
-    actor_submit(&writer->actor, &submit, updated);
+    actor_submit(&writer->fetcher.actor, &submit, updated);
 }
 
 /* effect: of the chunk before, or NULL. */
@@ -190,7 +184,6 @@ static void write_record(struct writer *writer, enum deed_kind kind, uint32_t ke
 /* ---- reading ---- */
 
 static void begin_read(struct writer *writer, uint32_t key);
-static void read_on(struct writer *writer);
 
 static void read_again(void *self)
 {
@@ -198,22 +191,14 @@ static void read_again(void *self)
     begin_read(writer, writer->deed->key);
 }
 
-static void forget_read(struct writer *writer)
-{
-    buf_unref(writer->manifest);
-    buf_unref(writer->bytes);
-    writer->manifest = writer->bytes = NULL;
-}
-
 static void end_read(struct writer *writer, enum err outcome)
 {
     writer->deed->outcome = outcome;
     writer->deed->returned_us = topic_world()->now_us;
-    forget_read(writer);
     if (writer->is_last && outcome != ERR_OK)
-        actor_pause(&writer->actor, AGAIN_US, read_again);
+        actor_pause(&writer->fetcher.actor, AGAIN_US, read_again);
     else
-        actor_rest(&writer->actor, act);
+        actor_rest(&writer->fetcher.actor, act);
 }
 
 static void see_records(struct deed *read, struct slice object)
@@ -236,43 +221,12 @@ static void see_records(struct deed *read, struct slice object)
     note_seen(read, object.length, behind);
 }
 
-static void take_bytes(struct writer *writer, struct slice more)
+static void fetched(void *self, enum err err, struct slice bytes)
 {
-    INVARIANT(writer->bytes->length + more.length <= writer->size); /* the core has checked */
-    if (more.length > 0)
-        memcpy(writer->bytes->data + writer->bytes->length, more.data, more.length);
-    writer->bytes->length += more.length;
-}
-
-static void chunk_read(void *self, const struct cl_effect *effect)
-{
-    if (effect->result.err != ERR_OK) { /* the object may have been replaced meanwhile */
-        end_read(self, effect->result.err);
-        return;
-    }
-    take_bytes(self, buf_slice(effect->message.payload));
-    read_on(self);
-}
-
-static void read_on(struct writer *writer)
-{
-    struct wire_part *part = &writer->part;
-    while (writer->chunk == part->chunk_count) {
-        if (wire_manifest_next(&writer->parts, part) != ERR_OK) {
-            see_records(writer->deed, buf_slice(writer->bytes));
-            end_read(writer, ERR_OK);
-            return;
-        }
-        writer->chunk = 0;
-        take_bytes(writer, part->tail);
-    }
-    uint64_t left = part->size - (uint64_t)writer->chunk * part->chunk_bytes;
-    const struct cl_submit submit = {.kind = CL_OP_CHUNK,
-                                     .chain = writer->chain,
-                                     .upload = part->upload,
-                                     .index = writer->chunk++,
-                                     .size = left < part->chunk_bytes ? left : part->chunk_bytes};
-    actor_submit(&writer->actor, &submit, chunk_read);
+    struct writer *writer = self;
+    if (err == ERR_OK) /* otherwise the object may have been replaced meanwhile */
+        see_records(writer->deed, bytes);
+    end_read(writer, err);
 }
 
 static void object_read(void *self, const struct cl_effect *effect)
@@ -291,29 +245,15 @@ static void object_read(void *self, const struct cl_effect *effect)
     if (origin_compare(object->version, writer->at_least) < 0)
         fail(writer->deed, "lacks what was acknowledged before");
     writer->deed->version = object->version;
-    writer->chain = object->chain;
-    writer->size = object->size;
-    writer->bytes = buf_new(object->size);
-    writer->bytes->length = 0;
-    writer->chunk = 0;
-    writer->part = (struct wire_part){.upload = object->upload,
-                                      .chunk_count = object->chunk_count,
-                                      .chunk_bytes = object->chunk_bytes,
-                                      .size = object->size};
-    if (object->part_count != 0)
-        writer->manifest = buf_ref(effect->message.payload);
-    else
-        take_bytes(writer, buf_slice(effect->message.payload));
-    writer->parts = wire_manifest_of(buf_slice(writer->manifest));
-    read_on(writer);
+    fetch(self, effect, fetched);
 }
 
 static void begin_read(struct writer *writer, uint32_t key)
 {
     writer->deed = deed_new(DEED_READ, key);
     writer->at_least = all.newest[key];
-    actor_submit(&writer->actor, &(struct cl_submit){.kind = CL_OP_GET, .key = topic_key(key)},
-                 object_read);
+    actor_submit(&writer->fetcher.actor,
+                 &(struct cl_submit){.kind = CL_OP_GET, .key = topic_key(key)}, object_read);
 }
 
 /* ---- the whole ---- */
@@ -342,7 +282,7 @@ static void begin(void)
 {
     for (unsigned i = 0; i < WRITERS; i++) {
         all.writers[i] = actor_new(sizeof(struct writer));
-        actor_rest(&all.writers[i]->actor, act);
+        actor_rest(&all.writers[i]->fetcher.actor, act);
     }
 }
 
@@ -396,8 +336,6 @@ static void check(void)
 
 static void release(void)
 {
-    for (unsigned i = 0; i < WRITERS && all.writers[i] != NULL; i++)
-        forget_read(all.writers[i]);
     map_release(&all.by_number);
     memset(&all, 0, sizeof all);
 }

@@ -87,6 +87,9 @@ struct workload *workload_new(struct world *world)
     /* More clients than usual are there for more that overlaps, not for a heavier load. */
     uint64_t many = world->options.clients > CLIENTS_USUAL ? world->options.clients : CLIENTS_USUAL;
     workload->think_max_us = pauses_us[prng_below(&world->work_prng, 4)] * many / CLIENTS_USUAL;
+    /* These workloads are busy themselves, and a world should not cost more for them. */
+    if (world->options.topic == &topic_transactions || world->options.snapshots)
+        workload->think_max_us *= 3;
     for (uint32_t i = 0; i < KEYS_MAX; i++)
         text_format(workload->keys[i].history.name, sizeof workload->keys[i].history.name, "key-%u",
                     i);
@@ -437,6 +440,12 @@ static void begin_list(struct work *work)
 
 /* ---- writing ---- */
 
+/* The one deletion that a full disk may refuse (docs/snapshots.md). */
+static bool would_free_nothing(const struct world *world, const struct cl_result *result)
+{
+    return world->options.snapshots && strstr(result->text, "a snapshot keeps this object") != NULL;
+}
+
 static void update_done(void *context, const struct cl_effect *effect)
 {
     struct work *work = context;
@@ -468,7 +477,8 @@ static void update_done(void *context, const struct cl_effect *effect)
     default:
         /* The client's promise: it did not happen and never will. */
         workload->counts.failed++;
-        if (result->err == ERR_NO_SPACE && work->op.kind == LINEAR_DELETE)
+        if (result->err == ERR_NO_SPACE && work->op.kind == LINEAR_DELETE &&
+            !would_free_nothing(workload->world, result))
             world_fail(workload->world, "a full disk refuses a deletion: %s", result->text);
         world_trace(workload->world, "%s: value %u failed: %s", work->client->name, work->op.value,
                     err_name(result->err));
