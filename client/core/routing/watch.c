@@ -43,6 +43,15 @@ static bool is_fetching(const struct cl_core *core)
     return false;
 }
 
+/* While operations wait for the first map, the masters take turns. Otherwise one that has no map
+ * would be the first choice again after each pause. */
+static void pass_turn(struct cl_core *core, const struct peer *peer)
+{
+    if (core->map.is_installed || core->ops_count == 0)
+        return;
+    core->master_cursor = (peer->id & ~CL_PEER_MASTER) + 1;
+}
+
 static void give_up_overdue(struct cl_core *core, struct peer *peer)
 {
     if (peer->watch_request == 0)
@@ -57,6 +66,7 @@ static void give_up_overdue(struct cl_core *core, struct peer *peer)
     peer->watch_request = 0;
     peer->watch_next_us = core->now_us + CL_WATCH_GAP_US;
     core->fetches_in_vain++;
+    pass_turn(core, peer);
     if (core->map_refusal_by == peer->id)
         core->map_refusal[0] = '\0'; /* that master no longer refuses */
 }
@@ -92,4 +102,5 @@ void watch_answered(struct cl_core *core, struct peer *peer, bool was_news)
     if (!was_news && !was_outdated && quiet_us < CL_WATCH_GAP_US)
         peer->watch_next_us = core->now_us + CL_WATCH_GAP_US;
     timer_note(core, peer->watch_next_us);
+    pass_turn(core, peer);
 }

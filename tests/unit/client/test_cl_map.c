@@ -44,6 +44,51 @@ START_TEST(one_master_is_asked_for_the_first_map)
 }
 END_TEST
 
+/* Three masters refuse or ignore every poll. Returns the set of those that are asked after the
+ * first.
+ */
+static unsigned masters_asked(bool they_refuse)
+{
+    const struct slice masters[] = {slice_of_text("10.0.0.1:1"), slice_of_text("10.0.0.2:1"),
+                                    slice_of_text("10.0.0.3:1")};
+    struct bench *b = bench_new_bare();
+    cl_core_free(b->core);
+    b->core =
+        cl_core_new(&(struct cl_options){.masters = masters, .masters_count = 3}, 1, b->now_us);
+    bench_get(b, 1, "cat");
+    bench_tick(b);
+    for (uint32_t slot = 0; slot < 3; slot++)
+        bench_up(b, bench_master(slot));
+    (void)expect_sent(b, WIRE_WATCH);
+    unsigned asked = 0;
+    for (unsigned step = 0; step < 25; step++) {
+        bench_advance(b, 100000);
+        while (count_sent(b, WIRE_WATCH) > 0) {
+            const struct bench_sent *watch = expect_sent(b, WIRE_WATCH);
+            struct wire_message refusal = {
+                .type = WIRE_REFUSED,
+                .u.refused = {.request = watch->message.u.watch.request, .err = ERR_NO_LEADER}};
+            asked |= 1u << (watch->peer & ~CL_PEER_MASTER);
+            if (they_refuse)
+                bench_receive(b, watch->peer, &refusal);
+        }
+    }
+    bench_free(b);
+    return asked;
+}
+
+START_TEST(masters_that_refuse_the_first_map_do_not_hide_the_others)
+{
+    ck_assert_uint_eq(masters_asked(true), 7);
+}
+END_TEST
+
+START_TEST(two_silent_masters_do_not_hide_the_third)
+{
+    ck_assert_uint_eq(masters_asked(false), 7);
+}
+END_TEST
+
 START_TEST(a_slow_network_gets_its_first_map_too)
 {
     struct bench *b = bench_new_bare();
@@ -307,6 +352,8 @@ int main(void)
 {
     const TTest *const tests[] = {
         one_master_is_asked_for_the_first_map,
+        masters_that_refuse_the_first_map_do_not_hide_the_others,
+        two_silent_masters_do_not_hide_the_third,
         a_slow_network_gets_its_first_map_too,
         then_every_master_holds_a_poll_for_what_is_newer,
         a_delta_changes_only_what_it_names,
