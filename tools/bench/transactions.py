@@ -50,7 +50,7 @@ class Bench:
 
 
 def put_each(cluster: Cluster, keys: int, **options: object) -> Result:
-    return cluster.load(mix="put", keys=keys, once=True, **options).result()
+    return cluster.load("mixed", mix="put", keys=keys, once=True, **options).result()
 
 
 def transactions(bench: Bench, directory: Path) -> None:
