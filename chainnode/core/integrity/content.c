@@ -62,6 +62,14 @@ bool cn_content_is_comparable(const struct cn_chain *chain)
     return !chain->content.is_relative && chain->apply_emitted >= chain->content.copied_lsn;
 }
 
+/* A record of an older epoch with a higher LSN is left of a history that a restart gave up (R62).
+ * No entry is on its way for it, and an idle chain would never reach that LSN. */
+static void note_copied(struct cn_content *content, struct origin as_of, struct origin written)
+{
+    if (written.epoch >= as_of.epoch && written.lsn > content->copied_lsn)
+        content->copied_lsn = written.lsn;
+}
+
 bool cn_content_of_range(const struct cn_core *core, unsigned family, struct slice rows,
                          struct content_sum *ret_sum)
 {
@@ -102,13 +110,11 @@ void cn_content_copied(struct cn_core *core, struct cn_chain *chain,
             continue; /* refused when it came */
         cn_counts_row(core, chain, items->family, key, row.bytes, true);
         content_sum_add(&content->sum, &sum);
-        if (row.version.lsn > content->copied_lsn)
-            content->copied_lsn = row.version.lsn;
+        note_copied(content, items->as_of, row.version);
         struct cn_key current;
         struct origin ended;
-        if (items->family == CN_FAMILY_OBJECTS && cn_kept_key_decode(key, &current, &ended) &&
-            ended.lsn > content->copied_lsn)
-            content->copied_lsn = ended.lsn;
+        if (items->family == CN_FAMILY_OBJECTS && cn_kept_key_decode(key, &current, &ended))
+            note_copied(content, items->as_of, ended);
     }
 }
 

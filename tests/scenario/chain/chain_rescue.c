@@ -6,6 +6,7 @@
 #include "chainnode/core/replica/set_aside_table.h"
 #include "tests/lib/chunk_census.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/scenario/chain/lib/world_multi.h"
 #include "tests/scenario/chain/lib/world_split.h"
 #include "tests/unit/base/suite.h"
 
@@ -383,6 +384,39 @@ START_TEST(a_second_restart_can_use_the_better_copy_and_sets_the_other_history_a
 }
 END_TEST
 
+static bool loses_ranges(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_SYNC_ITEMS;
+}
+
+/* Node 1 has the position at which its resync began, and a record with a far higher LSN. */
+START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
+{
+    begin();
+    put_all("lost", LOST);
+    world_open(world, 0, "upload", 1);
+    world_advance(world, 200000);
+    lose_replicas();
+    world_advance(world, SETTLE_US);
+    restart_from(0, 3);
+    put_all("later", 1);
+    start_again(1);
+    world->filter = loses_ranges;
+    world_row_push(world, 0, "3", 1);
+    world_advance(world, 3 * SETTLE_US);
+    world->filter = NULL;
+    world_crash(world, 3, SIZE_MAX);
+    world_crash(world, 1, SIZE_MAX);
+    start_again(1);
+    world_advance(world, SETTLE_US);
+    restart_from(0, 1);
+    assert_joins(0, "1", 4);
+    world_free(world);
+}
+END_TEST
+
 START_TEST(a_restart_from_nothing_sets_everything_aside_once)
 {
     begin();
@@ -689,6 +723,7 @@ SUITE_MAIN("chain_rescue", a_replica_that_returns_sets_the_lost_objects_aside_an
            the_listing_goes_on_behind_a_corrupt_block_of_a_set_aside_copy,
            a_record_that_the_store_hides_makes_the_copy_incomplete,
            a_second_restart_can_use_the_better_copy_and_sets_the_other_history_aside,
+           records_of_an_abandoned_history_do_not_stall_a_resync,
            a_restart_from_nothing_sets_everything_aside_once,
            a_copy_that_is_not_ahead_sets_nothing_aside,
            a_copy_from_before_two_splits_serves_all_four_chains,
