@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -37,6 +38,9 @@ struct cn_record_repair {
     bool was_unanswered; /* a node that the map calls alive did not answer */
     uint32_t gap;        /* the gap that the donor is asked for */
     struct buf *cursor;  /* the first key that it is asked for */
+    /* Not empty: the gap is a kept record, and the donor is asked for the key that it had before.
+     * This is the end of that range. */
+    struct cn_key former_end;
     struct offer *offers;
     uint32_t count;
     uint32_t capacity;
@@ -127,6 +131,28 @@ static void take_offer(struct cn_core *core, struct cn_record_repair *repair, un
     repair->bytes += key.length + value.length;
 }
 
+/* A donor that missed the entry which kept a record (R89) still has it as a current one. Only the
+ * value is taken, because the rest of the record changes when it is kept. */
+static void take_former_value(struct cn_core *core, struct cn_record_repair *repair,
+                              struct slice former)
+{
+    struct slice key = buf_slice(repair->gaps.items[repair->gap].from);
+    struct buf *head = NULL;
+    struct cn_object_row kept;
+    struct cn_object_row offered;
+    if (cn_object_head_get(&core->kv, key, &head) == ERR_OK && head != NULL &&
+        cn_object_row_decode(buf_slice(head), &kept) && cn_object_row_decode(former, &offered) &&
+        origin_compare(kept.version, offered.version) == 0) {
+        size_t value_bytes = former.length - offered.value_offset;
+        struct buf *record = buf_new(kept.value_offset + value_bytes);
+        memcpy(record->data, head->data, kept.value_offset);
+        memcpy(record->data + kept.value_offset, former.data + offered.value_offset, value_bytes);
+        take_offer(core, repair, CN_FAMILY_OBJECTS, key, buf_slice(record));
+        buf_unref(record);
+    }
+    buf_unref(head);
+}
+
 /* By key, and of one key an exact one first, then the newest. After a split the sibling chain can
  * have a newer change feed record under the same key. */
 static int compare_offers(const void *left, const void *right)
@@ -205,9 +231,31 @@ static void move_to(struct cn_core *core, struct cn_record_repair *repair, uint3
     buf_unref(repair->cursor);
     repair->cursor = copy;
     repair->gap = gap;
+    repair->former_end.length = 0;
     repair->donor.tries = 0;
     repair->donor.due_us = core->now_us;
     core->repair.records_due_us = core->now_us;
+}
+
+/* False: the gap is not a single kept record, or its former key has been asked for. */
+static bool move_to_former_key(struct cn_core *core, struct cn_record_repair *repair)
+{
+    const struct cn_gap *gap = &repair->gaps.items[repair->gap];
+    struct cn_key former;
+    struct origin ended;
+    if (repair->former_end.length > 0 || gap->family != CN_FAMILY_OBJECTS || gap->is_table ||
+        !cn_kept_key_decode(buf_slice(gap->from), &former, &ended))
+        return false;
+    move_to(core, repair, repair->gap, cn_key_slice(&former));
+    former.bytes[former.length++] = 0; /* it is shorter than the kept key */
+    repair->former_end = former;
+    return true;
+}
+
+static struct slice asked_end(const struct cn_record_repair *repair)
+{
+    return repair->former_end.length > 0 ? cn_key_slice(&repair->former_end)
+                                         : buf_slice(repair->gaps.items[repair->gap].to);
 }
 
 static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
@@ -257,7 +305,7 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
     const struct wire_sync_items range = {.chain = fetched->chain,
                                           .family = fetched->family,
                                           .from = fetched->from,
-                                          .to = buf_slice(repair->gaps.items[repair->gap].to)};
+                                          .to = asked_end(repair)};
     struct cn_sync_cursor records = {.rest = buf_slice(event->message->payload)};
     struct slice key;
     struct slice value;
@@ -265,10 +313,16 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
         core->dropped++;
         return;
     }
-    while (cn_sync_next(&records, &key, &value))
-        take_offer(core, repair, fetched->family, key, value);
+    while (cn_sync_next(&records, &key, &value)) {
+        if (repair->former_end.length > 0)
+            take_former_value(core, repair, value);
+        else
+            take_offer(core, repair, fetched->family, key, value);
+    }
     if (slice_compare(fetched->next, range.from) > 0 && slice_compare(fetched->next, range.to) < 0)
         move_to(core, repair, repair->gap, fetched->next);
+    else if (move_to_former_key(core, repair))
+        return;
     else if (repair->gap + 1 < repair->gaps.count)
         move_to(core, repair, repair->gap + 1, buf_slice(repair->gaps.items[repair->gap + 1].from));
     else
@@ -290,7 +344,7 @@ static void pursue(struct cn_core *core, struct cn_record_repair *repair)
             (struct wire_records_fetch){.chain = repair->chain->id,
                                         .family = (uint8_t)gap->family,
                                         .from = cn_arena_keep(core, buf_slice(repair->cursor)),
-                                        .to = cn_arena_keep(core, buf_slice(gap->to))};
+                                        .to = cn_arena_keep(core, asked_end(repair))};
     }
     core->repair.records_due_us = repair->donor.due_us;
 }

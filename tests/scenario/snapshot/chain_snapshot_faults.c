@@ -96,6 +96,25 @@ START_TEST(a_value_that_is_corrupt_when_it_is_kept_is_repaired)
 }
 END_TEST
 
+START_TEST(a_kept_value_is_repaired_from_a_replica_that_still_has_it_as_current)
+{
+    char value[1000] = {0};
+    memset(value, 'v', sizeof value - 1);
+    put("a", value);
+    uint64_t id = take_snapshot();
+    world->are_disks_broken = true;
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    put("a", "2");
+    struct cn_key key = first_kept(1);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    world_restart(world, 2);
+    scrub(1);
+    assert_value(world, send_get("a", (struct wire_get){.snapshot = id}), value);
+    ck_assert_str_eq(show(CURRENT), "a=2");
+}
+END_TEST
+
 START_TEST(a_scrub_repairs_a_chunk_that_only_a_snapshot_has)
 {
     uint64_t id = take_and_overwrite();
@@ -196,6 +215,7 @@ int main(void)
         a_tail_shows_a_snapshot_only_when_its_entries_are_stored,
         a_lost_kept_record_is_an_error_until_it_is_repaired,
         a_value_that_is_corrupt_when_it_is_kept_is_repaired,
+        a_kept_value_is_repaired_from_a_replica_that_still_has_it_as_current,
         a_scrub_repairs_a_chunk_that_only_a_snapshot_has,
         a_lost_chunk_is_listed_as_kept_until_its_snapshot_is_deleted,
         a_head_that_has_lost_its_cuts_has_everything_kept,
