@@ -69,9 +69,10 @@ enum wire_resolve_kind {
     WIRE_RESOLVE_COMMITTED, /* home -> participant */
     WIRE_RESOLVE_ABORTED,   /* home -> participant */
     WIRE_RESOLVE_DONE,      /* participant -> home: its writes are committed */
+    WIRE_RESOLVE_AWAITED,   /* tail -> its head, with only `chain`: a reader waits for an intent */
 };
 
-/* head -> head (R79, R80). Any of them may be lost, repeated or late. */
+/* node -> head (R79, R80). Any of them may be lost, repeated or late. */
 #define WIRE_FIELDS_resolve(F)                                                                     \
     F(U8, kind, 0)   /* enum wire_resolve_kind */                                                  \
     F(U32, chain, 0) /* the receiver's */                                                          \

@@ -86,11 +86,11 @@ static enum err authority(const struct cn_core *core, const struct cn_list *list
     return ERR_OK;
 }
 
-/* R81, in the chain that the listing has reached. No transaction changes a snapshot. */
-static bool meets_intent(const struct cn_list *list, const struct cn_chain *chain)
+/* R81, in the i-th chain of the listing. No transaction changes a snapshot. */
+static bool meets_intent(const struct cn_list *list, const struct cn_chain *chain, uint32_t i)
 {
     const struct wire_message *message = &list->message;
-    uint64_t limit = list->targets[list->settled_count];
+    uint64_t limit = list->targets[i];
     if (list_is_empty(&chain->txns.all) || PLANTED(R81_LISTING_PASSES))
         return false;
     if (message->type == WIRE_PARTS_LIST)
@@ -107,7 +107,7 @@ static bool must_wait(const struct cn_core *core, struct cn_list *list)
     for (; list->settled_count < list->chains_count; list->settled_count++) {
         uint32_t i = list->settled_count;
         const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        if (chain == NULL || chain->settled.lsn < list->targets[i] || meets_intent(list, chain))
+        if (chain == NULL || chain->settled.lsn < list->targets[i] || meets_intent(list, chain, i))
             return chain_authority(core, chain, list->chains[i].epoch) == ERR_OK;
     }
     return false;
@@ -217,7 +217,8 @@ static bool answer(struct cn_core *core, struct cn_list *list)
 static bool gives_up(struct cn_core *core, const struct cn_list *list)
 {
     if (core->now_us - list->since_us < BOUND_INTENT_WAIT_MS * 1000 ||
-        !meets_intent(list, cn_chain_get(core, list->chains[list->settled_count].chain)))
+        !meets_intent(list, cn_chain_get(core, list->chains[list->settled_count].chain),
+                      list->settled_count))
         return false;
     cn_refuse(core, list->conn, wire_message_request(&list->message), ERR_BUSY, NULL,
               CN_INTENT_TEXT);
@@ -337,11 +338,13 @@ void cn_recv_list(struct cn_core *core, const struct cn_event *event)
     }
     list->targets = mem_alloc(list->chains_count * sizeof *list->targets);
     for (uint32_t i = 0; i < list->chains_count; i++) {
-        const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
+        struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
         /* R15: what was inherited is decided first. */
         list->targets[i] = chain->committed > chain->inherited || PLANTED(R15_LIST_DOES_NOT_WAIT)
                                ? chain->committed
                                : chain->inherited;
+        if (meets_intent(list, chain, i))
+            cn_intents_report_reader(core, chain);
     }
 }
 

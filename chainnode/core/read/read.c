@@ -359,6 +359,7 @@ static void park(struct cn_core *core, struct cn_chain *chain, const struct cn_e
     wire_message_copy(event->message, &read->message);
     list_append(&chain->parked, &read->node);
     core->parked_count++;
+    cn_intents_report_reader(core, chain);
 }
 
 void cn_recv_get(struct cn_core *core, const struct cn_event *event)

@@ -2,6 +2,8 @@
 
 #include "base/hash.h"
 #include "chainnode/core/format/txn_record.h"
+#include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
 
 enum { INTENTS_PER_PART = 3 }; /* its key, its upload and its fence */
@@ -158,6 +160,7 @@ void cn_intents_drop(struct cn_core *core, struct cn_chain *chain)
     LIST_FOREACH_SAFE (node, &chain->txns.all)
         txn_free(core, CONTAINER_OF(node, struct cn_txn, node));
     chain->txns.open_count = 0;
+    chain->txns.awaited_lsn = 0;
     chain->txns.state = CN_TXNS_UNLOADED;
 }
 
@@ -178,8 +181,21 @@ struct cn_txn *cn_txn_holding(const struct cn_core *core, const struct cn_chain 
     return NULL;
 }
 
+void cn_txn_await(struct cn_core *core, struct cn_txn *txn)
+{
+    core->txns.has_news = core->txns.has_news || !txn->is_awaited;
+    txn->is_awaited = true;
+}
+
+void cn_intents_await(struct cn_core *core, const struct cn_chain *chain)
+{
+    LIST_FOREACH (node, &chain->txns.all)
+        cn_txn_await(core, CONTAINER_OF(node, struct cn_txn, node));
+}
+
 void cn_txn_hurry(struct cn_core *core, struct cn_txn *txn)
 {
+    cn_txn_await(core, txn);
     if (txn->outcome != CN_TXN_UNDECIDED || txn->pause_us != 0 || txn->due_us == 0)
         return;
     txn->due_us = 0;
@@ -252,4 +268,17 @@ bool cn_intents_hide_prefix(const struct cn_chain *chain, uint64_t bucket, struc
         }
     }
     return false;
+}
+
+void cn_intents_report_reader(struct cn_core *core, struct cn_chain *chain)
+{
+    if (!cn_is_tail(chain) || chain->txns.open_count == 0 ||
+        chain->txns.awaited_lsn == chain->applied.lsn)
+        return;
+    chain->txns.awaited_lsn = chain->applied.lsn;
+    if (cn_is_head(chain))
+        cn_intents_await(core, chain);
+    else
+        cn_send_node(core, chain->row.members[0].node, WIRE_RESOLVE)->u.resolve =
+            (struct wire_resolve){.kind = WIRE_RESOLVE_AWAITED, .chain = chain->id};
 }

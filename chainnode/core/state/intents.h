@@ -34,6 +34,10 @@ struct cn_txn *cn_txn_by_id(const struct cn_core *core, const struct cn_chain *c
                             struct id128 id);
 struct cn_txn *cn_txn_holding(const struct cn_core *core, const struct cn_chain *chain,
                               uint64_t hash);
+/* Notes that a request waits for it. */
+void cn_txn_await(struct cn_core *core, struct cn_txn *txn);
+/* The same for all of the chain's transactions. */
+void cn_intents_await(struct cn_core *core, const struct cn_chain *chain);
 /* Its home is asked now, which aborts it unless it has committed (R80). */
 void cn_txn_hurry(struct cn_core *core, struct cn_txn *txn);
 /* Hurries every open transaction that writes to the bucket. False: there is certainly none. */
@@ -49,6 +53,8 @@ bool cn_intents_hide_key(const struct cn_core *core, const struct cn_chain *chai
 /* The same for the stored records of the keys with this prefix. */
 bool cn_intents_hide_prefix(const struct cn_chain *chain, uint64_t bucket, struct slice prefix,
                             uint64_t limit);
+/* Tells the head that a reader waits. If the message is lost, the wait is only a little longer. */
+void cn_intents_report_reader(struct cn_core *core, struct cn_chain *chain);
 /* The limit for a read that arrives now: a transaction with a later record has not committed yet.
  */
 static inline uint64_t cn_arrival_lsn(const struct cn_chain *chain)

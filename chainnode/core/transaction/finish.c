@@ -1,6 +1,7 @@
 #include "chainnode/core/transaction/finish.h"
 
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/transaction/load.h"
 #include "chainnode/core/transaction/notice.h"
@@ -44,6 +45,23 @@ static void tell_home(struct cn_core *core, const struct cn_txn *txn, uint64_t l
                   cn_txn_chain_of(core, name->home_bucket, name->home_key));
 }
 
+/* Entries that nobody waits for share a sync with others: with those of clients, or with all that
+ * have gathered by the next tick. */
+static bool is_cheap_now(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return chain->written < chain->applied.lsn || core->now_us >= core->txns.due_us;
+}
+
+static bool is_watched(const struct cn_core *core, const struct cn_txn *txn)
+{
+    for (uint32_t i = 0; i < txn->record.parts_count; i++) {
+        const struct cn_bucket *bucket = cn_bucket(core, txn->record.parts[i].bucket);
+        if (bucket != NULL && bucket->history != 0)
+            return true;
+    }
+    return false;
+}
+
 /* A record that still has its intents. */
 static void finish_parts(struct cn_core *core, struct cn_txn *txn)
 {
@@ -54,7 +72,9 @@ static void finish_parts(struct cn_core *core, struct cn_txn *txn)
         repeat_later(core, txn);
         return;
     }
-    if (!cn_txn_may_order(core, txn->chain))
+    bool may_linger =
+        txn->outcome == CN_TXN_COMMITTED && !txn->is_awaited && !is_watched(core, txn);
+    if ((may_linger && !is_cheap_now(core, txn->chain)) || !cn_txn_may_order(core, txn->chain))
         return;
     if (txn->outcome != CN_TXN_COMMITTED)
         cn_txn_delete(core, txn);
@@ -83,10 +103,7 @@ static void finish_commit(struct cn_core *core, struct cn_txn *txn)
     if (txn->origin.lsn > txn->chain->committed && !PLANTED(R78_TOLD_BEFORE_COMMIT))
         return;
     if (!is_needed(core, txn)) {
-        /* Nobody waits for this entry, so it shares a sync with others. */
-        bool has_company =
-            txn->chain->written < txn->chain->applied.lsn || core->now_us >= core->txns.due_us;
-        if (has_company && cn_txn_may_order(core, txn->chain))
+        if (is_cheap_now(core, txn->chain) && cn_txn_may_order(core, txn->chain))
             cn_txn_delete(core, txn);
         return;
     }

@@ -153,6 +153,7 @@ static bool meets_intent(struct cn_core *core, const struct needs *needs)
         if (holder == NULL)
             continue;
         has_met = true;
+        cn_txn_await(core, holder);
         if (needs->wounds && is_older(needs, holder->record.begun_ms, holder->record.name.id))
             cn_txn_hurry(core, holder);
     }

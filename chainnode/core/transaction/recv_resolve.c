@@ -118,8 +118,9 @@ static void take_outcome(struct cn_core *core, struct cn_chain *chain,
 
 void cn_recv_resolve(struct cn_core *core, const struct wire_resolve *message)
 {
-    if (message->kind > WIRE_RESOLVE_DONE || message->from_splits > CN_SPLITS_MAX ||
-        message->session == 0 || message->commit_seq == 0) {
+    bool is_named = message->session != 0 && message->commit_seq != 0;
+    if (message->kind > WIRE_RESOLVE_AWAITED || message->from_splits > CN_SPLITS_MAX ||
+        (message->kind == WIRE_RESOLVE_ASK && !is_named)) {
         core->dropped++;
         return;
     }
@@ -136,6 +137,9 @@ void cn_recv_resolve(struct cn_core *core, const struct wire_resolve *message)
         break;
     case WIRE_RESOLVE_ABORTED:
         take_outcome(core, chain, &name, CN_TXN_ABORTED, message->from_chain);
+        break;
+    case WIRE_RESOLVE_AWAITED:
+        cn_intents_await(core, chain);
         break;
     case WIRE_RESOLVE_DONE: {
         struct cn_txn *txn = find(core, chain, &name, true);

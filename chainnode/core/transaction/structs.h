@@ -79,6 +79,7 @@ struct cn_txn {
 
     /* Only a head uses these. */
     enum cn_txn_outcome outcome;
+    bool is_awaited;   /* some request waits for it, so it is resolved without delay */
     bool is_untouched; /* this head has ordered the record, and none of its writes yet */
     uint64_t due_us;   /* of the next message about it, or the next try to resolve it */
     uint64_t pause_us; /* between repetitions; 0: nothing was sent yet */
@@ -100,6 +101,8 @@ struct cn_chain_txns {
     struct list_node all;  /* struct cn_txn, oldest first */
     uint32_t open_count;
     enum cn_txns_state state;
+    uint64_t
+        awaited_lsn; /* at the tail: the head was told that readers wait for records up to here */
     bool is_unreadable; /* the scan of the records has failed */
     uint64_t reload_us; /* unless they are complete: when they are read again */
 };

@@ -56,6 +56,7 @@ START_TEST(duplicates_change_nothing)
     run_attempt(attempt);
     run_attempt(put_both("newer"));
     expect(prepare(attempt), ERR_OK);
+    assert_both("newer");
     ck_assert_int_eq(origin_compare(expect(commit(attempt), ERR_OK), WIRE_TXN_NO_VERSION), 0);
     expect(send_step(attempt, WIRE_TXN_ABORT, HOME), ERR_OK);
     assert_both("newer");
