@@ -95,16 +95,16 @@ static bool goes_on(enum gw_operation operation, const char *action)
 }
 
 /* Those of that version, or of the object as it is, if it is there. */
-static enum catena_status load_object_tags(const struct s3 *s3, const char *bucket,
-                                           struct slice key, struct catena_version id,
+static enum catena_status load_object_tags(const struct s3 *s3, const struct s3_access *access,
                                            struct gw_tags *ret_tags)
 {
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     struct catena_info info = {0};
     struct gw_meta meta;
-    options.id = id;
-    enum catena_status status =
-        catena_stat(s3->gateway->client, bucket, key.data, key.length, &options, &info);
+    const char *view = access->snapshot == NULL ? access->bucket : access->snapshot->reference;
+    options.id = access->id;
+    enum catena_status status = catena_stat(s3->gateway->client, view, access->key.data,
+                                            access->key.length, &options, &info);
     if (status == CATENA_OK) {
         s3_decode_meta(&info, &meta);
         gw_tags_copy(&meta.tags, ret_tags);
@@ -287,7 +287,7 @@ static enum gw_verdict decide(struct s3 *s3, const struct gw_bucket_terms *terms
     if (access->key.length > 0 && gw_rules_read_object_tags(&rules, action, has_version)) {
         s3->has_judged_tags = s3->has_judged_tags || is_of_route(s3, access);
         if (access->tags == NULL)
-            status = load_object_tags(s3, access->bucket, access->key, access->id, &object_tags);
+            status = load_object_tags(s3, access, &object_tags);
     }
     if (traits.has_request_tags && gw_starts_with(action, "Put"))
         read_request_tags(s3, &request_tags);
@@ -331,6 +331,7 @@ static struct s3_access access_of_route(const struct s3 *s3, const char *action,
 {
     const struct gw_route *route = &s3->route;
     return (struct s3_access){.bucket = route->bucket,
+                              .snapshot = route->snapshot,
                               .key = slice_of(route->key, route->key_length),
                               .id = s3->version,
                               .action = action,
@@ -467,6 +468,8 @@ static bool must_hide_absence(const struct s3 *s3, const struct gw_bucket_terms 
 static enum gw_public_access find_public_access(struct s3 *s3, const struct gw_bucket_terms *terms)
 {
     const struct gw_route *route = &s3->route;
+    if (route->snapshot != NULL) /* it shows what has since been deleted, or made private */
+        return GW_PUBLIC_NO;
     enum gw_public_access access =
         gw_public_access_of(terms, route->operation, route->key_length > 0, route->has_version);
     s3->must_have_acl = access == GW_PUBLIC_BY_ACL;

@@ -23,8 +23,9 @@ enum s3_error s3_judge_info(struct s3 *s3, const struct catena_info *info);
 /* One action on one object, or on a bucket. */
 struct s3_access {
     const char *bucket;
-    struct slice key;           /* empty: the bucket itself */
-    struct catena_version id;   /* of the version; {0, 0}: the newest */
+    const struct gw_snapshot *snapshot; /* of that bucket, which has the object; mostly NULL */
+    struct slice key;                   /* empty: the bucket itself */
+    struct catena_version id;           /* of the version; {0, 0}: the newest */
     const char *action;         /* "GetObject"; with an id, its action for versions is asked */
     enum gw_right right;        /* what a key needs that no policy speaks of */
     const struct gw_tags *tags; /* of the version at hand; NULL: they are read if they matter */

@@ -12,7 +12,7 @@ static int compare_bucket(const void *name, const void *bucket)
     return strcmp(name, ((const struct catena_bucket *)bucket)->name);
 }
 
-static bool is_there(const struct catena_bucket *buckets, size_t count, const char *name)
+bool gw_buckets_contain(const struct catena_bucket *buckets, size_t count, const char *name)
 {
     return count > 0 && bsearch(name, buckets, count, sizeof *buckets, compare_bucket) != NULL;
 }
@@ -24,7 +24,7 @@ enum catena_status gateway_bucket_exists(struct gateway *gateway, const char *bu
     uint64_t now = clock_monotonic_us();
     pthread_mutex_lock(&cache->mutex);
     bool is_known = cache->fetched_us != 0 && now - cache->fetched_us <= max_age_us &&
-                    is_there(cache->buckets, cache->count, bucket);
+                    gw_buckets_contain(cache->buckets, cache->count, bucket);
     pthread_mutex_unlock(&cache->mutex);
     *ret_exists = true;
     if (is_known)
@@ -34,7 +34,7 @@ enum catena_status gateway_bucket_exists(struct gateway *gateway, const char *bu
     enum catena_status status = catena_bucket_list(gateway->client, &buckets, &count);
     if (status != CATENA_OK)
         return status;
-    *ret_exists = is_there(buckets, count, bucket);
+    *ret_exists = gw_buckets_contain(buckets, count, bucket);
     pthread_mutex_lock(&cache->mutex);
     struct catena_bucket *old = cache->buckets;
     cache->buckets = buckets;
@@ -43,6 +43,37 @@ enum catena_status gateway_bucket_exists(struct gateway *gateway, const char *bu
     pthread_mutex_unlock(&cache->mutex);
     free(old);
     return CATENA_OK;
+}
+
+/* The oldest bucket wins, so that nobody can take an alias over by finding a collision. */
+static bool expand_from_cache(struct gw_bucket_cache *cache, uint64_t max_age_us,
+                              struct gw_snapshot *snapshot)
+{
+    uint64_t created_ms = UINT64_MAX;
+    pthread_mutex_lock(&cache->mutex);
+    size_t count = clock_monotonic_us() - cache->fetched_us <= max_age_us ? cache->count : 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct catena_bucket *bucket = &cache->buckets[i];
+        struct gw_snapshot candidate;
+        gw_snapshot_init(bucket->name, snapshot->name, &candidate);
+        if (strcmp(candidate.alias, snapshot->alias) == 0 && bucket->created_ms < created_ms) {
+            *snapshot = candidate;
+            created_ms = bucket->created_ms;
+        }
+    }
+    pthread_mutex_unlock(&cache->mutex);
+    return created_ms != UINT64_MAX;
+}
+
+enum catena_status gateway_expand_digest(struct gateway *gateway, struct gw_snapshot *snapshot)
+{
+    bool exists = false;
+    if (expand_from_cache(&gateway->cache, GW_BUCKET_TERMS_AGE_US, snapshot))
+        return CATENA_OK;
+    enum catena_status status = gateway_bucket_exists(gateway, snapshot->bucket, 0, &exists);
+    if (status == CATENA_OK) /* that has refreshed the cache */
+        (void)expand_from_cache(&gateway->cache, UINT64_MAX, snapshot);
+    return status;
 }
 
 static bool require_bucket(struct s3 *s3)
@@ -60,8 +91,8 @@ bool s3_require_subject(struct s3 *s3)
 {
     if (s3->route.key_length == 0)
         return require_bucket(s3);
-    enum catena_status status = catena_stat(s3->gateway->client, s3->route.bucket, s3->route.key,
-                                            s3->route.key_length, NULL, NULL);
+    enum catena_status status = catena_stat(s3->gateway->client, gw_route_view(&s3->route),
+                                            s3->route.key, s3->route.key_length, NULL, NULL);
     if (status != CATENA_OK)
         s3_fail_status(s3, status);
     return status == CATENA_OK;

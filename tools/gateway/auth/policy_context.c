@@ -52,6 +52,7 @@ struct gw_policy_question s3_policy_context(const struct s3 *s3)
         .request = s3->request,
         .sent = http_request(s3->exchange),
         .query = &s3->query,
+        .source_bucket = s3->source_snapshot == NULL ? NULL : s3->source_snapshot->bucket,
         .address = http_peer(s3->exchange),
         .is_secure = http_is_secure(s3->exchange),
         .tls_version = http_tls_version(s3->exchange),

@@ -15,6 +15,7 @@ enum s3_error copy_source_judge(struct s3 *s3, const struct copy_source *source,
                                 const struct gw_tags *tags)
 {
     const struct s3_access access = {.bucket = source->route.bucket,
+                                     .snapshot = source->route.snapshot,
                                      .key = slice_of(source->route.key, source->route.key_length),
                                      .id = source->version,
                                      .action = action,
@@ -38,6 +39,7 @@ enum s3_error copy_source_parse(struct s3 *s3, struct copy_source *source, const
     if (error != S3_OK)
         return error;
     *ret_detail = NULL;
+    gw_route_set_snapshot(&source->route, s3->source_snapshot);
     bool has_version = version != NULL && *version != '\0';
     if (has_version && !catena_id_parse(version, &source->version))
         return S3_NoSuchVersion;
@@ -48,7 +50,8 @@ enum s3_error copy_source_parse(struct s3 *s3, struct copy_source *source, const
     if (error != S3_OK)
         return error;
     source->length = UINT64_MAX;
-    source->is_self = !has_version && strcmp(source->route.bucket, s3->route.bucket) == 0 &&
+    source->is_self = !has_version &&
+                      strcmp(gw_route_view(&source->route), s3->route.bucket) == 0 &&
                       source->route.key_length == s3->route.key_length &&
                       memcmp(source->route.key, s3->route.key, s3->route.key_length) == 0;
     if (source->is_self)
@@ -80,8 +83,9 @@ static enum catena_status open_range(struct s3 *s3, struct copy_source *source, 
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     options.id = source->version;
     options.tell_marker = true;
-    return catena_get_stream_open(s3->gateway->client, route->bucket, route->key, route->key_length,
-                                  offset, length, &options, &source->stream, &source->info);
+    return catena_get_stream_open(s3->gateway->client, gw_route_view(route), route->key,
+                                  route->key_length, offset, length, &options, &source->stream,
+                                  &source->info);
 }
 
 /* The stream becomes one of what has to be read for the range. */

@@ -29,8 +29,9 @@ static enum s3_error runs_of_parts(struct s3 *s3, const struct gw_route *route,
     struct catena_parts parts = {0};
     struct catena_info found = {0};
     struct catena_op_options options = s3_options_of(info);
-    enum catena_status status = catena_version_parts(s3->gateway->client, route->bucket, route->key,
-                                                     route->key_length, &options, &parts, &found);
+    enum catena_status status =
+        catena_version_parts(s3->gateway->client, gw_route_view(route), route->key,
+                             route->key_length, &options, &parts, &found);
     bool is_same =
         found.version.epoch == info->version.epoch && found.version.lsn == info->version.lsn;
     enum s3_error error = status == CATENA_NO_KEY || (status == CATENA_OK && !is_same)

@@ -2,6 +2,7 @@
 #include "tools/gateway/ops/access_log.h"
 
 #include "base/system/clock.h"
+#include "tools/gateway/auth/snapshots.h"
 #include "tools/gateway/response/version.h"
 #include "tools/gateway/state/audit.h"
 #include "tools/gateway/state/log.h"
@@ -72,6 +73,7 @@ void s3_audit(const struct s3 *s3, unsigned status, uint64_t duration_us)
         entry.source = text_format(source, sizeof source, "%s/%s", from.bucket, from.key);
     entry.key = slice_of(s3->route.key, s3->route.key_length);
     entry.version = s3_has_version(s3->version) ? catena_id_format(s3->version, id) : NULL;
+    entry.snapshot = s3_snapshot_name(s3);
     entry.retention = gw_retention_name(s3->lock.protection.mode);
     entry.retain_until_ms = s3->lock.protection.until_ms;
     entry.legal_hold = gw_lock_request_hold(&s3->lock);

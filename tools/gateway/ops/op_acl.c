@@ -188,8 +188,8 @@ static bool is_object_public(struct s3 *s3, bool *ret_public)
     struct catena_info info = {0};
     struct gw_meta meta;
     struct catena_op_options options = s3_read_options(s3);
-    enum catena_status status = catena_stat(s3->gateway->client, s3->route.bucket, s3->route.key,
-                                            s3->route.key_length, &options, &info);
+    enum catena_status status = catena_stat(s3->gateway->client, gw_route_view(&s3->route),
+                                            s3->route.key, s3->route.key_length, &options, &info);
     if (status != CATENA_OK) {
         s3_fail_read(s3, status, &info);
         catena_info_release(&info);

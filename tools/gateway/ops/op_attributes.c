@@ -175,9 +175,9 @@ void op_get_attributes(struct s3 *s3)
     struct catena_op_options options = s3_read_options(s3);
     enum catena_status status =
         attributes.are_wanted[ATTRIBUTE_PARTS]
-            ? catena_version_parts(s3->gateway->client, route->bucket, route->key,
+            ? catena_version_parts(s3->gateway->client, gw_route_view(route), route->key,
                                    route->key_length, &options, &parts, &info)
-            : catena_stat(s3->gateway->client, route->bucket, route->key, route->key_length,
+            : catena_stat(s3->gateway->client, gw_route_view(route), route->key, route->key_length,
                           &options, &info);
     if (status != CATENA_OK)
         s3_fail_read(s3, status, &info);

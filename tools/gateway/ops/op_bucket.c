@@ -320,11 +320,25 @@ void op_create_bucket(struct s3 *s3)
     text_release(&tags);
 }
 
+static bool has_snapshots(const struct s3 *s3)
+{
+    struct catena_snapshot *snapshots = NULL;
+    size_t count = 0;
+    enum catena_status status =
+        catena_snapshot_list(s3->gateway->client, s3->route.bucket, &snapshots, &count);
+    free(snapshots);
+    return status == CATENA_OK && count > 0;
+}
+
 void op_delete_bucket(struct s3 *s3)
 {
     enum catena_status status = catena_bucket_delete(s3->gateway->client, s3->route.bucket);
     gw_bucket_config_forget(s3->gateway, s3->route.bucket);
-    if (status != CATENA_OK)
+    if (status == CATENA_BUCKET_NOT_EMPTY && has_snapshots(s3))
+        s3_fail(s3, S3_BucketNotEmpty,
+                "The bucket has snapshots. Delete them first, in the console or with catena "
+                "snapshot rm.");
+    else if (status != CATENA_OK)
         s3_fail_status(s3, status);
     else
         s3_respond_empty(s3, 204);

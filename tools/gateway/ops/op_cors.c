@@ -2,6 +2,7 @@
  * The browser enforces; nothing here replaces a signature. */
 #include "tools/gateway/ops/op_cors.h"
 
+#include "tools/gateway/auth/snapshots.h"
 #include "tools/gateway/response/fields.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/s3/cors.h"
@@ -118,6 +119,7 @@ void op_preflight(struct s3 *s3)
         s3_fail(s3, S3_AccessForbidden, NULL);
         return;
     }
+    (void)s3_resolve_aliases(s3);    /* a snapshot has the rules of its bucket */
     if (!load(s3, &cors, &status)) { /* strangers do not learn which buckets are there */
         if (status == CATENA_OK || status == CATENA_NO_BUCKET)
             s3_fail(s3, S3_AccessForbidden, "CORSResponse: CORS is not enabled for this bucket.");

@@ -57,7 +57,7 @@ static bool find_part(struct s3 *s3, struct wanted *wanted, struct catena_info *
     struct catena_parts parts = {0};
     struct catena_op_options options = s3_read_options(s3);
     enum catena_status status =
-        catena_version_parts(s3->gateway->client, s3->route.bucket, s3->route.key,
+        catena_version_parts(s3->gateway->client, gw_route_view(&s3->route), s3->route.key,
                              s3->route.key_length, &options, &parts, info);
     if (status != CATENA_OK) {
         s3_fail_read(s3, status, info);
@@ -255,8 +255,8 @@ bool op_head_start(struct s3 *s3)
     const struct gw_route *route = &s3->route;
     struct catena_op_options options = s3_read_options(s3);
     return gw_query_get(&s3->query, "partNumber") == NULL &&
-           catena_stat_async(s3->gateway->client, route->bucket, route->key, route->key_length,
-                             &options, on_stat, s3) == CATENA_OK;
+           catena_stat_async(s3->gateway->client, gw_route_view(route), route->key,
+                             route->key_length, &options, on_stat, s3) == CATENA_OK;
 }
 
 bool op_head_resume(struct s3 *s3)
@@ -287,8 +287,8 @@ void op_head_object(struct s3 *s3)
     } else {
         struct catena_op_options options = s3_read_options(s3);
         enum catena_status status =
-            catena_stat(s3->gateway->client, s3->route.bucket, s3->route.key, s3->route.key_length,
-                        &options, &info);
+            catena_stat(s3->gateway->client, gw_route_view(&s3->route), s3->route.key,
+                        s3->route.key_length, &options, &info);
         if (status != CATENA_OK) {
             s3_fail_read(s3, status, &info);
             catena_info_release(&info);
@@ -317,7 +317,7 @@ static bool look(struct s3 *s3, struct wanted *wanted, struct catena_info *seen,
     if (!*ret_looked)
         return true;
     struct catena_op_options options = s3_read_options(s3);
-    enum catena_status status = catena_stat(s3->gateway->client, route->bucket, route->key,
+    enum catena_status status = catena_stat(s3->gateway->client, gw_route_view(route), route->key,
                                             route->key_length, &options, seen);
     if (status != CATENA_OK) {
         s3_fail_read(s3, status, seen);
@@ -345,9 +345,9 @@ static bool open_download(struct s3 *s3, struct wanted *wanted, struct catena_in
             (void)gw_range_fit(&wanted->range, seen.size, &offset, &length);
         }
         struct catena_op_options options = s3_read_options(s3);
-        enum catena_status status = catena_get_stream_open(s3->gateway->client, route->bucket,
-                                                           route->key, route->key_length, offset,
-                                                           length, &options, &s3->download, info);
+        enum catena_status status = catena_get_stream_open(
+            s3->gateway->client, gw_route_view(route), route->key, route->key_length, offset,
+            length, &options, &s3->download, info);
         bool is_right = !has_looked || is_same_version(info, &seen);
         catena_info_release(&seen);
         if (status != CATENA_OK) {
@@ -443,7 +443,7 @@ bool op_get_start(struct s3 *s3)
     struct catena_op_options options = s3_read_options(s3);
     return gw_header(s3->request, "range") == NULL &&
            gw_query_get(&s3->query, "partNumber") == NULL &&
-           catena_get_stream_open_async(s3->gateway->client, route->bucket, route->key,
+           catena_get_stream_open_async(s3->gateway->client, gw_route_view(route), route->key,
                                         route->key_length, &options, on_opened, s3) == CATENA_OK;
 }
 
@@ -528,9 +528,9 @@ static enum opening open_sealed(struct s3 *s3, const struct wanted *wanted,
     catena_get_stream_close(s3->download);
     s3->download = NULL;
     struct catena_op_options options = s3_options_of(info);
-    enum catena_status status =
-        catena_get_stream_open(s3->gateway->client, route->bucket, route->key, route->key_length,
-                               stored.offset, stored.length, &options, &s3->download, &found);
+    enum catena_status status = catena_get_stream_open(
+        s3->gateway->client, gw_route_view(route), route->key, route->key_length, stored.offset,
+        stored.length, &options, &s3->download, &found);
     bool is_same = status == CATENA_OK && is_same_version(&found, info);
     catena_info_release(&found);
     if (is_same)

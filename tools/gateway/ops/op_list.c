@@ -179,7 +179,7 @@ static void respond_listing(struct s3 *s3, const struct listing *listing)
     struct text out;
     text_init(&out);
     gw_xml_open_root(&out, root);
-    gw_xml_element(&out, "Name", s3->route.bucket);
+    gw_xml_element(&out, "Name", gw_route_name(&s3->route));
     listing_append_name(listing, &out, "Prefix", slice_of_text(listing->prefix));
     append_markers(s3, listing, &out);
     if (s3->route.operation == GW_OPERATION_LIST_V2)
@@ -208,8 +208,8 @@ static void run_listing(struct s3 *s3, struct listing *listing)
     if (listing_is_empty(listing))
         status = gateway_bucket_exists(s3->gateway, s3->route.bucket, 0, &exists);
     else
-        status = catena_list_with_meta(s3->gateway->client, s3->route.bucket, listing->prefix,
-                                       strlen(listing->prefix), listing->after,
+        status = catena_list_with_meta(s3->gateway->client, gw_route_view(&s3->route),
+                                       listing->prefix, strlen(listing->prefix), listing->after,
                                        listing_after_length(listing), listing->delimiter,
                                        (uint32_t)listing->max_keys, &listing->list);
     if (status != CATENA_OK)

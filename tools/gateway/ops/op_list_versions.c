@@ -50,7 +50,8 @@ static enum catena_status find_null(struct s3 *s3, struct versions *versions)
     options.want_meta = false;
     while (status == CATENA_OK && !is_passed && page.truncated) {
         catena_versions_release(&page);
-        status = catena_versions_list(s3->gateway->client, s3->route.bucket, &options, &page);
+        status =
+            catena_versions_list(s3->gateway->client, gw_route_view(&s3->route), &options, &page);
         for (size_t i = 0; i < page.count && !is_passed; i++) {
             const struct catena_version_item *item = &page.items[i];
             is_passed = item->key_length != options.after_key_length;
@@ -72,7 +73,7 @@ static enum catena_status list_objects(struct s3 *s3, struct versions *versions)
     struct catena_list *list = &listing->list;
     struct catena_versions *found = &versions->found;
     enum catena_status status = catena_list_with_meta(
-        s3->gateway->client, s3->route.bucket, listing->prefix, strlen(listing->prefix),
+        s3->gateway->client, gw_route_view(&s3->route), listing->prefix, strlen(listing->prefix),
         listing->after, listing_after_length(listing), listing->delimiter,
         (uint32_t)listing->max_keys, list);
     found->items = gw_zalloc((list->count + 1) * sizeof *found->items);
@@ -147,7 +148,7 @@ static void respond_versions(struct s3 *s3, const struct versions *versions)
     struct text out;
     text_init(&out);
     gw_xml_open_root(&out, root);
-    gw_xml_element(&out, "Name", s3->route.bucket);
+    gw_xml_element(&out, "Name", gw_route_name(&s3->route));
     listing_append_name(listing, &out, "Prefix", slice_of_text(listing->prefix));
     append_markers(versions, &out);
     listing_append_request(listing, &out);
@@ -174,8 +175,8 @@ static enum catena_status find_versions(struct s3 *s3, struct versions *versions
         status = find_null(s3, versions);
     if (status == CATENA_OK) {
         struct catena_versions_options options = options_of(versions);
-        status =
-            catena_versions_list(s3->gateway->client, s3->route.bucket, &options, &versions->found);
+        status = catena_versions_list(s3->gateway->client, gw_route_view(&s3->route), &options,
+                                      &versions->found);
     }
     return status == CATENA_UNSUPPORTED ? list_objects(s3, versions) : status;
 }

@@ -63,7 +63,7 @@ static bool look(struct s3 *s3, struct catena_protection *ret_protection)
     const struct gw_route *route = &s3->route;
     struct catena_info info = {0};
     struct catena_op_options options = s3_read_options(s3);
-    enum catena_status status = catena_stat(s3->gateway->client, route->bucket, route->key,
+    enum catena_status status = catena_stat(s3->gateway->client, gw_route_view(route), route->key,
                                             route->key_length, &options, &info);
     *ret_protection = catena_info_protection(&info);
     enum s3_error error = status == CATENA_OK ? s3_judge_info(s3, &info) : S3_OK;

@@ -91,7 +91,7 @@ static void respond_parts(struct s3 *s3, const struct catena_parts *parts, uint6
     text_init(&out);
     gw_meta_decode(slice_of(parts->meta, parts->meta_length), 0, 0, 0, &meta);
     gw_xml_open_root(&out, "ListPartsResult");
-    gw_xml_element(&out, "Bucket", s3->route.bucket);
+    gw_xml_element(&out, "Bucket", gw_route_name(&s3->route));
     append_name(&out, "Key", slice_of(s3->route.key, s3->route.key_length), is_url);
     gw_xml_element(&out, "UploadId", catena_upload_format(s3->upload, id));
     append_people(&out, meta.storage_class);
@@ -214,7 +214,7 @@ static void respond_uploads(struct s3 *s3, const struct upload_listing *listing)
     struct text out;
     text_init(&out);
     gw_xml_open_root(&out, "ListMultipartUploadsResult");
-    gw_xml_element(&out, "Bucket", s3->route.bucket);
+    gw_xml_element(&out, "Bucket", gw_route_name(&s3->route));
     append_upload_markers(listing, is_truncated, &out);
     append_name(&out, "Prefix", slice_of_text(listing->prefix), listing->is_url);
     if (listing->delimiter != NULL)
@@ -254,7 +254,7 @@ void op_list_uploads(struct s3 *s3)
     enum catena_status status = CATENA_OK;
     if (listing.limit == 0 || prefix > GW_KEY_BYTES_MAX) /* no key is that long */
         status = gateway_bucket_exists(s3->gateway, s3->route.bucket, 0, &exists);
-    else
+    else if (s3->route.snapshot == NULL) /* a snapshot has no uploads */
         status = catena_multipart_list(
             s3->gateway->client, s3->route.bucket, listing.prefix, prefix, listing.key_marker,
             marker > GW_KEY_BYTES_MAX ? GW_KEY_BYTES_MAX : marker, listing.after, listing.delimiter,

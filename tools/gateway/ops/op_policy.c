@@ -1,6 +1,7 @@
 /* The policy of a bucket: put, shown as it was put, and removed. What it does is in auth.c. */
 #include "base/features.h"
 #include "base/system/clock.h"
+#include "tools/gateway/auth/buckets.h"
 #include "tools/gateway/response/fields.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/s3/policy/policy.h"
@@ -202,10 +203,11 @@ void op_put_policy(struct s3 *s3)
         error = check_block(s3, policy, &detail);
     if (error == S3_OK && policy->needs_level_6)
         error = check_level(s3, &detail);
+    bool needs_level_9 = error == S3_OK && policy->needs_level_9;
     gw_policy_free(policy);
     if (error != S3_OK)
         s3_fail(s3, error, detail);
-    else
+    else if (!needs_level_9 || s3_require_level(s3, FEATURES_SNAPSHOTS, "A policy about snapshots"))
         update(s3, document);
 }
 

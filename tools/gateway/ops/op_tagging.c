@@ -65,7 +65,7 @@ void op_get_tagging(struct s3 *s3)
     const struct gw_route *route = &s3->route;
     struct catena_info info = {0};
     struct catena_op_options options = s3_read_options(s3);
-    enum catena_status status = catena_stat(s3->gateway->client, route->bucket, route->key,
+    enum catena_status status = catena_stat(s3->gateway->client, gw_route_view(route), route->key,
                                             route->key_length, &options, &info);
     if (status != CATENA_OK) {
         s3_fail_read(s3, status, &info);

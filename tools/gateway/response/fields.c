@@ -51,7 +51,8 @@ void s3_add_expiration(struct s3 *s3, uint64_t size, uint64_t mtime_ms, const st
     text_init(&text);
     if (mtime_ms == 0) /* the library does not say it of an update, which is from just now */
         mtime_ms = clock_wall_ms();
-    if (gw_lifecycle_worker_expiration(s3->gateway->lifecycle, s3->route.bucket, s3->route.key,
+    if (s3->route.snapshot == NULL &&
+        gw_lifecycle_worker_expiration(s3->gateway->lifecycle, s3->route.bucket, s3->route.key,
                                        s3->route.key_length, size, mtime_ms, tags, &text))
         http_add_header(s3->exchange, "x-amz-expiration", text_cstr(&text));
     text_release(&text);

@@ -125,7 +125,7 @@ static void append_error(const struct s3 *s3, enum s3_error error, const char *d
     if (error == S3_AuthorizationHeaderMalformed)
         gw_xml_element(out, "Region", s3->gateway->config.region);
     if (subject->bucket[0] != '\0' && s3_error_status(error) == 404)
-        gw_xml_element(out, "BucketName", subject->bucket);
+        gw_xml_element(out, "BucketName", gw_route_name(subject));
     if (error == S3_NoSuchKey)
         gw_xml_element_bytes(out, "Key", slice_of(subject->key, subject->key_length));
     if (error == S3_InvalidAccessKeyId)

@@ -92,6 +92,9 @@ enum gw_trait {
     X(ASSUME_ROLE,            "AssumeRole",                      NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
     X(ASSUME_WEB_ROLE,        "AssumeRoleWithWebIdentity",       NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
     X(GET_CALLER_IDENTITY,    "GetCallerIdentity",               NONE,  op_sts, GW_IS_STS | GW_NEEDS_NO_BUCKET)                             \
+    X(LIST_SNAPSHOTS,         "ListSnapshots",                   READ,  op_list_snapshots, 0)                                               \
+    X(CREATE_SNAPSHOT,        "CreateSnapshot",                  OWNER, op_create_snapshot, 0)                                              \
+    X(DELETE_SNAPSHOT,        "DeleteSnapshot",                  OWNER, op_delete_snapshot, 0)                                              \
     X(PUT_SETTING,            "PutBucketConfiguration",          OWNER, op_put_bucket_section, 0)                                           \
     X(DELETE_SETTING,         "DeleteBucketConfiguration",       OWNER, op_delete_bucket_section, 0)
 /* clang-format on */

@@ -100,6 +100,7 @@ static const char *const sub_resources[] = {
     "website",
     "renameObject",
     "append",
+    "catena-snapshots",
 };
 
 const char *gw_route_sub_resource(size_t index)
@@ -188,6 +189,8 @@ static enum gw_operation section_operation(const char *method, const char *sub)
          GW_OPERATION_DELETE_ENCRYPTION},
         {"website", GW_OPERATION_GET_WEBSITE, GW_OPERATION_PUT_WEBSITE,
          GW_OPERATION_DELETE_WEBSITE},
+        {"catena-snapshots", GW_OPERATION_LIST_SNAPSHOTS, GW_OPERATION_CREATE_SNAPSHOT,
+         GW_OPERATION_DELETE_SNAPSHOT},
         {"policyStatus", GW_OPERATION_GET_POLICY_STATUS, GW_OPERATION_NONE, GW_OPERATION_NONE},
     };
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
@@ -413,6 +416,14 @@ enum s3_error gw_route_of_source(const char *source, struct gw_route *ret_route,
                    bucket_name_is_possible(slice_of_text(ret_route->bucket))
                ? S3_OK
                : S3_InvalidArgument;
+}
+
+void gw_route_set_snapshot(struct gw_route *route, struct gw_snapshot *snapshot)
+{
+    if (snapshot == NULL)
+        return;
+    route->snapshot = snapshot;
+    memcpy(route->bucket, snapshot->bucket, sizeof route->bucket);
 }
 
 bool gw_version_is_current(const char *version_id)

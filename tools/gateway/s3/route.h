@@ -5,6 +5,7 @@
 #include "tools/gateway/s3/error.h"
 #include "tools/gateway/s3/host.h"
 #include "tools/gateway/s3/operations.h"
+#include "tools/gateway/s3/snapshot_alias.h"
 #include "tools/gateway/text/request.h"
 
 enum { GW_KEY_BYTES_MAX = 1024 };
@@ -17,7 +18,23 @@ struct gw_route {
     const char *sub_resource; /* the parameter that decided (of the query if unknown), or NULL */
     bool is_virtual_host;     /* the bucket came from the host name */
     bool has_version;         /* it is about a version that the query names */
+    /* The snapshot of `bucket` that is read, once auth/snapshots.h has resolved its alias. NULL:
+     * none. */
+    struct gw_snapshot *snapshot;
 };
+
+/* The bucket argument for library calls that read objects. Rights and settings use route->bucket.
+ */
+static inline const char *gw_route_view(const struct gw_route *route)
+{
+    return route->snapshot == NULL ? route->bucket : route->snapshot->reference;
+}
+
+/* The bucket as the client named it, for responses. */
+static inline const char *gw_route_name(const struct gw_route *route)
+{
+    return route->snapshot == NULL ? route->bucket : route->snapshot->alias;
+}
 
 /* hosts: for virtual-host requests; NULL: path style alone. The bucket's name is checked. */
 enum s3_error gw_route(const struct gw_request *request, const struct gw_query *query,
@@ -32,6 +49,8 @@ enum s3_error gw_route_take_key(struct slice raw, struct gw_route *route);
  * than KeyTooLongError is InvalidArgument. */
 enum s3_error gw_route_of_source(const char *source, struct gw_route *ret_route,
                                  const char **ret_version);
+/* Replaces an alias by the snapshot and its bucket. NULL changes nothing. */
+void gw_route_set_snapshot(struct gw_route *route, struct gw_snapshot *snapshot);
 /* "null", empty or absent name the only version there is. */
 bool gw_version_is_current(const char *version_id);
 

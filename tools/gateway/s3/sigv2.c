@@ -43,6 +43,7 @@ static bool is_signed(struct slice name)
 {
     static const char *const others[] = {
         "partNumber",
+        "snapshotName",
         "versionId",
         "response-cache-control",
         "response-content-disposition",

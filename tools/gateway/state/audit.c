@@ -205,6 +205,8 @@ static void format(struct text *line, const struct gw_audit_entry *entry)
     append_text(line, "operation", entry->operation);
     append_text(line, "bucket", entry->bucket);
     append_bytes(line, "key", entry->key);
+    if (entry->snapshot != NULL)
+        append_text(line, "snapshot", entry->snapshot);
     if (entry->version != NULL)
         append_text(line, "version", entry->version);
     append_protection(line, entry);

@@ -39,6 +39,7 @@ struct gw_audit_entry {
     uint64_t sent;
     uint64_t duration_us;
     /* These are left out where the request has none. */
+    const char *snapshot;     /* of the bucket: the one that it reads, creates or deletes */
     const char *version;      /* the id that it names */
     const char *retention;    /* the mode that it asks for, */
     uint64_t retain_until_ms; /* and how long */

@@ -189,6 +189,7 @@ struct s3 {
     const struct gw_request *request;
     struct gw_query query;
     struct gw_route route;
+    struct gw_snapshot *source_snapshot; /* that x-amz-copy-source names; mostly NULL */
     struct catena_version version; /* of the object, asked for by its id; {0, 0}: the newest */
     char request_id[17];
     struct gw_key_table *keys;
@@ -199,6 +200,7 @@ struct s3 {
     bool hides_absence;       /* who may not list is not told what is missing */
     bool must_have_acl;       /* the object, one that lets everybody read it; until it was seen */
     bool must_be_judged;      /* by a worker, who knows what the bucket allows */
+    bool must_resolve_alias;  /* nothing is authorized until a worker knows which bucket is meant */
     bool must_judge_document; /* the operation asks the policy, which speaks of what that says */
     struct gw_bucket_terms *terms; /* by which it was judged; NULL: none */
     enum catena_status unjudged;   /* why the policy could not be asked; CATENA_OK: it was */

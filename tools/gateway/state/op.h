@@ -58,6 +58,9 @@ void op_put_retention(struct s3 *s3);
 void op_get_legal_hold(struct s3 *s3);
 void op_put_legal_hold(struct s3 *s3);
 void op_put_notification(struct s3 *s3);
+void op_list_snapshots(struct s3 *s3);
+void op_create_snapshot(struct s3 *s3);
+void op_delete_snapshot(struct s3 *s3);
 /* Every action of STS; it authenticates the request itself. */
 void op_sts(struct s3 *s3);
 /* S3 has it and the gateway has not. */

@@ -11,8 +11,9 @@ enum { GW_ACTIONS_BESIDE = 5 };
 #define GW_ACTION_ASSUME_ROLE "sts:AssumeRole"
 
 enum gw_action_trait {
-    GW_ACTION_OBJECT = 1 << 0, /* on objects; otherwise on the bucket */
-    GW_ACTION_READ = 1 << 1,   /* it changes nothing */
+    GW_ACTION_OBJECT = 1 << 0,  /* on objects; otherwise on the bucket */
+    GW_ACTION_READ = 1 << 1,    /* it changes nothing */
+    GW_ACTION_LEVEL_9 = 1 << 2, /* gateways from before that feature level do not know it */
 };
 
 struct gw_action {

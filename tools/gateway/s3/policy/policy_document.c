@@ -335,6 +335,7 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
     bool is_grant = !gw_policy_denies(statement) && !is_excluded;
     bool is_known = false;
     bool is_of_objects = false;
+    bool needs_level_9 = true;
     bool is_applied = is_excluded || resources.is_negated;
     const char *pattern = gw_policy_action(value.value);
     if (reading->policy->is_identity) {
@@ -363,8 +364,11 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
             continue;
         is_known = true;
         is_of_objects = is_of_objects || (action->traits & GW_ACTION_OBJECT) != 0;
-        is_applied = is_applied ||
-                     has_resource_for(resources.values, (action->traits & GW_ACTION_OBJECT) != 0);
+        if (is_excluded || resources.is_negated ||
+            has_resource_for(resources.values, (action->traits & GW_ACTION_OBJECT) != 0)) {
+            is_applied = true;
+            needs_level_9 = needs_level_9 && (action->traits & GW_ACTION_LEVEL_9) != 0;
+        }
         if (is_grant && is_for_keys_only(action, pattern) &&
             gw_policy_is_for_everybody(reading->policy, statement))
             return unsupported(reading, value,
@@ -381,6 +385,7 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
         return malformed(reading, value,
                          "it applies to none of the resources; those of objects are "
                          "arn:aws:s3:::BUCKET/KEY, where KEY may have *.");
+    reading->policy->needs_level_9 |= needs_level_9;
     return S3_OK;
 }
 

@@ -27,6 +27,7 @@ struct gw_policy {
     bool has_lock_terms;     /* of the retention or legal hold that it asks for */
     bool is_slow; /* to judge by: it is long, or has patterns for headers, which may be long */
     bool needs_level_6; /* gateways of older releases cannot read it, and so deny everything */
+    bool needs_level_9; /* likewise, for a bucket policy that names an action on snapshots */
     bool is_identity;   /* of a key or a session: its statements have no principal */
     char *account;
     size_t bytes; /* of memory, at most */

@@ -140,7 +140,8 @@ static const char *copy_source(const struct lookup *lookup)
     const char *version;
     if (value == NULL || gw_route_of_source(value, &route, &version) != S3_OK)
         return value;
-    text_append(lookup->scratch, "%s/", route.bucket);
+    const char *bucket = lookup->question->source_bucket;
+    text_append(lookup->scratch, "%s/", bucket != NULL ? bucket : route.bucket);
     text_append_bytes(lookup->scratch, slice_of(route.key, route.key_length));
     return text_cstr(lookup->scratch);
 }

@@ -22,6 +22,7 @@ struct gw_policy_question {
     const struct gw_request *request; /* whose headers may be parameters or fields of a form */
     const struct gw_request *sent;    /* as the client sent it */
     const struct gw_query *query;
+    const char *source_bucket;          /* if x-amz-copy-source names a snapshot: its bucket */
     const struct gw_tags *object_tags;  /* of the object as it is; NULL: none */
     const struct gw_tags *request_tags; /* that the request brings; NULL: none */
     /* What it asks of object lock; NULL: nothing. */
