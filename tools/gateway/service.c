@@ -5,6 +5,9 @@
 #include <stdlib.h>
 
 #include "base/system/clock.h"
+#include "tools/gateway/atomic/compound.h"
+#include "tools/gateway/atomic/op_multi_get.h"
+#include "tools/gateway/atomic/op_transaction.h"
 #include "tools/gateway/auth/auth.h"
 #include "tools/gateway/auth/places.h"
 #include "tools/gateway/http/crowd.h"
@@ -92,6 +95,10 @@ static enum s3_error begin(struct s3 *s3, const char **ret_detail)
     enum s3_error error = s3_authenticate(s3, ret_detail);
     if (error == S3_OK && route != S3_OK)
         return refuse_route(s3, route, ret_detail);
+    if (error == S3_OK && s3->route.operation == GW_OPERATION_TRANSACTION)
+        error = transaction_begin(s3, ret_detail);
+    if (error == S3_OK && s3->route.operation == GW_OPERATION_MULTI_GET)
+        error = multi_get_begin(s3, ret_detail);
     if (error == S3_OK)
         error = s3_admit(s3, ret_detail);
     return error == S3_OK && !s3_take_first_place(s3) ? S3_SlowDown : error;
@@ -163,7 +170,7 @@ static bool take_body(struct s3 *s3, struct slice bytes, bool is_end)
         error = post_end(s3);
     if (error == S3_OK && is_end)
         error = body_end(s3, &detail);
-    if (error != S3_OK)
+    if (error != S3_OK && !http_has_responded(s3->exchange))
         s3_fail(s3, error, detail == NULL ? s3->detail : detail);
     return error == S3_OK;
 }
@@ -226,9 +233,16 @@ static void on_body(struct http_exchange *exchange, struct slice bytes, bool is_
     }
 }
 
+/* The request whose object is being sent. */
+static struct s3 *downloader(const struct http_exchange *exchange)
+{
+    struct s3 *s3 = http_context(exchange);
+    return s3->route.operation == GW_OPERATION_MULTI_GET ? multi_get_current(s3) : s3;
+}
+
 static bool on_waits(struct http_exchange *exchange)
 {
-    const struct s3 *s3 = http_context(exchange);
+    const struct s3 *s3 = downloader(exchange);
     return s3->download != NULL && s3->first_length == 0 &&
            (s3->opened == NULL || !opened_is_ready(s3->opened)) &&
            !catena_get_stream_is_ready(s3->download);
@@ -236,13 +250,15 @@ static bool on_waits(struct http_exchange *exchange)
 
 static bool on_pause(struct http_exchange *exchange, size_t unsent)
 {
-    return op_get_pause(http_context(exchange), unsent);
+    return op_get_pause(downloader(exchange), unsent);
 }
 
 static bool on_produce(struct http_exchange *exchange, const uint8_t **ret_bytes,
                        size_t *ret_length)
 {
     struct s3 *s3 = http_context(exchange);
+    if (s3->route.operation == GW_OPERATION_MULTI_GET)
+        return multi_get_produce(s3, ret_bytes, ret_length);
     return s3_is_working(s3) ? s3_work_produce(s3, ret_bytes, ret_length)
                              : op_get_produce(s3, ret_bytes, ret_length);
 }
@@ -257,6 +273,8 @@ static void on_finish(struct http_exchange *exchange, bool is_complete)
                     duration_us, http_bytes_in(exchange), http_bytes_out(exchange));
     if (gateway->config.is_access_logged)
         s3_log_access(s3, status, duration_us);
+    if (s3->compound != NULL)
+        compound_free(s3);
     s3_audit(s3, status, duration_us);
     s3_free(s3);
 }

@@ -33,7 +33,6 @@ REMOVALS = {
     "DeleteObjects, bypass, ETag": lambda b, v: b.delete_many([v], BYPASS, "<ETag>*</ETag>"),
     "PUT with its versionId": lambda b, v: b.ask("PUT", v, body="evil"),
     "append": lambda b, v: b.ask("PUT", v[0], body="evil", headers={"x-amz-write-offset-bytes": "4"}),
-    "rename": lambda b, v: b.ask("PUT", "away", "renameObject", headers={"x-amz-rename-source": v[0]}),
     "suspend versioning": lambda b, v: b.versioning("Suspended"),
     "object lock Disabled": lambda b, v: b.configure(enabled="Disabled"),
     "DELETE ?object-lock": lambda b, v: b.ask("DELETE", None, "object-lock"),
@@ -51,6 +50,7 @@ COVERS = {
     "PUT": lambda b, v: b.ask("PUT", v[0], body="evil"),
     "form": lambda b, v: b.post(v[0], {}),
     "multipart upload": lambda b, v: b.upload(v[0]),
+    "rename": lambda b, v: b.ask("PUT", "away", "renameObject", headers={"x-amz-rename-source": v[0]}),
     "DELETE of the key": lambda b, v: b.ask("DELETE", v[0], headers=BYPASS),
 }
 

@@ -158,10 +158,11 @@ START_TEST(no_parameter_turns_a_signed_request_into_another_operation)
             try_queries(&request, gw_route_sub_resource(j), is_reached);
     }
     /* An operation that is missing here is chosen by something that the signature may not cover.
-     * Those of S3 Control and STS refuse this version (s3_bucket_settings.py, sts_sessions.py). */
+     * Those of S3 Control and STS refuse this version (s3_bucket_settings.py, sts_sessions.py), and
+     * so do those with a manifest (s3_transactions.py). */
     for (enum gw_operation operation = 0; operation < GW_OPERATION_COUNT; operation++)
         ck_assert_msg(is_reached[operation] ||
-                          gw_operation_has(operation, GW_IS_CONTROL | GW_IS_STS),
+                          gw_operation_has(operation, GW_IS_CONTROL | GW_IS_STS | GW_HAS_MANIFEST),
                       "%s", gw_operation_name(operation));
 }
 END_TEST

@@ -498,7 +498,8 @@ static bool needs_document(const struct s3 *s3, const struct gw_bucket_terms *te
     enum gw_operation operation = s3->route.operation;
     if (operation == GW_OPERATION_PUT_RETENTION || operation == GW_OPERATION_PUT_LEGAL_HOLD)
         return traits_of(s3, terms).has_lock_terms;
-    return (operation == GW_OPERATION_PUT_TAGGING || operation == GW_OPERATION_COPY_OBJECT) &&
+    return (operation == GW_OPERATION_PUT_TAGGING || operation == GW_OPERATION_COPY_OBJECT ||
+            operation == GW_OPERATION_RENAME_OBJECT) &&
            traits_of(s3, terms).has_request_tags;
 }
 
@@ -626,7 +627,8 @@ enum s3_error s3_authorize(struct s3 *s3, const char **ret_detail)
     if (operation == GW_OPERATION_NONE) /* it is refused either way */
         return may ? S3_OK : S3_AccessDenied;
     if (gw_operation_has(operation, GW_NEEDS_NO_BUCKET)) {
-        s3->must_be_judged = !has_only_grants(s3, NULL);
+        s3->must_be_judged =
+            !has_only_grants(s3, NULL) && !gw_operation_has(operation, GW_HAS_MANIFEST);
         return may || s3->must_be_judged ? S3_OK : S3_AccessDenied;
     }
     enum gw_verdict verdict =

@@ -45,18 +45,19 @@ static uint64_t arrival_ms(const struct s3 *s3)
 
 struct gw_policy_question s3_policy_context(const struct s3 *s3)
 {
+    const struct s3 *sender = s3->parent != NULL ? s3->parent : s3;
     return (struct gw_policy_question){
         .who = s3->key == NULL ? NULL : gw_key_name(s3->key),
         .operation = s3->route.operation,
         .account = GW_ACCOUNT,
         .request = s3->request,
-        .sent = http_request(s3->exchange),
+        .sent = http_request(sender->exchange),
         .query = &s3->query,
         .source_bucket = s3->source_snapshot == NULL ? NULL : s3->source_snapshot->bucket,
         .address = http_peer(s3->exchange),
         .is_secure = http_is_secure(s3->exchange),
         .tls_version = http_tls_version(s3->exchange),
-        .signature = signature_of(s3),
+        .signature = signature_of(sender),
         .now_ms = arrival_ms(s3),
     };
 }

@@ -10,7 +10,8 @@ static bool parse_source_alias(const struct s3 *s3, struct gw_snapshot *ret_snap
 {
     struct gw_route source;
     const char *version = NULL;
-    return gw_operation_has(s3->route.operation, GW_COPIES) &&
+    return (s3->route.operation == GW_OPERATION_COPY_OBJECT ||
+            s3->route.operation == GW_OPERATION_UPLOAD_PART_COPY) &&
            gw_route_of_source(gw_header(s3->request, "x-amz-copy-source"), &source, &version) ==
                S3_OK &&
            gw_snapshot_parse_alias(source.bucket, ret_snapshot);

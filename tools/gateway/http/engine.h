@@ -5,6 +5,7 @@
  *   connection.c  the life of one connection: head, body, answer, next
  *   room.c        who goes when places run out
  *   exchange.c    one request and its answer: what callbacks see, and the jobs of workers
+ *   nested.c      exchanges without a connection, for requests inside a request
  *   client.c      who sent a request: the peer, or the client behind a trusted proxy (proxy.c)
  *   handover.c    the queue through which connections come to their loop
  *   head.c, tls.c  bytes to heads and chunks; sockets and TLS

@@ -152,4 +152,18 @@ uint64_t http_bytes_in(const struct http_exchange *exchange);
 uint64_t http_bytes_out(const struct http_exchange *exchange);
 uint64_t http_begun_us(const struct http_exchange *exchange); /* as clock_monotonic_us */
 
+/* ---- nested exchanges ----
+ *
+ * A nested exchange is a request that is carried inside another. It has its parent's client, but no
+ * connection and no callbacks, so its response is only recorded. It borrows the request's strings.
+ */
+struct http_exchange *http_nested_new(const struct http_exchange *parent,
+                                      const struct gw_request *request, uint64_t body_length);
+void http_nested_free(struct http_exchange *exchange);
+/* Adds to http_bytes_in() and http_bytes_out(). */
+void http_nested_count(struct http_exchange *exchange, uint64_t received, uint64_t sent);
+/* The response's next header. *position starts at 0. False: there are no more. */
+bool http_nested_header(const struct http_exchange *exchange, size_t *position,
+                        struct slice *ret_name, struct slice *ret_value);
+
 #endif

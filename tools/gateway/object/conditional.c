@@ -104,8 +104,7 @@ static enum s3_error ask_guard(const struct write_conditions *conditions,
     return conditions->guard == NULL ? S3_OK : conditions->guard(conditions->guard_context, found);
 }
 
-/* The chain can decide it alone: nothing has to be read first. */
-static bool is_plain(const struct write_conditions *conditions)
+bool write_conditions_are_plain(const struct write_conditions *conditions)
 {
     const char *match = conditions->if_match;
     const char *none = conditions->if_none_match;
@@ -137,12 +136,13 @@ static enum s3_error compare(const struct write_conditions *conditions,
                : S3_SlowDown;
 }
 
-/* From ETags and the guard to the condition of the library. */
-static enum s3_error resolve(struct catena_client *client, const char *bucket, const void *key,
-                             size_t key_length, const struct write_conditions *conditions,
-                             struct catena_op_options *options, enum catena_status *ret_status)
+enum s3_error write_conditions_resolve(struct catena_client *client, const char *bucket,
+                                       const void *key, size_t key_length,
+                                       const struct write_conditions *conditions,
+                                       struct catena_op_options *options,
+                                       enum catena_status *ret_status)
 {
-    if (is_plain(conditions)) {
+    if (write_conditions_are_plain(conditions)) {
         options->condition = conditions->if_match != NULL        ? CATENA_IF_EXISTS
                              : conditions->if_none_match != NULL ? CATENA_IF_ABSENT
                              : conditions->unchanged != NULL     ? CATENA_IF_VERSION
@@ -166,9 +166,7 @@ static enum s3_error resolve(struct catena_client *client, const char *bucket, c
     return error;
 }
 
-/* What a refused condition means, when the library decided it and no comparison is to be repeated.
- */
-static enum s3_error refusal(enum catena_condition condition)
+enum s3_error write_condition_error(enum catena_condition condition)
 {
     if (condition == CATENA_IF_VERSION) /* `unchanged`: the request has to be made again */
         return S3_SlowDown;
@@ -228,8 +226,8 @@ enum s3_error write_conditionally(struct catena_client *client, const char *buck
         *ret_status = CATENA_OK;
         *ret_info = (struct catena_info){0};
         take_token(conditions, i, options);
-        enum s3_error error =
-            resolve(client, bucket, key, key_length, conditions, options, ret_status);
+        enum s3_error error = write_conditions_resolve(client, bucket, key, key_length, conditions,
+                                                       options, ret_status);
         if (error != S3_OK && *ret_status != CATENA_OK)
             return error;
         if (error != S3_OK) {
@@ -241,8 +239,8 @@ enum s3_error write_conditionally(struct catena_client *client, const char *buck
         enum catena_status status = attempt->run(attempt->context, options, ret_info);
         if (end_round(status, options->condition, ret_info, &error, ret_status) == ROUND_OVER)
             return error;
-        if (is_plain(conditions))
-            return refusal(options->condition);
+        if (write_conditions_are_plain(conditions))
+            return write_condition_error(options->condition);
     }
     return S3_ConditionalRequestConflict;
 }

@@ -27,6 +27,17 @@ struct write_conditions s3_write_conditions(struct s3 *s3);
 struct write_conditions s3_write_guard(struct s3 *s3);
 /* Neither list of ETags says otherwise, of an object that has this one. */
 bool write_conditions_are_met(const struct write_conditions *conditions, const char *etag);
+/* Whether the chain can decide them alone, so that nothing has to be read first. */
+bool write_conditions_are_plain(const struct write_conditions *conditions);
+/* Turns them into the condition of the options, and reads the object if necessary. *ret_status is
+ * set only if the error comes from the library. */
+enum s3_error write_conditions_resolve(struct catena_client *client, const char *bucket,
+                                       const void *key, size_t key_length,
+                                       const struct write_conditions *conditions,
+                                       struct catena_op_options *options,
+                                       enum catena_status *ret_status);
+/* The error for a plain condition that the chain found to be false. */
+enum s3_error write_condition_error(enum catena_condition condition);
 /* One call of the client library that changes the object, under the condition and token of the
  * options; made again when the condition was overtaken. */
 struct write_attempt {

@@ -226,6 +226,22 @@ enum catena_status sink_commit_part(struct sink *sink, struct catena_client *cli
     return catena_put_stream_commit(stream, ret_info);
 }
 
+enum catena_status sink_move_to(struct sink *sink, struct catena_transaction *transaction,
+                                const struct gw_route *route)
+{
+    uint64_t length = sink->length;
+    enum catena_status status =
+        sink->stream != NULL
+            ? catena_transaction_put_stream(transaction, sink->stream)
+            : catena_transaction_put(transaction, route->bucket, route->key, route->key_length,
+                                     sink->small == NULL ? (const void *)"" : sink->small,
+                                     sink->small_length, NULL);
+    sink->stream = NULL;
+    sink_release(sink);
+    sink->length = length;
+    return status;
+}
+
 void sink_release(struct sink *sink)
 {
     catena_put_stream_abort(sink->stream);

@@ -31,6 +31,9 @@ enum catena_status sink_commit_part(struct sink *sink, struct catena_client *cli
                                     const char *bucket, const void *key, size_t key_length,
                                     const struct catena_op_options *options,
                                     struct catena_info *ret_info);
+/* After sink_end: moves the value into a new part of the transaction. Only the length stays. */
+enum catena_status sink_move_to(struct sink *sink, struct catena_transaction *transaction,
+                                const struct gw_route *route);
 void sink_release(struct sink *sink);
 
 #endif

@@ -109,6 +109,8 @@ static void begin_decoder(struct s3 *s3)
 
 static uint64_t body_limit(const struct s3 *s3)
 {
+    if (s3->body.consume != NULL || s3->parent != NULL) /* a transaction has no multipart upload */
+        return UINT64_MAX;
     if (!s3->wants_document)
         return GW_OBJECT_BYTES_MAX;
     return s3->route.operation == GW_OPERATION_STS ? STS_BODY_BYTES_MAX : GW_DOCUMENT_BYTES_MAX;
@@ -126,7 +128,7 @@ static enum s3_error read_lengths(struct s3 *s3)
     enum s3_error too_large = s3->wants_document ? S3_MaxMessageLengthExceeded : S3_EntityTooLarge;
     if (rules->decoded_length != UINT64_MAX && rules->decoded_length > limit)
         return too_large;
-    if (s3->post == NULL && !s3->wants_document &&
+    if (s3->post == NULL && s3->parent == NULL && !s3->wants_document &&
         gw_header(s3->request, "content-length") == NULL &&
         gw_header(s3->request, "transfer-encoding") == NULL)
         return S3_MissingContentLength;
@@ -196,9 +198,11 @@ enum s3_error body_deliver(struct s3 *s3, struct slice bytes)
     if (s3->sink.length + bytes.length > s3->body.decoded_length)
         return S3_IncompleteBody;
     if (s3->wants_document) {
+        (void)sink_write(&s3->sink, NULL, NULL, NULL, 0, bytes); /* only hashes */
+        if (s3->body.consume != NULL)
+            return s3->body.consume(s3, bytes);
         text_append_bytes(&s3->document, bytes);
-        return sink_write(&s3->sink, NULL, NULL, NULL, 0, bytes) == CATENA_OK ? S3_OK
-                                                                              : S3_InternalError;
+        return S3_OK;
     }
     enum catena_status status = sink_write(&s3->sink, s3->gateway->client, route->bucket,
                                            route->key, route->key_length, bytes);

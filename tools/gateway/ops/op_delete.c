@@ -1,4 +1,6 @@
 /* DeleteObject and DeleteObjects. */
+#include "tools/gateway/ops/op_delete.h"
+
 #include <stdlib.h>
 
 #include "tools/gateway/auth/auth.h"
@@ -46,11 +48,10 @@ static enum s3_error delete_one(struct s3 *s3, const char *key, size_t key_lengt
     return is_gone ? S3_OK : error;
 }
 
-/* If-Match and the guard, of one version: the deletion carries what was read. */
-static enum s3_error check_version(struct s3 *s3, const char *key, size_t key_length,
-                                   const struct write_conditions *conditions,
-                                   struct catena_op_options *options,
-                                   enum catena_status *ret_status)
+enum s3_error op_delete_resolve_version(struct s3 *s3, const char *key, size_t key_length,
+                                        const struct write_conditions *conditions,
+                                        struct catena_op_options *options,
+                                        enum catena_status *ret_status)
 {
     struct catena_info seen = {0};
     struct gw_meta meta;
@@ -88,7 +89,8 @@ static enum s3_error delete_version(struct s3 *s3, const char *key, size_t key_l
     for (int i = 0; i < GW_CONDITION_TRIES; i++) {
         enum s3_error error = S3_OK;
         if (conditions->if_match != NULL || conditions->guard != NULL)
-            error = check_version(s3, key, key_length, conditions, &options, ret_status);
+            error =
+                op_delete_resolve_version(s3, key, key_length, conditions, &options, ret_status);
         if (error == S3_NoSuchKey && conditions->if_match == NULL) {
             *ret_status = CATENA_OK;
             return S3_OK;
@@ -108,24 +110,35 @@ static enum s3_error delete_version(struct s3 *s3, const char *key, size_t key_l
     return S3_ConditionalRequestConflict;
 }
 
+struct write_conditions op_delete_conditions(struct s3 *s3)
+{
+    const struct gw_route *route = &s3->route;
+    s3->is_bypassing =
+        s3_has_version(s3->version) &&
+        protection_is_bypassed(s3, slice_of(route->key, route->key_length), s3->version);
+    return s3_write_conditions(s3);
+}
+
+void op_delete_respond(struct s3 *s3, const struct catena_info *info)
+{
+    if (info->version.epoch != 0)
+        s3_add_version(s3, info);
+    s3_respond_empty(s3, 204);
+}
+
 void op_delete_object(struct s3 *s3)
 {
     struct catena_info info = {0};
     enum catena_status status = CATENA_OK;
     const struct gw_route *route = &s3->route;
-    s3->is_bypassing =
-        s3_has_version(s3->version) &&
-        protection_is_bypassed(s3, slice_of(route->key, route->key_length), s3->version);
-    struct write_conditions conditions = s3_write_conditions(s3);
+    struct write_conditions conditions = op_delete_conditions(s3);
     enum s3_error error =
         s3_has_version(s3->version)
             ? delete_version(s3, route->key, route->key_length, s3->version, s3->is_bypassing,
                              &conditions, &info, &status)
             : delete_one(s3, route->key, route->key_length, &conditions, &info, &status);
-    if (error == S3_OK && info.version.epoch != 0)
-        s3_add_version(s3, &info);
     if (error == S3_OK)
-        s3_respond_empty(s3, 204);
+        op_delete_respond(s3, &info);
     else
         s3_fail_write(s3, error, status);
     catena_info_release(&info);

@@ -541,6 +541,23 @@ static enum opening open_sealed(struct s3 *s3, const struct wanted *wanted,
     return OPENING_FAILED;
 }
 
+bool op_get_respond_opened(struct s3 *s3, const struct catena_info *info)
+{
+    const struct wanted whole = {.range = {.length = UINT64_MAX}};
+    uint64_t offset = 0;
+    uint64_t length = 0;
+    unsigned answer = decide(s3, &whole, info, &offset, &length);
+    enum opening opening =
+        answer == 0 ? OPENING_FAILED : open_sealed(s3, &whole, info, offset, length);
+    if (opening == OPENING_MOVED)
+        fail_opening(s3, S3_SlowDown, NULL);
+    if (opening != OPENING_DONE)
+        return false;
+    s3->download_rest = length;
+    http_respond_stream(s3->exchange, answer, length);
+    return true;
+}
+
 /* What was found is of a version that is gone. */
 static void start_again(struct s3 *s3)
 {

@@ -4,6 +4,9 @@
 
 #include "tools/gateway/state/gateway.h"
 
+/* Responds with the whole object that s3->download has open, and never with another version. Reads
+ * nothing of it before op_get_produce(). False: the response is an error. */
+bool op_get_respond_opened(struct s3 *s3, const struct catena_info *info);
 /* As catena_get_stream_pause. */
 bool op_get_pause(struct s3 *s3, size_t unsent);
 bool op_get_produce(struct s3 *s3, const uint8_t **ret_bytes, size_t *ret_length);

@@ -28,10 +28,11 @@ bool s3_commit(struct s3 *s3, const struct write_conditions *conditions, struct 
     return error == S3_OK;
 }
 
-static void respond_put(struct s3 *s3, const struct gw_meta *meta, const struct catena_info *info)
+void op_put_respond(struct s3 *s3, const struct gw_meta *meta, const struct catena_info *info)
 {
     s3_add_etag(s3, meta->etag);
-    s3_add_version(s3, info);
+    if (info->version.epoch != 0) /* a transaction may not know it */
+        s3_add_version(s3, info);
     s3_add_checksum(s3, meta);
     s3_add_encryption(s3, meta);
     uint64_t size = s3->append_offset + s3->sink.length;
@@ -53,6 +54,18 @@ static bool make_meta(struct s3 *s3, struct gw_meta *meta)
     if (error != S3_OK)
         s3_fail(s3, error, detail);
     return error == S3_OK;
+}
+
+bool op_put_encode_meta(struct s3 *s3, struct gw_meta *ret_meta, uint8_t *blob, size_t *ret_length)
+{
+    if (!make_meta(s3, ret_meta))
+        return false;
+    (void)text_format(ret_meta->etag, sizeof ret_meta->etag, "%s", s3->sink.md5_hex);
+    sink_tell_sealed(&s3->sink, ret_meta);
+    if (gw_meta_encode(ret_meta, blob, ret_length))
+        return true;
+    s3_fail(s3, S3_MetadataTooLarge, NULL);
+    return false;
 }
 
 static void on_put(void *context, const struct catena_result *result)
@@ -77,13 +90,7 @@ bool op_put_start(struct s3 *s3)
         gw_protection_is_set(&s3->lock.protection) || s3->is_append || s3->has_judged_tags ||
         sink->stream != NULL)
         return false;
-    bool is_answered = !make_meta(s3, &meta);
-    (void)text_format(meta.etag, sizeof meta.etag, "%s", sink->md5_hex);
-    sink_tell_sealed(sink, &meta);
-    if (!is_answered && !gw_meta_encode(&meta, blob, &options.meta_length)) {
-        s3_fail(s3, S3_MetadataTooLarge, NULL);
-        is_answered = true;
-    }
+    bool is_answered = !op_put_encode_meta(s3, &meta, blob, &options.meta_length);
     gw_meta_release(&meta);
     options.meta = blob;
     return is_answered ||
@@ -104,7 +111,7 @@ bool op_put_resume(struct s3 *s3)
     const char *detail = NULL;
     (void)gw_meta_take_tags(s3->request, &meta, &detail); /* they were good before */
     sink_tell_sealed(&s3->sink, &meta);
-    respond_put(s3, &meta, &s3->early.info);
+    op_put_respond(s3, &meta, &s3->early.info);
     gw_meta_release(&meta);
     return true;
 }
@@ -116,7 +123,7 @@ void op_put_object(struct s3 *s3)
     struct write_conditions conditions = s3_write_conditions(s3);
     if (make_meta(s3, &meta) && (s3->is_append ? append_commit(s3, &meta, &info)
                                                : s3_commit(s3, &conditions, &meta, &info))) {
-        respond_put(s3, &meta, &info);
+        op_put_respond(s3, &meta, &info);
         catena_info_release(&info);
     }
     gw_meta_release(&meta);

@@ -24,6 +24,8 @@ static bool is_served(enum gw_operation operation, const char *header)
 {
     if (gw_is_equal_ignoring_case(header, GW_APPEND_HEADER))
         return operation == GW_OPERATION_PUT_OBJECT;
+    if (gw_starts_with_ignoring_case(header, "x-amz-rename-source"))
+        return operation == GW_OPERATION_RENAME_OBJECT;
     if (gw_is_equal_ignoring_case(header, GW_LOCK_BUCKET_HEADER))
         return operation == GW_OPERATION_CREATE_BUCKET;
     if (gw_is_equal_ignoring_case(header, "x-amz-bucket-object-lock-token")) /* none is needed */
@@ -97,7 +99,8 @@ static bool has_lost_condition(const struct s3 *s3)
         gw_header(s3->request, "if-none-match") != NULL)
         return true;
     return is_write && gw_header(s3->request, "if-unmodified-since") != NULL &&
-           gw_header(s3->request, "if-match") == NULL;
+           gw_header(s3->request, "if-match") == NULL &&
+           s3->route.operation != GW_OPERATION_RENAME_OBJECT;
 }
 
 enum s3_error op_check_headers(struct s3 *s3, const char **ret_detail)

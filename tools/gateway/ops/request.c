@@ -166,9 +166,11 @@ void s3_free(struct s3 *s3)
     post_release(s3->post);
     text_release(&s3->document);
     gw_query_release(&s3->query);
-    sts_session_free(s3->session);
+    if (s3->parent == NULL) {
+        sts_session_free(s3->session);
+        gw_policy_free(s3->session_policy);
+    }
     sts_session_free(s3->issued);
-    gw_policy_free(s3->session_policy);
     gateway_keys_drop(s3->keys);
     gw_bucket_terms_drop(s3->terms);
     opened_free(s3->opened);

@@ -7,6 +7,8 @@
 
 void s3_add_common_headers(struct s3 *s3)
 {
+    if (s3->parent != NULL)
+        return;
     http_add_header(s3->exchange, "Server", "Catena");
     http_add_header(s3->exchange, "x-amz-request-id", s3->request_id);
     http_add_header(s3->exchange, "x-amz-id-2", GW_HOST_ID);

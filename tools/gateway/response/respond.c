@@ -140,6 +140,30 @@ static void append_error(const struct s3 *s3, enum s3_error error, const char *d
         gw_xml_close(out, "ErrorResponse");
 }
 
+static void append_json_member(struct text *out, const char *name, const char *value)
+{
+    text_append(out, ",\"%s\":\"", name);
+    text_append_json(out, slice_of_text(value));
+    text_append(out, "\"");
+}
+
+/* s3: a transaction or multi-get, or the nested request that made it fail. */
+static void append_json_error(const struct s3 *s3, enum s3_error error, const char *detail,
+                              struct text *out)
+{
+    text_append(out, "{\"Error\":{\"Code\":\"%s\"", s3_error_code(error));
+    append_json_member(out, "Message", detail == NULL ? s3_error_message(error) : detail);
+    if (s3->parent != NULL) {
+        text_append(out, ",\"Operation\":%zu", s3->index);
+        append_json_member(out, "Bucket", gw_route_name(&s3->route));
+        append_json_member(out, "Key", s3->route.key);
+    }
+    if (s3->named != NULL)
+        append_json_member(out, s3->named, s3->named_value);
+    append_json_member(out, "RequestId", s3->request_id);
+    text_append(out, "}}\n");
+}
+
 /* Clients that do not know the region ask with HEAD, where an error has no document, and read it
  * from the refusal. It is the same for all buckets, those too that are not there. */
 static void add_region(struct s3 *s3, enum s3_error error)
@@ -178,6 +202,30 @@ static const char *name_full_node(const struct s3 *s3, char *text, size_t size)
                        node);
 }
 
+/* failed: the request itself, or one that is nested in it. */
+static void respond_error(struct s3 *s3, const struct s3 *failed, const char *detail)
+{
+    enum s3_error error = failed->error;
+    unsigned status = s3_error_status(error);
+    s3_add_common_headers(s3);
+    add_region(s3, error);
+    if (status == 503)
+        http_add_header(s3->exchange, "Retry-After", "1");
+    if (error == S3_MissingContentLength || error == S3_EntityTooLarge)
+        http_close_after(s3->exchange);
+    if (strcmp(s3->request->method, "HEAD") == 0 || status == 304) {
+        http_respond(s3->exchange, status, NULL, 0);
+        return;
+    }
+    bool is_json = gw_operation_has(s3->route.operation, GW_HAS_MANIFEST);
+    struct text text;
+    text_init(&text);
+    (is_json ? append_json_error : append_error)(failed, error, detail, &text);
+    http_add_header(s3->exchange, "Content-Type", is_json ? "application/json" : "application/xml");
+    http_respond(s3->exchange, status, text.data, text.length);
+    text_release(&text);
+}
+
 void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
 {
     char full_node[128];
@@ -196,7 +244,6 @@ void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
     /* Only an older release could make it (base/bucket_name.h), and none did. */
     if (error == S3_NoSuchBucket && !bucket_name_is_good(slice_of_text(subject->bucket)))
         error = S3_InvalidBucketName;
-    unsigned status = s3_error_status(error);
     s3->error = error;
     if (website_read_keeps(s3->website_read, error))
         return;
@@ -209,23 +256,12 @@ void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
         text_release(&document);
         return;
     }
-    s3_add_common_headers(s3);
-    add_region(s3, error);
-    if (status == 503)
-        http_add_header(s3->exchange, "Retry-After", "1");
-    if (error == S3_MissingContentLength || error == S3_EntityTooLarge)
-        http_close_after(s3->exchange);
-    if (strcmp(s3->request->method, "HEAD") == 0 || status == 304) {
-        http_respond(s3->exchange, status, NULL, 0);
-        return;
+    if (s3->parent != NULL) { /* a nested request fails the whole */
+        http_respond(s3->exchange, s3_error_status(error), NULL, 0);
+        s3->parent->error = error;
     }
-    struct text text;
-    text_init(&text);
     name_condition(s3, error);
-    append_error(s3, error, detail, &text);
-    http_add_header(s3->exchange, "Content-Type", "application/xml");
-    http_respond(s3->exchange, status, text.data, text.length);
-    text_release(&text);
+    respond_error(s3->parent != NULL ? s3->parent : s3, s3, detail);
 }
 
 enum s3_error s3_error_of_status(enum catena_status status)

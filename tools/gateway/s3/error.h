@@ -115,6 +115,10 @@
     X(SnapshotAlreadyExists, 409, "The bucket has a snapshot of that name. Choose another name.")  \
     X(NoSuchSnapshot, 404, "The bucket has no snapshot of that name.")                             \
     X(TooManySnapshots, 400, "The limit on snapshots is reached. Delete some, and try again.")     \
+    X(IdempotencyParameterMismatch, 400,                                                           \
+      "This client token was used with other parameters. Use a new token for each rename.")        \
+    X(MalformedManifest, 400, "The body does not start with a valid list of operations.")          \
+    X(TransactionCanceled, 409, "Another part of the request failed.")                             \
     X(TooManyBuckets, 400, "You have attempted to create more buckets than allowed.")              \
     X(TooManyParts, 400,                                                                           \
       "You have attempted to add more parts than the maximum of 10000 that are allowed for this "  \

@@ -19,6 +19,7 @@ enum gw_trait {
     GW_IS_CONTROL = 1 << 12,  /* of the S3 Control API (control.h) */
     GW_IS_STS = 1 << 13,      /* routed as STS until its body has named the action */
     GW_MAKES_OBJECT = 1 << 8, /* its headers say what a new object is to have */
+    GW_HAS_MANIFEST = 1 << 9, /* its body lists operations, which are authorized one by one */
 };
 
 /* X(constant, name in metrics and log, right (GW_RIGHT_...) on the bucket, function that does it
@@ -95,6 +96,9 @@ enum gw_trait {
     X(LIST_SNAPSHOTS,         "ListSnapshots",                   READ,  op_list_snapshots, 0)                                               \
     X(CREATE_SNAPSHOT,        "CreateSnapshot",                  OWNER, op_create_snapshot, 0)                                              \
     X(DELETE_SNAPSHOT,        "DeleteSnapshot",                  OWNER, op_delete_snapshot, 0)                                              \
+    X(RENAME_OBJECT,          "RenameObject",                    WRITE, op_rename_object, GW_COPIES | GW_CHANGES_OBJECT)                    \
+    X(TRANSACTION,            "Transaction",                     NONE,  op_transaction, GW_HAS_MANIFEST | GW_NEEDS_NO_BUCKET)               \
+    X(MULTI_GET,              "MultiGet",                        NONE,  op_multi_get, GW_HAS_MANIFEST | GW_NEEDS_NO_BUCKET)                 \
     X(PUT_SETTING,            "PutBucketConfiguration",          OWNER, op_put_bucket_section, 0)                                           \
     X(DELETE_SETTING,         "DeleteBucketConfiguration",       OWNER, op_delete_bucket_section, 0)
 /* clang-format on */

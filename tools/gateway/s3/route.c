@@ -265,6 +265,7 @@ static enum gw_operation object_sub_operation(const struct gw_request *request, 
         {"PUT", "retention", GW_OPERATION_PUT_RETENTION},
         {"GET", "legal-hold", GW_OPERATION_GET_LEGAL_HOLD},
         {"PUT", "legal-hold", GW_OPERATION_PUT_LEGAL_HOLD},
+        {"PUT", "renameObject", GW_OPERATION_RENAME_OBJECT},
         {"POST", "uploads", GW_OPERATION_CREATE_UPLOAD},
         {"GET", "uploadId", GW_OPERATION_LIST_PARTS},
         {"PUT", "uploadId", GW_OPERATION_UPLOAD_PART},
@@ -345,6 +346,24 @@ static bool is_for_sts(const struct gw_request *request, const struct gw_query *
            gw_starts_with_ignoring_case(type, "application/x-www-form-urlencoded");
 }
 
+static enum s3_error route_service(const struct gw_request *request, const struct gw_query *query,
+                                   struct gw_route *route)
+{
+    const char *method = "POST";
+    if (gw_query_has(query, "catena-transaction")) {
+        route->operation = GW_OPERATION_TRANSACTION;
+    } else if (gw_query_has(query, "catena-multi-get")) {
+        route->operation = GW_OPERATION_MULTI_GET;
+    } else if (is_for_sts(request, query)) {
+        route->operation = GW_OPERATION_STS;
+        return S3_OK;
+    } else {
+        route->operation = GW_OPERATION_LIST_BUCKETS;
+        method = "GET";
+    }
+    return strcmp(request->method, method) == 0 ? S3_OK : S3_MethodNotAllowed;
+}
+
 enum s3_error gw_route(const struct gw_request *request, const struct gw_query *query,
                        const struct gw_hosts *hosts, struct gw_route *ret_route,
                        const char **ret_detail)
@@ -360,14 +379,8 @@ enum s3_error gw_route(const struct gw_request *request, const struct gw_query *
         return route_preflight(request, ret_route, ret_detail);
     if (!is_known_method(request->method))
         return S3_MethodNotAllowed;
-    if (ret_route->bucket[0] == '\0' && is_for_sts(request, query)) {
-        ret_route->operation = GW_OPERATION_STS;
-        return S3_OK;
-    }
-    if (ret_route->bucket[0] == '\0') {
-        ret_route->operation = GW_OPERATION_LIST_BUCKETS;
-        return strcmp(request->method, "GET") == 0 ? S3_OK : S3_MethodNotAllowed;
-    }
+    if (ret_route->bucket[0] == '\0')
+        return route_service(request, query, ret_route);
     if (!bucket_name_is_possible(slice_of_text(ret_route->bucket)))
         return S3_InvalidBucketName;
     const char *sub = sub_resource_of(request, query, ret_route->key_length > 0);
@@ -416,6 +429,16 @@ enum s3_error gw_route_of_source(const char *source, struct gw_route *ret_route,
                    bucket_name_is_possible(slice_of_text(ret_route->bucket))
                ? S3_OK
                : S3_InvalidArgument;
+}
+
+enum s3_error gw_route_of_object(enum gw_operation operation, const char *bucket, struct slice key,
+                                 struct gw_route *ret_route)
+{
+    *ret_route = (struct gw_route){.operation = operation};
+    if (!bucket_name_is_possible(slice_of_text(bucket)))
+        return S3_InvalidBucketName;
+    (void)text_format(ret_route->bucket, sizeof ret_route->bucket, "%s", bucket);
+    return key.length == 0 ? S3_InvalidArgument : set_key(key, ret_route);
 }
 
 void gw_route_set_snapshot(struct gw_route *route, struct gw_snapshot *snapshot)

@@ -49,6 +49,9 @@ enum s3_error gw_route_take_key(struct slice raw, struct gw_route *route);
  * than KeyTooLongError is InvalidArgument. */
 enum s3_error gw_route_of_source(const char *source, struct gw_route *ret_route,
                                  const char **ret_version);
+/* For an object that something other than a path names. Both names are checked. */
+enum s3_error gw_route_of_object(enum gw_operation operation, const char *bucket, struct slice key,
+                                 struct gw_route *ret_route);
 /* Replaces an alias by the snapshot and its bucket. NULL changes nothing. */
 void gw_route_set_snapshot(struct gw_route *route, struct gw_snapshot *snapshot);
 /* "null", empty or absent name the only version there is. */

@@ -36,9 +36,9 @@ bool gw_snapshot_parse_alias(const char *alias, struct gw_snapshot *ret_snapshot
     if (length < sizeof SUFFIX || length >= GW_BUCKET_SIZE ||
         memcmp(alias + length - strlen(SUFFIX), SUFFIX, sizeof SUFFIX) != 0)
         return false;
-    char bucket[GW_BUCKET_SIZE] = {0};
+    char bucket[GW_BUCKET_SIZE];
     char *separator = NULL;
-    memcpy(bucket, alias, length - strlen(SUFFIX));
+    (void)text_format(bucket, sizeof bucket, "%.*s", (int)(length - strlen(SUFFIX)), alias);
     for (char *at = bucket; (at = strstr(at, SEPARATOR)) != NULL; at++)
         separator = at;
     if (separator == NULL)

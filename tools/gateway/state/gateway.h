@@ -74,11 +74,13 @@ struct gw_bucket_cache {
     uint64_t fetched_us;
 };
 
+struct compound;
 struct gw_audit;
 struct gw_lifecycle_worker;
 struct gw_notifier;
 struct gw_targets;
 struct post;
+struct s3;
 struct slow;
 struct sts_federation;
 struct sts_session;
@@ -113,9 +115,10 @@ struct gateway {
     atomic_bool is_draining;
     atomic_uint api_changes; /* in flight; a graceful shutdown waits for their responses */
     struct gw_places requests;
-    struct gw_places uploads; /* the large ones among them: each needs memory */
-    atomic_uint strangers;    /* requests of others, until their bodies are whole */
-    uint64_t id_base;         /* of request ids */
+    struct gw_places uploads;     /* the large ones among them: each needs memory */
+    atomic_uint strangers;        /* requests of others, until their bodies are whole */
+    atomic_size_t compound_bytes; /* of memory that transactions and multi-gets hold */
+    uint64_t id_base;             /* of request ids */
     atomic_uint_fast64_t id_next;
     struct sts_federation *federation; /* NULL without --sts-roles */
 };
@@ -153,6 +156,8 @@ struct body_rules {
     enum gw_checksum_kind checksum_kind;
     bool is_checksum_in_trailer;
     char checksum[GW_CHECKSUM_TEXT_SIZE]; /* base64, "" if in the trailer */
+    /* Takes the decoded bytes as they arrive, instead of the document. Mostly NULL. */
+    enum s3_error (*consume)(struct s3 *s3, struct slice bytes);
 };
 
 /* What the client library said to a request that waits for it without a worker. */
@@ -222,6 +227,9 @@ struct s3 {
     const char *detail;     /* of an error that comes from the body, or was deferred; may be NULL */
     bool has_cors;          /* the headers were added, or are not wanted */
     struct post *post;      /* a form upload; NULL otherwise */
+    struct compound *compound; /* a transaction or multi-get; NULL otherwise */
+    struct s3 *parent; /* of a nested request (atomic/nested.h), which borrows its credentials */
+    size_t index;      /* of a nested request among those of its parent */
     struct body_rules body;
     bool wants_document; /* the body is XML for the operation, kept whole */
     struct text document;

@@ -61,6 +61,9 @@ void op_put_notification(struct s3 *s3);
 void op_list_snapshots(struct s3 *s3);
 void op_create_snapshot(struct s3 *s3);
 void op_delete_snapshot(struct s3 *s3);
+void op_rename_object(struct s3 *s3);
+void op_transaction(struct s3 *s3);
+void op_multi_get(struct s3 *s3);
 /* Every action of STS; it authenticates the request itself. */
 void op_sts(struct s3 *s3);
 /* S3 has it and the gateway has not. */

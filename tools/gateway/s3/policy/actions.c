@@ -111,6 +111,7 @@ const struct gw_permission gw_permissions[] = {
     {"PutObject", GW_OPERATION_PUT_OBJECT, NULL, "PutObject"},
     {"PostObject", GW_OPERATION_POST_OBJECT, NULL, "PutObject"},
     {"CopyObject", GW_OPERATION_COPY_OBJECT, NULL, "PutObject"},
+    {"RenameObject", GW_OPERATION_RENAME_OBJECT, NULL, "PutObject"},
     {"DeleteObject", GW_OPERATION_DELETE_OBJECT, NULL, "DeleteObject"},
     {"DeleteObjects", GW_OPERATION_DELETE_OBJECTS, NULL, ""},
     {"CreateMultipartUpload", GW_OPERATION_CREATE_UPLOAD, NULL, "PutObject"},
@@ -253,8 +254,8 @@ void gw_actions_beside(enum gw_operation operation, const struct gw_request *req
                        gw_condition_reads_etag(gw_header(request, "if-none-match")));
     if (reads_etag || operation == GW_OPERATION_GET_ATTRIBUTES) /* both tell what the bytes are */
         ret_actions[count++] = "GetObject";
-    if (is_new_object && (inherits_tags || gw_header(request, "x-amz-tagging") != NULL ||
-                          (is_form && gw_header(request, "tagging") != NULL)))
+    if (inherits_tags || (is_new_object && (gw_header(request, "x-amz-tagging") != NULL ||
+                                            (is_form && gw_header(request, "tagging") != NULL))))
         ret_actions[count++] = "PutObjectTagging";
     if (is_new_object && gw_header(request, "x-amz-acl") != NULL)
         ret_actions[count++] = "PutObjectAcl";

@@ -176,7 +176,9 @@ static const char *creates_object(const struct lookup *lookup)
     if (operation == GW_OPERATION_CREATE_UPLOAD || operation == GW_OPERATION_UPLOAD_PART ||
         operation == GW_OPERATION_UPLOAD_PART_COPY)
         return "false";
-    return gw_operation_has(operation, GW_MAKES_OBJECT) || operation == GW_OPERATION_COMPLETE_UPLOAD
+    return gw_operation_has(operation, GW_MAKES_OBJECT) ||
+                   operation == GW_OPERATION_COMPLETE_UPLOAD ||
+                   operation == GW_OPERATION_RENAME_OBJECT
                ? "true"
                : NULL;
 }

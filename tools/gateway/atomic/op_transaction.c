@@ -1,0 +1,263 @@
+/* Each nested request becomes one part of a library transaction, with the same index. Conditions
+ * work as in object/conditional.c: an ETag is compared in a version that was just read, the part is
+ * conditional on that version, and if another write comes between, everything is compared again. */
+#include "tools/gateway/atomic/op_transaction.h"
+
+#include <stdlib.h>
+
+#include "base/contract.h"
+#include "tools/gateway/atomic/compound.h"
+#include "tools/gateway/atomic/token.h"
+#include "tools/gateway/object/protection.h"
+#include "tools/gateway/object/sink.h"
+#include "tools/gateway/ops/op_delete.h"
+#include "tools/gateway/ops/op_put.h"
+#include "tools/gateway/response/fields.h"
+#include "tools/gateway/response/respond.h"
+#include "tools/gateway/state/op.h"
+#include "tools/gateway/text/encode.h"
+
+struct part {
+    struct s3 *request;
+    struct write_conditions conditions;
+    struct catena_op_options options;
+    struct gw_meta meta; /* of a put */
+    char *encoded_meta;
+};
+
+struct transaction {
+    struct compound compound;
+    struct catena_transaction *handle;
+    struct part *parts; /* [compound.count]; NULL until the first one is received */
+};
+
+/* Of one attempt to commit. */
+struct outcome {
+    enum s3_error error;
+    enum catena_status status; /* CATENA_OK unless the error is the library's */
+    const struct part *failed; /* NULL: no single part is at fault */
+};
+
+static struct transaction *transaction_of(struct compound *compound)
+{
+    return CONTAINER_OF(compound, struct transaction, compound);
+}
+
+/* ---- adding parts ---- */
+
+static bool succeeds(struct s3 *nested, enum catena_status status)
+{
+    if (status != CATENA_OK)
+        compound_fail(nested, status);
+    return status == CATENA_OK;
+}
+
+static bool add_put(struct catena_transaction *handle, struct part *part)
+{
+    struct s3 *s3 = part->request;
+    uint8_t blob[GW_META_BYTES_MAX];
+    if (!op_put_encode_meta(s3, &part->meta, blob, &part->options.meta_length))
+        return false;
+    part->encoded_meta = gw_copy_bytes(blob, part->options.meta_length);
+    part->conditions = s3_write_conditions(s3);
+    part->options.meta = part->encoded_meta;
+    part->options.protection = part->conditions.protection;
+    return succeeds(s3, sink_move_to(&s3->sink, handle, &s3->route));
+}
+
+static bool add_delete(struct catena_transaction *handle, struct part *part)
+{
+    struct s3 *s3 = part->request;
+    part->conditions = op_delete_conditions(s3);
+    part->options.id = s3->version;
+    part->options.bypass_governance = s3->is_bypassing;
+    return succeeds(s3, catena_transaction_delete(handle, s3->route.bucket, s3->route.key,
+                                                  s3->route.key_length, &part->options));
+}
+
+static bool add_check(struct catena_transaction *handle, struct part *part)
+{
+    struct s3 *s3 = part->request;
+    if (s3->route.snapshot != NULL) {
+        s3_fail(s3, S3_InvalidRequest, "A snapshot never changes. Read it instead of checking it.");
+        return false;
+    }
+    if (s3->must_be_public) { /* a check delays writers, which public access must not allow */
+        s3_fail(s3, S3_AccessDenied, NULL);
+        return false;
+    }
+    part->conditions = s3_write_conditions(s3);
+    part->options.condition = CATENA_IF_EXISTS; /* until the real one is resolved */
+    return succeeds(s3, catena_transaction_check(handle, s3->route.bucket, s3->route.key,
+                                                 s3->route.key_length, &part->options));
+}
+
+static bool add_part(struct s3 *nested)
+{
+    struct transaction *transaction = transaction_of(nested->parent->compound);
+    if (transaction->parts == NULL)
+        transaction->parts = gw_zalloc(transaction->compound.count * sizeof *transaction->parts);
+    struct part *part = &transaction->parts[nested->index];
+    *part = (struct part){.request = nested, .options = CATENA_OP_OPTIONS_INIT};
+    if (nested->route.operation == GW_OPERATION_PUT_OBJECT)
+        return add_put(transaction->handle, part);
+    if (nested->route.operation == GW_OPERATION_DELETE_OBJECT)
+        return add_delete(transaction->handle, part);
+    return add_check(transaction->handle, part);
+}
+
+static void destroy(struct compound *compound)
+{
+    struct transaction *transaction = transaction_of(compound);
+    catena_transaction_free(transaction->handle);
+    for (size_t i = 0; transaction->parts != NULL && i < compound->count; i++) {
+        gw_meta_release(&transaction->parts[i].meta);
+        free(transaction->parts[i].encoded_meta);
+    }
+    free(transaction->parts);
+    free(transaction);
+}
+
+enum s3_error transaction_begin(struct s3 *s3, const char **ret_detail)
+{
+    static const struct compound_hooks hooks = {.received = add_part, .destroy = destroy};
+    struct transaction *transaction = gw_zalloc(sizeof *transaction);
+    transaction->compound.hooks = &hooks;
+    enum s3_error error = compound_begin(s3, &transaction->compound, ret_detail);
+    if (error != S3_OK)
+        return error;
+    return s3_error_of_status(catena_transaction_begin(s3->gateway->client, &transaction->handle));
+}
+
+/* ---- committing ---- */
+
+static enum s3_error resolve(struct part *part, enum catena_status *ret_status)
+{
+    struct s3 *s3 = part->request;
+    const struct gw_route *route = &s3->route;
+    if (!route->has_version || write_conditions_are_plain(&part->conditions))
+        return write_conditions_resolve(s3->gateway->client, route->bucket, route->key,
+                                        route->key_length, &part->conditions, &part->options,
+                                        ret_status);
+    enum s3_error error = op_delete_resolve_version(s3, route->key, route->key_length,
+                                                    &part->conditions, &part->options, ret_status);
+    if (error != S3_NoSuchKey)
+        return error;
+    *ret_status = CATENA_OK;
+    part->options.condition = CATENA_IF_ABSENT; /* the id "null" can come back */
+    return part->conditions.if_match == NULL ? S3_OK : error;
+}
+
+/* S3_ConditionalRequestConflict: a version that was compared has been replaced since. */
+static struct outcome attempt(struct transaction *transaction,
+                              const struct catena_transaction_options *options)
+{
+    enum catena_status status = CATENA_OK;
+    size_t index = 0;
+    for (; index < transaction->compound.count; index++) {
+        struct part *part = &transaction->parts[index];
+        enum s3_error error = resolve(part, &status);
+        if (error == S3_OK) {
+            status = catena_transaction_set_options(transaction->handle, index, &part->options);
+            error = s3_error_of_status(status);
+        }
+        if (error != S3_OK)
+            return (struct outcome){error, status, part};
+    }
+    status = catena_transaction_commit(transaction->handle, options);
+    if (!catena_transaction_failed_part(transaction->handle, &index))
+        return (struct outcome){s3_error_of_status(status), status, NULL};
+    const struct part *part = &transaction->parts[index];
+    if (status != CATENA_CONDITION_FAILED && status != CATENA_NO_KEY)
+        return (struct outcome){s3_error_of_status(status), status, part};
+    if (write_conditions_are_plain(&part->conditions))
+        return (struct outcome){write_condition_error(part->options.condition), CATENA_OK, part};
+    return (struct outcome){S3_ConditionalRequestConflict, CATENA_OK, part};
+}
+
+/* As for a single write, the request id is scoped to the keys, but not to values or conditions. */
+static struct catena_transaction_options options_of(const struct s3 *s3)
+{
+    struct catena_transaction_options options = CATENA_TRANSACTION_OPTIONS_INIT;
+    struct text identity = {0};
+    const char *id = gw_header(s3->request, "x-catena-request-id");
+    if (id == NULL || *id == '\0')
+        return options;
+    token_add(&identity, id);
+    for (size_t i = 0; i < s3->compound->count; i++) {
+        const struct gw_route *route = &s3->compound->requests[i]->route;
+        token_add(&identity, gw_operation_name(route->operation));
+        token_add(&identity, route->bucket);
+        token_add(&identity, route->key);
+    }
+    options = token_options(s3, &identity);
+    text_release(&identity);
+    return options;
+}
+
+static struct catena_key first_written_key(const struct compound *compound)
+{
+    for (size_t i = 0; i < compound->count; i++) {
+        if (compound->manifest.operations[i].action != MANIFEST_CHECK)
+            return nested_key(compound->requests[i]);
+    }
+    return nested_key(compound->requests[0]);
+}
+
+static void respond_committed(struct s3 *s3, bool is_repeat)
+{
+    static const struct catena_info unknown = {0};
+    const struct transaction *transaction = transaction_of(s3->compound);
+    for (size_t i = 0; i < s3->compound->count; i++) {
+        const struct part *part = &transaction->parts[i];
+        const struct catena_info *info =
+            is_repeat ? &unknown : catena_transaction_info(transaction->handle, i);
+        if (part->request->route.operation == GW_OPERATION_PUT_OBJECT)
+            op_put_respond(part->request, &part->meta, info);
+        else if (part->request->route.operation == GW_OPERATION_DELETE_OBJECT)
+            op_delete_respond(part->request, info);
+        else
+            s3_respond_empty(part->request, 200);
+    }
+    struct text out = {0};
+    compound_append_results(s3->compound, &out);
+    s3_add_common_headers(s3);
+    http_add_header(s3->exchange, "Content-Type", "application/json");
+    http_respond(s3->exchange, 200, out.data, out.length);
+    text_release(&out);
+}
+
+static void respond_failed(struct s3 *s3, const struct outcome *outcome)
+{
+    struct s3 *failed = outcome->failed == NULL ? s3 : outcome->failed->request;
+    if (outcome->error == S3_NoSuchKey && !failed->hides_absence)
+        s3_name(failed, "Condition", "If-Match");
+    if (outcome->status == CATENA_INVALID && gw_protection_is_set(&failed->lock.protection))
+        protection_fail_invalid(failed);
+    else if (outcome->status != CATENA_OK)
+        compound_fail(failed, outcome->status);
+    else
+        s3_fail(failed, outcome->error, NULL);
+}
+
+void op_transaction(struct s3 *s3)
+{
+    if (!compound_end(s3))
+        return;
+    const struct catena_transaction_options options = options_of(s3);
+    struct outcome outcome = {.error = S3_ConditionalRequestConflict};
+    for (int i = 0; i < GW_CONDITION_TRIES && outcome.error == S3_ConditionalRequestConflict; i++)
+        outcome = attempt(transaction_of(s3->compound), &options);
+    /* A repeated request fails the very conditions that its first run has changed. */
+    bool is_repeat = false;
+    if (outcome.error != S3_OK && outcome.status == CATENA_OK) {
+        enum catena_status status =
+            token_has_committed(s3, first_written_key(s3->compound), &options, &is_repeat);
+        if (status != CATENA_OK)
+            outcome = (struct outcome){s3_error_of_status(status), status, NULL};
+    }
+    if (outcome.error == S3_OK || is_repeat)
+        respond_committed(s3, is_repeat);
+    else
+        respond_failed(s3, &outcome);
+}

@@ -1,0 +1,39 @@
+#include "tools/gateway/atomic/token.h"
+
+#include "tools/shared/digest.h"
+
+void token_add(struct text *identity, const char *field)
+{
+    if (field == NULL)
+        text_append(identity, "-");
+    else
+        text_append(identity, "%zu:%s", strlen(field), field);
+}
+
+struct catena_transaction_options token_options(const struct s3 *s3, const struct text *identity)
+{
+    struct catena_transaction_options options = CATENA_TRANSACTION_OPTIONS_INIT;
+    struct text scoped = {0};
+    uint8_t digest[32];
+    token_add(&scoped, gw_key_name(s3->key));
+    token_add(&scoped, gw_operation_name(s3->route.operation));
+    token_add(&scoped, text_cstr(identity));
+    gw_sha256(slice_of(scoped.data, scoped.length), digest);
+    text_release(&scoped);
+    for (unsigned i = 0; i < 8; i++) {
+        options.token_high = options.token_high << 8 | digest[i];
+        options.token_low = options.token_low << 8 | digest[8 + i];
+    }
+    options.token_high |= 1; /* zero would mean no token */
+    return options;
+}
+
+enum catena_status token_has_committed(const struct s3 *s3, struct catena_key first,
+                                       const struct catena_transaction_options *options,
+                                       bool *ret_committed)
+{
+    *ret_committed = false;
+    return options->token_high == 0 ? CATENA_OK
+                                    : catena_transaction_has_committed(s3->gateway->client, &first,
+                                                                       options, ret_committed);
+}
