@@ -28,6 +28,8 @@ class Layout(Case):
         self.put("W" * 200)
         catena("admin", "key", "create", "GALLERY", "--grant", "photos:write", "--grant", "logs-*:read")
         catena("admin", "bucket-quota", "photos", "20MiB", "--objects", "1000")
+        for snapshot in ("before-import", "w" * 40):
+            catena("snapshot", "create", "photos", snapshot)
         views = [  # name, view, parameters, and the buttons that open its dialogs
             ("hosts", "hosts", {}, ["Maintenance node 1"]),
             ("buckets", "buckets", {}, ["Create bucket"]),
@@ -36,6 +38,9 @@ class Layout(Case):
             ("long-list", "objects", {}, []),
             ("long-name", "object", {"key": "W" * 200}, ["Delete"]),
             ("settings", "settings", {}, ["Edit policy", "Add rule for lifecycle"]),
+            ("snapshots", "snapshots", {}, ["Create snapshot", "Delete before-import"]),
+            ("snapshot", "snapshot", {"snapshot": "before-import", "prefix": "summer/"}, []),
+            ("snapshot-object", "snapshot", {"snapshot": "before-import", "key": "summer/alps.svg"}, ["Restore"]),
             ("keys", "keys", {}, []),
             ("key", "key", {"id": "GALLERY"}, ["Edit rights"]),
             ("quotas", "quotas", {}, ["Set quota"]),

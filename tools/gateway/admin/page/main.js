@@ -12,6 +12,8 @@ import {health, startStatus, watchStatus} from './cluster/status.js';
 import {startTraffic} from './cluster/traffic.js';
 import {objectsView} from './objects/list.js';
 import {objectView} from './objects/object.js';
+import {snapshotView} from './snapshots/browse.js';
+import {snapshotsView} from './snapshots/list.js';
 import {h, patch} from './ui/dom.js';
 import {currentRoute, link} from './ui/route.js';
 import {badge, button, notify} from './ui/widgets.js';
@@ -24,6 +26,8 @@ const VIEWS = new Map(Object.entries({
   objects: {render: objectsView, section: 'buckets', needs: 'key', parameters: ['bucket']},
   object: {render: objectView, section: 'buckets', needs: 'key', parameters: ['bucket', 'key']},
   settings: {render: settingsView, section: 'buckets', needs: 'key', parameters: ['bucket']},
+  snapshots: {render: snapshotsView, section: 'buckets', needs: 'key', parameters: ['bucket']},
+  snapshot: {render: snapshotView, section: 'buckets', needs: 'key', parameters: ['bucket', 'snapshot']},
   keys: {render: keysView, section: 'keys', needs: 'admin'},
   key: {render: keyView, section: 'keys', needs: 'admin', parameters: ['id']},
   quotas: {render: quotasView, section: 'quotas', needs: 'admin'},

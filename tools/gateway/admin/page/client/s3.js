@@ -140,12 +140,32 @@ export async function deleteKeys(bucket, keys) {
   return refused;
 }
 
-/** Makes a copy of a version the current one. */
-export async function restoreVersion({bucket, key, version}) {
+export const requestSnapshot = (method, bucket, snapshotName) =>
+  request(method, {bucket}, {query: {'catena-snapshots': '', snapshotName}});
+
+/** Oldest first. `alias` is the bucket name under which a snapshot is read. */
+export async function listSnapshots(bucket) {
+  return xml.all(await requestXml('GET', {bucket}, {query: {'catena-snapshots': ''}}), 'Snapshot').map((node) => ({
+    name: xml.text(node, 'Name'),
+    alias: xml.text(node, 'Alias'),
+    time: Date.parse(xml.text(node, 'CreationDate')),
+    lockedUntil: xml.text(node, 'LockedUntil'),
+    isScheduled: xml.text(node, 'Scheduled') === 'true',
+  }));
+}
+
+export async function findSnapshot(bucket, name) {
+  const found = (await listSnapshots(bucket)).find((snapshot) => snapshot.name === name);
+  if (!found) throw new Error('This snapshot is deleted, or never existed.');
+  return found;
+}
+
+/** Copies an old version, or an object of a snapshot, to the same key in the bucket `into`. */
+export async function restore({bucket, key, version}, into = bucket) {
   const source = await request('HEAD', {bucket, key, version});
-  const headers = {'x-amz-copy-source': `${pathOf({bucket, key})}?versionId=${encode(version)}`};
+  const headers = {'x-amz-copy-source': pathOf({bucket, key}) + (version ? `?versionId=${encode(version)}` : '')};
   // A copy does not inherit these.
   for (const name of ['x-amz-server-side-encryption', 'x-amz-storage-class', 'x-amz-website-redirect-location'])
     if (source.headers[name]) headers[name] = source.headers[name];
-  await requestXml('PUT', {bucket, key}, {headers});
+  await requestXml('PUT', {bucket: into, key}, {headers});
 }

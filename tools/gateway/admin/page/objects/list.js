@@ -15,9 +15,9 @@ import {enqueue, watchUploads} from './uploads.js';
 const SEARCH_DELAY_MS = 250;
 
 /** The links from the list of buckets down to `folder`. */
-export function trailTo(bucket, folder) {
+export function trailTo(bucket, folder, linkTo = (prefix) => link('objects', {bucket, prefix})) {
   const steps = [...folder.matchAll(/([^/]*)\//g)].map(({1: step, index}) =>
-    [step || '(no name)', link('objects', {bucket, prefix: folder.slice(0, index + step.length + 1)})]);
+    [step || '(no name)', linkTo(folder.slice(0, index + step.length + 1))]);
   return [['Buckets', link('buckets')], [bucket, link('objects', {bucket})], ...steps];
 }
 
@@ -115,6 +115,7 @@ export function objectsView({bucket, prefix = '', search: typed, deleted}, signa
   const [title] = trail.pop();
   const buttons = [
     h('a.button', {href: link('settings', {bucket})}, 'Settings'),
+    h('a.button', {href: link('snapshots', {bucket})}, 'Snapshots'),
     button('New folder', () => askForFolder(bucket, folder)),
     filePicker('Upload folder', upload, {isFolder: true}),
     filePicker('Upload', upload, {kind: 'primary'}),

@@ -18,7 +18,7 @@ const USER_METADATA = 'x-amz-meta-';
 const decodeWords = (value) => value.replace(/=\?UTF-8\?B\?((?:[a-z\d+/]{4})*(?:[a-z\d+/]{2,3})?)=*\?= ?/gi,
   (_, base64) => new TextDecoder().decode(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))));
 
-function details(headers) {
+export function details(headers) {
   const size = Number(headers['content-length']);
   const expiry = /expiry-date="([^"]+)"/.exec(headers['x-amz-expiration']);
   return facts([

@@ -23,7 +23,7 @@ async function askToRestore(item) {
     ],
     action: 'Restore',
     isDangerous: !isKept,
-    run: () => s3.restoreVersion(item),
+    run: () => s3.restore(item),
     done: 'Version restored.',
     after: () => showCurrent(item),
   });

@@ -6,6 +6,7 @@ const MESSAGE_MS = 5000;
 const ICONS = {
   bucket: 'M2.5 4c0-2.4 11-2.4 11 0s-11 2.4-11 0l1.5 8.5c.4 2 7.6 2 8 0L13.5 4',
   folder: 'M1.5 3h4.5l1.5 2h7v8.5h-13z',
+  snapshot: 'M1.5 4.5h3l1.5-2h4l1.5 2h3v9h-13zM5.5 8.8a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0',
   file: 'M3.5 1.5h5.5l3.5 3.5v9.5h-9zM9 1.5V5h3.5',
 };
 
