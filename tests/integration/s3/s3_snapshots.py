@@ -13,7 +13,6 @@ from s3_atomic_harness import (
     multi_get,
     owner,
     reader,
-    results,
     texts,
     transact,
     until,
@@ -47,8 +46,6 @@ class Snapshots(Case):
                                    ("DELETE", "k", {"versionId": first}), ("POST", "open", {"uploads": ""})):
             self.ok(owner.request(method, self.bucket, key, query))
         self.assertEqual(read_all(alias), before)
-        both = results(multi_get(self.key("dir/gone", Bucket=alias), self.key("dir/gone")))
-        self.assertEqual([(read["Status"], read["Body"]) for read in both], [(200, b"old"), (404, b"")])
         self.refused(owner.request("GET", alias, "later"), 404, "NoSuchKey", BucketName=alias)
         answer = owner.request("GET", raw_path="/dir/gone", headers={"host": f"{alias}.localhost"})
         self.assertEqual((answer.body, *(audit_lines(answer, 1)[0][name] for name in ("bucket", "snapshot"))), (b"old", self.bucket, "cut"))
@@ -73,6 +70,7 @@ class Snapshots(Case):
         self.refused(owner.request("POST", alias, None, {"delete": ""}, body=b"<Delete><Object><Key>k</Key></Object></Delete>"), 403, "AccessDenied")
         self.refused(transact(self.op("Delete", "k", Bucket=alias)), 403, "AccessDenied", Bucket=alias)
         self.refused(transact(self.op("Check", "k", {"If-Match": "*"}, Bucket=alias)), 400, "InvalidRequest")
+        self.refused(multi_get(self.key("k"), self.key("k", Bucket=alias)), 400, "InvalidRequest", Operation=1)
         self.refused(owner.request("PUT", alias), 400, "InvalidBucketName")
         self.assertEqual([self.state(), self.state(alias)], [{"k": b"old"}] * 2)
 

@@ -55,12 +55,14 @@ bool nested_admit(struct s3 *s3)
     s3->deferred = s3_admit(s3, &s3->detail);
     if (s3->deferred != S3_OK || s3_needs_check(s3))
         s3_check(s3);
+    if (s3->route.snapshot != NULL && !http_has_responded(s3->exchange))
+        s3_fail(s3, S3_InvalidRequest, "A snapshot never changes. Read it with GetObject instead.");
     return !http_has_responded(s3->exchange);
 }
 
 struct catena_key nested_key(const struct s3 *s3)
 {
-    return (struct catena_key){gw_route_view(&s3->route), s3->route.key, s3->route.key_length};
+    return (struct catena_key){s3->route.bucket, s3->route.key, s3->route.key_length};
 }
 
 void nested_append_result(const struct s3 *s3, struct text *out)

@@ -78,10 +78,6 @@ static bool add_delete(struct catena_transaction *handle, struct part *part)
 static bool add_check(struct catena_transaction *handle, struct part *part)
 {
     struct s3 *s3 = part->request;
-    if (s3->route.snapshot != NULL) {
-        s3_fail(s3, S3_InvalidRequest, "A snapshot never changes. Read it instead of checking it.");
-        return false;
-    }
     if (s3->must_be_public) { /* a check delays writers, which public access must not allow */
         s3_fail(s3, S3_AccessDenied, NULL);
         return false;
