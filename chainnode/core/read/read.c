@@ -402,26 +402,47 @@ void cn_recv_get(struct cn_core *core, const struct cn_event *event)
 }
 
 /* The role, the epoch and the lease have held since the read arrived, or it was refused meanwhile;
- * the lease is checked again, after the look-up would be the same instant (R14). */
+ * the lease is checked again, after the look-up would be the same instant (R14). False: it waits
+ * on. */
+static bool retry(struct cn_core *core, struct cn_chain *chain, const struct cn_read *read)
+{
+    const struct wire_get *get = &read->message.u.get;
+    enum err err = cn_read_authority(core, chain, get->epoch);
+    if (PLANTED(R14_EPOCH_NOT_CHECKED) && cn_lease_is_valid(core))
+        err = ERR_OK;
+    if (PLANTED(R16_ANSWERED_LATER) && err == ERR_NO_LEASE)
+        return false;
+    bool is_held = meets_intent(core, chain, get, read->arrival_lsn);
+    if (err != ERR_OK)
+        cn_read_refuse(core, read->conn, get->request, err, chain);
+    else if (is_held && core->now_us - read->since_us >= BOUND_INTENT_WAIT_MS * 1000)
+        cn_refuse(core, read->conn, get->request, ERR_BUSY, NULL, CN_INTENT_TEXT);
+    else if (is_held || is_undecided(core, chain, get))
+        return false;
+    else
+        answer(core, chain, read->conn, get);
+    return true;
+}
+
+/* The reads leave the chain's list first: an answer that meets a corrupt record frees all that are
+ * on it (cn_rotten). */
 void cn_reads_retry(struct cn_core *core, struct cn_chain *chain)
 {
+    if (list_is_empty(&chain->parked))
+        return;
+    struct list_node reads;
+    list_init(&reads);
     LIST_FOREACH_SAFE (node, &chain->parked) {
+        list_remove(node);
+        list_append(&reads, node);
+    }
+    LIST_FOREACH_SAFE (node, &reads) {
         struct cn_read *read = CONTAINER_OF(node, struct cn_read, node);
-        const struct wire_get *get = &read->message.u.get;
-        enum err err = cn_read_authority(core, chain, get->epoch);
-        if (PLANTED(R14_EPOCH_NOT_CHECKED) && cn_lease_is_valid(core))
-            err = ERR_OK;
-        if (PLANTED(R16_ANSWERED_LATER) && err == ERR_NO_LEASE)
-            continue;
-        bool is_held = meets_intent(core, chain, get, read->arrival_lsn);
-        if (err != ERR_OK)
-            cn_read_refuse(core, read->conn, get->request, err, chain);
-        else if (is_held && core->now_us - read->since_us >= BOUND_INTENT_WAIT_MS * 1000)
-            cn_refuse(core, read->conn, get->request, ERR_BUSY, NULL, CN_INTENT_TEXT);
-        else if (is_held || is_undecided(core, chain, get))
-            continue;
-        else
-            answer(core, chain, read->conn, get);
-        cn_read_unpark(core, read);
+        if (retry(core, chain, read)) {
+            cn_read_unpark(core, read);
+        } else {
+            list_remove(node);
+            list_append(&chain->parked, node);
+        }
     }
 }

@@ -1,5 +1,6 @@
 /* Transactions through failovers, power loss, resyncs, splits and corruption (R78-R81, R83). */
 #include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/transaction/attempt.h"
 
@@ -392,6 +393,21 @@ START_TEST(an_operator_can_give_up_a_lost_record)
 }
 END_TEST
 
+START_TEST(reads_that_have_waited_and_meet_a_corrupt_record_are_refused)
+{
+    struct attempt *attempt = put_both("new");
+    expect(prepare(attempt), ERR_OK);
+    const uint64_t reads[] = {get(other_key), get(other_key), get(other_key)};
+    struct cn_key key = cn_key_object(OTHER, WORLD_BUCKET, slice_of_text(other_key));
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[4].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    expect(send_step(attempt, WIRE_TXN_ABORT, HOME), ERR_CANCELLED);
+    world_advance(world, 100000);
+    for (unsigned i = 0; i < ARRAY_COUNT(reads); i++)
+        assert_refused(world, reads[i], ERR_NOT_READY);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -412,6 +428,7 @@ int main(void)
         an_unreadable_commit_record_is_no_abort,
         a_lost_intent_uncovers_no_old_value,
         an_operator_can_give_up_a_lost_record,
+        reads_that_have_waited_and_meet_a_corrupt_record_are_refused,
     };
     return fixture_run("chain_txn_faults", tests, ARRAY_COUNT(tests), attempts_set_up);
 }
