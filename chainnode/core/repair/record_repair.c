@@ -27,7 +27,7 @@ struct offer {
     struct buf *value;
     struct origin version;
     struct content_sum sum;
-    bool is_exact; /* it restored a value when it came: see restores_value */
+    bool is_exact; /* when it came, it restored the sum by itself, or a value (restores_value) */
 };
 
 struct cn_record_repair {
@@ -127,7 +127,9 @@ static void take_offer(struct cn_core *core, struct cn_record_repair *repair, un
     }
     struct offer *offer = &repair->offers[repair->count++];
     *offer = (struct offer){family, buf_copy(key), buf_copy(value), facts.version, sum, false};
-    offer->is_exact = restores_value(core, repair->chain, offer);
+    content_sum_subtract(&sum, &local);
+    offer->is_exact = content_sum_equal(&sum, &repair->chain->lost.deficit) ||
+                      restores_value(core, repair->chain, offer);
     repair->bytes += key.length + value.length;
 }
 
@@ -154,7 +156,7 @@ static void take_former_value(struct cn_core *core, struct cn_record_repair *rep
 }
 
 /* By key, and of one key an exact one first, then the newest. After a split the sibling chain can
- * have a newer change feed record under the same key. */
+ * have a newer change feed record or list of cuts under the same key. */
 static int compare_offers(const void *left, const void *right)
 {
     const struct offer *a = left;

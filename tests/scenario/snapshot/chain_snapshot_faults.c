@@ -115,6 +115,29 @@ START_TEST(a_kept_value_is_repaired_from_a_replica_that_still_has_it_as_current)
 }
 END_TEST
 
+/* Node 2 offers the list of chain 0 in place of its own, before node 3 offers the right one. */
+START_TEST(a_newer_list_of_cuts_in_the_other_half_does_not_prevent_a_repair)
+{
+    begin_to_join();
+    end_joining();
+    ck_assert(world_split_now(world));
+    reconfigure("123");
+    take_snapshot();
+    world_advance(world, 300000);
+    world_row_push(world, 1, "1", 0);
+    world_advance(world, 300000);
+    world->are_disks_broken = true;
+    struct cn_key key =
+        cn_key_object(1, cn_in_space(CN_SPACE_CUTS, WORLD_BUCKET), slice_of_text(CN_CUT_LIST_NAME));
+    for (uint32_t node = 1; node <= 2; node++)
+        ck_assert(
+            kv_memory_damage(world->nodes[node].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    world_scrub(world, 1, 1);
+    world_advance(world, 4000000);
+    ck_assert(!world_view(world, 1, 1).is_damaged);
+}
+END_TEST
+
 START_TEST(a_scrub_repairs_a_chunk_that_only_a_snapshot_has)
 {
     uint64_t id = take_and_overwrite();
@@ -216,6 +239,7 @@ int main(void)
         a_lost_kept_record_is_an_error_until_it_is_repaired,
         a_value_that_is_corrupt_when_it_is_kept_is_repaired,
         a_kept_value_is_repaired_from_a_replica_that_still_has_it_as_current,
+        a_newer_list_of_cuts_in_the_other_half_does_not_prevent_a_repair,
         a_scrub_repairs_a_chunk_that_only_a_snapshot_has,
         a_lost_chunk_is_listed_as_kept_until_its_snapshot_is_deleted,
         a_head_that_has_lost_its_cuts_has_everything_kept,
