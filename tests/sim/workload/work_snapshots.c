@@ -98,7 +98,7 @@ static void add_view(struct bucket *bucket, struct view *view)
 static void note_failure(const struct user *user, enum err err)
 {
     bool is_gone =
-        err == ERR_NO_BUCKET || (err == ERR_NO_KEY && !events_include(COVERAGE_CORRUPTION));
+        err == ERR_NO_BUCKET || (err == ERR_NOT_FOUND && !events_include(COVERAGE_CORRUPTION));
     if (!user->snapshot->may_be_deleted && (is_gone || user->is_last)) {
         judge_fail(topic_world(), "%s was not deleted, but cannot be read: %s",
                    user->snapshot->pinned, err_name(err));
@@ -161,8 +161,8 @@ static void list(struct user *user, const char *name, enum listing_kind kind, ac
 
 static void read_next(struct user *user);
 
-/* A chain that was restarted from an incomplete replica may have a version without its object, or the
- * reverse. Later snapshots show just that. */
+/* A chain that was restarted from an incomplete replica may have a version without its object, or
+ * the reverse. Later snapshots show just that. */
 static bool versions_match_objects(void)
 {
     return !topic_world()->may_lack_chunks;
@@ -234,7 +234,8 @@ static void note_first_listing(struct snapshot *snapshot, enum listing_kind kind
     if (kind == snapshot->bucket->kind) {
         add_view(snapshot->bucket, view);
     }
-    if (snapshot->views[OBJECTS] != NULL && snapshot->views[VERSIONS] != NULL && versions_match_objects()) {
+    if (snapshot->views[OBJECTS] != NULL && snapshot->views[VERSIONS] != NULL &&
+        versions_match_objects()) {
         views_expect_newest(snapshot->views[OBJECTS], snapshot->views[VERSIONS]);
     }
     if (kind == OBJECTS && snapshot->txn != NULL) {
