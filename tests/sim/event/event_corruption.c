@@ -19,7 +19,13 @@
 #include "tests/sim/fault/faults.h"
 #include "wire/admin.h"
 
-enum { PIECES_MAX = 64, CHAIN_BYTES = 4, SCRUB_MAX_US = 3000000, LOOK_US = 3000000 };
+enum {
+    PIECES_MAX = 64,
+    CHAIN_BYTES = 4,
+    SCRUB_MAX_US = 3000000,
+    LOOK_US = 3000000,
+    RESTART_US = 500000
+};
 
 enum harm { HARM_FLIP, HARM_UNREADABLE, HARM_MISSING };
 
@@ -380,7 +386,7 @@ static void discard_unreadable(struct world *world, const struct plan_row *row, 
                 kv_memory_lose(store_of(world, node->id), piece->family, cn_key_slice(&key));
     }
     if (has_discarded)
-        fault_kill_node_for_now(node, false);
+        fault_kill_node(node, false, RESTART_US);
 }
 
 /* Every record stays intact somewhere, so a replica may call some lost for one reason only: as the
