@@ -1,4 +1,6 @@
 /* What snapshots show and keep, what that costs, and how their space returns (R89, R90, R92). */
+#include "base/object_meta.h"
+#include "base/sealed_wraps.h"
 #include "tests/scenario/snapshot/snapshots.h"
 #include "wire/version_id.h"
 
@@ -86,6 +88,97 @@ START_TEST(versions_that_are_deleted_by_id_stay_in_the_snapshot)
     end_joining();
     delete_snapshot(id);
     ck_assert(world_rows(world, 3, CN_FAMILY_OBJECTS, 0) == 0 && chunks() == 0);
+}
+END_TEST
+
+/* The value is also the source id. Returns the version that the next import has to name. */
+static struct origin import(const char *value, struct origin after, bool is_null)
+{
+    struct wire_put version = {
+        .source_id = slice_of_text(value), .mtime_ms = 1, .match = after, .is_null = is_null};
+    uint64_t request = send_chunked("k", value, version);
+    expect(request, ERR_OK);
+    return world_reply(world, request)->u.updated.version;
+}
+
+START_TEST(an_import_changes_no_snapshot_despite_its_older_time)
+{
+    struct origin newest = import("0", (struct origin){0}, true);
+    uint64_t plain = take_snapshot();
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    newest = import("1", newest, false);
+    uint64_t versioned = take_snapshot();
+    begin_to_join();
+    newest = import("2", newest, true); /* replaces "0" */
+    struct wire_delete marker = {.source_id = slice_of_text("3"), .mtime_ms = 1, .match = newest};
+    expect(send_delete("k", marker), ERR_OK);
+    end_joining();
+    ck_assert_str_eq(show(CURRENT), "");
+    ck_assert_str_eq(show_by((struct wire_list){.versions = true, .snapshot = versioned}),
+                     "k=1 k=0");
+    delete_snapshot(versioned);
+    ck_assert_str_eq(show(plain), "k=0");
+    uint64_t request = send_list((struct wire_list){.versions = true, .snapshot = plain});
+    const struct wire_list_item *item = expect_reply(request, WIRE_LISTED)->u.listed.items;
+    ck_assert(slice_equal(item->source_id, slice_of_text("0")) && item->mtime_ms == 1);
+    delete_snapshot(plain);
+    ck_assert(count_kept(3) == 0 && chunks() == 2);
+    assert_whole();
+}
+END_TEST
+
+static struct origin put_encrypted(const char *value, struct slice wrap)
+{
+    uint8_t meta[GW_META_BYTES_MAX];
+    struct gw_record_writer writer;
+    gw_records_begin(&writer, meta);
+    gw_records_seal(&writer);
+    gw_records_put(&writer, GW_RECORD_SEALED, slice_of("\1", 1), wrap);
+    struct wire_put request = {.meta = slice_of(meta, writer.length)};
+    return expect(send_chunked("k", value, request), ERR_OK);
+}
+
+/* Returns the version of the record. */
+static struct origin assert_wrap(uint64_t snapshot, struct origin id, struct slice expected)
+{
+    struct wire_get get = {.snapshot = snapshot, .id = id, .knows_sealed = true};
+    const struct wire_object *object = &expect_reply(send_get("k", get), WIRE_OBJECT)->u.object;
+    struct slice wrap;
+    ck_assert(sealed_wraps_primary(object->meta, &wrap) && slice_equal(wrap, expected));
+    return object->version;
+}
+
+START_TEST(a_snapshot_keeps_the_old_wraps_and_shares_the_chunks)
+{
+    static const uint8_t wraps[2][SEALED_WRAP_BYTES] = {{1}, {2}};
+    struct slice old = slice_of(wraps[0], SEALED_WRAP_BYTES);
+    struct slice new = slice_of(wraps[1], SEALED_WRAP_BYTES);
+    put_encrypted("0", old);
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    struct origin ids[] = {WIRE_ID_NULL, put_encrypted("1", old)};
+    uint64_t snapshot = take_snapshot();
+    for (size_t i = 0; i < ARRAY_COUNT(ids); i++) {
+        struct wire_put rewrap = {.step = WIRE_PUT_REWRAP,
+                                  .multi = {ids[i].epoch, ids[i].lsn},
+                                  .condition = WIRE_CONDITION_MATCH,
+                                  .match = assert_wrap(CURRENT, ids[i], old),
+                                  .meta = new};
+        expect(send_put("k", slice_of(NULL, 0), rewrap), ERR_OK);
+        assert_wrap(CURRENT, ids[i], new);
+        assert_wrap(snapshot, ids[i], old);
+    }
+    ck_assert_uint_eq(kept_bytes(), 0);
+    struct wire_delete removal = {.condition = WIRE_CONDITION_THAT, .match = WIRE_ID_NULL};
+    expect(send_delete("k", removal), ERR_OK);
+    world_advance(world, 3000000);
+    ck_assert_str_eq(show_by((struct wire_list){.versions = true, .snapshot = snapshot}),
+                     "k=1 k=0");
+    delete_snapshot(snapshot);
+    ck_assert_str_eq(show(CURRENT), "k=1");
+    ck_assert(count_kept(2) == 0 && chunks() == 1);
+    assert_whole();
 }
 END_TEST
 
@@ -194,6 +287,8 @@ int main(void)
         each_snapshot_shows_its_own_state,
         shared_chunks_stay_as_long_as_any_snapshot_shows_them,
         versions_that_are_deleted_by_id_stay_in_the_snapshot,
+        an_import_changes_no_snapshot_despite_its_older_time,
+        a_snapshot_keeps_the_old_wraps_and_shares_the_chunks,
         a_read_costs_a_few_look_ups_with_a_hundred_snapshots,
         a_listing_passes_many_newer_keys_in_several_steps,
         a_new_head_finishes_a_collection,

@@ -167,7 +167,8 @@ static void show_item(struct text *out, const struct wire_list *list,
     text_append(out, "%s%.16s", out->length == 0 ? "" : " ", key);
     if (origin_is_none(item->version)) /* a common prefix */
         return;
-    struct wire_get get = {.snapshot = list->snapshot, .knows_appended = true};
+    struct wire_get get = {
+        .snapshot = list->snapshot, .knows_appended = true, .knows_sealed = true};
     if (list->versions)
         get.id = (item->version_kind & WIRE_VERSION_NULL) != 0 ? WIRE_ID_NULL
                                                                : wire_id_turned_back(item->multi);
