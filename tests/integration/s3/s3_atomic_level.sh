@@ -38,6 +38,7 @@ address=127.0.0.1:$(free_port)
 until_true 30 "an object" answers 200 PUT /data/a value
 
 all_answer 501 501 404
+until_true 30 "a bucket that is named like an alias" answers 200 PUT /data--other--snap ''
 until_true 30 "a wildcard that older gateways can read" answers 204 PUT '/data?policy=' "$(policy 'Delete*')"
 kill_9 master-1
 start_master 1 --features-settle 1s

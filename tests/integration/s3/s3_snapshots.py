@@ -120,6 +120,16 @@ class Snapshots(Case):
         self.ok(owner.request("PUT", name, "copy", headers={"x-amz-copy-source": f"{name}/own"}))
         self.assertEqual(self.state(name), {"own": LARGE, "copy": LARGE})
 
+    def test_alias_of_no_snapshot_is_an_ordinary_name(self):
+        self.bucket = self.new_bucket("elsewhere")
+        for client, name in ((guest, "prefixed--none--snap"), (owner, f"{self.bucket}--none--snap")):
+            self.assertEqual(client.request("HEAD", name).status, 404)
+            self.refused(client.request("PUT", name, "k"), 404, "NoSuchBucket")
+            self.ok(client.request("PUT", name))
+            self.ok(client.request("PUT", name, "k", body=b"own"))
+            self.assertEqual(self.state(name), {"k": b"own"})
+        self.refused(guest.request("PUT", "elsewhere--other--snap"), 403, "AccessDenied")
+
     def test_longest_names_have_an_alias(self):
         self.bucket = self.new_bucket("a--b." + "c" * 58)
         self.put("k")

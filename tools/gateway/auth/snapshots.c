@@ -24,9 +24,20 @@ bool s3_may_name_snapshot(const struct s3 *s3)
            parse_source_alias(s3, &snapshot);
 }
 
-/* Leaves *ret_snapshot alone if the alias is the name of a bucket. */
+static bool is_read(const struct gw_route *route)
+{
+    return gw_operation_right(route->operation, route->key_length > 0) == GW_RIGHT_READ;
+}
+
+/* Reads of objects find out by themselves, and anonymous clients are not told. */
+static bool needs_look_up(const struct s3 *s3)
+{
+    return s3->key != NULL && (s3->route.key_length == 0 || !is_read(&s3->route));
+}
+
+/* Leaves *ret_snapshot alone if the alias is a bucket's name, or if `must_exist` is not met. */
 static enum catena_status resolve(struct gateway *gateway, struct gw_snapshot *parsed,
-                                  struct gw_snapshot **ret_snapshot)
+                                  bool must_exist, struct gw_snapshot **ret_snapshot)
 {
     struct gw_bucket_config *config = NULL;
     enum catena_status status = gw_bucket_config_load_recent(gateway, parsed->alias, &config);
@@ -35,6 +46,13 @@ static enum catena_status resolve(struct gateway *gateway, struct gw_snapshot *p
         return status;
     status =
         gw_is_bucket_digest(parsed->bucket) ? gateway_expand_digest(gateway, parsed) : CATENA_OK;
+    struct catena_snapshot found;
+    if (status == CATENA_OK && must_exist)
+        status = catena_snapshot_get(gateway->client, parsed->bucket, parsed->name, &found);
+    if (status == CATENA_NO_BUCKET || status == CATENA_UNSUPPORTED) {
+        gw_bucket_config_forget(gateway, parsed->alias); /* such a bucket may be created next */
+        return CATENA_OK;
+    }
     if (status == CATENA_OK) {
         *ret_snapshot = gw_zalloc(sizeof *parsed);
         **ret_snapshot = *parsed;
@@ -48,10 +66,10 @@ enum s3_error s3_resolve_aliases(struct s3 *s3)
     struct gw_snapshot *snapshot = NULL;
     enum catena_status status = CATENA_OK;
     if (gw_snapshot_parse_alias(s3->route.bucket, &parsed))
-        status = resolve(s3->gateway, &parsed, &snapshot);
+        status = resolve(s3->gateway, &parsed, needs_look_up(s3), &snapshot);
     gw_route_set_snapshot(&s3->route, snapshot);
     if (status == CATENA_OK && parse_source_alias(s3, &parsed))
-        status = resolve(s3->gateway, &parsed, &s3->source_snapshot);
+        status = resolve(s3->gateway, &parsed, false, &s3->source_snapshot);
     return s3_error_of_status(status);
 }
 
@@ -65,24 +83,15 @@ enum s3_error s3_check_snapshot_use(const struct s3 *s3, const char **ret_detail
         return S3_AccessDenied;
     }
     if (route->operation == GW_OPERATION_CREATE_BUCKET) {
-        *ret_detail = "Names of the form BUCKET--NAME--snap are reserved for snapshots, which are "
-                      "read-only. Choose another name.";
+        *ret_detail =
+            "This name is the alias of a snapshot, which is read-only. Choose another name.";
         return S3_InvalidBucketName;
     }
-    if (gw_operation_right(route->operation, route->key_length > 0) != GW_RIGHT_READ) {
+    if (!is_read(route)) {
         *ret_detail = "This is a snapshot, which is read-only. Send changes to its bucket.";
         return S3_AccessDenied;
     }
     return S3_OK;
-}
-
-void s3_require_snapshot(struct s3 *s3)
-{
-    struct catena_snapshot found;
-    enum catena_status status = catena_snapshot_get(s3->gateway->client, s3->route.bucket,
-                                                    s3->route.snapshot->name, &found);
-    if (status != CATENA_OK)
-        s3_fail_status(s3, status == CATENA_UNSUPPORTED ? CATENA_NO_BUCKET : status);
 }
 
 const char *s3_snapshot_name(const struct s3 *s3)

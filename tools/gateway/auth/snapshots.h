@@ -9,12 +9,11 @@
 
 /* Whether the request's bucket, or the source of its copy, has the form of an alias. Any thread. */
 bool s3_may_name_snapshot(const struct s3 *s3);
-/* Sets route.snapshot and source_snapshot. The snapshots need not exist. Workers only. */
+/* Sets route.snapshot and source_snapshot. For signed writes and operations on the bucket, the
+ * alias of a snapshot that does not exist is an ordinary bucket name. Workers only. */
 enum s3_error s3_resolve_aliases(struct s3 *s3);
 /* Refuses what no right allows on a snapshot: writes and anonymous requests. */
 enum s3_error s3_check_snapshot_use(const struct s3 *s3, const char **ret_detail);
-/* Responds with an error unless route.snapshot exists. Workers only. */
-void s3_require_snapshot(struct s3 *s3);
 /* The snapshot that the request reads, creates or deletes. NULL: none, or the name is invalid. */
 const char *s3_snapshot_name(const struct s3 *s3);
 

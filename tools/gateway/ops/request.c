@@ -146,10 +146,6 @@ void s3_check(struct s3 *s3)
     if (s3->must_resolve_alias)
         s3->deferred = admit_alias(s3, &s3->detail);
     check(s3);
-    /* Operations on the bucket may not read any object, and would then miss that it is gone. */
-    if (s3->route.snapshot != NULL && s3->route.key_length == 0 &&
-        !http_has_responded(s3->exchange))
-        s3_require_snapshot(s3);
 }
 
 void s3_free(struct s3 *s3)
