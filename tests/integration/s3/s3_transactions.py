@@ -142,6 +142,15 @@ class Transactions(Case):
         self.ok(transact(undelete, remove))
         self.assertEqual(self.state(), {"gone": b"old"})
 
+    def test_missing_version_is_no_error_under_a_policy_on_tags(self):
+        self.bucket = self.new_bucket(is_locked=True)
+        self.policy(self.rule("Deny", "DeleteObjectVersion", StringEquals={"s3:ExistingObjectTag/class": "kept"}))
+        self.put("k")
+        version = self.put("k", b"removed").headers["x-amz-version-id"]
+        for key, removed in (("a", version), ("b", version), ("c", "null")):
+            self.ok(transact(self.op("Put", key), self.op("Delete", "k", VersionId=removed)))
+        self.assertEqual(self.state(), {"a": b"new", "b": b"new", "c": b"new", "k": b"old"})
+
     def test_audit_log_has_each_key(self):
         operations = [self.op("Delete", "a"), self.op("Put", "b", {"If-None-Match": "*"})]
         for errors in ([None] * 3, ["TransactionCanceled", "PreconditionFailed", "PreconditionFailed"]):

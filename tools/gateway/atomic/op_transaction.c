@@ -140,7 +140,9 @@ static enum s3_error resolve(struct part *part, enum catena_status *ret_status)
     if (error != S3_NoSuchKey)
         return error;
     *ret_status = CATENA_OK;
-    part->options.condition = CATENA_IF_ABSENT; /* the id "null" can come back */
+    /* The id "null" can come back. A version that nothing has makes the part fail in that case. */
+    part->options.condition = CATENA_IF_VERSION;
+    part->options.version = (struct catena_version){.epoch = UINT64_MAX, .lsn = 1};
     return part->conditions.if_match == NULL ? S3_OK : error;
 }
 
