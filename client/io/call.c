@@ -91,13 +91,6 @@ bool slot_take(struct catena_client *client, bool may_block, uint64_t deadline_u
     return is_taken;
 }
 
-void slot_add(struct catena_client *client)
-{
-    pthread_mutex_lock(&client->mutex);
-    client->slots_used++;
-    pthread_mutex_unlock(&client->mutex);
-}
-
 void slot_give(struct catena_client *client)
 {
     pthread_mutex_lock(&client->mutex);

@@ -11,8 +11,6 @@ void call_start_in_batch(struct catena_client *client, struct call *call);
 void call_cancel(struct catena_client *client, const struct call *call);
 /* One of requests_max slots. Blocks until the deadline if `may_block`. False: none. */
 bool slot_take(struct catena_client *client, bool may_block, uint64_t deadline_us);
-/* A slot beyond requests_max if need be, for the results of an operation that was admitted. */
-void slot_add(struct catena_client *client);
 void slot_give(struct catena_client *client);
 uint64_t deadline_after(const struct catena_client *client, uint32_t timeout_ms);
 

@@ -68,6 +68,7 @@ struct download {
     uint32_t ask_index;
     uint32_t window; /* chunks */
     bool is_corrupt;
+    bool uses_no_slot;
     /* guarded by client->mutex */
     pthread_cond_t is_changed;
     struct fetch **ring; /* `window` of them: number % window */
@@ -242,6 +243,11 @@ struct download *download_new(struct catena_client *client, const struct target 
 }
 
 /* One try. The download (which takes the slot over) is made only if the object is there. */
+void download_use_no_slot(struct download *download)
+{
+    download->uses_no_slot = true;
+}
+
 enum catena_status download_open(struct catena_client *client, struct target *target,
                                  uint64_t offset, uint64_t length, struct download **ret_download,
                                  struct catena_info *ret_info)
@@ -308,7 +314,8 @@ static void download_destroy(struct download *download)
     catena_info_release(&download->info);
     mem_free(download->name);
     mem_free(download->value);
-    slot_give(download->client);
+    if (!download->uses_no_slot)
+        slot_give(download->client);
     mem_free(download);
 }
 

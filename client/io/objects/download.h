@@ -10,6 +10,8 @@ struct download;
 struct download *download_new(struct catena_client *client, const struct target *target,
                               const struct cl_result *object, struct buf *payload, uint64_t offset,
                               uint64_t length);
+/* For a caller of download_new() that has no request slot to hand over. */
+void download_use_no_slot(struct download *download);
 /* One try to get the object and to begin a download, which takes the target's slot over. The target
  * stays the caller's. */
 enum catena_status download_open(struct catena_client *client, struct target *target,

@@ -179,10 +179,10 @@ struct catena_get_stream *get_stream_new(struct catena_client *client, const str
         target_make(client, key->bucket, key->key, key->key_length, NULL, &target);
     PRE(status == CATENA_OK);
     target.options.timeout_ms = timeout_ms;
-    slot_add(client);
     struct catena_get_stream *stream = mem_calloc(1, sizeof *stream);
     stream->client = client;
     stream->download = download_new(client, &target, object, payload, 0, UINT64_MAX);
+    download_use_no_slot(stream->download);
     target_release(&target);
     return stream;
 }

@@ -13,7 +13,8 @@ const struct target *put_stream_target(struct catena_put_stream *stream,
  * stream with catena_put_stream_abort(). */
 enum catena_status put_stream_detach(struct catena_put_stream *stream, struct target *ret_target,
                                      struct cl_submit *put);
-/* A stream of the whole value that a GET of this key has found. Does not block. */
+/* A stream of the whole value that a GET of this key has found. It does not block, and does not
+ * count towards requests_max: one call may make many, or need a slot while it reads them. */
 struct catena_get_stream *get_stream_new(struct catena_client *client, const struct catena_key *key,
                                          uint32_t timeout_ms, const struct cl_result *object,
                                          struct buf *payload);

@@ -156,6 +156,23 @@ static void rename_with_an_idempotency_key_runs_once(struct scene *scene)
     CHECK(has_text(scene, "from", "another") && has_text(scene, "to", ""));
 }
 
+/* Otherwise a few slow multi-gets stop a gateway, and renames wait for each other's slots. */
+static void rename_needs_one_request_slot_and_multi_get_streams_none(struct scene *scene)
+{
+    const struct catena_options options = {
+        .struct_size = sizeof options, .masters = scene->cluster->masters, .requests_max = 1};
+    const struct catena_key to = {IN(scene, "to")};
+    struct scene narrow = *scene;
+    struct catena_read read;
+    OK(catena_open(&options, &narrow.client));
+    (void)put_text(&narrow, "from", "value");
+    OK(move(&narrow, "from", "to", NULL));
+    OK(catena_multi_get(narrow.client, &to, 1, CATENA_READ_STREAMS, NULL, &read));
+    CHECK(read.stream != NULL && has_text(&narrow, "to", "value"));
+    catena_reads_release(&read, 1);
+    catena_close(narrow.client);
+}
+
 enum { NAMES = 4, BATON_BYTES = 70000 };
 static const char *const names[NAMES] = {"north", "east", "south", "west"};
 
@@ -193,6 +210,7 @@ const struct test_case rename_cases[] = {
     CASE(rename_keeps_parts_and_encryption_and_leaves_no_upload),
     CASE(rename_loses_no_write_that_comes_during_the_copy),
     CASE(rename_with_an_idempotency_key_runs_once),
+    CASE(rename_needs_one_request_slot_and_multi_get_streams_none),
     CASE_WITH_FAILURES(renames_that_race_leave_exactly_one_name),
     {0},
 };
