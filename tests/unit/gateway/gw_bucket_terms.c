@@ -112,5 +112,23 @@ START_TEST(the_least_recently_used_are_forgotten_when_all_take_too_much)
 }
 END_TEST
 
+START_TEST(a_full_cache_remembers_each_new_name)
+{
+    enum { NAMES = 40000 };
+    static struct gateway gateway;
+    unsigned before = atomic_load(&asked_missing);
+    gateway.bucket_configs = gw_bucket_configs_new();
+    for (unsigned i = 0; i < 2 * NAMES; i++) {
+        struct gw_bucket_config *config = NULL;
+        char bucket[32];
+        (void)text_format(bucket, sizeof bucket, "missing-%u", i / 2);
+        (void)gw_bucket_config_load(&gateway, bucket, UINT64_MAX, &config);
+    }
+    ck_assert_uint_eq(atomic_load(&asked_missing) - before, NAMES);
+    gw_bucket_configs_free(gateway.bucket_configs);
+}
+END_TEST
+
 SUITE_MAIN("gw_bucket_terms", buckets_in_use_are_asked_for_again_if_they_exist,
-           the_least_recently_used_are_forgotten_when_all_take_too_much)
+           the_least_recently_used_are_forgotten_when_all_take_too_much,
+           a_full_cache_remembers_each_new_name)

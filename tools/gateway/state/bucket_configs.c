@@ -123,8 +123,9 @@ static struct slot *take(struct gw_bucket_configs *configs, const char *bucket)
     struct slot *slot = find(configs, bucket);
     if (slot != NULL)
         return slot;
-    slot = set_of(configs, bucket);
-    for (struct slot *other = slot + 1; other < slot + WAYS; other++)
+    struct slot *set = set_of(configs, bucket);
+    slot = set;
+    for (struct slot *other = set + 1; other < set + WAYS; other++)
         slot = other->used_us < slot->used_us ? other : slot;
     clear(configs, slot);
     (void)text_format(slot->bucket, sizeof slot->bucket, "%s", bucket);
