@@ -10,5 +10,6 @@ endforeach()
 catena_unit_test(server_volumes LIBS catena_cli catena_test_files)
 catena_unit_test(bench_keys LIBS m SOURCES ${CMAKE_SOURCE_DIR}/tools/bench/keys.c)
 set(bench ${CMAKE_SOURCE_DIR}/tools/bench)
-catena_unit_test(bench_workload LIBS catena_base m SOURCES ${bench}/histogram.c ${bench}/keys.c ${bench}/values.c ${bench}/workload.c)
+catena_unit_test(bench_workload LIBS catena_static catena_base m
+                 SOURCES ${bench}/histogram.c ${bench}/keys.c ${bench}/values.c ${bench}/workload.c)
 catena_unit_test(cli_rekey_count LIBS catena_cli)
