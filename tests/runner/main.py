@@ -72,7 +72,7 @@ class Run:
         with process(command, cwd=self.source, stdout=subprocess.PIPE) as child:
             lines = child.communicate()[0].splitlines()
         if child.returncode != 0:
-            first = next((i for i, line in enumerate(lines) if re.search("error|FAILED|Error", line)), max(0, len(lines) - 20))
+            first = next((i for i, line in enumerate(lines) if re.search("error:|FAILED|Error", line)), max(0, len(lines) - 20))
             print("\n".join(lines[first : first + 100]), flush=True)
         return child.returncode == 0
 
