@@ -62,6 +62,7 @@ class Slow(TxnCase):
             (2, "must have the form", "stat ~/a if exists"),
             (2, "not a condition", "rm ~/a if new"),
             (2, "the key is empty", "rm ~"),
+            (2, "ends in a slash", "rm ~/a put /dev/null ~/dir/"),
             (2, "read-only snapshot", "rm ~@old/a"),
             (2, "is empty", "--idempotency-key= rm ~/a"),
             (2, "does not apply", "--legal-hold stat ~/a"),
@@ -79,6 +80,13 @@ class Slow(TxnCase):
         self.assertEqual((contents(self.bucket), os.listdir()), ({"a": b"1"}, []))
         catena(*self.txn(hundred))
         self.assertEqual(len(contents(self.bucket)), 101)
+
+    def test_failed_multi_get_delivers_no_value(self):
+        self.write({"a": b"1", "b": b"2"})
+        done = attempt(*self.txn("get ~/a - get ~/absent f"))
+        self.assertEqual((done.returncode, done.stdout), (3, ""))
+        refused(1, "cannot write missing/g", *self.txn("get ~/a f get ~/b missing/g"))
+        self.assertEqual(os.listdir(), [])
 
     def test_concurrent_transfers_keep_the_total(self):
         def transfer(number):

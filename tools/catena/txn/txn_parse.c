@@ -69,7 +69,15 @@ static enum cli_exit parse_operation(const struct txn *txn, int *next,
         .op = CATENA_OP_OPTIONS_INIT,
     };
     enum cli_exit exit = name_parse(cli, words[forms[kind].name_at], true, &operation->name);
-    return exit == CLI_OK && has_condition ? parse_condition(cli, operation) : exit;
+    if (exit != CLI_OK)
+        return exit;
+    const struct name *name = &operation->name;
+    /* `catena put` would append the file's name, so this key is probably not the intended one. */
+    if (kind == TXN_PUT && name->key[name->key_length - 1] == '/')
+        return cli_error(cli, CLI_USAGE,
+                         "operation %zu: %s/%s ends in a slash: add the object's name",
+                         txn->count + 1, name->bucket, name->key);
+    return has_condition ? parse_condition(cli, operation) : CLI_OK;
 }
 
 static bool uses_standard_stream(const struct txn_operation *operation)

@@ -32,11 +32,6 @@ static enum cli_exit download(struct reading *reading, size_t index)
         .cli = cli, .name = &operation->name, .unseal = &reading->unseal};
     struct catena_read *read = &reading->reads[index];
     char *error = NULL;
-    if (!read->exists)
-        return cli_error(
-            cli, CLI_NOT_FOUND,
-            "cannot fetch %s/%s: no such key (stat accepts absent keys); no file was written",
-            operation->name.bucket, operation->name.key);
     if (strcmp(operation->argument, "-") == 0) {
         char path[] = "standard output";
         return transfer_down_read(&transfer, read,
@@ -47,10 +42,25 @@ static enum cli_exit download(struct reading *reading, size_t index)
     return transfer_down_read(&transfer, read, &reading->files[reading->file_count++]);
 }
 
+/* Runs before any download, because bytes on standard output cannot be taken back. */
+static enum cli_exit check_keys_exist(const struct reading *reading)
+{
+    const struct txn *txn = reading->txn;
+    for (size_t i = 0; i < txn->count; i++) {
+        const struct txn_operation *operation = &txn->operations[i];
+        if (operation->kind == TXN_GET && !reading->reads[i].exists)
+            return cli_error(
+                txn->cli, CLI_NOT_FOUND,
+                "cannot fetch %s/%s: no such key (stat accepts absent keys); no file was written",
+                operation->name.bucket, operation->name.key);
+    }
+    return CLI_OK;
+}
+
 static enum cli_exit download_all(struct reading *reading)
 {
     const struct txn *txn = reading->txn;
-    enum cli_exit exit = CLI_OK;
+    enum cli_exit exit = check_keys_exist(reading);
     local_file_prepare();
     for (size_t i = 0; i < txn->count && exit == CLI_OK; i++)
         if (txn->operations[i].kind == TXN_GET)
