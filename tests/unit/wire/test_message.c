@@ -97,7 +97,8 @@ START_TEST(print_is_one_readable_line)
     ck_assert_str_eq(
         text_cstr(&text),
         "GET request=5 chain=3 epoch=0 map_version=0 bucket=0 "
-        "key=\"a\\x22\\x0a\" want_value=yes knows_sealed=no id=0.0 knows_appended=no want_lock=no");
+        "key=\"a\\x22\\x0a\" want_value=yes knows_sealed=no id=0.0 knows_appended=no want_lock=no "
+        "snapshot=0 want_absence=no");
     text_release(&text);
 }
 END_TEST
