@@ -15,7 +15,7 @@ healthy
 until_true 60 "the feature level is on" status_is ".features == $3"
 (umask 077 && echo 'key AKIATEST secret-of-the-test *:owner' >"$work/keys" && head -c 32 /dev/urandom | base64 >"$ENCRYPTION_KEYS")
 catena-gateway --keys "$work/keys" --encryption-keys "$ENCRYPTION_KEYS" --listen 127.0.0.1:0 \
-    --ready-fd 3 3>"$work/gateway.ready" 2>"$work/gateway.log" &
+    --admin-listen= --ready-fd 3 3>"$work/gateway.ready" 2>"$work/gateway.log" &
 pid_of["gateway"]=$!
 until_true 60 "the gateway is ready" test -s "$work/gateway.ready"
 address=$(grep -oE '127\.0\.0\.1:[0-9]+' "$work/gateway.ready" | head -1)
