@@ -50,7 +50,7 @@ SLOW_ASAN = (
     "^(test_kv_(.*journal|clone|divided|full_disk|torn|values_(collect|counts))|test_(cl|raft)_random"
     "|cm_(command|jobs|keys|moves|old_copies|patience|walk)|base_map|gw_lifecycle_scan|placement_rebalance"
     "|chain_(catch_up|difference|jobs|join_disks|multi_faults|multipart|quota|random|rescue|split|sums)"
-    "|chain_(chunk_repair|join|locks|old_copies|reconfigure)|cm_placement"
+    "|chain_(chunk_repair|join|locks|old_copies|reconfigure)|cm_(placement|publish)"
     "|test_(codec|rebuild|directory_lock|kv_journal_held)|sim_check_linear|sim_seed_.+)$"
 )
 SLOW_TSAN = (

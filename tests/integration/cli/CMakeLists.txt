@@ -24,7 +24,7 @@ integration_script(server_disks server.sh 600 long ${bin} bad_directories disks_
 integration_script(cli_files cli_files.sh 300 ${bin} ${helpers}/catena_meddled)
 integration_script(cli_dry_run on_local_cluster.sh 300 long ${bin} cli_dry_run.py)
 integration_script(put_interrupted put_interrupted.sh 300 ${bin})
-integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 300 64)
+integration_script(tree_roundtrip tree_roundtrip.sh 300 ${bin} 100 64)
 set_tests_properties(tree_roundtrip PROPERTIES COST 300)
 integration_script(tree_roundtrip_full tree_roundtrip.sh 900 long ${bin} 10000 1024)
 
@@ -37,7 +37,7 @@ integration_script(cli_import_servers import_servers.sh 1200 long ${bin} ${CMAKE
 # Snapshots and transactions.
 integration_script(cli_snapshot_txn cli_cases.sh 300 ${bin} ${helpers} 9 cli_snapshot.Quick cli_txn.Quick)
 integration_script(cli_snapshot_txn_slow cli_cases.sh 600 long ${bin} ${helpers} 9 cli_snapshot.Reading cli_snapshot.Restoring cli_txn.Slow)
-integration_script(cli_snapshot_txn_level_8 cli_cases.sh 300 ${bin} ${helpers} 8 cli_snapshot.Level8 cli_txn.Level8)
+integration_script(cli_snapshot_txn_level_8 cli_cases.sh 300 long ${bin} ${helpers} 8 cli_snapshot.Level8 cli_txn.Level8)
 
 integration_script(cli_retention cli_retention.sh 300 ${bin} ${helpers}/catena_raced)
 integration_script(cli_follow cli_follow.sh 300 ${bin} ${helpers}/catena_raced)
@@ -47,7 +47,7 @@ integration_script(cli_lock_counter_unfenced cli_lock_counter.sh 600 long ${bin}
 integration_script(cli_mirror cli_mirror.sh 300 ${bin})
 integration_script(cli_mirror_outages cli_mirror.sh 900 long ${bin} outages)
 integration_program(sealed_parts sealed_parts.c LIBS catena_tools_shared catena_static)
-integration_script(cli_mirror_sites second_site.sh 300 ${bin} ${helpers} failover unversioned)
+integration_script(cli_mirror_sites second_site.sh 300 ${bin} ${helpers} unversioned)
 integration_script(cli_mirror_sites_features second_site.sh 900 long ${bin} ${helpers} locks sealed_parts rekey long_history s3_troubles
                    recreated removed_during_failback failback_lifecycle)
 integration_script(cli_mirror_sites_events second_site.sh 900 long ${bin} ${helpers} kills failover failover_again)

@@ -40,10 +40,10 @@ integration_script(sts sts.sh 300 ${bin})
 integration_script(sts_slow sts.sh 300 long ${bin} slow)
 integration_script(sts_iceberg sts_iceberg.sh 900 long ${bin} ${CMAKE_BINARY_DIR}/iceberg)
 
-# Real clients. Every run has those whose requests differ most; the AWS command lines are slow, and use the same releases of
-# botocore as boto3. s3_clients_all also compares the table in docs/s3-clients.md.
+# Real clients. The default run has two quick ones, and other tests use boto3.
+# s3_clients_all has them all, and also compares the table in docs/s3-clients.md.
 set(table ${CMAKE_SOURCE_DIR}/docs/s3-clients.md)
-integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} boto3 rclone curl)
+integration_script(s3_clients s3_clients.sh 600 ${bin} ${table} rclone curl)
 integration_script(s3_clients_all s3_clients.sh 900 long ${bin} ${table})
 integration_script(s3_versioned_clients s3_versioned_clients.sh 900 long ${bin})
 integration_script(s3_terraform s3_terraform.sh 900 long ${bin})
