@@ -6,6 +6,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
+#include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
@@ -84,6 +85,16 @@ static bool is_own(const struct write *write, const struct cn_object_state *stat
            !PLANTED(R79_WRITTEN_TWICE);
 }
 
+/* A write that meets a corrupt record waits for its repair (R60). If the node stopped instead, the
+ * last replica would try the same write, and stop again, at every start. */
+static bool is_read(const struct write *write, enum err err)
+{
+    bool is_known = err == ERR_CORRUPT && write->chain->proof.is_lossy;
+    if (err != ERR_OK && err != ERR_BUSY && !is_known)
+        cn_unreadable(write->core, write->chain, true, err);
+    return err == ERR_OK;
+}
+
 static bool order(struct write *write, enum wire_change_kind change)
 {
     write->admission.change = (uint8_t)change;
@@ -96,8 +107,11 @@ static bool order(struct write *write, enum wire_change_kind change)
 static bool complete(struct write *write)
 {
     struct buf *manifest = NULL;
-    if (cn_decide_complete(write->core, write->chain, &write->admission, &write->newest,
-                           &manifest) == ERR_OK) {
+    enum err err =
+        cn_decide_complete(write->core, write->chain, &write->admission, &write->newest, &manifest);
+    if (err == ERR_CORRUPT)
+        return is_read(write, err);
+    if (err == ERR_OK) {
         write->admission.payload = manifest;
         bool is_ordered = order(write, WIRE_CHANGE_COMPLETED);
         buf_unref(manifest);
@@ -140,10 +154,8 @@ static bool put_marker(struct write *write)
                                 above_all, UINT64_MAX, &top);
     bool is_done = is_own(write, &top);
     cn_object_state_release(&top);
-    if (err != ERR_OK && err != ERR_BUSY)
-        cn_disk_failed(write->core, err);
     write->admission.new_version = write->version_kind | WIRE_VERSION_MARKER;
-    return err == ERR_OK && (is_done || order(write, WIRE_CHANGE_MARKED));
+    return is_read(write, err) && (is_done || order(write, WIRE_CHANGE_MARKED));
 }
 
 static bool remove_version(struct write *write)
@@ -154,7 +166,7 @@ static bool remove_version(struct write *write)
     bool is_plain = write->admission.update.kind == WIRE_ENTRY_DELETE;
     bool is_gone =
         err == ERR_NO_KEY ||
-        (err == ERR_OK && order(write, is_plain ? WIRE_CHANGE_DELETED : WIRE_CHANGE_REMOVED));
+        (is_read(write, err) && order(write, is_plain ? WIRE_CHANGE_DELETED : WIRE_CHANGE_REMOVED));
     cn_object_state_release(&next);
     return is_gone;
 }
@@ -162,17 +174,15 @@ static bool remove_version(struct write *write)
 static bool carry_out(struct write *write)
 {
     const struct cn_txn_part *part = write->part;
-    if (!origin_is_none(part->removed))
-        return remove_version(write);
     bool is_delete = part->action == WIRE_ACTION_DELETE;
     enum err err = ERR_OK;
     if (write->may_be_done || write->version_kind != 0 || is_delete)
         err = cn_object_state(write->core, write->chain, part->bucket, part->key, UINT64_MAX,
                               &write->newest);
-    if (err != ERR_OK) {
-        cn_disk_failed(write->core, err);
+    if (!is_read(write, err))
         return false;
-    }
+    if (!origin_is_none(part->removed))
+        return remove_version(write);
     if (!is_delete)
         return put(write);
     if (write->version_kind != 0)
@@ -202,7 +212,8 @@ static bool resolve_part(struct cn_core *core, const struct cn_txn *txn,
         .part = part,
         .may_be_done = may_be_done,
         .version_kind = version_kind_of(core, part),
-        .admission = {.cause = part->cause,
+        .admission = {.awaits_repair = true,
+                      .cause = part->cause,
                       .mtime_ms = part->mtime_ms,
                       .adds = part->adds,
                       .update = {.kind = WIRE_ENTRY_DELETE,

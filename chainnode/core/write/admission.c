@@ -71,6 +71,12 @@ bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, 
     return false;
 }
 
+void cn_admit_read_failed(struct cn_core *core, const struct cn_admission *admission, enum err err)
+{
+    if (err != ERR_CORRUPT || !admission->awaits_repair)
+        cn_disk_failed(core, err);
+}
+
 /* R42: the outcome would say that the key is absent, although its record may be lost. */
 static bool relies_on_absence(const struct cn_core *core, const struct cn_chain *chain,
                               const struct cn_admission *admission)

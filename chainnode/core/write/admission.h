@@ -8,6 +8,8 @@
 bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission);
 /* Has the cluster that feature level (base/features.h)? Else it was refused. */
 bool cn_admit_level(struct cn_core *core, const struct cn_admission *admission, uint32_t level);
+/* A record that the update depends on cannot be read. Stops the node, but see `awaits_repair`. */
+void cn_admit_read_failed(struct cn_core *core, const struct cn_admission *admission, enum err err);
 /* The chain, if this node may consider the update as its head; else it was refused. */
 struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission);
 /* Freeze, floor, space, windows, bucket. `is_growing`: needs space. */

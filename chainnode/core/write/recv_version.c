@@ -286,6 +286,6 @@ enum err cn_decide_removal(struct cn_core *core, struct cn_chain *chain,
         err = decide_version(core, chain, admission, &shown, ret_next);
     cn_object_state_release(&shown);
     if (err != ERR_OK && err != ERR_NO_KEY && err != ERR_BUSY && err != ERR_CONDITION)
-        cn_disk_failed(core, err);
+        cn_admit_read_failed(core, admission, err);
     return err;
 }

@@ -38,6 +38,7 @@ struct cn_admission {
     uint64_t session_owner; /* who sent it (R63) */
     bool has_corrupt_value; /* it would copy a stored value that fails its checksum */
     bool is_trial;          /* it is only checked, so nothing may be ordered for it (R77) */
+    bool awaits_repair;     /* a corrupt record is reported to the caller, and stops no node */
     bool is_import;         /* `match` is then the entry that made the newest version (R73) */
     bool imports_null;      /* the import makes the null version */
 };

@@ -1,6 +1,7 @@
 /* Transactions through failovers, power loss, resyncs, splits and corruption (R78-R81, R83). */
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
 #include "tests/scenario/chain/lib/set_aside_copy.h"
 #include "tests/scenario/transaction/attempt.h"
 
@@ -408,6 +409,50 @@ START_TEST(reads_that_have_waited_and_meet_a_corrupt_record_are_refused)
 }
 END_TEST
 
+START_TEST(a_resolution_that_meets_a_corrupt_record_waits_for_its_repair)
+{
+    run_attempt(put_both("old"));
+    assert_finished();
+    struct attempt *attempt = put_both("new");
+    expect(prepare(attempt), ERR_OK);
+    set_members(OTHER, "4");
+    struct cn_key key = cn_key_object(OTHER, WORLD_BUCKET, slice_of_text(other_key));
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[4].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    expect(commit(attempt), ERR_OK);
+    world_advance(world, 4000000);
+    assert_finished();
+    assert_both("new");
+}
+END_TEST
+
+START_TEST(a_completion_that_meets_a_corrupt_part_waits_for_its_repair)
+{
+    uint8_t choice[WIRE_CHOICE_BYTES];
+    wire_choice_encode(&(struct wire_choice){.number = 1}, choice);
+    expect(world_open(world, OTHER, other_key, 5), ERR_OK);
+    expect(world_part(world, OTHER, other_key, 5, 1, 77, "part"), ERR_OK);
+    struct attempt *attempt = attempt_new();
+    add(attempt, WIRE_ACTION_PUT, home_key, "new");
+    struct wire_txn_part *part = add(attempt, WIRE_ACTION_COMPLETE, other_key, NULL);
+    attempt->payloads[1] = slice_of(choice, sizeof choice);
+    part->checksum = checksum_bytes(attempt->payloads[1]);
+    part->multi.low = 5;
+    part->part = 1;
+    expect(prepare(attempt), ERR_OK);
+    set_members(OTHER, "4");
+    struct cn_key key = cn_key_part(OTHER, WORLD_BUCKET, slice_of_text(other_key), part->multi, 1);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[4].store, CN_FAMILY_MULTI, cn_key_slice(&key)));
+    expect(commit(attempt), ERR_OK);
+    world_advance(world, 4000000);
+    assert_finished();
+    uint64_t read = get(other_key);
+    world_run(world);
+    ck_assert_uint_eq(world_reply(world, read)->u.object.size, strlen("part"));
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -429,6 +474,8 @@ int main(void)
         a_lost_intent_uncovers_no_old_value,
         an_operator_can_give_up_a_lost_record,
         reads_that_have_waited_and_meet_a_corrupt_record_are_refused,
+        a_resolution_that_meets_a_corrupt_record_waits_for_its_repair,
+        a_completion_that_meets_a_corrupt_part_waits_for_its_repair,
     };
     return fixture_run("chain_txn_faults", tests, ARRAY_COUNT(tests), attempts_set_up);
 }
