@@ -103,6 +103,15 @@ bool cn_references_next(struct cn_references *references, struct cn_reference *r
     return !id128_is_none(next.upload);
 }
 
+bool cn_references_find(struct cn_references *references, struct id128 upload)
+{
+    struct cn_reference reference;
+    while (cn_references_next(references, &reference))
+        if (id128_equal(reference.upload, upload))
+            return true;
+    return false;
+}
+
 static struct id128 first_upload(const struct cn_object_state *value)
 {
     struct cn_references references = cn_references_of_value(value);

@@ -2,6 +2,8 @@
 
 #include "base/features.h"
 #include "base/hash.h"
+#include "chainnode/core/chunks/references.h"
+#include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/objects/object.h"
@@ -27,9 +29,24 @@ static void answer_staged(struct cn_core *core, struct cn_chain *chain,
         cn_updated(core, chain, admission->conn, admission->request, ERR_OK, none, none);
 }
 
+static bool is_current_value(struct cn_core *core, const struct cn_chain *chain,
+                             const struct cn_update *update)
+{
+    struct cn_object_state newest;
+    enum err err = cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &newest);
+    if (err != ERR_OK && err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
+    struct cn_references references = cn_references_of_value(&newest);
+    bool is_found =
+        err == ERR_OK && newest.exists && cn_references_find(&references, update->stage.upload);
+    cn_object_state_release(&newest);
+    return is_found;
+}
+
 /* A late copy of a chunk whose upload was published, as an object or as a part, must not open the
  * upload again: collecting that one would take the chunks with it. An upload that is not open and
- * still has the chunk was published (or is being purged: nobody needs the copy then). */
+ * still has the chunk was published (or is being purged: nobody needs the copy then). If this disk
+ * has lost the chunk, the key's value usually tells; upload_owner.h covers the other cases. */
 static bool is_published(struct cn_core *core, const struct cn_chain *chain,
                          const struct cn_update *update)
 {
@@ -39,7 +56,8 @@ static bool is_published(struct cn_core *core, const struct cn_chain *chain,
     /* A chunk that is here and cannot be read is here. */
     if (err != ERR_OK && err != ERR_CORRUPT)
         cn_disk_failed(core, err);
-    bool is_here = (chunk != NULL || err == ERR_CORRUPT) && !PLANTED(D18_LATE_CHUNK_OPENS);
+    bool is_here = (chunk != NULL || err == ERR_CORRUPT || is_current_value(core, chain, update)) &&
+                   !PLANTED(D18_LATE_CHUNK_OPENS);
     buf_unref(chunk);
     return is_here;
 }
@@ -174,8 +192,10 @@ void cn_recv_abort(struct cn_core *core, const struct cn_event *event)
         cn_disk_failed(core, err);
         return;
     }
-    if (!upload.is_open)
+    if (!upload.is_open ||
+        cn_upload_may_have_owner(core, chain, upload.bucket, upload.key, request->upload))
         admission.update.outcome = ERR_UPLOAD_GONE; /* published, aborted or never begun */
     cn_upload_state_release(&upload);
-    cn_admit(core, chain, &admission);
+    if (!core->is_dead)
+        cn_admit(core, chain, &admission);
 }

@@ -1,6 +1,7 @@
 #include "chainnode/core/write/upload.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/state/effects.h"
@@ -46,6 +47,8 @@ static void abort_upload(struct cn_core *core, struct cn_chain *chain,
     if (chain->txns.state == CN_TXNS_INCOMPLETE ||
         cn_txn_holding(core, chain, cn_intent_hash_of_id(core, id)) != NULL)
         return; /* a transaction may still publish it (R81) */
+    if (cn_upload_may_have_owner(core, chain, row->bucket, row->key, id))
+        return;
     TRACE(&core->options.trace, "chain %u: abandoned upload %016llx%016llx is dropped", chain->id,
           (unsigned long long)id.high, (unsigned long long)id.low);
     struct cn_admission admission = {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/scenario/chain/lib/world_multi.h"
 
@@ -376,6 +377,49 @@ START_TEST(a_late_chunk_of_a_part_does_not_open_its_upload_again)
 }
 END_TEST
 
+static void lose_chunk_and_stage_it_again(uint64_t upload)
+{
+    struct cn_key key = cn_key_chunk(0, (struct id128){.low = upload}, 0);
+    world_advance(world, 300000);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    (void)world_stage(world, 0, "big", upload, 0, "aaaa");
+    world_advance(world, 300000);
+}
+
+static void assert_chunks_outlast_an_abort(uint64_t upload)
+{
+    (void)world_abort(world, 0, "big", upload);
+    for (unsigned i = 0; i < 30; i++)
+        world_advance(world, 1000000);
+    ck_assert_uint_eq(world_rows(world, 3, CN_FAMILY_CHUNKS, 0), 2);
+}
+
+START_TEST(a_late_chunk_that_the_head_has_lost_destroys_no_part)
+{
+    open_with_two_parts();
+    lose_chunk_and_stage_it_again(100);
+    assert_chunks_outlast_an_abort(100);
+    world_complete(world, 0, "big", 7, both);
+    assert_chunks_outlast_an_abort(100);
+    (void)world_delete(world, 0, "big");
+    for (unsigned i = 0; i < 30; i++)
+        world_advance(world, 1000000);
+    assert_rows(CN_FAMILY_UPLOADS, 0);
+    assert_rows(CN_FAMILY_CHUNKS, 0);
+}
+END_TEST
+
+START_TEST(a_late_chunk_that_the_head_has_lost_destroys_no_object)
+{
+    open_with_two_parts();
+    world_complete(world, 0, "big", 7, both);
+    lose_chunk_and_stage_it_again(100);
+    assert_rows(CN_FAMILY_UPLOADS, 0);
+    assert_chunks_outlast_an_abort(100);
+}
+END_TEST
+
 START_TEST(an_assembled_object_goes_with_all_its_chunks)
 {
     open_with_two_parts();
@@ -548,6 +592,8 @@ int main(void)
     tcase_add_test(tests, a_part_takes_only_chunks_that_are_there);
     tcase_add_test(tests, an_empty_part_is_a_part);
     tcase_add_test(tests, a_late_chunk_of_a_part_does_not_open_its_upload_again);
+    tcase_add_test(tests, a_late_chunk_that_the_head_has_lost_destroys_no_part);
+    tcase_add_test(tests, a_late_chunk_that_the_head_has_lost_destroys_no_object);
     tcase_add_test(tests, an_assembled_object_goes_with_all_its_chunks);
     tcase_add_test(tests, an_upload_that_nobody_touches_stays);
     tcase_add_test(tests, an_upload_goes_with_its_bucket);

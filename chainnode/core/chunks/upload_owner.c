@@ -1,0 +1,54 @@
+#include "chainnode/core/chunks/upload_owner.h"
+
+#include "chainnode/core/chunks/references.h"
+#include "chainnode/core/format/kept_key.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_multi.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/state/effects.h"
+
+/* Of one kind and key. It bounds the time of a step. Versions are scanned newest first. */
+enum { RECORDS_MAX = 32768 };
+
+/* Both bounds are included. */
+static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first,
+                      struct cn_key last, struct id128 upload)
+{
+    uint8_t end[sizeof last.bytes + 1] = {0};
+    memcpy(end, last.bytes, last.length);
+    struct kv_scan records =
+        kv_scan_heads(&core->kv, family, cn_key_slice(&first), slice_of(end, last.length + 1));
+    bool is_found = false;
+    for (unsigned i = 0; i < RECORDS_MAX && !is_found && kv_scan_next(&records); i++) {
+        struct cn_references references;
+        is_found = !cn_references_of_record(family, records.key, records.value, &references) ||
+                   cn_references_find(&references, upload) || references.is_corrupt;
+    }
+    enum err err = kv_scan_end(&records);
+    if (err != ERR_OK && err != ERR_CORRUPT)
+        cn_disk_failed(core, err);
+    return is_found || err != ERR_OK;
+}
+
+static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key last,
+                        struct id128 upload)
+{
+    return may_be_in(core, CN_FAMILY_OBJECTS, cn_key_kept(cn_key_slice(&first), (struct origin){0}),
+                     cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), upload);
+}
+
+bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                              struct slice key, struct id128 upload)
+{
+    const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
+    struct cn_key object = cn_key_object(chain->id, bucket, key);
+    struct cn_key versions = cn_key_versions(chain->id, bucket, key);
+    struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
+    /* In the order in which references move, because batches are stored meanwhile. */
+    return may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
+                     cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), upload) ||
+           may_be_in(core, CN_FAMILY_OBJECTS, object, object, upload) ||
+           may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, upload) ||
+           may_be_kept(core, object, object, upload) ||
+           may_be_kept(core, versions, versions_end, upload);
+}

@@ -1,0 +1,13 @@
+/* Whether an upload that looks open has been published (R12). That happens if a late duplicate of
+ * its first chunk reaches a head whose disk has lost that chunk. */
+#ifndef CATENA_CHAINNODE_CORE_CHUNKS_UPLOAD_OWNER_H
+#define CATENA_CHAINNODE_CORE_CHUNKS_UPLOAD_OWNER_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+/* Whether a part, object, version or kept record of the key refers to the upload. Also true if one
+ * of them cannot be read. It scans, so it is meant for uploads that are about to be deleted. */
+bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                              struct slice key, struct id128 upload);
+
+#endif
