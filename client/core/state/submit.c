@@ -166,6 +166,8 @@ enum err submit_check(const struct cl_submit *in, const char **ret_why)
         return check_keyed(in, ret_why);
     case CL_OP_CHANGES:
         return check_changes(in, ret_why);
+    case CL_OP_TXN_STEP:
+        return refuse(ret_why, ERR_INVALID, "a step cannot be submitted without its transaction");
     case CL_OP_CHUNK:
     case CL_OP_LIST:
     case CL_OP_BUCKET_CREATE:
@@ -175,7 +177,6 @@ enum err submit_check(const struct cl_submit *in, const char **ret_why)
     case CL_OP_TIMER:
     case CL_OP_TRANSACTION:
     case CL_OP_MULTI_GET:
-    case CL_OP_TXN_STEP:
         break;
     }
     return ERR_OK;

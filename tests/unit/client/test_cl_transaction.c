@@ -295,6 +295,8 @@ START_TEST(bad_members_and_old_nodes_get_nothing_sent)
     struct bench *b = start();
     struct cl_submit members[] = {member(CL_OP_STAT, HOME), member(CL_OP_STAT, HOME)};
     const struct cl_submit whole = {.kind = CL_OP_TRANSACTION};
+    submit(b, member(CL_OP_TXN_STEP, HOME), NULL, 0);
+    expect_done(b, 1, ERR_INVALID);
     submit(b, whole, members, BOUND_TRANSACTION_KEYS + 1);
     expect_done(b, 1, ERR_TOO_LARGE);
     submit(b, whole, members, 2);
