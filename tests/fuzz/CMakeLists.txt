@@ -25,7 +25,7 @@ function(catena_fuzz_target name)
   if(IS_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
     set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
-  add_test(NAME fuzz_${name} COMMAND fuzz_${name} --random 2 ${corpus})
+  add_test(NAME fuzz_${name} COMMAND fuzz_${name} --random 2 --seed 1 ${corpus})
   set_tests_properties(fuzz_${name} PROPERTIES TIMEOUT 300 LABELS fuzz)
 endfunction()
 

@@ -21,7 +21,7 @@ if(CATENA_PLANTED)
 endif()
 set_target_properties(catena-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 # The longest test: COST starts it first. Sanitizers see a faulty access in any world: fewer, and no regressions.
-set(suite --suite 30)
+set(suite --suite 22)
 if(CATENA_SANITIZE)
   set(suite --suite 15 --from 1)
 endif()

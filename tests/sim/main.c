@@ -321,11 +321,11 @@ static bool replays(uint64_t seed, uint64_t ticks)
     return first.trace_hash == second.trace_hash;
 }
 
-/* What every machine tells alike: the regressions, then the seeds from 1, for three quarters of the
- * budget and at most FIXED_SECONDS. */
+/* What every machine tells alike: the regressions, then the seeds from 1, for the first
+ * FIXED_SECONDS of the budget. */
 static bool run_fixed(uint64_t start, uint64_t budget_s, uint64_t ticks)
 {
-    uint64_t until = start + (budget_s * 3 / 4 < FIXED_SECONDS ? budget_s * 3 / 4 : FIXED_SECONDS);
+    uint64_t until = start + (budget_s < FIXED_SECONDS ? budget_s : FIXED_SECONDS);
     bool good = replays(1, ticks / 4);
     for (size_t i = 0; good && i < ARRAY_COUNT(regressions); i++)
         good = run_seed(regressions[i], ticks, false);
