@@ -66,6 +66,17 @@ class Rename(Case):
         self.ok(self.rename("a", "b", client=guest))
         self.assertEqual(self.state(), {"b": b"old"})
 
+    def test_policy_sees_the_headers_that_would_make_the_object(self):
+        self.configure("ownershipControls", "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>")
+        for headers in ({"x-amz-acl": "public-read"}, {"x-amz-storage-class": "REDUCED_REDUNDANCY"}, SSE_S3, SSE_C):
+            name = min(headers)
+            with self.subTest(name):
+                self.policy(self.rule("Deny", "PutObject", "/b", StringEquals={f"s3:{name}": headers[name]}))
+                self.put("a", headers=headers)
+                self.refused(self.rename("a", "b"), 403, "AccessDenied")
+                self.put("a")
+                self.ok(self.rename("a", "b"))
+
     def test_locked_version_stays_under_its_key(self):
         self.bucket = self.new_bucket(is_locked=True)
         version = self.put("a", headers=GOVERNED).headers["x-amz-version-id"]

@@ -1,6 +1,7 @@
 /* RenameObject (D119). The request itself is authorized as a copy to its key, and a nested
  * DeleteObject stands for the source. Conditions and policies are evaluated on versions that were
  * just read, and the library's rename is conditional on those versions. */
+#include "base/buf.h"
 #include "base/system/clock.h"
 #include "tools/gateway/atomic/compound.h"
 #include "tools/gateway/atomic/rename_headers.h"
@@ -113,13 +114,40 @@ static enum s3_error authorize_read(const struct side *source)
     return error;
 }
 
-/* The new key gets the tags and the ACL of the source. */
+enum { IMPLIED_HEADERS_MAX = 3 };
+
+/* The headers that a put of this object would have, as far as policies can test them. */
+static size_t imply_headers(const struct gw_meta *meta, struct gw_header *headers)
+{
+    size_t count = 0;
+    if (meta->is_public)
+        headers[count++] = (struct gw_header){"x-amz-acl", "public-read"};
+    if (meta->storage_class != NULL)
+        headers[count++] = (struct gw_header){"x-amz-storage-class", meta->storage_class};
+    if (meta->sealed != NULL) {
+        const char *name = meta->sealed->by == SEALED_BY_MASTER
+                               ? "x-amz-server-side-encryption"
+                               : "x-amz-server-side-encryption-customer-algorithm";
+        headers[count++] = (struct gw_header){name, "AES256"};
+    }
+    return count;
+}
+
+/* The new key gets the tags, ACL, storage class and encryption of the source. */
 static enum s3_error authorize_write(struct s3 *target, const struct gw_meta *source)
 {
+    const struct gw_request *sent = target->request;
+    struct gw_request implied = *sent;
+    struct gw_header *headers =
+        mem_alloc((sent->header_count + IMPLIED_HEADERS_MAX) * sizeof *headers);
+    memcpy(headers, sent->headers, sent->header_count * sizeof *headers);
+    implied.headers = headers;
+    implied.header_count += imply_headers(source, &headers[sent->header_count]);
+    target->request = &implied;
     target->inherited_tags = &source->tags;
     enum s3_error error = s3_judge_complete(target);
-    if (error == S3_OK && source->is_public)
-        error = authorize(target, "PutObjectAcl", GW_RIGHT_WRITE, NULL);
+    target->request = sent;
+    free(headers);
     return error;
 }
 
