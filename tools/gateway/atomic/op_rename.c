@@ -1,6 +1,8 @@
 /* RenameObject (D119). The request itself is authorized as a copy to its key, and a nested
  * DeleteObject stands for the source. Conditions and policies are evaluated on versions that were
  * just read, and the library's rename is conditional on those versions. */
+#include <stdlib.h>
+
 #include "base/buf.h"
 #include "base/system/clock.h"
 #include "tools/gateway/atomic/compound.h"
@@ -146,6 +148,8 @@ static enum s3_error authorize_write(struct s3 *target, const struct gw_meta *so
     target->request = &implied;
     target->inherited_tags = &source->tags;
     enum s3_error error = s3_judge_complete(target);
+    if (error == S3_OK && source->is_public)
+        error = authorize(target, "PutObjectAcl", GW_RIGHT_WRITE, NULL);
     target->request = sent;
     free(headers);
     return error;
