@@ -30,7 +30,8 @@
     X(ENCRYPTION, "encryption")                                                                    \
     X(IMPORTS, "imports")                                                                          \
     X(TRANSACTIONS, "transactions")                                                                \
-    X(SNAPSHOTS, "snapshots")
+    X(SNAPSHOTS, "snapshots")                                                                      \
+    X(CODING, "coding")
 
 #define COVERAGE_EVENT_LIST(X)                                                                     \
     X(FAILOVER, "failover")                                                                        \
