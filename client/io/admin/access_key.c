@@ -6,7 +6,7 @@
 #include <sys/random.h>
 
 #include "base/contract.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
 #include "client/io/status.h"
@@ -170,15 +170,6 @@ static enum catena_status secret_make(char *secret)
 
 /* ---- changes ---- */
 
-static enum catena_status key_status(const struct wait *wait)
-{
-    if (wait->err == ERR_NOT_FOUND)
-        return fail_text(CATENA_NO_ACCESS_KEY, "%s", wait->text);
-    if (wait->err == ERR_EXISTS)
-        return fail_text(CATENA_EXISTS, "%s", wait->text);
-    return wait_status(wait);
-}
-
 static enum catena_status check_id(struct catena_client *client, const char *id)
 {
     if (client == NULL || id == NULL)
@@ -193,20 +184,17 @@ static enum catena_status check_id(struct catena_client *client, const char *id)
 static enum catena_status send_change(struct catena_client *client, uint32_t op, const char *id,
                                       uint64_t a, struct buf *payload)
 {
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = op,
-        .bucket = slice_of_text(id),
-        .a = a,
-        .payload = payload,
-        .wall_ms = engine_wall_ms(),
-        .deadline_us = deadline_after(client, op == WIRE_ADMIN_KEY_USED ? USES_TIMEOUT_MS : 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = op,
+                   .bucket = slice_of_text(id),
+                   .a = a,
+                   .payload = payload,
+                   .deadline_us =
+                       deadline_after(client, op == WIRE_ADMIN_KEY_USED ? USES_TIMEOUT_MS : 0)},
+        .if_exists = CATENA_EXISTS,
+        .if_not_found = CATENA_NO_ACCESS_KEY,
     };
-    (void)wait_run(&wait);
-    enum catena_status status = key_status(&wait);
-    wait_release(&wait);
+    enum catena_status status = admin_call(client, call);
     buf_unref(payload);
     return status;
 }
@@ -424,25 +412,22 @@ static enum catena_status read_page(struct catena_client *client, const char *vi
     char after[sizeof keys->items->key.id] = "";
     if (keys->count > 0)
         memcpy(after, keys->items[keys->count - 1].key.id, sizeof after);
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_page;
-    wait.context = page;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_KEY_LIST,
-        .bucket = slice_of_text(after),
-        .text = slice_of_text(view),
-        .a = with_secrets ? 1 : 0,
-        .b = have_version,
-        .deadline_us = deadline_after(client, 0),
+    struct buf *payload = NULL;
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_KEY_LIST,
+                   .bucket = slice_of_text(after),
+                   .text = slice_of_text(view),
+                   .a = with_secrets ? 1 : 0,
+                   .b = have_version},
+        .take = take_page,
+        .context = page,
+        .ret_payload = &payload,
     };
-    (void)wait_run(&wait);
-    enum catena_status status = key_status(&wait);
-    buf_keep_secret(wait.payload);
-    if (status == CATENA_OK && !take_records(buf_slice(wait.payload), keys))
+    enum catena_status status = admin_call(client, call);
+    buf_keep_secret(payload);
+    if (status == CATENA_OK && !take_records(buf_slice(payload), keys))
         status = fail_text(CATENA_INTERNAL, "a master's list of access keys is malformed");
-    wait_release(&wait);
+    buf_unref(payload);
     return status;
 }
 

@@ -1,37 +1,22 @@
 /* Orders of operators to the masters. */
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
-#include "client/io/engine.h"
 #include "client/io/status.h"
-#include "client/io/target.h"
 
 /* *ret_err: why, more exactly than the status says. */
 static enum catena_status run_order(struct catena_client *client, uint32_t op, const char *name,
                                     uint64_t a, uint64_t b, const char *text, enum err *ret_err)
 {
     *ret_err = ERR_INVALID;
-    if (client == NULL)
-        return fail_text(CATENA_INVALID, "the client is NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = op,
-        .bucket = name == NULL ? slice_of(NULL, 0) : slice_of_text(name),
-        .a = a,
-        .b = b,
-        .text = text == NULL ? slice_of(NULL, 0) : slice_of_text(text),
-        .wall_ms = engine_wall_ms(),
-        .deadline_us = deadline_after(client, 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = op,
+                   .bucket = name == NULL ? slice_of(NULL, 0) : slice_of_text(name),
+                   .a = a,
+                   .b = b,
+                   .text = text == NULL ? slice_of(NULL, 0) : slice_of_text(text)},
+        .ret_err = ret_err,
     };
-    (void)wait_run(&wait);
-    *ret_err = wait.result.err;
-    status = wait_status(&wait);
-    wait_release(&wait);
-    return status;
+    return admin_call(client, call);
 }
 
 static enum catena_status run_admin_named(struct catena_client *client, uint32_t op,
@@ -100,19 +85,12 @@ static void take_master(struct wait *wait, const struct call_end *end)
 
 static enum catena_status look_at_master(struct catena_client *client, struct master_look *look)
 {
-    if (client == NULL)
-        return fail_text(CATENA_INVALID, "the client is NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_master;
-    wait.context = look;
-    wait.call.submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_STATUS,
-                                          .deadline_us = deadline_after(client, 0)};
-    return wait_finish(&wait);
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_STATUS},
+        .take = take_master,
+        .context = look,
+    };
+    return admin_call(client, call);
 }
 
 enum catena_status catena_admin_master_add(struct catena_client *client, uint32_t id,
@@ -197,20 +175,13 @@ enum catena_status catena_admin_node_drain_ask(struct catena_client *client, uin
 {
     if (client == NULL || ret_chains == NULL || ret_bytes == NULL)
         return fail_text(CATENA_INVALID, "client and results must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     struct drain_plan plan = {0, 0};
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_drain_plan;
-    wait.context = &plan;
-    wait.call.submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_NODE_DRAIN,
-                                          .a = id,
-                                          .b = WIRE_DRAIN_ASK,
-                                          .deadline_us = deadline_after(client, 0)};
-    status = wait_finish(&wait);
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_NODE_DRAIN, .a = id, .b = WIRE_DRAIN_ASK},
+        .take = take_drain_plan,
+        .context = &plan,
+    };
+    enum catena_status status = admin_call(client, call);
     if (status != CATENA_OK)
         return status;
     *ret_chains = plan.chains;
@@ -239,18 +210,13 @@ enum catena_status catena_admin_split_chains(struct catena_client *client, uint3
 {
     if (client == NULL || ret_chains == NULL)
         return fail_text(CATENA_INVALID, "client and result must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     uint64_t chains = 0;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = wait_take_value;
-    wait.context = &chains;
-    wait.call.submit = (struct cl_submit){.kind = CL_OP_ADMIN,
-                                          .admin_op = WIRE_ADMIN_CHAINS_SPLIT,
-                                          .deadline_us = deadline_after(client, 0)};
-    status = wait_finish(&wait);
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_CHAINS_SPLIT},
+        .take = wait_take_value,
+        .context = &chains,
+    };
+    enum catena_status status = admin_call(client, call);
     if (status != CATENA_OK)
         return status;
     *ret_chains = (uint32_t)chains;

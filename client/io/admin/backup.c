@@ -5,11 +5,9 @@
 
 #include "base/backup.h"
 #include "base/contract.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
-#include "client/io/engine.h"
 #include "client/io/status.h"
-#include "client/io/target.h"
 
 enum { RESTARTS = 16 };
 
@@ -26,12 +24,6 @@ static void drop(struct fetching *fetching)
         explicit_bzero(fetching->bytes, fetching->total);
     free(fetching->bytes);
     *fetching = (struct fetching){0};
-}
-
-static void take_total(struct wait *wait, const struct call_end *end)
-{
-    if (end->result->admin != NULL)
-        *(uint64_t *)wait->context = end->result->admin->value;
 }
 
 static bool take_piece(struct fetching *fetching, uint64_t total, struct slice piece)
@@ -51,24 +43,18 @@ static bool take_piece(struct fetching *fetching, uint64_t total, struct slice p
 static enum catena_status fetch_piece(struct catena_client *client, struct fetching *fetching)
 {
     uint64_t total = 0;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_total;
-    wait.context = &total;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_BACKUP,
-        .a = fetching->done,
-        .b = fetching->id,
-        .wall_ms = engine_wall_ms(),
-        .deadline_us = deadline_after(client, 0),
+    struct buf *payload = NULL;
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_BACKUP, .a = fetching->done, .b = fetching->id},
+        .take = wait_take_value,
+        .context = &total,
+        .ret_payload = &payload,
     };
-    (void)wait_run(&wait);
-    enum catena_status status = wait_status(&wait);
-    buf_keep_secret(wait.payload);
-    if (status == CATENA_OK && !take_piece(fetching, total, buf_slice(wait.payload)))
+    enum catena_status status = admin_call(client, call);
+    buf_keep_secret(payload);
+    if (status == CATENA_OK && !take_piece(fetching, total, buf_slice(payload)))
         status = fail_text(CATENA_INTERNAL, "a master's backup is malformed");
-    wait_release(&wait);
+    buf_unref(payload);
     return status;
 }
 
@@ -77,7 +63,7 @@ enum catena_status catena_admin_backup(struct catena_client *client, void **ret_
 {
     if (client == NULL || ret_file == NULL || ret_length == NULL)
         return fail_text(CATENA_INVALID, "no argument may be NULL");
-    enum catena_status status = check_may_block(client);
+    enum catena_status status = CATENA_OK;
     struct fetching fetching = {0};
     unsigned restarts = 0;
     while (status == CATENA_OK && (fetching.total == 0 || fetching.done < fetching.total)) {

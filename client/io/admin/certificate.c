@@ -4,11 +4,9 @@
 
 #include "base/contract.h"
 #include "base/tls/tls.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
-#include "client/io/engine.h"
 #include "client/io/status.h"
-#include "client/io/target.h"
 #include "wire/transport/forks.h"
 
 _Static_assert(sizeof((struct catena_revoked *)0)->serial == CERTIFICATE_SERIAL_SIZE, "the same");
@@ -41,22 +39,14 @@ enum catena_status catena_certificate_revoke(struct catena_client *client, const
                          "operator's (CATENA_CERTIFICATE)");
     if (holder != NULL && strlen(holder) > BOUND_HOLDER_BYTES)
         return fail_text(CATENA_INVALID, "the holder's name is too long");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     id128_put(bytes, number);
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_CERTIFICATE_REVOKE,
-        .bucket = slice_of(bytes, sizeof bytes),
-        .text = slice_of_text(holder == NULL ? "" : holder),
-        .a = ends_s,
-        .wall_ms = engine_wall_ms(),
-        .deadline_us = deadline_after(client, 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_CERTIFICATE_REVOKE,
+                   .bucket = slice_of(bytes, sizeof bytes),
+                   .text = slice_of_text(holder == NULL ? "" : holder),
+                   .a = ends_s},
     };
-    return wait_finish(&wait);
+    return admin_call(client, call);
 }
 
 struct revoked {
@@ -88,20 +78,13 @@ enum catena_status catena_certificates_revoked(struct catena_client *client,
 {
     if (client == NULL || ret_items == NULL || ret_count == NULL)
         return fail_text(CATENA_INVALID, "client, ret_items and ret_count must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     struct revoked all = {0};
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_revoked;
-    wait.context = &all;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_CERTIFICATE_LIST,
-        .deadline_us = deadline_after(client, 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_CERTIFICATE_LIST},
+        .take = take_revoked,
+        .context = &all,
     };
-    status = wait_finish(&wait);
+    enum catena_status status = admin_call(client, call);
     if (status != CATENA_OK) {
         free(all.items);
         return status;

@@ -6,9 +6,8 @@
 #include "base/text.h"
 #include "base/tls/tls.h"
 #include "client/io/admin/quota.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
-#include "client/io/engine.h"
 #include "client/io/status.h"
 #include "client/io/target.h"
 #include "placement/placement.h"
@@ -427,14 +426,13 @@ void catena_cluster_free(struct catena_cluster *cluster)
 
 static enum catena_status get_cluster(struct catena_client *client, struct box *box)
 {
-    struct wait status;
     uint64_t deadline_us = deadline_after(client, 0);
-    wait_init(&status, client);
-    status.take = take_masters;
-    status.context = box;
-    status.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN, .admin_op = WIRE_ADMIN_STATUS, .deadline_us = deadline_us};
-    enum catena_status result = wait_finish(&status);
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_STATUS, .deadline_us = deadline_us},
+        .take = take_masters,
+        .context = box,
+    };
+    enum catena_status result = admin_call(client, call);
     if (result != CATENA_OK)
         return result;
     struct wait map;
@@ -480,21 +478,13 @@ enum catena_status catena_locate(struct catena_client *client, const char *bucke
     target_release(&target);
     if (ret_cluster == NULL || ret_chain == NULL)
         return fail_text(CATENA_INVALID, "ret_cluster and ret_chain must not be NULL");
-    status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     uint64_t bucket_id = 0;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = wait_take_value;
-    wait.context = &bucket_id;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_BUCKET_GET,
-        .bucket = slice_of_text(bucket),
-        .deadline_us = deadline_after(client, 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_BUCKET_GET, .bucket = slice_of_text(bucket)},
+        .take = wait_take_value,
+        .context = &bucket_id,
     };
-    status = wait_finish(&wait);
+    status = admin_call(client, call);
     if (status != CATENA_OK)
         return status;
     struct catena_cluster *cluster;

@@ -5,11 +5,9 @@
 #include <string.h>
 
 #include "base/contract.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
-#include "client/io/engine.h"
 #include "client/io/status.h"
-#include "client/io/target.h"
 #include "wire/access_key.h"
 
 _Static_assert(CATENA_QUOTA_KEEP == WIRE_QUOTA_KEEP, "the header says what the masters take");
@@ -45,7 +43,7 @@ static enum catena_status check_name(struct catena_client *client, bool is_key, 
                          "an access key has 3 to 128 characters of A-Z, a-z, 0-9, '.', '_', '-'");
     if (!is_key && (strlen(name) == 0 || strlen(name) > BOUND_BUCKET_NAME_MAX))
         return fail_text(CATENA_INVALID, "not a bucket name");
-    return check_may_block(client);
+    return CATENA_OK;
 }
 
 enum catena_status catena_quota_set(struct catena_client *client, bool is_key, const char *name,
@@ -54,22 +52,15 @@ enum catena_status catena_quota_set(struct catena_client *client, bool is_key, c
     enum catena_status status = check_name(client, is_key, name);
     if (status != CATENA_OK)
         return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_QUOTA_SET,
-        .bucket = slice_of_text(name),
-        .text = kind_of(is_key),
-        .a = bytes,
-        .b = objects,
-        .deadline_us = deadline_after(client, 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_QUOTA_SET,
+                   .bucket = slice_of_text(name),
+                   .text = kind_of(is_key),
+                   .a = bytes,
+                   .b = objects},
+        .if_not_found = CATENA_NO_ACCESS_KEY,
     };
-    (void)wait_run(&wait);
-    status = wait.err == ERR_NOT_FOUND ? fail_text(CATENA_NO_ACCESS_KEY, "%s", wait.text)
-                                       : wait_status(&wait);
-    wait_release(&wait);
-    return status;
+    return admin_call(client, call);
 }
 
 struct page {
@@ -99,25 +90,21 @@ enum catena_status catena_quotas_get(struct catena_client *client, bool is_key,
 {
     if (client == NULL || ret_quotas == NULL || ret_count == NULL)
         return fail_text(CATENA_INVALID, "client, ret_quotas and ret_count must not be NULL");
-    enum catena_status status = check_may_block(client);
+    enum catena_status status = CATENA_OK;
     struct page page = {.is_truncated = true};
     while (status == CATENA_OK && page.is_truncated) {
         char after[sizeof page.items->name] = "";
         if (page.count > 0)
             memcpy(after, page.items[page.count - 1].name, sizeof after);
-        struct wait wait;
-        wait_init(&wait, client);
-        wait.take = take_page;
-        wait.context = &page;
-        wait.call.submit = (struct cl_submit){
-            .kind = CL_OP_ADMIN,
-            .admin_op = WIRE_ADMIN_QUOTA_LIST,
-            .bucket = slice_of_text(after),
-            .text = kind_of(is_key),
-            .deadline_us = deadline_after(client, 0),
+        const struct admin_call call = {
+            .submit = {.admin_op = WIRE_ADMIN_QUOTA_LIST,
+                       .bucket = slice_of_text(after),
+                       .text = kind_of(is_key)},
+            .take = take_page,
+            .context = &page,
         };
         page.is_truncated = false;
-        status = wait_finish(&wait);
+        status = admin_call(client, call);
     }
     if (status != CATENA_OK) {
         free(page.items);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/contract.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
 #include "client/io/engine.h"
 #include "client/io/rights.h"
@@ -72,19 +72,9 @@ enum catena_status bucket_ask(struct catena_client *client, const char *bucket,
 {
     if (client == NULL || bucket == NULL)
         return fail_text(CATENA_INVALID, "client and bucket must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_bucket;
-    wait.context = ret_info;
-    submit.kind = CL_OP_ADMIN;
     submit.bucket = slice_of_text(bucket);
-    submit.wall_ms = engine_wall_ms();
-    submit.deadline_us = deadline_after(client, 0);
-    wait.call.submit = submit;
-    return wait_finish(&wait);
+    const struct admin_call call = {.submit = submit, .take = take_bucket, .context = ret_info};
+    return admin_call(client, call);
 }
 
 enum catena_status catena_bucket_versioning_set(struct catena_client *client, const char *bucket,
@@ -182,23 +172,16 @@ static enum catena_status list_buckets(struct catena_client *client, bool wants_
 {
     if (client == NULL || ret_buckets == NULL || ret_count == NULL)
         return fail_text(CATENA_INVALID, "client, ret_buckets and ret_count must not be NULL");
-    enum catena_status status = check_may_block(client);
+    enum catena_status status;
     struct names all = {.wants_deleting = wants_deleting};
     do {
-        if (status != CATENA_OK)
-            break;
-        struct wait wait;
-        wait_init(&wait, client);
-        wait.take = take_buckets;
-        wait.context = &all;
-        wait.call.submit = (struct cl_submit){
-            .kind = CL_OP_ADMIN,
-            .admin_op = WIRE_ADMIN_BUCKET_LIST,
-            .bucket = slice_of_text(all.last),
-            .deadline_us = deadline_after(client, 0),
+        const struct admin_call call = {
+            .submit = {.admin_op = WIRE_ADMIN_BUCKET_LIST, .bucket = slice_of_text(all.last)},
+            .take = take_buckets,
+            .context = &all,
         };
         all.truncated = false;
-        status = wait_finish(&wait);
+        status = admin_call(client, call);
     } while (status == CATENA_OK && all.truncated);
     if (status != CATENA_OK) {
         free(all.buckets);

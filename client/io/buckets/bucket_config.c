@@ -4,17 +4,9 @@
 
 #include "base/contract.h"
 #include "base/snapshot_name.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
-#include "client/io/engine.h"
 #include "client/io/status.h"
-#include "client/io/target.h"
-
-static void take_version(struct wait *wait, const struct call_end *end)
-{
-    if (end->result->admin != NULL)
-        *(uint64_t *)wait->context = end->result->admin->value;
-}
 
 enum catena_status catena_bucket_config_get(struct catena_client *client, const char *bucket,
                                             void **ret_document, size_t *ret_length,
@@ -23,24 +15,18 @@ enum catena_status catena_bucket_config_get(struct catena_client *client, const 
     if (client == NULL || bucket == NULL || ret_document == NULL || ret_length == NULL ||
         ret_version == NULL)
         return fail_text(CATENA_INVALID, "no argument may be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     uint64_t version = 0;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_version;
-    wait.context = &version;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_BUCKET_CONFIG_GET,
-        .bucket = snapshot_ref_bucket(slice_of_text(bucket)),
-        .deadline_us = deadline_after(client, 0),
+    struct buf *payload = NULL;
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_BUCKET_CONFIG_GET,
+                   .bucket = snapshot_ref_bucket(slice_of_text(bucket))},
+        .take = wait_take_value,
+        .context = &version,
+        .ret_payload = &payload,
     };
-    (void)wait_run(&wait);
-    status = wait_status(&wait);
+    enum catena_status status = admin_call(client, call);
     if (status == CATENA_OK) {
-        struct slice document = buf_slice(wait.payload);
+        struct slice document = buf_slice(payload);
         void *copy = document.length == 0 ? NULL : mem_alloc(document.length);
         if (document.length > 0)
             memcpy(copy, document.data, document.length);
@@ -48,7 +34,7 @@ enum catena_status catena_bucket_config_get(struct catena_client *client, const 
         *ret_length = document.length;
         *ret_version = version;
     }
-    wait_release(&wait);
+    buf_unref(payload);
     return status;
 }
 
@@ -61,24 +47,17 @@ enum catena_status catena_bucket_config_put(struct catena_client *client, const 
     if (length > CATENA_BUCKET_CONFIG_MAX)
         return fail_text(CATENA_TOO_LARGE, "a bucket's configuration is at most %d bytes",
                          CATENA_BUCKET_CONFIG_MAX);
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
     uint64_t made = 0;
     struct buf *payload = buf_copy(slice_of(document, length));
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_version;
-    wait.context = &made;
-    wait.call.submit = (struct cl_submit){
-        .kind = CL_OP_ADMIN,
-        .admin_op = WIRE_ADMIN_BUCKET_CONFIG_PUT,
-        .bucket = slice_of_text(bucket),
-        .a = version,
-        .payload = payload,
-        .deadline_us = deadline_after(client, 0),
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_BUCKET_CONFIG_PUT,
+                   .bucket = slice_of_text(bucket),
+                   .a = version,
+                   .payload = payload},
+        .take = wait_take_value,
+        .context = &made,
     };
-    status = wait_finish(&wait);
+    enum catena_status status = admin_call(client, call);
     buf_unref(payload);
     if (status == CATENA_OK && ret_version != NULL)
         *ret_version = made;

@@ -3,10 +3,9 @@
 #include "base/bucket_name.h"
 #include "base/schedule.h"
 #include "base/snapshot_name.h"
-#include "client/io/call.h"
+#include "client/io/admin_call.h"
 #include "client/io/client.h"
 #include "client/io/status.h"
-#include "client/io/target.h"
 
 _Static_assert(CATENA_SNAPSHOT_NAME_MAX == BOUND_SNAPSHOT_NAME_BYTES &&
                    CATENA_SCHEDULE_NAME_MAX == BOUND_SCHEDULE_NAME_BYTES &&
@@ -83,22 +82,14 @@ static enum catena_status ask(struct catena_client *client, const char *name,
 {
     if (client == NULL || name == NULL)
         return fail_text(CATENA_INVALID, "client and bucket must not be NULL");
-    enum catena_status status = check_may_block(client);
-    if (status != CATENA_OK)
-        return status;
-    struct wait wait;
-    wait_init(&wait, client);
-    wait.take = take_answer;
-    wait.context = answer;
-    submit.kind = CL_OP_ADMIN;
     submit.bucket = slice_of_text(name);
-    submit.wall_ms = engine_wall_ms();
-    submit.deadline_us = deadline_after(client, 0);
-    wait.call.submit = submit;
-    bool exists = wait_run(&wait) == ERR_EXISTS;
-    status = exists ? fail_text(CATENA_EXISTS, "%s", wait.text) : wait_status(&wait);
-    wait_release(&wait);
-    return status;
+    const struct admin_call call = {
+        .submit = submit,
+        .take = take_answer,
+        .context = answer,
+        .if_exists = CATENA_EXISTS,
+    };
+    return admin_call(client, call);
 }
 
 /* A request about the snapshot "BUCKET@NAME[~ID]". ret_snapshot may be NULL. */
