@@ -78,6 +78,13 @@
 #define BOUND_HOLDER_BYTES 31u              /* "client 7" */
 #define BOUND_TROUBLES 64u                  /* chains that status explains */
 
+/* Coding groups. */
+#define BOUND_DATA_FRAGMENTS 16u  /* k of a shape */
+#define BOUND_PARITY_FRAGMENTS 4u /* m of a shape */
+#define BOUND_FRAGMENTS 20u
+#define BOUND_CODING_GROUPS 4096u
+#define BOUND_CODING_SHAPES 8u /* in use at one time */
+
 /* Wire. A frame is a header of CBOR and a raw payload. */
 #define BOUND_RESTARTS 4u /* remembered of one chain; older ones are merged (R62) */
 #define BOUND_FRAME_HEADER_BYTES 1048576u

@@ -121,6 +121,9 @@
 /* Buckets have snapshots. */
 #define FEATURES_SNAPSHOTS 9u
 
+/* The chunks of large objects are erasure coded. */
+#define FEATURES_CODING 9u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 9u
 

@@ -281,6 +281,13 @@
     X(R95_UNFINISHED_COUNTS, "R95", "master", "a snapshot that is still being taken displaces an older one") \
     X(R96_ANSWERED_UNSTORED, "R96", "master", "a change of a snapshot is acknowledged before nodes have stored it") \
     X(R96_LOCK_LOST, "R96", "master", "restored masters forget the locks of snapshots") \
+    X(R110_HOSTS_IGNORED, "R110", "master", "a coding group is placed without regard to hosts") \
+    X(R111_OLD_REPORT, "R111", "master", "a report from an older epoch completes a slot") \
+    X(R111_HOLDER_GIVEN_UP, "R111", "master", "a holder is replaced although too few others can rebuild its slot") \
+    X(R112_RELEASED_EARLY, "R112", "master", "former holders are released while a slot is unavailable") \
+    X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
+    X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \
+    X(R114_UNKNOWN_IS_RETIRED, "R114", "chain", "a coding group that the map lacks counts as retired") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

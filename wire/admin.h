@@ -73,6 +73,13 @@ enum wire_admin_op {
     WIRE_ADMIN_SNAPSHOT_LIST = 40,   /* name = bucket -> snapshots, schedules; linearizable */
     WIRE_ADMIN_SCHEDULE_SET = 41,    /* name = bucket, text = one line of base/schedule.h */
     WIRE_ADMIN_SCHEDULE_DELETE = 42, /* name = bucket, text = the schedule's name */
+    /* R110. name; text = "K+M" or "off"; a = minimum age in seconds, b = minimum size, each or
+     * WIRE_CODING_KEEP -> codings. CONDITION: it does not fit, and the text says what would */
+    WIRE_ADMIN_BUCKET_CODING_SET = 43,
+    /* The same without changing anything; text may be empty for the present policy; linearizable */
+    WIRE_ADMIN_BUCKET_CODING_GET = 44,
+    /* name = start after -> codings of the buckets that have had a policy, truncated */
+    WIRE_ADMIN_BUCKET_CODING_LIST = 45,
 };
 
 #define WIRE_QUOTA_KEEP UINT64_MAX

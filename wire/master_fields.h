@@ -62,7 +62,8 @@
     F(STRUCT, set_aside, set_aside)            /* copies that are ahead of a restart (R62) */      \
     F(STRUCT, profile, node_profile)                                                               \
     F(ARRAY, cuts, cut_report, BOUND_SNAPSHOT_HOLDS)                                               \
-    F(ARRAY, unknown_snapshots, map_snapshot, WIRE_SNAPSHOTS_OFFERED_MAX) /* R91 */
+    F(ARRAY, unknown_snapshots, map_snapshot, WIRE_SNAPSHOTS_OFFERED_MAX) /* R91 */                \
+    F(ARRAY, coding, coding_report, 1)                                    /* about once a second */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -93,7 +94,8 @@
     F(U64, next_session, 0) /* all session ids issued so far are lower (R63); 0: not reported */   \
     F(BYTES, summary, WIRE_SUMMARY_BYTES) /* to be stored for a restore (D56) */                   \
     F(U64, summary_index, 0)              /* log index at which the summary was true */            \
-    F(U64, repair_rate, 0)                /* with a lease: the setting `repair-rate` (D84) */
+    F(U64, repair_rate, 0)                /* with a lease: the setting `repair-rate` (D84) */      \
+    F(U64, coding_rate, 0)                /* with a lease: the setting `coding-rate` */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */
@@ -120,7 +122,8 @@
     F(U64, summary_index, 0)              /* from a node: as in BEAT_REPLY */                      \
     F(U64, summary_incarnation, 0) /* from a node: of its process that stored the summary */       \
     F(ARRAY, snapshots, map_snapshot, BOUND_ROWS_PER_MESSAGE)     /* to and from nodes only */     \
-    F(ARRAY, snapshot_gaps, snapshot_gap, WIRE_SNAPSHOT_GAPS_MAX) /* page 0 of a complete map */
+    F(ARRAY, snapshot_gaps, snapshot_gap, WIRE_SNAPSHOT_GAPS_MAX) /* page 0 of a complete map */   \
+    F(ARRAY, groups, group, BOUND_ROWS_PER_MESSAGE)               /* to and from nodes only */
 
 /* leading master -> a removed member only: the removal is decided (R28). It leaves at once. */
 #define WIRE_FIELDS_decided(F) F(STRUCT, row, row)
@@ -193,6 +196,8 @@
     F(BYTES, notices, 512)    /* STATUS: sentences that do not affect health */                    \
     F(STRUCT, layout, layout) /* STATUS */                                                         \
     F(ARRAY, snapshots, map_snapshot, BOUND_BUCKET_SNAPSHOTS) /* oldest first; with time_ms */     \
-    F(ARRAY, schedules, schedule, BOUND_BUCKET_SCHEDULES)
+    F(ARRAY, schedules, schedule, BOUND_BUCKET_SCHEDULES)                                          \
+    F(ARRAY, codings, bucket_coding, WIRE_STATUS_BUCKETS_MAX) /* BUCKET_CODING_* */                \
+    F(ARRAY, coding, coding_status, 1) /* STATUS, if the cluster uses erasure coding */
 
 #endif

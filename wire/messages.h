@@ -23,6 +23,7 @@
 #include "base/uuid.h"
 #include "wire/admin.h"
 #include "wire/coordination_fields.h"
+#include "wire/group_fields.h"
 #include "wire/kinds.h"
 #include "wire/master_fields.h"
 #include "wire/raft_fields.h"
@@ -112,7 +113,8 @@ static inline bool origin_is_none(struct origin a)
     F(U8, retention, 0)       /* of new versions: a mode of WIRE_PROTECT_*, 0: none */             \
     F(U32, retention_days, 0) /* one of these two */                                               \
     F(U32, retention_years, 0)                                                                     \
-    F(U64, history, 0) /* not 0: changes are kept since the map of this version (R56) */
+    F(U64, history, 0) /* not 0: changes are kept since the map of this version (R56) */           \
+    F(STRUCT, coding, coding_policy)
 
 #define WIRE_FIELDS_chain_at(F) F(U32, chain, 0) F(U64, epoch, 0)
 
@@ -493,6 +495,18 @@ static inline bool origin_is_none(struct origin a)
     X(row)                                                                                         \
     X(node_info)                                                                                   \
     X(master_info)                                                                                 \
+    X(coding_policy)                                                                               \
+    X(group_slot)                                                                                  \
+    X(group)                                                                                       \
+    X(slot_report)                                                                                 \
+    X(coding_usage)                                                                                \
+    X(group_use)                                                                                   \
+    X(coding_report)                                                                               \
+    X(tolerance)                                                                                   \
+    X(bucket_coding)                                                                               \
+    X(slot_status)                                                                                 \
+    X(group_status)                                                                                \
+    X(coding_status)                                                                               \
     X(bucket_info)                                                                                 \
     X(chain_at)                                                                                    \
     X(chunk_place)                                                                                 \

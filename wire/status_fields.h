@@ -55,7 +55,8 @@
     F(U32, old_copies, 0) /* that nodes have of chains which they left: they go (R44) */
 
 /* A node that is being drained. */
-#define WIRE_FIELDS_drain(F) F(U32, node, 0) F(U32, chains, 0)        /* that it still has */
+#define WIRE_FIELDS_drain(F)                                                                       \
+    F(U32, node, 0) F(U32, chains, 0) F(U32, slots, 0)                /* that it has left */
 #define WIRE_FIELDS_maintenance(F) F(U32, node, 0) F(U64, left_ms, 0) /* announced (D35) */
 
 /* When a certificate ends, in seconds since 1970. Node 0: it is a gateway's. */

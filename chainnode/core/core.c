@@ -14,6 +14,7 @@
 #include "chainnode/core/repair/damage_list.h"
 #include "chainnode/core/repair/record_fetch.h"
 #include "chainnode/core/repair/record_repair.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
@@ -150,6 +151,7 @@ void cn_core_free(struct cn_core *core)
     cn_txns_free(core);
     cn_held_writes_free(core);
     cn_catalog_free(core);
+    cn_groups_free(core);
     cn_usages_release(core);
     cn_set_aside_release(core);
     for (uint32_t i = 0; i < CN_STORES_MAX; i++)

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/session_table.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
@@ -76,10 +77,13 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         return;
     if (reply->want_full_report) {
         core->is_full_report_wanted = true;
+        core->groups.report_due_us = 0;
         core->is_beat_wanted = true;
     }
-    if (reply->lease)
+    if (reply->lease) {
         cn_pace_set_rate(core, reply->repair_rate);
+        core->groups.coding_rate = reply->coding_rate;
+    }
     if (reply->prove_disk)
         cn_disk_prove(core);
     reports_acked(core, reply->beat);
@@ -224,6 +228,7 @@ static void send_heartbeat(struct cn_core *core)
     cn_quotas_tell(core, &beat);
     cn_cuts_report(core, &beat);
     cn_catalog_report(core, &beat);
+    cn_coding_report_finish(core, &beat);
     cn_send_master(core, WIRE_HEARTBEAT)->u.heartbeat = beat;
     core->is_beat_wanted = core->quotas.has_more;
     /* Reports are repeated until the leader answers, so a busy leader would get ever more. */

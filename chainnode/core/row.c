@@ -1,6 +1,7 @@
 #include "chainnode/core/row.h"
 
 #include "chainnode/core/chain.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
@@ -134,6 +135,7 @@ static void install_node(struct cn_core *core, const struct wire_node_info *info
         (void)map_put(&core->peers, info->node, peer);
     }
     peer->incarnation = info->incarnation;
+    peer->disk = info->disk;
     peer->is_alive = info->state == WIRE_NODE_ALIVE;
     if (slice_equal(slice_of(peer->address, peer->address_length), info->address))
         return;
@@ -207,6 +209,7 @@ static void install_bucket(struct cn_core *core, const struct wire_bucket_info *
     bucket->retention_days =
         info->retention_days + info->retention_years * 365 + (info->retention_years + 3) / 4;
     bucket->history = info->history;
+    bucket->coding = info->coding;
     if (bucket->state == WIRE_BUCKET_DELETING)
         core->buckets_deleting++;
 }
@@ -318,6 +321,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
         install_page(core, &core->pages[i].u.config);
     install_page(core, config);
     cn_catalog_install(core, config);
+    cn_groups_install(core, config);
     cn_stored_map_end(core, config);
     cn_config_pages_drop(core);
     core->map_version = config->version;

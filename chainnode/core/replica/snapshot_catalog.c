@@ -202,12 +202,17 @@ enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t
     return snapshot->info.state == WIRE_SNAPSHOT_READY ? ERR_OK : ERR_NOT_READY;
 }
 
+bool cn_map_covers(const struct cn_core *core, uint64_t id)
+{
+    return id <= core->map_version && !is_in_gap(&core->snapshots, id);
+}
+
 bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)
 {
     const struct snapshot *snapshot = map_get(&core->snapshots.by_id, id);
     if (snapshot != NULL)
         return snapshot->info.state == WIRE_SNAPSHOT_GONE;
-    return id <= core->map_version && !is_in_gap(&core->snapshots, id);
+    return cn_map_covers(core, id);
 }
 
 bool cn_bucket_has_snapshots(const struct cn_core *core, uint64_t bucket)

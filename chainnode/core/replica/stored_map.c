@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/stored_group.h"
 #include "chainnode/core/format/stored_snapshot.h"
 #include "chainnode/core/state/effects.h"
 
@@ -15,8 +16,10 @@ enum {
     NODE_HEAD = 31,
     BUCKET_HEAD = 10,
     VERSIONING_SHIFT = 4,
-    BUCKET_HAS_MORE = 0x80, /* beside the state: before the name come */
-    BUCKET_MORE = 18,       /* object lock u8, mode u8, days u32, years u32, history u64 */
+    BUCKET_HAS_MORE = 0x80,   /* beside the state: before the name come */
+    BUCKET_MORE = 18,         /* object lock u8, mode u8, days u32, years u32, history u64 */
+    BUCKET_HAS_CODING = 0x40, /* a coding policy follows those */
+    BUCKET_CODING = 22,
     VERSION_BYTES = 17,
     VERSION_SPLITS_BYTES = 25, /* since chains were split, or are to be (R50) */
     NUMBER_BYTES = 9,
@@ -28,6 +31,7 @@ enum {
     PAGE_NODES = 256,
     PAGE_BUCKETS = 512,
     PAGE_SNAPSHOTS = 512,
+    PAGE_GROUPS = 128,
 };
 
 /* ---- keys ---- */
@@ -165,7 +169,8 @@ void cn_stored_map_bucket(struct cn_core *core, const struct wire_bucket_info *i
     }
     /* Two bits: a release without versions has written and read the state alone there. */
     uint8_t state = (uint8_t)(info->state | info->versioning << VERSIONING_SHIFT);
-    uint8_t value[BUCKET_HEAD + BUCKET_MORE + BOUND_BUCKET_NAME_MAX] = {FORMAT, state};
+    uint8_t value[BUCKET_HEAD + BUCKET_MORE + BUCKET_CODING + BOUND_BUCKET_NAME_MAX] = {FORMAT,
+                                                                                        state};
     bytes_put_u64(value + 2, info->created_ms);
     uint8_t *end = value + BUCKET_HEAD;
     if (info->object_lock || info->history != 0) {
@@ -176,6 +181,15 @@ void cn_stored_map_bucket(struct cn_core *core, const struct wire_bucket_info *i
         bytes_put_u32(end + 6, info->retention_years);
         bytes_put_u64(end + 10, info->history);
         end += BUCKET_MORE;
+    }
+    if (info->coding.version != 0) {
+        value[1] |= BUCKET_HAS_CODING;
+        end[0] = info->coding.k;
+        end[1] = info->coding.m;
+        bytes_put_u32(end + 2, info->coding.after_s);
+        bytes_put_u64(end + 6, info->coding.min_bytes);
+        bytes_put_u64(end + 14, info->coding.version);
+        end += BUCKET_CODING;
     }
     end = put_text(end, info->name);
     put(core, key, value, (size_t)(end - value));
@@ -322,6 +336,8 @@ struct page {
     struct wire_map_snapshot snapshots[PAGE_SNAPSHOTS];
     uint8_t snapshot_names[PAGE_SNAPSHOTS][BOUND_SNAPSHOT_NAME_BYTES];
     struct wire_snapshot_gap snapshot_gaps[WIRE_SNAPSHOT_GAPS_MAX];
+    struct wire_group groups[PAGE_GROUPS];
+    struct wire_group_slot slots[PAGE_GROUPS][BOUND_FRAGMENTS];
     uint8_t summary[WIRE_SUMMARY_BYTES];
     struct wire_serial revoked[BOUND_REVOCATIONS];
 };
@@ -363,6 +379,7 @@ static void tell_page(struct page *page, bool more)
     page->tell(page->context, &page->message);
     config->page++;
     config->rows_count = config->nodes_count = config->buckets_count = config->snapshots_count = 0;
+    config->groups_count = 0;
     config->trust_version = 0; /* only the first page has these */
     config->revoked_count = 0;
     config->snapshot_gaps_count = 0;
@@ -435,7 +452,9 @@ static bool add_bucket(struct page *page, uint64_t bucket, struct slice value)
 {
     struct wire_config *config = &page->message.u.config;
     bool has_more = value.length >= BUCKET_HEAD && (value.data[1] & BUCKET_HAS_MORE) != 0;
+    bool has_coding = value.length >= BUCKET_HEAD && (value.data[1] & BUCKET_HAS_CODING) != 0;
     size_t head = BUCKET_HEAD + (has_more ? BUCKET_MORE : 0);
+    head += has_coding ? BUCKET_CODING : 0;
     if (value.length < head || value.length > head + BOUND_BUCKET_NAME_MAX)
         return false;
     uint8_t *name = page->names[config->buckets_count];
@@ -456,6 +475,14 @@ static bool add_bucket(struct page *page, uint64_t bucket, struct slice value)
         info->retention_years = bytes_get_u32(more + 6);
         info->history = bytes_get_u64(more + 10);
     }
+    if (has_coding) {
+        const uint8_t *in = value.data + head - BUCKET_CODING;
+        info->coding = (struct wire_coding_policy){.k = in[0],
+                                                   .m = in[1],
+                                                   .after_s = bytes_get_u32(in + 2),
+                                                   .min_bytes = bytes_get_u64(in + 6),
+                                                   .version = bytes_get_u64(in + 14)};
+    }
     return true;
 }
 
@@ -470,19 +497,28 @@ static bool add_snapshot(struct page *page, struct slice key, struct slice value
     return true;
 }
 
+static bool add_group(struct page *page, struct slice key, struct slice value)
+{
+    uint32_t index = page->message.u.config.groups_count++;
+    return cn_stored_group_decode(key, value, page->slots[index], &page->groups[index]);
+}
+
 static bool add(struct page *page, struct slice key, struct slice value)
 {
     const struct wire_config *config = &page->message.u.config;
     if (key.length == KEY_PREFIX || key.data[2] == CN_STORED_SNAPSHOT_GAP)
         return true; /* m/f, m/q, m/s, m/t, m/v */
     if (config->rows_count == PAGE_ROWS || config->nodes_count == PAGE_NODES ||
-        config->buckets_count == PAGE_BUCKETS || config->snapshots_count == PAGE_SNAPSHOTS)
+        config->buckets_count == PAGE_BUCKETS || config->snapshots_count == PAGE_SNAPSHOTS ||
+        config->groups_count == PAGE_GROUPS)
         tell_page(page, true);
     if (value.length == 0 || value.data[0] != FORMAT)
         return false;
     const uint8_t *id = key.data + KEY_PREFIX;
     if (key.data[2] == CN_STORED_SNAPSHOT)
         return add_snapshot(page, key, value);
+    if (key.data[2] == CN_STORED_GROUP)
+        return add_group(page, key, value);
     if (key.data[2] == 'b')
         return key.length == KEY_PREFIX + 8 && add_bucket(page, bytes_get_u64(id), value);
     if (key.length != KEY_PREFIX + 4)
@@ -509,6 +545,7 @@ enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
     config->nodes = page->nodes;
     config->buckets = page->buckets;
     config->snapshots = page->snapshots;
+    config->groups = page->groups;
     config->snapshot_gaps = page->snapshot_gaps;
     if (version != NULL) {
         config->version = bytes_get_u64(version->data + 1);

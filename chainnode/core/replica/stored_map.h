@@ -5,6 +5,7 @@
  *     m/b + bucket u64  state, created, name
  *     m/c + chain u32   the newest active row that this node knows
  *     m/f               the highest founding number of masters that it was told
+ *     m/g + id u64      a coding group (group_map.h)
  *     m/n + node u32    incarnation, disk, address, zone, weight
  *     m/p + id u64      a snapshot (snapshot_catalog.h)
  *     m/q + before u64  a range of snapshot ids that the masters cannot know (R91)

@@ -2,6 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_STATE_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_STATE_STRUCTS_H
 
+#include "base/map.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/update/update_wire.h"
 
@@ -69,6 +70,7 @@ struct cn_entry {
 struct cn_peer {
     uint32_t node;
     uint64_t incarnation;
+    struct uuid disk;
     uint8_t *address;
     size_t address_length;
     bool is_alive; /* as the masters say */
@@ -86,8 +88,19 @@ struct cn_bucket {
     uint8_t retention; /* mode of the default (R54) */
     uint32_t retention_days;
     uint64_t history; /* not 0: it is kept (R56) */
+    struct wire_coding_policy coding;
     uint8_t name_length;
     uint8_t name[BOUND_BUCKET_NAME_MAX]; /* an id has one name for good */
+};
+
+/* The coding groups of the installed map (replica/group_map.h). */
+struct cn_groups {
+    struct map by_id;
+    uint64_t changes;         /* rises with each map that changes a group, a bucket or a node */
+    uint64_t changed_version; /* of the newest map that changed a group */
+    uint64_t coding_rate;     /* bytes per second that this node may code; 0: its own choice */
+    uint64_t report_due_us;
+    struct wire_coding_report *report; /* only while a heartbeat is being built */
 };
 
 #endif

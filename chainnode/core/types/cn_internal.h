@@ -266,6 +266,7 @@ struct cn_core {
     uint64_t next_session;      /* the masters have issued only lower ids (R63); 0: unknown */
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
     struct cn_quotas quotas;
+    struct cn_groups groups;
     struct cn_txns txns;
     struct cn_snapshots snapshots;
     uint64_t dropped; /* messages refused as malformed or out of place */

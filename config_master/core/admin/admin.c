@@ -157,6 +157,9 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_SNAPSHOT_LOCK:
         cm_op_snapshot_change(core, request);
         break;
+    case WIRE_ADMIN_BUCKET_CODING_SET:
+    case WIRE_ADMIN_BUCKET_CODING_GET:
+    case WIRE_ADMIN_BUCKET_CODING_LIST:
     case WIRE_ADMIN_SNAPSHOT_LIST:
         cm_request_read(core, request);
         break;
