@@ -281,6 +281,16 @@
     X(R95_UNFINISHED_COUNTS, "R95", "master", "a snapshot that is still being taken displaces an older one") \
     X(R96_ANSWERED_UNSTORED, "R96", "master", "a change of a snapshot is acknowledged before nodes have stored it") \
     X(R96_LOCK_LOST, "R96", "master", "restored masters forget the locks of snapshots") \
+    X(R98_RELEASED_EARLY, "R98", "chain", "replicas are released before all fragments are durable") \
+    X(R99_BEGUN_MEANS_FAILED, "R99", "chain", "a new head abandons an attempt that was completed") \
+    X(R99_PURGE_DOES_NOT_WAIT, "R99", "chain", "a coded upload is purged before its attempts are dead") \
+    X(R100_CLEANUP_GUESSES, "R100", "chain", "a fragment that no stub names yet counts as garbage") \
+    X(R100_RESTART_IGNORED, "R100", "chain", "an attempt that chain-restart-from lost counts as dead") \
+    X(R101_STUB_FROM_DONOR, "R101", "chain", "a repair accepts the outdated stub of a stale replica") \
+    X(R101_OWN_STUB_KEPT, "R101", "chain", "a placeholder does not replace an outdated stub") \
+    X(R102_DEAD_BEFORE_DECODED, "R102", "chain", "fragments are deleted before their last chunk is stored again") \
+    X(R115_CLIENT_TRUSTS_FRAGMENTS, "R115", "client", "a client does not verify fragments") \
+    X(R116_STALE_STUB_IS_FINAL, "R116", "client", "a client gives up without asking the chain again") \
     X(R110_HOSTS_IGNORED, "R110", "master", "a coding group is placed without regard to hosts") \
     X(R111_OLD_REPORT, "R111", "master", "a report from an older epoch completes a slot") \
     X(R111_HOLDER_GIVEN_UP, "R111", "master", "a holder is replaced although too few others can rebuild its slot") \

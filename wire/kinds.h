@@ -29,6 +29,7 @@ enum wire_entry_kind {
     WIRE_ENTRY_UNCOVER,   /* the newest version goes for good; the entry carries the next one */
     WIRE_ENTRY_AMEND,     /* an older version gets other metadata */
     WIRE_ENTRY_DROP_KEPT, /* a kept record that no snapshot needs is deleted (R92) */
+    WIRE_ENTRY_DECODED,   /* the payload replaces the stub of a coded chunk (R102) */
 };
 
 /* What a PUT does (D18). */

@@ -31,6 +31,7 @@
 #include "wire/rescue_fields.h"
 #include "wire/snapshot_fields.h"
 #include "wire/status_fields.h"
+#include "wire/stub_fields.h"
 #include "wire/sync_fields.h"
 #include "wire/transaction_fields.h"
 
@@ -301,7 +302,8 @@ static inline bool origin_is_none(struct origin a)
     F(BOOL, knows_appended, 0) /* it can read a manifest with a tail (wire/manifest.h) */          \
     F(BOOL, want_lock, 0)      /* not the object, but the claims to its lock (wire/claims.h) */    \
     F(U64, snapshot, 0)        /* not 0: as the snapshot with this id shows it (R90) */            \
-    F(BOOL, want_absence, 0)   /* NO_KEY comes with `absence` (R84) */
+    F(BOOL, want_absence, 0)   /* NO_KEY comes with `absence` (R84) */                             \
+    F(BOOL, knows_stubs, 0)    /* the reader can read coded chunks (R103) */
 
 #define WIRE_FIELDS_object(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -329,8 +331,10 @@ static inline bool origin_is_none(struct origin a)
     F(U32, index, 0)                                                                               \
     F(U64, host_user, 0) /* host_user_id(): if the node has the same, a place will do (D53) */     \
     F(U32, offset, 0)                                                                              \
-    F(U32, length, 0)        /* not 0: the blocks that cover these bytes are enough (R67) */       \
-    F(BOOL, knows_blocks, 0) /* the record at a place may have a block table */
+    F(U32, length, 0)           /* not 0: the blocks that cover these bytes are enough (R67) */    \
+    F(BOOL, knows_blocks, 0)    /* the record at a place may have a block table */                 \
+    F(BOOL, knows_stubs, 0)     /* the answer may be `coded` (R103) */                             \
+    F(BOOL, wants_addresses, 0) /* with the addresses of the holders */
 
 /* Where a chunk's record lies (wire/chunk_blocks.h), and what to ask for otherwise. */
 #define WIRE_FIELDS_chunk_place(F)                                                                 \
@@ -346,7 +350,8 @@ static inline bool origin_is_none(struct origin a)
     F(U32, index, 0)                                                                               \
     F(U64, checksum, 0)                                                                            \
     F(STRUCT, place, chunk_place)                                                                  \
-    F(BYTES, block_table, BOUND_META_BYTES) /* not empty: the payload is only those blocks */
+    F(BYTES, block_table, BOUND_META_BYTES) /* not empty: the payload is only those blocks */      \
+    F(ARRAY, coded, coded_chunk, 1)         /* in place of a payload */
 
 /* client -> node: ordered listing over those chains of the bucket whose tail the node is. */
 #define WIRE_FIELDS_list(F)                                                                        \
@@ -510,6 +515,8 @@ static inline bool origin_is_none(struct origin a)
     X(bucket_info)                                                                                 \
     X(chain_at)                                                                                    \
     X(chunk_place)                                                                                 \
+    X(slot_holder)                                                                                 \
+    X(coded_chunk)                                                                                 \
     X(list_item)                                                                                   \
     X(part_item)                                                                                   \
     X(chain_report)                                                                                \

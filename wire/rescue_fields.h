@@ -66,7 +66,8 @@ enum wire_rescue_step {
     F(ORIGIN, made, 0)                                                                             \
     F(ID128, upload, 0)                                                                            \
     F(U32, index, 0)                                                                               \
-    F(U64, locked, 0)
+    F(U64, locked, 0)                                                                              \
+    F(BOOL, knows_stubs, 0) /* the answer to CHUNK may be `coded` (R103) */
 
 /* An object, version or delete marker of a set-aside copy. */
 #define WIRE_FIELDS_lost_object(F)                                                                 \
@@ -91,6 +92,7 @@ enum wire_rescue_step {
     F(ARRAY, copies, copy, BOUND_LIST_ITEMS)                                                       \
     F(BOOL, truncated, 0)                                                                          \
     F(STRUCT, object, lost_object)                                                                 \
-    F(U64, checksum, 0) /* of the chunk, as its writer computed it */
+    F(U64, checksum, 0)             /* of the chunk, as its writer computed it */                  \
+    F(ARRAY, coded, coded_chunk, 1) /* in place of the chunk */
 
 #endif

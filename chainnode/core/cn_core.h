@@ -69,6 +69,7 @@ struct cn_options {
     uint64_t history_keep_ms;   /* R56; 0 = BOUND_HISTORY_MS */
     uint64_t history_bytes_max; /* per chain; 0 = BOUND_HISTORY_BYTES */
     uint32_t block_bytes;       /* of the block tables that it builds (R67); 0 = WIRE_BLOCK_BYTES */
+    uint32_t run_chunks;        /* coded by one attempt (R98); 0 = CN_RUN_CHUNKS_MAX */
     uint64_t key_log_bytes_max; /* per node (R65); 0 = CN_KEY_LOG_BYTES */
     bool has_met_corruption;    /* the process restarted because of a corrupt record */
     bool has_lost_values; /* the store has found files missing, and does not know of which chains */

@@ -1,5 +1,6 @@
 #include "chainnode/core/objects/apply.h"
 
+#include "chainnode/core/chunks/chunk_form.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/chunks/release.h"

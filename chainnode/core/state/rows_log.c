@@ -319,9 +319,9 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     write_bytes(&writer, f->spill);
     write_bytes(&writer, f->source_id);
     struct cn_key key = cn_key_pending(f->chain, f->origin.lsn);
-    kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
-                 slice_of(value, (size_t)(writer.at - value)),
-                 entry->refs.value != NULL ? entry->payload : NULL);
+    kv_batch_put(
+        batch, CN_FAMILY_PENDING, cn_key_slice(&key), slice_of(value, (size_t)(writer.at - value)),
+        entry->refs.value != NULL || f->kind == WIRE_ENTRY_DECODED ? entry->payload : NULL);
     if (has_heir(&entry->update, entry->refs.value))
         name_heir(batch, &entry->update);
     if (value != usual)
@@ -342,13 +342,13 @@ static void put_chunk(struct kv_batch *batch, const struct cn_key *key, uint64_t
 
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch)
 {
-    const struct cn_chunk_span *chunk = &entry->refs.chunks;
-    struct cn_key key = cn_key_chunk(entry->update.chain, chunk->upload, chunk->first);
+    const struct cn_stage_body *chunk = &entry->update.stage;
+    struct cn_key key = cn_key_chunk(entry->update.chain, chunk->upload, chunk->index);
     /* An entry whose chunk was corrupt at the start has no bytes, and leaves a placeholder (R59).
      */
     bool has_bytes = buf_slice(entry->payload).length > 0;
-    put_chunk(batch, &key, chunk->checksum,
-              has_bytes ? entry->update.stage.block_table : slice_of(NULL, 0), entry->payload);
+    put_chunk(batch, &key, chunk->checksum, has_bytes ? chunk->block_table : slice_of(NULL, 0),
+              entry->payload);
 }
 
 void cn_spill_write(const struct cn_entry *entry, struct kv_batch *batch)

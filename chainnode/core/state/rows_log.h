@@ -9,14 +9,14 @@
 struct cn_pending_row {
     struct cn_update update;
     struct wire_forward flat; /* as it was stored: for cn_entry_decode */
-    struct slice payload;     /* an inline value or a manifest; never a chunk */
+    struct slice payload;     /* an inline value, a manifest or a decoded chunk */
     bool lacks_value;         /* only the head of the record was decoded (base/kv.h) */
 };
 
 /* False: the record is corrupt. */
 bool cn_pending_row_decode(struct slice key, struct slice value, struct cn_pending_row *ret_row);
 void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry);
-/* The payload of an entry with CN_CARRIES_CHUNK, into the chunks family. */
+/* The payload of a STAGE or DECODED entry, into the chunks family. */
 void cn_chunk_write(const struct cn_entry *entry, struct kv_batch *batch);
 /* The chunks that an append has filled (R58). */
 void cn_spill_write(const struct cn_entry *entry, struct kv_batch *batch);

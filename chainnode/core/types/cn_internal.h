@@ -18,6 +18,7 @@
 #include "base/planted.h"
 #include "base/prng.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/coding/structs.h"
 #include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/structs.h"
 #include "chainnode/core/repair/structs.h"
@@ -105,6 +106,7 @@ struct cn_chain {
     uint64_t floor_check_beat; /* not 0: its reply shows whether the floor is too high (R63) */
     struct cn_chain_snapshots snapshots;
     struct cn_chain_txns txns;
+    struct cn_chain_coding coding;
     struct cn_claim_leases claim_leases;
     uint64_t sweep_us; /* at the head: when locks, history and fences are looked through next */
     struct cn_sweep *sweep; /* owned: one that is under way */
@@ -269,6 +271,7 @@ struct cn_core {
     struct cn_groups groups;
     struct cn_txns txns;
     struct cn_snapshots snapshots;
+    struct cn_coding coding;
     uint64_t dropped; /* messages refused as malformed or out of place */
 };
 

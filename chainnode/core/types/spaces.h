@@ -10,6 +10,7 @@
  *   CUTS     its own "cuts"         where its snapshots lie in the log (format/cut_list.h)
  *
  * TRANSACTIONS has the transaction records (format/txn_record.h), under bucket 0 and their ids.
+ * CODING has the coding records (format/coding_record.h), with their kind in place of a bucket.
  * The shadow of CUTS, which is the highest range of all, has the kept records (format/kept_key.h).
  */
 #ifndef CATENA_CHAINNODE_CORE_SPACES_H
@@ -25,7 +26,8 @@ enum cn_space {
     CN_SPACE_LEDGERS,
     CN_SPACE_CHANGES,
     CN_SPACE_TRANSACTIONS,
-    CN_SPACE_CUTS = 7,
+    CN_SPACE_CODING,
+    CN_SPACE_CUTS,
 };
 
 /* Marks the range of a bucket's versions (format/rows_version.h). No bucket has this bit. */
@@ -35,6 +37,9 @@ enum { CN_SPACE_SHIFT = 60, CN_SPACE_MASK = 7 }; /* below CN_SHADOW_BIT */
 
 #define CN_TXN_BUCKET ((uint64_t)CN_SPACE_TRANSACTIONS << CN_SPACE_SHIFT)
 enum { CN_TXN_KEY_BYTES = 16, CN_TXN_RECORD_BYTES_MAX = BOUND_CHUNK_BYTES };
+
+/* The only coding record that belongs to no key. */
+#define CN_CODING_PASS_BUCKET ((uint64_t)CN_SPACE_CODING << CN_SPACE_SHIFT)
 
 static inline uint64_t cn_in_space(enum cn_space space, uint64_t bucket)
 {
@@ -64,7 +69,8 @@ static inline bool cn_is_kept(uint64_t bucket)
 /* Such rows are the chain's, not a key's: both halves of a split get them (R50). */
 static inline bool cn_is_chain_wide(uint64_t bucket)
 {
-    return cn_space_of(bucket) >= CN_SPACE_FENCES && !cn_is_kept(bucket);
+    return cn_space_of(bucket) >= CN_SPACE_FENCES && !cn_is_kept(bucket) &&
+           (cn_space_of(bucket) != CN_SPACE_CODING || bucket == CN_CODING_PASS_BUCKET);
 }
 
 static inline bool cn_row_is_chain_wide(unsigned family, struct slice key)

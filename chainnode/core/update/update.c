@@ -209,9 +209,14 @@ bool cn_update_is_sound(const struct cn_update *update)
            kinds[update->kind].check(update);
 }
 
+static bool is_payload_a_chunk(const struct cn_update *update)
+{
+    return cn_update_has(update, CN_CARRIES_CHUNK) || update->kind == WIRE_ENTRY_DECODED;
+}
+
 bool cn_update_fits_payload(const struct cn_update *update, struct slice payload)
 {
-    if (cn_update_has(update, CN_CARRIES_CHUNK))
+    if (is_payload_a_chunk(update))
         return payload.length > 0 && payload.length <= BOUND_CHUNK_BYTES;
     const struct cn_value *value = cn_update_refs_of(update).value;
     if (value != NULL && value->part_count != 0)
@@ -237,8 +242,8 @@ static bool is_block_table_intact(const struct cn_stage_body *stage, size_t chun
 bool cn_update_is_intact(const struct cn_update *update, struct slice payload)
 {
     struct cn_update_refs refs = cn_update_refs_of(update);
-    if (cn_update_has(update, CN_CARRIES_CHUNK))
-        return checksum_bytes(payload) == refs.chunks.checksum &&
+    if (is_payload_a_chunk(update))
+        return checksum_bytes(payload) == update->stage.checksum &&
                is_block_table_intact(&update->stage, payload.length);
     if (refs.chunks.bytes.length > 0 && checksum_bytes(refs.chunks.bytes) != refs.chunks.checksum)
         return false;

@@ -121,6 +121,10 @@ struct cn_drop_kept_body {
     struct origin ended; /* the update that ended it */
 };
 
+/* DECODED: the entry's payload replaces the stub of a coded chunk (R102). It has the body of a
+ * STAGE, without the upload's sizes. The payload lies in the pending record until the entry is
+ * applied. */
+
 /* ---- the header ---- */
 
 enum cn_answer_kind {
@@ -271,7 +275,8 @@ struct cn_update_refs {
     X(UNCOVER,        check_uncover, uncover_refs, cn_apply_version, CN_CHANGES_KEY | CN_VERSIONED \
                                                              | CN_REMOVES_VERSION)                 \
     X(AMEND,          check_amend,   amend_refs,   cn_apply_version, CN_VERSIONED) \
-    X(DROP_KEPT,      check_drop,    no_refs,      cn_apply_drop_kept, 0)
+    X(DROP_KEPT,      check_drop,    no_refs,      cn_apply_drop_kept, 0) \
+    X(DECODED,        check_stage,   no_refs,      cn_apply_decoded, 0)
 /* clang-format on */
 
 /* Whether the table has a row for this number. */

@@ -55,6 +55,7 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         flat->spill_checksum = update->put.append.spill_checksum;
         break;
     case WIRE_ENTRY_STAGE:
+    case WIRE_ENTRY_DECODED:
         flat->upload = update->stage.upload;
         flat->chunk_count = update->stage.index;
         flat->checksum = update->stage.checksum;
@@ -119,6 +120,7 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
                                                 .spill_checksum = flat->spill_checksum};
         break;
     case WIRE_ENTRY_STAGE:
+    case WIRE_ENTRY_DECODED:
         update->stage = (struct cn_stage_body){.upload = flat->upload,
                                                .index = flat->chunk_count,
                                                .checksum = flat->checksum,

@@ -130,6 +130,7 @@ static struct sample sample_of(enum wire_entry_kind kind)
         set_version(&sample);
         break;
     case WIRE_ENTRY_STAGE:
+    case WIRE_ENTRY_DECODED:
         update->stage = (struct cn_stage_body){
             .upload = upload, .index = 2, .checksum = 31, .chunk_bytes = 4, .staged_bytes = 6};
         set_chunks(flat);

@@ -1,0 +1,28 @@
+#include "chainnode/core/chunks/chunk_form.h"
+
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/rows_log.h"
+
+/* The ranges of a full resync may be newer than the entry. If the source has purged the chunk, no
+ * later entry would delete it again here. */
+static bool was_purged_at_source(const struct cn_core *core, const struct cn_chain *chain,
+                                 const struct cn_update *update, const struct cn_key *key)
+{
+    if (!chain->trust.is_unverified || update->origin.lsn > chain->content.copied_lsn)
+        return false;
+    struct buf *head;
+    struct kv_rest rest;
+    enum err err = kv_get_head(&core->kv, CN_FAMILY_CHUNKS, cn_key_slice(key), &head, &rest);
+    bool is_absent = err == ERR_OK && head == NULL;
+    buf_unref(head);
+    return is_absent;
+}
+
+void cn_apply_decoded(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
+                      struct kv_batch *batch)
+{
+    const struct cn_update *update = &entry->update;
+    struct cn_key key = cn_key_chunk(chain->id, update->stage.upload, update->stage.index);
+    if (!was_purged_at_source(core, chain, update, &key))
+        cn_chunk_write(entry, batch);
+}
