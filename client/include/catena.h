@@ -508,6 +508,7 @@ CATENA_API enum catena_status catena_object_parts(struct catena_client *client, 
 #include "catena_append.h"      /* records that many add to one object */
 #include "catena_attributes.h"  /* content type, S3 metadata, tags; copies */
 #include "catena_cluster.h"     /* the cluster's state; administration */
+#include "catena_coding.h"      /* erasure coding */
 #include "catena_damage.h"      /* which objects are corrupt */
 #include "catena_import.h"      /* versions that come from another store */
 #include "catena_lock.h"        /* locks with leases and fencing tokens */

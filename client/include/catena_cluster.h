@@ -82,7 +82,7 @@ struct catena_moves {
 };
 struct catena_drain {
     uint32_t node;
-    uint32_t chains; /* that it still has; 0: it can be removed */
+    uint32_t chains; /* that it still has; it can be removed when drain_slots is 0 too */
 };
 /* A chain that is not as it should be. */
 struct catena_trouble {
@@ -187,6 +187,8 @@ struct catena_cluster {
     uint64_t usable_bytes;   /* estimated capacity for objects, after replication; 0: unknown */
     uint64_t used_bytes;     /* estimated size of one replica of all chains */
     uint32_t chains_advised; /* if not 0, the cluster has outgrown its chains and needs this many */
+    struct catena_coding *coding; /* NULL if erasure coding is not in use, or without a leader */
+    uint32_t *drain_slots; /* [drain_count] slots of coding groups that the node still holds */
 };
 CATENA_API enum catena_status catena_cluster_get(struct catena_client *client,
                                                  struct catena_cluster **ret_cluster);
@@ -246,6 +248,15 @@ CATENA_API enum catena_status catena_admin_node_undrain(struct catena_client *cl
 CATENA_API enum catena_status catena_admin_node_drain_ask(struct catena_client *client, uint32_t id,
                                                           uint32_t *ret_chains,
                                                           uint64_t *ret_bytes);
+/* The same, with the node's slots in coding groups. */
+struct catena_drain_plan {
+    uint32_t chains;
+    uint32_t slots;
+    uint64_t bytes;
+};
+CATENA_API enum catena_status catena_admin_node_drain_plan(struct catena_client *client,
+                                                           uint32_t id,
+                                                           struct catena_drain_plan *ret_plan);
 /* The node will be away: for so many seconds from now on its chains wait for it, before others get
  * copies. 0: the maintenance is over. */
 CATENA_API enum catena_status catena_admin_node_maintenance(struct catena_client *client,
@@ -272,7 +283,8 @@ CATENA_API enum catena_status catena_admin_start(struct catena_client *client);
 CATENA_API enum catena_status catena_admin_split_chains(struct catena_client *client,
                                                         uint32_t *ret_chains);
 /* One of the cluster's settings: "replicas", "write-floor", "rebalance", "rebalance-roles",
- * "delete-after", "replace-after", "repair-rate", "any-replica", "tls-only", "features". */
+ * "delete-after", "replace-after", "repair-rate", "coding-rate", "any-replica", "tls-only",
+ * "features". */
 CATENA_API enum catena_status catena_admin_set(struct catena_client *client, const char *name,
                                                uint64_t value);
 /* What only the masters know (buckets and their configuration, access keys with their secrets,

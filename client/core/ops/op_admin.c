@@ -72,18 +72,19 @@ static void bucket_created(struct cl_core *core, struct op *op,
 }
 
 /* The masters refuse such a request in the same way for every copy, and in a complete sentence. */
-static bool is_snapshot_refusal(const struct op *op, enum err err)
+static bool is_explained_refusal(const struct op *op, enum err err)
 {
     uint32_t admin_op = admin_op_of(op);
     if (admin_op == WIRE_ADMIN_BUCKET_GET)
         return err == ERR_NO_BUCKET && snapshot_is_named(op->in.bucket);
+    if (admin_op == WIRE_ADMIN_BUCKET_CODING_SET || admin_op == WIRE_ADMIN_BUCKET_CODING_GET)
+        return err == ERR_INVALID || err == ERR_CONDITION || err == ERR_NO_SPACE;
     return admin_op >= WIRE_ADMIN_SNAPSHOT_CREATE && admin_op <= WIRE_ADMIN_SCHEDULE_DELETE &&
            (err == ERR_NO_BUCKET || err == ERR_NO_KEY || err == ERR_EXISTS || err == ERR_INVALID ||
             err == ERR_TOO_LARGE || err == ERR_PROTECTED || err == ERR_CONDITION);
 }
 
-static void end_snapshot_refused(struct cl_core *core, struct op *op, enum err err,
-                                 struct slice words)
+static void end_explained(struct cl_core *core, struct op *op, enum err err, struct slice words)
 {
     bool is_called_off = op->in.admin_op == WIRE_ADMIN_SNAPSHOT_CREATE && err == ERR_CONDITION;
     struct text text;
@@ -117,8 +118,8 @@ void admin_receive(struct cl_core *core, struct request *request,
     if (op->in.kind == CL_OP_BUCKET_DELETE && op->phase == PHASE_FINISH && err == ERR_NO_BUCKET &&
         op->unsettled > 1)
         err = ERR_OK; /* an earlier copy finished it */
-    if (is_snapshot_refusal(op, err)) {
-        end_snapshot_refused(core, op, err, reply->text);
+    if (is_explained_refusal(op, err)) {
+        end_explained(core, op, err, reply->text);
         return;
     }
     if (err != ERR_OK) {

@@ -71,6 +71,9 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_SNAPSHOT_LIST] = "list the snapshots of",
     [WIRE_ADMIN_SCHEDULE_SET] = "set a schedule of",
     [WIRE_ADMIN_SCHEDULE_DELETE] = "delete a schedule of",
+    [WIRE_ADMIN_BUCKET_CODING_SET] = "change the erasure coding of",
+    [WIRE_ADMIN_BUCKET_CODING_GET] = "check the erasure coding of",
+    [WIRE_ADMIN_BUCKET_CODING_LIST] = "list buckets with erasure coding",
 };
 
 static const char *const step_verbs[] = {
@@ -174,6 +177,7 @@ static const char *how_to_check(const struct op *op)
     case WIRE_ADMIN_BUCKET_VERSIONING:
     case WIRE_ADMIN_BUCKET_OBJECT_LOCK:
     case WIRE_ADMIN_BUCKET_HISTORY:
+    case WIRE_ADMIN_BUCKET_CODING_SET:
         return "read the setting to see whether it took effect, or set it again";
     default:
         return "catena status shows whether it took effect";

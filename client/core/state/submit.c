@@ -205,5 +205,7 @@ uint32_t submit_features(const struct cl_submit *in)
         return FEATURES_OBJECT_LOCK;
     if (in->kind == CL_OP_CHANGES || admin_op == WIRE_ADMIN_BUCKET_HISTORY)
         return FEATURES_HISTORY;
+    if (admin_op >= WIRE_ADMIN_BUCKET_CODING_SET && admin_op <= WIRE_ADMIN_BUCKET_CODING_LIST)
+        return FEATURES_CODING;
     return 0;
 }

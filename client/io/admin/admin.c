@@ -157,17 +157,28 @@ enum catena_status catena_admin_node_maintenance(struct catena_client *client, u
     return run_admin(client, WIRE_ADMIN_NODE_MAINTENANCE, id, seconds, NULL);
 }
 
-struct drain_plan {
-    uint32_t chains;
-    uint64_t bytes;
-};
-
 static void take_drain_plan(struct wait *wait, const struct call_end *end)
 {
     const struct wire_admin_reply *reply = end->result->admin;
     if (reply != NULL)
-        *(struct drain_plan *)wait->context =
-            (struct drain_plan){(uint32_t)reply->value, reply->moves.bytes_left};
+        *(struct catena_drain_plan *)wait->context = (struct catena_drain_plan){
+            .chains = (uint32_t)reply->value,
+            .slots = reply->drains_count > 0 ? reply->drains[0].slots : 0,
+            .bytes = reply->moves.bytes_left,
+        };
+}
+
+enum catena_status catena_admin_node_drain_plan(struct catena_client *client, uint32_t id,
+                                                struct catena_drain_plan *ret_plan)
+{
+    if (ret_plan == NULL)
+        return fail_text(CATENA_INVALID, "ret_plan must not be NULL");
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_NODE_DRAIN, .a = id, .b = WIRE_DRAIN_ASK},
+        .take = take_drain_plan,
+        .context = ret_plan,
+    };
+    return admin_call(client, call);
 }
 
 enum catena_status catena_admin_node_drain_ask(struct catena_client *client, uint32_t id,
@@ -175,13 +186,8 @@ enum catena_status catena_admin_node_drain_ask(struct catena_client *client, uin
 {
     if (client == NULL || ret_chains == NULL || ret_bytes == NULL)
         return fail_text(CATENA_INVALID, "client and results must not be NULL");
-    struct drain_plan plan = {0, 0};
-    const struct admin_call call = {
-        .submit = {.admin_op = WIRE_ADMIN_NODE_DRAIN, .a = id, .b = WIRE_DRAIN_ASK},
-        .take = take_drain_plan,
-        .context = &plan,
-    };
-    enum catena_status status = admin_call(client, call);
+    struct catena_drain_plan plan = {0};
+    enum catena_status status = catena_admin_node_drain_plan(client, id, &plan);
     if (status != CATENA_OK)
         return status;
     *ret_chains = plan.chains;

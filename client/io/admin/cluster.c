@@ -5,6 +5,7 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "base/tls/tls.h"
+#include "client/io/admin/coding.h"
 #include "client/io/admin/quota.h"
 #include "client/io/admin_call.h"
 #include "client/io/client.h"
@@ -199,6 +200,17 @@ static void take_quotas(struct box *box, const struct wire_admin_reply *reply)
     cluster->quotas_reached = reply->quotas_reached;
 }
 
+static void take_coding(struct box *box, const struct wire_admin_reply *reply)
+{
+    struct catena_cluster *cluster = &box->cluster;
+    if (reply->coding_count > 0)
+        cluster->coding = coding_status_copy(box->memory, &reply->coding[0]);
+    cluster->drain_slots =
+        wire_backing_alloc(box->memory, (reply->drains_count + 1) * sizeof *cluster->drain_slots);
+    for (uint32_t i = 0; i < reply->drains_count; i++)
+        cluster->drain_slots[i] = reply->drains[i].slots;
+}
+
 static void keep_spaces(struct box *box, const struct wire_admin_reply *reply)
 {
     box->space_count = reply->spaces_count;
@@ -250,6 +262,7 @@ static void take_masters(struct wait *wait, const struct call_end *end)
     keep_spaces(box, reply);
     take_layout(box, &reply->layout);
     take_quotas(box, reply);
+    take_coding(box, reply);
     cluster->features = reply->features;
     cluster->features_text = keep_text(box, reply->features_text);
     cluster->tls_only = reply->tls_only;

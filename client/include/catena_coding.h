@@ -1,0 +1,109 @@
+/* libcatena: erasure coding of buckets (docs/erasure-coding.md). Part of catena.h.
+ *
+ * Coded objects are read and written with the ordinary calls. Those here administer coding. They
+ * need feature level 9 (CATENA_UNSUPPORTED) and, with TLS, an operator's certificate. */
+#ifndef CATENA_CATENA_CODING_H
+#define CATENA_CATENA_CODING_H
+
+#include "catena.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+enum { CATENA_SHAPE_K_MIN = 2, CATENA_SHAPE_K_MAX = 16, CATENA_SHAPE_M_MAX = 4 };
+
+/* Each chunk becomes k data and m parity fragments, any k of which restore it. {0, 0} is "off". */
+struct catena_shape {
+    uint32_t k;
+    uint32_t m;
+};
+
+/* For after_s and min_bytes: the bucket's present value, or the default if it has none. */
+#define CATENA_CODING_KEEP UINT64_MAX
+
+struct catena_coding_policy {
+    struct catena_shape shape;
+    uint64_t after_s;   /* younger objects stay replicated; at most UINT32_MAX */
+    uint64_t min_bytes; /* smaller objects stay replicated */
+};
+
+/* As the nodes last reported it, a few seconds ago. */
+struct catena_coding_usage {
+    uint64_t coded_bytes;    /* object data that is stored as fragments */
+    uint64_t fragment_bytes; /* the size of those fragments, parity included */
+    uint64_t backlog_bytes;  /* object data that is due to be coded, or to return to replicas */
+};
+
+/* A healthy cluster keeps every object if it loses any `disks` disks, or any `hosts` hosts. */
+struct catena_tolerance {
+    uint32_t disks;
+    uint32_t hosts;
+};
+
+struct catena_bucket_coding {
+    char bucket[64];
+    struct catena_coding_policy policy;
+    struct catena_coding_usage usage;
+    struct catena_tolerance tolerance;        /* once `policy` has been carried out */
+    struct catena_tolerance tolerance_before; /* with the policy that the call found */
+};
+
+/* Sets the bucket's policy, and returns before any data is converted. Existing objects follow in
+ * the background. CATENA_CONDITION_FAILED: the cluster lacks the hosts, disks or free space, and
+ * the error text says what would fit. ret_coding may be NULL. */
+CATENA_API enum catena_status catena_bucket_coding_set(struct catena_client *client,
+                                                       const char *bucket,
+                                                       const struct catena_coding_policy *policy,
+                                                       struct catena_bucket_coding *ret_coding);
+/* Has the same checks and result, but changes nothing. */
+CATENA_API enum catena_status catena_bucket_coding_plan(struct catena_client *client,
+                                                        const char *bucket,
+                                                        const struct catena_coding_policy *policy,
+                                                        struct catena_bucket_coding *ret_coding);
+CATENA_API enum catena_status catena_bucket_coding_get(struct catena_client *client,
+                                                       const char *bucket,
+                                                       struct catena_bucket_coding *ret_coding);
+/* The buckets in which coding is or was on, sorted by name. Free *ret_codings with free(). */
+CATENA_API enum catena_status catena_bucket_coding_list(struct catena_client *client,
+                                                        struct catena_bucket_coding **ret_codings,
+                                                        size_t *ret_count);
+
+/* ---- the state of the cluster: catena_cluster.coding ---- */
+
+struct catena_coding_slot {
+    uint32_t node;     /* its holder; 0: none */
+    uint32_t outgoing; /* the former holder, while the slot moves or is rebuilt; otherwise 0 */
+    bool is_complete;  /* false while the holder is rebuilding or copying the slot */
+    bool is_available; /* a running node has all its fragments */
+};
+
+struct catena_coding_group {
+    uint64_t id;
+    struct catena_shape shape;
+    bool is_open;   /* it takes newly coded data */
+    int32_t margin; /* further holders that may be lost; below 0, some data is unreadable */
+    uint64_t bytes; /* of its fragments */
+    struct catena_coding_slot *slots;
+    size_t slot_count;
+};
+
+struct catena_coding {
+    struct catena_coding_usage usage;
+    uint64_t saved_bytes; /* disk space, compared with replicas */
+    bool is_known;        /* false: not all chains have reported, so these sizes may be too low */
+    uint32_t groups_total;
+    uint32_t groups_degraded;           /* have data and a margin below m */
+    uint32_t groups_unreadable;         /* those of them with a margin below 0 */
+    int32_t margin;                     /* the smallest; meaningless if groups_total is 0 */
+    uint32_t slots_rebuilding;          /* moves included */
+    uint64_t rebuild_bytes;             /* left to rebuild or to move, estimated */
+    struct catena_coding_group *groups; /* up to 256, smallest margin first */
+    size_t group_count;
+};
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
