@@ -48,6 +48,7 @@ endif()
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
+pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 # On x86-64 Debian's library also has each function for the vectors that the processor turns out to have.
 include(CheckCSourceCompiles)

@@ -192,6 +192,7 @@ struct kv_op {
     struct buf *payload; /* owned reference or NULL: the second part of the value, not copied */
     bool is_new;         /* of a put: see kv_batch_put_new */
     bool is_cold;        /* for drivers: nobody is expected to read the value here soon */
+    bool is_long_lived;  /* for drivers: keep the value apart from those that may die young */
     uint8_t heir_family; /* these two: see kv_batch_name_heir */
     uint16_t heir_key_length;
     const uint8_t *heir_key; /* points into the batch's arena; NULL: the put has no heir */

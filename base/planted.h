@@ -291,6 +291,13 @@
     X(R102_DEAD_BEFORE_DECODED, "R102", "chain", "fragments are deleted before their last chunk is stored again") \
     X(R115_CLIENT_TRUSTS_FRAGMENTS, "R115", "client", "a client does not verify fragments") \
     X(R116_STALE_STUB_IS_FINAL, "R116", "client", "a client gives up without asking the chain again") \
+    X(R104_OLD_PUT_ACCEPTED, "R104", "chain", "a holder takes a fragment of an older group epoch") \
+    X(R104_FRAGMENT_NOT_SYNCED, "R104", "chain", "a holder acknowledges a fragment that is not synced") \
+    X(R105_COMPLETE_TOO_EARLY, "R105", "chain", "a slot is complete although a fragment could not be rebuilt") \
+    X(R106_WRONG_BYTES_REBUILT, "R106", "chain", "a rebuild stores the wrong fragment, with checksums computed from it") \
+    X(R107_GARBAGE_GUESSED, "R107", "chain", "a holder deletes the fragments of an attempt that is not known to be live") \
+    X(R108_DROPPED_EARLY, "R108", "chain", "a former holder deletes its slot before the group is whole") \
+    X(R109_ROLLBACK_UNNOTICED, "R109", "chain", "a restarted holder does not compare its slots with their siblings") \
     X(R110_HOSTS_IGNORED, "R110", "master", "a coding group is placed without regard to hosts") \
     X(R111_OLD_REPORT, "R111", "master", "a report from an older epoch completes a slot") \
     X(R111_HOLDER_GIVEN_UP, "R111", "master", "a holder is replaced although too few others can rebuild its slot") \

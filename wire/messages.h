@@ -23,6 +23,7 @@
 #include "base/uuid.h"
 #include "wire/admin.h"
 #include "wire/coordination_fields.h"
+#include "wire/fragment_fields.h"
 #include "wire/group_fields.h"
 #include "wire/kinds.h"
 #include "wire/master_fields.h"
@@ -492,6 +493,7 @@ static inline bool origin_is_none(struct origin a)
 
 /* X(name, NAME, number) */
 #define WIRE_STRUCTS(X)                                                                            \
+    X(stripe)                                                                                      \
     X(restart)                                                                                     \
     X(copy)                                                                                        \
     X(set_aside)                                                                                   \
@@ -603,7 +605,14 @@ static inline bool origin_is_none(struct origin a)
     X(raft_appended, RAFT_APPENDED, 63)                                                            \
     X(raft_snapshot, RAFT_SNAPSHOT, 64)                                                            \
     X(raft_snapshot_ack, RAFT_SNAPSHOT_ACK, 65)                                                    \
-    X(raft_timeout_now, RAFT_TIMEOUT_NOW, 66)
+    X(raft_timeout_now, RAFT_TIMEOUT_NOW, 66)                                                      \
+    X(fragment_put, FRAGMENT_PUT, 70)                                                              \
+    X(fragment_delete, FRAGMENT_DELETE, 71)                                                        \
+    X(fragment_done, FRAGMENT_DONE, 72)                                                            \
+    X(fragment_get, FRAGMENT_GET, 73)                                                              \
+    X(fragment, FRAGMENT, 74)                                                                      \
+    X(fragment_list, FRAGMENT_LIST, 75)                                                            \
+    X(fragment_listed, FRAGMENT_LISTED, 76)
 
 enum wire_type {
     WIRE_NONE = 0,

@@ -27,7 +27,9 @@
 #include "wire/sync_form.h"
 
 struct cn_core;
-struct cn_verified; /* chainnode/core/integrity/verify.h */
+struct cn_fragment_name; /* chainnode/core/format/fragment_record.h */
+struct cn_work;          /* chainnode/core/format/work.h */
+struct cn_verified;      /* chainnode/core/integrity/verify.h */
 
 /* Families of the node's store. Every key but META's begins with the chain (u32, big-endian). */
 enum cn_family {
@@ -38,7 +40,8 @@ enum cn_family {
                            key logs ("j/", "k/", key_log.h), doubts ("u/", catch_up_target.h) */
     CN_FAMILY_OBJECTS,  /* chain, bucket u64, key -> committed object record (+ inline value);
                            versions: rows_version.h (D47); locks and history: spaces.h */
-    CN_FAMILY_CHUNKS,   /* chain, upload high u64, low u64, index u32 -> wire/chunk_blocks.h */
+    CN_FAMILY_CHUNKS,   /* chain, upload high u64, low u64, index u32 -> wire/chunk_blocks.h;
+ fragments, and their records in META ("f/"): fragment_record.h */
     CN_FAMILY_UPLOADS,  /* chain, upload -> open upload */
     CN_FAMILY_SESSIONS, /* chain, session u64 [, seq u64] -> session row [, outcome] (R11) */
     CN_FAMILY_PENDING,  /* chain, lsn u64 -> entry accepted and not yet applied (R13) */
@@ -71,7 +74,8 @@ struct cn_options {
     uint32_t block_bytes;       /* of the block tables that it builds (R67); 0 = WIRE_BLOCK_BYTES */
     uint32_t run_chunks;        /* coded by one attempt (R98); 0 = CN_RUN_CHUNKS_MAX */
     uint64_t key_log_bytes_max; /* per node (R65); 0 = CN_KEY_LOG_BYTES */
-    bool has_met_corruption;    /* the process restarted because of a corrupt record */
+    uint32_t stripes_listed_max; /* in one page (R105); 0 = WIRE_STRIPES_LISTED_MAX */
+    bool has_met_corruption;     /* the process restarted because of a corrupt record */
     bool has_lost_values; /* the store has found files missing, and does not know of which chains */
     /* Lets the driver load the values of a resync into memory before the core reads them. */
     struct cn_read_ahead {
@@ -109,6 +113,9 @@ enum cn_event_kind {
     /* chain, upload, index: the driver could not read or verify this chunk. With a conn that is not
      * 0, the core refuses the client's request, whose number is in token. */
     CN_EVENT_CHUNK_CORRUPT,
+    CN_EVENT_WORKED,             /* work: it has run */
+    CN_EVENT_FRAGMENT_CORRUPT,   /* fragment: a reader or a scrub could not read or verify it */
+    CN_EVENT_FRAGMENTS_SCRUBBED, /* a scrub has read them all: the core looks for missing ones */
 };
 
 struct cn_event {
@@ -127,7 +134,11 @@ struct cn_event {
     uint64_t data_bytes; /* SPACE: of all chains, about */
     bool is_full;
     uint32_t chain;
-    const struct cn_verified *verified; /* of one snapshot; borrowed for the step */
+    union {                                 /* borrowed for the step */
+        const struct cn_verified *verified; /* of one snapshot */
+        const struct cn_work *work;
+        const struct cn_fragment_name *fragment;
+    };
     struct id128 upload;
     uint32_t index;
 };
@@ -142,6 +153,7 @@ enum cn_effect_kind {
                        likely of `chain`; a restart and a resync replace it */
     CN_EFFECT_LEAVE_BEHIND, /* chain: others have it, and its rows on this disk can be neither read
                                nor replaced: a store without them is wanted, and a new start */
+    CN_EFFECT_WORK,         /* work: run it on another thread. Answered by one WORKED */
     CN_EFFECT_VERIFY,       /* chain, token, depth: walk a snapshot of the store that has every
                                batch emitted before this one, and perhaps later ones (verify.h). Answered
                                by one VERIFIED; until then there is no other. Somebody waits for it: it
@@ -162,6 +174,7 @@ struct cn_effect {
     struct wire_message message;
     uint64_t token;
     struct kv_batch *batch; /* owned by the effect until the driver takes it and sets NULL */
+    struct cn_work *work;   /* owned like the batch */
     bool sync;              /* fsync before STORED */
     struct slice address;
     enum err err;
@@ -274,6 +287,19 @@ struct cn_transaction_counts {
     uint64_t oldest_us; /* the age of the oldest of them */
 };
 void cn_core_transactions(const struct cn_core *core, struct cn_transaction_counts *ret_counts);
+
+/* The fragments on this node. Counters are since its start. */
+struct cn_fragment_counts {
+    uint64_t stored;
+    uint64_t stored_bytes;
+    uint64_t lacking;       /* known to be missing or corrupt */
+    uint64_t unconfirmed;   /* attempts whose fate is still to be asked (R107) */
+    uint64_t audits;        /* slots that are being rebuilt or compared with their siblings */
+    uint64_t rebuilt;       /* counter; copies included */
+    uint64_t rebuilt_bytes; /* counter */
+    uint64_t corrupt;       /* counter */
+};
+void cn_core_fragments(const struct cn_core *core, struct cn_fragment_counts *ret_counts);
 
 /* A number for everything that decides what the core does next, disk excepted: for models that
  * explore states (tests/model). Equal states give equal numbers, whatever their history. Of clocks

@@ -1,6 +1,8 @@
 /* The interface: one step for each event, and which operation each message is. */
 #include "chainnode/core/chain.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/fragment/fetch.h"
+#include "chainnode/core/fragment/send.h"
 #include "chainnode/core/heartbeat.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
@@ -87,6 +89,9 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&core->repair.chains);
     list_init(&core->quotas.stale);
     list_init(&core->quotas.waits);
+    list_init(&core->fragments.loopback);
+    list_init(&core->fragments.fetches);
+    core->fragments.due_us = UINT64_MAX;
     cn_txns_init(core);
     map_init(&core->chains);
     map_init(&core->peers);
@@ -148,6 +153,7 @@ void cn_core_free(struct cn_core *core)
     cn_uploads_free(core);
     cn_purges_free(core);
     cn_quota_waits_free(core);
+    cn_loopback_free(core);
     cn_txns_free(core);
     cn_held_writes_free(core);
     cn_catalog_free(core);
@@ -189,6 +195,8 @@ static void receive_node(struct cn_core *core, const struct cn_event *event)
         cn_recv_records_fetch(core, event);
     else if (type == WIRE_RECORDS_FETCHED)
         cn_recv_records_fetched(core, event);
+    else if (type == WIRE_FRAGMENT)
+        cn_recv_fragment(core, event);
     else if (type == WIRE_ROWS)
         cn_recv_rows(core, &event->message->u.rows);
     else if (type == WIRE_ROW_ASK)
@@ -355,6 +363,10 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     case CN_EVENT_FLUSH:
         cn_quota_waits_tick(core, receive_client);
         cn_jobs_step(core);
+        if (!list_is_empty(&core->fragments.loopback)) {
+            cn_loopback_deliver(core, receive_node);
+            cn_jobs_step(core);
+        }
         if (core->txns.is_active)
             cn_txns_flush(core, receive_client);
         cn_flush(core);
@@ -362,6 +374,12 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         break;
     case CN_EVENT_VERIFIED:
         cn_recv_verified(core, event);
+        break;
+    case CN_EVENT_WORKED:
+        event->work->done(core, event->work);
+        break;
+    case CN_EVENT_FRAGMENT_CORRUPT:
+    case CN_EVENT_FRAGMENTS_SCRUBBED:
         break;
     case CN_EVENT_CHUNK_CORRUPT:
         cn_recv_chunk_corrupt(core, event);

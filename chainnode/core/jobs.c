@@ -1,6 +1,7 @@
 #include "chainnode/core/jobs.h"
 
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/objects/recount.h"
 #include "chainnode/core/repair/chunk_repair.h"
 #include "chainnode/core/repair/record_repair.h"
@@ -36,6 +37,7 @@ struct job {
 static const struct job jobs[] = {
     {.due_us = cn_uploads_due_us, .tick = cn_uploads_tick},
     {.due_us = cn_pace_due_us, .tick = cn_pace_tick},
+    {.due_us = cn_fetches_due_us, .tick = cn_fetches_tick},
     {.due_us = cn_recount_due_us, .step = cn_recount_step, .pauses = cn_recount_waits},
     {.due_us = cn_rescue_due_us, .write = cn_rescue_write, .progress = cn_rescue_progress},
     {.due_us = cn_chunk_repair_due_us,

@@ -132,6 +132,8 @@ static void run(struct node *node, struct cn_effect *effect)
         verifier_submit(node->verifier, effect->token, effect->chain, effect->depth,
                         node->batches_submitted);
         return;
+    case CN_EFFECT_WORK:
+        return;
     case CN_EFFECT_LEAVE_BEHIND:
         verifier_bad_table(node->verifier, effect->chain);
         node->has_damage = true; /* the loop looks at it */

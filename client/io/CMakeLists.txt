@@ -7,7 +7,7 @@ target_link_libraries(catena_client_io PUBLIC catena_client_core catena_placemen
 
 set(catena_parts catena_client_io catena_client_core catena_placement catena_transport
                  catena_wire_codec catena_wire catena_tls catena_system catena_base)
-set(catena_foreign ${NNG_LIBRARY} ${CBOR_LIBRARY} PkgConfig::SSL PkgConfig::XXHASH Threads::Threads)
+set(catena_foreign ${NNG_LIBRARY} ${CBOR_LIBRARY} PkgConfig::SSL PkgConfig::XXHASH PkgConfig::ISAL Threads::Threads)
 set(catena_objects "")
 foreach(part ${catena_parts})
   list(APPEND catena_objects $<TARGET_OBJECTS:${part}>)

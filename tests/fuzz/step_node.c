@@ -139,6 +139,7 @@ static void take_effects(struct node *node)
         case CN_EFFECT_PEER:
             text_append_escaped(&text, effect->address);
             break;
+        case CN_EFFECT_WORK:
         case CN_EFFECT_VERIFY:
         case CN_EFFECT_LEAVE_BEHIND:
             break;

@@ -115,6 +115,7 @@ static void run_effect(struct node *node, struct cn_effect *effect, bool *ret_be
         apply_batch(node, effect);
         break;
     case CN_EFFECT_PEER:
+    case CN_EFFECT_WORK:
     case CN_EFFECT_VERIFY:
         break;
     case CN_EFFECT_LEAVE_BEHIND:

@@ -214,6 +214,8 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
                                    .after = node->store_token};
         begin_walk(node);
         return;
+    case CN_EFFECT_WORK:
+        return;
     case CN_EFFECT_LEAVE_BEHIND:
         if (count_failed_reads(node) == node->failed_reads) {
             world_fail(process->world, "%s leaves rows of chain %u behind that it can read",

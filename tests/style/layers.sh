@@ -28,6 +28,7 @@ BEGIN {
     only["cbor"] = "wire_codec"
     only["rocksdb/"] = "store"
     only["xxhash"] = "base"
+    only["isa-l"] = "base"
     only["check.h"] = "tests"
     # In the gateway only the HTTP engine has sockets.
     split("sys/socket.h sys/epoll.h poll.h netdb.h netinet/ arpa/ openssl/ssl", socket_headers, " ")

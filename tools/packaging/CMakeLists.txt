@@ -83,7 +83,7 @@ package(library libcatena${PROJECT_VERSION_MAJOR} libs "object store: client lib
         DEPENDS "libnng1 (>= 1.5.2)") # loaded with dlopen(), where dpkg-shlibdeps does not see it
 package(development libcatena-dev libdevel "object store: development files"
         "${what}This package contains the C headers, the static library and an example."
-        DEPENDS "libcatena${PROJECT_VERSION_MAJOR} ${same}" RECOMMENDS "libnng-dev, libcbor-dev, libssl-dev, libxxhash-dev, catena")
+        DEPENDS "libcatena${PROJECT_VERSION_MAJOR} ${same}" RECOMMENDS "libnng-dev, libcbor-dev, libssl-dev, libxxhash-dev, libisal-dev, catena")
 package(chaos catena-chaos net "object store: fault-injection tests"
         "${what}This package contains a program that injects faults into a test cluster\nand checks the guarantees."
         DEPENDS "catena-server ${same}" RECOMMENDS "iproute2, nftables, catena-mount")

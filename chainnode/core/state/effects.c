@@ -69,6 +69,8 @@ void cn_effects_truncate(struct cn_effects *effects, uint32_t count)
     for (uint32_t i = count; i < effects->count; i++) {
         wire_message_release(&effects->items[i].message);
         kv_batch_free(effects->items[i].batch);
+        if (effects->items[i].work != NULL)
+            cn_work_free(effects->items[i].work);
     }
     effects->count = count;
 }
@@ -118,6 +120,16 @@ struct wire_message *cn_reply(struct cn_core *core, uint64_t conn, enum wire_typ
     effect->conn = conn;
     effect->message.type = type;
     return &effect->message;
+}
+
+struct cn_work *cn_work_submit(struct cn_core *core, enum cn_work_kind kind,
+                               void (*done)(struct cn_core *core, const struct cn_work *work))
+{
+    struct cn_work *work = mem_calloc(1, sizeof *work);
+    work->kind = kind;
+    work->done = done;
+    cn_effect_add(core, CN_EFFECT_WORK)->work = work;
+    return work;
 }
 
 void cn_halt(struct cn_core *core, enum err err, const char *text)

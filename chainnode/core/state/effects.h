@@ -2,6 +2,7 @@
 #ifndef CATENA_CHAINNODE_CORE_EFFECTS_H
 #define CATENA_CHAINNODE_CORE_EFFECTS_H
 
+#include "chainnode/core/format/work.h"
 #include "chainnode/core/types/cn_internal.h"
 
 void *cn_arena_alloc(struct cn_core *core, size_t bytes);
@@ -14,6 +15,9 @@ void cn_effects_truncate(struct cn_effects *effects, uint32_t count);
 struct wire_message *cn_send_node(struct cn_core *core, uint32_t node, enum wire_type type);
 struct wire_message *cn_send_master(struct cn_core *core, enum wire_type type);
 struct wire_message *cn_reply(struct cn_core *core, uint64_t conn, enum wire_type type);
+/* The caller fills in the work's input during this step. */
+struct cn_work *cn_work_submit(struct cn_core *core, enum cn_work_kind kind,
+                               void (*done)(struct cn_core *core, const struct cn_work *work));
 void cn_halt(struct cn_core *core, enum err err, const char *text);
 /* A person must hear of it, whether anybody listens to the trace or not. */
 void cn_alarm(const struct cn_core *core, const struct cn_chain *chain, const char *kind,

@@ -19,6 +19,7 @@
 #include "base/prng.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/coding/structs.h"
+#include "chainnode/core/fragment/structs.h"
 #include "chainnode/core/integrity/structs.h"
 #include "chainnode/core/objects/structs.h"
 #include "chainnode/core/repair/structs.h"
@@ -269,6 +270,7 @@ struct cn_core {
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
     struct cn_quotas quotas;
     struct cn_groups groups;
+    struct cn_fragments fragments;
     struct cn_txns txns;
     struct cn_snapshots snapshots;
     struct cn_coding coding;

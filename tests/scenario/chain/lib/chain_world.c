@@ -6,6 +6,7 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "base/hash.h"
+#include "chainnode/core/format/work.h"
 #include "chainnode/core/integrity/verify.h"
 #include "tests/lib/content_check.h"
 
@@ -43,6 +44,7 @@ static void node_options(struct world_node *node, struct cn_options *options)
         .history_keep_ms = WORLD_HISTORY_MS,
         .history_bytes_max = WORLD_HISTORY_BYTES,
         .key_log_bytes_max = node->world->key_log_bytes_max,
+        .stripes_listed_max = WORLD_STRIPES_LISTED,
         .trace = {.emit = tell, .context = node},
         .alarm = {.emit = hear, .context = node},
     };
@@ -74,6 +76,8 @@ struct world *world_new(uint32_t nodes, uint32_t chains)
     text_init(&world->story);
     text_init(&world->alarms);
     prng_init(&world->prng, 7);
+    for (uint32_t id = 1; id <= WORLD_NODES; id++)
+        list_init(&world->nodes[id].works);
     for (uint32_t id = 1; id <= nodes; id++) {
         world->nodes[id].id = id;
         world->nodes[id].world = world;
@@ -85,6 +89,9 @@ struct world *world_new(uint32_t nodes, uint32_t chains)
 
 static void drop_late(struct world_node *node)
 {
+    LIST_FOREACH_SAFE (link, &node->works)
+        cn_work_free(CONTAINER_OF(link, struct cn_work, link));
+    list_init(&node->works);
     for (uint32_t i = 0; i < node->tokens_count; i++) {
         kv_batch_free(node->late[i]);
         node->late[i] = NULL;
@@ -259,6 +266,10 @@ static void run_effects(struct world *world, struct world_node *node, struct cn_
             node->verify_token = effect->token;
             node->verify_depth = effect->depth;
             break;
+        case CN_EFFECT_WORK:
+            list_append(&node->works, &effect->work->link);
+            effect->work = NULL;
+            break;
         case CN_EFFECT_LEAVE_BEHIND:
             node->left_behind++;
             break;
@@ -429,6 +440,24 @@ static bool complete_stores(struct world *world)
     return has_moved;
 }
 
+static bool complete_works(struct world *world)
+{
+    bool has_moved = false;
+    for (uint32_t id = 1; id <= WORLD_NODES; id++) {
+        struct world_node *node = &world->nodes[id];
+        while (!list_is_empty(&node->works) && !node->are_works_held && !node->is_paused) {
+            struct cn_work *work = CONTAINER_OF(list_first(&node->works), struct cn_work, link);
+            list_remove(&work->link);
+            cn_work_run(work, &node->kv);
+            struct cn_event event = {.kind = CN_EVENT_WORKED, .work = work};
+            world_event(world, id, &event);
+            cn_work_free(work);
+            has_moved = true;
+        }
+    }
+    return has_moved;
+}
+
 void world_check_sums(struct world *world)
 {
     for (uint32_t id = 1; id <= WORLD_NODES && !world->are_disks_broken; id++) {
@@ -455,6 +484,7 @@ void world_run(struct world *world)
             has_moved = world_step_message(world) || has_moved;
         world_flush(world);
         has_moved = complete_stores(world) || has_moved;
+        has_moved = complete_works(world) || has_moved;
         world_flush(world);
         if (!has_moved && !world_step_message(world)) {
             world_check_sums(world);
@@ -564,6 +594,7 @@ void world_push(struct world *world, uint32_t id)
             nodes[nodes_count++] = (struct wire_node_info){
                 .node = i,
                 .incarnation = world->nodes[i].incarnation,
+                .disk = {.bytes = {(uint8_t)i}},
                 .address = slice_of_text("127.0.0.1:1"),
                 .state = world->tells_deaths && world->nodes[i].core == NULL ? WIRE_NODE_DOWN
                                                                              : WIRE_NODE_ALIVE,
@@ -577,6 +608,7 @@ void world_push(struct world *world, uint32_t id)
         .retention = world->retention,
         .retention_days = world->retention != 0 ? 1 : 0,
         .history = world->history,
+        .coding = world->coding,
     };
     struct wire_message message = {.type = WIRE_CONFIG};
     message.u.config = (struct wire_config){
@@ -592,6 +624,8 @@ void world_push(struct world *world, uint32_t id)
         .nodes_count = nodes_count,
         .buckets = &bucket,
         .buckets_count = 1,
+        .groups = world->groups,
+        .groups_count = world->groups_count,
         .snapshots = world->snapshots,
         .snapshots_count = world->snapshots_count,
         .snapshot_gaps = &world->snapshot_gap,

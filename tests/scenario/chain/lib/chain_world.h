@@ -6,6 +6,7 @@
 #ifndef CATENA_TESTS_SCENARIO_CHAIN_CHAIN_WORLD_H
 #define CATENA_TESTS_SCENARIO_CHAIN_CHAIN_WORLD_H
 
+#include "base/list.h"
 #include "base/prng.h"
 #include "base/text.h"
 #include "chainnode/core/cn_core.h"
@@ -15,6 +16,7 @@ enum {
     WORLD_NODES = 6, /* numbered from 1 */
     WORLD_CHAINS = 8,
     WORLD_STORES = 8,
+    WORLD_STRIPES_LISTED = 8,
     WORLD_BUCKET = 1,
     WORLD_HISTORY_MS = 20000,
     WORLD_HISTORY_BYTES = 100000,
@@ -67,6 +69,8 @@ struct world_node {
     uint64_t verify_token;        /* 0: nothing is to be verified */
     enum cn_depth verify_depth;
     bool is_verifier_held;
+    struct list_node works; /* that have not run yet */
+    bool are_works_held;
     uint64_t changes_judged; /* of its store, by world_check_sums() */
 };
 
@@ -105,6 +109,9 @@ struct world {
     const struct wire_map_snapshot *snapshots; /* the test owns them */
     uint32_t snapshots_count;
     struct wire_snapshot_gap snapshot_gap; /* all zero: there is none (R91) */
+    const struct wire_group *groups;       /* the test owns them */
+    uint32_t groups_count;
+    struct wire_coding_policy coding; /* of the bucket */
     bool are_leases_off;
     bool tells_deaths; /* maps say that nodes which do not run are down */
     bool any_replica;  /* every row says that members above the tail read too (R17) */

@@ -1,0 +1,273 @@
+#include "chainnode/core/fragment/fetch.h"
+
+#include "chainnode/core/format/work.h"
+#include "chainnode/core/fragment/send.h"
+#include "chainnode/core/replica/group_map.h"
+#include "chainnode/core/state/effects.h"
+
+enum { FIRST_WAIT_US = 500000, TRIES = 3 }; /* the wait doubles with each try */
+
+enum source_state { SOURCE_UNASKED, SOURCE_ASKED, SOURCE_ANSWERED, SOURCE_AWAY };
+
+struct source {
+    uint32_t node;
+    uint8_t slot;
+    uint8_t tries;
+    bool is_outgoing;
+    bool is_complete;
+    enum source_state state;
+    uint64_t due_us;
+};
+
+struct fetch {
+    struct cn_stripe_fetch result;
+    struct list_node link;
+    struct wire_stripe stripe;
+    struct erasure_shape shape;
+    uint8_t slot;
+    uint64_t request;
+    struct source sources[2 * BOUND_FRAGMENTS]; /* in the order in which they are asked */
+    unsigned sources_count;
+    struct buf *fragments[BOUND_FRAGMENTS]; /* verified, by number */
+    uint32_t arrived;                       /* their slots, as a bit set */
+    bool is_decoding;
+};
+
+static struct fetch *find(const struct cn_core *core, uint64_t request)
+{
+    LIST_FOREACH (link, &core->fragments.fetches) {
+        struct fetch *fetch = CONTAINER_OF(link, struct fetch, link);
+        if (fetch->request == request)
+            return fetch;
+    }
+    return NULL;
+}
+
+static void finish(struct fetch *fetch, enum err err, struct buf *bytes)
+{
+    fetch->result.is_done = true;
+    fetch->result.err = err;
+    fetch->result.bytes = err == ERR_OK ? buf_ref(bytes) : NULL;
+    list_remove(&fetch->link);
+}
+
+/* ---- decoding ---- */
+
+static void decoded(struct cn_core *core, const struct cn_work *work)
+{
+    struct fetch *fetch = find(core, work->token);
+    if (fetch == NULL)
+        return;
+    if (work->err != ERR_OK)
+        TRACE(&core->options.alarm,
+              "coding group %llu: intact fragments decode to wrong bytes: check this node's memory",
+              (unsigned long long)fetch->stripe.group);
+    fetch->result.stub = work->stub;
+    finish(fetch, work->err, work->bytes);
+}
+
+static void decode(struct cn_core *core, struct fetch *fetch)
+{
+    struct cn_work *work = cn_work_submit(
+        core, fetch->slot == CN_WHOLE_CHUNK ? CN_WORK_DECODE : CN_WORK_REBUILD, decoded);
+    work->token = fetch->request;
+    work->slot = fetch->slot;
+    work->stub = fetch->result.stub;
+    for (unsigned i = 0; i < BOUND_FRAGMENTS; i++) {
+        work->fragments[i] = fetch->fragments[i];
+        fetch->fragments[i] = NULL;
+    }
+    fetch->is_decoding = true;
+}
+
+/* ---- asking ---- */
+
+static bool has_slot(uint32_t slots, unsigned slot)
+{
+    return slot < BOUND_FRAGMENTS && (slots >> slot & 1) != 0;
+}
+
+static bool is_enough(const struct fetch *fetch, uint32_t slots)
+{
+    return has_slot(slots, fetch->slot) || __builtin_popcount(slots) >= fetch->shape.data;
+}
+
+static void ask(struct cn_core *core, const struct fetch *fetch, struct source *source)
+{
+    if (source->tries == TRIES) {
+        source->state = SOURCE_AWAY;
+        return;
+    }
+    source->state = SOURCE_ASKED;
+    source->due_us = core->now_us + ((uint64_t)FIRST_WAIT_US << source->tries++);
+    const struct wire_message get = {.type = WIRE_FRAGMENT_GET,
+                                     .u.fragment_get = {.request = fetch->request,
+                                                        .stripe = fetch->stripe,
+                                                        .slot = source->slot}};
+    cn_send_any(core, source->node, &get);
+}
+
+/* Returns the slots whose answers are not late yet. */
+static uint32_t ask_again(struct cn_core *core, struct fetch *fetch)
+{
+    uint32_t expected = 0;
+    for (unsigned i = 0; i < fetch->sources_count; i++) {
+        struct source *source = &fetch->sources[i];
+        if (source->state == SOURCE_ASKED && source->due_us <= core->now_us)
+            ask(core, fetch, source);
+        else if (source->state == SOURCE_ASKED && source->tries == 1)
+            expected |= 1u << source->slot;
+    }
+    return expected;
+}
+
+static void advance(struct cn_core *core, struct fetch *fetch)
+{
+    uint32_t expected = fetch->arrived | ask_again(core, fetch);
+    uint64_t due_us = UINT64_MAX;
+    bool is_any_away = fetch->sources_count == 0;
+    for (unsigned i = 0; i < fetch->sources_count; i++) {
+        struct source *source = &fetch->sources[i];
+        if (source->state == SOURCE_UNASKED && !has_slot(expected, source->slot) &&
+            !is_enough(fetch, expected)) {
+            ask(core, fetch, source);
+            expected |= 1u << source->slot;
+        }
+        if (source->state == SOURCE_ASKED && source->due_us < due_us)
+            due_us = source->due_us;
+        /* An outgoing holder that the masters know to be down may never return. */
+        if (source->state == SOURCE_AWAY && (!source->is_outgoing || source->tries > 0))
+            is_any_away = true;
+    }
+    if (due_us == UINT64_MAX)
+        finish(fetch, is_any_away ? ERR_UNREACHABLE : ERR_NOT_FOUND, NULL);
+    else if (due_us < core->fragments.due_us)
+        core->fragments.due_us = due_us;
+}
+
+void cn_fetches_tick(struct cn_core *core)
+{
+    if (core->now_us < core->fragments.due_us)
+        return;
+    core->fragments.due_us = UINT64_MAX;
+    LIST_FOREACH_SAFE (link, &core->fragments.fetches) {
+        struct fetch *fetch = CONTAINER_OF(link, struct fetch, link);
+        if (!fetch->is_decoding)
+            advance(core, fetch);
+    }
+}
+
+/* ---- answers ---- */
+
+static struct source *source_of(struct fetch *fetch, uint32_t node, uint8_t slot)
+{
+    for (unsigned i = 0; i < fetch->sources_count; i++) {
+        struct source *source = &fetch->sources[i];
+        if (source->node == node && source->slot == slot && source->state == SOURCE_ASKED)
+            return source;
+    }
+    return NULL;
+}
+
+static void take(struct fetch *fetch, const struct wire_fragment *answer, struct buf *bytes)
+{
+    struct wire_stub *stub = &fetch->result.stub;
+    if (has_slot(fetch->arrived, answer->slot) ||
+        wire_stub_of_stripe(answer->stub, &fetch->stripe, stub) == 0 ||
+        stub->shape.data != fetch->shape.data || stub->shape.parity != fetch->shape.parity ||
+        !wire_fragment_verify(stub, answer->slot, buf_slice(bytes)))
+        return;
+    unsigned width = erasure_width(fetch->shape);
+    fetch->fragments[wire_fragment_number(&fetch->stripe, width, answer->slot)] = buf_ref(bytes);
+    fetch->arrived |= 1u << answer->slot;
+    fetch->result.read_bytes += bytes->length;
+}
+
+void cn_recv_fragment(struct cn_core *core, const struct cn_event *event)
+{
+    const struct wire_fragment *answer = &event->message->u.fragment;
+    struct fetch *fetch = find(core, answer->request);
+    struct source *source =
+        fetch == NULL || fetch->is_decoding ? NULL : source_of(fetch, event->node, answer->slot);
+    if (source == NULL || answer->err == ERR_BUSY || answer->err == ERR_SHORTAGE)
+        return;
+    source->state = SOURCE_ANSWERED;
+    if (answer->err == ERR_OK)
+        take(fetch, answer, event->message->payload);
+    else if (answer->err == ERR_NOT_FOUND && source->is_complete)
+        fetch->result.is_partial = true;
+
+    if (has_slot(fetch->arrived, fetch->slot))
+        finish(fetch, ERR_OK, event->message->payload);
+    else if (is_enough(fetch, fetch->arrived))
+        decode(core, fetch);
+    else
+        advance(core, fetch);
+}
+
+/* ---- beginning and end ---- */
+
+static void add_source(const struct cn_core *core, struct fetch *fetch, struct source source,
+                       const struct uuid *disk)
+{
+    source.state = cn_holder_is_alive(core, source.node, disk) ? SOURCE_UNASKED : SOURCE_AWAY;
+    fetch->sources[fetch->sources_count++] = source;
+}
+
+/* Adds those of the slot's two holders that are complete, or those that are not. */
+static void add_slot(const struct cn_core *core, struct fetch *fetch,
+                     const struct wire_group *group, unsigned number, bool is_complete)
+{
+    const struct wire_group_slot *slot = &group->slots[number];
+    struct source source = {
+        .node = slot->node, .slot = (uint8_t)number, .is_complete = is_complete};
+    if (slot->is_complete == is_complete)
+        add_source(core, fetch, source, &slot->disk);
+    source.node = slot->outgoing;
+    source.is_outgoing = true;
+    if (slot->outgoing != 0 && slot->is_outgoing_complete == is_complete)
+        add_source(core, fetch, source, &slot->outgoing_disk);
+}
+
+/* The wanted fragment comes first, then data, which needs no decoding, then parity. */
+static void add_sources(const struct cn_core *core, struct fetch *fetch,
+                        const struct wire_group *group, bool is_complete)
+{
+    if (fetch->slot < group->slots_count)
+        add_slot(core, fetch, group, fetch->slot, is_complete);
+    for (unsigned number = 0; number < group->slots_count; number++) {
+        unsigned slot = wire_fragment_slot(&fetch->stripe, group->slots_count, number);
+        if (slot != fetch->slot)
+            add_slot(core, fetch, group, slot, is_complete);
+    }
+}
+
+struct cn_stripe_fetch *cn_stripe_fetch_new(struct cn_core *core, const struct wire_stripe *stripe,
+                                            uint8_t slot)
+{
+    struct fetch *fetch = mem_calloc(1, sizeof *fetch);
+    fetch->stripe = *stripe;
+    fetch->slot = slot;
+    fetch->request = cn_request_new(core);
+    list_append(&core->fragments.fetches, &fetch->link);
+    const struct wire_group *group = cn_group(core, stripe->group);
+    if (group != NULL) {
+        fetch->shape = (struct erasure_shape){group->k, group->m};
+        add_sources(core, fetch, group, true);
+        add_sources(core, fetch, group, false);
+    }
+    advance(core, fetch);
+    return &fetch->result;
+}
+
+void cn_stripe_fetch_free(struct cn_stripe_fetch *result)
+{
+    if (result == NULL)
+        return;
+    struct fetch *fetch = CONTAINER_OF(result, struct fetch, result);
+    list_remove(&fetch->link);
+    for (unsigned i = 0; i < BOUND_FRAGMENTS; i++)
+        buf_unref(fetch->fragments[i]);
+    buf_unref(result->bytes);
+    mem_free(fetch);
+}

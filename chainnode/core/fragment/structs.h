@@ -1,0 +1,18 @@
+/* The state of fragment/ and holder/. Data only. */
+#ifndef CATENA_CHAINNODE_CORE_FRAGMENT_STRUCTS_H
+#define CATENA_CHAINNODE_CORE_FRAGMENT_STRUCTS_H
+
+#include "base/list.h"
+#include "chainnode/core/cn_core.h"
+
+struct cn_holder;
+
+struct cn_fragments {
+    struct list_node loopback; /* messages from this node to itself */
+    struct list_node fetches;  /* the struct cn_stripe_fetch that are not done */
+    uint64_t due_us;           /* when one of the two needs attention; UINT64_MAX: never */
+    uint64_t requests;         /* issued by this process */
+    struct cn_holder *holder;  /* owned; NULL until the node has anything to do with a slot */
+};
+
+#endif
