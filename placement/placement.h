@@ -49,6 +49,11 @@ uint32_t pl_split_parent(uint32_t founded, uint32_t chains);
 /* The chain of a key when every range was halved `splits` times: a chain that was halved so often
  * has just the keys that this gives to it. */
 uint32_t pl_chain_after(uint64_t bucket, struct slice key, uint32_t founded, uint32_t splits);
+/* All that placement needs to know of a key, and pl_chain and pl_chain_after for such a hash.
+ * `founded` is not 0. */
+uint64_t pl_key_hash(uint64_t bucket, struct slice key);
+uint32_t pl_hashed_chain(uint64_t hash, uint32_t founded, uint32_t chains);
+uint32_t pl_hashed_chain_after(uint64_t hash, uint32_t founded, uint32_t splits);
 /* The chain that had the range of `chain` when every range had been halved `splits` times. */
 uint32_t pl_split_ancestor(uint32_t founded, uint32_t chain, uint32_t splits);
 

@@ -14,16 +14,26 @@ static uint32_t multiply(uint64_t hash, uint32_t chains, uint64_t *ret_rest)
 }
 
 /* The range was halved with founded * 2^k chains: an upper half got a number that much higher. */
-uint32_t pl_chain_after(uint64_t bucket, struct slice key, uint32_t founded, uint32_t splits)
+uint32_t pl_hashed_chain_after(uint64_t hash, uint32_t founded, uint32_t splits)
 {
     PRE(founded > 0 && splits < 32);
     uint64_t rest;
-    uint32_t chain = multiply(hash_bytes(key, bucket), founded, &rest);
+    uint32_t chain = multiply(hash, founded, &rest);
     for (uint32_t i = 0; i < splits; i++) {
         if ((rest >> (63 - i) & 1) != 0)
             chain += founded << i;
     }
     return chain;
+}
+
+uint64_t pl_key_hash(uint64_t bucket, struct slice key)
+{
+    return hash_bytes(key, bucket);
+}
+
+uint32_t pl_chain_after(uint64_t bucket, struct slice key, uint32_t founded, uint32_t splits)
+{
+    return pl_hashed_chain_after(pl_key_hash(bucket, key), founded, splits);
 }
 
 /* Of how many full doublings the cluster has seen the last one. */
@@ -56,9 +66,14 @@ uint32_t pl_chain(uint64_t bucket, struct slice key, uint32_t founded, uint32_t 
 {
     if (founded == 0 || founded == chains)
         return pl_hash(bucket, key, chains);
+    return pl_hashed_chain(pl_key_hash(bucket, key), founded, chains);
+}
+
+uint32_t pl_hashed_chain(uint64_t hash, uint32_t founded, uint32_t chains)
+{
     uint32_t count = doublings(founded, chains);
-    uint32_t chain = pl_chain_after(bucket, key, founded, count);
-    return chain < chains - (founded << count) ? pl_chain_after(bucket, key, founded, count + 1)
+    uint32_t chain = pl_hashed_chain_after(hash, founded, count);
+    return chain < chains - (founded << count) ? pl_hashed_chain_after(hash, founded, count + 1)
                                                : chain;
 }
 

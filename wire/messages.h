@@ -599,6 +599,8 @@ static inline bool origin_is_none(struct origin a)
     X(records_fetched, RECORDS_FETCHED, 51)                                                        \
     X(txn, TXN, 52)                                                                                \
     X(resolve, RESOLVE, 53)                                                                        \
+    X(fate_ask, FATE_ASK, 80)                                                                      \
+    X(fate, FATE, 81)                                                                              \
     X(raft_vote, RAFT_VOTE, 60)                                                                    \
     X(raft_voted, RAFT_VOTED, 61)                                                                  \
     X(raft_append, RAFT_APPEND, 62)                                                                \

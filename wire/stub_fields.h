@@ -1,5 +1,5 @@
-/* What a node sends in place of a coded chunk (R103). Only wire/messages.h includes this; its head
- * says how such a list is read and extended. */
+/* What a chain says about its coded chunks, to readers (R103) and to holders (R100). Only
+ * wire/messages.h includes this; its head says how such a list is read and extended. */
 #ifndef CATENA_WIRE_STUB_FIELDS_H
 #define CATENA_WIRE_STUB_FIELDS_H
 
@@ -14,5 +14,22 @@
     F(U64, epoch, 0)                                /* of the coding group */                      \
     F(ARRAY, holders, slot_holder, BOUND_FRAGMENTS) /* by slot */                                  \
     F(ARRAY, nodes, node_info, 2 * BOUND_FRAGMENTS) /* their addresses, if asked for (R52) */
+
+enum wire_fate_kind {
+    WIRE_FATE_UNKNOWN, /* the chain has lost records, or was restarted since the attempt */
+    WIRE_FATE_PENDING, /* ask again later */
+    WIRE_FATE_LIVE,
+    WIRE_FATE_DEAD,
+};
+
+/* holder -> head. `stripe.index` is that of any chunk of the attempt; the digest is ignored. */
+#define WIRE_FIELDS_fate_ask(F)                                                                    \
+    F(U64, request, 0)                                                                             \
+    F(STRUCT, stripe, stripe)                                                                      \
+    F(BOOL, is_lost, 0) /* too few fragments of this stripe are intact */
+
+/* The answer repeats the first two fields. */
+#define WIRE_FIELDS_fate(F)                                                                        \
+    F(U64, request, 0) F(STRUCT, stripe, stripe) F(U8, fate, 0) /* enum wire_fate_kind */
 
 #endif

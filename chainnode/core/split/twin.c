@@ -135,8 +135,8 @@ static bool is_upper(const struct cn_core *core, const struct cn_chain *chain, u
                      struct slice key)
 {
     return cn_is_chain_wide(bucket) ||
-           pl_chain_after(cn_without_space(bucket), key, cn_chains_founded(core),
-                          chain->row.splits + 1) == chain->twin->half->id;
+           cn_record_chain(bucket, key, cn_chains_founded(core), chain->row.splits + 1) ==
+               chain->twin->half->id;
 }
 
 void cn_twin_look(const struct cn_core *core, struct cn_chain *chain,

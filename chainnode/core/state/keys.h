@@ -7,6 +7,9 @@
 
 /* How many chains the cluster was founded with; 0: no map is installed yet. */
 uint32_t cn_chains_founded(const struct cn_core *core);
+/* The chain that has a record of this bucket and key after so many splits. The bucket may be in any
+ * space, but the record is not chain-wide. */
+uint32_t cn_record_chain(uint64_t bucket, struct slice key, uint32_t founded, uint32_t splits);
 /* Always true while the chain was never split: then its clients know where a key belongs. */
 bool cn_has_key(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                 struct slice key);

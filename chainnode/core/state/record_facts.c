@@ -11,7 +11,7 @@ static bool is_of(const struct cn_core *core, uint32_t chain, uint32_t splits, u
                   struct slice key)
 {
     return cn_is_chain_wide(bucket) ||
-           pl_chain_after(cn_without_space(bucket), key, cn_chains_founded(core), splits) == chain;
+           cn_record_chain(bucket, key, cn_chains_founded(core), splits) == chain;
 }
 
 bool cn_record_is_of(const struct cn_core *core, uint32_t chain, uint32_t splits, unsigned family,
