@@ -4,6 +4,7 @@
 #include "client/core/state/group.h"
 #include "client/core/state/op.h"
 #include "client/core/state/peer.h"
+#include "client/core/state/stripe.h"
 #include "client/core/state/upload.h"
 
 static void check_lane(const struct lane *lane)
@@ -34,6 +35,21 @@ static void check_group(const struct op *op)
     INVARIANT(ERGO(op->state == OP_WAIT_CHAINS, open > 0));
 }
 
+static void check_stripe(const struct op *op)
+{
+    uint32_t running = 0;
+    const struct source *source;
+    for (unsigned i = 0; (source = stripe_source(op->stripe, i)) != NULL; i++) {
+        const struct op *fetch = source->fetch;
+        INVARIANT(
+            ERGO(fetch != NULL, fetch->stripe == op->stripe && fetch->target == source->node));
+        INVARIANT(ERGO(source->is_late, fetch != NULL));
+        running += fetch != NULL;
+    }
+    INVARIANT(op->stripe->op == op);
+    INVARIANT(ERGO(op->state == OP_WAIT_FRAGMENTS, running > 0));
+}
+
 static void check_op(const struct cl_core *core, const struct op *op)
 {
     INVARIANT(op->state != OP_ENDED);
@@ -42,6 +58,9 @@ static void check_op(const struct cl_core *core, const struct op *op)
     INVARIANT(op->unsettled <= op->attempts);
     if (op_has_members(op))
         check_group(op);
+    if (op->in.kind == CL_OP_CHUNK && op->stripe != NULL)
+        check_stripe(op);
+    INVARIANT(ERGO(op->in.kind == CL_OP_FRAGMENT, op->stripe != NULL));
     INVARIANT(ERGO(op->group != NULL && op->group->op == NULL, op->in.deadline_us != CL_NEVER));
     INVARIANT(ERGO(op->fence != NULL, op->fence->state != OP_ENDED && op->fence->steps_open > 0));
     INVARIANT(ERGO(op->seq != 0, op->lane != NULL && op_has_session(op)));
@@ -54,7 +73,8 @@ static void check_op(const struct cl_core *core, const struct op *op)
     }
     /* Nothing waits for ever: every state but READY has a timer or the deadline. */
     INVARIANT(ERGO(op->state != OP_READY, core->deadline_us <= op->in.deadline_us));
-    INVARIANT(ERGO(op->state == OP_WAIT_BACKOFF || op->state == OP_WAIT_ANSWER,
+    INVARIANT(ERGO(op->state == OP_WAIT_BACKOFF || op->state == OP_WAIT_ANSWER ||
+                       op->state == OP_WAIT_FRAGMENTS,
                    core->deadline_us <= op->next_us));
 }
 

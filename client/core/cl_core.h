@@ -80,7 +80,7 @@ enum cl_op_kind {
     CL_OP_ABORT,  /* bucket, key, upload */
     CL_OP_GET,    /* bucket, key, id, tell_marker; want_lock: the claims instead (wire/claims.h) */
     CL_OP_STAT,   /* bucket, key, id, tell_marker */
-    CL_OP_CHUNK,  /* chain, upload, index, size = bytes that the chunk must have, range */
+    CL_OP_CHUNK,  /* chain, upload, index, size = bytes that the chunk must have, range, coded */
     CL_OP_LIST,   /* bucket, key = prefix, start_after, delimiter, limit, want_meta; `uploads`: of
                      multipart uploads by (key, id), after (start_after, after_multi);
                      `versions`: the same of all versions */
@@ -108,8 +108,9 @@ enum cl_op_kind {
      * first and stay so for a transaction; txn_step UNRESERVE only ends that reservation */
     CL_OP_MULTI_GET,
     CL_OP_TXN_STEP, /* only the core submits it (state/group.h) */
+    CL_OP_FRAGMENT, /* only the core submits it (state/stripe.h); part = the fragment's number */
 };
-enum { CL_OP_KINDS = CL_OP_TXN_STEP + 1 };
+enum { CL_OP_KINDS = CL_OP_FRAGMENT + 1 };
 
 /* Everything is copied (payload: referenced). Fields that a kind does not name are ignored. */
 struct cl_submit {
@@ -180,6 +181,8 @@ struct cl_submit {
     const struct wire_cursor *cursors; /* in the order of their chains; epochs are filled in */
     uint32_t cursors_count;
     uint32_t chain_count; /* that the cursors are for */
+    /* CHUNK: not NULL: read the fragments of this stub, and do not ask the chain */
+    const struct wire_coded_chunk *coded;
 };
 
 enum cl_event_kind {

@@ -7,6 +7,7 @@
 #include "client/core/ops/op_list.h"
 #include "client/core/ops/op_multi_get.h"
 #include "client/core/ops/op_parts.h"
+#include "client/core/ops/op_stripe.h"
 #include "client/core/ops/op_transaction.h"
 #include "client/core/ops/op_txn_step.h"
 #include "client/core/ops/op_update.h"
@@ -15,6 +16,7 @@
 #include "client/core/outcome/group_outcome.h"
 #include "client/core/routing/ask.h"
 #include "client/core/routing/bucket.h"
+#include "client/core/routing/holder.h"
 #include "client/core/routing/reader.h"
 #include "client/core/routing/route.h"
 #include "client/core/send/fence.h"
@@ -126,8 +128,25 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         upload_release_next_stage(core, op);
 }
 
+/* An unreachable holder is not waited for: the read uses parity instead. */
+static void advance_fragment(struct cl_core *core, struct op *op)
+{
+    if (op->stripe == NULL || holder_is_unreachable(core, op->target)) {
+        op_fail(core, op, op->stripe == NULL ? ERR_CANCELLED : ERR_UNREACHABLE);
+        return;
+    }
+    struct peer *peer = reach(core, op, op->target);
+    if (peer == NULL || !window_enter(core, op, peer))
+        return;
+    struct wire_message message = {0};
+    get_fill_fragment(op, &message);
+    request_send(core, op, peer, 0, 0, &message);
+}
+
 static void advance_chunk(struct cl_core *core, struct op *op)
 {
+    if (op->stripe != NULL && stripe_advance(core, op))
+        return;
     const struct cl_row *row = map_row(core, op->chain);
     if (row == NULL) {
         wait_for_map(core, op);
@@ -231,6 +250,8 @@ void op_advance(struct cl_core *core, struct op *op)
         list_advance(core, op);
     } else if (op->in.kind == CL_OP_CHUNK) {
         advance_chunk(core, op);
+    } else if (op->in.kind == CL_OP_FRAGMENT) {
+        advance_fragment(core, op);
     } else if (op->in.kind == CL_OP_CHANGES) {
         advance_changes(core, op);
     } else if (op->in.kind == CL_OP_FENCE) {
@@ -249,7 +270,8 @@ void op_submit(struct cl_core *core, const struct cl_submit *submit)
 {
     PRE(submit->op != 0 && map_get(&core->ops_by_number, submit->op) == NULL);
     const char *why = "";
-    bool is_full = core->ops_count >= core->options.ops_max && submit->kind != CL_OP_TIMER;
+    bool is_full = core->ops_count - core->fetches_count >= core->options.ops_max &&
+                   submit->kind != CL_OP_TIMER;
     struct op *op = op_new(core, submit);
     enum err err = op_has_members(op) ? group_create(op, &why) : submit_check(submit, &why);
     (void)map_put(&core->ops_by_number, submit->op, op);
@@ -264,6 +286,8 @@ void op_submit(struct cl_core *core, const struct cl_submit *submit)
     }
     if (submit->kind == CL_OP_STAGE)
         upload_enter(core, op);
+    else if (submit->kind == CL_OP_CHUNK && submit->coded != NULL)
+        stripe_submit(core, op);
 }
 
 void op_run_ready(struct cl_core *core)

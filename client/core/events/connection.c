@@ -49,6 +49,15 @@ static void lose_requests(struct cl_core *core, struct peer *peer, enum err err)
         retry_lost(core, CONTAINER_OF(peer->requests.next, struct request, by_peer), err);
 }
 
+static void wake_fetches(struct cl_core *core, const struct peer *peer)
+{
+    LIST_FOREACH (node, &core->ops) {
+        struct op *op = CONTAINER_OF(node, struct op, node);
+        if (op->in.kind == CL_OP_FRAGMENT && op->target == peer->id)
+            op_wake(core, op);
+    }
+}
+
 void connection_down(struct cl_core *core, uint32_t id, enum err err, const char *text)
 {
     struct peer *peer = peer_find(core, id);
@@ -67,6 +76,8 @@ void connection_down(struct cl_core *core, uint32_t id, enum err err, const char
         timer_note(core, core->now_us); /* another master is asked at once */
     }
     lose_requests(core, peer, err);
+    if (core->fetches_count > 0)
+        wake_fetches(core, peer);
 }
 
 void connection_follow_addresses(struct cl_core *core)

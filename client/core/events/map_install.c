@@ -160,16 +160,22 @@ bool map_install_rows(struct cl_core *core, const struct wire_row *rows, uint32_
     return is_newer;
 }
 
+bool map_install_addresses(struct cl_core *core, const struct wire_node_info *nodes, uint32_t count)
+{
+    bool is_news = false;
+    for (uint32_t i = 0; i < count; i++)
+        is_news |= install_place(core, &nodes[i]);
+    if (is_news)
+        connection_follow_addresses(core);
+    return is_news;
+}
+
 bool map_install_refusal(struct cl_core *core, const struct wire_refused *refused)
 {
     uint32_t chains = core->map.chain_count;
-    bool is_news = false;
     if (chains == 0 || refused->rows_count == 0)
         return false;
-    for (uint32_t i = 0; i < refused->nodes_count; i++)
-        is_news |= install_place(core, &refused->nodes[i]);
-    if (is_news)
-        connection_follow_addresses(core);
+    bool is_news = map_install_addresses(core, refused->nodes, refused->nodes_count);
     if (refused->chain_count > chains)
         is_news |= set_chain_count(core, refused->chain_count, refused->chains_founded);
     bool is_newer = map_install_rows(core, refused->rows, refused->rows_count);

@@ -2,11 +2,13 @@
 
 #include "base/text.h"
 #include "client/core/events/map_install.h"
+#include "client/core/events/reroute.h"
 #include "client/core/ops/op_admin.h"
 #include "client/core/ops/op_changes.h"
 #include "client/core/ops/op_get.h"
 #include "client/core/ops/op_list.h"
 #include "client/core/ops/op_parts.h"
+#include "client/core/ops/op_stripe.h"
 #include "client/core/ops/op_txn_step.h"
 #include "client/core/ops/op_update.h"
 #include "client/core/outcome/retry.h"
@@ -15,6 +17,22 @@
 #include "client/core/send/window.h"
 #include "client/core/state/group.h"
 #include "client/core/state/peer.h"
+
+static void receive_chunk(struct cl_core *core, struct request *request,
+                          const struct wire_message *message)
+{
+    const struct wire_coded_chunk *coded = message->u.chunk.coded;
+    if (request->op->in.kind == CL_OP_FRAGMENT) {
+        get_receive_fragment(core, request, message);
+    } else if (message->u.chunk.coded_count == 0) {
+        get_receive_chunk(core, request, message);
+    } else {
+        /* In this order: a new address closes a connection, which frees its requests. */
+        stripe_receive(core, request, coded);
+        if (map_install_addresses(core, coded->nodes, coded->nodes_count))
+            reroute_all(core);
+    }
+}
 
 /* Answers to requests that we do not know (any more) are late copies: ignored. */
 static void receive_answer(struct cl_core *core, const struct peer *peer,
@@ -40,9 +58,9 @@ static void receive_answer(struct cl_core *core, const struct peer *peer,
             get_receive_object(core, request, message);
         break;
     case WIRE_CHUNK:
-        is_expected = op->in.kind == CL_OP_CHUNK;
+        is_expected = op->in.kind == CL_OP_CHUNK || op->in.kind == CL_OP_FRAGMENT;
         if (is_expected)
-            get_receive_chunk(core, request, message);
+            receive_chunk(core, request, message);
         break;
     case WIRE_PARTS_LISTED:
         is_expected = op->in.kind == CL_OP_PARTS_LIST;

@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "client/core/events/advance.h"
+#include "client/core/ops/op_stripe.h"
 #include "client/core/outcome/bucket_delete.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/group_outcome.h"
@@ -61,9 +62,15 @@ static void reach_deadline(struct cl_core *core, struct op *op)
     op_fail(core, op, err);
 }
 
+static bool extend_deadline(struct cl_core *core, struct op *op)
+{
+    return window_excuses(core, op) ||
+           (op->in.kind == CL_OP_CHUNK && op->stripe != NULL && stripe_extend_deadline(core, op));
+}
+
 static void tick_op(struct cl_core *core, struct op *op)
 {
-    if (core->now_us >= op->in.deadline_us && !window_excuses(core, op)) {
+    if (core->now_us >= op->in.deadline_us && !extend_deadline(core, op)) {
         reach_deadline(core, op);
         return;
     }
@@ -77,6 +84,9 @@ static void tick_op(struct cl_core *core, struct op *op)
         op->next_us = window_copy_us(core, op);
         if (op->next_us <= core->now_us)
             retry_timed_out(core, op);
+        break;
+    case OP_WAIT_FRAGMENTS:
+        op_wake(core, op);
         break;
     case OP_WAIT_MAP:
         if (op->in.kind == CL_OP_MAP)

@@ -4,7 +4,9 @@
 #include "base/planted.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/retry.h"
+#include "client/core/routing/holder.h"
 #include "client/core/state/map.h"
+#include "client/core/state/stripe.h"
 #include "wire/manifest.h"
 #include "wire/version_id.h"
 
@@ -24,6 +26,8 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
             .offset = op->in.range.offset,
             .length = op->in.range.length,
             .knows_blocks = true,
+            .knows_stubs = true,
+            .wants_addresses = op->stripe != NULL,
         };
         return;
     }
@@ -39,6 +43,7 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
         .knows_sealed = core->options.knows_sealed || op->in.knows_sealed,
         .want_absence = op->in.want_absence,
         .knows_appended = true,
+        .knows_stubs = true,
         .want_lock = op->in.want_lock,
         .id = !origin_is_none(op->in.id) ? op->in.id
               : op->in.tell_marker       ? WIRE_ID_NEWEST
@@ -170,4 +175,39 @@ void get_receive_chunk(struct cl_core *core, struct request *request,
         return;
     }
     op_end(core, op, &result, message->payload);
+}
+
+void get_fill_fragment(const struct op *fetch, struct wire_message *message)
+{
+    message->type = WIRE_FRAGMENT_GET;
+    message->u.fragment_get = (struct wire_fragment_get){
+        .stripe = fetch->stripe->stub.stripe,
+        .slot = (uint8_t)stripe_slot(fetch->stripe, fetch->in.part),
+        .offset = fetch->in.range.offset,
+        .length = fetch->in.range.length,
+    };
+}
+
+/* R115: a fragment is verified like a chunk, but its checksum comes from the stub. */
+static bool fragment_is_usable(const struct op *fetch, const struct wire_chunk *chunk,
+                               struct slice bytes, uint64_t *ret_offset)
+{
+    if (stripe_is_read_whole(fetch->stripe))
+        return bytes.length == fetch->in.size;
+    return chunk->checksum == fetch->stripe->stub.checksums[fetch->in.part] &&
+           chunk_is_intact(&fetch->in, chunk, bytes, ret_offset);
+}
+
+void get_receive_fragment(struct cl_core *core, struct request *request,
+                          const struct wire_message *message)
+{
+    struct op *fetch = request->op;
+    struct cl_result result = {.err = ERR_OK};
+    if (!fragment_is_usable(fetch, &message->u.chunk, buf_slice(message->payload),
+                            &result.offset)) {
+        op_fail(core, fetch, ERR_CORRUPT);
+        return;
+    }
+    holder_answered(core, fetch);
+    op_end(core, fetch, &result, message->payload);
 }

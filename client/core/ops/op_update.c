@@ -182,6 +182,7 @@ void update_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
     case CL_OP_GET:
     case CL_OP_STAT:
     case CL_OP_CHUNK:
+    case CL_OP_FRAGMENT:
     case CL_OP_LIST:
     case CL_OP_PARTS_LIST:
     case CL_OP_BUCKET_CREATE:

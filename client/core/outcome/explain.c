@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/text.h"
 #include "client/core/outcome/explain_outcome.h"
+#include "client/core/outcome/stripe_loss.h"
 #include "client/core/state/group.h"
 #include "client/core/state/map.h"
 #include "client/core/state/peer.h"
@@ -17,6 +18,7 @@ static const char *const verbs[CL_OP_KINDS] = {
     [CL_OP_GET] = "get",
     [CL_OP_STAT] = "stat",
     [CL_OP_CHUNK] = "get",
+    [CL_OP_FRAGMENT] = "get",
     [CL_OP_LIST] = "list",
     [CL_OP_PARTS_LIST] = "list parts of",
     [CL_OP_BUCKET_CREATE] = "create bucket",
@@ -365,6 +367,13 @@ static void explain_failure(const struct cl_core *core, const struct op *op, enu
     }
 }
 
+/* Between two rounds of a coded read, the chain can fail it too. */
+static bool lacks_fragments(const struct op *op, enum err err)
+{
+    return op->stripe != NULL && (err == ERR_TIMEOUT || err == ERR_UNREACHABLE ||
+                                  (err == ERR_CORRUPT && !op->stripe->is_round_over));
+}
+
 void explain(const struct cl_core *core, const struct op *op, const struct cl_result *result,
              char *out, size_t size)
 {
@@ -380,6 +389,8 @@ void explain(const struct cl_core *core, const struct op *op, const struct cl_re
     name_object(op, &text);
     if (op->is_explained)
         text_append(&text, "%s", op->last_reason);
+    else if (lacks_fragments(op, result->err))
+        stripe_explain(core, op->stripe, result->err, &text);
     else if (is_reason_wanted(op, result->err) || !explain_outcome(op, result, &text))
         explain_failure(core, op, result->err, &text);
     text_format(out, size, "%s", text_cstr(&text));

@@ -10,6 +10,7 @@
 #include "client/core/state/backoff.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/scan.h"
+#include "client/core/state/stripe.h"
 #include "client/core/state/upload.h"
 
 /* Out of every list but the grave, which keeps its memory until the effects were executed. */
@@ -27,6 +28,8 @@ static void detach(struct cl_core *core, struct op *op)
         fence_abandon(core, op);
     if (op->group != NULL && op->group->op == op)
         group_abandon(core, op->group);
+    if (op->stripe != NULL && op->in.kind == CL_OP_CHUNK)
+        stripe_abandon_fetches(core, op->stripe);
     if (op->internal == OP_NOT_INTERNAL)
         (void)map_remove(&core->ops_by_number, op->in.op);
     list_append(&core->grave, &op->node);
@@ -71,6 +74,9 @@ static void end_one(struct cl_core *core, struct op *op, const struct cl_result 
         break;
     case OP_INTERNAL_STEP:
         group_step_ended(core, op, result, payload);
+        break;
+    case OP_INTERNAL_FRAGMENT:
+        stripe_fetch_ended(core, op, result, payload);
         break;
     case OP_INTERNAL_BUCKET: /* may end others: see op_end() */
         break;
@@ -117,6 +123,8 @@ static void op_free(struct op *op)
 {
     list_remove(&op->node);
     scan_release(op);
+    if (op->stripe != NULL && op->in.kind == CL_OP_CHUNK)
+        stripe_free(op->stripe);
     if (op->group != NULL) {
         group_unref(op->group);
         mem_free(op->body);

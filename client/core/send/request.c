@@ -57,6 +57,9 @@ static void set_request_id(struct wire_message *message, uint64_t id)
     case WIRE_CHUNK_GET:
         message->u.chunk_get.request = id;
         break;
+    case WIRE_FRAGMENT_GET:
+        message->u.fragment_get.request = id;
+        break;
     case WIRE_PARTS_LIST:
         message->u.parts_list.request = id;
         break;

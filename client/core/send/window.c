@@ -18,6 +18,7 @@ static uint64_t bytes_of(const struct op *op)
     case CL_OP_STAGE:
         return buf_slice(op->in.payload).length;
     case CL_OP_CHUNK:
+    case CL_OP_FRAGMENT:
         return answer_bytes(&op->in);
     default:
         return 0;
@@ -90,6 +91,8 @@ void window_moved(struct cl_core *core, const struct request *request)
     peer->window_moved_us = core->now_us;
     if (request->id > peer->window_answered)
         peer->window_answered = request->id;
+    if (core->message->type == WIRE_CHUNK && core->message->u.chunk.coded_count > 0)
+        return; /* a stub says nothing about how fast the server sends chunks */
     flow_answered(&peer->flow, core->now_us, request->sent_us, request->window_bytes,
                   !list_is_empty(&peer->window_ops));
 }

@@ -17,7 +17,8 @@ uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op)
 {
     if (op->reader != 0 && core->options.attempt_us > CL_READER_US)
         return CL_READER_US;
-    bool is_bulk = op->in.kind == CL_OP_STAGE || op->in.kind == CL_OP_CHUNK;
+    bool is_bulk =
+        op->in.kind == CL_OP_STAGE || op->in.kind == CL_OP_CHUNK || op->in.kind == CL_OP_FRAGMENT;
     uint64_t base = is_bulk ? core->options.attempt_bulk_us : core->options.attempt_us;
     uint32_t doublings = op->attempts == 0 ? 0 : op->attempts - 1;
     if (doublings > ATTEMPT_DOUBLINGS)

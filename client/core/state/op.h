@@ -14,18 +14,19 @@ enum {
 };
 
 enum op_state {
-    OP_READY,        /* in the ready queue */
-    OP_WAIT_MAP,     /* no map, no chains or no row */
-    OP_WAIT_BUCKET,  /* the bucket's id is being asked */
-    OP_WAIT_SESSION, /* a session is being opened */
-    OP_WAIT_LANE,    /* the window of outcomes of (session, chain) is full */
-    OP_WAIT_ORDER,   /* an earlier chunk of the upload goes first */
-    OP_WAIT_WINDOW,  /* enough chunks are under way to or from target */
-    OP_WAIT_PEER,    /* target is not connected; 0 = any master (LIST, CHUNK: any node) */
-    OP_WAIT_BACKOFF, /* until next_us */
-    OP_WAIT_ANSWER,  /* sent; repeated at next_us */
-    OP_WAIT_CHAINS,  /* for its steps in single chains; a TXN_STEP: for the other steps */
-    OP_WAIT_TIME,    /* TIMER */
+    OP_READY,          /* in the ready queue */
+    OP_WAIT_MAP,       /* no map, no chains or no row */
+    OP_WAIT_BUCKET,    /* the bucket's id is being asked */
+    OP_WAIT_SESSION,   /* a session is being opened */
+    OP_WAIT_LANE,      /* the window of outcomes of (session, chain) is full */
+    OP_WAIT_ORDER,     /* an earlier chunk of the upload goes first */
+    OP_WAIT_WINDOW,    /* enough chunks are under way to or from target */
+    OP_WAIT_PEER,      /* target is not connected; 0 = any master (LIST, CHUNK: any node) */
+    OP_WAIT_BACKOFF,   /* until next_us */
+    OP_WAIT_ANSWER,    /* sent; repeated at next_us */
+    OP_WAIT_CHAINS,    /* for its steps in single chains; a TXN_STEP: for the other steps */
+    OP_WAIT_FRAGMENTS, /* CHUNK: for its fetches, until next_us */
+    OP_WAIT_TIME,      /* TIMER */
     OP_ENDED,
 };
 
@@ -36,6 +37,7 @@ enum op_internal {
     OP_INTERNAL_BUCKET,
     OP_INTERNAL_FENCE,
     OP_INTERNAL_STEP,
+    OP_INTERNAL_FRAGMENT,
 };
 
 /* BUCKET_DELETE's phases (R37); other kinds stay in PHASE_ONLY. */
@@ -96,6 +98,7 @@ struct op {
     bool has_waited;      /* for its turn: the time it may take begins when it leaves */
     uint64_t patience_us; /* the time it may take */
     struct list_scan *scan;
+    struct stripe *stripe;       /* CHUNK: owned, if it is coded. FRAGMENT: NULL once abandoned */
     struct wire_cursor *cursors; /* CHANGES: in.cursors, with the epochs of the last copy */
     struct op *fence;            /* OP_INTERNAL_FENCE: whose step it is; NULL: that has ended */
     uint32_t steps_begun;        /* FENCE: one for each chain below this */

@@ -24,6 +24,8 @@ struct peer {
     /* reader.c */
     uint32_t reads_sent; /* lately */
     uint64_t silent_until_us;
+    /* holder.c */
+    uint64_t probe_us; /* not 0: it was slow with fragments, and is avoided until then */
     /* masters only */
     uint64_t watch_request; /* 0 = none outstanding */
     uint64_t watch_sent_us;

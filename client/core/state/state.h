@@ -68,6 +68,9 @@ struct cl_core {
     uint32_t reads_counted;
     uint64_t updated_us[CL_UPDATED_KEYS]; /* by hash: reads of the key go to its tail until then */
 
+    uint32_t fetches_count;    /* FRAGMENT operations; they do not count against ops_max */
+    uint64_t fetch_average_us; /* moving average of their duration; 0: none has succeeded yet */
+
     uint64_t budget; /* thousandths of a retry */
     uint64_t budget_us;
 };

@@ -168,6 +168,8 @@ enum err submit_check(const struct cl_submit *in, const char **ret_why)
         return check_changes(in, ret_why);
     case CL_OP_TXN_STEP:
         return refuse(ret_why, ERR_INVALID, "a step cannot be submitted without its transaction");
+    case CL_OP_FRAGMENT:
+        return refuse(ret_why, ERR_INVALID, "fragments are read through their chunk");
     case CL_OP_CHUNK:
     case CL_OP_LIST:
     case CL_OP_BUCKET_CREATE:

@@ -1,8 +1,10 @@
 #include "client/io/rescue/rescue_value.h"
 
 #include "base/hash.h"
+#include "client/io/call.h"
 #include "client/io/status.h"
 #include "wire/manifest.h"
+#include "wire/stripe.h"
 
 /* Where bytes go: into a checksum, and into a stream if there is one. */
 struct sink {
@@ -27,21 +29,73 @@ static enum catena_status pour(struct sink *sink, struct slice bytes)
                                 : catena_put_stream_write(sink->stream, bytes.data, bytes.length);
 }
 
+/* From the fragments of `coded`, or (NULL) from the live chain. The caller releases the wait. */
+static enum err fetch_chunk(const struct rescue_link *link, const struct wire_stub *stub,
+                            const struct wire_coded_chunk *coded, struct wait *ret_wait)
+{
+    wait_init(ret_wait, link->client);
+    ret_wait->call.submit = (struct cl_submit){.kind = CL_OP_CHUNK,
+                                               .chain = link->copy.chain,
+                                               .upload = stub->stripe.upload,
+                                               .index = stub->stripe.index,
+                                               .size = stub->size,
+                                               .coded = coded,
+                                               .deadline_us = deadline_after(link->client, 0)};
+    return wait_run(ret_wait);
+}
+
+/* If the fragments are gone because the live chain has decoded the chunk or changed its shape, that
+ * chain has the same bytes. Too few holders fail only this object, not the whole recovery. */
+static enum catena_status read_coded(const struct rescue_value *value, struct wire_chunk_id id,
+                                     const struct wire_coded_chunk *coded, struct sink *sink)
+{
+    struct wire_stub stub;
+    struct wait fragments;
+    struct wait live;
+    enum catena_status status;
+    if (!wire_stub_decode(coded->stub, id, &stub))
+        return corrupt(value);
+    if (fetch_chunk(value->link, &stub, coded, &fragments) == ERR_OK) {
+        status = pour(sink, buf_slice(fragments.payload));
+    } else if (fragments.err == ERR_CORRUPT || fragments.err == ERR_UNREACHABLE) {
+        bool is_live = fetch_chunk(value->link, &stub, NULL, &live) == ERR_OK &&
+                       live.result.checksum == stub.checksum;
+        status = is_live ? pour(sink, buf_slice(live.payload))
+                         : fail_text(CATENA_CORRUPT, "%s", fragments.text);
+        wait_release(&live);
+    } else {
+        status = wait_status(&fragments);
+    }
+    wait_release(&fragments);
+    return status;
+}
+
+static enum catena_status read_chunk(const struct rescue_value *value, struct wire_chunk_id id,
+                                     struct sink *sink)
+{
+    const struct wire_rescue ask = {
+        .step = WIRE_RESCUE_CHUNK, .upload = id.upload, .index = id.index, .knows_stubs = true};
+    struct wire_message reply;
+    enum catena_status status = rescue_link_ask(value->link, ask, &reply);
+    if (status != CATENA_OK)
+        return status;
+    struct slice bytes = buf_slice(reply.payload);
+    if (reply.u.rescued.coded_count > 0)
+        status = read_coded(value, id, reply.u.rescued.coded, sink);
+    else if (checksum_bytes(bytes) == reply.u.rescued.checksum)
+        status = pour(sink, bytes);
+    else
+        status = corrupt(value);
+    wire_message_release(&reply);
+    return status;
+}
+
 static enum catena_status read_part(const struct rescue_value *value, const struct wire_part *part,
                                     struct sink *sink)
 {
     enum catena_status status = pour(sink, part->tail);
-    for (uint32_t i = 0; i < part->chunk_count && status == CATENA_OK; i++) {
-        struct wire_rescue ask = {.step = WIRE_RESCUE_CHUNK, .upload = part->upload, .index = i};
-        struct wire_message reply;
-        status = rescue_link_ask(value->link, ask, &reply);
-        if (status != CATENA_OK)
-            break;
-        struct slice bytes = buf_slice(reply.payload);
-        status =
-            checksum_bytes(bytes) == reply.u.rescued.checksum ? pour(sink, bytes) : corrupt(value);
-        wire_message_release(&reply);
-    }
+    for (uint32_t i = 0; i < part->chunk_count && status == CATENA_OK; i++)
+        status = read_chunk(value, (struct wire_chunk_id){part->upload, i}, sink);
     return status;
 }
 

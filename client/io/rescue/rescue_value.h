@@ -1,5 +1,6 @@
 /* The value of one object of a set-aside copy (R62): read from its node, verified against its
- * writer's checksums (S12), and written or compared. CATENA_CORRUPT: it is corrupt in that copy. */
+ * writer's checksums (S12), and written or compared. CATENA_CORRUPT: it is corrupt in that copy,
+ * or too few of its fragments are available. */
 #ifndef CATENA_CLIENT_IO_RESCUE_VALUE_H
 #define CATENA_CLIENT_IO_RESCUE_VALUE_H
 

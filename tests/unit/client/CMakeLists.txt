@@ -6,6 +6,7 @@ foreach(test test_cl_admin test_cl_ask test_cl_flow test_cl_get test_cl_list tes
              test_cl_feed test_cl_guards test_cl_lock test_cl_transaction test_cl_update test_cl_window)
   catena_unit_test(${test} LIBS catena_test_core_bench)
 endforeach()
+catena_unit_test(coded/test_cl_stripe LIBS catena_test_core_bench SOURCES coded/holders.c)
 set(area_label ${label})
 add_library(catena_test_fake_cluster STATIC fake_cluster.c fake_documents.c fake_multipart.c)
 target_link_libraries(catena_test_fake_cluster PUBLIC catena_client_io catena_cm_core PkgConfig::CHECK)
