@@ -65,8 +65,7 @@ void wire_stub_seal(struct wire_stub *stub)
     stub->stripe.digest = digest_of(wire_stub_encode(stub, encoded));
 }
 
-/* 0: `bytes` do not begin like a stub, or end within it. */
-static size_t stub_length(struct slice bytes)
+size_t wire_stub_length(struct slice bytes)
 {
     if (bytes.length < WIRE_STUB_FIXED_BYTES || bytes.data[AT_FORMAT] != FORMAT)
         return 0;
@@ -78,7 +77,7 @@ static size_t stub_length(struct slice bytes)
 bool wire_stub_parse(struct slice bytes, struct wire_stub *ret_stub)
 {
     const uint8_t *in = bytes.data;
-    if (bytes.length == 0 || stub_length(bytes) != bytes.length ||
+    if (bytes.length == 0 || wire_stub_length(bytes) != bytes.length ||
         digest_of(bytes) != bytes_get_u64(in))
         return false;
     /* XXH3 is not collision resistant: a writer might craft a chunk that also passes as a stub. */
@@ -111,7 +110,7 @@ size_t wire_stub_of_stripe(struct slice bytes, const struct wire_stripe *stripe,
                            struct wire_stub *ret_stub)
 {
     struct wire_stub stub;
-    bytes.length = stub_length(bytes);
+    bytes.length = wire_stub_length(bytes);
     if (!wire_stub_parse(bytes, &stub) || !wire_stripe_equal(&stub.stripe, stripe))
         return 0;
     *ret_stub = stub;

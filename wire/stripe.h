@@ -42,6 +42,8 @@ struct slice wire_stub_encode(const struct wire_stub *stub, uint8_t out[WIRE_STU
 bool wire_stub_parse(struct slice bytes, struct wire_stub *ret_stub);
 /* The same, and it has to be the stub of this chunk. */
 bool wire_stub_decode(struct slice bytes, struct wire_chunk_id id, struct wire_stub *ret_stub);
+/* The length of the stub with which `bytes` seem to begin, or 0. It is not verified. */
+size_t wire_stub_length(struct slice bytes);
 /* The length of the stub of `stripe` with which `bytes` begin; 0 if they do not. */
 size_t wire_stub_of_stripe(struct slice bytes, const struct wire_stripe *stripe,
                            struct wire_stub *ret_stub);

@@ -93,6 +93,12 @@ struct cn_options {
                      enum wire_resync_reason reason);
         void *context;
     } on_resync;
+    /* If not NULL, `call` hears when work on a slot of a coding group begins or ends. */
+    struct {
+        void (*call)(void *context, uint64_t group, unsigned slot, const char *what,
+                     uint64_t bytes);
+        void *context;
+    } on_slot;
 };
 
 enum cn_event_kind {

@@ -4,6 +4,8 @@
 #include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/heartbeat.h"
+#include "chainnode/core/holder/holder.h"
+#include "chainnode/core/holder/serve.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/usage.h"
@@ -113,6 +115,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
         cn_core_free(core);
         return err;
     }
+    cn_holder_load(core);
     *ret_core = core;
     return ERR_OK;
 }
@@ -153,6 +156,7 @@ void cn_core_free(struct cn_core *core)
     cn_uploads_free(core);
     cn_purges_free(core);
     cn_quota_waits_free(core);
+    cn_holder_free(core);
     cn_loopback_free(core);
     cn_txns_free(core);
     cn_held_writes_free(core);
@@ -201,7 +205,7 @@ static void receive_node(struct cn_core *core, const struct cn_event *event)
         cn_recv_rows(core, &event->message->u.rows);
     else if (type == WIRE_ROW_ASK)
         cn_recv_row_ask(core, event->node, &event->message->u.row_ask);
-    else
+    else if (!cn_holder_receive(core, event))
         core->dropped++;
 }
 
@@ -379,7 +383,10 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         event->work->done(core, event->work);
         break;
     case CN_EVENT_FRAGMENT_CORRUPT:
+        cn_recv_fragment_corrupt(core, event->fragment);
+        break;
     case CN_EVENT_FRAGMENTS_SCRUBBED:
+        cn_holder_scrubbed(core);
         break;
     case CN_EVENT_CHUNK_CORRUPT:
         cn_recv_chunk_corrupt(core, event);

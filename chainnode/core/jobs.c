@@ -2,6 +2,7 @@
 
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/fragment/fetch.h"
+#include "chainnode/core/holder/holder.h"
 #include "chainnode/core/objects/recount.h"
 #include "chainnode/core/repair/chunk_repair.h"
 #include "chainnode/core/repair/record_repair.h"
@@ -30,6 +31,7 @@ struct job {
     bool (*pauses)(const struct cn_core *core, const struct cn_chain *chain);
     /* False: the job is not running. */
     bool (*progress)(const struct cn_core *core, struct wire_job *ret_job);
+    void (*report)(struct cn_core *core); /* adds to cn_coding_report() */
 };
 
 /* Jobs run in this order. Repairs write before the jobs that delete, so that a deletion in the same
@@ -38,6 +40,11 @@ static const struct job jobs[] = {
     {.due_us = cn_uploads_due_us, .tick = cn_uploads_tick},
     {.due_us = cn_pace_due_us, .tick = cn_pace_tick},
     {.due_us = cn_fetches_due_us, .tick = cn_fetches_tick},
+    {.due_us = cn_holder_due_us,
+     .step = cn_holder_step,
+     .write = cn_holder_write,
+     .has_writes = cn_holder_has_writes,
+     .report = cn_holder_report},
     {.due_us = cn_recount_due_us, .step = cn_recount_step, .pauses = cn_recount_waits},
     {.due_us = cn_rescue_due_us, .write = cn_rescue_write, .progress = cn_rescue_progress},
     {.due_us = cn_chunk_repair_due_us,
@@ -153,6 +160,8 @@ void cn_jobs_report(struct cn_core *core, struct wire_heartbeat *beat)
     FOR_EACH_JOB (job) {
         if (job->progress != NULL && job->progress(core, &running[count]))
             count++;
+        if (job->report != NULL)
+            job->report(core);
     }
     LIST_FOREACH (node, &core->active) {
         const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);

@@ -9,12 +9,18 @@
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/fragment_record.h"
+#include "chainnode/core/read/fragment_answer.h"
 
 enum { THREADS_MAX = 64, LOOK_AGAIN_US = 5000 };
 
 struct request {
     uint64_t conn;
-    struct wire_chunk_get get;
+    bool is_fragment;
+    union {
+        struct wire_chunk_get get;
+        struct wire_fragment_get fragment;
+    };
 };
 
 struct chunk_reader {
@@ -34,7 +40,8 @@ struct chunk_reader {
 static void refuse(struct chunk_reader *reader, const struct request *request, enum err err)
 {
     struct wire_message message = {.type = WIRE_REFUSED};
-    message.u.refused.request = request->get.request;
+    message.u.refused.request =
+        request->is_fragment ? request->fragment.request : request->get.request;
     message.u.refused.err = err;
     message.u.refused.text = slice_of_text(err_text(err));
     reader->options.reply(reader->options.context, request->conn, &message);
@@ -99,6 +106,10 @@ static void serve(struct chunk_reader *reader, uint32_t thread, const struct req
     }
     enum err err = has_blocks ? ERR_OK : cn_answer_chunk(options->kv, &request->get, &answer);
     note_reading(reader, thread, 0);
+    if (err == ERR_UNSUPPORTED) {
+        options->coded(options->context, request->conn, &request->get);
+        return;
+    }
     count(reader, err, err == ERR_OK ? answer.message.payload->length : 0);
     if (err != ERR_OK) {
         if (err == ERR_UPLOAD_GONE ||
@@ -108,6 +119,27 @@ static void serve(struct chunk_reader *reader, uint32_t thread, const struct req
     }
     options->reply(options->context, request->conn, &answer.message);
     buf_unref(answer.message.payload);
+}
+
+static void serve_fragment(struct chunk_reader *reader, uint32_t thread,
+                           const struct request *request)
+{
+    const struct chunk_reader_options *options = &reader->options;
+    const struct cn_fragment_name name = {request->fragment.stripe, request->fragment.slot};
+    struct cn_chunk_answer answer;
+    note_reading(reader, thread, clock_monotonic_us());
+    enum err err = cn_answer_fragment(options->kv, options->read_part, options->context,
+                                      &request->fragment, &answer);
+    note_reading(reader, thread, 0);
+    count(reader, err, err == ERR_OK ? answer.message.payload->length : 0);
+    if (err == ERR_OK) {
+        options->reply(options->context, request->conn, &answer.message);
+        buf_unref(answer.message.payload);
+        return;
+    }
+    refuse(reader, request, err);
+    if (err == ERR_CORRUPT || err == ERR_IO)
+        options->fragment_corrupt(options->context, &name, err);
 }
 
 /* With the mutex. The oldest request whose connection has room; the others keep their order. */
@@ -157,7 +189,10 @@ static void *reader_run(void *argument)
             continue;
         }
         (void)pthread_mutex_unlock(&reader->mutex);
-        serve(reader, thread, &request);
+        if (request.is_fragment)
+            serve_fragment(reader, thread, &request);
+        else
+            serve(reader, thread, &request);
         (void)pthread_mutex_lock(&reader->mutex);
     }
     (void)pthread_mutex_unlock(&reader->mutex);
@@ -195,14 +230,13 @@ void chunk_reader_free(struct chunk_reader *reader)
     mem_free(reader);
 }
 
-bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
-                         const struct wire_chunk_get *request)
+static bool submit(struct chunk_reader *reader, const struct request *request)
 {
     (void)pthread_mutex_lock(&reader->mutex);
     bool has_room = reader->count < reader->options.queue_max;
     if (has_room) {
         uint32_t place = (reader->first + reader->count) % reader->options.queue_max;
-        reader->ring[place] = (struct request){.conn = conn, .get = *request};
+        reader->ring[place] = *request;
         reader->count++;
         (void)pthread_cond_signal(&reader->changed);
     } else {
@@ -210,6 +244,19 @@ bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
     }
     (void)pthread_mutex_unlock(&reader->mutex);
     return has_room;
+}
+
+bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
+                         const struct wire_chunk_get *request)
+{
+    return submit(reader, &(struct request){.conn = conn, .get = *request});
+}
+
+bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
+                                  const struct wire_fragment_get *request)
+{
+    return submit(reader,
+                  &(struct request){.conn = conn, .is_fragment = true, .fragment = *request});
 }
 
 uint64_t chunk_reader_waited_us(struct chunk_reader *reader)

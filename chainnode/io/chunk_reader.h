@@ -1,4 +1,4 @@
-/* The threads that answer CHUNK_GET: bulk reads that never pass through the core.
+/* The threads that answer CHUNK_GET and FRAGMENT_GET: bulk reads that bypass the core.
  *
  * A chunk is immutable and named by (chain, upload, index), so any member may serve it without a
  * lease. Every chunk is compared with its checksum before it leaves: a mismatch is counted and told
@@ -21,6 +21,7 @@
 #include "wire/messages.h"
 
 struct chunk_reader;
+struct cn_fragment_name;
 struct value_place;
 
 struct chunk_reader_options {
@@ -37,6 +38,10 @@ struct chunk_reader_options {
     /* Who names this `host_user` is told where a chunk lies, if this finds it; 0: nobody. */
     bool (*place)(void *context, struct slice key, struct value_place *ret_place);
     uint64_t host_user;
+    /* The chunk is coded. The owner answers, because only the core knows the holders. */
+    void (*coded)(void *context, uint64_t conn, const struct wire_chunk_get *request);
+    /* A fragment could not be read or verified, and the client has been refused. */
+    void (*fragment_corrupt)(void *context, const struct cn_fragment_name *name, enum err err);
     void *context;
     uint32_t threads;
     uint32_t queue_max;
@@ -56,6 +61,8 @@ void chunk_reader_free(struct chunk_reader *reader);
 /* False: the queue is full. */
 bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
                          const struct wire_chunk_get *request);
+bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
+                                  const struct wire_fragment_get *request);
 struct chunk_reader_stats chunk_reader_stats(struct chunk_reader *reader);
 /* How long the oldest read that is under way has waited for the disk; 0: there is none. */
 uint64_t chunk_reader_waited_us(struct chunk_reader *reader);

@@ -88,6 +88,7 @@ void node_figures_look(struct figures *figures)
     cn_core_corruption(node->core, &copy.corruption);
     cn_core_resyncs(node->core, &copy.resyncs);
     cn_core_transactions(node->core, &copy.transactions);
+    cn_core_fragments(node->core, &copy.fragments);
     (void)pthread_mutex_lock(&figures->mutex);
     figures->copy = copy;
     (void)pthread_mutex_unlock(&figures->mutex);

@@ -28,6 +28,7 @@ struct figures_copy {
     struct cn_corruption corruption;
     struct cn_resyncs resyncs;
     struct cn_transaction_counts transactions;
+    struct cn_fragment_counts fragments;
     struct node_counters counters;
     uint32_t clients;
     uint32_t nodes;

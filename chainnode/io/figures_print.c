@@ -96,6 +96,27 @@ static void print_transactions(const struct cn_transaction_counts *counts, struc
                 "Age of the oldest unfinished transaction in the chains that this node heads.");
 }
 
+static void print_fragments(const struct cn_fragment_counts *counts, struct text *out)
+{
+    metrics_one(out, "catena_node_fragments", "gauge", counts->stored,
+                "Fragments of coded chunks that this node stores.");
+    metrics_one(out, "catena_node_fragments_bytes", "gauge", counts->stored_bytes,
+                "Size of the fragments that this node stores.");
+    metrics_one(
+        out, "catena_node_fragments_lacking", "gauge", counts->lacking,
+        "Fragments that this node knows to be missing or corrupt, and has not rebuilt yet.");
+    metrics_one(out, "catena_node_fragments_corrupt_total", "counter", counts->corrupt,
+                "Fragments that could not be read or failed their checksum.");
+    metrics_one(out, "catena_node_fragments_rebuilt_total", "counter", counts->rebuilt,
+                "Fragments that this node has rebuilt, or copied from a former holder.");
+    metrics_one(out, "catena_node_fragments_rebuilt_bytes_total", "counter", counts->rebuilt_bytes,
+                "Size of the fragments that this node has rebuilt or copied.");
+    metrics_one(out, "catena_node_slots_auditing", "gauge", counts->audits,
+                "Slots that this node is rebuilding, or comparing with the rest of their group.");
+    metrics_one(out, "catena_node_coding_attempts_unconfirmed", "gauge", counts->unconfirmed,
+                "Coding attempts with fragments here that their chain has not confirmed yet.");
+}
+
 static void print_space(const struct figures_copy *copy, struct text *out)
 {
     metrics_one(out, "catena_node_data_bytes", "gauge", copy->space.data_bytes,
@@ -238,6 +259,7 @@ void node_figures_print(void *context, struct text *out)
     print_chains(&copy.chains, out);
     print_resyncs(&copy.resyncs, out);
     print_transactions(&copy.transactions, out);
+    print_fragments(&copy.fragments, out);
     print_space(&copy, out);
     print_scrub(&copy, out);
     print_traffic(&copy, out);

@@ -24,7 +24,7 @@ static enum route route_client(enum wire_type type)
         type == WIRE_GET || type == WIRE_LIST || type == WIRE_PARTS_LIST || type == WIRE_LOCK ||
         type == WIRE_CHANGES || type == WIRE_DAMAGE_LIST || type == WIRE_RESCUE || type == WIRE_TXN)
         return ROUTE_CLIENT;
-    return type == WIRE_CHUNK_GET ? ROUTE_CHUNK : ROUTE_REFUSE;
+    return type == WIRE_CHUNK_GET || type == WIRE_FRAGMENT_GET ? ROUTE_CHUNK : ROUTE_REFUSE;
 }
 
 static enum route route_node(enum wire_type type)
@@ -33,6 +33,10 @@ static enum route route_node(enum wire_type type)
         type == WIRE_SYNC_ITEMS || type == WIRE_SYNC_ACK || type == WIRE_ROWS ||
         type == WIRE_ROW_ASK || type == WIRE_CHUNK_FETCH || type == WIRE_CHUNK_FETCHED ||
         type == WIRE_RECORDS_FETCH || type == WIRE_RECORDS_FETCHED || type == WIRE_RESOLVE)
+        return ROUTE_NODE;
+    if (type == WIRE_FRAGMENT_PUT || type == WIRE_FRAGMENT_DELETE || type == WIRE_FRAGMENT_DONE ||
+        type == WIRE_FRAGMENT_GET || type == WIRE_FRAGMENT || type == WIRE_FRAGMENT_LIST ||
+        type == WIRE_FRAGMENT_LISTED || type == WIRE_FATE_ASK || type == WIRE_FATE)
         return ROUTE_NODE;
     /* A refusal is the last word about one of our messages; answering it would never end. */
     return type == WIRE_REFUSED ? ROUTE_NODE : ROUTE_REFUSE;
@@ -62,16 +66,25 @@ static void refuse(struct node *node, uint64_t conn, uint64_t request, enum err 
     (void)transport_send(node->transport, conn, &message);
 }
 
-static void on_chunk_get(struct node *node, const struct inbound *inbound,
-                         struct wire_chunk_get request)
+static bool submit_read(struct node *node, const struct inbound *inbound,
+                        const struct wire_message *message)
 {
+    if (message->type == WIRE_FRAGMENT_GET)
+        return chunk_reader_submit_fragment(node->reader, inbound->conn, &message->u.fragment_get);
+    struct wire_chunk_get request = message->u.chunk_get;
     /* A segment has the values of all buckets. */
     if (inbound->holder.is_proven && inbound->holder.role == CERTIFICATE_CLIENT)
         request.host_user = 0;
-    if (chunk_reader_submit(node->reader, inbound->conn, &request))
+    return chunk_reader_submit(node->reader, inbound->conn, &request);
+}
+
+static void on_bulk_read(struct node *node, const struct inbound *inbound,
+                         const struct wire_message *message)
+{
+    if (submit_read(node, inbound, message))
         return;
     node->counters.refused_busy++;
-    refuse(node, inbound->conn, request.request, ERR_BUSY,
+    refuse(node, inbound->conn, wire_message_request(message), ERR_BUSY,
            "too many chunk reads are queued; try again");
 }
 
@@ -133,7 +146,7 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         node_step(node, &event);
         return;
     case ROUTE_CHUNK:
-        on_chunk_get(node, inbound, message->u.chunk_get);
+        on_bulk_read(node, inbound, message);
         return;
     case ROUTE_IGNORE:
         return;

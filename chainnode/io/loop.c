@@ -184,6 +184,15 @@ static void step_verified(struct node *node)
         node_rebuild(node);
 }
 
+static void step_mail(void *context, struct cn_event *event)
+{
+    struct node *node = context;
+    node_step(node, event);
+    if (event->kind == CN_EVENT_FRAGMENTS_SCRUBBED &&
+        atomic_exchange(&node->has_unread_fragments, false) && node->can_rebuild)
+        node_look_for_bad_tables(node);
+}
+
 static bool has_time_for_gets(const struct node *node)
 {
     return clock_boot_us() < node->now_us + GETS_SLICE_US;
@@ -222,6 +231,8 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
     node->batches_stored += done_count;
     step_verified(node);
     step_space(node);
+    if (!mailbox_is_empty(&node->mailbox))
+        mailbox_deliver(&node->mailbox, step_mail, node);
     step_events(node, events, count);
     struct cn_event tick = {.kind = CN_EVENT_TICK};
     if (cn_core_deadline_us(node->core) <= node->now_us)
@@ -296,6 +307,20 @@ void node_stored(struct node *node)
     const struct turn_guest writer = {
         .context = node, .run = run_as_guest, .wake = wake_own, .has_to_leave = has_to_write};
     turn_visit(&node->turn, &writer);
+}
+
+static bool has_own_work(void *context)
+{
+    (void)context;
+    return true;
+}
+
+void node_post(struct node *node, const struct mail *mail)
+{
+    const struct turn_guest guest = {
+        .context = node, .run = run_as_guest, .wake = wake_own, .has_to_leave = has_own_work};
+    mailbox_post(&node->mailbox, mail);
+    turn_visit(&node->turn, &guest);
 }
 
 /* The loop's own thread: for what is due at a time, for connections that ended, and for the end. */

@@ -15,6 +15,8 @@
 #include "base/store/store_writer.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/io/chunk_reader.h"
+#include "chainnode/io/coding/mailbox.h"
+#include "chainnode/io/coding/work_pool.h"
 #include "chainnode/io/corruption.h"
 #include "chainnode/io/get_queue.h"
 #include "chainnode/io/masters.h"
@@ -32,7 +34,7 @@ struct kv_store;
 enum {
     NODE_TAG_MASTERS = 1,
     NODE_TAG_PEERS = 2,
-    NODE_REQUEST_TYPES = WIRE_TXN + 1, /* those of clients are below */
+    NODE_REQUEST_TYPES = WIRE_FRAGMENT_GET + 1, /* those of clients are below */
 };
 
 /* Who is at the other end of an accepted connection, from its hello. */
@@ -76,6 +78,8 @@ struct node {
     struct links *peers;
     struct store_writer *writer;
     struct chunk_reader *reader;
+    struct work_pool *works;
+    struct mailbox mailbox;
     struct verifier *verifier;
     struct pulse *pulse;
     const struct disk_meter *disk_meter;
@@ -110,9 +114,10 @@ struct node {
     bool rebuild_lacked_space;   /* the rewrite at this start failed for that reason */
     uint64_t rebuild_free_bytes; /* what was free then */
     atomic_bool stop_asked;
-    atomic_bool has_corrupt_table; /* a write failed because a compaction had met one */
-    atomic_bool may_journal;       /* the cluster's level allows it (FEATURES_JOURNAL) */
-    atomic_bool may_upgrade_store; /* the same for FEATURES_STORE_UPGRADE */
+    atomic_bool has_corrupt_table;    /* a write failed because a compaction had met one */
+    atomic_bool has_unread_fragments; /* the scrub has met a corrupt SST file among them */
+    atomic_bool may_journal;          /* the cluster's level allows it (FEATURES_JOURNAL) */
+    atomic_bool may_upgrade_store;    /* the same for FEATURES_STORE_UPGRADE */
 };
 
 /* Steps the core with an event of this batch and runs the effects at once: what an effect points to
@@ -136,6 +141,8 @@ void node_arrived(void *context);
 /* The store's writer has stored something. It runs the loop itself, once and while it has nothing
  * to write: what comes of that is mostly for the writer again. */
 void node_stored(struct node *node);
+/* Any thread that holds no lock: posts the mail, and runs the loop once if no other thread does. */
+void node_post(struct node *node, const struct mail *mail);
 
 /* start.c: the worker's whole life; see supervisor.h. */
 int node_run(const struct node_settings *settings, int report_fd, uint32_t supervisor_pid);

@@ -10,6 +10,7 @@
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/format/disk_chains.h"
+#include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -270,6 +271,40 @@ static enum err copy_set_aside(struct work *work)
     return err;
 }
 
+/* Without their sums, the slots are compared with their siblings after the start (R109). */
+static enum err erase_slot_sums(struct work *work)
+{
+    struct cn_fragment_key from = cn_fragment_key(CN_SLOT_SUMS, NULL, CN_SCOPE_ALL);
+    struct cn_fragment_key to = cn_fragment_key_end(CN_SLOT_SUMS, NULL, CN_SCOPE_ALL);
+    return kv_rebuild_erase(work->rebuild, CN_FAMILY_META, cn_fragment_key_slice(&from),
+                            cn_fragment_key_slice(&to), work->text, work->text_size);
+}
+
+/* Fragments whose records cannot be read are left out, and rebuilt from their siblings. */
+static enum err copy_fragments(struct work *work)
+{
+    struct kv source = kv_rebuild_source(work->rebuild);
+    struct cn_fragment_key end = cn_fragment_key_end(CN_FRAGMENTS, NULL, CN_SCOPE_ALL);
+    struct slice to = cn_fragment_key_slice(&end);
+    struct kv_gap_key next = {.length = CHAIN_BYTES};
+    bytes_put_u32(next.bytes, CN_FRAGMENTS);
+    enum err err = ERR_OK;
+    while (err == ERR_OK && !slice_equal(kv_gap_key_slice(&next), to)) {
+        err = kv_rebuild_copy_from(work->rebuild, CN_FAMILY_CHUNKS, &next, to, work->text,
+                                   work->text_size);
+        if (err != ERR_CORRUPT)
+            return err;
+        struct kv_gap_key from = next;
+        err = kv_gap_end(&source, CN_FAMILY_CHUNKS, kv_gap_key_slice(&from), to, &next);
+        if (err == ERR_OK)
+            err = kv_rebuild_copy_gap(work->rebuild, CN_FAMILY_CHUNKS, kv_gap_key_slice(&from),
+                                      kv_gap_key_slice(&next), work->text, work->text_size);
+        if (err == ERR_OK)
+            err = erase_slot_sums(work);
+    }
+    return err;
+}
+
 static enum err write_anew(struct work *work, const struct kv_store_options *options)
 {
     enum err err = kv_rebuild_begin(options, &work->rebuild, work->text, work->text_size);
@@ -281,6 +316,8 @@ static enum err write_anew(struct work *work, const struct kv_store_options *opt
         err = copy_chains(work);
     if (err == ERR_OK)
         err = copy_set_aside(work);
+    if (err == ERR_OK)
+        err = copy_fragments(work);
     if (err == ERR_OK && work->result->unread_count > 0)
         err = ERR_CORRUPT;
     if (err == ERR_OK)

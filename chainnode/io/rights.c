@@ -38,6 +38,7 @@ enum grant_right rights_needed(const struct wire_message *message)
     case WIRE_LOCK:
         return is_reserved(&message->u.lock) ? GRANT_OWNER : GRANT_WRITE;
     case WIRE_CHUNK_GET:
+    case WIRE_FRAGMENT_GET:
         return GRANT_NOTHING;
     default: /* a later request is not open to readers by an oversight */
         return GRANT_WRITE;

@@ -22,6 +22,7 @@
 #include "base/system/directory_lock.h"
 #include "base/system/host.h"
 #include "base/text.h"
+#include "chainnode/io/coding/callbacks.h"
 #include "chainnode/io/corrupt_restart.h"
 #include "chainnode/io/families.h"
 #include "chainnode/io/figures.h"
@@ -52,7 +53,7 @@ enum {
 };
 
 struct worker {
-    struct node node;
+    struct node node; /* first, so that the worker can be the context of coding/callbacks.h */
     struct kv_store *store;
     struct kv kv;
     struct directory_lock *values_lock; /* NULL without --values-dir */
@@ -489,6 +490,7 @@ static enum err start_core(struct worker *worker)
         options.trace.emit = core_trace;
     options.alarm.emit = core_alarm;
     options.on_resync.call = core_resync;
+    options.on_slot.call = node_log_slot;
     uint32_t suspect;
     options.has_met_corruption =
         corrupt_restart_is_recent(settings->own.directory, clock_wall_ms(), &suspect);
@@ -519,6 +521,8 @@ static void start_threads(struct worker *worker)
         .reply = chunk_reply,
         .is_full = chunk_is_full,
         .corrupt = chunk_corrupt,
+        .coded = node_chunk_is_coded,
+        .fragment_corrupt = node_fragment_is_corrupt,
         .read_part = chunk_part,
         .place = chunk_place,
         .host_user = host_user_id(),
@@ -549,12 +553,21 @@ static void start_threads(struct worker *worker)
         .skip_swept = view_skip_swept,
         .stored_bytes = stored_bytes,
         .users_bytes = users_bytes,
+        .fragments = {.corrupt = node_fragment_is_corrupt,
+                      .ended = node_fragments_scrubbed,
+                      .context = node},
+        .has_lost_values = worker->has_lost_values,
         .wake = store_wake,
         .context = worker,
     };
     node->writer = store_writer_new(&writer);
     corruption_init(&node->corruption);
     node->reader = chunk_reader_new(&reader);
+    const struct work_pool_options works = {.kv = node->kv,
+                                            .threads = node->settings->readers,
+                                            .done = node_work_done,
+                                            .context = node};
+    node->works = work_pool_new(&works);
     node->verifier = verifier_new(&verifier);
     const struct pulse_options pulse = {.period_us = node->settings->heartbeat_us,
                                         .disk_meter = node->disk_meter,
@@ -630,6 +643,7 @@ static void stop(struct worker *worker)
     struct verifier *verifier = node->verifier;
     node_figures_close(node->figures);
     pulse_free(node->pulse);
+    work_pool_free(node->works);
     chunk_reader_free(node->reader); /* it may ask the verifier */
     verifier_free(verifier);
     kv_read_ahead_free(worker->read_ahead);
@@ -678,6 +692,7 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     node->supervisor_pid = supervisor_pid;
     node->report_fd = report_fd;
     turn_init(&node->turn);
+    mailbox_init(&node->mailbox);
     map_init(&node->inbound);
     cn_effects_init(&node->effects);
     daemon_files_limit_raise();
@@ -702,6 +717,7 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     *ret_again = node->is_renumbered && !atomic_load(&node->stop_asked);
     daemon_stop_end(&worker->stop);
     log_info("stopped", "status=%d", status);
+    mailbox_release(&node->mailbox);
     turn_release(&node->turn);
     mem_free(worker);
     return status;

@@ -62,6 +62,11 @@ struct verifier {
     uint32_t failures;         /* in a row, of that chain */
     struct value_sweep *sweep; /* of the pass `sweep_pass`, or NULL */
     uint32_t sweep_pass;
+    struct scrub_next at_fragments; /* if it is due: the pass that has no chain left */
+    struct fragment_walk fragments;
+    struct value_sweep *present; /* for `search`: covers all files that exist; or NULL */
+    struct fragment_walk search; /* for fragments in missing files */
+    uint64_t search_us;          /* when it may go on */
     struct wire_damage damages[BOUND_DAMAGES]; /* the loop's own, see verifier_tell */
     char texts[BOUND_DAMAGES][BOUND_DAMAGE_BYTES];
 };
@@ -211,13 +216,13 @@ static enum err find_chain(struct verifier *verifier, const struct kv *kv, uint3
 }
 
 /* A pass is over when what it found is in status too. */
-static uint64_t end_pass(struct verifier *verifier)
+static uint64_t end_pass(struct verifier *verifier, const struct scrub_next *next)
 {
     if (atomic_load(&verifier->has_done))
         return TAKEN_SOON_US;
     uint64_t wall_ms = clock_wall_ms();
     lock(verifier);
-    bool is_over = scrub_end(&verifier->scrub, &verifier->begun, wall_ms);
+    bool is_over = scrub_end(&verifier->scrub, next, wall_ms);
     uint64_t bytes = verifier->scrub.last_bytes;
     uint64_t begun_ms = verifier->scrub.last_begun_ms;
     unlock(verifier);
@@ -291,7 +296,10 @@ static uint64_t begin_chain(struct verifier *verifier, const struct scrub_next *
         return failed(verifier, err);
     if (!is_found) {
         walk_drop(verifier, walk);
-        return end_pass(verifier);
+        verifier->at_fragments = *next;
+        verifier->fragments =
+            (struct fragment_walk){.is_done = verifier->options.fragments.ended == NULL};
+        return 0;
     }
     /* Known damage may be newer than the sweep, and only reading it again can show it repaired. */
     lock(verifier);
@@ -347,6 +355,57 @@ static bool sweep_step(struct verifier *verifier, const struct scrub_next *next)
     return true;
 }
 
+/* Returns the cost in bytes; 0 after an error, and at the end. */
+static uint64_t read_fragments(struct verifier *verifier, struct fragment_walk *walk,
+                               struct value_sweep *sweep)
+{
+    const struct verifier_options *options = &verifier->options;
+    struct kv kv;
+    uint64_t bytes = 0;
+    void *view = options->open(options->context, true, &kv);
+    if (view == NULL)
+        return 0;
+    if (sweep != NULL)
+        options->skip_swept(view, sweep);
+    enum err err = scrub_fragments_step(walk, &kv, &options->fragments, &bytes);
+    options->close(options->context, view);
+    if (err == ERR_OK)
+        return bytes;
+    log_warning("fragments_not_scrubbed", "err=%s", err_name(err));
+    return 0;
+}
+
+static uint64_t fragments_step(struct verifier *verifier, const struct scrub_next *next)
+{
+    if (verifier->fragments.is_done)
+        return end_pass(verifier, next);
+    uint64_t bytes = read_fragments(verifier, &verifier->fragments, verifier->sweep);
+    verifier->read_bytes += bytes;
+    lock(verifier);
+    scrub_read(&verifier->scrub, bytes, false);
+    unlock(verifier);
+    return bytes > 0 || verifier->fragments.is_done ? 0 : TRY_AGAIN_US;
+}
+
+/* A sweep that is over before it begins checks only that each file is there. So this reads keys,
+ * and one value per file. Returns how long there is nothing to do, in us. */
+static uint64_t search_step(struct verifier *verifier)
+{
+    const struct verifier_options *options = &verifier->options;
+    if (!options->has_lost_values || verifier->search.is_done)
+        return UINT64_MAX;
+    uint64_t now_us = clock_monotonic_us();
+    if (now_us < verifier->search_us)
+        return verifier->search_us - now_us;
+    if (verifier->present == NULL)
+        verifier->present =
+            options->sweep(options->context, &(struct value_sweep_state){.next = 1, .end = 1});
+    uint64_t bytes = read_fragments(verifier, &verifier->search, verifier->present);
+    verifier->search_us =
+        now_us + (bytes == 0 ? TRY_AGAIN_US : bytes * 1000000 / options->scrub.asked_rate);
+    return 0;
+}
+
 /* A step of the scrub, without the mutex. Returns how long there is nothing to do, in us. */
 static uint64_t scrub_step(struct verifier *verifier)
 {
@@ -364,6 +423,8 @@ static uint64_t scrub_step(struct verifier *verifier)
         return wait_us;
     if (!next.is_asked && verifier->options.sweep != NULL && sweep_step(verifier, &next))
         return 0;
+    if (!next.is_asked && verifier->at_fragments.is_due && verifier->at_fragments.pass == next.pass)
+        return fragments_step(verifier, &next);
     if (walk->view == NULL)
         return begin_chain(verifier, &next);
     enum err err = ERR_OK;
@@ -397,6 +458,8 @@ static void *verifier_run(void *argument)
         verifier->has_news = false;
         unlock(verifier);
         uint64_t wait_us = scrub_step(verifier);
+        uint64_t search_us = search_step(verifier);
+        wait_us = search_us < wait_us ? search_us : wait_us;
         uint64_t wall_ms = clock_wall_ms();
         if (atomic_load(&verifier->is_unsaved) &&
             (wall_ms >= verifier->saved_ms + SAVE_EVERY_MS || wall_ms < verifier->saved_ms))
@@ -411,6 +474,7 @@ static void *verifier_run(void *argument)
     unlock(verifier);
     walk_drop(verifier, &verifier->walk);
     value_sweep_free(verifier->sweep);
+    value_sweep_free(verifier->present);
     if (atomic_load(&verifier->is_unsaved))
         save(verifier, 0);
     return NULL;

@@ -15,6 +15,7 @@
 #define CATENA_CHAINNODE_IO_VERIFIER_H
 
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/io/coding/scrub_fragments.h"
 #include "chainnode/io/scrub.h"
 
 struct verifier;
@@ -24,6 +25,9 @@ struct verifier_options {
     const char *directory; /* of the node */
     bool has_new_tables;   /* the store was written anew (rebuild.h) */
     struct scrub_options scrub;
+    /* A pass ends with the fragments, unless this is all zero. */
+    struct fragment_findings fragments;
+    bool has_lost_values; /* files of the value log are missing: their fragments are looked for */
     /* A consistent view of all families, perhaps without the values of chunks; NULL: not now. */
     void *(*open)(void *context, bool has_values, struct kv *ret_kv);
     void (*close)(void *context, void *view);

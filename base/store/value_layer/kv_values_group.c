@@ -322,7 +322,10 @@ static enum err put_external(struct kv_values *values, const struct kv_op *op,
 {
     const struct slice pieces[] = {op->value, buf_slice(op->payload)};
     struct kv_values_record record = {.has_pointer = true, .log_key_length = op->key.length};
-    enum err err = value_log_append(values->log, op->family, op->key, pieces, 2, &record.pointer);
+    enum err err =
+        op->is_long_lived
+            ? value_log_append_old(values->log, op->family, op->key, pieces, 2, &record.pointer)
+            : value_log_append(values->log, op->family, op->key, pieces, 2, &record.pointer);
     if (err != ERR_OK)
         return err;
     if (op->is_cold)

@@ -50,6 +50,7 @@ size_t cn_fragment_put(struct kv_batch *batch, const struct wire_stub *stub, uin
     struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
     kv_batch_put(batch, CN_FAMILY_CHUNKS, cn_fragment_key_slice(&key), slice_of(header, length),
                  bytes);
+    batch->ops[batch->count - 1].is_long_lived = true;
     return length + bytes->length;
 }
 
@@ -61,10 +62,26 @@ static size_t verify(struct slice record, const struct cn_fragment_name *name,
     if (stub_bytes == 0)
         return 0;
     struct slice rest = slice_of(record.data + stub_bytes, record.length - stub_bytes);
+    if (rest.length < WIRE_CHUNK_CHECKSUM_BYTES ||
+        bytes_get_u64(rest.data) != wire_slot_checksum(ret_stub, name->slot))
+        return 0;
     size_t offset = wire_chunk_verify(rest);
-    bool is_intact = offset != 0 && rest.length - offset == wire_fragment_bytes(ret_stub) &&
-                     bytes_get_u64(rest.data) == wire_slot_checksum(ret_stub, name->slot);
+    bool is_intact = offset != 0 && rest.length - offset == wire_fragment_bytes(ret_stub);
     return is_intact ? stub_bytes + offset : 0;
+}
+
+bool cn_fragment_is_intact(struct slice record, const struct cn_fragment_name *name)
+{
+    struct wire_stub stub;
+    if (name != NULL)
+        return verify(record, name, &stub) != 0;
+    if (!wire_stub_parse(slice_of(record.data, wire_stub_length(record)), &stub))
+        return false;
+    for (struct cn_fragment_name any = {stub.stripe, 0}; any.slot < erasure_width(stub.shape);
+         any.slot++)
+        if (verify(record, &any, &stub) != 0)
+            return true;
+    return false;
 }
 
 enum err cn_fragment_read(const struct kv *kv, const struct cn_fragment_name *name,

@@ -59,6 +59,8 @@ static inline bool cn_is_fragment_key(struct slice key)
 /* Adds the record of a verified fragment, with a reference to `bytes`. Returns its length. */
 size_t cn_fragment_put(struct kv_batch *batch, const struct wire_stub *stub, uint8_t slot,
                        struct buf *bytes, uint32_t block_bytes);
+/* Without a name, any fragment of the stub in the record passes. */
+bool cn_fragment_is_intact(struct slice record, const struct cn_fragment_name *name);
 /* Reads and verifies a fragment. ERR_OK with a reference in *ret_bytes, ERR_NOT_FOUND, ERR_CORRUPT,
  * or another error of the store. */
 enum err cn_fragment_read(const struct kv *kv, const struct cn_fragment_name *name,

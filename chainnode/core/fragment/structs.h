@@ -12,7 +12,8 @@ struct cn_fragments {
     struct list_node fetches;  /* the struct cn_stripe_fetch that are not done */
     uint64_t due_us;           /* when one of the two needs attention; UINT64_MAX: never */
     uint64_t requests;         /* issued by this process */
-    struct cn_holder *holder;  /* owned; NULL until the node has anything to do with a slot */
+    uint64_t map_at_start;     /* the version of the stored map that this process found */
+    struct cn_holder *holder;  /* owned; NULL until the node knows of a group or a slot */
 };
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/kv_gap.h"
 #include "chainnode/core/chunks/references.h"
 #include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
@@ -110,7 +111,8 @@ bool cn_record_is_intact(unsigned family, struct slice key, struct slice value)
 
 bool cn_swept_value_is_intact(unsigned family, struct slice value)
 {
-    return family != CN_FAMILY_CHUNKS || cn_chunk_is_intact(value);
+    return family != CN_FAMILY_CHUNKS || cn_fragment_is_intact(value, NULL) ||
+           cn_chunk_is_intact(value);
 }
 
 bool cn_swept_value_matches(unsigned family, struct slice head, uint64_t checksum)

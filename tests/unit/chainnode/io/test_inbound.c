@@ -181,6 +181,19 @@ bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
     return !fake.chunk_queue_full;
 }
 
+bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
+                                  const struct wire_fragment_get *request)
+{
+    return chunk_reader_submit(reader, conn, &(struct wire_chunk_get){.request = request->request});
+}
+
+bool work_pool_submit(struct work_pool *pool, struct cn_work *work)
+{
+    (void)pool;
+    (void)work;
+    return true;
+}
+
 void store_writer_queue(struct store_writer *writer, uint64_t token, struct kv_batch *batch,
                         bool sync)
 {
@@ -300,7 +313,8 @@ static void assert_only(uint64_t conn, const enum wire_type *types, size_t count
 {
     for (unsigned number = 1; number < TYPES; number++) {
         enum wire_type type = (enum wire_type)number;
-        if (!wire_type_is_valid(number) || type == WIRE_REFUSED || type == WIRE_CHUNK_GET)
+        if (!wire_type_is_valid(number) || type == WIRE_REFUSED || type == WIRE_CHUNK_GET ||
+            (type == WIRE_FRAGMENT_GET && conn == CONN_CLIENT))
             continue;
         uint32_t steps = fake.steps;
         uint32_t sent = fake.sent;
@@ -446,17 +460,35 @@ START_TEST(objects_are_not_for_the_certificates_of_servers)
         open_certified(20 + i, cases[i].role, NULL);
         ck_assert_int_eq(is_served(20 + i, WIRE_GET, 1), cases[i].may);
         ck_assert_int_eq(is_served(20 + i, WIRE_CHUNK_GET, 1), cases[i].may);
+        ck_assert_int_eq(is_served(20 + i, WIRE_FRAGMENT_GET, 1), cases[i].may);
     }
 }
 END_TEST
 
 START_TEST(a_node_may_send_chain_messages_and_nothing_else)
 {
-    static const enum wire_type types[] = {
-        WIRE_FORWARD,     WIRE_MARK,          WIRE_ACK,           WIRE_SYNC_BEGIN,
-        WIRE_SYNC_ITEMS,  WIRE_SYNC_ACK,      WIRE_ROWS,          WIRE_ROW_ASK,
-        WIRE_CHUNK_FETCH, WIRE_CHUNK_FETCHED, WIRE_RECORDS_FETCH, WIRE_RECORDS_FETCHED,
-        WIRE_RESOLVE};
+    static const enum wire_type types[] = {WIRE_FORWARD,
+                                           WIRE_MARK,
+                                           WIRE_ACK,
+                                           WIRE_SYNC_BEGIN,
+                                           WIRE_SYNC_ITEMS,
+                                           WIRE_SYNC_ACK,
+                                           WIRE_ROWS,
+                                           WIRE_ROW_ASK,
+                                           WIRE_CHUNK_FETCH,
+                                           WIRE_CHUNK_FETCHED,
+                                           WIRE_RECORDS_FETCH,
+                                           WIRE_RECORDS_FETCHED,
+                                           WIRE_RESOLVE,
+                                           WIRE_FRAGMENT_PUT,
+                                           WIRE_FRAGMENT_DELETE,
+                                           WIRE_FRAGMENT_DONE,
+                                           WIRE_FRAGMENT_GET,
+                                           WIRE_FRAGMENT,
+                                           WIRE_FRAGMENT_LIST,
+                                           WIRE_FRAGMENT_LISTED,
+                                           WIRE_FATE_ASK,
+                                           WIRE_FATE};
     assert_only(CONN_NODE, types, ARRAY_COUNT(types), CN_EVENT_RECEIVE_NODE);
     receive(CONN_NODE, WIRE_MARK);
     ck_assert_uint_eq(fake.last.node, 4);

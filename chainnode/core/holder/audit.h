@@ -1,0 +1,27 @@
+/* An audit compares a slot with its siblings, page by page, to find the fragments that it lacks and
+ * those that may be left over (R105, R109). A rebuild is the audit of an incomplete slot.
+ *
+ * It reads only keys. It stores no progress: after a restart it passes over what is there. */
+#ifndef CATENA_CHAINNODE_CORE_HOLDER_AUDIT_H
+#define CATENA_CHAINNODE_CORE_HOLDER_AUDIT_H
+
+#include "chainnode/core/holder/slots.h"
+
+enum cn_audit_depth {
+    CN_AUDIT_SUMS, /* names are compared only if the sums differ */
+    CN_AUDIT_NAMES,
+};
+
+/* The slot is held. An audit that is running goes on, at least at that depth. */
+void cn_audit_begin(struct cn_core *core, struct cn_slot *slot, enum cn_audit_depth depth);
+void cn_audit_cancel(struct cn_slot *slot);
+/* Forgets the answers for the current page, because the group has changed. */
+void cn_audit_ask_again(struct cn_slot *slot);
+void cn_audit_step(struct cn_core *core, struct cn_slot *slot);
+void cn_recv_fragment_listed(struct cn_core *core, const struct cn_event *event);
+
+/* The stripes of the last page that the slot lacks. The audit goes on when all have been taken. */
+bool cn_audit_has_missing(const struct cn_slot *slot);
+struct wire_stripe cn_audit_take_missing(struct cn_slot *slot);
+
+#endif

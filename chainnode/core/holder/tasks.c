@@ -1,0 +1,301 @@
+#include "chainnode/core/holder/tasks.h"
+
+#include "chainnode/core/fragment/fate_ask.h"
+#include "chainnode/core/fragment/fetch.h"
+#include "chainnode/core/fragment/send.h"
+#include "chainnode/core/holder/audit.h"
+#include "chainnode/core/holder/changes.h"
+
+enum {
+    REBUILDS_MAX = 16,
+    QUESTIONS_MAX = 64,
+    ASKS_MAX = 3,
+    ANSWER_US = 200000, /* doubles with each ask */
+    FETCHES_MAX = 5,    /* while the attempt is pending */
+    PENDING_PAUSE_US = 500000,
+    ROUND_PAUSE_US = 500000,
+    ROUND_DOUBLINGS_MAX = 3,
+    MARK_PAUSE_US = 10000, /* more for each mark that a round leaves */
+    BURST_US = 100000,
+};
+
+#define TASK_OF(node) CONTAINER_OF(node, struct cn_task, link)
+
+static void task_free(struct cn_holder *holder, struct cn_task *task)
+{
+    holder->rebuilds -= task->is_rebuild;
+    holder->questions -= !task->is_rebuild;
+    task->slot->rebuilds -= task->is_rebuild;
+    cn_stripe_fetch_free(task->fetch);
+    list_remove(&task->link);
+    mem_free(task);
+}
+
+static void end_with(struct cn_core *core, struct cn_task *task, enum cn_slot_change_kind kind)
+{
+    (void)cn_slot_change(core, task->slot, kind, &task->stripe);
+    task_free(cn_holder(core), task);
+}
+
+/* The next round of the marks tries again. */
+static void postpone(struct cn_core *core, struct cn_task *task)
+{
+    if (task->is_marked)
+        task_free(cn_holder(core), task);
+    else
+        end_with(core, task, CN_SLOT_MISSING);
+}
+
+void cn_tasks_cancel(struct cn_core *core, const struct cn_slot *slot)
+{
+    LIST_FOREACH_SAFE (link, &cn_holder(core)->tasks) {
+        if (TASK_OF(link)->slot == slot)
+            task_free(cn_holder(core), TASK_OF(link));
+    }
+}
+
+/* ---- the fate of an attempt ---- */
+
+/* Not at the first failure, which may have raced with the stripe's coding. */
+static bool is_lost(const struct cn_task *task)
+{
+    return task->is_rebuild && task->is_marked && task->fetch->err != ERR_UNREACHABLE;
+}
+
+static void ask(struct cn_core *core, struct cn_task *task)
+{
+    if (task->asks == ASKS_MAX) {
+        postpone(core, task);
+        return;
+    }
+    if (task->request == 0)
+        task->request = cn_request_new(core);
+    task->due_us = core->now_us + ((uint64_t)ANSWER_US << task->asks++);
+    cn_holder_wake(core, task->due_us);
+    cn_fate_ask(core, task->request, &task->stripe, is_lost(task));
+}
+
+/* The fragment could not be rebuilt, and its attempt is not dead. */
+static void judge_failure(struct cn_core *core, struct cn_task *task, uint8_t fate)
+{
+    if (fate == WIRE_FATE_PENDING && task->fetches < FETCHES_MAX) {
+        cn_stripe_fetch_free(task->fetch);
+        task->fetch = NULL;
+        task->request = task->asks = 0;
+        task->due_us = core->now_us + PENDING_PAUSE_US;
+    } else if (fate == WIRE_FATE_UNKNOWN && task->fetch->err == ERR_NOT_FOUND &&
+               task->fetch->is_partial) {
+        /* It was never stored everywhere, and a restarted chain will never say that it is dead. */
+        end_with(core, task, CN_SLOT_UNWANT);
+    } else {
+        task->slot->lost[0] += fate == WIRE_FATE_LIVE && is_lost(task);
+        postpone(core, task);
+    }
+}
+
+static void obey(struct cn_core *core, struct cn_task *task, uint8_t fate)
+{
+    if (fate == WIRE_FATE_DEAD || (PLANTED(R107_GARBAGE_GUESSED) && fate != WIRE_FATE_LIVE)) {
+        TRACE(&core->options.trace, "group %llu slot %u: attempt %llu.%llu is dead",
+              (unsigned long long)task->stripe.group, task->slot->name.slot,
+              (unsigned long long)task->stripe.attempt.epoch,
+              (unsigned long long)task->stripe.attempt.lsn);
+        end_with(core, task, CN_SLOT_DELETE);
+    } else if (task->is_rebuild) {
+        judge_failure(core, task, fate);
+    } else if (fate == WIRE_FATE_LIVE && !task->is_outdated) {
+        end_with(core, task, CN_SLOT_CONFIRM);
+    } else {
+        postpone(core, task);
+    }
+}
+
+void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer)
+{
+    LIST_FOREACH (link, &cn_holder(core)->tasks) {
+        struct cn_task *task = TASK_OF(link);
+        if (task->request != 0 && task->request == answer->request &&
+            wire_stripe_same_attempt(&task->stripe, &answer->stripe)) {
+            obey(core, task, answer->fate);
+            cn_holder_wake(core, core->now_us);
+            return;
+        }
+    }
+}
+
+/* ---- running ---- */
+
+static void fetched(struct cn_core *core, struct cn_task *task)
+{
+    struct cn_holder *holder = cn_holder(core);
+    const struct cn_stripe_fetch *fetch = task->fetch;
+    if (core->pace.rate != 0) {
+        if (holder->paced_us + BURST_US < core->now_us)
+            holder->paced_us = core->now_us - BURST_US;
+        holder->paced_us += fetch->read_bytes * 1000000 / core->pace.rate;
+    }
+    if (fetch->err != ERR_OK) {
+        TRACE(&core->options.trace, "group %llu slot %u: fragment not rebuilt: %s",
+              (unsigned long long)task->stripe.group, task->slot->name.slot, err_name(fetch->err));
+        ask(core, task);
+        return;
+    }
+    (void)cn_slot_put(core, task->slot, &fetch->stub, fetch->bytes);
+    task->slot->position++;
+    holder->counts.rebuilt++;
+    holder->counts.rebuilt_bytes += fetch->bytes->length;
+    task_free(holder, task);
+}
+
+static bool has_fetched(const struct cn_task *task)
+{
+    return task->fetch != NULL && task->fetch->is_done && task->request == 0;
+}
+
+static void run(struct cn_core *core, struct cn_task *task)
+{
+    if (!cn_holder_is_due(core, task->due_us))
+        return;
+    if (task->is_rebuild && task->fetch == NULL) {
+        task->fetch = cn_stripe_fetch_new(core, &task->stripe, task->slot->name.slot);
+        task->fetches++;
+    }
+    if (has_fetched(task))
+        fetched(core, task);
+    else if (!task->is_rebuild || task->request != 0)
+        ask(core, task);
+}
+
+bool cn_tasks_have_news(const struct cn_holder *holder)
+{
+    LIST_FOREACH (link, &holder->tasks) {
+        if (has_fetched(TASK_OF(link)))
+            return true;
+    }
+    return false;
+}
+
+void cn_tasks_step(struct cn_core *core)
+{
+    LIST_FOREACH_SAFE (link, &cn_holder(core)->tasks)
+        run(core, TASK_OF(link));
+}
+
+/* ---- starting ---- */
+
+static void start(struct cn_core *core, struct cn_task wanted)
+{
+    struct cn_holder *holder = cn_holder(core);
+    LIST_FOREACH (link, &holder->tasks) {
+        const struct cn_task *other = TASK_OF(link);
+        if (other->slot == wanted.slot && other->is_rebuild == wanted.is_rebuild &&
+            wire_stripe_equal(&other->stripe, &wanted.stripe))
+            return;
+    }
+    struct cn_task *task = mem_alloc(sizeof *task);
+    *task = wanted;
+    list_append(&holder->tasks, &task->link);
+    holder->rebuilds += task->is_rebuild;
+    holder->questions += !task->is_rebuild;
+    task->slot->rebuilds += task->is_rebuild;
+    run(core, task);
+}
+
+/* Marks are read only while no batch is in flight, so that they agree with their count. */
+static bool are_due(struct cn_core *core, const struct cn_marks *marks)
+{
+    return marks->count > 0 && list_is_empty(&cn_holder(core)->writing) &&
+           cn_holder_is_due(core, marks->due_us);
+}
+
+static void end_round(struct cn_core *core, struct cn_slot *slot, struct cn_marks *marks)
+{
+    if (marks->next.length == 0) { /* the marks are lost or cannot be read */
+        marks->count = 0;
+        if (slot->is_held)
+            cn_audit_begin(core, slot, CN_AUDIT_NAMES);
+    }
+    marks->next.length = 0;
+    marks->due_us =
+        core->now_us + ((uint64_t)ROUND_PAUSE_US << marks->rounds) + (marks->count * MARK_PAUSE_US);
+    marks->rounds += marks->rounds < ROUND_DOUBLINGS_MAX;
+}
+
+static void start_marked(struct cn_core *core, struct cn_slot *slot, struct cn_marks *marks)
+{
+    bool is_rebuild = marks == &slot->wanted;
+    struct cn_fragment_key from = marks->next;
+    if (from.length == 0)
+        from = cn_fragment_key(marks->space, &slot->name, CN_SCOPE_SLOT);
+    if (marks->next.length == 0 && is_rebuild) {
+        slot->lost[1] = slot->lost[0];
+        slot->lost[0] = 0;
+    }
+    struct cn_fragment_key to = cn_fragment_key_end(marks->space, &slot->name, CN_SCOPE_SLOT);
+    struct kv_scan scan = kv_scan_begin(&core->kv, CN_FAMILY_META, cn_fragment_key_slice(&from),
+                                        cn_fragment_key_slice(&to));
+    if (kv_scan_next(&scan) && scan.key.length == marks->scope &&
+        scan.value.length == sizeof(uint32_t)) {
+        struct cn_fragment_name name = cn_fragment_name_of(scan.key);
+        if (!is_rebuild)
+            name.stripe.index = bytes_get_u32(scan.value.data);
+        marks->next = cn_fragment_key_end(marks->space, &name, marks->scope);
+        start(core, (struct cn_task){.slot = slot,
+                                     .stripe = name.stripe,
+                                     .is_rebuild = is_rebuild,
+                                     .is_marked = true});
+    } else {
+        end_round(core, slot, marks);
+    }
+    (void)kv_scan_end(&scan);
+}
+
+/* Slots of equal margin share the window, so that their siblings share the reads. */
+static struct cn_slot *most_urgent(struct cn_core *core)
+{
+    struct cn_slot *best = NULL;
+    int best_margin = 0;
+    LIST_FOREACH (link, &cn_holder(core)->slots) {
+        struct cn_slot *slot = CN_SLOT_OF(link);
+        int margin = slot->margin - slot->is_complete; /* of a stripe that it lacks */
+        if (!slot->is_held || (!cn_audit_has_missing(slot) && !are_due(core, &slot->wanted)))
+            continue;
+        if (margin < 0)
+            margin = BOUND_FRAGMENTS; /* hardly anything can be rebuilt until a holder returns */
+        if (best == NULL || margin < best_margin ||
+            (margin == best_margin && slot->rebuilds < best->rebuilds)) {
+            best = slot;
+            best_margin = margin;
+        }
+    }
+    return best;
+}
+
+/* A throttled node keeps about a second's worth in flight, so that it shows steady progress. */
+static bool may_rebuild(struct cn_core *core)
+{
+    const struct cn_holder *holder = cn_holder(core);
+    uint64_t rate = core->pace.rate;
+    if (core->is_full || holder->rebuilds == REBUILDS_MAX || cn_slot_changes_are_many(holder))
+        return false;
+    return rate == 0 || (holder->rebuilds <= rate / BOUND_CHUNK_BYTES &&
+                         cn_holder_is_due(core, holder->paced_us));
+}
+
+void cn_tasks_start(struct cn_core *core)
+{
+    const struct cn_holder *holder = cn_holder(core);
+    for (struct cn_slot *slot; may_rebuild(core) && (slot = most_urgent(core)) != NULL;) {
+        if (cn_audit_has_missing(slot))
+            start(core, (struct cn_task){.slot = slot,
+                                         .stripe = cn_audit_take_missing(slot),
+                                         .is_rebuild = true});
+        else
+            start_marked(core, slot, &slot->wanted);
+    }
+    LIST_FOREACH (link, &holder->slots) {
+        struct cn_slot *slot = CN_SLOT_OF(link);
+        while (holder->questions < QUESTIONS_MAX && are_due(core, &slot->unconfirmed))
+            start_marked(core, slot, &slot->unconfirmed);
+    }
+}
