@@ -51,4 +51,7 @@ void pl_quota_limit(const struct pl_topology *topology, uint32_t chains, const u
  * roles differ by at most one. Changes few rows. */
 void pl_roles_balance(uint32_t *rows, uint32_t chains, uint32_t replicas, uint32_t nodes_count);
 
+/* The first `levels` components of a path; levels > 0. */
+struct slice pl_zone_prefix(struct slice zone, uint32_t levels);
+
 #endif

@@ -23,6 +23,11 @@ static size_t prefix_length(struct slice zone, uint32_t levels)
     return length;
 }
 
+struct slice pl_zone_prefix(struct slice zone, uint32_t levels)
+{
+    return slice_of(zone.data, prefix_length(zone, levels));
+}
+
 static uint32_t level_count(struct slice zone)
 {
     uint32_t levels = zone.length > 0 ? 1 : 0;

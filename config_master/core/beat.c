@@ -5,6 +5,7 @@
 #include "config_master/core/admin/context.h"
 #include "config_master/core/admin/op_quota.h"
 #include "config_master/core/admin/op_scrub.h"
+#include "config_master/core/coding/reports.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/admission.h"
 #include "config_master/core/leader/committed_time.h"
@@ -129,12 +130,14 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     cm_scrub_order(live, reply);
     reply->prove_disk = cm_disk_is_asked(core, live);
     reply->repair_rate = cm_state_setting(core->state, "repair-rate", 0);
+    reply->coding_rate = cm_state_setting(core->state, "coding-rate", 0);
     reply->features = core->state->features;
     cm_summary_tell(core->state, message);
     if (beat->beat == 0)
         return; /* a pulse: nobody would be there to use the lease */
     cm_quotas_order(core, beat, message);
     cm_op_bucket_delete_told(core, beat);
+    cm_coding_heard(core, beat);
     if (live->stored_map != beat->stored_map)
         core->admin->heads_due = true;
     live->stored_map = beat->stored_map;

@@ -39,6 +39,7 @@ struct cm_options {
     uint64_t settle_us; /* a cluster that was whole and quiet for this long has its roles balanced
                            (R36); 0: never */
     uint64_t features_settle_us; /* everybody knows a feature level for this long: it is used */
+    uint32_t slots_per_node;     /* of coding groups of each shape, on average; 0: the default */
     struct trace trace;
 };
 
@@ -143,5 +144,8 @@ uint64_t cm_core_deadline_us(const struct cm_core *core);
 void cm_core_check(const struct cm_core *core);
 /* For status, tests and the simulator's oracles: the replicated state, read-only. */
 const struct cm_state *cm_core_state(const struct cm_core *core);
+/* For metrics: the totals without the list of groups. False unless this master leads a cluster that
+ * uses erasure coding. */
+bool cm_core_coding(struct cm_core *core, struct wire_coding_status *ret_status);
 
 #endif

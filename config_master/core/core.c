@@ -8,6 +8,7 @@
 #include "config_master/core/admin/op_masters.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/beat.h"
+#include "config_master/core/coding/coding.h"
 #include "config_master/core/leader/activation.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/committed_time.h"
@@ -99,6 +100,7 @@ struct cm_core *cm_core_new(const struct cm_options *options, uint64_t seed, uin
     core->status = mem_calloc(1, sizeof *core->status);
     core->admin = cm_admin_new();
     cm_quotas_begin(core);
+    cm_coding_init(core);
     reset_chains(core);
     return core;
 }
@@ -109,6 +111,7 @@ void cm_core_free(struct cm_core *core)
         return;
     cm_admin_free(core);
     cm_snapshots_release(core);
+    cm_coding_free(core);
     mem_free(core->status);
     cm_quotas_reset(core);
     cm_map_free(&core->lives);
@@ -273,6 +276,7 @@ static void on_node(void *context, uint32_t id, bool is_registered)
 {
     struct cm_core *core = context;
     const struct cm_node *node = cm_state_node(core->state, id);
+    cm_coding_node_changed(core, id);
     if (node == NULL) {
         cm_patience_removed(core, id);
         cm_detector_removed(core, id);
@@ -380,6 +384,11 @@ static void on_snapshot(void *context, const struct cm_bucket *bucket,
     core->admin->heads_due = true;
 }
 
+static void on_group(void *context, const struct cm_group *before, const struct cm_group *after)
+{
+    cm_coding_group_changed(context, before, after);
+}
+
 /* R50 */
 static void on_chains(void *context)
 {
@@ -404,6 +413,7 @@ static void on_apply(struct cm_core *core, const struct cm_event *event)
                                          .on_bucket = on_bucket,
                                          .on_chains = on_chains,
                                          .on_snapshot = on_snapshot,
+                                         .on_group = on_group,
                                          .context = core};
     uint64_t before = core->state->version;
     enum err err = cm_state_apply(core->state, event->index, buf_slice(event->data), &observer);
@@ -436,6 +446,7 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
     cm_replan_all(core);
     cm_op_bucket_delete_reset(core);
     cm_snapshots_reset(core);
+    cm_coding_reset(core);
     cm_publish_again(core);
     TRACE(&core->options.trace, "restored index=%llu version=%llu",
           (unsigned long long)event->index, (unsigned long long)state->version);
@@ -463,6 +474,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
     reset_chains(core);
     cm_op_bucket_delete_reset(core);
     cm_snapshots_reset(core);
+    cm_coding_reset(core);
     cm_features_reset(core);
     cm_time_reset(core);
     cm_stop_reset(core);
@@ -528,6 +540,7 @@ static void on_tick(struct cm_core *core)
     cm_admin_tick(core);
     cm_op_bucket_delete_tick(core);
     cm_snapshots_tick(core);
+    cm_coding_tick(core);
 }
 
 static void on_proposed(struct cm_core *core, const struct cm_event *event)
@@ -541,6 +554,7 @@ static void on_proposed(struct cm_core *core, const struct cm_event *event)
     cm_planner_proposed(core, event->id, event->err);
     cm_op_bucket_delete_proposed(core, event->id);
     cm_holds_proposed(core, event->id);
+    cm_coding_proposed(core, event->id);
 }
 
 static void dispatch(struct cm_core *core, const struct cm_event *event)

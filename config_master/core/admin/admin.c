@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "config_master/core/admin/bucket/heads.h"
+#include "config_master/core/admin/bucket/op_bucket_coding.h"
 #include "config_master/core/admin/bucket/op_bucket_config.h"
 #include "config_master/core/admin/bucket/op_bucket_create.h"
 #include "config_master/core/admin/bucket/op_bucket_delete.h"
@@ -216,6 +217,8 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
         cm_op_snapshot_applied(core, request, answer);
     else if (request->op == WIRE_ADMIN_QUOTA_SET && answer->err == ERR_OK)
         cm_op_quota_ordered(core, request);
+    else if (request->op == WIRE_ADMIN_BUCKET_CODING_SET && answer->err == ERR_OK)
+        cm_op_bucket_coding_applied(core, request, answer);
     else
         cm_request_reply(core, request, answer->err, answer->value, answer->version, "%s",
                          answer->text);
@@ -225,7 +228,7 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_SCHEDULE_DELETE);
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_BUCKET_CODING_LIST);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)
@@ -301,6 +304,9 @@ void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err)
         cm_op_backup_ready(core, request);
     } else if (request->op == WIRE_ADMIN_SNAPSHOT_LIST) {
         cm_op_snapshot_list_ready(core, request);
+    } else if (request->op >= WIRE_ADMIN_BUCKET_CODING_SET &&
+               request->op <= WIRE_ADMIN_BUCKET_CODING_LIST) {
+        cm_op_bucket_coding_ready(core, request);
     } else {
         cm_op_bucket_list_ready(core, request);
     }

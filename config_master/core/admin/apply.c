@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/planted.h"
+#include "config_master/core/admin/bucket/op_bucket_coding.h"
 #include "config_master/core/admin/bucket/op_bucket_config.h"
 #include "config_master/core/admin/bucket/op_bucket_create.h"
 #include "config_master/core/admin/bucket/op_bucket_delete.h"
@@ -28,6 +29,7 @@
 #include "config_master/core/state/apply_nodes.h"
 #include "config_master/core/state/apply_snapshots.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_profile.h"
 
 static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
@@ -122,6 +124,9 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SCHEDULE_DELETE:
         cm_apply_schedule(apply, item, &answer);
         break;
+    case CM_ITEM_BUCKET_CODING:
+        cm_apply_bucket_coding(apply, item, &answer);
+        break;
     case CM_ITEM_REGISTER_NODE:
     case CM_ITEM_NODE_STATE:
     case CM_ITEM_ROWS:
@@ -133,6 +138,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOT_END:
     case CM_ITEM_SNAPSHOT_ADOPT:
     case CM_ITEM_SNAPSHOTS_EXPIRE:
+    case CM_ITEM_GROUP:
         IMPOSSIBLE("not an administrative item");
     }
     if (answer.version == 0)
@@ -185,6 +191,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOTS_EXPIRE:
         cm_apply_snapshots_expire(apply, item);
         break;
+    case CM_ITEM_GROUP:
+        cm_apply_group(apply, item);
+        break;
     case CM_ITEM_INIT_CHAINS:
     case CM_ITEM_SESSION_OPEN:
     case CM_ITEM_BUCKET_CREATE:
@@ -217,6 +226,7 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOT_LOCK:
     case CM_ITEM_SCHEDULE_SET:
     case CM_ITEM_SCHEDULE_DELETE:
+    case CM_ITEM_BUCKET_CODING:
         apply_admin(apply, item);
         break;
     }

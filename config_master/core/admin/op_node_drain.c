@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "config_master/core/admin/request.h"
+#include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/status/outlook.h"
@@ -67,6 +68,12 @@ void cm_op_node_drain(struct cm_core *core, struct cm_request *request)
     }
     if (request->b > WIRE_DRAIN_ASK) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "the drain flag must be 0 or 1");
+        return;
+    }
+    struct cm_why why;
+    enum err err = request->b == WIRE_DRAIN_END ? ERR_OK : cm_coding_check_drain(core, node, &why);
+    if (err != ERR_OK) {
+        cm_request_reply(core, request, err, 0, 0, "%s", why.text);
         return;
     }
     if (request->b == WIRE_DRAIN_ASK) {

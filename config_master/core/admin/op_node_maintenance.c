@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "config_master/core/admin/request.h"
+#include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/apply_context.h"
 
@@ -26,6 +27,12 @@ void cm_op_node_maintenance(struct cm_core *core, struct cm_request *request)
         cm_request_reply(
             core, request, ERR_INVALID, 0, 0,
             "maintenance lasts at most 7 days; drain a node that will be away for longer");
+        return;
+    }
+    struct cm_why why;
+    enum err err = request->b == 0 ? ERR_OK : cm_coding_check_maintenance(core, node, &why);
+    if (err != ERR_OK) {
+        cm_request_reply(core, request, err, 0, 0, "%s", why.text);
         return;
     }
     struct cm_item item = {.kind = CM_ITEM_NODE_MAINTENANCE};

@@ -4,13 +4,17 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/group_table.h"
 
-/* False: chains need it, and the answer says so. */
+/* False: chains or coding groups need it, and the answer says so. A failed holder may be removed,
+ * because its slots go on naming its disk, and it can register again. A drained one cannot (R111).
+ */
 static bool is_free(const struct cm_state *state, const struct cm_node *node,
                     struct cm_answer *answer)
 {
     uint32_t chain = 0;
     uint32_t count = cm_state_memberships(state, node->id, &chain);
+    uint32_t slots = node->is_draining ? cm_state_slots(state, node) : 0;
     if (count > 0 && node->is_draining)
         cm_answer_refuse(answer, ERR_BUSY,
                          "node %u is not empty yet: %u chains are to move; see `catena status`",
@@ -19,7 +23,12 @@ static bool is_free(const struct cm_state *state, const struct cm_node *node,
         cm_answer_refuse(answer, ERR_BUSY,
                          "node %u holds a replica that chain %u (of %u) still needs", node->id,
                          chain, count);
-    return count == 0;
+    else if (slots > 0)
+        cm_answer_refuse(
+            answer, ERR_BUSY,
+            "node %u is not empty yet: %u slots of coding groups are to move; see `catena status`",
+            node->id, slots);
+    return count == 0 && slots == 0;
 }
 
 void cm_op_node_remove(struct cm_core *core, struct cm_request *request)

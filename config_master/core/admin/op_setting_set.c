@@ -35,6 +35,8 @@ static const struct {
     {"any-replica", 0, 1, "whether every replica answers reads"},
     {"repair-rate", REPAIR_RATE_MIN, 1ULL << 40,
      "bytes per second that each node reads for resyncs; or 0 for no limit"},
+    {"coding-rate", REPAIR_RATE_MIN, 1ULL << 40,
+     "bytes per second that each node erasure codes; or 0 for the default"},
     {CM_TLS_ONLY_SETTING, 0, 1, "whether every server refuses plaintext connections"},
     {HOST_NUMBER, 1, 9999, "the highest number that a host has claimed"},
 };
@@ -46,6 +48,8 @@ static uint32_t level_of(struct slice name)
         return FEATURES_PATIENCE;
     if (slice_equal(name, slice_of_text("repair-rate")))
         return FEATURES_REPAIR_RATE;
+    if (slice_equal(name, slice_of_text("coding-rate")))
+        return FEATURES_CODING;
     if (slice_equal(name, slice_of_text("any-replica")))
         return FEATURES_ANY_REPLICA;
     if (slice_equal(name, slice_of_text(CM_TLS_ONLY_SETTING)))
@@ -69,7 +73,8 @@ static size_t setting_find(struct slice name)
 
 static bool setting_is_valid(struct slice name, uint64_t value)
 {
-    if (value == 0 && slice_equal(name, slice_of_text("repair-rate")))
+    if (value == 0 && (slice_equal(name, slice_of_text("repair-rate")) ||
+                       slice_equal(name, slice_of_text("coding-rate"))))
         return true;
     size_t i = setting_find(name);
     return i < ARRAY_COUNT(settings) && value >= settings[i].least && value <= settings[i].most;
@@ -82,7 +87,7 @@ static void refuse_setting(struct cm_core *core, struct cm_request *request)
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
                          "no such setting; there are replicas, write-floor, rebalance, "
                          "rebalance-roles, delete-after, replace-after, repair-rate, any-replica, "
-                         "tls-only and features");
+                         "coding-rate, tls-only and features");
     else
         cm_request_reply(core, request, ERR_INVALID, 0, 0, "%s must be from %llu to %llu (%s)",
                          settings[i].name, (unsigned long long)settings[i].least,

@@ -13,6 +13,7 @@
 #include "config_master/core/leader/stop.h"
 #include "config_master/core/state/restore_pause.h"
 #include "config_master/core/status/alarms.h"
+#include "config_master/core/status/coding_status.h"
 #include "config_master/core/status/cut_links.h"
 #include "config_master/core/status/layout.h"
 #include "config_master/core/status/outlook.h"
@@ -36,6 +37,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
     cm_split_status(core, message);
     cm_tls_only_status(core, message);
     if (core->is_leader) {
+        cm_coding_status(core, message);
         cm_outlook_status(core, message);
         cm_cut_links_status(core, message);
         cm_quotas_status(core, message);

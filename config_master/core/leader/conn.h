@@ -16,6 +16,7 @@ struct cm_stream {
     uint32_t last_node;                          /* sent; ids and names, not positions: */
     char last_bucket[BOUND_BUCKET_NAME_MAX + 1]; /* elements may go meanwhile */
     uint64_t last_snapshot;
+    uint64_t last_group;
 };
 
 struct cm_conn {

@@ -17,6 +17,7 @@
 struct cm_absences;
 struct cm_admin;
 struct cm_chain_book;
+struct cm_coding;
 struct cm_quota_owner;
 struct cm_status;
 
@@ -150,6 +151,7 @@ struct cm_core {
     struct cm_state *state;
     struct cm_status *status; /* status/context.h */
     struct cm_admin *admin;   /* admin/context.h */
+    struct cm_coding *coding; /* coding/context.h */
 
     /* The current step (core.c). */
     struct cm_effects *effects;

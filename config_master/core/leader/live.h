@@ -38,8 +38,11 @@ struct cm_space {
     uint64_t reserve;
     bool is_records_disk_low;
     uint64_t reclaiming_until_us; /* it has deleted a stale replica, whose space returns slowly */
+    /* As of the latest survey of coding groups. */
+    uint64_t fragments;          /* the part of its data that belongs to no chain */
+    uint64_t fragments_incoming; /* of slots that it is rebuilding */
     /* As of the latest cm_space_count(). */
-    uint64_t used;            /* by replicas, including stale ones */
+    uint64_t used;            /* by replicas and fragments, including stale ones */
     uint64_t usable;          /* `used`, plus the free space above the reserve */
     uint64_t incoming;        /* the chains that are being copied to it */
     uint32_t members;         /* chains in which it serves */

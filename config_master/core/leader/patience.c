@@ -32,7 +32,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static uint64_t replace_after_us(const struct cm_core *core)
+uint64_t cm_replace_after_us(const struct cm_core *core)
 {
     uint64_t usual_s = core->options.replace_after_us / 1000000;
     return cm_state_setting(core->state, "replace-after", usual_s) * 1000000;
@@ -194,7 +194,7 @@ static const struct cm_node *absent_node(const struct cm_core *core, const struc
 static uint64_t waited_until_us(const struct cm_core *core, const struct cm_node *node,
                                 uint64_t left_us)
 {
-    uint64_t patience_us = replace_after_us(core);
+    uint64_t patience_us = cm_replace_after_us(core);
     uint64_t since_us = left_us;
     const struct cm_live *live = map_get(&core->lives, node->id);
     if (live != NULL && live->was_alive && patience_us > 0) {

@@ -30,6 +30,8 @@ void cm_patience_removed(struct cm_core *core, uint32_t node);
 /* A node's maintenance began, goes on or ended; on every master. */
 void cm_patience_maintained(struct cm_core *core, uint32_t node);
 void cm_patience_tick(struct cm_core *core);
+/* The setting `replace-after`. */
+uint64_t cm_replace_after_us(const struct cm_core *core);
 /* 0: it is in none. */
 uint64_t cm_maintenance_end_us(const struct cm_core *core, const struct cm_node *node);
 struct cm_wait cm_patience(const struct cm_core *core, uint32_t chain);

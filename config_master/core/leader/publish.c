@@ -6,8 +6,11 @@
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/bucket_snapshots.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/core/state/summary.h"
 #include "config_master/core/state/trust.h"
+
+enum { PAGE_GROUPS = 128 };
 
 static void fill_common(struct cm_core *core, struct wire_message *message, uint64_t request,
                         uint64_t from_version, uint64_t version)
@@ -86,6 +89,14 @@ static uint32_t count_snapshots(const struct cm_state *state, uint64_t from, uin
     return count;
 }
 
+static uint32_t count_groups(const struct cm_state *state, uint64_t from)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; state->groups.version > from && i < state->groups.count; i++)
+        count += state->groups.items[i].version > from;
+    return count;
+}
+
 static uint32_t count_tombstones(const struct cm_state *state, uint64_t from)
 {
     uint32_t count = 0;
@@ -101,8 +112,14 @@ static uint32_t page_rows(const struct cm_core *core)
     return core->options.page_rows == 0 ? CM_PAGE_ROWS : core->options.page_rows;
 }
 
-/* Clients look snapshots up by name, which takes the right to read the bucket. */
-static bool gets_snapshots(const struct cm_conn *conn)
+static uint32_t page_groups(const struct cm_core *core)
+{
+    return page_rows(core) < PAGE_GROUPS ? page_rows(core) : PAGE_GROUPS;
+}
+
+/* Clients look snapshots up by name, which takes the right to read the bucket. They learn the
+ * holders of a coding group from its stubs. */
+static bool gets_node_map(const struct cm_conn *conn)
 {
     return conn->role == WIRE_ROLE_NODE;
 }
@@ -110,8 +127,9 @@ static bool gets_snapshots(const struct cm_conn *conn)
 static bool fits_a_delta(const struct cm_core *core, const struct cm_conn *conn, uint64_t from)
 {
     const struct cm_state *state = core->state;
-    if (gets_snapshots(conn) &&
-        (from < state->snapshots.floor ||
+    if (gets_node_map(conn) &&
+        (from < state->snapshots.floor || from < state->groups.floor ||
+         count_groups(state, from) > PAGE_GROUPS ||
          count_snapshots(state, from, page_rows(core) + 1) > page_rows(core)))
         return false;
     return from > 0 && from >= state->tombstone_floor &&
@@ -212,6 +230,35 @@ static bool fill_page_snapshots(const struct cm_core *core, struct cm_stream *st
     return from + count < all->count;
 }
 
+static void fill_delta_groups(const struct cm_state *state, struct wire_message *message,
+                              uint64_t from)
+{
+    struct wire_config *config = &message->u.config;
+    uint32_t count = count_groups(state, from);
+    struct wire_group *groups = cm_message_alloc(message, count * sizeof *groups);
+    for (uint32_t i = 0; config->groups_count < count; i++)
+        if (state->groups.items[i].version > from)
+            groups[config->groups_count++] = cm_group_to_wire(&state->groups.items[i]);
+    config->groups = groups;
+}
+
+/* True if more groups follow on later pages. */
+static bool fill_page_groups(const struct cm_core *core, struct cm_stream *stream,
+                             struct wire_message *message)
+{
+    const struct cm_groups *all = &core->state->groups;
+    uint32_t from = cm_groups_after(core->state, stream->last_group);
+    uint32_t count = all->count - from < page_groups(core) ? all->count - from : page_groups(core);
+    struct wire_group *groups = cm_message_alloc(message, count * sizeof *groups);
+    for (uint32_t i = 0; i < count; i++) {
+        groups[i] = cm_group_to_wire(&all->items[from + i]);
+        stream->last_group = groups[i].id;
+    }
+    message->u.config.groups = groups;
+    message->u.config.groups_count = count;
+    return from + count < all->count;
+}
+
 /* The revocations, if they have changed since that version of the map. */
 static void fill_trust(const struct cm_state *state, struct wire_message *message, uint64_t from)
 {
@@ -238,8 +285,10 @@ static void send_delta(struct cm_core *core, const struct cm_conn *conn, uint64_
     fill_delta_rows(core->state, message, from);
     fill_delta_nodes(core, message, from);
     fill_delta_buckets(core->state, message, from);
-    if (gets_snapshots(conn))
+    if (gets_node_map(conn)) {
         fill_delta_snapshots(core->state, message, from);
+        fill_delta_groups(core->state, message, from);
+    }
 }
 
 /* The next page of a complete map. */
@@ -280,7 +329,8 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
         memcpy(stream->last_bucket, state->buckets[from + buckets_count - 1]->name,
                sizeof stream->last_bucket);
     bool more_buckets = from + buckets_count < state->bucket_count;
-    bool more_snapshots = gets_snapshots(conn) && fill_page_snapshots(core, stream, message);
+    bool more_snapshots = gets_node_map(conn) && fill_page_snapshots(core, stream, message);
+    bool more_groups = gets_node_map(conn) && fill_page_groups(core, stream, message);
 
     config->rows = rows;
     config->rows_count = rows_count;
@@ -289,8 +339,8 @@ static void send_page(struct cm_core *core, struct cm_conn *conn)
     config->buckets = buckets;
     config->buckets_count = buckets_count;
     config->page = stream->page++;
-    config->more =
-        stream->next_chain < state->chain_count || more_nodes || more_buckets || more_snapshots;
+    config->more = stream->next_chain < state->chain_count || more_nodes || more_buckets ||
+                   more_snapshots || more_groups;
     stream->is_open = config->more;
 }
 

@@ -21,11 +21,21 @@ static uint64_t minus(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
+void cm_space_reclaims(const struct cm_core *core, struct cm_live *live)
+{
+    live->space.reclaiming_until_us = core->now_us + RECLAIM_US;
+}
+
+uint64_t cm_space_replica_bytes(const struct cm_live *live)
+{
+    return minus(live->data_bytes, live->space.fragments);
+}
+
 void cm_space_heard(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat)
 {
     struct cm_space *space = &live->space;
     if (beat->old_copies < live->old_copies)
-        space->reclaiming_until_us = core->now_us + RECLAIM_US;
+        cm_space_reclaims(core, live);
     live->old_copies = beat->old_copies;
     live->data_bytes = smaller(beat->data_bytes, CM_DISK_BYTES_MAX);
     space->is_known = beat->profile.capacity != 0;
@@ -65,7 +75,7 @@ static uint64_t mean_chain_bytes(struct cm_core *core)
         const struct cm_live *live = cm_live(core, core->state->nodes[i]->id);
         if (live == NULL || !live->was_alive || live->data_bytes == 0 || live->space.members == 0)
             continue;
-        bytes += live->data_bytes;
+        bytes += cm_space_replica_bytes(live);
         replicas += (uint64_t)live->space.members + live->old_copies;
     }
     return replicas == 0 ? 0 : bytes / replicas;
@@ -128,7 +138,8 @@ uint64_t cm_space_spare_bytes(const struct cm_core *core, const struct cm_live *
     const struct cm_space *space = &live->space;
     return space->is_records_disk_low
                ? 0
-               : minus(space->usable * percent / 100, space->used + space->incoming);
+               : minus(space->usable * percent / 100,
+                       space->used + space->incoming + space->fragments_incoming);
 }
 
 uint32_t cm_space_members_max(const struct cm_core *core, const struct cm_live *live)

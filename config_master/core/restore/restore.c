@@ -6,6 +6,7 @@
 #include "base/prng.h"
 #include "base/text.h"
 #include "config_master/core/restore/restore_evidence.h"
+#include "config_master/core/restore/restore_groups.h"
 #include "config_master/core/restore/restore_snapshots.h"
 #include "config_master/core/state/restore_pause.h"
 #include "placement/placement.h"
@@ -510,6 +511,8 @@ static void restore_bucket(struct cm_bucket *bucket, const struct wire_bucket_in
     if (info->object_lock && cm_retention_is_sound(&retention))
         bucket->retention = retention;
     bucket->history = info->history;
+    if (info->coding.version != 0 && cm_policy_is_valid(&info->coding))
+        bucket->coding = info->coding;
     if (info->state <= WIRE_BUCKET_DELETING)
         bucket->state = (enum wire_bucket_state)info->state;
 }
@@ -655,12 +658,14 @@ struct buf *cm_restore_state(struct cm_restore *restore, uint64_t made_ms, uint6
         cm_state_clear_snapshots(state);
         restore_buckets(restore, index);
         cm_restore_snapshots(state, restore->newest.pages, restore->newest.count, index);
+        cm_restore_groups(state, restore->newest.pages, restore->newest.count, index);
     }
     settle_nodes(restore, index);
     restore_chains(restore, index, is_newer);
     for (uint32_t i = 0; i < state->bucket_count; i++)
         cm_state_touch_bucket(state, state->buckets[i], index);
     cm_evidence_apply(&restore->evidence, &restore->newest.pages[0].u.config, made_ms, state);
+    cm_restore_group_epochs(state, index);
     cm_restore_snapshot_gap(state, known_version, index);
     if (cm_evidence_doubts_keys(&restore->evidence, state))
         cm_pause_keys(state, &restore->prng, index);

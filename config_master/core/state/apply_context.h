@@ -31,6 +31,8 @@ struct cm_observer {
     void (*on_chains)(void *context); /* there are more, or are to be */
     void (*on_snapshot)(void *context, const struct cm_bucket *bucket,
                         const struct cm_snapshot *snapshot, enum cm_snapshot_change change);
+    /* `before` is NULL if the group is added. */
+    void (*on_group)(void *context, const struct cm_group *before, const struct cm_group *after);
     void *context;
 };
 

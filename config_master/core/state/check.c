@@ -54,6 +54,8 @@ static const char *bucket_problem(const struct cm_state *state, uint32_t positio
     FACT(bucket->id > 0 && bucket->id <= state->last_bucket);
     FACT(bucket->state != WIRE_BUCKET_GONE && bucket->version <= state->version);
     FACT(bucket->config_version <= state->applied);
+    FACT(bucket->coding.version <= state->groups.policy_version);
+    FACT(ERGO(bucket->coding.k != 0, bucket->coding.version != 0));
     FACT(bucket->snapshot_count <= BOUND_BUCKET_SNAPSHOTS);
     FACT(ERGO(bucket->snapshot_count > 0, bucket->state == WIRE_BUCKET_ACTIVE));
     FACT(ERGO(bucket->has_object_lock, bucket->versioning == WIRE_VERSIONING_ON));
@@ -83,6 +85,21 @@ static const char *snapshots_problem(const struct cm_snapshots *all)
     }
     FACT(live == all->live_count && holds == all->hold_count && locks == all->lock_count);
     FACT(live <= BOUND_SNAPSHOTS && holds <= BOUND_SNAPSHOT_HOLDS);
+    return NULL;
+}
+
+static const char *groups_problem(const struct cm_state *state)
+{
+    const struct cm_groups *all = &state->groups;
+    uint32_t live = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct cm_group *group = &all->items[i];
+        FACT(ERGO(i > 0, all->items[i - 1].id < group->id));
+        FACT(group->id <= group->version && group->version <= all->version);
+        live += group->state != WIRE_GROUP_RETIRED;
+    }
+    FACT(live == all->live_count && live <= BOUND_CODING_GROUPS);
+    FACT(all->version <= state->version && all->policy_version <= state->version);
     return NULL;
 }
 
@@ -140,6 +157,8 @@ const char *cm_state_problem(const struct cm_state *state)
     const char *problem = book_problem(state);
     if (problem == NULL)
         problem = snapshots_problem(&state->snapshots);
+    if (problem == NULL)
+        problem = groups_problem(state);
     for (uint32_t i = 0; problem == NULL && i < state->chain_count; i++)
         problem = chain_problem(&state->chains[i], i, state->applied);
     for (uint32_t i = 0; problem == NULL && i < state->node_count; i++)

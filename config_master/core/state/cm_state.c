@@ -44,6 +44,7 @@ void cm_state_free(struct cm_state *state)
         mem_free(state->buckets[i]);
     }
     mem_free(state->buckets);
+    mem_free(state->groups.items);
     cm_state_release_keys(state);
     mem_free(state->chains);
     mem_free(state);
@@ -306,6 +307,7 @@ void cm_bucket_to_wire(const struct cm_bucket *bucket, struct wire_bucket_info *
         .retention_days = bucket->retention.days,
         .retention_years = bucket->retention.years,
         .history = bucket->history,
+        .coding = bucket->coding,
     };
 }
 

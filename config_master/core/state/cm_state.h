@@ -137,6 +137,7 @@ struct cm_bucket {
     struct cm_limit quota;      /* of its objects (R51) */
     struct list_node snapshots; /* those that are not GONE, by ascending id */
     uint32_t snapshot_count;
+    struct wire_coding_policy coding;
 };
 
 /* The snapshots of all buckets (bucket_snapshots.h). They are in the maps of nodes only. */
@@ -153,6 +154,17 @@ struct cm_snapshots {
     uint64_t floor; /* removals at or below this version may be forgotten */
     struct wire_snapshot_gap gaps[WIRE_SNAPSHOT_GAPS_MAX]; /* one per restore (R91) */
     uint32_t gap_count;
+};
+
+/* The coding groups (group_table.h). They are in the maps of nodes only. */
+struct cm_groups {
+    struct cm_group *items; /* ascending id, retired ones included */
+    uint32_t count;
+    uint32_t capacity;
+    uint32_t live_count;     /* those that are not retired */
+    uint64_t version;        /* no group has a higher one */
+    uint64_t floor;          /* retirements at or below this version may be forgotten */
+    uint64_t policy_version; /* index of the last change of any bucket's policy, 0 = never any */
 };
 
 /* An access key: its record (wire/access_key.h), which begins with its id. */
@@ -239,6 +251,7 @@ struct cm_state {
     struct cm_trust trust;
     uint64_t time_ms; /* the committed time (R55); 0 unless cm_state_needs_time() */
     struct cm_snapshots snapshots;
+    struct cm_groups groups;
 };
 
 struct cm_state *cm_state_new(const struct uuid *cluster);

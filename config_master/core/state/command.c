@@ -373,6 +373,13 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
         cm_write_bytes(writer, item->u.schedule.bucket);
         cm_write_bytes(writer, item->u.schedule.text);
         break;
+    case CM_ITEM_BUCKET_CODING:
+        cm_write_bytes(writer, item->u.bucket_coding.name);
+        cm_policy_write(writer, &item->u.bucket_coding.policy);
+        break;
+    case CM_ITEM_GROUP:
+        cm_group_write(writer, &item->u.group);
+        break;
     }
 }
 
@@ -585,13 +592,20 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.schedule.bucket = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
         item->u.schedule.text = cm_read_bytes(body, BOUND_ADDRESS_BYTES);
         break;
+    case CM_ITEM_BUCKET_CODING:
+        item->u.bucket_coding.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
+        cm_policy_read(body, &item->u.bucket_coding.policy);
+        break;
+    case CM_ITEM_GROUP:
+        cm_group_read(body, &item->u.group);
+        break;
     }
 }
 
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_SCHEDULE_DELETE) ||
+           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_GROUP) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
 }
 

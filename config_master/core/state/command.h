@@ -18,6 +18,7 @@
 #include "base/slice.h"
 #include "base/uuid.h"
 #include "config_master/core/state/codec.h"
+#include "config_master/core/state/group.h"
 #include "config_master/plan/chain_plan.h"
 #include "wire/messages.h"
 
@@ -114,6 +115,8 @@ enum cm_item_kind {
     CM_ITEM_SNAPSHOTS_EXPIRE = 44,
     CM_ITEM_SCHEDULE_SET = 45,
     CM_ITEM_SCHEDULE_DELETE = 46,
+    CM_ITEM_BUCKET_CODING = 47,
+    CM_ITEM_GROUP = 48,
 };
 
 struct cm_item {
@@ -273,6 +276,11 @@ struct cm_item {
             struct slice bucket;
             struct slice text; /* as in the request; empty for SNAPSHOTS_EXPIRE */
         } schedule;
+        struct {
+            struct slice name;
+            struct wire_coding_policy policy;
+        } bucket_coding;
+        struct cm_group group; /* with the version that it replaces */
     } u;
 };
 

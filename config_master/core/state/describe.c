@@ -64,6 +64,8 @@ static void describe_buckets(const struct cm_state *state, struct text *out)
                     bucket->config_length > 0 ? "true" : "false");
         describe_quota(&bucket->quota, out);
         describe_keeping(bucket, out);
+        if (bucket->coding.k != 0)
+            text_append(out, ", \"coding\": \"%u+%u\"", bucket->coding.k, bucket->coding.m);
         text_append(out, "}");
     }
     text_append(out, "],\n");

@@ -9,6 +9,11 @@
 /* Larger sizes are cut to this, so that sums over all nodes cannot overflow. */
 #define CM_DISK_BYTES_MAX ((UINT64_C(1) << 50) - 1)
 
+static inline uint64_t cm_disk_bytes(uint64_t reported)
+{
+    return reported < CM_DISK_BYTES_MAX ? reported : CM_DISK_BYTES_MAX;
+}
+
 /* `host` has at most BOUND_NAME_BYTES. */
 struct cm_node_profile cm_profile_make(struct slice host, bool is_weight_auto, uint64_t volume,
                                        uint64_t capacity);

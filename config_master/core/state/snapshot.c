@@ -7,6 +7,7 @@
 #include "config_master/core/state/bucket_snapshots.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/codec.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/state/node_profile.h"
 #include "config_master/core/state/restarts.h"
@@ -28,6 +29,7 @@ enum snapshot_format {
     SNAPSHOT_LEVEL_6 = 14,    /* the state that feature level 6 adds */
     SNAPSHOT_PROFILES = 15,   /* hosts, capacities and weight overrides (D90) */
     SNAPSHOT_LEVEL_9 = 16,    /* the snapshots of buckets (D111) */
+    SNAPSHOT_CODING = 17,     /* coding policies and groups (D128) */
 };
 
 static void write_node(struct cm_writer *writer, const struct cm_node *node)
@@ -505,6 +507,8 @@ static void read_keeping(struct cm_reader *reader, struct cm_state *state)
 
 static enum snapshot_format format_of(const struct cm_state *state)
 {
+    if (cm_state_has_coding(state))
+        return SNAPSHOT_CODING;
     if (state->snapshots.count != 0 || state->snapshots.gap_count != 0)
         return SNAPSHOT_LEVEL_9;
     if (!cm_profiles_are_empty(state))
@@ -588,6 +592,8 @@ struct buf *cm_state_snapshot(const struct cm_state *state)
         cm_profiles_write(&writer, state);
     if (format >= SNAPSHOT_LEVEL_9)
         cm_snapshots_write(&writer, state);
+    if (format >= SNAPSHOT_CODING)
+        cm_groups_write(&writer, state);
     return cm_writer_take(&writer);
 }
 
@@ -703,6 +709,8 @@ static void read_sections(struct cm_reader *reader, struct cm_state *state, uint
         cm_profiles_read(reader, state);
     if (format >= SNAPSHOT_LEVEL_9 && !reader->failed)
         cm_snapshots_read(reader, state);
+    if (format >= SNAPSHOT_CODING && !reader->failed)
+        cm_groups_read(reader, state);
 }
 
 enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64_t index,
@@ -711,7 +719,7 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     struct cm_reader reader;
     cm_reader_init(&reader, bytes);
     uint8_t format = cm_read_u8(&reader);
-    if (format == 0 || format > SNAPSHOT_LEVEL_9)
+    if (format == 0 || format > SNAPSHOT_CODING)
         return reader.failed ? ERR_CORRUPT : ERR_UNSUPPORTED;
     struct uuid stored = cm_read_uuid(&reader);
     if (reader.failed)

@@ -11,7 +11,9 @@
 #include "config_master/core/leader/marks.h"
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/snapshots/scheduler.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/core/status/certificates.h"
+#include "config_master/core/status/coding_status.h"
 #include "config_master/core/status/jobs.h"
 #include "config_master/core/status/layout.h"
 
@@ -66,7 +68,8 @@ static void print_chain(const struct cm_core *core, uint32_t chain, struct text 
 static bool is_drained(const struct cm_core *core, uint32_t node)
 {
     return cm_state_node(core->state, node)->is_draining &&
-           cm_state_memberships(core->state, node, NULL) == 0;
+           cm_state_memberships(core->state, node, NULL) == 0 &&
+           cm_state_slots(core->state, cm_state_node(core->state, node)) == 0;
 }
 
 static void print_node(const struct cm_core *core, const struct cm_live *live, struct text *text)
@@ -126,6 +129,7 @@ static const struct source sources[] = {
     {.of_cluster = print_joining},
     {.of_cluster = cm_time_print},
     {.of_cluster = cm_certificates_print},
+    {.of_cluster = cm_coding_print_margins},
     /* Nodes. */
     {.of_node = print_node},
     {.of_node = cm_start_print_refusal},
@@ -136,6 +140,7 @@ static const struct source sources[] = {
     {.of_cluster = cm_layout_print_drain},
     /* Background jobs. */
     {.of_cluster = cm_jobs_print_stuck},
+    {.of_cluster = cm_coding_print_jobs},
     {.of_node = cm_jobs_print_overdue},
     {.of_chain = cm_corruption_print},
     {.of_cluster = cm_scheduler_print},

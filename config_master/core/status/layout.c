@@ -185,6 +185,19 @@ static uint64_t usable_bytes(struct cm_core *core)
     return replicas == 0 ? 0 : pl_capacity(nodes, count, replicas, bytes);
 }
 
+/* Like the usable bytes, fragments count as the replicated objects that would take their space. */
+static uint64_t used_bytes(struct cm_core *core)
+{
+    const struct cm_state *state = core->state;
+    uint64_t bytes = core->chain_bytes * state->chain_count;
+    for (uint32_t i = 0; state->replicas > 0 && i < state->node_count; i++) {
+        const struct cm_live *live = cm_live(core, state->nodes[i]->id);
+        if (live != NULL && live->was_alive)
+            bytes += live->space.fragments / state->replicas;
+    }
+    return bytes;
+}
+
 /* With no more nodes than replicas each node holds everything, however many chains there are. */
 static uint32_t chains_advised(const struct cm_state *state, uint32_t nodes)
 {
@@ -204,7 +217,7 @@ void cm_layout_status(struct cm_core *core, struct wire_message *message)
     message->u.admin_reply.layout = (struct wire_layout){
         .hosts = domains.hosts,
         .usable_bytes = usable_bytes(core),
-        .used_bytes = core->chain_bytes * core->state->chain_count,
+        .used_bytes = used_bytes(core),
         .chains_advised = chains_advised(core->state, domains.nodes),
     };
     fill_exposures(core, &domains, message);

@@ -11,6 +11,8 @@
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/space.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/status/certificates.h"
 
@@ -27,7 +29,7 @@ static uint64_t chain_bytes(struct cm_core *core, const struct cm_node *only)
         const struct cm_live *live = map_get(&core->lives, node->id);
         if ((only != NULL && node != only) || live == NULL || live->data_bytes == 0)
             continue;
-        bytes += live->load == 0 ? 0 : live->data_bytes;
+        bytes += live->load == 0 ? 0 : cm_space_replica_bytes(live);
         chains += live->load;
     }
     return chains == 0 ? 0 : bytes / chains;
@@ -63,6 +65,12 @@ void cm_outlook_drain(struct cm_core *core, const struct cm_node *node,
     reply->value = chains;
     reply->moves.chain_bytes = chain_bytes(core, node);
     reply->moves.bytes_left = reply->moves.chain_bytes * chains;
+    const struct cm_live *live = cm_live(core, node->id);
+    reply->moves.bytes_left += live == NULL ? 0 : live->space.fragments;
+    struct wire_drain *drain = cm_message_alloc(message, sizeof *drain);
+    *drain = (struct wire_drain){node->id, chains, cm_state_slots(core->state, node)};
+    reply->drains = drain;
+    reply->drains_count = 1;
 }
 
 static void fill_drains(const struct cm_core *core, struct wire_message *message)
@@ -73,8 +81,10 @@ static void fill_drains(const struct cm_core *core, struct wire_message *message
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_node *node = core->state->nodes[i];
         if (node->is_draining)
-            drains[count++] = (struct wire_drain){
-                .node = node->id, .chains = cm_state_memberships(core->state, node->id, NULL)};
+            drains[count++] =
+                (struct wire_drain){.node = node->id,
+                                    .chains = cm_state_memberships(core->state, node->id, NULL),
+                                    .slots = cm_state_slots(core->state, node)};
     }
     message->u.admin_reply.drains = drains;
     message->u.admin_reply.drains_count = count;

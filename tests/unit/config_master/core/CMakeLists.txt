@@ -6,3 +6,4 @@ foreach(test beat bucket_snapshots command cut_links damage disks features golde
 endforeach()
 catena_unit_test(cm_rescue LIBS catena_test_master)
 add_subdirectory(admin)
+add_subdirectory(coding)

@@ -669,6 +669,31 @@ START_TEST(the_gaps_of_earlier_restores_and_their_tombstones_stay)
 }
 END_TEST
 
+/* R114. In the second run the backup is newer than the nodes' maps. */
+START_TEST(coding_groups_and_policies_are_the_newest_known)
+{
+    raise_level();
+    back_up();
+    world.admin_text = "2+1";
+    bucket(WIRE_ADMIN_BUCKET_CODING_SET, "one");
+    world_run(&world, 1000000);
+    if (_i == 0)
+        keep_map_and_summary();
+    else
+        back_up();
+    const struct cm_groups *old = &cm_core_state(world.core)->groups;
+    const struct cm_state *state = restore_all();
+    ck_assert_uint_eq(cm_state_bucket(state, slice_of_text("one"))->coding.k, 2);
+    ck_assert_uint_eq(state->groups.live_count, 16);
+    for (uint32_t i = 0; i < old->count; i++) {
+        const struct cm_group *group = &state->groups.items[i];
+        ck_assert(group->id == old->items[i].id && group->epoch > ABOVE && !group->is_whole);
+        for (uint32_t j = 0; j < 3; j++)
+            ck_assert(uuid_equal(&group->slots[j].disk, &old->items[i].slots[j].disk));
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_restore");
@@ -699,6 +724,7 @@ int main(void)
     tcase_add_loop_test(tcase, snapshots_and_locks_are_the_newest_known_and_holds_are_called_off, 0,
                         2);
     tcase_add_test(tcase, the_gaps_of_earlier_restores_and_their_tombstones_stay);
+    tcase_add_loop_test(tcase, coding_groups_and_policies_are_the_newest_known, 0, 2);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

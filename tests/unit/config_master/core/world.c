@@ -193,6 +193,8 @@ static void node_receive(struct world *world, struct world_node *node,
                 node->cut.snapshot = 0;
         }
         node->snapshots_sent += config->snapshots_count;
+        if (world->on_config != NULL)
+            world->on_config(node, config);
         node->is_splitting = config->chains_wanted != 0;
         if (node->is_splitting)
             node->splits = pl_split_parent(config->chains_founded, config->chain_count);
@@ -617,6 +619,8 @@ void world_beat(struct world *world, struct world_node *node)
         .old_chain = node->old_chain,
         .old_epoch = node->old_epoch,
     };
+    if (world->on_beat != NULL)
+        world->on_beat(node, &message.u.heartbeat);
     node->is_beat_due = false;
     world_step(world, &(struct cm_event){
                           .kind = CM_EVENT_RECEIVE, .conn = node->conn, .message = &message});
@@ -715,6 +719,8 @@ void world_admin_payload(struct world *world, uint64_t conn, enum wire_admin_op 
                                           .wall_ms = 5};
     world_step(world,
                &(struct cm_event){.kind = CM_EVENT_RECEIVE, .conn = conn, .message = &message});
+    if (!world->holds_log)
+        world_commit(world); /* what the request has proposed after its read */
 }
 
 enum err world_reply_err(const struct world *world)

@@ -147,6 +147,9 @@ struct world {
     struct wire_message last_config; /* newest CONFIG to last_config_conn; owned */
     uint64_t last_config_conn;
     uint32_t configs;
+    /* Optional: a node receives a page of a map, or is about to send a heartbeat. */
+    void (*on_config)(const struct world_node *node, const struct wire_config *config);
+    void (*on_beat)(const struct world_node *node, struct wire_heartbeat *beat);
 };
 
 struct uuid world_uuid(uint8_t number);

@@ -8,7 +8,7 @@
 #include "tests/unit/config_master/server/masters.h"
 #include "wire/admin.h"
 
-enum { OP_COUNT = WIRE_ADMIN_SCHEDULE_DELETE + 2 }; /* and one that does not exist yet */
+enum { OP_COUNT = WIRE_ADMIN_BUCKET_CODING_LIST + 2 }; /* and one that does not exist yet */
 
 /* Columns: authority master node gateway operator client. */
 static const char *const table[OP_COUNT] = {
@@ -53,7 +53,10 @@ static const char *const table[OP_COUNT] = {
     [WIRE_ADMIN_SNAPSHOT_LIST] = "...goc",
     [WIRE_ADMIN_SCHEDULE_SET] = "...goc",
     [WIRE_ADMIN_SCHEDULE_DELETE] = "...goc",
-    [WIRE_ADMIN_SCHEDULE_DELETE + 1] = "....o.",
+    [WIRE_ADMIN_BUCKET_CODING_SET] = "....o.",
+    [WIRE_ADMIN_BUCKET_CODING_GET] = "....o.",
+    [WIRE_ADMIN_BUCKET_CODING_LIST] = "....o.",
+    [WIRE_ADMIN_BUCKET_CODING_LIST + 1] = "....o.",
 };
 
 static void expect(const struct wire_message *message, const char *row, const char *what)
@@ -254,6 +257,9 @@ START_TEST(page_says_who_asks_what_of_a_master)
         NAME(SNAPSHOT_LIST),
         NAME(SCHEDULE_SET),
         NAME(SCHEDULE_DELETE),
+        NAME(BUCKET_CODING_SET),
+        NAME(BUCKET_CODING_GET),
+        NAME(BUCKET_CODING_LIST),
 #undef NAME
     };
     struct text text;

@@ -1,0 +1,306 @@
+#include "config_master/core/coding/slots.h"
+
+#include "base/planted.h"
+#include "config_master/core/coding/survey.h"
+#include "config_master/core/leader/live.h"
+#include "config_master/core/leader/patience.h"
+#include "config_master/core/leader/space.h"
+
+/* Redundancy is worth more space than balance. */
+enum { REBUILD_FILL_PERCENT = 97 };
+
+/* One slot that is being planned. */
+struct plan {
+    struct cm_core *core;
+    struct cm_group_book *book;
+    struct cm_group *next;
+    uint32_t index;
+    struct wire_group_slot *slot; /* in `next` */
+    struct cm_slot_facts *facts;
+};
+
+static struct plan plan_of(struct cm_core *core, struct cm_group_book *book, struct cm_group *next,
+                           uint32_t index)
+{
+    return (struct plan){core, book, next, index, &next->slots[index], &book->facts.slots[index]};
+}
+
+/* ---- transitions ---- */
+
+static void set_complete(const struct plan *plan)
+{
+    *plan->slot = (struct wire_group_slot){.node = plan->slot->node,
+                                           .disk = plan->slot->disk,
+                                           .since = plan->slot->since,
+                                           .is_complete = true};
+    plan->next->moving &= ~(1U << plan->index);
+}
+
+static void set_holder(const struct plan *plan, struct cm_coding_node *node)
+{
+    const struct cm_group_facts *group = &plan->book->facts;
+    plan->next->epoch = group->group->epoch + 1;
+    plan->next->is_whole = false;
+    plan->next->moving &= ~(1U << plan->index);
+    plan->slot->node = node->node->id;
+    plan->slot->disk = node->node->disk;
+    plan->slot->since = plan->next->epoch;
+    plan->slot->is_complete = false;
+    if (plan->facts->holder != NULL)
+        plan->facts->holder->holder->load -= group->load;
+    node->holder->load += group->load;
+    plan->facts->holder = node;
+}
+
+static void assign(const struct plan *plan, struct cm_coding_node *node)
+{
+    struct wire_group_slot *slot = plan->slot;
+    if (slot->is_complete) {
+        slot->outgoing = slot->node;
+        slot->outgoing_disk = slot->disk;
+        slot->is_outgoing_complete = true;
+        plan->facts->outgoing = plan->facts->holder;
+    }
+    set_holder(plan, node);
+    node->rebuilds++;
+    node->live->space.fragments_incoming += plan->book->slot_bytes;
+}
+
+static void move(const struct plan *plan, struct cm_coding_node *node)
+{
+    plan->facts->holder->stale_bytes += plan->book->slot_bytes;
+    assign(plan, node);
+    plan->next->moving |= 1U << plan->index;
+}
+
+/* ---- candidates ---- */
+
+/* A node with a new disk may take only the slot that its old disk had. */
+static bool has_role(const struct plan *plan, const struct cm_coding_node *node)
+{
+    for (uint32_t i = 0; i < cm_shape_width(plan->next->shape); i++) {
+        const struct cm_slot_facts *slot = &plan->book->facts.slots[i];
+        if (node == slot->holder || node == slot->outgoing ||
+            (i != plan->index && plan->next->slots[i].node == node->node->id))
+            return true;
+    }
+    return false;
+}
+
+struct choice {
+    struct cm_coding_node *node; /* NULL if no node can take the slot */
+    uint32_t conflict;
+    uint32_t conflict_now; /* of the present holder */
+};
+
+static struct choice choose(const struct plan *plan, uint32_t fill_percent, uint32_t rebuilds_max)
+{
+    struct cm_core *core = plan->core;
+    struct pl_holders *holders = &core->coding->holders;
+    uint64_t bytes = plan->book->slot_bytes;
+    for (uint32_t i = 0; i < holders->count; i++) {
+        const struct cm_coding_node *node = core->coding->by_position[i];
+        struct pl_holder *holder = node->holder;
+        holder->is_eligible = cm_holder_is_fit(core, node) && !has_role(plan, node) &&
+                              bytes < cm_space_spare_bytes(core, node->live, fill_percent);
+        if (!holder->is_eligible)
+            continue;
+        holder->lacks_space =
+            bytes >= cm_space_spare_bytes(core, node->live, CM_SPACE_FILL_PERCENT);
+        holder->is_busy = node->rebuilds >= rebuilds_max || core->now_us < node->live->readmit_us;
+    }
+    const struct pl_group others = cm_group_members(&plan->book->facts, plan->index);
+    const struct pl_holder *best =
+        pl_group_choose(holders, &others, plan->book->facts.load, plan->next->id);
+    if (best == NULL)
+        return (struct choice){0};
+    const struct cm_coding_node *now = plan->facts->holder;
+    return (struct choice){
+        .node = core->coding->by_position[best - holders->items],
+        .conflict = pl_group_conflict(holders, &others, best),
+        .conflict_now = now == NULL ? 0 : pl_group_conflict(holders, &others, now->holder),
+    };
+}
+
+/* Moves leave half of a node's turns to rebuilds, and never expose a group to the loss of a host.
+ */
+static struct choice choose_for_move(const struct plan *plan)
+{
+    struct choice choice =
+        choose(plan, CM_SPACE_FILL_PERCENT, (plan->core->options.joins_per_node_max + 1) / 2);
+    if (choice.conflict >= PL_CONFLICT_HOST_LIMIT && !plan->book->facts.is_exposed)
+        choice.node = NULL;
+    /* A node in maintenance is about to go down, and its groups were checked without this one. */
+    if (choice.node != NULL && choice.node->node->maintenance_s > 0)
+        choice.node->holder->is_busy = true;
+    return choice;
+}
+
+static bool is_ready(struct choice choice)
+{
+    return choice.node != NULL && !choice.node->holder->is_busy;
+}
+
+/* ---- repair ---- */
+
+static bool complete(const struct plan *plan)
+{
+    const struct wire_slot_report *report = cm_slot_report(&plan->book->facts, plan->index);
+    if (plan->slot->is_complete || report == NULL || !report->is_complete)
+        return false;
+    /* The outgoing holder may have just the fragments that the new one could not get. */
+    if (report->lacking > 0 && cm_holder_runs(plan->facts->outgoing))
+        return false;
+    set_complete(plan);
+    return true;
+}
+
+/* Calls a rebuild off when the failed holder is back, and a move when its target has failed. */
+static bool reinstate(const struct plan *plan)
+{
+    struct cm_coding_node *outgoing = plan->facts->outgoing;
+    if (!cm_holder_runs(outgoing))
+        return false;
+    /* A holder that keeps failing must not keep its replacement from finishing. */
+    bool is_leaving = (plan->next->moving >> plan->index & 1) != 0 || outgoing->node->is_draining ||
+                      plan->core->now_us < outgoing->live->readmit_us;
+    if (is_leaving && cm_holder_is_fit(plan->core, plan->facts->holder))
+        return false;
+    set_holder(plan, outgoing);
+    set_complete(plan);
+    return true;
+}
+
+/* When fewer than k slots are left, even an outdated copy of another one brings stripes back. It
+ * learns what it lacks by comparing itself with the others, so one of those must be running. A slot
+ * of an adopted group is vacant until its holder reports it (R114). */
+static bool recall(const struct plan *plan)
+{
+    const struct cm_slot_facts *facts = plan->facts;
+    uint32_t sources = plan->book->facts.sources;
+    bool is_needed = plan->slot->node == 0 || (sources > 0 && sources < plan->next->shape.k);
+    if (!is_needed || facts->source != NULL || facts->former == NULL ||
+        has_role(plan, facts->former))
+        return false;
+    set_holder(plan, facts->former);
+    set_complete(plan);
+    return true;
+}
+
+/* A former holder may have what the holder lacks and cannot decode. A move to it joins both copies,
+ * because a new holder keeps what it has. */
+static bool merge(const struct plan *plan)
+{
+    const struct cm_slot_facts *facts = plan->facts;
+    if (!plan->slot->is_complete || facts->source == NULL || facts->is_available ||
+        plan->book->facts.margin > 0 || !cm_holder_is_fit(plan->core, facts->former) ||
+        has_role(plan, facts->former))
+        return false;
+    move(plan, facts->former);
+    return true;
+}
+
+static bool needs_new_holder(const struct plan *plan)
+{
+    const struct cm_core *core = plan->core;
+    const struct cm_coding_node *holder = plan->facts->holder;
+    if (holder == NULL)
+        return true;
+    if (holder->is_running)
+        return !plan->slot->is_complete && !cm_holder_is_fit(core, holder);
+    uint64_t patience_us = cm_replace_after_us(core);
+    bool is_urgent = plan->book->facts.margin <= 0 && plan->book->facts.has_data &&
+                     cm_stop_state(core->state) == WIRE_STOP_NONE;
+    if ((is_urgent || holder->node->is_draining) && patience_us > core->options.last_copies_us)
+        patience_us = core->options.last_copies_us;
+    return core->now_us >= holder->away_since_us + patience_us &&
+           core->now_us >= cm_maintenance_end_us(core, holder->node);
+}
+
+/* A slot on a host that has m already is better than none; balancing spreads the group later. */
+static bool replace(const struct plan *plan)
+{
+    if (!needs_new_holder(plan))
+        return false;
+    uint32_t turns =
+        plan->core->options.joins_per_node_max * (plan->book->facts.margin <= 0 ? 2 : 1);
+    struct choice choice = choose(plan, REBUILD_FILL_PERCENT, turns);
+    plan->core->coding->slots_homeless += choice.node == NULL;
+    if (!is_ready(choice))
+        return false;
+    assign(plan, choice.node);
+    return true;
+}
+
+/* Also for a holder that lacks fragments and has no space to rebuild them. */
+static bool drain(const struct plan *plan)
+{
+    const struct cm_coding_node *holder = plan->facts->holder;
+    if (!plan->slot->is_complete || !cm_holder_runs(holder))
+        return false;
+    if (!holder->node->is_draining && (plan->facts->is_available || !holder->live->is_full))
+        return false;
+    struct choice choice = choose_for_move(plan);
+    plan->core->coding->slots_undrained += choice.node == NULL && holder->node->is_draining;
+    if (!is_ready(choice))
+        return false;
+    move(plan, choice.node);
+    return true;
+}
+
+bool cm_slots_repair(struct cm_core *core, struct cm_group_book *book, struct cm_group *next)
+{
+    /* With fewer than k sources nothing can be rebuilt, and only the absent holders can help. */
+    bool can_rebuild = book->facts.sources >= next->shape.k || PLANTED(R111_HOLDER_GIVEN_UP);
+    bool is_changed = false;
+    for (uint32_t i = 0; i < cm_shape_width(next->shape); i++) {
+        const struct plan plan = plan_of(core, book, next, i);
+        if (complete(&plan) || reinstate(&plan) || recall(&plan) ||
+            (can_rebuild && (replace(&plan) || merge(&plan) || drain(&plan))))
+            is_changed = true;
+    }
+    return is_changed;
+}
+
+/* ---- balance ---- */
+
+static bool is_too_full(const struct cm_core *core, const struct cm_coding_node *node)
+{
+    const struct cm_space *space = &node->live->space;
+    return cm_space_is_limited(core, node->live) && core->now_us >= space->reclaiming_until_us &&
+           space->used >= space->usable * CM_SPACE_LEAVE_PERCENT / 100 + node->stale_bytes;
+}
+
+static bool is_worth_moving(const struct plan *plan, struct choice choice)
+{
+    const struct cm_coding_node *from = plan->facts->holder;
+    if (plan->book->slot_bytes > 0 && is_too_full(plan->core, from))
+        return true;
+    if (choice.conflict != choice.conflict_now)
+        return choice.conflict < choice.conflict_now;
+    return pl_move_evens_load(from->holder, choice.node->holder, plan->book->facts.load);
+}
+
+bool cm_slots_balance(struct cm_core *core, struct cm_group_book *book, struct cm_group *next)
+{
+    if (book->unsound_us == core->now_us || book->facts.load == 0)
+        return false;
+    struct plan best = {0};
+    struct cm_coding_node *target = NULL;
+    uint64_t highest = 0;
+    for (uint32_t i = 0; i < cm_shape_width(next->shape); i++) {
+        const struct plan plan = plan_of(core, book, next, i);
+        const struct pl_holder *from = plan.facts->holder->holder;
+        if (from->weight == 0 || from->load / from->weight < highest)
+            continue;
+        struct choice choice = choose_for_move(&plan);
+        if (is_ready(choice) && is_worth_moving(&plan, choice)) {
+            best = plan;
+            target = choice.node;
+            highest = from->load / from->weight;
+        }
+    }
+    if (target != NULL)
+        move(&best, target);
+    return target != NULL;
+}

@@ -1,0 +1,386 @@
+/* What the leader does with coding groups when holders fail, return, join and leave (R111-R114). */
+#include "base/prng.h"
+#include "tests/unit/base/suite.h"
+#include "tests/unit/config_master/core/coding/holders.h"
+
+static void stall(bool is_stalled)
+{
+    for (uint32_t id = 1; id <= WORLD_NODES; id++)
+        holders[id].is_stalled = is_stalled;
+}
+
+static void wipe(uint32_t id)
+{
+    lose(id);
+    struct world_node *node = world_node(&world, id);
+    node->disk.bytes[1]++;
+    memset(node->epochs, 0, sizeof node->epochs);
+    memset(holders[id].bytes, 0, sizeof holders[id].bytes);
+    world_restart(&world, id);
+}
+
+static void enable_rebalancing(void)
+{
+    world.options.settle_us = 1000000;
+    world.options.page_rows = 5;
+    take_over_from_a_snapshot();
+}
+
+static uint32_t open_groups(void)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < groups()->count; i++)
+        count += groups()->items[i].state == WIRE_GROUP_OPEN;
+    return count;
+}
+
+static uint64_t stored_by(uint32_t id)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < GROUPS; i++)
+        for (uint32_t slot = 0; slot < SLOTS; slot++)
+            bytes += holders[id].bytes[i][slot];
+    return bytes;
+}
+
+static void run_with_full_margin(uint32_t seconds)
+{
+    for (uint32_t i = 0; i < 10 * seconds; i++) {
+        world_run(&world, 100000);
+        ck_assert_uint_eq(coding()->groups_degraded, 0);
+    }
+}
+
+START_TEST(a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes)
+{
+    start_coded("abcdefgh", "2+2");
+    set("replace-after", 10);
+    stall(true);
+    lose(8);
+    run_s(3);
+    world_lose_leader(&world);
+    world_become_leader(&world);
+    run_s(3);
+    ck_assert(margin() == 1 && coding()->slots_rebuilding == 0);
+    run_s(4);
+    for (uint32_t id = 1; id < 8; id++)
+        ck_assert(slots_of(id) > 16 && slots_of(id) <= 18);
+    take_over_from_a_snapshot();
+    stall(false);
+    run_s(13);
+    ck_assert(margin() == 2 && slots_of(8) == 0);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(groups_without_margin_do_not_wait_unless_it_is_maintenance)
+{
+    start_coded("abcdefgh", "4+2");
+    for (uint32_t id = 7; id <= 8; id++) {
+        ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, id, 600, ""), ERR_OK);
+        lose(id);
+    }
+    ck_assert(margin() == 0 && coding()->slots_rebuilding == 0);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, 8, 0, ""), ERR_OK);
+    run_s(3);
+    ck_assert(margin() == 1 && slots_of(8) > 0);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_wiped_holder_rebuilds_the_smallest_margins_first)
+{
+    start_coded("abcdefg", "3+3");
+    lose(6);
+    stall(true);
+    wipe(7);
+    run_s(3);
+    const struct wire_coding_status *now = coding();
+    ck_assert(now->slots_rebuilding > 0 && (int64_t)now->margin == 1);
+    for (uint32_t i = 0; i < now->groups_count; i++)
+        for (uint32_t slot = 0; slot < 6; slot++)
+            ck_assert(now->groups[i].slots[slot].is_complete || now->groups[i].margin == 1);
+    stall(false);
+    run_s(5);
+    ck_assert_int_eq(margin(), 2);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(only_a_report_of_the_present_epoch_completes_a_slot)
+{
+    start_coded("abcdef", "4+2");
+    holders[6].epoch_lag = 1;
+    wipe(6);
+    run_s(4);
+    ck_assert_uint_eq(coding()->groups_degraded, 16);
+    holders[6].epoch_lag = 0;
+    run_s(5);
+    ck_assert_int_eq(margin(), 2);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_holder_that_returns_gets_its_slots_back)
+{
+    start_coded("abcdefg", "4+2");
+    set("replace-after", 0);
+    stall(true);
+    lose(7);
+    ck_assert_uint_gt(coding()->slots_rebuilding, 0);
+    world_restart(&world, 7);
+    run_s(3);
+    ck_assert(margin() == 2 && coding()->slots_rebuilding == 0);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(beyond_m_losses_the_holders_are_kept_even_if_they_are_removed)
+{
+    start_coded("abcdef", "4+2");
+    set("replace-after", 0);
+    for (uint32_t id = 4; id <= 6; id++)
+        lose(id);
+    world_add_node(&world, 7)->syncs = true;
+    run_s(3);
+    ck_assert(margin() == -1 && slots_of(7) == 0);
+    expect(alarms(), "with their old disks");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 6, 0, ""), ERR_OK);
+    world_restart(&world, 6);
+    run_s(6);
+    ck_assert_int_eq(margin(), 1);
+    expect(alarms(), "no other node can take them");
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_former_holder_is_recalled_and_then_merged_with_its_successor)
+{
+    start_coded("abcdef", "4+2");
+    set("replace-after", 0);
+    lose(6);
+    world_add_node(&world, 7)->syncs = true;
+    run_s(6);
+    ck_assert(margin() == 2 && slots_of(6) == 0);
+    lose(4);
+    lose(5);
+    lose(7);
+    ck_assert_int_eq(margin(), -1);
+    world_restart(&world, 6);
+    run_s(2);
+    ck_assert_int_eq(margin(), 0);
+    holders[6].lacking = holders[6].lost = 1; /* stripes that were coded after it had left */
+    world_restart(&world, 7);
+    run_s(3);
+    for (uint32_t i = 0; i < groups()->count; i++)
+        for (uint32_t slot = 0; slot < 6; slot++)
+            if (groups()->items[i].slots[slot].node == 7)
+                ck_assert_uint_eq(holders[6].bytes[i][slot], GIB);
+    ck_assert_uint_eq(slots_of(7), 16);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_drain_costs_no_margin_and_its_fragments_stay_until_the_group_is_whole)
+{
+    start_coded("abcdefg", "4+2");
+    uint64_t stored = stored_by(7);
+    stall(true);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 7, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_with_full_margin(4);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 7, 0, ""), ERR_BUSY);
+    expect(reply_text(), "slots of coding groups");
+    stall(false);
+    run_with_full_margin(4);
+    ck_assert_uint_eq(status()->drains->slots, 0);
+    lose(6);
+    set("delete-after", 2);
+    run_s(4);
+    ck_assert_uint_eq(stored_by(7), stored);
+    world_restart(&world, 6);
+    run_s(5);
+    ck_assert_uint_eq(stored_by(7), 0);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 7, 0, ""), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(new_nodes_get_their_share_of_the_data_and_then_all_is_quiet)
+{
+    start_coded("abcdef", "4+2");
+    enable_rebalancing();
+    world_add_node(&world, 7)->syncs = true;
+    world_add_node(&world, 8)->syncs = true;
+    run_with_full_margin(12);
+    ck_assert(stored_by(7) >= 11 * GIB && stored_by(7) + stored_by(8) <= 26 * GIB &&
+              stored_by(8) >= 11 * GIB);
+    ck_assert_uint_eq(groups()->count, 22);
+    uint64_t version = groups()->version;
+    run_s(5);
+    ck_assert_uint_eq(groups()->version, version);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_group_that_was_rebuilt_on_too_few_hosts_is_spread_again)
+{
+    start_coded("aaabbcc", "4+2");
+    enable_rebalancing();
+    set("replace-after", 0);
+    lose(7);
+    run_s(6);
+    ck_assert(margin() == 2 && open_groups() == 0);
+    expect(alarms(), "would not survive the loss of one host");
+    world_restart(&world, 7);
+    run_with_full_margin(15);
+    ck_assert_uint_eq(open_groups(), groups()->count);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_nearly_full_holder_gets_no_stripes_and_gives_slots_away)
+{
+    start_coded("abcdefg", "4+2");
+    uint32_t before = slots_of(7);
+    for (uint32_t id = 1; id <= 7; id++)
+        set_space(id, 20 * GIB, id == 7 ? 21 * GIB : 100 * GIB);
+    run_s(2);
+    ck_assert_uint_eq(open_groups(), groups()->count - before);
+    enable_rebalancing();
+    run_with_full_margin(6);
+    ck_assert_uint_eq(slots_of(7), before - 2);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_planned_stop_replaces_nobody)
+{
+    start_coded("abcdefg", "4+2");
+    set("replace-after", 0);
+    set("stop", 1);
+    run_s(2);
+    uint64_t version = groups()->version;
+    lose(7);
+    run_s(3);
+    ck_assert_uint_eq(groups()->version, version);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_group_is_retired_only_when_chains_and_holders_have_nothing_in_it)
+{
+    start_coded("abcdef", "4+2");
+    ck_assert_int_eq(set_coding("data", "off"), ERR_OK);
+    coded_bytes[0] = 0;
+    for (uint32_t id = 1; id <= 6; id++)
+        memset(holders[id].bytes[1], 0, sizeof holders[id].bytes[1]);
+    run_s(3);
+    ck_assert(open_groups() == 0 && groups()->live_count == 16);
+    fill(0);
+    ck_assert(groups()->live_count == 0 && status()->coding_count == 0);
+    ck_assert_int_eq(holders[3].map[0].state, WIRE_GROUP_RETIRED);
+    ck_assert_int_eq(set_coding("data", "4+2"), ERR_OK);
+    run_s(1);
+    ck_assert(open_groups() == 16 && groups()->count == 32);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(groups_beyond_repair_are_replaced_and_go_with_their_objects)
+{
+    start_coded("abcdef", "4+2");
+    stall(true);
+    for (uint32_t id = 4; id <= 6; id++)
+        wipe(id);
+    run_s(3);
+    ck_assert(coding()->groups_unreadable == 16 && open_groups() == 16);
+    fill(0);
+    ck_assert(margin() == 2 && groups()->live_count == 16);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_group_that_a_restore_missed_is_adopted_from_its_holders)
+{
+    start_on("abc");
+    struct cm_state *state = (struct cm_state *)cm_core_state(world.core);
+    state->founding = 5;
+    state->snapshots.gaps[state->snapshots.gap_count++] = (struct wire_snapshot_gap){2, 5};
+    holders[1].stray = (struct wire_slot_report){.group = 2, .k = 2, .m = 1, .bytes = 1};
+    run_s(2);
+    ck_assert_uint_eq(groups()->count, 0);
+    for (uint8_t slot = 0; slot < 3; slot++)
+        holders[slot + 1].stray =
+            (struct wire_slot_report){.group = 3, .slot = slot, .k = 2, .m = 1, .bytes = 1};
+    run_s(3);
+    ck_assert(groups()->count == 1 && groups()->items[0].id == 3 && margin() == 1);
+    world_release(&world);
+}
+END_TEST
+
+static void check_that_counted_slots_exist(void)
+{
+    for (uint32_t i = 0; i < groups()->count; i++) {
+        const struct cm_group *group = &groups()->items[i];
+        for (uint32_t j = 0; j < cm_shape_width(group->shape); j++) {
+            const struct wire_group_slot *slot = &group->slots[j];
+            uint32_t node = slot->is_complete ? slot->node : slot->outgoing;
+            if (holders[node].bytes[i][j] != coded_bytes[i])
+                ck_abort_msg("node %u lacks slot %u of group %u", node, j, i);
+        }
+    }
+}
+
+START_TEST(random_faults_lose_no_slot_and_heal)
+{
+    struct prng prng;
+    prng_init(&prng, 1);
+    start_coded("aabbccdd", "3+2");
+    enable_rebalancing();
+    set("replace-after", 1);
+    set("delete-after", 0);
+    for (int step = 0; step < 80; step++) {
+        uint32_t id = 2 + (uint32_t)prng_below(&prng, 7);
+        uint64_t fault = prng_below(&prng, 8);
+        if (world_node(&world, id)->conn == 0)
+            world_restart(&world, id);
+        else if (fault < 3)
+            world_kill(&world, id);
+        else if (fault < 5)
+            holders[id].is_stalled = !holders[id].is_stalled;
+        else if (fault < 7)
+            (void)admin(WIRE_ADMIN_NODE_DRAIN, id, fault - 5, "");
+        else
+            take_over_from_a_snapshot();
+        world_run(&world, 100000 * (1 + prng_below(&prng, 15)));
+        check_that_counted_slots_exist();
+    }
+    stall(false);
+    for (uint32_t id = 2; id <= 8; id++) {
+        if (world_node(&world, id)->conn == 0)
+            world_restart(&world, id);
+        ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, id, WIRE_DRAIN_END, ""), ERR_OK);
+    }
+    run_s(20);
+    check_that_counted_slots_exist();
+    ck_assert(margin() == 2 && coding()->slots_rebuilding == 0 && open_groups() == groups()->count);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_coding_groups", a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
+           groups_without_margin_do_not_wait_unless_it_is_maintenance,
+           a_wiped_holder_rebuilds_the_smallest_margins_first,
+           only_a_report_of_the_present_epoch_completes_a_slot,
+           a_holder_that_returns_gets_its_slots_back,
+           beyond_m_losses_the_holders_are_kept_even_if_they_are_removed,
+           a_former_holder_is_recalled_and_then_merged_with_its_successor,
+           a_drain_costs_no_margin_and_its_fragments_stay_until_the_group_is_whole,
+           new_nodes_get_their_share_of_the_data_and_then_all_is_quiet,
+           a_group_that_was_rebuilt_on_too_few_hosts_is_spread_again,
+           a_nearly_full_holder_gets_no_stripes_and_gives_slots_away,
+           a_planned_stop_replaces_nobody,
+           a_group_is_retired_only_when_chains_and_holders_have_nothing_in_it,
+           groups_beyond_repair_are_replaced_and_go_with_their_objects,
+           a_group_that_a_restore_missed_is_adopted_from_its_holders,
+           random_faults_lose_no_slot_and_heal)
