@@ -7,6 +7,8 @@
 
 enum { FIRST_WAIT_US = 500000, TRIES = 3 }; /* the wait doubles with each try */
 
+enum { AVOID_US = 10000000 };
+
 enum source_state { SOURCE_UNASKED, SOURCE_ASKED, SOURCE_ANSWERED, SOURCE_AWAY };
 
 struct source {
@@ -107,16 +109,40 @@ static void ask(struct cn_core *core, const struct fetch *fetch, struct source *
     cn_send_any(core, source->node, &get);
 }
 
+static bool was_late(const struct cn_core *core, uint32_t node)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(core->fragments.late_nodes); i++)
+        if (core->fragments.late_nodes[i] == node)
+            return core->now_us < core->fragments.late_until_us;
+    return false;
+}
+
+/* A holder with a slow disk or a cut link would otherwise delay every window of a rebuild. */
+static void note_late(struct cn_core *core, uint32_t node)
+{
+    struct cn_fragments *state = &core->fragments;
+    if (was_late(core, node))
+        return;
+    if (core->now_us >= state->late_until_us) {
+        memset(state->late_nodes, 0, sizeof state->late_nodes);
+        state->late_until_us = core->now_us + AVOID_US;
+    }
+    memmove(state->late_nodes + 1, state->late_nodes, sizeof state->late_nodes - sizeof node);
+    state->late_nodes[0] = node;
+}
+
 /* Returns the slots whose answers are not late yet. */
 static uint32_t ask_again(struct cn_core *core, struct fetch *fetch)
 {
     uint32_t expected = 0;
     for (unsigned i = 0; i < fetch->sources_count; i++) {
         struct source *source = &fetch->sources[i];
-        if (source->state == SOURCE_ASKED && source->due_us <= core->now_us)
+        if (source->state == SOURCE_ASKED && source->due_us <= core->now_us) {
+            note_late(core, source->node);
             ask(core, fetch, source);
-        else if (source->state == SOURCE_ASKED && source->tries == 1)
+        } else if (source->state == SOURCE_ASKED && source->tries == 1) {
             expected |= 1u << source->slot;
+        }
     }
     return expected;
 }
@@ -214,31 +240,32 @@ static void add_source(const struct cn_core *core, struct fetch *fetch, struct s
     fetch->sources[fetch->sources_count++] = source;
 }
 
-/* Adds those of the slot's two holders that are complete, or those that are not. */
+/* Adds those of the slot's two holders that are preferred, or those that are not. */
 static void add_slot(const struct cn_core *core, struct fetch *fetch,
-                     const struct wire_group *group, unsigned number, bool is_complete)
+                     const struct wire_group *group, unsigned number, bool is_preferred)
 {
     const struct wire_group_slot *slot = &group->slots[number];
     struct source source = {
-        .node = slot->node, .slot = (uint8_t)number, .is_complete = is_complete};
-    if (slot->is_complete == is_complete)
+        .node = slot->node, .slot = (uint8_t)number, .is_complete = slot->is_complete};
+    if ((source.is_complete && !was_late(core, source.node)) == is_preferred)
         add_source(core, fetch, source, &slot->disk);
     source.node = slot->outgoing;
     source.is_outgoing = true;
-    if (slot->outgoing != 0 && slot->is_outgoing_complete == is_complete)
+    source.is_complete = slot->is_outgoing_complete;
+    if (source.node != 0 && (source.is_complete && !was_late(core, source.node)) == is_preferred)
         add_source(core, fetch, source, &slot->outgoing_disk);
 }
 
 /* The wanted fragment comes first, then data, which needs no decoding, then parity. */
 static void add_sources(const struct cn_core *core, struct fetch *fetch,
-                        const struct wire_group *group, bool is_complete)
+                        const struct wire_group *group, bool is_preferred)
 {
     if (fetch->slot < group->slots_count)
-        add_slot(core, fetch, group, fetch->slot, is_complete);
+        add_slot(core, fetch, group, fetch->slot, is_preferred);
     for (unsigned number = 0; number < group->slots_count; number++) {
         unsigned slot = wire_fragment_slot(&fetch->stripe, group->slots_count, number);
         if (slot != fetch->slot)
-            add_slot(core, fetch, group, slot, is_complete);
+            add_slot(core, fetch, group, slot, is_preferred);
     }
 }
 

@@ -11,9 +11,11 @@ struct cn_fragments {
     struct list_node loopback; /* messages from this node to itself */
     struct list_node fetches;  /* the struct cn_stripe_fetch that are not done */
     uint64_t due_us;           /* when one of the two needs attention; UINT64_MAX: never */
-    uint64_t requests;         /* issued by this process */
-    uint64_t map_at_start;     /* the version of the stored map that this process found */
-    struct cn_holder *holder;  /* owned; NULL until the node knows of a group or a slot */
+    uint32_t late_nodes[BOUND_PARITY_FRAGMENTS]; /* they were late for a fetch, newest first */
+    uint64_t late_until_us;                      /* until then they are asked last */
+    uint64_t requests;                           /* issued by this process */
+    uint64_t map_at_start;    /* the version of the stored map that this process found */
+    struct cn_holder *holder; /* owned; NULL until the node knows of a group or a slot */
 };
 
 #endif

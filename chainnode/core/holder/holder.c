@@ -19,7 +19,7 @@ static void stop(struct cn_core *core, struct cn_slot *slot)
 {
     cn_audit_cancel(slot);
     cn_tasks_cancel(core, slot);
-    slot->is_listed = slot->is_rebuilt = slot->is_behind = slot->is_gone = false;
+    slot->is_listed = slot->is_checked = slot->is_behind = slot->is_gone = false;
     slot->dropped.length = 0;
 }
 
@@ -64,6 +64,7 @@ static void follow_held(struct cn_core *core, struct cn_slot *slot, const struct
     for (uint32_t i = 0; i < group->slots_count; i++)
         cn_donor_connect(core, group->slots[i].node);
     if (slot->is_complete && !PLANTED(R109_ROLLBACK_UNNOTICED)) {
+        slot->is_checked = slot->is_checked && slot->epoch == group->epoch;
         cn_audit_begin(core, slot, CN_AUDIT_SUMS);
     } else if (!slot->is_complete && is_new) {
         cn_audit_begin(core, slot, CN_AUDIT_NAMES);
@@ -110,11 +111,12 @@ static void step_held(struct cn_core *core, struct cn_slot *slot)
         slot->changes > 0)
         return;
     slot->is_behind = false;
-    if (slot->is_complete || slot->is_rebuilt || !slot->is_listed ||
-        (slot->wanted.count > 0 && !PLANTED(R105_COMPLETE_TOO_EARLY)))
+    bool has_all = slot->is_listed && (slot->wanted.count == 0 || PLANTED(R105_COMPLETE_TOO_EARLY));
+    if (slot->is_checked || (!slot->is_complete && !has_all))
         return;
-    slot->is_rebuilt = true;
-    cn_slot_log(core, slot, "rebuilt");
+    slot->is_checked = true;
+    if (!slot->is_complete)
+        cn_slot_log(core, slot, "rebuilt");
     cn_coding_report_soon(core);
 }
 
@@ -204,7 +206,7 @@ static struct wire_slot_report report_of(const struct cn_core *core, const struc
         .k = slot->shape.data,
         .m = slot->shape.parity,
         .epoch = slot->epoch,
-        .is_complete = slot->is_complete || slot->is_rebuilt,
+        .is_complete = slot->is_checked,
         .lacking = lacking(slot),
         .lost = lost < slot->wanted.count ? lost : slot->wanted.count,
         .bytes = is_empty || slot->sum.bytes > 0 ? slot->sum.bytes : 1,

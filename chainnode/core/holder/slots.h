@@ -57,7 +57,7 @@ struct cn_slot {
     struct cn_slot_sum recount;     /* of the fragments up to that key */
     bool is_behind;                 /* it has had to add fragments since it found sums to differ */
     bool is_listed;                 /* an audit has compared all names since `since` */
-    bool is_rebuilt;                /* and all that it found missing is durable */
+    bool is_checked; /* its rebuild, or its comparison in this epoch, has ended and is durable */
 
     struct cn_fragment_key dropped; /* the last key deleted of a released slot; empty: none */
     bool is_gone;                   /* its last records are being deleted */

@@ -1,0 +1,5 @@
+add_library(catena_group_world STATIC group_world.c)
+target_link_libraries(catena_group_world PUBLIC catena_chain_world)
+foreach(name chain_fragment_store chain_fragment_rebuild)
+  catena_unit_test(${name} LIBS catena_group_world)
+endforeach()

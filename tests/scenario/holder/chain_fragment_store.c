@@ -1,0 +1,271 @@
+/* What a holder stores, refuses, repairs and deletes (R104, R107-R109). */
+#include "tests/scenario/holder/group_world.h"
+#include "tests/unit/base/suite.h"
+
+static void tell(uint32_t node, struct cn_event event)
+{
+    world_event(group.world, node, &event);
+}
+
+START_TEST(an_acknowledged_fragment_survives_a_power_loss)
+{
+    group_begin(0);
+    group.world->nodes[1].are_stores_held = true;
+    ck_assert_uint_eq(group_put(0, 0, 1), GROUP_NO_ANSWER);
+    group.world->nodes[1].are_stores_held = false;
+    world_run(group.world);
+    ck_assert_uint_eq(group.done, ERR_OK);
+    group_stop(1);
+    ck_assert_uint_eq(group_intact(1, 0), 1);
+    group_end();
+}
+END_TEST
+
+START_TEST(puts_need_the_current_epoch_of_a_complete_group)
+{
+    group_begin(0);
+    ck_assert_uint_eq(group_put(0, 1, 2), ERR_NOT_READY);
+    group_assign(0, GROUP_SPARE);
+    ck_assert_uint_eq(group_put(0, 1, 1), ERR_WRONG_EPOCH);
+    ck_assert_uint_eq(group_put(0, 1, 2), ERR_NOT_READY);
+    ck_assert_uint_eq(group_delete(0, 1, 1), ERR_WRONG_EPOCH);
+    ck_assert_uint_eq(group_intact(2, 1), 0);
+    group_complete(0);
+    ck_assert_uint_eq(group_put(0, 1, 2), ERR_OK);
+    group_end();
+}
+END_TEST
+
+START_TEST(an_old_map_does_not_reopen_its_epoch_after_a_restart)
+{
+    group_begin(0);
+    group.info.epoch++;
+    group_push();
+    world_crash(group.world, 1, 0);
+    group.info.epoch--;
+    group.world->version--;
+    world_restart(group.world, 1);
+    ck_assert_uint_eq(group_put(0, 0, 1), ERR_NOT_READY);
+    group_end();
+}
+END_TEST
+
+START_TEST(the_fragment_of_another_slot_is_refused)
+{
+    group_begin(0);
+    ck_assert_uint_eq(group_put(0, 0, 1), ERR_OK);
+    struct wire_message put = group.last[WIRE_FRAGMENT_PUT];
+    group_send(2, &put);
+    world_run(group.world);
+    ck_assert_uint_eq(group.done, ERR_WRONG_ROLE);
+    put.u.fragment_put.slot = 1;
+    group_send(2, &put);
+    world_run(group.world);
+    ck_assert_uint_eq(group.done, ERR_CORRUPT);
+    ck_assert_uint_eq(group_counts(2).stored, 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_full_holder_refuses_puts_and_takes_deletions)
+{
+    group_begin(GROUP_RUN);
+    tell(1, (struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true});
+    ck_assert_uint_eq(group_put(GROUP_RUN, 0, 1), ERR_NO_SPACE);
+    ck_assert_uint_eq(group_delete(0, 0, 1), ERR_OK);
+    group_wait(2);
+    ck_assert_uint_eq(group_intact(1, 0), 0);
+    ck_assert_uint_eq(group.reports[1].bytes, 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(duplicates_and_deletions_that_wait_together_are_counted_once)
+{
+    group_begin(0);
+    group.world->nodes[1].are_stores_held = true;
+    for (unsigned i = 0; i < 4 * GROUP_RUN; i++)
+        (void)group_put(i / 2, 0, 1);
+    (void)group_delete(0, 0, 1);
+    (void)group_delete(0, 0, 1);
+    group.world->nodes[1].are_stores_held = false;
+    world_run(group.world);
+    ck_assert_uint_eq(group_intact(1, 0), GROUP_RUN);
+    ck_assert_uint_eq(group_counts(1).stored, GROUP_RUN);
+    ck_assert_uint_eq(group_counts(1).unconfirmed, 1);
+    group_end();
+}
+END_TEST
+
+START_TEST(only_the_word_dead_deletes_a_lone_fragment)
+{
+    static const uint8_t others[] = {WIRE_FATE_PENDING, WIRE_FATE_UNKNOWN, GROUP_NO_ANSWER};
+    group_begin(0);
+    ck_assert_uint_eq(group_put(GROUP_RUN, 0, 1), ERR_OK);
+    for (size_t i = 0; i < sizeof others; i++) {
+        group.fates[1] = others[i];
+        group_wait(6);
+        ck_assert_uint_eq(group_intact(1, 0), 1);
+    }
+    group.fates[1] = WIRE_FATE_DEAD;
+    group_wait(6);
+    ck_assert_uint_eq(group_intact(1, 0), 0);
+    ck_assert_uint_eq(group_counts(1).unconfirmed, 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_stripe_that_arrives_after_its_deletion_goes_even_after_restarts)
+{
+    group_begin(1);
+    for (unsigned slot = 0; slot < GROUP_WIDTH; slot++) {
+        ck_assert_uint_eq(group_delete(0, (uint8_t)slot, 1), ERR_OK);
+        ck_assert_uint_eq(group_put(0, (uint8_t)slot, 1), ERR_OK);
+    }
+    for (uint32_t node = 1; node <= GROUP_WIDTH; node++)
+        group_stop(node);
+    group_start(1);
+    group_wait(2);
+    ck_assert_uint_eq(group_intact(1, 0), 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_late_answer_does_not_confirm_a_later_put)
+{
+    group_begin(0);
+    group.fates[0] = GROUP_NO_ANSWER;
+    ck_assert_uint_eq(group_put(0, 0, 1), ERR_OK);
+    group_wait(1);
+    ck_assert_uint_eq(group.sent[WIRE_FATE_ASK], 1);
+    const struct wire_fate_ask ask = group.last[WIRE_FATE_ASK].u.fate_ask;
+    ck_assert_uint_eq(group_delete(0, 0, 1), ERR_OK);
+    ck_assert_uint_eq(group_put(0, 0, 1), ERR_OK);
+    group_send(1, &(struct wire_message){.type = WIRE_FATE,
+                                         .u.fate = {ask.request, ask.stripe, WIRE_FATE_LIVE}});
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(1, 0), 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_group_at_rest_is_silent_and_a_restart_lists_no_names)
+{
+    group_begin(GROUP_STRIPES);
+    group_wait(10);
+    ck_assert_uint_eq(group.sent[WIRE_FATE_ASK] + group.sent[WIRE_FRAGMENT_LIST], 0);
+    group_stop(1);
+    group_start(1);
+    group_wait(3);
+    ck_assert_uint_eq(group.names_listed, 0);
+    ck_assert_uint_eq(group_counts(1).audits, 0);
+    ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_rolled_back_disk_gets_what_it_missed)
+{
+    group_begin(20);
+    struct kv_memory *older = kv_memory_clone(group.world->nodes[1].store);
+    for (unsigned slot = 0; slot < GROUP_WIDTH; slot++) {
+        ck_assert_uint_eq(group_delete(0, (uint8_t)slot, 1), ERR_OK);
+        ck_assert_uint_eq(group_put(30, (uint8_t)slot, 1), ERR_OK);
+    }
+    group_stop(1);
+    kv_memory_free(group.world->nodes[1].store);
+    group.world->nodes[1].store = older;
+    group_start(1);
+    world_advance(group.world, 200000);
+    ck_assert(!group.reports[1].is_complete);
+    group_wait(5);
+    for (uint32_t node = 1; node <= GROUP_WIDTH; node++) {
+        ck_assert_uint_eq(group_intact(node, (uint8_t)(node - 1)), 20 - GROUP_RUN + 1);
+        ck_assert_uint_eq(group.reports[node].lacking, 0);
+        ck_assert_uint_eq(group.reports[node].bytes, group.reports[1].bytes);
+    }
+    group_end();
+}
+END_TEST
+
+START_TEST(a_scrub_finds_records_that_vanished)
+{
+    group_begin(GROUP_STRIPES);
+    for (unsigned stripe = 0; stripe < GROUP_STRIPES; stripe += WORLD_STRIPES_LISTED - 1)
+        group_lose(stripe, 0);
+    group_lose(GROUP_STRIPES - 1, 0);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(1);
+    ck_assert_uint_eq(group_intact(1, 0), GROUP_STRIPES);
+    ck_assert_uint_eq(group_counts(1).stored, GROUP_STRIPES);
+    ck_assert_uint_eq(group_counts(1).stored_bytes, group_counts(2).stored_bytes);
+    group_end();
+}
+END_TEST
+
+START_TEST(corruption_on_every_holder_is_repaired)
+{
+    group_begin(GROUP_STRIPES);
+    for (unsigned stripe = 0; stripe < GROUP_STRIPES; stripe++) {
+        group_corrupt(stripe, (uint8_t)(stripe / 5 % GROUP_WIDTH));
+        group_corrupt(stripe, (uint8_t)((stripe / 5 + 1) % GROUP_WIDTH));
+    }
+    ck_assert_uint_lt(group_intact(1, 0), GROUP_STRIPES);
+    group_wait(3);
+    for (uint32_t node = 1; node <= GROUP_WIDTH; node++) {
+        ck_assert_uint_eq(group_intact(node, (uint8_t)(node - 1)), GROUP_STRIPES);
+        ck_assert_uint_eq(group.reports[node].lacking, 0);
+    }
+    group_end();
+}
+END_TEST
+
+START_TEST(a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes)
+{
+    group_begin(6);
+    for (uint8_t slot = 0; slot < 3; slot++)
+        group_corrupt(4, slot);
+    group_wait(1);
+    group_stop(1);
+    group_start(1);
+    group_wait(3);
+    ck_assert_uint_eq(group.reports[1].lacking, 1);
+    ck_assert_uint_eq(group.reports[1].lost, 1);
+    ck_assert_uint_gt(group.losses_reported, 0);
+    group_corrupt(4, 1); /* flips the bit back */
+    group_wait(7);
+    ck_assert_uint_eq(group_intact(1, 0), 6);
+    ck_assert_uint_eq(group.reports[1].lacking + group.reports[1].lost + group.reports[2].lacking,
+                      0);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported)
+{
+    group_begin(6);
+    group.world->groups_count = 0;
+    group.world->snapshot_gap = (struct wire_snapshot_gap){.before = group.info.id + 1};
+    group_stop(1);
+    group_start(1);
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(1, 0), 6);
+    ck_assert_uint_eq(group.reports[1].k, 2);
+    ck_assert_uint_gt(group.reports[1].bytes, 0);
+    group_end();
+}
+END_TEST
+
+SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_loss,
+           puts_need_the_current_epoch_of_a_complete_group,
+           an_old_map_does_not_reopen_its_epoch_after_a_restart,
+           the_fragment_of_another_slot_is_refused, a_full_holder_refuses_puts_and_takes_deletions,
+           duplicates_and_deletions_that_wait_together_are_counted_once,
+           only_the_word_dead_deletes_a_lone_fragment,
+           a_stripe_that_arrives_after_its_deletion_goes_even_after_restarts,
+           a_late_answer_does_not_confirm_a_later_put,
+           a_group_at_rest_is_silent_and_a_restart_lists_no_names,
+           a_rolled_back_disk_gets_what_it_missed, a_scrub_finds_records_that_vanished,
+           corruption_on_every_holder_is_repaired,
+           a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
+           a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported)
