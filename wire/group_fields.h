@@ -61,7 +61,7 @@ enum {
     F(U8, k, 0) /* the shape, for a group that the node's map lacks; 0 if not known */             \
     F(U8, m, 0)                                                                                    \
     F(U64, epoch, 0)        /* of the group; the node refuses fragments of older ones */           \
-    F(BOOL, is_complete, 0) /* complete in the map, or the rebuild of `since` is durable */        \
+    F(BOOL, is_complete, 0) /* its rebuild, or its comparison (R109), has ended */                 \
     F(U64, lacking, 0)      /* fragments known to be missing or corrupt, `lost` included */        \
     F(U64, lost, 0)         /* fragments of live stripes that too few siblings can rebuild */      \
     F(U64, bytes, 0)        /* stored or being stored; 0 only if the slot is empty */              \

@@ -84,7 +84,7 @@ static size_t fill(struct node_settings *s, struct args_option options[OPTIONS_M
          .initial = "60s", .maximum = 8760 * HOUR_US,
          .help = "how long the chunks of replaced objects stay readable"},
         {.name = "readers", .kind = ARGS_U32, .value = &s->readers, .initial = "2", .minimum = 1,
-         .maximum = 64, .help = "threads that read chunks"},
+         .maximum = 64, .help = "threads that read chunks; as many again do erasure coding"},
         {.name = "scrub-rate", .kind = ARGS_STRING, .value = &s->scrub_rate_text,
          .initial = "auto", .value_name = "BYTES",
          .help = "rate limit of the background scrub in bytes per second, reduced\n"

@@ -4,7 +4,7 @@
 
 enum {
     QUEUE_CHANGES_MAX = 8192,
-    QUEUE_BYTES_MAX = 64 << 20,
+    QUEUED_FRAGMENT_BYTES_MAX = 64 << 20,
     BACKGROUND_SHARE = 4,
     BATCH_CHANGES_MAX = 256,
     BATCH_BYTES_MAX = 4 << 20, /* clients' writes wait for the same sync */
@@ -49,13 +49,14 @@ struct cn_slot_change *cn_slot_put(struct cn_core *core, struct cn_slot *slot,
 
 bool cn_slot_changes_are_full(const struct cn_holder *holder)
 {
-    return holder->changes >= QUEUE_CHANGES_MAX || holder->change_bytes >= QUEUE_BYTES_MAX;
+    return holder->changes >= QUEUE_CHANGES_MAX ||
+           holder->change_bytes >= QUEUED_FRAGMENT_BYTES_MAX;
 }
 
 bool cn_slot_changes_are_many(const struct cn_holder *holder)
 {
     return holder->changes >= QUEUE_CHANGES_MAX / BACKGROUND_SHARE ||
-           holder->change_bytes >= QUEUE_BYTES_MAX / BACKGROUND_SHARE;
+           holder->change_bytes >= QUEUED_FRAGMENT_BYTES_MAX / BACKGROUND_SHARE;
 }
 
 bool cn_slot_changes_are_ready(const struct cn_holder *holder)

@@ -7,7 +7,7 @@
 #include "chainnode/core/holder/changes.h"
 
 enum {
-    REBUILDS_MAX = 16,
+    REBUILT_STRIPES_MAX = 16,
     QUESTIONS_MAX = 64,
     ASKS_MAX = 3,
     ANSWER_US = 200000, /* doubles with each ask */
@@ -276,7 +276,8 @@ static bool may_rebuild(struct cn_core *core)
 {
     const struct cn_holder *holder = cn_holder(core);
     uint64_t rate = core->pace.rate;
-    if (core->is_full || holder->rebuilds == REBUILDS_MAX || cn_slot_changes_are_many(holder))
+    if (core->is_full || holder->rebuilds == REBUILT_STRIPES_MAX ||
+        cn_slot_changes_are_many(holder))
         return false;
     return rate == 0 || (holder->rebuilds <= rate / BOUND_CHUNK_BYTES &&
                          cn_holder_is_due(core, holder->paced_us));

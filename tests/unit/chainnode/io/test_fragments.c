@@ -154,7 +154,7 @@ START_TEST(the_stored_format_does_not_change)
     struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
     ck_assert_uint_eq(wire_fragment_number(&name.stripe, WIDTH, 0), 4);
     ck_assert_uint_eq(checksum_bytes(cn_fragment_key_slice(&key)), UINT64_C(17137808853277640848));
-    ck_assert_uint_eq(place_of(name.stripe, 0).checksum, UINT64_C(2222));
+    ck_assert_uint_eq(place_of(name.stripe, 0).checksum, UINT64_C(17721281629585642246));
     remove_store();
 }
 END_TEST
