@@ -1,6 +1,7 @@
 #include "chainnode/core/chain.h"
 
 #include "base/features.h"
+#include "chainnode/core/coding/job.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/lost_records.h"
@@ -30,6 +31,7 @@ void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
     cn_reads_refuse(core, chain, ERR_OK);
     cn_claim_leases_drop(core, chain);
     cn_cuts_end_epoch(chain);
+    cn_coding_end_epoch(core, chain);
     cn_source_end(chain);
     cn_target_end(core, chain);
     cn_entries_drop(core, chain);
@@ -82,6 +84,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     core->polls_due_us = 0;
     cn_claim_leases_drop(core, chain);
     cn_cuts_end_epoch(chain);
+    cn_coding_end_epoch(core, chain);
     chain->sweep_us = 0;
     mem_free(chain->sweep);
     chain->sweep = NULL;

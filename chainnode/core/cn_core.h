@@ -105,7 +105,7 @@ enum cn_event_kind {
     CN_EVENT_TICK,
     CN_EVENT_RECEIVE_NODE,   /* node, incarnation (of the sender's hello), message */
     CN_EVENT_RECEIVE_CLIENT, /* conn, message: PUT, DELETE, STAGE, ABORT, GET, LIST,
-                                PARTS_LIST, LOCK, CHANGES, DAMAGE_LIST, TXN */
+                                PARTS_LIST, LOCK, CHANGES, DAMAGE_LIST, TXN, CHUNK_GET of a stub */
     CN_EVENT_RECEIVE_MASTER, /* message: BEAT_REPLY, CONFIG, DECIDED, REFUSED */
     CN_EVENT_CLIENT_GONE,    /* conn */
     CN_EVENT_NODE_UP,        /* node: our connection to it is established (resend marks, R9) */

@@ -1,6 +1,8 @@
 /* The interface: one step for each event, and which operation each message is. */
 #include "chainnode/core/chain.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/coding/job.h"
+#include "chainnode/core/coding/recv_fate_ask.h"
 #include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/heartbeat.h"
@@ -14,6 +16,7 @@
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
 #include "chainnode/core/read/read.h"
+#include "chainnode/core/read/stub_answer.h"
 #include "chainnode/core/repair/chunk_repair.h"
 #include "chainnode/core/repair/damage_list.h"
 #include "chainnode/core/repair/record_fetch.h"
@@ -46,6 +49,7 @@
 #include "chainnode/core/transaction/recv_resolve.h"
 #include "chainnode/core/transaction/recv_txn.h"
 #include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/types/spaces.h"
 #include "chainnode/core/write/quota_again.h"
 #include "chainnode/core/write/recv_delete.h"
 #include "chainnode/core/write/recv_lock.h"
@@ -87,6 +91,8 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&core->lists);
     list_init(&core->polls);
     list_init(&core->purges);
+    list_init(&core->coding.held_purges);
+    core->coding.due_us = UINT64_MAX;
     list_init(&core->snapshots.held);
     list_init(&core->repair.chains);
     list_init(&core->quotas.stale);
@@ -155,6 +161,7 @@ void cn_core_free(struct cn_core *core)
     kv_batch_free(core->map_batch);
     cn_uploads_free(core);
     cn_purges_free(core);
+    cn_coding_free(core);
     cn_quota_waits_free(core);
     cn_holder_free(core);
     cn_loopback_free(core);
@@ -172,10 +179,15 @@ void cn_core_free(struct cn_core *core)
     mem_free(core);
 }
 
+static bool is_background(const struct wire_forward *forward)
+{
+    return forward->kind == WIRE_ENTRY_DECODED || cn_space_of(forward->bucket) == CN_SPACE_CODING;
+}
+
 static void receive_node(struct cn_core *core, const struct cn_event *event)
 {
     unsigned type = event->message->type;
-    if (type == WIRE_FORWARD)
+    if (type == WIRE_FORWARD && !is_background(&event->message->u.forward))
         cn_pace_note_client(core);
     if (type == WIRE_FORWARD)
         cn_recv_forward(core, event);
@@ -201,6 +213,10 @@ static void receive_node(struct cn_core *core, const struct cn_event *event)
         cn_recv_records_fetched(core, event);
     else if (type == WIRE_FRAGMENT)
         cn_recv_fragment(core, event);
+    else if (type == WIRE_FRAGMENT_DONE)
+        cn_recv_fragment_done(core, &event->message->u.fragment_done);
+    else if (type == WIRE_FATE_ASK)
+        cn_recv_fate_ask(core, event);
     else if (type == WIRE_ROWS)
         cn_recv_rows(core, &event->message->u.rows);
     else if (type == WIRE_ROW_ASK)
@@ -234,6 +250,8 @@ static void receive_client(struct cn_core *core, const struct cn_event *event)
         cn_recv_changes(core, event);
     else if (type == WIRE_RESCUE)
         cn_recv_rescue(core, event);
+    else if (type == WIRE_CHUNK_GET)
+        cn_recv_chunk_get(core, event);
     else if (type == WIRE_DAMAGE_LIST)
         cn_recv_damage_list(core, event);
     else {

@@ -1,6 +1,8 @@
 #include "chainnode/core/jobs.h"
 
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/coding/job.h"
+#include "chainnode/core/coding/report.h"
 #include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/holder/holder.h"
 #include "chainnode/core/objects/recount.h"
@@ -64,6 +66,7 @@ static const struct job jobs[] = {
      .progress = cn_twin_progress},
     {.due_us = cn_foreign_due_us, .tick = cn_foreign_tick},
     {.due_us = cn_collect_due_us, .tick = cn_collect_tick, .step = cn_cuts_step},
+    {.due_us = cn_coding_due_us, .step = cn_coding_step, .report = cn_coder_report},
     {.due_us = cn_txns_due_us, .progress = cn_txns_progress},
     {.due_us = cn_purge_due_us,
      .write = cn_purge_write,

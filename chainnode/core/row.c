@@ -1,6 +1,7 @@
 #include "chainnode/core/row.h"
 
 #include "chainnode/core/chain.h"
+#include "chainnode/core/coding/job.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
@@ -322,6 +323,7 @@ void cn_recv_config(struct cn_core *core, const struct wire_message *message)
     install_page(core, config);
     cn_catalog_install(core, config);
     cn_groups_install(core, config);
+    cn_coding_follow_map(core);
     cn_stored_map_end(core, config);
     cn_config_pages_drop(core);
     core->map_version = config->version;

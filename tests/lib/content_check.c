@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "base/text.h"
+#include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/verify.h"
@@ -48,7 +49,8 @@ static void counts_check(const struct kv *kv, uint32_t chain, uint64_t counts,
         objects = next == bucket ? objects + 1 : 1;
         bytes = next == bucket ? bytes + object.size : object.size;
         bucket = next;
-        total++;
+        struct cn_coding_count more[CN_CODING_COUNTS_MAX];
+        total += 1 + cn_coding_counts(rows.key, more);
     }
     (void)kv_scan_end(&rows);
     if (objects > 0 && ret_fault->length == 0)

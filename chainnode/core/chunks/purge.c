@@ -1,6 +1,7 @@
 #include "chainnode/core/chunks/purge.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"
@@ -35,9 +36,9 @@ void cn_purge_now(uint32_t chain, struct id128 upload, struct kv_batch *batch)
     kv_batch_delete_range(batch, CN_FAMILY_CHUNKS, cn_key_slice(&from), cn_key_slice(&to));
 }
 
-void cn_purges_forget(struct cn_core *core, uint32_t chain)
+static void forget(struct list_node *purges, uint32_t chain)
 {
-    LIST_FOREACH_SAFE (node, &core->purges) {
+    LIST_FOREACH_SAFE (node, purges) {
         struct cn_purge *purge = CONTAINER_OF(node, struct cn_purge, node);
         if (purge->chain != chain)
             continue;
@@ -46,8 +47,23 @@ void cn_purges_forget(struct cn_core *core, uint32_t chain)
     }
 }
 
+void cn_purges_forget(struct cn_core *core, uint32_t chain)
+{
+    forget(&core->purges, chain);
+    forget(&core->coding.held_purges, chain);
+}
+
+void cn_purge_resume(struct cn_core *core, struct cn_purge *purge)
+{
+    list_remove(&purge->node);
+    purge->due_us = core->now_us;
+    list_insert_before(core->purges.next, &purge->node);
+}
+
 void cn_purges_free(struct cn_core *core)
 {
+    LIST_FOREACH_SAFE (node, &core->coding.held_purges)
+        cn_purge_resume(core, CONTAINER_OF(node, struct cn_purge, node));
     LIST_FOREACH_SAFE (node, &core->purges) {
         list_remove(node);
         mem_free(CONTAINER_OF(node, struct cn_purge, node));
@@ -97,6 +113,20 @@ static bool may_purge(const struct cn_chain *chain, const struct cn_purge *purge
             purge->lsn <= chain->settled.lsn);
 }
 
+/* R99: the PURGE record is what tells a head, now or after a failover, that fragments have to go.
+ */
+bool cn_purge_is_held(const struct cn_core *core, const struct cn_purge *purge)
+{
+    const struct cn_chain *chain = cn_chain_get(core, purge->chain);
+    if (chain == NULL || (core->groups.by_id.count == 0 && core->map_version != 0) ||
+        PLANTED(R99_PURGE_DOES_NOT_WAIT))
+        return false;
+    /* Records from a resync do not show the attempts of the entries that are still to be applied.
+     */
+    return chain->settled.lsn < chain->content.copied_lsn ||
+           cn_upload_has_attempts(&core->kv, chain->id, purge->upload);
+}
+
 /* A few at once: the store walks over every chunk, and an assembled object has many uploads. */
 void cn_purge_write(struct cn_core *core, struct cn_job_batch *out)
 {
@@ -108,6 +138,10 @@ void cn_purge_write(struct cn_core *core, struct cn_job_batch *out)
         if (!may_purge(chain, purge)) {
             purge->due_us = core->now_us + core->options.purge_grace_us + 1;
             list_append(&core->purges, &purge->node);
+            continue;
+        }
+        if (cn_purge_is_held(core, purge)) {
+            list_append(&core->coding.held_purges, &purge->node);
             continue;
         }
         if (!is_open_again(core, purge))

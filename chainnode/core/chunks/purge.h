@@ -15,6 +15,11 @@ void cn_purge_now(uint32_t chain, struct id128 upload, struct kv_batch *batch);
 /* Drops the orders of a chain whose records are deleted or replaced as a whole. */
 void cn_purges_forget(struct cn_core *core, uint32_t chain);
 void cn_purges_free(struct cn_core *core);
+/* A purge that is due waits in cn_coding.held_purges while its upload has attempts that are not
+ * dead. coding/cleanup.h ends them, and resumes it. */
+bool cn_purge_is_held(const struct cn_core *core, const struct cn_purge *purge);
+void cn_purge_resume(struct cn_core *core, struct cn_purge *purge);
+
 uint64_t cn_purge_due_us(const struct cn_core *core);
 void cn_purge_write(struct cn_core *core, struct cn_job_batch *out);
 bool cn_purge_progress(const struct cn_core *core, struct wire_job *ret_job);

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
+#include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/state/effects.h"
 
@@ -33,6 +34,17 @@ bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upl
     (void)kv_get(&core->kv, CN_FAMILY_PURGE, cn_key_slice(&key), &record);
     buf_unref(record);
     return record != NULL;
+}
+
+void cn_release_follow_attempt(struct cn_core *core, struct slice key, uint32_t to,
+                               struct kv_batch *batch)
+{
+    struct cn_attempt attempt;
+    if (!cn_attempt_key_decode(key, &attempt) ||
+        !cn_is_released(core, bytes_get_u32(key.data), attempt.upload))
+        return;
+    cn_purge_row_put(batch, to, attempt.upload, 0);
+    cn_purge_add(core, to, attempt.upload, 0);
 }
 
 bool cn_op_ends_chunks(const struct kv_op *op, struct cn_key *buffer, struct slice *ret_end)

@@ -19,6 +19,10 @@ void cn_release_value(struct cn_core *core, const struct cn_update *update,
 
 /* Whether the store has a PURGE record for the upload. Its chunks then need no repair. */
 bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upload);
+/* A split copies the record `key` of OBJECTS to the chain `to`. If it is an attempt on a released
+ * upload, that chain gets the PURGE record too, or it would keep the fragments forever (R99). */
+void cn_release_follow_attempt(struct cn_core *core, struct slice key, uint32_t to,
+                               struct kv_batch *batch);
 /* Whether this operation of a batch releases or deletes a range of chunks; if so, from `op->key` up
  * to *ret_end, which points into `op` or `buffer`. */
 bool cn_op_ends_chunks(const struct kv_op *op, struct cn_key *buffer, struct slice *ret_end);

@@ -10,9 +10,21 @@
 /* Of one kind and key. It bounds the time of a step. Versions are scanned newest first. */
 enum { RECORDS_MAX = 32768 };
 
+static void describe(const struct kv_scan *record, struct cn_owner *owner)
+{
+    struct cn_object_key key;
+    struct cn_object_row row;
+    if (cn_object_key_decode(record->key, &key) && cn_object_row_decode(record->value, &row))
+        *owner = (struct cn_owner){.kind = WIRE_DAMAGED_OBJECT,
+                                   .is_kept = !origin_is_none(key.ended),
+                                   .bucket = key.bucket,
+                                   .version = row.version,
+                                   .id = key.is_version ? key.id : (struct origin){0}};
+}
+
 /* Both bounds are included. */
 static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first,
-                      struct cn_key last, struct id128 upload)
+                      struct cn_key last, struct id128 upload, struct cn_owner *owner)
 {
     uint8_t end[sizeof last.bytes + 1] = {0};
     memcpy(end, last.bytes, last.length);
@@ -24,6 +36,8 @@ static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first
         is_found = !cn_references_of_record(family, records.key, records.value, &references) ||
                    cn_references_find(&references, upload) || references.is_corrupt;
     }
+    if (is_found && family == CN_FAMILY_OBJECTS)
+        describe(&records, owner);
     enum err err = kv_scan_end(&records);
     if (err != ERR_OK && err != ERR_CORRUPT)
         cn_disk_failed(core, err);
@@ -31,14 +45,14 @@ static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first
 }
 
 static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key last,
-                        struct id128 upload)
+                        struct id128 upload, struct cn_owner *owner)
 {
     return may_be_in(core, CN_FAMILY_OBJECTS, cn_key_kept(cn_key_slice(&first), (struct origin){0}),
-                     cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), upload);
+                     cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), upload, owner);
 }
 
-bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                              struct slice key, struct id128 upload)
+bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                          struct slice key, struct id128 upload, struct cn_owner *owner)
 {
     const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
     struct cn_key object = cn_key_object(chain->id, bucket, key);
@@ -46,9 +60,16 @@ bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain
     struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
     /* In the order in which references move, because batches are stored meanwhile. */
     return may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
-                     cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), upload) ||
-           may_be_in(core, CN_FAMILY_OBJECTS, object, object, upload) ||
-           may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, upload) ||
-           may_be_kept(core, object, object, upload) ||
-           may_be_kept(core, versions, versions_end, upload);
+                     cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), upload, owner) ||
+           may_be_in(core, CN_FAMILY_OBJECTS, object, object, upload, owner) ||
+           may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, upload, owner) ||
+           may_be_kept(core, object, object, upload, owner) ||
+           may_be_kept(core, versions, versions_end, upload, owner);
+}
+
+bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                              struct slice key, struct id128 upload)
+{
+    struct cn_owner owner;
+    return cn_upload_find_owner(core, chain, bucket, key, upload, &owner);
 }

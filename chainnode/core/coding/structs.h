@@ -1,20 +1,21 @@
-/* The state of coding/: the work of a head that codes its chains. README.md describes it. */
+/* What the rest of the core shares with coding/. coder.h has the state of its work. */
 #ifndef CATENA_CHAINNODE_CORE_CODING_STRUCTS_H
 #define CATENA_CHAINNODE_CORE_CODING_STRUCTS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/list.h"
+#include "base/map.h"
 
 struct cn_coding {
-    struct cn_coder *coder; /* owned (coder.h); NULL until a map has a coding policy or group */
+    struct cn_coder *coder; /* owned; NULL until this node meets erasure coding */
     uint64_t changes;       /* the value of cn_groups.changes when the map was last examined */
     uint64_t due_us;        /* when the coder has work again */
+    struct list_node held_purges; /* struct cn_purge: due, but the upload is coded (R99) */
+    struct map lost;              /* what holders cannot rebuild (repair/lost_stripes.h) */
 };
 
-/* What the rest of the core tells the coder about a chain that this node heads. */
 struct cn_chain_coding {
-    bool has_queued;   /* a value was added to the queue (R97) */
-    bool has_released; /* a purge waits for the coding records of its upload (R99) */
+    struct cn_coding_head *head; /* owned; only at a head, and only for one epoch */
+    uint64_t changed_lsn;        /* of the last applied entry that changed a coding record */
 };
 
 #endif

@@ -17,7 +17,13 @@ bool cn_chunk_name_of(struct slice key, struct cn_chunk_name *ret_name)
 
 bool cn_chunk_is_intact(struct slice record)
 {
-    return wire_chunk_verify(record) != 0;
+    return wire_chunk_verify(record) != 0 || cn_chunk_is_stub(record);
+}
+
+bool cn_chunk_is_stub(struct slice record)
+{
+    struct wire_stub stub;
+    return wire_stub_parse(record, &stub);
 }
 
 struct slice cn_chunk_placeholder(void)
@@ -26,6 +32,7 @@ struct slice cn_chunk_placeholder(void)
     return slice_of(zeros, sizeof zeros);
 }
 
+/* *ret_header_bytes is 0 for a stub. */
 static enum err read_verified(const struct kv *kv, struct cn_chunk_name name,
                               struct buf **ret_record, size_t *ret_header_bytes)
 {
@@ -37,7 +44,10 @@ static enum err read_verified(const struct kv *kv, struct cn_chunk_name name,
     if (record == NULL)
         return ERR_NOT_FOUND;
     *ret_header_bytes = wire_chunk_verify(buf_slice(record));
-    if (*ret_header_bytes == 0) {
+    struct wire_stub stub;
+    if (*ret_header_bytes == 0 &&
+        !wire_stub_decode(buf_slice(record), (struct wire_chunk_id){name.upload, name.index},
+                          &stub)) {
         buf_unref(record);
         return ERR_CORRUPT;
     }
@@ -59,10 +69,35 @@ enum err cn_chunk_read_bytes(const struct kv *kv, struct cn_chunk_name name, str
     enum err err = read_verified(kv, name, &record, &header_bytes);
     if (err != ERR_OK)
         return err;
+    if (header_bytes == 0) {
+        buf_unref(record);
+        return ERR_UNSUPPORTED;
+    }
     *ret_checksum = bytes_get_u64(record->data);
     *ret_bytes = buf_view(record, header_bytes, record->length - header_bytes);
     buf_unref(record);
     return ERR_OK;
+}
+
+enum cn_chunk_form cn_chunk_form_of(const struct kv *kv, struct cn_chunk_name name,
+                                    struct wire_stub *ret_stub)
+{
+    struct cn_key key = cn_key_chunk(name.chain, name.upload, name.index);
+    struct buf *record;
+    struct kv_rest rest;
+    if (kv_get_head(kv, CN_FAMILY_CHUNKS, cn_key_slice(&key), &record, &rest) != ERR_OK)
+        return CN_CHUNK_UNREADABLE;
+    if (record == NULL)
+        return CN_CHUNK_ABSENT;
+    size_t length = record->length + rest.bytes;
+    buf_unref(record);
+    if (length > WIRE_STUB_BYTES_MAX)
+        return CN_CHUNK_BYTES;
+    if (cn_chunk_read(kv, name, &record) != ERR_OK)
+        return CN_CHUNK_UNREADABLE;
+    bool is_stub = wire_stub_parse(buf_slice(record), ret_stub);
+    buf_unref(record);
+    return is_stub ? CN_CHUNK_STUB : CN_CHUNK_BYTES;
 }
 
 struct slice cn_bad_key(struct cn_chunk_name name, uint8_t key[CN_BAD_KEY_BYTES])

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/features.h"
 #include "base/hash.h"
+#include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/tally.h"
@@ -57,6 +58,14 @@ static void add(struct cn_counts *counts, uint64_t bucket, uint64_t rows, uint64
     counts->changed = count;
 }
 
+static void add_coding_record(struct cn_counts *counts, struct slice key, bool is_there)
+{
+    struct cn_coding_count more[CN_CODING_COUNTS_MAX];
+    for (unsigned i = cn_coding_counts(key, more); i-- > 0;)
+        add(counts, more[i].id, is_there ? 1 : UINT64_MAX,
+            is_there ? more[i].bytes : 0 - more[i].bytes);
+}
+
 void cn_counts_row(struct cn_core *core, struct cn_chain *chain, unsigned family, struct slice key,
                    uint64_t bytes, bool is_there)
 {
@@ -69,6 +78,8 @@ void cn_counts_row(struct cn_core *core, struct cn_chain *chain, unsigned family
     uint64_t bucket = bytes_get_u64(key.data + BUCKET_OFFSET);
     if (family == CN_FAMILY_OBJECTS && counts->id != 0)
         add(counts, bucket, is_there ? 1 : UINT64_MAX, is_there ? bytes : 0 - bytes);
+    if (cn_space_of(bucket) == CN_SPACE_CODING && counts->id != 0)
+        add_coding_record(counts, key, is_there);
     cn_usage_changed(core, chain, bucket);
 }
 

@@ -1,5 +1,6 @@
 #include "chainnode/core/integrity/tally.h"
 
+#include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
@@ -52,13 +53,9 @@ static bool includes(const struct cn_core *core, const struct cn_chain *chain,
            pl_chain_after(object.bucket, object.name, founded, tally->splits) == chain->id;
 }
 
-void cn_tally_add(const struct cn_core *core, const struct cn_chain *chain, struct cn_tally *tally,
-                  unsigned family, struct slice key, uint64_t bytes, bool is_there)
+static void add(struct cn_tally *tally, unsigned family, uint64_t bucket, uint64_t bytes,
+                bool is_there)
 {
-    tally->records += is_there ? 1 : UINT64_MAX;
-    if (!includes(core, chain, tally, family, key))
-        return;
-    uint64_t bucket = bytes_get_u64(key.data + sizeof chain->id);
     struct cn_amount *amount = map_get(&tally->buckets, bucket);
     if (amount == NULL) {
         amount = mem_calloc(1, sizeof *amount);
@@ -69,6 +66,19 @@ void cn_tally_add(const struct cn_core *core, const struct cn_chain *chain, stru
     amount->bytes = (int64_t)((uint64_t)amount->bytes + (is_there ? bytes : 0 - bytes));
     if (amount->objects == 0 && amount->bytes == 0)
         mem_free(map_remove(&tally->buckets, bucket));
+}
+
+void cn_tally_add(const struct cn_core *core, const struct cn_chain *chain, struct cn_tally *tally,
+                  unsigned family, struct slice key, uint64_t bytes, bool is_there)
+{
+    tally->records += is_there ? 1 : UINT64_MAX;
+    if (!includes(core, chain, tally, family, key))
+        return;
+    uint64_t bucket = bytes_get_u64(key.data + sizeof chain->id);
+    add(tally, family, bucket, bytes, is_there);
+    struct cn_coding_count more[CN_CODING_COUNTS_MAX];
+    for (unsigned i = cn_coding_counts(key, more); i-- > 0;)
+        add(tally, family, more[i].id, more[i].bytes, is_there);
 }
 
 static bool has_passed(const struct cn_tally *tally, unsigned family, struct slice key)

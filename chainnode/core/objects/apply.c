@@ -255,6 +255,8 @@ static void apply_object(struct cn_core *core, struct cn_chain *chain, const str
     }
     cn_object_state_release(&before);
     cn_object_state_release(&after);
+    if (cn_space_of(update->bucket) == CN_SPACE_CODING)
+        cn_apply_coding_record(core, chain, entry, batch);
 }
 
 static void apply_put(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,

@@ -25,7 +25,7 @@ static enum err load_chunk(struct cn_core *core, struct cn_chain *chain,
     const struct cn_chunk_name name = {update->chain, chunk.upload, chunk.first};
     uint64_t checksum;
     enum err err = cn_chunk_read_bytes(&core->kv, name, ret_payload, &checksum);
-    if (err == ERR_NOT_FOUND)
+    if (err == ERR_NOT_FOUND || err == ERR_UNSUPPORTED)
         err = ERR_CORRUPT;
     if (err != ERR_CORRUPT || chain->row.members_count != 1)
         return err;

@@ -53,7 +53,6 @@ struct cn_purge {
     struct id128 upload;
     uint64_t lsn; /* of the entry that gave the chunks away */
     uint64_t due_us;
-    bool awaits_coder; /* its grace period is over, and the upload has coding records (R99) */
 };
 
 /* The background scans that count objects (tally.h). One chain is scanned at a time. */

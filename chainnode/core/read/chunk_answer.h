@@ -24,7 +24,7 @@ struct cn_chunk_answer {
 bool cn_answer_blocks(cn_read_part *read_part, void *context, const struct wire_chunk_get *get,
                       struct cn_chunk_answer *ret_answer);
 /* Answers with the whole, verified chunk. ERR_UPLOAD_GONE, ERR_CORRUPT, or an error of the store.
- */
+ * ERR_UNSUPPORTED: the chunk is coded, and the driver passes the request to the core (R103). */
 enum err cn_answer_chunk(const struct kv *kv, const struct wire_chunk_get *get,
                          struct cn_chunk_answer *ret_answer);
 

@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "base/sealed.h"
+#include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/proof.h"
@@ -9,6 +10,8 @@
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/read/read_version.h"
 #include "chainnode/core/read/snapshot_read.h"
+#include "chainnode/core/read/stub_answer.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/read_wait.h"
 #include "chainnode/core/replica/refuse.h"
@@ -58,6 +61,21 @@ static bool may_see(struct cn_core *core, uint64_t conn, const struct wire_get *
     return false;
 }
 
+/* R103. Older clients take a refusal as final only here, not when they ask for a chunk. */
+static bool may_fetch(struct cn_core *core, uint64_t conn, const struct wire_get *get,
+                      struct id128 upload, uint32_t part_count, struct slice payload)
+{
+    if (!get->want_value || cn_coding_policy(core, get->bucket).version == 0)
+        return true;
+    const struct cn_references references = {.single.upload = upload,
+                                             .manifest = wire_manifest_of(payload),
+                                             .has_manifest = part_count != 0};
+    if (!cn_references_are_coded(&core->kv, get->chain, references))
+        return true;
+    cn_refuse(core, conn, get->request, ERR_UNSUPPORTED, NULL, CN_CODED_TEXT);
+    return false;
+}
+
 /* Of an object that no update has touched since versioning was switched on. */
 static struct origin id_of_before(const struct cn_core *core, const struct wire_get *get)
 {
@@ -69,7 +87,9 @@ static struct origin id_of_before(const struct cn_core *core, const struct wire_
 static void answer_version(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
                            const struct wire_get *get, const struct cn_object_state *version)
 {
-    if (!may_see(core, conn, get, version->meta, version->multi))
+    if (!may_see(core, conn, get, version->meta, version->multi) ||
+        (!get->knows_stubs && !may_fetch(core, conn, get, version->upload, version->part_count,
+                                         buf_slice(version->payload))))
         return;
     bool has_value = get->want_value && buf_slice(version->payload).length > 0;
     struct buf *value = has_value ? buf_ref(version->payload) : NULL;
@@ -113,7 +133,9 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
             answer_absent(core, chain, conn, get);
         return;
     }
-    if (!may_see(core, conn, get, shown->meta, shown->multi))
+    if (!may_see(core, conn, get, shown->meta, shown->multi) ||
+        (!get->knows_stubs &&
+         !may_fetch(core, conn, get, shown->upload, shown->part_count, buf_slice(entry->payload))))
         return;
     if (get->want_value && update->origin.lsn <= chain->hollow_lsn &&
         !cn_update_fits_payload(update, buf_slice(entry->payload))) {
@@ -210,7 +232,10 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
             cn_disk_failed(core, err);
         return;
     }
-    if (!may_see(core, conn, get, row.meta, row.multi)) {
+    if (!may_see(core, conn, get, row.meta, row.multi) ||
+        (!get->knows_stubs && !may_fetch(core, conn, get, row.upload, row.part_count,
+                                         slice_of(stored->data + row.value_offset,
+                                                  stored->length - row.value_offset)))) {
         buf_unref(stored);
         return;
     }

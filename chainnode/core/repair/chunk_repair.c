@@ -1,6 +1,7 @@
 #include "chainnode/core/repair/chunk_repair.h"
 
 #include "base/text.h"
+#include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -105,6 +106,13 @@ void cn_recv_chunk_fetch(struct cn_core *core, const struct cn_event *event)
 
 /* ---- fetching ---- */
 
+/* R101: a chunk's bytes are right whatever their age, but a stub may name deleted fragments. */
+static bool is_usable(const struct buf *record)
+{
+    return cn_chunk_is_intact(buf_slice(record)) &&
+           (!cn_chunk_is_stub(buf_slice(record)) || PLANTED(R101_STUB_FROM_DONOR));
+}
+
 static void end_fetch(struct cn_fetch *fetch, enum cn_bad_state state)
 {
     fetch->chunk->state = state;
@@ -168,7 +176,7 @@ void cn_recv_chunk_fetched(struct cn_core *core, const struct cn_event *event)
             !id128_equal(fetch->chunk->upload, fetched->upload) ||
             fetch->chunk->index != fetched->index)
             continue;
-        if (cn_chunk_is_intact(buf_slice(record))) {
+        if (is_usable(record)) {
             char what[64];
             text_format(what, sizeof what, "was corrupt and is replaced from node %u", event->node);
             alarm_about(core, fetch, "REPAIRED", what);
@@ -198,8 +206,13 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
 {
     struct buf *record = NULL;
     enum err err = cn_chunk_read(&core->kv, name_of(chain, chunk), &record);
+    /* Bytes that a resync has spared give way to the stub that the other replicas have. */
+    struct buf *stub = cn_current_stub(&core->kv, name_of(chain, chunk));
+    bool is_right =
+        err == ERR_OK && (stub == NULL || slice_equal(buf_slice(stub), buf_slice(record)));
     buf_unref(record);
-    if (err == ERR_OK || cn_is_released(core, chain->id, chunk->upload)) {
+    buf_unref(stub);
+    if (is_right || cn_is_released(core, chain->id, chunk->upload)) {
         cn_bad_remove(core, chain, chunk);
         return false;
     }
@@ -209,6 +222,11 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
     }
     chunk->state = CN_BAD_FETCHING;
     *fetch = (struct cn_fetch){.chain = chain, .chunk = chunk, .is_absent = err == ERR_NOT_FOUND};
+    fetch->record = cn_current_stub(&core->kv, name_of(chain, chunk));
+    if (fetch->record != NULL) {
+        alarm_about(core, fetch, "REPAIRED", "was corrupt and is replaced from its coding record");
+        return true;
+    }
     bool has_copy = false;
     fetch->record = cn_set_aside_chunk(core, name_of(chain, chunk), &has_copy);
     if (fetch->record != NULL)

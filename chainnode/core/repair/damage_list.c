@@ -3,6 +3,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/repair/lost_stripes.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
@@ -115,9 +116,40 @@ static bool upload_item(struct cn_core *core, const struct cn_chain *chain, uint
     return cn_has_key(core, chain, owner.bucket, ret_item->key);
 }
 
-/* False: the page is full. */
+/* Lists the corrupt chunks and lost stripes from listed->upload on, merged by upload. */
+static bool list_uploads(struct cn_core *core, const struct cn_chain *chain,
+                         struct cn_lost_search *search, struct wire_damaged *items,
+                         struct wire_damage_listed *listed)
+{
+    enum err coded = ERR_NOT_FOUND;
+    if (search != NULL && cn_is_head(chain)) {
+        *search = (struct cn_lost_search){.upload = listed->upload, .work = search->work};
+        coded = cn_lost_stripes_next(core, chain, search);
+    }
+    for (uint32_t place = cn_bad_place(chain, listed->upload, 0);;) {
+        bool has_coded = coded == ERR_OK || coded == ERR_BUSY;
+        bool has_bad = place < chain->bad.count;
+        listed->incomplete = listed->incomplete || (!has_coded && coded != ERR_NOT_FOUND);
+        if (!has_coded && !has_bad)
+            return true;
+        bool is_bad = has_bad && (!has_coded || id128_compare(chain->bad.items[place]->upload,
+                                                              search->upload) < 0);
+        listed->upload = is_bad ? chain->bad.items[place]->upload : search->upload;
+        if (listed->items_count == BOUND_DAMAGED_ITEMS || (!is_bad && coded == ERR_BUSY))
+            return false;
+        if (is_bad) {
+            listed->items_count += upload_item(core, chain, &place, &items[listed->items_count]);
+        } else {
+            items[listed->items_count++] = search->item;
+            coded = cn_lost_stripes_next(core, chain, search);
+        }
+    }
+}
+
+/* False: the page is full. `search` is NULL if no stripe is lost. */
 static bool list_chain(struct cn_core *core, const struct cn_chain *chain, struct id128 from,
-                       struct wire_damaged *items, struct wire_damage_listed *listed)
+                       struct cn_lost_search *search, struct wire_damaged *items,
+                       struct wire_damage_listed *listed)
 {
     listed->chain = chain->id;
     listed->upload = from;
@@ -126,13 +158,7 @@ static bool list_chain(struct cn_core *core, const struct cn_chain *chain, struc
         return false;
     if (id128_is_none(from))
         list_gaps(core, chain, items, listed);
-    for (uint32_t place = cn_bad_place(chain, from, 0); place < chain->bad.count;) {
-        listed->upload = chain->bad.items[place]->upload;
-        if (listed->items_count == BOUND_DAMAGED_ITEMS)
-            return false;
-        listed->items_count += upload_item(core, chain, &place, &items[listed->items_count]);
-    }
-    return true;
+    return list_uploads(core, chain, search, items, listed);
 }
 
 void cn_recv_damage_list(struct cn_core *core, const struct cn_event *event)
@@ -140,11 +166,14 @@ void cn_recv_damage_list(struct cn_core *core, const struct cn_event *event)
     const struct wire_damage_list *list = &event->message->u.damage_list;
     struct wire_damaged *items = cn_arena_alloc(core, BOUND_DAMAGED_ITEMS * sizeof *items);
     struct wire_damage_listed listed = {.request = list->request, .items = items};
+    struct cn_lost_search search = {0};
+    bool has_lost = cn_lost_stripes_may_exist(core, &listed.incomplete);
     for (uint32_t id = list->chain; id < core->chain_count && !listed.truncated; id++) {
         const struct cn_chain *chain = cn_chain_get(core, id);
         struct id128 from = id == list->chain ? list->upload : (struct id128){0};
         if (chain != NULL && cn_is_serving(chain))
-            listed.truncated = !list_chain(core, chain, from, items, &listed);
+            listed.truncated =
+                !list_chain(core, chain, from, has_lost ? &search : NULL, items, &listed);
     }
     cn_reply(core, event->conn, WIRE_DAMAGE_LISTED)->u.damage_listed = listed;
 }

@@ -117,6 +117,19 @@ void cn_key_log_append(struct cn_core *core, struct cn_chain *chain, const struc
         append(core, chain, chain->settled, logged, batch);
 }
 
+/* A decoded chunk is logged as a range. So its stub goes even if the source has lost it (R101). */
+static void list_op(struct cn_key_list *list, const struct cn_update *update,
+                    const struct kv_op *op)
+{
+    struct slice end = op->kind == KV_OP_DELETE_RANGE ? op->value : slice_of(NULL, 0);
+    uint8_t next[CN_CHUNK_KEY_BYTES];
+    if (update->kind == WIRE_ENTRY_DECODED && op->family == CN_FAMILY_CHUNKS) {
+        cn_chunk_key(update->chain, update->stage.upload, update->stage.index + 1, next);
+        end = slice_of(next, sizeof next);
+    }
+    cn_key_list_add(list, op->family, op->key, end);
+}
+
 void cn_key_log_applied(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
                         struct kv_batch *batch, size_t first_op)
 {
@@ -138,8 +151,7 @@ void cn_key_log_applied(struct cn_core *core, struct cn_chain *chain, const stru
         for (size_t i = first_op; i < batch->count; i++) {
             const struct kv_op *op = &batch->ops[i];
             if (op->family == family)
-                cn_key_list_add(&list, family, op->key,
-                                op->kind == KV_OP_DELETE_RANGE ? op->value : slice_of(NULL, 0));
+                list_op(&list, &entry->update, op);
         }
     }
     struct cn_logged logged = {entry->update.origin, entry->digest,

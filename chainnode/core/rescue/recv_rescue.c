@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/read/stub_answer.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/replica/set_aside_table.h"
@@ -221,11 +222,29 @@ static void read_next(struct cn_core *core, const struct cn_event *event,
     message->payload = found.payload;
 }
 
+static void answer_stub(struct cn_core *core, const struct cn_event *event,
+                        const struct wire_stub *stub)
+{
+    const struct wire_coded_chunk *coded =
+        cn_describe_stub(core, event, stub, event->message->u.rescue.knows_stubs, true);
+    if (coded == NULL)
+        return;
+    struct wire_rescued *reply = &answer(core, event)->u.rescued;
+    reply->checksum = stub->checksum;
+    reply->coded = coded;
+    reply->coded_count = 1;
+}
+
 /* The one bulk read of the core: only operators ask, and one chunk at a time. */
 static void read_chunk(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_rescue *ask = &event->message->u.rescue;
     const struct cn_chunk_name name = {ask->number, ask->upload, ask->index};
+    struct wire_stub stub;
+    if (cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_STUB) {
+        answer_stub(core, event, &stub);
+        return;
+    }
     struct buf *bytes;
     uint64_t checksum;
     if (cn_chunk_read_bytes(&core->kv, name, &bytes, &checksum) != ERR_OK) {

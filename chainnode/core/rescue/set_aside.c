@@ -186,7 +186,9 @@ struct buf *cn_set_aside_chunk(const struct cn_core *core, struct cn_chunk_name 
             continue;
         *has_chain = true;
         name.chain = aside->copy.number;
-        (void)cn_chunk_read(&core->kv, name, &record);
+        struct wire_stub stub; /* R101: it may be outdated */
+        if (cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_BYTES)
+            (void)cn_chunk_read(&core->kv, name, &record);
     }
     return record;
 }

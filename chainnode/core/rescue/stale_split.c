@@ -1,6 +1,7 @@
 #include "chainnode/core/rescue/stale_split.h"
 
 #include "base/bytes.h"
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/content.h"
@@ -48,6 +49,8 @@ static bool copy_record(struct cn_core *core, unsigned family, struct slice key,
         return true;
     bytes_put_u32(copy.bytes, job->to);
     cn_job_put(batch, family, &copy, value);
+    if (family == CN_FAMILY_OBJECTS)
+        cn_release_follow_attempt(core, key, job->to, batch);
     if (cn_is_summed(family) &&
         cn_row_sum(core->content_seed, family, cn_key_slice(&copy), value, &facts, &sum)) {
         cn_counts_row(core, chain, family, cn_key_slice(&copy), facts.bytes, true);

@@ -262,7 +262,10 @@ static bool keeps_own_chunk(struct cn_core *core, struct cn_chain *chain,
     if (!is_placeholder(change) || !cn_chunk_name_of(change->key, &name) ||
         PLANTED(R59_OWN_CHUNK_REPLACED) || cn_chunk_read(&core->kv, name, &own) == ERR_NOT_FOUND)
         return false;
+    bool is_stub = cn_chunk_is_stub(buf_slice(own));
     buf_unref(own);
+    if (is_stub && !PLANTED(R101_OWN_STUB_KEPT))
+        return false; /* it may be outdated (R101) */
     (void)cn_bad_add(core, chain, name.upload, name.index);
     return true;
 }

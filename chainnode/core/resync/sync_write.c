@@ -87,9 +87,18 @@ static void drop_below(struct writer *writer, const struct slice *key)
     }
 }
 
+/* R101: a pending entry needs the bytes of its chunk. The entry that codes them follows it. */
+static bool is_coded_ahead(const struct writer *writer, struct slice key, struct slice value)
+{
+    uint8_t live[CN_CHUNK_KEY_BYTES];
+    uint8_t end[CN_KEY_BYTES_MAX + 1];
+    return writer->range->items.family == CN_FAMILY_CHUNKS && cn_chunk_is_stub(value) &&
+           cn_first_chunk_in_log(writer->chain, key, slice_of(end, key_after(key, end)), live);
+}
+
 static void put_row(struct writer *writer, struct slice key, struct slice value)
 {
-    if (writer->chain->target.only_deletes)
+    if (writer->chain->target.only_deletes || is_coded_ahead(writer, key, value))
         return;
     unsigned family = writer->range->items.family;
     struct buf *payload = writer->range->payload;
@@ -104,6 +113,15 @@ static bool is_placeholder(const struct writer *writer, struct slice key, struct
     return writer->range->items.family == CN_FAMILY_CHUNKS &&
            value.length <= CN_CHUNK_CHECKSUM_BYTES && cn_chunk_name_of(key, ret_chunk) &&
            !PLANTED(R59_OWN_CHUNK_REPLACED);
+}
+
+/* R101: unlike bytes, the stub of a coded chunk may be outdated. The repair restores the right one.
+ */
+static bool is_coded_here(const struct writer *writer, struct cn_chunk_name chunk)
+{
+    struct wire_stub stub;
+    return cn_chunk_form_of(&writer->core->kv, chunk, &stub) == CN_CHUNK_STUB &&
+           !PLANTED(R101_OWN_STUB_KEPT);
 }
 
 static void check_stub(struct writer *writer, struct slice stub, bool is_here)
@@ -134,7 +152,8 @@ static void write_rows(struct writer *writer)
         if (cursor.is_stub)
             check_stub(writer, value, is_here);
         /* R59: the chunk here may be the only intact one. If it is not, the repair finds out. */
-        else if (is_here && is_placeholder(writer, key, value, &chunk))
+        else if (is_here && is_placeholder(writer, key, value, &chunk) &&
+                 !is_coded_here(writer, chunk))
             (void)cn_bad_add(writer->core, writer->chain, chunk.upload, chunk.index);
         else if (!is_here || writer->is_damaged ||
                  (!is_same && (!slice_equal(writer->local_value, value) ||

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "chainnode/core/chunks/purge.h"
 #include "chainnode/core/chunks/references.h"
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -243,6 +244,8 @@ static bool copy_row(struct cn_core *core, struct cn_twin *twin, unsigned family
                      struct slice value, struct kv_batch *batch)
 {
     put_copy(twin, family, key, value, batch);
+    if (family == CN_FAMILY_OBJECTS)
+        cn_release_follow_attempt(core, key, twin->half->id, batch);
     if (!cn_is_summed(family))
         return true;
     struct cn_key copy = cn_twin_key(twin, key);

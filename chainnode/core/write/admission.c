@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
+#include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/history.h"
 #include "chainnode/core/objects/object.h"
@@ -282,7 +283,7 @@ bool cn_admit_value(struct cn_core *core, struct cn_chain *chain,
     return false;
 }
 
-void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
+static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
 {
     PRE(cn_is_head(chain) && chain->are_sessions_accepted);
     if (!cn_admit_value(core, chain, admission))
@@ -327,8 +328,40 @@ void cn_admit_row(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
             .value = {.size = value.length, .checksum = checksum_bytes(value)}};
         row.payload = buf_copy(value);
     }
-    cn_admit(core, chain, &row);
+    order(core, chain, &row);
     buf_unref(row.payload);
+}
+
+void cn_admit_coding_record(struct cn_core *core, struct cn_chain *chain, struct slice key,
+                            struct buf *value)
+{
+    struct cn_admission record = {
+        .update = {.bucket = cn_coding_key_bucket(key), .key = cn_coding_key_name(key)}};
+    cn_admit_row(core, chain, &record, CN_SPACE_CODING, buf_slice(value));
+    buf_unref(value);
+}
+
+void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_queueing *queueing)
+{
+    struct cn_key key;
+    struct buf *value;
+    while ((value = cn_queueing_next(queueing, chain->id, &key)) != NULL) {
+        if (cn_lost_records_hide(chain, cn_coding_bucket(CN_CODING_QUEUED),
+                                 cn_coding_key_name(cn_key_slice(&key))))
+            buf_unref(value); /* R60 forbids the write, so the object stays replicated */
+        else
+            cn_admit_coding_record(core, chain, cn_key_slice(&key), value);
+    }
+}
+
+void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission)
+{
+    /* R97: the QUEUED record comes first, so that no failover leaves an object without it. */
+    struct cn_queueing queueing;
+    if (core->coding.coder != NULL && admission->update.kind == WIRE_ENTRY_PUT &&
+        cn_queueing_of_put(core, admission, &queueing))
+        cn_admit_queued(core, chain, &queueing);
+    order(core, chain, admission);
 }
 
 /* R11: forgetting a session is an update like any other, ordered among the rest. The least recently

@@ -29,6 +29,11 @@ void cn_admit(struct cn_core *core, struct cn_chain *chain, struct cn_admission 
  * one deletes the row. */
 void cn_admit_row(struct cn_core *core, struct cn_chain *chain, struct cn_admission *admission,
                   enum cn_space space, struct slice value);
+/* The same for a coding record, by its key in the store. It takes `value`; NULL deletes. */
+void cn_admit_coding_record(struct cn_core *core, struct cn_chain *chain, struct slice key,
+                            struct buf *value);
+struct cn_queueing;
+void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_queueing *queueing);
 void cn_session_evict(struct cn_core *core, struct cn_chain *chain, uint64_t keep);
 
 #endif

@@ -1,0 +1,95 @@
+#include "chainnode/core/chunks/attempts.h"
+
+#include "chainnode/core/format/rows_codec.h"
+
+struct kv_scan cn_attempts_scan(const struct kv *kv, enum cn_coding_kind kind,
+                                struct cn_chunk_name from)
+{
+    struct cn_attempt bound = {.upload = from.upload, .end = from.index + 1};
+    struct cn_key first = cn_key_attempt(from.chain, kind, &bound);
+    bound.end = UINT32_MAX;
+    struct cn_key end = cn_key_attempt(from.chain, kind, &bound);
+    return kv_scan_begin(kv, CN_FAMILY_OBJECTS, cn_key_slice(&first), cn_key_slice(&end));
+}
+
+bool cn_attempts_next(struct kv_scan *scan, struct cn_attempt *ret_attempt)
+{
+    if (!kv_scan_next(scan))
+        return false;
+    if (cn_attempt_key_decode(scan->key, ret_attempt))
+        return true;
+    scan->err = ERR_CORRUPT;
+    return false;
+}
+
+enum err cn_attempt_find(const struct kv *kv, enum cn_coding_kind kind, struct cn_chunk_name from,
+                         struct cn_attempt_record *ret_record)
+{
+    *ret_record = (struct cn_attempt_record){0};
+    struct kv_scan scan = cn_attempts_scan(kv, kind, from);
+    struct buf *backing =
+        cn_attempts_next(&scan, &ret_record->attempt) ? buf_copy(scan.value) : NULL;
+    enum err err = kv_scan_end(&scan);
+    if (backing == NULL)
+        return err == ERR_OK ? ERR_NOT_FOUND : err;
+    if (!cn_coding_record_decode(buf_slice(backing), &ret_record->value, NULL)) {
+        buf_unref(backing);
+        return ERR_CORRUPT;
+    }
+    ret_record->backing = backing;
+    return ERR_OK;
+}
+
+static bool may_have(const struct kv *kv, enum cn_coding_kind kind, uint32_t chain,
+                     struct id128 upload)
+{
+    struct kv_scan scan = cn_attempts_scan(kv, kind, (struct cn_chunk_name){chain, upload, 0});
+    bool is_found = kv_scan_next(&scan);
+    return kv_scan_end(&scan) != ERR_OK || is_found;
+}
+
+/* In the order in which an attempt moves, because batches are stored meanwhile. */
+bool cn_upload_has_attempts(const struct kv *kv, uint32_t chain, struct id128 upload)
+{
+    return may_have(kv, CN_CODING_BEGUN, chain, upload) ||
+           may_have(kv, CN_CODING_CODED, chain, upload);
+}
+
+bool cn_references_are_coded(const struct kv *kv, uint32_t chain, struct cn_references references)
+{
+    struct cn_reference reference;
+    while (cn_references_next(&references, &reference))
+        if (may_have(kv, CN_CODING_CODED, chain, reference.upload))
+            return true;
+    return false;
+}
+
+enum err cn_stubs_name_attempt(const struct kv *kv, uint32_t chain,
+                               const struct wire_stripe *stripe)
+{
+    enum err err = ERR_NOT_FOUND;
+    for (uint32_t i = 0; i < CN_RUN_CHUNKS_MAX; i++) {
+        /* The aligned block of indexes, beginning with the stripe's own. */
+        const struct cn_chunk_name name = {chain, stripe->upload, stripe->index ^ i};
+        struct wire_stub stub;
+        enum cn_chunk_form form = cn_chunk_form_of(kv, name, &stub);
+        if (form == CN_CHUNK_STUB && wire_stripe_same_attempt(&stub.stripe, stripe))
+            return ERR_OK;
+        if (form == CN_CHUNK_UNREADABLE)
+            err = ERR_CORRUPT;
+    }
+    return err;
+}
+
+struct buf *cn_current_stub(const struct kv *kv, struct cn_chunk_name name)
+{
+    struct cn_attempt_record coded;
+    struct wire_stub decoded;
+    struct slice stub = slice_of(NULL, 0);
+    if (cn_attempt_find(kv, CN_CODING_CODED, name, &coded) == ERR_OK &&
+        coded.attempt.first <= name.index && !coded.value.is_decoding)
+        stub = cn_coded_stub(&coded.attempt, coded.value.items, name.index, &decoded);
+    struct buf *copy = stub.length > 0 ? buf_copy(stub) : NULL;
+    buf_unref(coded.backing);
+    return copy;
+}

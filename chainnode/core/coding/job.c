@@ -1,0 +1,132 @@
+#include "chainnode/core/coding/job.h"
+
+#include "chainnode/core/coding/cleanup.h"
+#include "chainnode/core/coding/encode.h"
+#include "chainnode/core/coding/pass.h"
+#include "chainnode/core/coding/task.h"
+#include "chainnode/core/repair/lost_stripes.h"
+#include "chainnode/core/state/state.h"
+
+enum { PAUSE_US = 10000 }; /* after a step that has used up its time */
+
+static uint64_t newest_policy(const struct cn_core *core)
+{
+    uint64_t version = 0;
+    size_t cursor = 0;
+    const struct cn_bucket *bucket;
+    while ((bucket = map_next(&core->buckets, &cursor, NULL)) != NULL)
+        version = bucket->coding.version > version ? bucket->coding.version : version;
+    return version;
+}
+
+void cn_coding_follow_map(struct cn_core *core)
+{
+    struct cn_coding *coding = &core->coding;
+    if (coding->changes == core->groups.changes)
+        return;
+    coding->changes = core->groups.changes;
+    uint64_t version = newest_policy(core);
+    if (coding->coder == NULL) {
+        if (version == 0 && core->groups.by_id.count == 0 && list_is_empty(&coding->held_purges))
+            return;
+        coding->coder = mem_calloc(1, sizeof *coding->coder);
+        list_init(&coding->coder->heads);
+        list_init(&coding->coder->tasks);
+    }
+    coding->coder->policy_version = version;
+    coding->coder->round_us = core->now_us;
+    LIST_FOREACH (link, &coding->coder->heads) { /* what has failed may work now */
+        struct cn_coding_head *head = CONTAINER_OF(link, struct cn_coding_head, link);
+        head->queue.again_us = head->cleanup.again_us = head->figures.stale_us = 0;
+    }
+}
+
+static void add_new_heads(struct cn_core *core)
+{
+    LIST_FOREACH (link, &core->active) {
+        struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, active);
+        if (chain->coding.head != NULL || !cn_is_head(chain))
+            continue;
+        chain->coding.head = mem_calloc(1, sizeof *chain->coding.head);
+        chain->coding.head->chain = chain;
+        list_append(&core->coding.coder->heads, &chain->coding.head->link);
+    }
+}
+
+void cn_coding_end_epoch(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_coding_head *head = chain->coding.head;
+    if (head != NULL) {
+        cn_task_free(core, head->task);
+        cn_deletions_cancel(core, head);
+        list_remove(&head->link);
+        mem_free(head->figures.counts);
+        mem_free(head);
+    }
+    chain->coding = (struct cn_chain_coding){0};
+}
+
+/* A chain that has done something goes to the end of the line. */
+static void take_turns(struct cn_core *core)
+{
+    struct cn_coder *coder = core->coding.coder;
+    const struct list_node *last = list_last(&coder->heads);
+    LIST_FOREACH_SAFE (link, &coder->heads) {
+        struct cn_coding_head *head = CONTAINER_OF(link, struct cn_coding_head, link);
+        unsigned work = coder->work;
+        cn_task_find(core, head);
+        cn_cleanup_records(core, head);
+        cn_pass_step(core, head);
+        if (coder->work != work) {
+            list_remove(link);
+            list_append(&coder->heads, link);
+        }
+        if (link == last)
+            return;
+    }
+}
+
+static void run_round(struct cn_core *core)
+{
+    struct cn_coder *coder = core->coding.coder;
+    add_new_heads(core);
+    coder->work = 0;
+    cn_cleanup_purges(core);
+    bool has_more = coder->work >= CN_CODING_ROUND_WORK;
+    coder->work = 0;
+    take_turns(core);
+    has_more = has_more || coder->work >= CN_CODING_ROUND_WORK ||
+               coder->deletions_count == CN_DELETIONS_MAX;
+    coder->round_us = core->now_us + (has_more ? PAUSE_US : core->options.idle_us);
+}
+
+void cn_coding_work(struct cn_core *core)
+{
+    struct cn_coder *coder = core->coding.coder;
+    core->coding.due_us = UINT64_MAX;
+    coder->work = 0;
+    LIST_FOREACH_SAFE (link, &coder->tasks)
+        cn_task_step(core, CONTAINER_OF(link, struct cn_coding_task, link));
+    if (coder->work >= CN_CODING_ROUND_WORK)
+        cn_coder_wake(core, core->now_us + PAUSE_US);
+    if (coder->round_us <= core->now_us)
+        run_round(core);
+    cn_deletions_step(core);
+    cn_coder_wake(core, coder->round_us);
+}
+
+void cn_recv_fragment_done(struct cn_core *core, const struct wire_fragment_done *done)
+{
+    if (core->coding.coder == NULL || done->slot >= BOUND_FRAGMENTS)
+        core->dropped++;
+    else if (done->is_deletion)
+        cn_deletion_confirmed(core, done);
+    else
+        cn_encode_confirmed(core, done);
+}
+
+void cn_coding_free(struct cn_core *core)
+{
+    cn_lost_stripes_free(core);
+    mem_free(core->coding.coder);
+}

@@ -1,0 +1,130 @@
+#include "chainnode/core/coding/pass.h"
+
+#include "chainnode/core/format/key_list.h"
+#include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/objects/coding_queue.h"
+#include "chainnode/core/objects/object.h"
+#include "chainnode/core/replica/rotten.h"
+#include "chainnode/core/state/keys.h"
+#include "chainnode/core/write/admission.h"
+
+static enum err read_pass(struct cn_core *core, const struct cn_chain *chain,
+                          struct cn_pass_record *pass)
+{
+    struct cn_key key = cn_key_pass(chain->id);
+    struct cn_object_state record;
+    enum err err = cn_object_state(core, chain, CN_CODING_PASS_BUCKET,
+                                   cn_coding_key_name(cn_key_slice(&key)), UINT64_MAX, &record);
+    if (record.exists && !cn_pass_record_decode(chain->id, buf_slice(record.payload), pass))
+        err = ERR_CORRUPT;
+    cn_object_state_release(&record);
+    return err;
+}
+
+/* The bucket with the oldest policy from `version` on, or NULL. */
+static const struct cn_bucket *next_bucket(const struct cn_core *core, uint64_t version)
+{
+    const struct cn_bucket *next = NULL;
+    const struct cn_bucket *bucket;
+    size_t cursor = 0;
+    while ((bucket = map_next(&core->buckets, &cursor, NULL)) != NULL)
+        if (bucket->coding.version >= version &&
+            (next == NULL || bucket->coding.version < next->coding.version))
+            next = bucket;
+    return next;
+}
+
+static enum err visit(struct cn_core *core, struct cn_chain *chain,
+                      const struct wire_coding_policy *policy, const struct kv_scan *records)
+{
+    struct cn_object_key key;
+    struct cn_object_state state;
+    if (!cn_object_key_decode(records->key, &key) ||
+        !cn_object_state_of_row(buf_copy(records->value), &state))
+        return ERR_CORRUPT;
+    bool is_owner = (state.kind & CN_VERSION_SHOWN) == 0 && cn_value_has_chunks(&state) &&
+                    cn_has_key(core, chain, key.bucket, key.name);
+    core->coding.coder->work += is_owner ? CN_SEEK_WORK + state.part_count : 1;
+    if (is_owner &&
+        ((policy->k != 0 && state.size >= policy->min_bytes) ||
+         cn_references_are_coded(&core->kv, chain->id, cn_references_of_value(&state)))) {
+        struct cn_value value = cn_value_of(&state, state.meta);
+        struct cn_queueing queueing = cn_queueing_of_value(
+            core, key.bucket, key.name, &value, buf_slice(state.payload), state.mtime_ms);
+        cn_admit_queued(core, chain, &queueing);
+    }
+    cn_object_state_release(&state);
+    return ERR_OK;
+}
+
+/* ERR_BUSY: it goes on at the cursor. */
+static enum err walk_range(struct cn_core *core, struct cn_chain *chain,
+                           const struct cn_bucket *bucket, uint64_t range, struct cn_key *cursor)
+{
+    struct cn_key from = cn_key_object(chain->id, range, slice_of(NULL, 0));
+    struct cn_key to = cn_key_object(chain->id, range + 1, slice_of(NULL, 0));
+    if (slice_compare(cn_key_slice(cursor), cn_key_slice(&to)) >= 0)
+        return ERR_OK;
+    if (slice_compare(cn_key_slice(cursor), cn_key_slice(&from)) > 0)
+        from = *cursor;
+    struct kv_scan records =
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    while (kv_scan_next(&records)) {
+        if (records.key.length > sizeof cursor->bytes) {
+            records.err = ERR_CORRUPT;
+        } else if (cn_coder_may_work(core, chain)) {
+            records.err = visit(core, chain, &bucket->coding, &records);
+        } else {
+            cn_key_set(cursor, records.key);
+            records.err = ERR_BUSY;
+        }
+    }
+    core->coding.coder->work += CN_SEEK_WORK;
+    return kv_scan_end(&records);
+}
+
+/* Chunks move from an object to its version, and from both to a kept record. So none is missed. */
+static enum err walk_bucket(struct cn_core *core, struct cn_chain *chain,
+                            const struct cn_bucket *bucket, struct cn_pass_record *pass)
+{
+    const uint64_t ranges[] = {bucket->bucket, bucket->bucket | CN_SHADOW_BIT,
+                               cn_kept_bucket(bucket->bucket)};
+    if (pass->version != bucket->coding.version)
+        *pass = (struct cn_pass_record){.version = bucket->coding.version};
+    enum err err = ERR_OK;
+    for (unsigned i = 0; i < ARRAY_COUNT(ranges) && err == ERR_OK; i++)
+        err = walk_range(core, chain, bucket, ranges[i], &pass->cursor);
+    if (err == ERR_OK)
+        *pass = (struct cn_pass_record){.version = pass->version + 1};
+    else if (err != ERR_BUSY)
+        return err;
+    struct cn_key key = cn_key_pass(chain->id);
+    cn_admit_coding_record(core, chain, cn_key_slice(&key), cn_pass_record_encode(pass));
+    core->coding.coder->position++;
+    return ERR_OK;
+}
+
+void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
+{
+    struct cn_coder *coder = core->coding.coder;
+    struct cn_chain *chain = head->chain;
+    if (head->pass_version != coder->policy_version) { /* entries so far followed an older policy */
+        head->pass_version = coder->policy_version;
+        head->pass_lsn = chain->applied.lsn;
+    }
+    if (!cn_pass_is_due(core, head) || chain->settled.lsn < head->pass_lsn ||
+        !cn_coder_may_work(core, chain))
+        return;
+    struct cn_pass_record pass = {.version = 1};
+    enum err err = read_pass(core, chain, &pass);
+    const struct cn_bucket *bucket = next_bucket(core, pass.version);
+    if (err == ERR_OK && bucket == NULL)
+        head->passed_version = coder->policy_version;
+    else if (err == ERR_OK)
+        err = walk_bucket(core, chain, bucket, &pass);
+    if (err != ERR_OK)
+        cn_unreadable(core, chain, true, err);
+    head->pass_lsn = chain->applied.lsn;
+    coder->work += CN_SEEK_WORK + (unsigned)(core->buckets.count / CN_SEEK_WORK);
+}
