@@ -9,6 +9,7 @@ enum {
     BATCH_CHANGES_MAX = 256,
     BATCH_BYTES_MAX = 4 << 20, /* clients' writes wait for the same sync */
     DROP_RECORDS_MAX = 512,
+    FIRST_REPAIR_US = 50000,     /* two failing disks must not repair each other in a tight loop */
     FIRST_QUESTION_US = 1000000, /* by then most attempts have been committed */
 };
 
@@ -119,9 +120,11 @@ static bool mark(struct cn_core *core, struct kv_batch *batch, struct cn_marks *
     bytes_put_u32(index, name->stripe.index);
     kv_batch_put_new(batch, CN_FAMILY_META, cn_fragment_key_slice(&key),
                      slice_of(index, sizeof index));
-    if (marks->count++ == 0 || marks->space == CN_WANTED) {
+    bool is_repair = marks->space == CN_WANTED;
+    uint64_t due_us = core->now_us + (is_repair ? FIRST_REPAIR_US : FIRST_QUESTION_US);
+    if (marks->count++ == 0 || (is_repair && due_us < marks->due_us)) {
         marks->rounds = 0;
-        marks->due_us = core->now_us + (marks->space == CN_WANTED ? 0 : FIRST_QUESTION_US);
+        marks->due_us = due_us;
     }
     return true;
 }
