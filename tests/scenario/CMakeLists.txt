@@ -1,4 +1,5 @@
 add_subdirectory(chain)
+add_subdirectory(coding)
 add_subdirectory(holder)
 add_subdirectory(listing)
 add_subdirectory(values)
