@@ -86,7 +86,8 @@ enum {
     F(ARRAY, buckets, coding_usage, BOUND_USAGES) /* as many as fit */                             \
     F(ARRAY, uses, group_use, BOUND_CODING_GROUPS)                                                 \
     F(BOOL, is_counting, 0) /* the three fields above may omit something */                        \
-    F(U64, position, 0)     /* changes whenever a chunk has been coded or decoded */
+    F(U64, position, 0)     /* changes whenever a chunk has been coded or decoded */               \
+    F(BOOL, is_rescued, 0)  /* the node has nothing left that a chain restart lost (R100) */
 
 /* ---- answers ---- */
 

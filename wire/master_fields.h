@@ -95,7 +95,8 @@
     F(BYTES, summary, WIRE_SUMMARY_BYTES) /* to be stored for a restore (D56) */                   \
     F(U64, summary_index, 0)              /* log index at which the summary was true */            \
     F(U64, repair_rate, 0)                /* with a lease: the setting `repair-rate` (D84) */      \
-    F(U64, coding_rate, 0)                /* with a lease: the setting `coding-rate` */
+    F(U64, coding_rate, 0)                /* with a lease: the setting `coding-rate` */            \
+    F(U64, rescued_version, 0) /* every node was `is_rescued` under this map or a later one */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */

@@ -84,6 +84,8 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         cn_pace_set_rate(core, reply->repair_rate);
         core->groups.coding_rate = reply->coding_rate;
     }
+    if (reply->rescued_version > core->coding.rescued_version)
+        core->coding.rescued_version = reply->rescued_version;
     if (reply->prove_disk)
         cn_disk_prove(core);
     reports_acked(core, reply->beat);

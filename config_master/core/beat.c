@@ -138,6 +138,8 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     cm_quotas_order(core, beat, message);
     cm_op_bucket_delete_told(core, beat);
     cm_coding_heard(core, beat);
+    if (beat->coding_count > 0)
+        reply->rescued_version = cm_rescued_version(core);
     if (live->stored_map != beat->stored_map)
         core->admin->heads_due = true;
     live->stored_map = beat->stored_map;

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "chainnode/core/chunks/purge.h"
+#include "chainnode/core/format/coding_record.h"
 #include "chainnode/core/format/cut_list.h"
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -64,6 +65,48 @@ static void decode_txn_record(struct slice key, struct slice value)
     cn_txn_record_release(&record);
 }
 
+/* Random keys would rarely have the prefix and the length of a coding record. */
+static void decode_coding_key(struct slice name)
+{
+    struct cn_attempt attempt = {0};
+    struct cn_queued queued = {0};
+    struct cn_key keys[] = {cn_key_attempt(0, CN_CODING_CODED, &attempt),
+                            cn_key_queued(0, &queued)};
+    for (unsigned i = 0; i < ARRAY_COUNT(keys); i++) {
+        struct slice key = cn_key_slice(&keys[i]);
+        size_t length = cn_coding_key_name(key).length;
+        if (name.length < length)
+            continue;
+        memcpy(keys[i].bytes + key.length - length, name.data, length);
+        struct cn_key again = keys[i];
+        if (cn_attempt_key_decode(key, &attempt))
+            again = cn_key_attempt(0, CN_CODING_CODED, &attempt);
+        if (cn_queued_key_decode(key, &queued))
+            again = cn_key_queued(0, &queued);
+        struct cn_coding_count counts[CN_CODING_COUNTS_MAX];
+        PRE(slice_equal(cn_key_slice(&again), key) &&
+            cn_coding_counts(key, counts) <= ARRAY_COUNT(counts));
+    }
+}
+
+static void decode_coding_value(struct slice bytes)
+{
+    struct cn_pass_record pass;
+    struct cn_coding_value value;
+    struct wire_stub stub;
+    struct cn_span span;
+    (void)cn_pass_record_decode(0, bytes, &pass);
+    (void)cn_coding_record_decode(bytes, &value, NULL);
+    if (!cn_coding_value_decode(bytes, &value))
+        return;
+    struct buf *again = cn_coding_value_encode(&value);
+    PRE(slice_equal(buf_slice(again), bytes));
+    buf_unref(again);
+    (void)cn_coded_stub(&(struct cn_attempt){.end = 2}, value.items, 1, &stub);
+    while (cn_span_next(&value.items, &span))
+        (void)cn_span_bytes(&span, span.end);
+}
+
 static void decode_each(struct slice key, struct slice value)
 {
     struct cn_state_row state;
@@ -96,6 +139,8 @@ static void decode_each(struct slice key, struct slice value)
         PRE(age.lsn <= CN_LSN_MAX);
     decode_multi_key(key);
     decode_txn_record(key, value);
+    decode_coding_key(value);
+    decode_coding_value(value);
     decode_snapshot_records(key, value);
     (void)cn_purge_row_decode(value, &lsn);
     (void)cn_purge_key(key, &id);

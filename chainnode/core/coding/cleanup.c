@@ -214,7 +214,10 @@ static enum err visit_dead(struct cn_core *core, struct cn_coding_head *head,
     else if (err != ERR_NOT_FOUND)
         return err;
     const struct wire_group *group = cn_group(core, attempt->group);
-    if (group != NULL)
+    if (cn_may_be_set_aside(core, head->chain, attempt->begun) ||
+        !may_free_fragments(core, head->chain))
+        cn_walk_fail(core, &head->cleanup);
+    else if (group != NULL)
         begin_deletion(core, head, attempt, group, version.lsn > head->pushed_lsn);
     else if (cn_group_is_retired(core, attempt->group))
         cn_attempt_order(core, head->chain, CN_CODING_DEAD, attempt, NULL);

@@ -61,6 +61,13 @@ bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt)
     return false;
 }
 
+bool cn_may_be_set_aside(const struct cn_core *core, const struct cn_chain *chain,
+                         struct origin attempt)
+{
+    return cn_is_restarted_since(chain, attempt) &&
+           core->coding.rescued_version < chain->row.version;
+}
+
 void cn_coder_wake(struct cn_core *core, uint64_t due_us)
 {
     if (due_us < core->coding.due_us)

@@ -29,7 +29,8 @@ struct cn_coding_figures {
     uint32_t count;
     bool is_known;
     uint64_t read_lsn;
-    uint64_t stale_us; /* when more of the queue falls due */
+    uint64_t stale_us;       /* when more of the queue falls due */
+    uint64_t missed_version; /* of a policy `off` whose bucket has coded chunks but no queue */
 };
 
 struct cn_coding_head {
@@ -39,6 +40,8 @@ struct cn_coding_head {
     uint64_t passed_version;     /* existing objects are queued for the policies up to this one */
     uint64_t pass_version;       /* the newest policy when `pass_lsn` was set */
     uint64_t pass_lsn;           /* the pass goes on when this entry is settled */
+    uint64_t complete_us;        /* when the pass last seemed to have missed nothing */
+    unsigned repeats;            /* of the pass, because it had */
     struct cn_coding_walk queue;
     struct cn_coding_walk cleanup;
     uint64_t ended_lsn;  /* the last entry before which an attempt has ended */
@@ -127,6 +130,9 @@ bool cn_coder_is_running(const struct cn_chain *chain, struct origin attempt);
 bool cn_chain_is_full(const struct cn_core *core, const struct cn_chain *chain);
 /* Whether an operator has restarted the chain since the attempt began (R62). */
 bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt);
+/* The same, and a node may still have a set-aside copy, which can share the chunks. */
+bool cn_may_be_set_aside(const struct cn_core *core, const struct cn_chain *chain,
+                         struct origin attempt);
 void cn_coder_wake(struct cn_core *core, uint64_t due_us);
 
 /* Orders a record of the attempt; without a value, its deletion. */

@@ -9,6 +9,15 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/write/admission.h"
 
+enum { REPEAT_US = 5000000, DOUBLINGS_MAX = 10 };
+
+static void order_pass(struct cn_core *core, struct cn_chain *chain,
+                       const struct cn_pass_record *pass)
+{
+    struct cn_key key = cn_key_pass(chain->id);
+    cn_admit_coding_record(core, chain, cn_key_slice(&key), cn_pass_record_encode(pass));
+}
+
 static enum err read_pass(struct cn_core *core, const struct cn_chain *chain,
                           struct cn_pass_record *pass)
 {
@@ -46,8 +55,9 @@ static enum err visit(struct cn_core *core, struct cn_chain *chain,
     bool is_owner = (state.kind & CN_VERSION_SHOWN) == 0 && cn_value_has_chunks(&state) &&
                     cn_has_key(core, chain, key.bucket, key.name);
     core->coding.coder->work += is_owner ? CN_SEEK_WORK + state.part_count : 1;
+    /* After a restart, stubs may have no record (R64), and only a task looks at the chunks. */
     if (is_owner &&
-        ((policy->k != 0 && state.size >= policy->min_bytes) ||
+        ((policy->k != 0 && state.size >= policy->min_bytes) || chain->row.restarts_count > 0 ||
          cn_references_are_coded(&core->kv, chain->id, cn_references_of_value(&state)))) {
         struct cn_value value = cn_value_of(&state, state.meta);
         struct cn_queueing queueing = cn_queueing_of_value(
@@ -99,16 +109,32 @@ static enum err walk_bucket(struct cn_core *core, struct cn_chain *chain,
         *pass = (struct cn_pass_record){.version = pass->version + 1};
     else if (err != ERR_BUSY)
         return err;
-    struct cn_key key = cn_key_pass(chain->id);
-    cn_admit_coding_record(core, chain, cn_key_slice(&key), cn_pass_record_encode(pass));
+    order_pass(core, chain, pass);
     core->coding.coder->position++;
     return ERR_OK;
+}
+
+/* A store can end a scan early without an error, which leaves chunks coded under `off`. Those of
+ * deleted objects and of the other half of a split look the same, but go by themselves. */
+static void repeat_if_missed(struct cn_core *core, struct cn_coding_head *head)
+{
+    struct cn_chain *chain = head->chain;
+    if (head->figures.missed_version == 0 || cn_pass_is_due(core, head) ||
+        chain->pruned < chain->row.splits || chain->row.members_count < chain->row.replicas)
+        head->complete_us = core->now_us;
+    uint64_t wait_us = (core->options.purge_grace_us + REPEAT_US) << head->repeats;
+    if (core->now_us - head->complete_us < wait_us || !cn_coder_may_work(core, chain))
+        return;
+    order_pass(core, chain, &(struct cn_pass_record){.version = head->figures.missed_version});
+    head->passed_version = 0;
+    head->repeats += head->repeats < DOUBLINGS_MAX;
 }
 
 void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
 {
     struct cn_coder *coder = core->coding.coder;
     struct cn_chain *chain = head->chain;
+    repeat_if_missed(core, head);
     if (head->pass_version != coder->policy_version) { /* entries so far followed an older policy */
         head->pass_version = coder->policy_version;
         head->pass_lsn = chain->applied.lsn;

@@ -91,6 +91,8 @@ void cn_recv_fate_ask(struct cn_core *core, const struct cn_event *event)
             chain->id)
         return;
     enum wire_fate_kind fate = fate_of(core, chain, &ask->stripe);
+    if (fate == WIRE_FATE_DEAD && cn_may_be_set_aside(core, chain, ask->stripe.attempt))
+        fate = WIRE_FATE_UNKNOWN;
     cn_lost_stripe_note(core, &ask->stripe, ask->is_lost && fate != WIRE_FATE_DEAD);
     const struct wire_message answer = {
         .type = WIRE_FATE,

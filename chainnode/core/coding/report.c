@@ -5,6 +5,8 @@
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/replica/group_map.h"
+#include "chainnode/core/replica/lineage.h"
+#include "chainnode/core/replica/set_aside_table.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
@@ -59,6 +61,19 @@ static bool are_counts_stored(const struct cn_core *core, const struct cn_chain 
            stored.rows == newest.rows;
 }
 
+/* The queues come first among the counts. */
+static void note_missed(const struct cn_core *core, struct cn_coding_figures *figures,
+                        uint64_t bucket)
+{
+    struct wire_coding_policy policy = cn_coding_policy(core, bucket);
+    if (policy.k != 0 || policy.version == 0)
+        return;
+    for (uint32_t i = 0; i < figures->count; i++)
+        if (figures->counts[i].id == cn_coding_bucket(CN_COUNT_QUEUED) + bucket)
+            return;
+    figures->missed_version = policy.version;
+}
+
 static void read_figures(struct cn_core *core, struct cn_coding_head *head, unsigned *work)
 {
     const struct cn_chain *chain = head->chain;
@@ -83,6 +98,8 @@ static void read_figures(struct cn_core *core, struct cn_coding_head *head, unsi
                                         row.bytes};
         if (cn_coding_kind_of(count.id) == CN_COUNT_QUEUED)
             count.bytes = due_bytes(core, head, &count, work);
+        if (cn_coding_kind_of(count.id) == CN_COUNT_CODED)
+            note_missed(core, figures, subject_of(&count));
         figures->counts = mem_realloc(figures->counts, (figures->count + 1) * sizeof count);
         figures->counts[figures->count++] = count;
     }
@@ -163,14 +180,20 @@ void cn_coder_report(struct cn_core *core)
         .buckets = cn_arena_alloc(core, BOUND_USAGES * sizeof *totals.buckets),
         .uses = cn_arena_alloc(core, BOUND_CODING_GROUPS * sizeof *totals.uses),
     };
+    struct wire_set_aside aside = cn_set_aside_summary(core);
+    report->is_rescued = aside.waiting + aside.undecided == 0;
     unsigned work = 0;
     size_t cursor = 0;
     const struct cn_chain *chain;
     while ((chain = map_next(&core->chains, &cursor, NULL)) != NULL) {
         struct cn_coding_head *head = chain->coding.head;
+        if (chain->row.restarts_count > 0 && chain->role == CN_ROLE_NONE &&
+            cn_stale_copy_is_needed(core, chain))
+            report->is_rescued = false;
         if (cn_row_my_index(core, &chain->row) != 0)
             continue;
-        if (head == NULL || !refresh(core, head, &work) || cn_pass_is_due(core, head))
+        if (head == NULL || !refresh(core, head, &work) || cn_pass_is_due(core, head) ||
+            head->figures.missed_version != 0)
             report->is_counting = true;
         if (head != NULL)
             add_chain(&totals, &head->figures);

@@ -6,9 +6,10 @@
 #include "base/map.h"
 
 struct cn_coding {
-    struct cn_coder *coder; /* owned; NULL until this node meets erasure coding */
-    uint64_t changes;       /* the value of cn_groups.changes when the map was last examined */
-    uint64_t due_us;        /* when the coder has work again */
+    struct cn_coder *coder;   /* owned; NULL until this node meets erasure coding */
+    uint64_t changes;         /* the value of cn_groups.changes when the map was last examined */
+    uint64_t due_us;          /* when the coder has work again */
+    uint64_t rescued_version; /* what chain restarts lost up to this map is recovered (R100) */
     struct list_node held_purges; /* struct cn_purge: due, but the upload is coded (R99) */
     struct map lost;              /* what holders cannot rebuild (repair/lost_stripes.h) */
 };

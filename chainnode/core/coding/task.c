@@ -174,6 +174,11 @@ static void finish(struct cn_core *core, struct cn_coding_task *task)
     cn_task_free(core, task);
 }
 
+static void skip_bucket(struct cn_coding_head *head, uint64_t bucket)
+{
+    head->queue.cursor = cn_key_queued(head->chain->id, &(struct cn_queued){.bucket = bucket + 1});
+}
+
 static void continue_run(struct cn_core *core, struct cn_coding_task *task)
 {
     bool is_coding = task->phase == CN_TASK_CODING;
@@ -188,6 +193,12 @@ static void continue_run(struct cn_core *core, struct cn_coding_task *task)
     cn_attempt_trace(core, task->chain, &task->attempt, err_name(err));
     skip_to(task, task->attempt.end);
     abandon_run(core, task);
+    /* The next runs would fail too, and a change of shape would leave them all decoded. */
+    if (is_coding && (err == ERR_NO_SPACE || err == ERR_TIMEOUT)) {
+        skip_to(task, task->span.end);
+        task->value.items.length = 0;
+        skip_bucket(task->chain->coding.head, task->queued.bucket);
+    }
 }
 
 /* Without a group of the new shape, decoding would only cost space. */
@@ -272,7 +283,7 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head, struct 
         cn_walk_fail(core, walk);
     else
         cn_walk_again_at(walk, core->now_us + (wait_ms * 1000));
-    walk->cursor = cn_key_queued(head->chain->id, &(struct cn_queued){.bucket = queued.bucket + 1});
+    skip_bucket(head, queued.bucket);
     kv_scan_seek(records, cn_key_slice(&walk->cursor));
     return ERR_OK;
 }

@@ -49,8 +49,21 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
     if (live->set_aside.flags != beat->set_aside.flags)
         cm_replan_all(core);
     live->set_aside = beat->set_aside;
+    if (beat->coding_count > 0 && beat->coding->is_rescued)
+        live->rescued_version = beat->coding->map_version;
     for (uint32_t i = 0; i < beat->chains_count; i++)
         note_report(core, beat, &beat->chains[i]);
+}
+
+uint64_t cm_rescued_version(const struct cm_core *core)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (uint32_t i = 0; i < core->state->node_count && lowest > 0; i++) {
+        const struct cm_live *live = map_get(&core->lives, core->state->nodes[i]->id);
+        uint64_t version = live == NULL ? 0 : live->rescued_version;
+        lowest = version < lowest ? version : lowest;
+    }
+    return lowest;
 }
 
 struct origin cm_rescue_position(const struct cm_core *core, const struct cm_node *node,

@@ -9,6 +9,8 @@
 #include "config_master/core/state/cm_state.h"
 
 void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
+/* No registered node has objects left that the chain restarts up to this map have lost (R100). */
+uint64_t cm_rescued_version(const struct cm_core *core);
 /* The node's copy of the chain has every update up to this one. None: the copy is missing,
  * incomplete or corrupt, or the node has not said. */
 struct origin cm_rescue_position(const struct cm_core *core, const struct cm_node *node,

@@ -98,6 +98,21 @@ START_TEST(a_full_holder_delays_coding_and_causes_few_attempts)
 }
 END_TEST
 
+START_TEST(a_change_of_shape_without_room_decodes_only_one_run)
+{
+    put_object("a", 1, 66);
+    put_coded("b", 2);
+    set_full(5, true);
+    set_shape(4, 2);
+    world_advance(world, 10000000);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_CODED), 2);
+    set_full(5, false);
+    come_to_rest();
+    assert_object("a", 1, 66, 4);
+    assert_object("b", 2, 2, 4);
+}
+END_TEST
+
 START_TEST(a_holder_that_was_away_deletes_when_it_returns)
 {
     put_coded("a", 1);
@@ -135,15 +150,21 @@ START_TEST(a_stub_that_is_corrupt_everywhere_is_repaired_from_its_record)
 }
 END_TEST
 
+static void lose_coded_record(uint32_t node)
+{
+    world->are_disks_broken = true;
+    struct cn_key key = cn_key_coding(0, CN_CODING_CODED);
+    struct kv_scan scan = kv_scan_begin(&world->nodes[node].kv, CN_FAMILY_OBJECTS,
+                                        cn_key_slice(&key), slice_of(NULL, 0));
+    ck_assert(kv_scan_next(&scan) &&
+              kv_memory_lose(world->nodes[node].store, CN_FAMILY_OBJECTS, scan.key));
+    (void)kv_scan_end(&scan);
+}
+
 START_TEST(a_lost_record_does_not_make_its_attempt_dead)
 {
     put_coded("a", 1);
-    struct cn_key key = cn_key_coding(0, CN_CODING_CODED);
-    struct kv_scan scan = kv_scan_begin(&world->nodes[1].kv, CN_FAMILY_OBJECTS, cn_key_slice(&key),
-                                        slice_of(NULL, 0));
-    ck_assert(kv_scan_next(&scan) &&
-              kv_memory_lose(world->nodes[1].store, CN_FAMILY_OBJECTS, scan.key));
-    (void)kv_scan_end(&scan);
+    lose_coded_record(1);
     damage(1, 0);
     ck_assert_int_eq(ask_fate(first_stripe_at(4), false), WIRE_FATE_LIVE);
     damage(1, 1);
@@ -304,6 +325,23 @@ static void restart_from_node_2(void)
     reconfigure("2");
 }
 
+START_TEST(stubs_whose_record_was_given_up_are_decoded_too)
+{
+    put_coded("a", 1);
+    world_crash(world, 1, 0);
+    world_crash(world, 3, 0);
+    reconfigure("2");
+    lose_coded_record(2);
+    scrub(2);
+    restart_from_node_2();
+    world_advance(world, 3000000);
+    join("45");
+    set_shape(0, 0);
+    come_to_rest();
+    assert_object("a", 1, 2, REPLICATED);
+}
+END_TEST
+
 START_TEST(both_sides_of_a_restart_keep_their_fragments)
 {
     put_coded("a", 1);
@@ -345,8 +383,7 @@ START_TEST(fragments_that_a_set_aside_copy_shares_stay_until_it_is_discarded)
     ck_assert_int_eq(ask_fate(shared, false), WIRE_FATE_UNKNOWN);
     expect_reply(aside_ask(aside_order(copy, WIRE_RESCUE_DISCARD)), WIRE_RESCUED);
     come_to_rest();
-    ck_assert_uint_eq(count_fragments(), 3); /* of the append, until a holder asks */
-    ck_assert_int_eq(ask_fate(first_stripe_at(4), false), WIRE_FATE_DEAD);
+    ck_assert_uint_eq(count_fragments(), 3); /* of the append, which the chain never knew */
 }
 END_TEST
 
@@ -408,6 +445,7 @@ int main(void)
         a_new_epoch_of_the_group_ends_an_attempt,
         a_new_head_finds_an_attempt_both_begun_and_coded,
         a_full_holder_delays_coding_and_causes_few_attempts,
+        a_change_of_shape_without_room_decodes_only_one_run,
         a_holder_that_was_away_deletes_when_it_returns,
         a_corrupt_chunk_is_repaired_before_it_is_coded,
         a_stub_that_is_corrupt_everywhere_is_repaired_from_its_record,
@@ -419,6 +457,7 @@ int main(void)
         late_entries_meet_the_stubs_of_a_resync,
         late_stubs_meet_the_pending_entries_of_a_resync,
         a_split_moves_no_fragment_and_leaks_none,
+        stubs_whose_record_was_given_up_are_decoded_too,
         both_sides_of_a_restart_keep_their_fragments,
         fragments_that_a_set_aside_copy_shares_stay_until_it_is_discarded,
         objects_are_listed_while_too_many_holders_are_away,

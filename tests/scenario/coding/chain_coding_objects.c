@@ -120,6 +120,34 @@ START_TEST(parts_are_coded_once_their_upload_is_complete)
 }
 END_TEST
 
+START_TEST(an_object_of_very_many_parts_has_several_queue_records)
+{
+    enum { PARTS = CN_QUEUED_SPANS_MAX + 1 };
+    static struct wire_choice choices[PARTS];
+    world->are_disks_broken = true; /* only to save the time of checking each step */
+    expect(world_open(world, 0, "a", 7), ERR_OK);
+    for (uint32_t part = 1; part <= PARTS; part++) {
+        choices[part - 1].number = part;
+        expect(send_object("a", part, 1,
+                           (struct wire_put){.step = WIRE_PUT_PART,
+                                             .multi.low = 7,
+                                             .part = part,
+                                             .seq_floor = world->seq[0]}),
+               ERR_OK);
+    }
+    expect(world_complete_put(world, 0,
+                              (struct wire_put){.key = slice_of_text("a"), .multi.low = 7}, choices,
+                              PARTS),
+           ERR_OK);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_QUEUED), 2);
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 3 * (size_t)PARTS);
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 0);
+}
+END_TEST
+
 START_TEST(an_appended_object_is_coded_as_it_grows)
 {
     static const uint8_t record[60000];
@@ -291,6 +319,7 @@ int main(void)
         a_pass_over_many_objects_survives_a_new_head,
         a_snapshot_keeps_fragments_until_it_is_deleted,
         parts_are_coded_once_their_upload_is_complete,
+        an_object_of_very_many_parts_has_several_queue_records,
         an_appended_object_is_coded_as_it_grows,
         a_locked_version_is_coded_without_an_event,
         fragments_outlive_their_object_for_the_grace_period,

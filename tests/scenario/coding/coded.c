@@ -13,6 +13,9 @@ static bool hear(struct world *of, uint32_t node, const struct wire_heartbeat *b
         reported[node] = (struct wire_coding_report){.total = beat->coding->total,
                                                      .uses_count = beat->coding->uses_count,
                                                      .is_counting = beat->coding->is_counting};
+    /* Only node 1 is ever lost in a restart. */
+    if (node == 1 && beat->coding_count > 0 && beat->coding->is_rescued)
+        of->rescued_version = beat->coding->map_version;
     return hear_snapshots(of, node, beat, context);
 }
 

@@ -226,6 +226,7 @@ static void heartbeat(struct world *world, struct world_node *node,
         .clock_ms = world->clock_ms,
         .repair_rate = world->repair_rate,
         .coding_rate = world->coding_rate,
+        .rescued_version = world->rescued_version,
         .old_chain = beat->old_chain,
         .old_epoch = world->gives_up_old ? beat->old_epoch : 0,
     };
