@@ -167,6 +167,11 @@ void master_figures_told(struct figures *figures, const struct wire_message *mes
         .is_stopped = reply->stop != WIRE_STOP_NONE,
     };
     status->layout.exposures = (struct slice){0};
+    if (reply->coding_count > 0) {
+        status->coding = reply->coding[0];
+        status->coding.groups = NULL;
+        status->coding.groups_count = 0;
+    }
     for (uint32_t i = 0; i < reply->scrubs_count; i++)
         status->damaged += reply->scrubs[i].damaged;
     figures->next.has_status = true;

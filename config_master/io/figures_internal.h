@@ -32,7 +32,8 @@ struct figures_chains {
 struct figures_status {
     bool has_alarms;
     bool has_notices;
-    struct wire_layout layout; /* without its exposures */
+    struct wire_layout layout;        /* without its exposures */
+    struct wire_coding_status coding; /* without its groups; zero if coding is not in use */
     uint64_t damaged;
     uint64_t moves;
     uint64_t moves_left_bytes;

@@ -187,9 +187,38 @@ static void print_layout(const struct wire_layout *layout, struct text *out)
                 "Nodes that use at least 80 percent of their usable space.");
 }
 
+static void print_coding(const struct wire_coding_status *coding, struct text *out)
+{
+    metrics_one(out, "catena_cluster_coded_bytes", "gauge", coding->total.coded_bytes,
+                "Object data that is erasure coded.");
+    metrics_one(out, "catena_cluster_coding_fragment_bytes", "gauge", coding->total.fragment_bytes,
+                "Size of the fragments of erasure-coded data, parity included.");
+    metrics_one(out, "catena_cluster_coding_saved_bytes", "gauge", coding->saved_bytes,
+                "Disk space that erasure coding saves, compared with replicas.");
+    metrics_one(out, "catena_cluster_coding_backlog_bytes", "gauge", coding->total.backlog_bytes,
+                "Object data that is due to be erasure coded, or to return to replicas.");
+    metrics_one(out, "catena_cluster_coding_rebuild_bytes", "gauge", coding->rebuild_bytes,
+                "Approximate size of the fragments that are left to rebuild or to move.");
+    const char *name = "catena_cluster_coding_groups";
+    metrics_begin(out, name, "gauge",
+                  "Coding groups by state: healthy, degraded (lacks fragments) or unreadable "
+                  "(lacks too many).");
+    metrics_add(out, name, coding->groups_total - coding->groups_degraded, "state=\"healthy\"");
+    metrics_add(out, name, coding->groups_degraded - coding->groups_unreadable,
+                "state=\"degraded\"");
+    metrics_add(out, name, coding->groups_unreadable, "state=\"unreadable\"");
+    name = "catena_cluster_coding_margin";
+    metrics_begin(out, name, "gauge",
+                  "Further nodes that the weakest coding group may lose; negative if data is "
+                  "unreadable, absent without groups.");
+    if (coding->groups_total > 0)
+        text_append(out, "%s %d\n", name, (int)coding->margin);
+}
+
 static void print_status(const struct figures_status *status, struct text *out)
 {
     print_layout(&status->layout, out);
+    print_coding(&status->coding, out);
     metrics_one(out, "catena_cluster_alarm", "gauge", status->has_alarms,
                 "1 if the cluster has an alarm; catena status describes it.");
     metrics_one(

@@ -11,6 +11,8 @@ import yaml
 
 NAME = r"[a-zA-Z_:][a-zA-Z0-9_:]*"
 problems = []
+# These have a value only in a cluster with coding groups, as in cli/cli_coding.sh.
+WITHOUT_VALUE = ("catena_cluster_coding_margin",)
 
 
 def family(name, types):
@@ -29,7 +31,9 @@ def read_page(path, told):
             if match[1] in types:
                 problems.append(f"{path}: {match[1]} begins twice")
             types[match[1]] = match[2]
-        elif match := re.fullmatch(rf"({NAME})(?:\{{(.*)\}})? ([0-9.]+)\n", line):
+            if match[1] in WITHOUT_VALUE:
+                told.setdefault(match[1], [{}])
+        elif match := re.fullmatch(rf"({NAME})(?:\{{(.*)\}})? (-?[0-9.]+)\n", line):
             name = family(match[1], types)
             if name not in helps or name not in types:
                 problems.append(f"{path}: {name} has no HELP or TYPE before it")

@@ -34,6 +34,20 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is full
           description: Puts to its chains are refused. Delete objects, free space there, or add a node.
+      - alert: CatenaCodingUnreadable
+        expr: catena_cluster_coding_groups{state="unreadable"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} coding groups have too few fragments to read all their data"
+          description: Start the nodes that are down, with their disks. catena admin damaged lists the objects.
+      - alert: CatenaCodingNoMargin
+        expr: catena_cluster_coding_margin == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: The loss of one more node can make erasure-coded objects unreadable
+          description: Stop no other node. Start those that are down, or add nodes to rebuild on.
 
       # Data is available, but with less tolerance for another failure.
       - alert: CatenaChainsShort
@@ -43,6 +57,20 @@ groups:
         annotations:
           summary: "{{ $value }} chains are under-replicated"
           description: Re-replication has not finished. catena status says what each waits for.
+      - alert: CatenaCodingDegraded
+        expr: catena_cluster_coding_groups{state="degraded"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} coding groups lack fragments"
+          description: The rebuild has not finished, or has no node to rebuild on. See catena status.
+      - alert: CatenaCodingBacklog
+        expr: max(catena_cluster_coding_backlog_bytes) > max(catena_cluster_coding_backlog_bytes offset 6h) + 2^30
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: The backlog of erasure coding keeps growing
+          description: Objects stay replicated and take more space. Check catena status, or raise coding-rate.
       - alert: CatenaNodeDown
         expr: catena_cluster_node_up == 0
         for: 5m
