@@ -27,6 +27,7 @@ struct catena_damaged {
     struct catena_version id;      /* of the version; {0, 0} in a bucket without versions */
     uint64_t pieces;               /* corrupt chunks on all nodes, or records; 0: not known */
     bool is_lost;                  /* true: no running node has an intact copy; false: in repair */
+    bool is_coded; /* too few of its fragments are left; `nodes` has the head of its chain */
     uint32_t nodes[CATENA_DAMAGED_NODES_MAX]; /* those whose replica is corrupt */
     size_t node_count;
     char *end_bucket; /* of records: where reading goes on; empty if it is not known */
@@ -41,10 +42,10 @@ struct catena_damaged_list {
     char incomplete_text[256]; /* why the list may lack something; empty if it is complete */
 };
 
-/* Asks every running node which corruption it knows of in the chains that it serves. Corruption
- * that no read and no scrub has met is not listed. A node that does not answer makes the list
- * incomplete, not the call fail. Needs feature level 6 (CATENA_UNSUPPORTED); with TLS, the
- * certificate of an operator. */
+/* Asks every running node which corruption it knows of in the chains that it serves, and which
+ * erasure-coded objects have too few fragments on running nodes. Corruption that no read and no
+ * scrub has met is not listed. A node that does not answer makes the list incomplete, not the call
+ * fail. Needs feature level 6 (CATENA_UNSUPPORTED); with TLS, the certificate of an operator. */
 CATENA_API enum catena_status catena_damaged_get(struct catena_client *client,
                                                  struct catena_damaged_list **ret_list);
 CATENA_API void catena_damaged_free(struct catena_damaged_list *list); /* NULL is allowed */

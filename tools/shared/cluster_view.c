@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/features.h"
+
 static bool is_joiner(const struct catena_member *member)
 {
     return strcmp(member->role, "joiner") == 0;
@@ -40,6 +42,11 @@ bool view_awaits_first_features(const struct catena_cluster *cluster)
 {
     return cluster->features == 0 && cluster->features_text != NULL &&
            cluster->features_text[0] != '\0';
+}
+
+bool view_is_from_leader(const struct catena_cluster *cluster)
+{
+    return cluster->host_count > 0 || cluster->features < FEATURES_HOSTS;
 }
 
 bool view_node_is_alive(const struct catena_node *node)
@@ -93,13 +100,16 @@ struct view_health view_health(const struct catena_cluster *cluster)
     health.has_alarms = cluster->alarms != NULL && cluster->alarms[0] != '\0';
     for (size_t i = 0; i < cluster->scrub_count; i++)
         health.copies_damaged += cluster->scrubs[i].damaged;
+    if (cluster->coding != NULL)
+        health.groups_degraded = cluster->coding->groups_degraded;
     return health;
 }
 
 bool view_is_healthy(const struct view_health *health)
 {
     return health->chains_down + health->chains_short + health->chains_frozen +
-                   health->nodes_not_alive + health->masters_unreachable + health->copies_damaged ==
+                   health->nodes_not_alive + health->masters_unreachable + health->copies_damaged +
+                   health->groups_degraded ==
                0 &&
            health->has_leader && health->has_chains && !health->has_alarms;
 }
@@ -110,6 +120,11 @@ const struct catena_drain *view_drain(const struct catena_cluster *cluster, uint
         if (cluster->drains[i].node == node)
             return &cluster->drains[i];
     return NULL;
+}
+
+uint32_t view_drain_slots(const struct catena_cluster *cluster, const struct catena_drain *drain)
+{
+    return cluster->drain_slots[drain - cluster->drains];
 }
 
 const struct catena_trouble *view_trouble(const struct catena_cluster *cluster, uint32_t chain)

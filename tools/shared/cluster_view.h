@@ -17,9 +17,14 @@ const struct catena_master *view_master(const struct catena_cluster *cluster, ui
 /* A new cluster has no feature level until just after its chains were created, and refuses
  * versioning and much else until then. */
 bool view_awaits_first_features(const struct catena_cluster *cluster);
+/* False if a follower has answered, which knows nothing of drains or erasure coding. Leaders from
+ * before feature level 8 cannot be recognized, so any answer counts there. */
+bool view_is_from_leader(const struct catena_cluster *cluster);
 bool view_node_is_alive(const struct catena_node *node);
 /* NULL if the node is not drained. */
 const struct catena_drain *view_drain(const struct catena_cluster *cluster, uint32_t node);
+/* The slots of coding groups that the drained node still holds. */
+uint32_t view_drain_slots(const struct catena_cluster *cluster, const struct catena_drain *drain);
 /* NULL if the masters have nothing to say about the chain. */
 const struct catena_trouble *view_trouble(const struct catena_cluster *cluster, uint32_t chain);
 /* So long from now on holds what status says comes next; 0: no time is set. */
@@ -60,7 +65,8 @@ struct view_health {
     bool has_leader;
     bool has_chains; /* false: a new cluster, which stores nothing yet */
     bool has_alarms;
-    size_t copies_damaged; /* a scrub found them, and they are not repaired yet */
+    size_t copies_damaged;  /* a scrub found them, and they are not repaired yet */
+    size_t groups_degraded; /* coding groups that lack fragments */
 };
 struct view_health view_health(const struct catena_cluster *cluster);
 bool view_is_healthy(const struct view_health *health);

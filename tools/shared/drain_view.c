@@ -10,9 +10,22 @@ struct node_list {
     uint32_t count;
 };
 
+/* The most nodes that a coding group in use needs. */
+static size_t widest_group(const struct catena_coding *coding)
+{
+    size_t widest = 0;
+    for (size_t i = 0; coding != NULL && i < coding->group_count; i++) {
+        const struct catena_coding_group *group = &coding->groups[i];
+        if ((group->is_open || group->bytes > 0) && group->slot_count > widest)
+            widest = group->slot_count;
+    }
+    return widest;
+}
+
 bool view_drain_refusal(const struct catena_cluster *cluster, const char *host, struct text *out)
 {
     uint32_t replicas = cluster->chain_count == 0 ? 0 : cluster->chains[0].replicas;
+    size_t holders = widest_group(cluster->coding);
     uint32_t left = 0;
     for (size_t i = 0; i < cluster->node_count; i++) {
         const struct catena_node *node = &cluster->nodes[i];
@@ -25,7 +38,13 @@ bool view_drain_refusal(const struct catena_cluster *cluster, const char *host, 
                     "without host %s, %" PRIu32 " node(s) would be left for chains of %" PRIu32
                     " replicas: add nodes first",
                     host, left, replicas);
-    return left < replicas;
+    else if (left < holders)
+        text_append(out,
+                    "without host %s, %" PRIu32
+                    " node(s) would be left for coding groups of %zu: add nodes, or choose a "
+                    "narrower shape first (catena admin bucket-coding)",
+                    host, left, holders);
+    return left < replicas || left < holders;
 }
 
 static bool is_in_set(const struct node_list *set, uint32_t node)

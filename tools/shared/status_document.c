@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/coding_view.h"
 #include "tools/shared/status_summary.h"
 
 static void write_moves(struct json *json, const struct catena_cluster *cluster)
@@ -157,6 +158,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
     json_number(&json, "chains_joining", health.chains_joining);
     json_number(&json, "chains_frozen", health.chains_frozen);
     json_number(&json, "copies_damaged", health.copies_damaged);
+    json_number(&json, "groups_degraded", health.groups_degraded);
     json_end(&json);
     json_array(&json, "masters");
     for (size_t i = 0; i < cluster->master_count; i++) {
@@ -188,8 +190,10 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
         json_number(&json, "used_percent", cluster->placements[i].used_percent);
         const struct catena_drain *drain = view_drain(cluster, node->node);
         json_bool(&json, "is_draining", drain != NULL);
-        if (drain != NULL)
+        if (drain != NULL) {
             json_number(&json, "chains_to_move", drain->chains);
+            json_number(&json, "slots_to_move", view_drain_slots(cluster, drain));
+        }
         json_number(&json, "maintenance_ms", view_maintenance_ms(cluster, node->node));
         json_end(&json);
     }
@@ -219,6 +223,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
     json_end(&json);
     write_moves(&json, cluster);
     write_split(&json, cluster);
+    view_json_coding(&json, cluster->coding);
     write_quotas(&json, cluster);
     status_document_scrubs(&json, cluster);
     write_certificates(&json, cluster);

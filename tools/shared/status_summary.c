@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/text.h"
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/coding_view.h"
 
 enum { DISK_HIGH_PERCENT = 85, DAY_S = 86400 };
 
@@ -220,6 +221,16 @@ static void add_chains(struct causes *causes)
     }
 }
 
+static void add_groups(struct causes *causes)
+{
+    const struct catena_coding *coding = causes->cluster->coding;
+    if (coding == NULL || coding->groups_degraded == 0)
+        return;
+    struct cause *cause =
+        add(causes, coding->margin > 0 ? SEVERITY_WARNING : SEVERITY_ERROR, "", "erasure coding: ");
+    cause->advice = view_coding_trouble(coding, &cause->text);
+}
+
 static void add_disks(struct causes *causes)
 {
     const struct catena_cluster *cluster = causes->cluster;
@@ -298,8 +309,10 @@ void status_summary_causes(struct json *json, const struct catena_cluster *clust
     for (size_t a = 0; a < cluster->node_count; a++)
         if (is_first_of_host(cluster, a))
             add_absent_nodes(&causes, a);
-    if (cluster->stop == CATENA_STOP_NONE)
+    if (cluster->stop == CATENA_STOP_NONE) {
         add_chains(&causes);
+        add_groups(&causes);
+    }
     add_disks(&causes);
     add_certificates(&causes, now_s);
     json_array(json, "causes");

@@ -39,6 +39,11 @@ integration_script(cli_snapshot_txn cli_cases.sh 300 ${bin} ${helpers} 9 cli_sna
 integration_script(cli_snapshot_txn_slow cli_cases.sh 600 long ${bin} ${helpers} 9 cli_snapshot.Reading cli_snapshot.Restoring cli_txn.Slow)
 integration_script(cli_snapshot_txn_level_8 cli_cases.sh 300 long ${bin} ${helpers} 8 cli_snapshot.Level8 cli_txn.Level8)
 
+# Erasure coding.
+integration_script(cli_coding cli_coding.sh 300 ${bin} policies)
+integration_script(cli_coding_events cli_coding.sh 600 long ${bin} events)
+integration_script(cli_coding_level_8 cli_coding.sh 120 long ${bin} level_8)
+
 integration_script(cli_retention cli_retention.sh 300 ${bin} ${helpers}/catena_raced)
 integration_script(cli_follow cli_follow.sh 300 ${bin} ${helpers}/catena_raced)
 integration_script(cli_lock cli_lock.sh 300 ${bin})

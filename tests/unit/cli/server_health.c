@@ -1,5 +1,6 @@
 #include "tools/catena/server/health.h"
 
+#include "base/features.h"
 #include "tests/unit/base/suite.h"
 #include "tools/catena/server/server.h"
 
@@ -111,6 +112,37 @@ START_TEST(host_is_not_alone_while_another_has_a_master_or_a_live_node)
 }
 END_TEST
 
+START_TEST(host_waits_for_its_own_fragments_if_they_can_be_rebuilt)
+{
+    struct catena_coding_slot slots[] = {
+        {.node = 1, .is_available = true}, {.node = 2, .is_available = true}, {.node = 3}};
+    struct catena_coding_group group = {
+        .shape = {2, 1}, .bytes = 1, .slots = slots, .slot_count = 3};
+    struct catena_coding coding = {.groups_degraded = 1, .groups = &group, .group_count = 1};
+    make_healthy();
+    view.coding = &coding;
+    ck_assert_ptr_nonnull(health_caught_up(&view, &plan));
+    slots[1].is_available = false;
+    group.margin = -1;
+    ck_assert_ptr_null(health_caught_up(&view, &plan));
+    slots[2].is_available = true;
+    group.margin = 0;
+    ck_assert_ptr_null(health_caught_up(&view, &plan));
+    ck_assert_str_eq(health_replicated(&view, text),
+                     "every coding group to have all its fragments");
+}
+END_TEST
+
+START_TEST(answer_of_a_follower_does_not_show_that_fragments_are_complete)
+{
+    make_healthy();
+    view.features = FEATURES_CODING;
+    ck_assert_ptr_nonnull(health_replicated(&view, text));
+    view.host_count = 3;
+    ck_assert_ptr_null(health_replicated(&view, text));
+}
+END_TEST
+
 /* The checks before `first` pass, and the others name the node. */
 static void expect_first_failure(const struct server *server, enum health_check first)
 {
@@ -142,7 +174,9 @@ START_TEST(node_that_does_not_run_fails_the_checks_that_depend_on_it)
 }
 END_TEST
 
-SUITE_MAIN("server_health", node_that_does_not_run_fails_the_checks_that_depend_on_it,
+SUITE_MAIN("server_health", host_waits_for_its_own_fragments_if_they_can_be_rebuilt,
+           answer_of_a_follower_does_not_show_that_fragments_are_complete,
+           node_that_does_not_run_fails_the_checks_that_depend_on_it,
            host_does_not_wait_for_the_resync_of_another,
            replica_of_the_previous_process_does_not_count, host_is_ready_while_any_chain_serves,
            only_the_first_feature_level_is_waited_for,

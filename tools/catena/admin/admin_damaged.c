@@ -48,6 +48,7 @@ static void write_item(struct json *json, const struct catena_damaged *item)
     json_end(json);
     json_number(json, "pieces", item->pieces);
     json_bool(json, "lost", item->is_lost);
+    json_bool(json, "coded", item->is_coded);
     json_end(json);
 }
 
@@ -127,9 +128,9 @@ static void print_subject(const struct catena_damaged *item)
 
 static void print_item(const struct catena_damaged *item)
 {
-    (void)printf("%-9s  chain %-5" PRIu32 "  nodes ", item->is_lost ? "LOST" : "repairing",
-                 item->chain);
-    for (size_t i = 0; i < item->node_count; i++)
+    (void)printf("%-9s  chain %-5" PRIu32 "  %s", item->is_lost ? "LOST" : "repairing", item->chain,
+                 item->is_coded ? "fragments" : "nodes ");
+    for (size_t i = 0; i < item->node_count && !item->is_coded; i++)
         (void)printf("%s%" PRIu32, i == 0 ? "" : ",", item->nodes[i]);
     (void)printf("  ");
     print_subject(item);
@@ -152,12 +153,14 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
                             size_t out_of_service)
 {
     size_t lost = 0;
+    size_t coded = 0;
     const struct catena_damaged *records = NULL;
     char advice[160];
     if (cli->is_json)
         write_list(list, out_of_service);
     for (size_t i = 0; i < list->count; i++) {
         lost += list->items[i].is_lost;
+        coded += list->items[i].is_lost && list->items[i].is_coded;
         if (records == NULL && list->items[i].is_lost &&
             list->items[i].kind == CATENA_DAMAGED_RECORDS)
             records = &list->items[i];
@@ -172,6 +175,12 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
                  out_of_service);
     if (!list->is_complete)
         cli_note(cli, "the list may be incomplete: %s", list->incomplete_text);
+    if (coded > 0 && coded == lost)
+        return cli_error(cli, CLI_CORRUPT,
+                         "%zu lost: running nodes have too few of their fragments. They are "
+                         "readable again when enough nodes return with their disks (see catena "
+                         "status); if none can, store these objects again or delete them",
+                         lost);
     if (lost > 0)
         return cli_error(cli, CLI_CORRUPT,
                          "%zu lost: no running node has an intact copy. Start any node that is "

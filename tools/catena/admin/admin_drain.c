@@ -19,9 +19,10 @@ static uint64_t seconds_for(uint64_t bytes)
     return 1 + (bytes >> 20) / ASSUMED_MIB_PER_SECOND;
 }
 
-static void print_plan(const struct cli *cli, uint32_t node, uint32_t chains, uint64_t bytes,
+static void print_plan(const struct cli *cli, uint32_t node, struct catena_drain_plan plan,
                        bool is_done)
 {
+    bool is_empty = plan.chains == 0 && plan.slots == 0;
     char amount[SHOW_SIZE];
     char time[SHOW_DURATION_SIZE];
     if (cli->is_json) {
@@ -30,24 +31,27 @@ static void print_plan(const struct cli *cli, uint32_t node, uint32_t chains, ui
         json_text(&json, "operation", "node-drain");
         json_text(&json, "result", is_done ? "done" : "planned");
         json_number(&json, "node", node);
-        json_number(&json, "chains", chains);
-        json_number(&json, "bytes", bytes);
-        json_number(&json, "seconds", chains == 0 ? 0 : seconds_for(bytes));
+        json_number(&json, "chains", plan.chains);
+        json_number(&json, "slots", plan.slots);
+        json_number(&json, "bytes", plan.bytes);
+        json_number(&json, "seconds", is_empty ? 0 : seconds_for(plan.bytes));
         json_finish(&json);
         return;
     }
     if (cli->is_quiet)
         return;
-    if (chains == 0) {
+    if (is_empty) {
         (void)printf("node %" PRIu32 " is in no chain: catena admin node-remove %" PRIu32 "\n",
                      node, node);
         return;
     }
-    (void)printf("%" PRIu32 " chains %s away from node %" PRIu32, chains,
-                 is_done ? "move" : "would move", node);
-    if (bytes > 0)
-        (void)printf(": about %s, roughly %s", show_bytes(bytes, amount),
-                     show_duration(seconds_for(bytes), time));
+    (void)printf("%" PRIu32 " chains", plan.chains);
+    if (plan.slots > 0)
+        (void)printf(" and the fragments of %" PRIu32 " coding groups", plan.slots);
+    (void)printf(" %s away from node %" PRIu32, is_done ? "move" : "would move", node);
+    if (plan.bytes > 0)
+        (void)printf(": about %s, roughly %s", show_bytes(plan.bytes, amount),
+                     show_duration(seconds_for(plan.bytes), time));
     (void)printf("%s\n", is_done ? "; catena status shows the progress" : "");
 }
 
@@ -60,7 +64,8 @@ static enum catena_status wait_until_empty(struct cli *cli, uint32_t node)
         if (status != CATENA_OK)
             return status;
         const struct catena_drain *drain = view_drain(cluster, node);
-        bool is_over = drain == NULL || drain->chains == 0;
+        bool is_over = drain == NULL ? view_is_from_leader(cluster)
+                                     : drain->chains == 0 && view_drain_slots(cluster, drain) == 0;
         if (!is_over)
             view_note_alarms(cli, cluster, &is_noted);
         catena_cluster_free(cluster);
@@ -105,11 +110,10 @@ static enum catena_status warn_about_spread(struct cli *cli, const struct node_s
 enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
                                    const struct admin_drain_options *options)
 {
-    uint32_t chains[BOUND_NODES] = {0};
-    uint64_t bytes[BOUND_NODES] = {0};
+    struct catena_drain_plan plans[BOUND_NODES] = {0};
     enum catena_status status = CATENA_OK;
     for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++)
-        status = catena_admin_node_drain_ask(cli->client, set->nodes[i], &chains[i], &bytes[i]);
+        status = catena_admin_node_drain_plan(cli->client, set->nodes[i], &plans[i]);
     if (status == CATENA_OK)
         status = warn_about_spread(cli, set);
     for (uint32_t i = 0; i < set->count && status == CATENA_OK && !options->asks; i++) {
@@ -120,11 +124,10 @@ enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
     for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++) {
         if (options->waits && !options->asks) {
             status = wait_until_empty(cli, set->nodes[i]);
-            chains[i] = 0;
-            bytes[i] = 0;
+            plans[i] = (struct catena_drain_plan){0};
         }
         if (status == CATENA_OK)
-            print_plan(cli, set->nodes[i], chains[i], bytes[i], !options->asks);
+            print_plan(cli, set->nodes[i], plans[i], !options->asks);
     }
     return status;
 }

@@ -7,6 +7,7 @@
 
 #include "base/daemon/args.h"
 #include "tools/catena/admin/admin_backup.h"
+#include "tools/catena/admin/admin_coding.h"
 #include "tools/catena/admin/admin_damaged.h"
 #include "tools/catena/admin/admin_drain.h"
 #include "tools/catena/admin/admin_key.h"
@@ -51,11 +52,13 @@ static const struct cli_option options[] = {
     {"keep-old", 0, NULL, "key rotate: the old secret stays valid until the next rotation"},
     {"wait", 'w', NULL,
      "node-drain: wait until the node is empty; split-chains: until the split is done; scrub: "
-     "until all data is verified (exit status 9: repaired, 8: not repaired)"},
+     "until all data is verified (exit status 9: repaired, 8: not repaired); bucket-coding: until "
+     "the bucket has no backlog"},
     {"stop", 0, NULL, "scrub: stop the running scrub"},
     {"rate", 0, "BYTES", "scrub: rate limit per node, in bytes per second, such as 50MiB"},
     {"dry-run", 'n', NULL,
-     "node-drain, chain-restart-from, recover, discard, rekey: only show what would be done"},
+     "node-drain, chain-restart-from, recover, discard, rekey, bucket-coding: only show what would "
+     "be done"},
     {"objects", 0, "NUMBER",
      "bucket-quota, key quota: maximum number of objects; 0 or none: no limit"},
     {"suffix", 0, "TEXT",
@@ -68,6 +71,8 @@ static const struct cli_option options[] = {
     {"source-ip", 0, "ADDRESS", "key explain: the address that the request comes from"},
     {"https", 0, NULL, "key explain: the request arrives over TLS"},
     {"key-file", 0, "FILE", "rekey: the gateways' encryption keys, the current one first"},
+    {"after", 0, "TIME", "bucket-coding: code objects once they are this old (at first 1h)"},
+    {"min-size", 0, "SIZE", "bucket-coding: code objects of at least this size (at first 1MiB)"},
 };
 
 static enum cli_exit number_option(const struct cli *cli, int index, uint64_t initial,
@@ -390,12 +395,13 @@ static enum cli_exit run_set(struct cli *cli)
         return cli_error(
             cli, CLI_USAGE,
             "admin set: a setting and its value are required (see catena admin --help)");
-    bool is_size = strcmp(cli->operands[1], "repair-rate") == 0;
+    bool is_size = strcmp(cli->operands[1], "repair-rate") == 0 ||
+                   strcmp(cli->operands[1], "coding-rate") == 0;
     if (is_size && !args_parse_size(cli->operands[2], &value))
         return cli_error(cli, CLI_USAGE,
-                         "admin set repair-rate: \"%s\" is not a valid value; use bytes per "
-                         "second, such as 50MiB, or 0 for no limit",
-                         cli->operands[2]);
+                         "admin set %s: \"%s\" is not a valid value; use bytes per second, such as "
+                         "50MiB, or 0 for the default",
+                         cli->operands[1], cli->operands[2]);
     if (!is_size && !parse_setting(cli->operands[2], &value))
         return cli_error(cli, CLI_USAGE,
                          "admin set %s: \"%s\" is not a valid value; use on, off or a number "
@@ -482,6 +488,7 @@ static const struct {
     {"bucket-public", 3, admin_bucket_public_run},
     {"bucket-quota", 3, run_bucket_quota},
     {"bucket-owner", 3, admin_bucket_owner_run},
+    {"bucket-coding", 3, admin_coding_run},
     {"backup", 2, admin_backup_run},
     {"backup-show", 2, admin_backup_show_run},
     {"restore-confirm", 3, admin_restore_confirm_run},
@@ -543,7 +550,9 @@ const struct cli_command command_admin = {
         "                                     replace-after (seconds), features (a feature level; "
         "cannot be undone),\n"
         "                                     repair-rate (bytes per second and node; 0: no "
-        "limit)\n"
+        "limit),\n"
+        "                                     coding-rate (the same for erasure coding; 0: "
+        "default)\n"
         "  key create ID [--grant BUCKET:RIGHT]...  create an S3 access key and print its secret\n"
         "  key list | rotate ID | grant ID BUCKET:RIGHT... | revoke ID\n"
         "  key set ID [--policy FILE] [--expires TIME] [--admin on|off]  change an access key\n"
@@ -555,6 +564,8 @@ const struct cli_command command_admin = {
         "  key quota [ID [SIZE]] [--objects N]  the same for all buckets that the access key owns\n"
         "  bucket-owner BUCKET ID|none        set the access key whose quota the bucket counts "
         "toward\n"
+        "  bucket-coding [BUCKET [K+M|off]]   erasure-code large objects as K data and M parity\n"
+        "                                     fragments (4+2); off: back to replicas; or show it\n"
         "  backup FILE                        back up the masters' state, including secrets (- = "
         "standard output)\n"
         "  backup-show FILE                   describe a backup file, without secrets\n"

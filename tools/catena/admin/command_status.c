@@ -7,6 +7,7 @@
 #include "base/tls/certificate.h"
 #include "tools/catena/admin/admin_quota.h"
 #include "tools/catena/admin/admin_split.h"
+#include "tools/catena/admin/groups_view.h"
 #include "tools/catena/admin/layout_view.h"
 #include "tools/catena/admin/moves_view.h"
 #include "tools/catena/admin/scrub_view.h"
@@ -16,7 +17,7 @@
 #include "tools/shared/cluster_view.h"
 #include "tools/shared/status_document.h"
 
-enum { STATUS_CHAINS, STATUS_CHECK };
+enum { STATUS_CHAINS, STATUS_CHECK, STATUS_GROUPS };
 enum { DEGRADED_LISTED_MAX = 8 };
 
 static const struct cli_option options[] = {
@@ -24,6 +25,7 @@ static const struct cli_option options[] = {
     {"check", 0, NULL,
      "exit status 9 when anything is degraded, a job is stuck, a scrub is overdue, there are no "
      "chains yet, or a certificate expires within a week"},
+    {"groups", 0, NULL, "also list the coding groups that are not degraded"},
 };
 
 static void print_chain(const struct catena_cluster *cluster, const struct catena_chain *chain)
@@ -137,13 +139,27 @@ static void print_certificates(const struct catena_cluster *cluster)
     }
 }
 
-static void print_text(const struct catena_cluster *cluster, const struct view_health *health,
-                       const char *plain_clients, bool all_chains)
+static void print_drain(const struct catena_cluster *cluster, const struct catena_drain *drain)
+{
+    uint32_t slots = view_drain_slots(cluster, drain);
+    if (slots > 0)
+        (void)printf("  draining: %" PRIu32 " chains and %" PRIu32 " coding groups to go",
+                     drain->chains, slots);
+    else if (drain->chains > 0)
+        (void)printf("  draining: %" PRIu32 " chains to go", drain->chains);
+    else
+        (void)printf("  drained: catena admin node-remove %" PRIu32, drain->node);
+}
+
+static void print_text(const struct cli *cli, const struct catena_cluster *cluster,
+                       const struct view_health *health, const char *plain_clients)
 {
     (void)printf("cluster  %s, map version %" PRIu64 ", term %" PRIu64 "\n", cluster->cluster,
                  cluster->version, cluster->term);
     print_degraded(cluster, health);
     view_print_troubles(cluster);
+    if (cluster->stop == CATENA_STOP_NONE)
+        view_print_coding_trouble(cluster->coding);
     print_certificates(cluster);
     view_print_quotas(cluster);
     if (health->has_alarms)
@@ -163,6 +179,7 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
         (void)printf("tls      plaintext clients, which tls-only would cut off: %s\n",
                      plain_clients);
     view_print_layout(cluster);
+    view_print_coding(cluster->coding);
     view_print_moves(cluster);
     view_print_split(cluster);
     (void)printf("masters\n");
@@ -184,10 +201,8 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
                      show_bytes(node->space_free, available), show_bytes(node->space_total, total),
                      node->zone[0] != '\0' ? "  zone " : "", node->zone);
         view_print_placement(cluster, i);
-        if (drain != NULL && drain->chains > 0)
-            (void)printf("  draining: %" PRIu32 " chains to go", drain->chains);
-        else if (drain != NULL)
-            (void)printf("  drained: catena admin node-remove %" PRIu32, node->node);
+        if (drain != NULL)
+            print_drain(cluster, drain);
         char end[SHOW_CLOCK_SIZE];
         uint64_t maintenance_ms = view_maintenance_ms(cluster, node->node);
         if (maintenance_ms > 0)
@@ -195,7 +210,8 @@ static void print_text(const struct catena_cluster *cluster, const struct view_h
         (void)printf("\n");
     }
     view_print_scrubs(cluster);
-    print_chains(cluster, all_chains);
+    print_chains(cluster, cli->values[STATUS_CHAINS] != NULL);
+    view_print_groups(cluster->coding, cli->values[STATUS_GROUPS] != NULL);
 }
 
 static enum cli_exit run(struct cli *cli)
@@ -218,7 +234,7 @@ static enum cli_exit run(struct cli *cli)
     if (cli->is_json)
         status_document_write(stdout, cluster, plain_clients);
     else
-        print_text(cluster, &health, plain_clients, cli->values[STATUS_CHAINS] != NULL);
+        print_text(cli, cluster, &health, plain_clients);
     free(plain_clients);
     bool is_urgent =
         view_certificates_ending(cluster, (uint64_t)time(NULL), VIEW_CERTIFICATE_URGENT_DAYS) > 0;

@@ -183,6 +183,19 @@ char *show_bytes(uint64_t bytes, char *out)
     return out;
 }
 
+const char *show_period(uint64_t seconds, char out[SHOW_SIZE])
+{
+    static const struct {
+        char letter;
+        uint32_t seconds;
+    } units[] = {{'d', 86400}, {'h', 3600}, {'m', 60}, {'s', 1}};
+    size_t i = 0;
+    while (units[i].seconds > 1 && (seconds == 0 || seconds % units[i].seconds != 0))
+        i++;
+    (void)snprintf(out, SHOW_SIZE, "%" PRIu64 "%c", seconds / units[i].seconds, units[i].letter);
+    return out;
+}
+
 char *show_time(uint64_t milliseconds, char *out)
 {
     time_t seconds = (time_t)(milliseconds / 1000);

@@ -62,6 +62,8 @@ void name_print(FILE *out, const char *bytes, size_t length);
 /* "1.5 MiB" into a caller's array of SHOW_SIZE. */
 enum { SHOW_SIZE = 24 };
 char *show_bytes(uint64_t bytes, char *out);
+/* "90m", "7d": exact, in the largest unit that divides it. */
+const char *show_period(uint64_t seconds, char out[SHOW_SIZE]);
 /* "2026-11-20 09:32:44Z" */
 char *show_time(uint64_t milliseconds, char *out);
 

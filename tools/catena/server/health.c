@@ -1,6 +1,7 @@
 #include "tools/catena/server/health.h"
 
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/coding_view.h"
 
 const char *const health_names[HEALTH_CHECKS] = {"live", "ready", "started", "replicated"};
 
@@ -61,6 +62,19 @@ static bool waits_for_host(const struct catena_cluster *view, const struct caten
     return !is_other_node_down;
 }
 
+/* A rebuild that lacks its sources is not waited for: only other hosts can help it. */
+static bool rebuilds_here(const struct catena_coding_group *group, const struct peers_plan *plan)
+{
+    if (group->margin < 0 || !view_group_is_degraded(group))
+        return false;
+    for (size_t i = 0; i < group->slot_count; i++) {
+        const struct catena_coding_slot *slot = &group->slots[i];
+        if (!slot->is_available && slot->node != 0 && is_local(plan, slot->node))
+            return true;
+    }
+    return false;
+}
+
 const char *health_caught_up(const struct catena_cluster *view, const struct peers_plan *plan)
 {
     const struct catena_master *master = view_master(view, plan->master.id);
@@ -70,6 +84,9 @@ const char *health_caught_up(const struct catena_cluster *view, const struct pee
     for (size_t i = 0; i < view->chain_count; i++)
         if (waits_for_host(view, &view->chains[i], plan, is_other_node_down))
             return "this host's replicas to catch up";
+    for (size_t i = 0; view->coding != NULL && i < view->coding->group_count; i++)
+        if (rebuilds_here(&view->coding->groups[i], plan))
+            return "this host's fragments to be rebuilt";
     return NULL;
 }
 
@@ -82,6 +99,10 @@ const char *health_replicated(const struct catena_cluster *view, char text[HEALT
                                view->masters[i].master, view->masters[i].address);
     if (health.chains_down + health.chains_short > 0)
         return "every chain to have all its replicas";
+    if (!view_is_from_leader(view))
+        return "the leader of the masters to answer";
+    if (health.groups_degraded > 0)
+        return "every coding group to have all its fragments";
     return NULL;
 }
 

@@ -2,25 +2,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/contract.h"
 #include "base/snapshot_name.h"
 #include "base/text.h"
 #include "tools/catena/common/protection.h"
 #include "tools/catena/snapshot/operations.h"
-
-static const struct {
-    char letter;
-    uint32_t seconds;
-} units[] = {{'d', 86400}, {'h', 3600}, {'m', 60}, {'s', 1}};
-
-static const char *show_period(uint32_t seconds, char out[SHOW_SIZE])
-{
-    size_t i = 0;
-    while (i + 1 < ARRAY_COUNT(units) && seconds % units[i].seconds != 0)
-        i++;
-    return text_format(out, SHOW_SIZE, "%" PRIu32 "%c", seconds / units[i].seconds,
-                       units[i].letter);
-}
 
 static void print_schedule(const struct catena_schedule *schedule)
 {

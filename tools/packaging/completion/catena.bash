@@ -13,6 +13,12 @@ _catena() {
         for word in create ls rm lock diff restore schedule unschedule; do
             [[ $word != "$current"* ]] || COMPREPLY+=("$word")
         done
+    elif [[ $command == admin && ${COMP_WORDS[COMP_CWORD-1]} == admin ]]; then
+        COMPREPLY=($(compgen -W "$("$1" admin --help | sed -nE 's/^  ([a-z][a-z-]+) .*/\1/p' | sort -u)" -- "$current"))
+    elif [[ $command == admin && ${COMP_WORDS[COMP_CWORD-1]} == bucket-* ]]; then
+        COMPREPLY=($(compgen -W "$("$1" ls --timeout 1 2>/dev/null)" -- "$current"))
+    elif [[ $command == admin && ${COMP_WORDS[COMP_CWORD-2]} == bucket-coding ]]; then
+        COMPREPLY=($(compgen -W '4+2 6+3 8+2 12+4 off' -- "$current"))
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         case $command in

@@ -13,3 +13,6 @@ complete -c catena -n '__fish_seen_subcommand_from append cat cp du get hold loc
     -a '(catena ls --timeout 1 2>/dev/null | string replace -r "\$" /)'
 complete -c catena -n '__fish_seen_subcommand_from health' -f -a 'live ready started replicated'
 complete -c catena -n 'test (commandline -opc)[-1] = snapshot' -f -a 'create ls rm lock diff restore schedule unschedule'
+complete -c catena -n 'test (commandline -opc)[-1] = admin' -f -a "(catena admin --help | string replace -rf '^  ([a-z][a-z-]+) .*' '\$1')"
+complete -c catena -n 'string match -q -- "bucket-*" (commandline -opc)[-1]' -f -a '(catena ls --timeout 1 2>/dev/null)'
+complete -c catena -n 'contains -- bucket-coding (commandline -opc)[-2]' -f -a '4+2 6+3 8+2 12+4 off'

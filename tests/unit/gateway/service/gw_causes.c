@@ -1,6 +1,7 @@
 #include <cjson/cJSON.h>
 
 #include "tests/unit/base/suite.h"
+#include "tools/shared/cluster_view.h"
 #include "tools/shared/status_summary.h"
 
 enum { NOW_S = 1000 };
@@ -85,5 +86,37 @@ START_TEST(the_worst_cause_comes_first)
 }
 END_TEST
 
-SUITE_MAIN("gw_causes", an_absent_node_is_one_cause_with_the_advice_for_its_worst_chain,
+START_TEST(missing_fragments_are_unhealthy_although_all_nodes_run)
+{
+    static const struct {
+        int32_t margin;
+        const char *severity;
+        const char *text;
+    } cases[] = {
+        {1, "warning", "1 more node(s) may be lost"},
+        {0, "error", "one more node can make objects unreadable"},
+        {-1, "error", "1 have too few"},
+    };
+    struct catena_node nodes[] = {{.node = 1, .state = "alive"}, {.node = 12, .state = "alive"}};
+    struct catena_coding coding = {.groups_total = 3, .groups_degraded = 2};
+    struct catena_cluster cluster = {
+        .nodes = nodes, .chains = &chains[1], .chain_count = 1, .coding = &coding};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        coding.margin = cases[i].margin;
+        coding.groups_unreadable = coding.margin < 0;
+        cJSON *summary = summarize(&cluster);
+        ck_assert_str_eq(field(summary, 0, "severity"), cases[i].severity);
+        ck_assert_ptr_nonnull(strstr(field(summary, 0, "text"), cases[i].text));
+        cJSON_Delete(summary);
+    }
+    struct view_health health = view_health(&cluster);
+    ck_assert(!view_is_healthy(&health));
+    coding = (struct catena_coding){.groups_total = 3, .margin = 2, .usage.backlog_bytes = 1};
+    health = view_health(&cluster);
+    ck_assert(view_is_healthy(&health));
+}
+END_TEST
+
+SUITE_MAIN("gw_causes", missing_fragments_are_unhealthy_although_all_nodes_run,
+           an_absent_node_is_one_cause_with_the_advice_for_its_worst_chain,
            the_worst_cause_comes_first)

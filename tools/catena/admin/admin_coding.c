@@ -1,0 +1,220 @@
+#include "tools/catena/admin/admin_coding.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#include "base/daemon/args.h"
+#include "tools/catena/admin/moves_view.h"
+#include "tools/catena/common/name.h"
+#include "tools/shared/cluster_view.h"
+#include "tools/shared/coding_view.h"
+
+enum { POLL_MS = 250, SECOND_US = 1000000 };
+
+enum action { ACTION_SHOW, ACTION_PLAN, ACTION_SET };
+
+/* ---- output ---- */
+
+static void print_policy(const struct catena_coding_policy *policy)
+{
+    char text[SHOW_SIZE];
+    char shape[VIEW_SHAPE_SIZE];
+    (void)printf("coding    %s", view_shape_format(policy->shape, shape));
+    if (policy->shape.k > 0) {
+        (void)printf(" (%.2f bytes on disk per byte), for objects of at least %s",
+                     1.0 + (double)policy->shape.m / policy->shape.k,
+                     show_bytes(policy->min_bytes, text));
+        (void)printf(", after %s", show_period(policy->after_s, text));
+    }
+    (void)printf("\n");
+}
+
+static void print_tolerance(const char *label, struct catena_tolerance tolerance)
+{
+    (void)printf("%-9s the loss of %" PRIu32 " disk(s) or %" PRIu32 " host(s)\n", label,
+                 tolerance.disks, tolerance.hosts);
+}
+
+static void print_usage(const struct catena_coding_usage *usage)
+{
+    char size[SHOW_SIZE];
+    (void)printf("coded     %s", show_bytes(usage->coded_bytes, size));
+    (void)printf(" in %s of fragments", show_bytes(usage->fragment_bytes, size));
+    (void)printf("; backlog %s\n", show_bytes(usage->backlog_bytes, size));
+}
+
+static void report(const struct cli *cli, enum action action,
+                   const struct catena_bucket_coding *coding)
+{
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        view_json_bucket_coding(&json, coding);
+        if (action != ACTION_SHOW)
+            json_text(&json, "result", action == ACTION_SET ? "done" : "planned");
+        json_finish(&json);
+        return;
+    }
+    if (cli->is_quiet && action == ACTION_SET)
+        return;
+    (void)printf("bucket    %s\n", coding->bucket);
+    print_policy(&coding->policy);
+    print_tolerance("survives", coding->tolerance);
+    if (action != ACTION_SHOW)
+        print_tolerance("before", coding->tolerance_before);
+    if (action == ACTION_PLAN)
+        (void)printf("this was a dry run; nothing has changed\n");
+    else if (action == ACTION_SET && cli_value(cli, "wait") == NULL)
+        (void)printf("objects are converted in the background; catena status shows the backlog\n");
+    else
+        print_usage(&coding->usage);
+}
+
+static void warn_if_weaker(const struct cli *cli, const struct catena_bucket_coding *coding)
+{
+    struct text warning;
+    text_init(&warning);
+    if (view_coding_warning(coding, &warning))
+        cli_warn(cli, "%s", text_cstr(&warning));
+    text_release(&warning);
+}
+
+/* ---- all buckets ---- */
+
+#define ROW_FORMAT "%-32s  %-5s  %10s  %6s  %10s  %10s\n"
+
+static void print_row(const struct catena_bucket_coding *coding)
+{
+    char shape[VIEW_SHAPE_SIZE];
+    char cells[4][SHOW_SIZE];
+    (void)printf(ROW_FORMAT, coding->bucket, view_shape_format(coding->policy.shape, shape),
+                 show_bytes(coding->policy.min_bytes, cells[0]),
+                 show_period(coding->policy.after_s, cells[1]),
+                 show_bytes(coding->usage.coded_bytes, cells[2]),
+                 show_bytes(coding->usage.backlog_bytes, cells[3]));
+}
+
+static enum cli_exit list_buckets(struct cli *cli)
+{
+    struct catena_bucket_coding *codings = NULL;
+    size_t count = 0;
+    enum catena_status status = catena_bucket_coding_list(cli->client, &codings, &count);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin bucket-coding");
+    if (cli->is_json) {
+        struct json json;
+        json_begin(&json, stdout);
+        view_json_bucket_codings(&json, codings, count);
+        json_finish(&json);
+    } else if (count == 0) {
+        cli_note(cli, "no bucket uses erasure coding");
+    } else {
+        (void)printf(ROW_FORMAT, "BUCKET", "SHAPE", "MIN SIZE", "AFTER", "CODED", "BACKLOG");
+        for (size_t i = 0; i < count; i++)
+            print_row(&codings[i]);
+    }
+    free(codings);
+    return CLI_OK;
+}
+
+/* ---- one bucket ---- */
+
+/* Updates coding->usage until no backlog is left. The cluster is asked first, because a backlog of
+ * 0 means nothing before all chains have looked for work under the new policy. */
+static enum catena_status wait_for_backlog(struct cli *cli, struct catena_bucket_coding *coding)
+{
+    bool is_noted = false;
+    for (;;) {
+        struct catena_cluster *cluster = NULL;
+        struct catena_bucket_coding now;
+        enum catena_status status = catena_cluster_get(cli->client, &cluster);
+        if (status != CATENA_OK)
+            return status;
+        bool is_known =
+            cluster->coding != NULL ? cluster->coding->is_known : view_is_from_leader(cluster);
+        view_note_alarms(cli, cluster, &is_noted);
+        catena_cluster_free(cluster);
+        status = catena_bucket_coding_get(cli->client, coding->bucket, &now);
+        if (status != CATENA_OK)
+            return status;
+        coding->usage = now.usage;
+        if (is_known && now.usage.backlog_bytes == 0 &&
+            (now.policy.shape.k > 0 || now.usage.coded_bytes == 0))
+            return CATENA_OK;
+        (void)poll(NULL, 0, POLL_MS);
+    }
+}
+
+static enum cli_exit run_on_bucket(struct cli *cli, enum action action,
+                                   const struct catena_coding_policy *policy)
+{
+    const char *bucket = cli->operands[1];
+    struct catena_bucket_coding coding;
+    enum catena_status status;
+    if (action == ACTION_SET)
+        status = catena_bucket_coding_set(cli->client, bucket, policy, &coding);
+    else if (action == ACTION_PLAN)
+        status = catena_bucket_coding_plan(cli->client, bucket, policy, &coding);
+    else
+        status = catena_bucket_coding_get(cli->client, bucket, &coding);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "admin bucket-coding %s", bucket);
+    if (action == ACTION_SET)
+        cli_done(cli, "the erasure coding of bucket %s was changed", bucket);
+    warn_if_weaker(cli, &coding);
+    if (action != ACTION_PLAN && cli_value(cli, "wait") != NULL)
+        status = wait_for_backlog(cli, &coding);
+    if (status != CATENA_OK)
+        return cli_status_error(cli, status, NULL, "%scannot wait for bucket %s",
+                                action == ACTION_SET ? "the policy is set, but " : "", bucket);
+    report(cli, action, &coding);
+    return CLI_OK;
+}
+
+/* ---- arguments ---- */
+
+static enum cli_exit parse_policy(const struct cli *cli, struct catena_coding_policy *policy)
+{
+    const char *after = cli_value(cli, "after");
+    const char *size = cli_value(cli, "min-size");
+    uint64_t after_us = 0;
+    if (cli->operand_count > 2 && !view_shape_parse(cli->operands[2], &policy->shape))
+        return cli_error(cli, CLI_USAGE,
+                         "admin bucket-coding: \"%s\" is not a shape: use " VIEW_SHAPE_RULE,
+                         cli->operands[2]);
+    if (policy->shape.k == 0 && (after != NULL || size != NULL))
+        return cli_error(cli, CLI_USAGE,
+                         "admin bucket-coding: --after and --min-size need a bucket and a shape, "
+                         "such as 4+2");
+    if (after != NULL && (!args_parse_duration(after, &after_us) || after_us % SECOND_US != 0 ||
+                          after_us / SECOND_US > UINT32_MAX))
+        return cli_error(cli, CLI_USAGE,
+                         "--after %s: a time in whole seconds is required, such as 0, 30m or 7d",
+                         after);
+    if (after != NULL)
+        policy->after_s = after_us / SECOND_US;
+    if (size != NULL &&
+        (!args_parse_size(size, &policy->min_bytes) || policy->min_bytes > INT64_MAX))
+        return cli_error(cli, CLI_USAGE, "--min-size %s: a size is required, such as 4MiB", size);
+    return CLI_OK;
+}
+
+enum cli_exit admin_coding_run(struct cli *cli)
+{
+    struct catena_coding_policy policy = {.after_s = CATENA_CODING_KEEP,
+                                          .min_bytes = CATENA_CODING_KEEP};
+    if (cli->operand_count == 1 && cli_value(cli, "wait") != NULL)
+        return cli_error(cli, CLI_USAGE, "admin bucket-coding: --wait needs a bucket");
+    enum cli_exit exit = parse_policy(cli, &policy);
+    if (exit == CLI_OK)
+        exit = cli_open(cli);
+    if (exit != CLI_OK)
+        return exit;
+    if (cli->operand_count == 1)
+        return list_buckets(cli);
+    if (cli->operand_count == 2)
+        return run_on_bucket(cli, ACTION_SHOW, NULL);
+    return run_on_bucket(cli, cli_value(cli, "dry-run") != NULL ? ACTION_PLAN : ACTION_SET,
+                         &policy);
+}
