@@ -52,6 +52,19 @@ def gateway(*options):
         assert process.wait() in (0, -signal.SIGKILL)
 
 
+@contextlib.contextmanager
+def third_host():
+    words = ["--id=4", "--host=three", f"--dir={WORK}/node-4", f"--cluster={catena('status')['cluster']}"]
+    with (WORK / "node-4.log").open("a") as log:
+        process = subprocess.Popen([BIN / "catena-node", *words, f"--masters={os.environ['CATENA_MASTERS']}"], stderr=log)
+    try:
+        until(lambda: catena("status")["hosts"] == 3)
+        yield
+    finally:
+        process.terminate()
+        process.wait()
+
+
 def s3(api, method, path, key=OWNER):
     return send(api.s3_address, method, path, headers=sign(api.s3_address, method, path, key=key)).status
 
@@ -263,6 +276,23 @@ def check_nodes(api):
     assert nodes_with(api, "is_draining") == []
 
 
+def check_coding(api):
+    assert api("GetStatus")["coding"] is None
+    api.refuses("404 NoSuchBucket", "GetBucketCoding", "missing")
+    for name in ("PlanBucketCoding", "UpdateBucketCoding"):
+        assert "4+2" in api.refuses(INVALID, name, "data", {"shape": "4"})
+        api.refuses("409 Conflict", name, "data", {"shape": "12+4"})
+    policy = {"shape": "2+1", "after_s": 0, "min_bytes": 1 << 22}
+    assert api("PlanBucketCoding", "data", policy).items() >= policy.items()
+    assert api("GetBucketCoding", "data")["shape"] == "off"
+    api("UpdateBucketCoding", "data", policy)
+    api("UpdateBucketCoding", "data", {"shape": "2+1", "after_s": 60})
+    assert api("ListBucketCoding")["buckets"][0].items() >= (policy | {"after_s": 60}).items()
+    until(lambda: (api("GetStatus")["coding"] or {}).get("margin") == 1)
+    api("UpdateBucketCoding", "data", {"shape": "off"})
+    assert catena("admin", "bucket-coding", "data")["shape"] == "off"
+
+
 def check_audit(api):
     assert {name for _, name, status in api.history if status == 200} == set(OPERATIONS)
     lines = audit_lines()
@@ -271,7 +301,7 @@ def check_audit(api):
     intents = {line["request"]: line for line in lines if line.get("intent")}
     assert outcomes >= set(api.history)
     for request, name, status in api.history:
-        if status == 200 and OPERATIONS[name]["method"] != "GET" and name != "ExplainAccess":
+        if status == 200 and OPERATIONS[name]["method"] != "GET" and name not in ("ExplainAccess", "PlanBucketCoding"):
             assert intents[request]["access_key"] == "root"
             assert f"event=admin_change id={request}" in log
     changes = [(line["target"], line["parameters"]) for line in intents.values()]
@@ -287,6 +317,8 @@ def contract():
         assert s3(api, "PUT", "/data") == s3(api, "PUT", "/data/object") == 200
         for check in (check_document, check_bad_bodies, check_access, check_browsers, check_keys, check_buckets, check_nodes):
             check(api)
+        with third_host():
+            check_coding(api)
         assert api("GetCapacity")["bytes_per_day"] < -(1 << 39)
         assert len(history.read_text().splitlines()) == 2
         check_audit(api)

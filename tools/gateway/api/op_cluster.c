@@ -84,15 +84,14 @@ static bool plan_drain(struct api_call *call, struct nodes *nodes)
         return false;
     json_array(json, "nodes");
     for (uint32_t i = 0; i < nodes->count; i++) {
-        uint32_t chains = 0;
-        uint64_t bytes = 0;
-        if (!api_check(call,
-                       catena_admin_node_drain_ask(call->client, nodes->ids[i], &chains, &bytes)))
+        struct catena_drain_plan plan = {0};
+        if (!api_check(call, catena_admin_node_drain_plan(call->client, nodes->ids[i], &plan)))
             return false;
         json_object(json, NULL);
         json_number(json, "node", nodes->ids[i]);
-        json_number(json, "chains", chains);
-        json_number(json, "bytes", bytes);
+        json_number(json, "chains", plan.chains);
+        json_number(json, "slots", plan.slots);
+        json_number(json, "bytes", plan.bytes);
         json_end(json);
     }
     json_end(json);

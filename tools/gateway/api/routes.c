@@ -2,6 +2,7 @@
 
 #include "tools/gateway/api/op_buckets.h"
 #include "tools/gateway/api/op_cluster.h"
+#include "tools/gateway/api/op_coding.h"
 #include "tools/gateway/api/op_keys.h"
 
 /* openapi.json, embedded by the build. */
@@ -27,8 +28,8 @@ static const struct api_route own_routes[] = {
     {0},
 };
 
-static const struct api_route *const tables[] = {own_routes, api_cluster_routes, api_key_routes,
-                                                 api_bucket_routes, NULL};
+static const struct api_route *const tables[] = {
+    own_routes, api_cluster_routes, api_key_routes, api_bucket_routes, api_coding_routes, NULL};
 
 static void write_route(struct json *json, const struct api_route *route)
 {

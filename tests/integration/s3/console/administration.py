@@ -106,6 +106,30 @@ class Buckets(Case):
         self.visit("settings")
         browser.sees("Public by ACL")
 
+    def test_erasure_coding_is_reviewed_before_it_changes(self):
+        def policy():
+            coding = catena("admin", "bucket-coding", self.bucket)
+            return coding["shape"], coding["after_s"], coding["min_bytes"]
+        self.put("large", bytes(2 << 20))
+        self.visit("settings")
+        browser.click("Edit erasure coding")
+        browser.attempt("Review", {"Shape": "12+4"})
+        browser.sees("2+1")
+        browser.attempt("Review", {"Shape": "2+1", "Minimum age in hours": "0"})
+        browser.sees("less than before")
+        self.assertEqual(policy()[0], "off")
+        browser.answer("Apply")
+        self.assertEqual(policy(), ("2+1", 0, 1 << 20))
+        catena("admin", "bucket-coding", self.bucket, "--wait")
+        visit("overview")
+        browser.sees("survive the loss of 1 more node")
+        self.visit("settings")
+        browser.sees("2.0 MiB in 3.0 MiB")
+        browser.click("Turn off erasure coding")
+        browser.answer("Apply")
+        self.assertEqual(policy()[0], "off")
+        catena("admin", "bucket-coding", self.bucket, "--wait")
+
     def test_owner_and_quotas(self):
         def limits():
             return [(quota["bytes_max"], quota["objects_max"]) for quota in catena("admin", "bucket-quota")["quotas"]

@@ -13,6 +13,7 @@ import {time} from '../ui/format.js';
 import {pager} from '../ui/pager.js';
 import {go} from '../ui/route.js';
 import {actions, badge, button, card, facts, heading, hint, loadedCard, name, note, table} from '../ui/widgets.js';
+import {bucketCodingCard} from './coding.js';
 import {corsCard} from './cors.js';
 import {lifecycleCard} from './lifecycle.js';
 import {forgetBucket} from './list.js';
@@ -92,6 +93,7 @@ export function settingsView({bucket}) {
     heading('Settings', {trail: trailTo(bucket, ''), buttons}),
     h('div.columns', versioningCard(bucket), lockCard(bucket), encryptionCard(bucket)),
     h('div.columns', access && [access, quotaCard('buckets', bucket)], tagsCard({bucket})),
+    session.isAdmin && bucketCodingCard(bucket),
     bucketPolicyCard(bucket, () => access && access.reload()),
     lifecycleCard(bucket),
     corsCard(bucket),

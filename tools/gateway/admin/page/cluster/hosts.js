@@ -10,7 +10,8 @@ import {health, watchStatus} from './status.js';
 
 function nodeState(node) {
   const inMaintenance = node.maintenance_ms > 0;
-  const drain = node.chains_to_move > 0 ? `draining, ${node.chains_to_move} to go` : 'drained';
+  const left = node.chains_to_move + node.slots_to_move;
+  const drain = left > 0 ? `draining, ${left} to go` : 'drained';
   return actions(
     badge(node.state, node.state === 'alive' ? 'good' : inMaintenance ? 'warn' : 'bad'),
     inMaintenance && badge(`maintenance, ${duration(node.maintenance_ms / 1000)}`, 'warn'),

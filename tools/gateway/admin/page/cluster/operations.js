@@ -9,11 +9,12 @@ import {actions, button, note} from '../ui/widgets.js';
 async function askToDrain(path, subject) {
   const estimate = await admin('GET', [...path, 'drain']);
   const total = (member) => estimate.nodes.reduce((sum, node) => sum + node[member], 0);
+  const fragments = total('slots') > 0 ? ` and ${count(total('slots'), 'slot')} of coding groups` : '';
   ask({
     title: `Drain ${subject}?`,
     content: [
-      h('p', `This moves ${count(total('chains'), 'replica')}, about ${bytes(total('bytes'))}, to other nodes. `,
-        'The data stays available, and you can cancel the drain at any time.'),
+      h('p', `This moves ${count(total('chains'), 'replica')}${fragments}, about ${bytes(total('bytes'))}, `,
+        'to other nodes. The data stays available, and you can cancel the drain at any time.'),
       estimate.warnings.map((warning) => note(warning)),
     ],
     action: 'Drain',

@@ -4,6 +4,7 @@ import {h, patch} from '../ui/dom.js';
 import {bytes, count, duration} from '../ui/format.js';
 import {actions, card, heading, hint} from '../ui/widgets.js';
 import {capacityCard} from './capacity.js';
+import {codingCard} from './coding.js';
 import {healthCard} from './health.js';
 import {scrubButton} from './operations.js';
 import {health, watchStatus} from './status.js';
@@ -11,7 +12,7 @@ import {trafficCard} from './traffic.js';
 
 const timeLeft = ({seconds_left: seconds}) => (seconds > 0 ? `, ${duration(seconds)} left` : '');
 
-function* activities({degraded, moves, split, scrubs}) {
+function* activities({degraded, moves, split, scrubs, coding}) {
   const movesLeft = moves.chains_under_way + moves.chains_left;
   if (degraded.chains_joining > 0) yield `${count(degraded.chains_joining, 'resync')} in progress.`;
   if (movesLeft > 0) {
@@ -20,6 +21,9 @@ function* activities({degraded, moves, split, scrubs}) {
     if (!moves.is_on) yield 'Rebalancing is off, only drains continue: catena admin set rebalance on';
     else if (moves.waits_for) yield `No more moves start while ${moves.waits_for}.`;
   }
+  if (coding?.slots_rebuilding > 0)
+    yield `Rebuilding or moving ${count(coding.slots_rebuilding, 'slot')}, about ${bytes(coding.rebuild_bytes)}.`;
+  if (coding?.backlog_bytes > 0) yield `Erasure coding has ${bytes(coding.backlog_bytes)} left to convert.`;
   if (moves.old_copies > 0) yield `${count(moves.old_copies, 'stale replica')} will be deleted.`;
   if (split.is_running) yield `Splitting into ${count(split.chains_wanted, 'chain')}${timeLeft(split)}.`;
   for (const scrub of scrubs) {
@@ -33,10 +37,13 @@ function* activities({degraded, moves, split, scrubs}) {
 export function overviewView(_, signal) {
   const summary = hint();
   const verdict = h('div');
+  const coding = h('div', {hidden: true});
   const work = h('div.body');
   watchStatus((status) => {
     patch(verdict, healthCard(health()));
     if (!status) return;
+    coding.hidden = !status.coding;
+    patch(coding, status.coding && codingCard(status.coding));
     const sizes = ['master', 'node', 'chain'].map((noun) => count(status[`${noun}s`].length, noun));
     const lines = [...activities(status)].map((text) => h('li', text));
     patch(summary, [...sizes, `cluster ${status.cluster}`].join(' · '));
@@ -47,6 +54,7 @@ export function overviewView(_, signal) {
     h('div', heading('Overview'), summary),
     verdict,
     capacityCard(signal),
+    coding,
     trafficCard(),
     card('Resyncs, rebalancing and scrubs', work),
   ];
