@@ -32,7 +32,10 @@
     F(ARRAY, damages, damage, BOUND_DAMAGES)                                                       \
     F(U64, read_bytes, 0)  /* read by scrubs and verifications since the process started */        \
     F(U64, deadline_ms, 0) /* the scrub is overdue after this time; 0 if it never is */            \
-    F(U64, late_ms, 0)     /* at its measured rate, the pass overruns its period by this much */
+    F(U64, late_ms, 0)     /* at its measured rate, the pass overruns its period by this much */   \
+    F(U64, fragments_corrupt, 0) /* found since the process started */                             \
+    F(U64, fragments_lacking, 0) /* missing or corrupt, and not rebuilt yet */                     \
+    F(BOOL, is_auditing, 0)      /* it may still find more, although the pass has ended (R109) */
 
 /* A background job that is running on a node. */
 #define WIRE_FIELDS_job(F)                                                                         \

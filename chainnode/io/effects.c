@@ -66,13 +66,24 @@ static struct wire_node_profile profile_of(const struct node *node)
     };
 }
 
+/* The scrub posts its findings before it ends a pass, so the mailbox is looked at second. */
+static void report_scrub(struct node *node, struct wire_scrub *scrub)
+{
+    struct cn_fragment_counts fragments;
+    verifier_tell(node->verifier, scrub);
+    cn_core_fragments(node->core, &fragments);
+    scrub->fragments_corrupt = fragments.corrupt;
+    scrub->fragments_lacking = fragments.lacking;
+    scrub->is_auditing = fragments.audits > 0 || !mailbox_is_empty(&node->mailbox);
+}
+
 static void send_master(struct node *node, struct wire_message *message)
 {
     if (message->type == WIRE_HEARTBEAT) {
         struct wire_heartbeat *beat = &message->u.heartbeat;
         verifier_set_corrupt_copy(node->verifier,
                                   (beat->set_aside.flags & WIRE_COPY_UNREADABLE) != 0);
-        verifier_tell(node->verifier, &beat->scrub);
+        report_scrub(node, &beat->scrub);
         uint64_t read_ms = chunk_reader_waited_us(node->reader) / 1000;
         if (read_ms > beat->disk_wait_ms)
             beat->disk_wait_ms = read_ms;

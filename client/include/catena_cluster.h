@@ -189,6 +189,7 @@ struct catena_cluster {
     uint32_t chains_advised; /* if not 0, the cluster has outgrown its chains and needs this many */
     struct catena_coding *coding; /* NULL if erasure coding is not in use, or without a leader */
     uint32_t *drain_slots; /* [drain_count] slots of coding groups that the node still holds */
+    struct catena_fragment_scrub *fragment_scrubs; /* [scrub_count] */
 };
 CATENA_API enum catena_status catena_cluster_get(struct catena_client *client,
                                                  struct catena_cluster **ret_cluster);

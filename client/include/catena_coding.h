@@ -24,7 +24,7 @@ struct catena_shape {
 
 struct catena_coding_policy {
     struct catena_shape shape;
-    uint64_t after_s;   /* younger objects stay replicated; at most UINT32_MAX */
+    uint64_t after_s;   /* younger objects stay replicated; at most 3650 days */
     uint64_t min_bytes; /* smaller objects stay replicated */
 };
 
@@ -47,6 +47,7 @@ struct catena_bucket_coding {
     struct catena_coding_usage usage;
     struct catena_tolerance tolerance;        /* once `policy` has been carried out */
     struct catena_tolerance tolerance_before; /* with the policy that the call found */
+    char warning[256]; /* a weakness that `tolerance` does not show, or ""; not set in a list */
 };
 
 /* Sets the bucket's policy, and returns before any data is converted. Existing objects follow in
@@ -86,6 +87,13 @@ struct catena_coding_group {
     uint64_t bytes; /* of its fragments */
     struct catena_coding_slot *slots;
     size_t slot_count;
+};
+
+/* What scrubs and reads have found among the fragments of one node. */
+struct catena_fragment_scrub {
+    uint64_t corrupt; /* since the node started */
+    uint64_t lacking; /* missing or corrupt, and not rebuilt yet */
+    bool is_auditing; /* it compares its slots with other holders, as at the end of each scrub */
 };
 
 struct catena_coding {

@@ -101,6 +101,8 @@ void status_document_scrubs(struct json *json, const struct catena_cluster *clus
         json_number(json, "last_ended_ms", scrub->last_ended_ms);
         json_number(json, "last_bytes", scrub->last_bytes);
         json_number(json, "damaged", scrub->damaged);
+        json_number(json, "fragments_corrupt", cluster->fragment_scrubs[i].corrupt);
+        json_number(json, "fragments_lacking", cluster->fragment_scrubs[i].lacking);
         write_damages(json, cluster, scrub);
         json_end(json);
     }

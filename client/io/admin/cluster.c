@@ -209,6 +209,14 @@ static void take_coding(struct box *box, const struct wire_admin_reply *reply)
         wire_backing_alloc(box->memory, (reply->drains_count + 1) * sizeof *cluster->drain_slots);
     for (uint32_t i = 0; i < reply->drains_count; i++)
         cluster->drain_slots[i] = reply->drains[i].slots;
+    cluster->fragment_scrubs = wire_backing_alloc(
+        box->memory, (reply->scrubs_count + 1) * sizeof *cluster->fragment_scrubs);
+    for (uint32_t i = 0; i < reply->scrubs_count; i++)
+        cluster->fragment_scrubs[i] = (struct catena_fragment_scrub){
+            .corrupt = reply->scrubs[i].fragments_corrupt,
+            .lacking = reply->scrubs[i].fragments_lacking,
+            .is_auditing = reply->scrubs[i].is_auditing,
+        };
 }
 
 static void keep_spaces(struct box *box, const struct wire_admin_reply *reply)

@@ -98,6 +98,9 @@ static void take_codings(struct wait *wait, const struct call_end *end)
         mem_realloc(all->items, (all->count + reply->codings_count + 1) * sizeof *all->items);
     for (uint32_t i = 0; i < reply->codings_count; i++)
         all->items[all->count++] = bucket_coding_of(&reply->codings[i]);
+    if (all->count == 1 && reply->text.length > 0)
+        text_format(all->items->warning, sizeof all->items->warning, "%.*s",
+                    (int)reply->text.length, (const char *)reply->text.data);
     all->is_truncated = reply->truncated && reply->codings_count > 0;
 }
 

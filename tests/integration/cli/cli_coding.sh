@@ -8,8 +8,9 @@ set -uo pipefail
 
 size=$((4 << 20))
 coding=(admin bucket-coding)
+hosts_per_rack=1
 
-start_host() { start_node "$1" --host "host-$1" --purge-grace 1s; }
+start_host() { start_node "$1" --host "host-$1" --zone "rack-$(($1 / hosts_per_rack))" --purge-grace 1s; }
 # start_cluster HOSTS MASTER-OPTION...: with one node per host, and a large and a small object in the bucket photos.
 start_cluster() {
     local id
@@ -39,7 +40,8 @@ bad_input() {
     for value in '' 4 4+ +2 4+0 1+1 0+0 17+2 4+5 4+2+1 '4 + 2' 4294967300+2 on; do
         refused 2 'not a shape.*such as 4\+2' "$catena" "${coding[@]}" photos "$value"
     done
-    for value in soon -1 500ms 99999d; do refused 2 '--after' "$catena" "${coding[@]}" photos 2+1 --after="$value"; done
+    for value in soon -1 500ms; do refused 2 '--after' "$catena" "${coding[@]}" photos 2+1 --after="$value"; done
+    refused 2 '3650 days' "$catena" "${coding[@]}" photos 2+1 --after 99999d
     for value in large -1 18446744073709551615; do
         refused 2 '--min-size' "$catena" "${coding[@]}" photos 2+1 --min-size="$value"
     done
@@ -57,6 +59,7 @@ bad_input() {
 }
 
 policies() {
+    hosts_per_rack=3
     start_cluster 3
     bad_input
     holds '.result == "planned" and .after_s == 3600 and .min_bytes == 1048576 and
@@ -64,6 +67,7 @@ policies() {
     holds '.shape == "off"' "${coding[@]}" photos
     holds '.buckets == []' "${coding[@]}"
     holds '.coding == null' status
+    refused 0 'loss of a zone' "$catena" "${coding[@]}" photos 2+1 --dry-run
 
     ok admin set coding-rate 200MiB
     refused 0 'less than before' "$catena" "${coding[@]}" photos 2+1 --after 90d --min-size 2MiB
@@ -91,7 +95,7 @@ lose_holders() {
     is_degraded
     printed 'one more node can make objects unreadable'
     printed 'margin 0 .* 3 \(unavailable\)'
-    refused 4 'coding group' "$catena" admin maintenance 2 1h
+    refused 2 'coding group' "$catena" admin maintenance 2 1h
     ok admin damaged
     reads large
 
@@ -113,6 +117,25 @@ lose_holders() {
     until_true 60 "no object is listed" "$catena" admin damaged
     start_host 3
     healthy
+}
+
+# Overwrites a few bytes in every 256 KiB of a node's values, which hits each fragment.
+corrupt_values() {
+    local file block
+    for file in "$work/node-$1"/store/values/[0-9a-f]*; do
+        for block in $(seq 1 64 $(($(stat -c %s "$file") / 4096 - 1))); do
+            printf corrupt | dd of="$file" bs=4096 seek="$block" conv=notrunc status=none
+        done
+    done
+}
+
+scrub_holder() {
+    ok admin scrub --wait
+    corrupt_values 4
+    refused 9 'found and repaired' "$catena" admin scrub --wait
+    printed fragment
+    holds '.result == "whole"' admin scrub --wait
+    reads large
 }
 
 # With one replica per chain, only fragments stand in the way of a drain.
@@ -142,6 +165,7 @@ events() {
     exports 'coding_margin 1'
     lose_holders
     drain_holder
+    scrub_holder
 }
 
 level_8() {

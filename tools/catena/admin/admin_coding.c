@@ -71,13 +71,15 @@ static void report(const struct cli *cli, enum action action,
         print_usage(&coding->usage);
 }
 
-static void warn_if_weaker(const struct cli *cli, const struct catena_bucket_coding *coding)
+static void print_warnings(const struct cli *cli, const struct catena_bucket_coding *coding)
 {
     struct text warning;
     text_init(&warning);
     if (view_coding_warning(coding, &warning))
         cli_warn(cli, "%s", text_cstr(&warning));
     text_release(&warning);
+    if (coding->warning[0] != '\0')
+        cli_warn(cli, "%s", coding->warning);
 }
 
 /* ---- all buckets ---- */
@@ -162,7 +164,7 @@ static enum cli_exit run_on_bucket(struct cli *cli, enum action action,
         return cli_status_error(cli, status, NULL, "admin bucket-coding %s", bucket);
     if (action == ACTION_SET)
         cli_done(cli, "the erasure coding of bucket %s was changed", bucket);
-    warn_if_weaker(cli, &coding);
+    print_warnings(cli, &coding);
     if (action != ACTION_PLAN && cli_value(cli, "wait") != NULL)
         status = wait_for_backlog(cli, &coding);
     if (status != CATENA_OK)
@@ -187,8 +189,7 @@ static enum cli_exit parse_policy(const struct cli *cli, struct catena_coding_po
         return cli_error(cli, CLI_USAGE,
                          "admin bucket-coding: --after and --min-size need a bucket and a shape, "
                          "such as 4+2");
-    if (after != NULL && (!args_parse_duration(after, &after_us) || after_us % SECOND_US != 0 ||
-                          after_us / SECOND_US > UINT32_MAX))
+    if (after != NULL && (!args_parse_duration(after, &after_us) || after_us % SECOND_US != 0))
         return cli_error(cli, CLI_USAGE,
                          "--after %s: a time in whole seconds is required, such as 0, 30m or 7d",
                          after);

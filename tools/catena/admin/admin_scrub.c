@@ -27,7 +27,10 @@ struct pass {
     uint32_t node;
     uint64_t before_ms; /* last_begun_ms before it was asked for */
     bool is_over;
-    uint64_t full_since_ms; /* since when it has waited for disk space; 0: it does not */
+    uint64_t full_since_ms;  /* since when it has waited for disk space; 0: it does not */
+    uint64_t corrupt_before; /* fragments that the node had found earlier */
+    bool has_bad_fragments;  /* it has found more since */
+    bool is_audited;         /* the comparison of slots that follows the pass is over */
 };
 
 struct waiting {
@@ -37,6 +40,7 @@ struct waiting {
     struct catena_cluster *cluster; /* the newest state */
     size_t found;                   /* damages of these passes, repaired or not */
     size_t open;
+    uint64_t open_fragments;
     uint32_t full_node;      /* one whose full disk holds up its pass; 0: none */
     bool is_hopeful;         /* others have those chains */
     uint64_t stuck_since_ms; /* nothing but damage whose repair has not begun is left; 0: more is */
@@ -90,7 +94,9 @@ static void note_passes(struct waiting *waiting, uint32_t node)
         const struct catena_node *found = view_node(cluster, scrub->node);
         if ((node == 0 || node == scrub->node) && found != NULL && view_node_is_alive(found))
             waiting->passes[waiting->pass_count++] =
-                (struct pass){.node = scrub->node, .before_ms = scrub->last_begun_ms};
+                (struct pass){.node = scrub->node,
+                              .before_ms = scrub->last_begun_ms,
+                              .corrupt_before = cluster->fragment_scrubs[i].corrupt};
     }
 }
 
@@ -123,6 +129,24 @@ static void count_damages(struct waiting *waiting, const struct catena_scrub *sc
     waiting->open += scrub->damaged > open ? scrub->damaged : open;
 }
 
+static void count_fragments(struct waiting *waiting, struct pass *pass,
+                            const struct catena_scrub *scrub)
+{
+    const struct catena_cluster *cluster = waiting->cluster;
+    const struct catena_fragment_scrub *now = &cluster->fragment_scrubs[scrub - cluster->scrubs];
+    if (cluster->coding == NULL)
+        return;
+    if (now->corrupt > pass->corrupt_before || now->lacking > 0)
+        pass->has_bad_fragments = true;
+    pass->corrupt_before = now->corrupt; /* a restart resets it */
+    pass->is_audited = pass->is_audited || (pass->is_over && !now->is_auditing);
+    waiting->found += pass->has_bad_fragments;
+    waiting->open_fragments += now->lacking;
+    if (pass->is_over && (!pass->is_audited || now->lacking > 0) &&
+        cluster->coding->groups_unreadable == 0)
+        waiting->is_hopeful = true;
+}
+
 static bool is_held_by_full_disk(struct pass *pass, const struct catena_scrub *scrub)
 {
     if (pass->is_over || !scrub->is_waiting)
@@ -140,6 +164,7 @@ static enum cli_exit look(struct waiting *waiting, struct progress *progress, bo
     bool is_moving = false;
     waiting->found = 0;
     waiting->open = 0;
+    waiting->open_fragments = 0;
     waiting->is_hopeful = false;
     waiting->full_node = 0;
     for (size_t i = 0; i < waiting->pass_count; i++) {
@@ -157,13 +182,14 @@ static enum cli_exit look(struct waiting *waiting, struct progress *progress, bo
         total += pass->is_over ? scrub->last_bytes : scrub->bytes;
         bool is_node_moving = !pass->is_over;
         count_damages(waiting, scrub, &is_node_moving);
+        count_fragments(waiting, pass, scrub);
         if (is_held_by_full_disk(pass, scrub))
             waiting->full_node = pass->node; /* a resync to it waits too */
         else
             is_moving = is_moving || is_node_moving;
     }
     progress_update(progress, done, total == 0 ? PROGRESS_UNKNOWN : total, 0);
-    if (is_moving || waiting->open == 0)
+    if (is_moving || (waiting->open == 0 && !waiting->is_hopeful))
         waiting->stuck_since_ms = 0;
     else if (waiting->stuck_since_ms == 0)
         waiting->stuck_since_ms = clock_ms();
@@ -195,8 +221,8 @@ static enum cli_exit wait_for_end(struct waiting *waiting)
 
 static enum cli_exit report(const struct waiting *waiting)
 {
-    enum cli_exit exit =
-        waiting->open > 0 ? CLI_CORRUPT : (waiting->found > 0 ? CLI_DEGRADED : CLI_OK);
+    bool is_damaged = waiting->open > 0 || waiting->open_fragments > 0;
+    enum cli_exit exit = is_damaged ? CLI_CORRUPT : (waiting->found > 0 ? CLI_DEGRADED : CLI_OK);
     const char *result = exit == CLI_OK ? "whole" : (exit == CLI_DEGRADED ? "repaired" : "damaged");
     if (waiting->full_node != 0 && exit != CLI_CORRUPT) {
         exit = CLI_NO_SPACE;
@@ -220,6 +246,12 @@ static enum cli_exit report(const struct waiting *waiting)
                          " is full, so its scrub waits. Delete objects or free space there, and it "
                          "resumes automatically",
                          waiting->full_node);
+    if (exit == CLI_CORRUPT && waiting->open == 0)
+        return cli_error(
+            waiting->cli, exit,
+            "%" PRIu64
+            " fragments are not rebuilt: start any node that is down, and see catena admin damaged",
+            waiting->open_fragments);
     if (exit == CLI_CORRUPT)
         return cli_error(waiting->cli, exit,
                          "%zu corrupt replicas are not repaired: see above for what to do",

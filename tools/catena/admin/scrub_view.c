@@ -77,10 +77,22 @@ static void print_one(const struct catena_cluster *cluster, const struct catena_
                      scrub->damaged, scrub->node);
 }
 
+static void print_fragments(const struct catena_fragment_scrub *fragments)
+{
+    if (fragments->corrupt > 0)
+        (void)printf("         %" PRIu64 " corrupt fragment(s) found since the node started\n",
+                     fragments->corrupt);
+    if (fragments->lacking > 0)
+        (void)printf("         %" PRIu64 " missing or corrupt fragment(s) NOT REBUILT yet\n",
+                     fragments->lacking);
+}
+
 void view_print_scrubs(const struct catena_cluster *cluster)
 {
     if (cluster->scrub_count > 0)
         (void)printf("scrub\n");
-    for (size_t i = 0; i < cluster->scrub_count; i++)
+    for (size_t i = 0; i < cluster->scrub_count; i++) {
         print_one(cluster, &cluster->scrubs[i]);
+        print_fragments(&cluster->fragment_scrubs[i]);
+    }
 }

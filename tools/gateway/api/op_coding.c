@@ -4,6 +4,8 @@
 
 #include "tools/shared/coding_view.h"
 
+enum { AFTER_SECONDS_MAX = 3650 * 86400 };
+
 static void list_codings(struct api_call *call)
 {
     struct catena_bucket_coding *codings = NULL;
@@ -41,6 +43,8 @@ static void write_outcome(struct api_call *call, const struct catena_bucket_codi
     if (view_coding_warning(coding, &warning))
         api_warn(call, "%s", text_cstr(&warning));
     text_release(&warning);
+    if (coding->warning[0] != '\0')
+        api_warn(call, "%s", coding->warning);
     view_json_bucket_coding(api_json(call), coding);
 }
 
@@ -66,7 +70,7 @@ static void plan_coding(struct api_call *call)
 
 static const struct api_member members[] = {
     {"shape", API_STRING, true, 1, 16},
-    {"after_s", API_INTEGER, false, 0, UINT32_MAX},
+    {"after_s", API_INTEGER, false, 0, AFTER_SECONDS_MAX},
     {"min_bytes", API_INTEGER, false, 0, API_INTEGER_MAX},
     {0},
 };
