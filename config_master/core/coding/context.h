@@ -59,7 +59,7 @@ struct cm_group_facts {
 struct cm_group_book {
     struct cm_group_facts facts;
     uint64_t slot_bytes; /* the size of a slot, as last known */
-    uint64_t unsound_us; /* when it last lacked a slot, or a holder's report */
+    uint64_t unsound_us; /* when it last lacked a slot, or a holder's confirmation */
     struct cm_coding_progress rebuild;
 };
 

@@ -87,6 +87,19 @@ static bool has_role(const struct plan *plan, const struct cm_coding_node *node)
     return false;
 }
 
+/* With this slot, the node could not bring back another one that it still stores. */
+static bool is_reserved(const struct plan *plan, const struct cm_coding_node *node)
+{
+    const struct cm_group_facts *group = &plan->book->facts;
+    if (group->margin > 0 || node == plan->facts->former)
+        return false;
+    for (uint32_t i = 0; i < cm_shape_width(plan->next->shape); i++)
+        if (node == group->slots[i].former && group->slots[i].source != NULL &&
+            !group->slots[i].is_available)
+            return true;
+    return false;
+}
+
 struct choice {
     struct cm_coding_node *node; /* NULL if no node can take the slot */
     uint32_t conflict;
@@ -102,12 +115,14 @@ static struct choice choose(const struct plan *plan, uint32_t fill_percent, uint
         const struct cm_coding_node *node = core->coding->by_position[i];
         struct pl_holder *holder = node->holder;
         holder->is_eligible = cm_holder_is_fit(core, node) && !has_role(plan, node) &&
+                              !is_reserved(plan, node) &&
                               bytes < cm_space_spare_bytes(core, node->live, fill_percent);
         if (!holder->is_eligible)
             continue;
         holder->lacks_space =
             bytes >= cm_space_spare_bytes(core, node->live, CM_SPACE_FILL_PERCENT);
-        holder->is_busy = node->rebuilds >= rebuilds_max || core->now_us < node->live->readmit_us;
+        holder->is_busy = node->rebuilds >= rebuilds_max || node->report == NULL ||
+                          core->now_us < node->live->readmit_us;
     }
     const struct pl_group others = cm_group_members(&plan->book->facts, plan->index);
     const struct pl_holder *best =
@@ -181,6 +196,11 @@ static bool recall(const struct plan *plan)
     bool is_needed = plan->slot->node == 0 || (sources > 0 && sources < plan->next->shape.k);
     if (!is_needed || facts->source != NULL || facts->former == NULL ||
         has_role(plan, facts->former))
+        return false;
+    /* After a power cut, the node with the complete slot may just be slower to start. */
+    const struct cm_coding_node *absent = plan->slot->is_complete ? facts->holder : facts->outgoing;
+    if (absent != NULL &&
+        plan->core->now_us < absent->away_since_us + plan->core->options.last_copies_us)
         return false;
     set_holder(plan, facts->former);
     set_complete(plan);

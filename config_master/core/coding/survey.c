@@ -212,12 +212,15 @@ static void measure_group(struct cm_core *core, struct cm_group_book *book)
     struct cm_group_facts *facts = &book->facts;
     struct cm_shape shape = facts->group->shape;
     uint32_t reported = 0;
+    uint32_t confirmed = 0;
     uint64_t largest = 0;
     for (uint32_t i = 0; i < cm_shape_width(shape); i++) {
         const struct wire_slot_report *report = facts->slots[i].report;
         if (report == NULL)
             continue;
         reported += facts->group->slots[i].is_complete;
+        confirmed += facts->group->slots[i].is_complete && report->is_complete &&
+                     report->epoch == facts->group->epoch;
         largest = report->bytes > largest ? report->bytes : largest;
     }
     if (reported > 0)
@@ -228,7 +231,7 @@ static void measure_group(struct cm_core *core, struct cm_group_book *book)
     const struct pl_group members = cm_group_members(facts, BOUND_FRAGMENTS);
     facts->is_exposed = core->coding->holders.hosts > 1 && members.count > 0 &&
                         pl_group_hosts_tolerated(&members) == 0;
-    if (facts->margin < shape.m || reported < cm_shape_width(shape))
+    if (facts->margin < shape.m || confirmed < cm_shape_width(shape))
         book->unsound_us = core->now_us;
 }
 

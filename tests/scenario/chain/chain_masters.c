@@ -1,4 +1,5 @@
 /* What nodes keep for masters that are founded anew, and whom they obey then (R47, R48). */
+#include "chainnode/core/replica/group_map.h"
 #include "tests/scenario/chain/lib/chain_assert.h"
 #include "tests/unit/base/suite.h"
 
@@ -15,7 +16,10 @@ struct told {
     size_t summary_bytes;
     uint64_t summary_index;
     bool is_tls_only;
-    struct id128 revoked; /* the last one */
+    struct id128 revoked;             /* the last one */
+    struct wire_coding_policy coding; /* of the last bucket */
+    uint32_t groups;
+    struct wire_group_slot slot; /* the first one of the last group */
 };
 
 static void take(void *context, const struct wire_message *page)
@@ -31,6 +35,11 @@ static void take(void *context, const struct wire_message *page)
     told->summary_bytes = config->summary.length;
     told->summary_index = config->summary_index;
     told->is_tls_only = config->tls_only;
+    told->groups += config->groups_count;
+    if (config->groups_count > 0)
+        told->slot = config->groups[config->groups_count - 1].slots[0];
+    if (config->buckets_count > 0)
+        told->coding = config->buckets[config->buckets_count - 1].coding;
     if (config->revoked_count > 0)
         told->revoked = config->revoked[config->revoked_count - 1].serial;
     for (uint32_t i = 0; i < config->rows_count; i++) {
@@ -188,6 +197,60 @@ START_TEST(revoked_certificates_outlast_later_maps)
 }
 END_TEST
 
-SUITE_MAIN("chain_masters", the_summary_is_stored_at_once_and_the_level_never_sinks,
+START_TEST(coding_groups_and_policies_are_stored_with_the_map)
+{
+    static struct wire_group groups[200];
+    const struct wire_group_slot slots[3] = {{.node = 7,
+                                              .disk = {{7}},
+                                              .since = 5,
+                                              .outgoing = 8,
+                                              .outgoing_disk = {{8}},
+                                              .is_outgoing_complete = true}};
+    for (uint32_t i = 0; i < ARRAY_COUNT(groups); i++)
+        groups[i] = (struct wire_group){
+            .id = i + 1, .epoch = 5, .k = 2, .m = 1, .slots = slots, .slots_count = 3};
+    struct world *world = world_new(1, 1);
+    world->history = 1;
+    world->coding =
+        (struct wire_coding_policy){.k = 2, .m = 1, .after_s = 3, .min_bytes = 4, .version = 1};
+    world->groups = groups;
+    for (world->groups_count = 200; world->groups_count > 0; world->groups_count -= 100) {
+        world_row_push(world, 0, "1", 0);
+        world_advance(world, 100000);
+        struct told told = map_of(world, 1);
+        ck_assert_uint_eq(told.groups, world->groups_count);
+        ck_assert(told.slot.node == 7 && told.slot.disk.bytes[0] == 7 && told.slot.since == 5 &&
+                  !told.slot.is_complete);
+        ck_assert(told.slot.outgoing == 8 && told.slot.outgoing_disk.bytes[0] == 8 &&
+                  told.slot.is_outgoing_complete);
+        ck_assert(told.coding.k == 2 && told.coding.m == 1 && told.coding.after_s == 3 &&
+                  told.coding.min_bytes == 4 && told.coding.version == 1);
+    }
+    world_free(world);
+}
+END_TEST
+
+/* R114 */
+START_TEST(a_group_that_restored_masters_cannot_know_is_not_retired)
+{
+    struct world *world = world_new(1, 1);
+    const struct wire_snapshot_gap gap = {100, 200};
+    struct wire_message map = {.type = WIRE_CONFIG};
+    map.u.config = (struct wire_config){.version = 300,
+                                        .chain_count = 1,
+                                        .cluster = {.bytes = {1, 2, 3}},
+                                        .snapshot_gaps = &gap,
+                                        .snapshot_gaps_count = 1};
+    from_master(world, &map);
+    const struct cn_core *core = world->nodes[1].core;
+    ck_assert(cn_slot_is_released(core, 100, 0) && cn_slot_is_released(core, 300, 0));
+    ck_assert(!cn_slot_is_released(core, 101, 0) && !cn_slot_is_released(core, 301, 0));
+    world_free(world);
+}
+END_TEST
+
+SUITE_MAIN("chain_masters", coding_groups_and_policies_are_stored_with_the_map,
+           a_group_that_restored_masters_cannot_know_is_not_retired,
+           the_summary_is_stored_at_once_and_the_level_never_sinks,
            revoked_certificates_outlast_later_maps, the_newest_map_is_on_every_disk,
            what_is_inherited_commits_when_the_row_is_stored, former_masters_are_not_heard_any_more)

@@ -162,12 +162,16 @@ START_TEST(a_former_holder_is_recalled_and_then_merged_with_its_successor)
     world_add_node(&world, 7)->syncs = true;
     run_s(6);
     ck_assert(margin() == 2 && slots_of(6) == 0);
+    world.options.last_copies_us = 5000000;
+    take_over_from_a_snapshot();
     lose(4);
     lose(5);
     lose(7);
     ck_assert_int_eq(margin(), -1);
     world_restart(&world, 6);
     run_s(2);
+    ck_assert_int_eq(margin(), -1);
+    run_s(3);
     ck_assert_int_eq(margin(), 0);
     holders[6].lacking = holders[6].lost = 1; /* stripes that were coded after it had left */
     world_restart(&world, 7);
@@ -197,7 +201,11 @@ START_TEST(a_drain_costs_no_margin_and_its_fragments_stay_until_the_group_is_who
     set("delete-after", 2);
     run_s(4);
     ck_assert_uint_eq(stored_by(7), stored);
+    holders[6].is_stalled = true;
     world_restart(&world, 6);
+    run_s(5);
+    ck_assert_uint_eq(stored_by(7), stored);
+    holders[6].is_stalled = false;
     run_s(5);
     ck_assert_uint_eq(stored_by(7), 0);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 7, 0, ""), ERR_OK);
