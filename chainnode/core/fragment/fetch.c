@@ -5,9 +5,12 @@
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 
-enum { FIRST_WAIT_US = 500000, TRIES = 3 }; /* the wait doubles with each try */
-
-enum { AVOID_US = 10000000 };
+enum {
+    FIRST_WAIT_US_MIN = 500000, /* the wait doubles with each try */
+    FIRST_WAIT_US_MAX = 4000000,
+    TRIES = 3,
+    AVOID_US = 10000000, /* a holder that was late is asked last for this long */
+};
 
 enum source_state { SOURCE_UNASKED, SOURCE_ASKED, SOURCE_ANSWERED, SOURCE_AWAY };
 
@@ -18,6 +21,7 @@ struct source {
     bool is_outgoing;
     bool is_complete;
     enum source_state state;
+    uint64_t asked_us; /* for the first time */
     uint64_t due_us;
 };
 
@@ -94,14 +98,25 @@ static bool is_enough(const struct fetch *fetch, uint32_t slots)
     return has_slot(slots, fetch->slot) || __builtin_popcount(slots) >= fetch->shape.data;
 }
 
+/* If disks or links are saturated, all answers are slow, and asking more would only add load. */
+static uint64_t first_wait_us(const struct cn_core *core)
+{
+    uint64_t wait_us = 3 * core->fragments.latency_us;
+    if (wait_us < FIRST_WAIT_US_MIN)
+        return FIRST_WAIT_US_MIN;
+    return wait_us < FIRST_WAIT_US_MAX ? wait_us : FIRST_WAIT_US_MAX;
+}
+
 static void ask(struct cn_core *core, const struct fetch *fetch, struct source *source)
 {
     if (source->tries == TRIES) {
         source->state = SOURCE_AWAY;
         return;
     }
+    if (source->tries == 0)
+        source->asked_us = core->now_us;
     source->state = SOURCE_ASKED;
-    source->due_us = core->now_us + ((uint64_t)FIRST_WAIT_US << source->tries++);
+    source->due_us = core->now_us + (first_wait_us(core) << source->tries++);
     const struct wire_message get = {.type = WIRE_FRAGMENT_GET,
                                      .u.fragment_get = {.request = fetch->request,
                                                         .stripe = fetch->stripe,
@@ -218,10 +233,13 @@ void cn_recv_fragment(struct cn_core *core, const struct cn_event *event)
     if (source == NULL || answer->err == ERR_BUSY || answer->err == ERR_SHORTAGE)
         return;
     source->state = SOURCE_ANSWERED;
-    if (answer->err == ERR_OK)
+    if (answer->err == ERR_OK) {
+        core->fragments.latency_us =
+            ((7 * core->fragments.latency_us) + core->now_us - source->asked_us) / 8;
         take(fetch, answer, event->message->payload);
-    else if (answer->err == ERR_NOT_FOUND && source->is_complete)
+    } else if (answer->err == ERR_NOT_FOUND && source->is_complete) {
         fetch->result.is_partial = true;
+    }
 
     if (has_slot(fetch->arrived, fetch->slot))
         finish(fetch, ERR_OK, event->message->payload);

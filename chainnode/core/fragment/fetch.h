@@ -2,7 +2,7 @@
  *
  * A fragment is copied if a holder of its slot has it. Otherwise k fragments are read and decoded,
  * and further holders are asked in place of those that refuse or are late. The owner of a fetch
- * looks at `is_done` in the step of its job. Every fetch ends within a few seconds. */
+ * looks at `is_done` in the step of its job. Every fetch ends by itself. */
 #ifndef CATENA_CHAINNODE_CORE_FRAGMENT_FETCH_H
 #define CATENA_CHAINNODE_CORE_FRAGMENT_FETCH_H
 

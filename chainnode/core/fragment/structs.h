@@ -13,6 +13,7 @@ struct cn_fragments {
     uint64_t due_us;           /* when one of the two needs attention; UINT64_MAX: never */
     uint32_t late_nodes[BOUND_PARITY_FRAGMENTS]; /* they were late for a fetch, newest first */
     uint64_t late_until_us;                      /* until then they are asked last */
+    uint64_t latency_us;                         /* moving average, of the answers to fetches */
     uint64_t requests;                           /* issued by this process */
     uint64_t map_at_start;    /* the version of the stored map that this process found */
     struct cn_holder *holder; /* owned; NULL until the node knows of a group or a slot */

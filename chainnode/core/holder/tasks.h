@@ -1,7 +1,7 @@
 /* A holder's tasks: rebuilding a fragment (R106), and asking for an attempt's fate (R107).
  *
- * They come from audits and from marks. A task ends within seconds, and leaves a mark if it has
- * failed, so that a lost stripe or an unavailable chain holds up nothing else. */
+ * They come from audits and from marks. A task gives up after a few tries, and leaves a mark if it
+ * has failed, so that a lost stripe or an unavailable chain holds up nothing else. */
 #ifndef CATENA_CHAINNODE_CORE_HOLDER_TASKS_H
 #define CATENA_CHAINNODE_CORE_HOLDER_TASKS_H
 

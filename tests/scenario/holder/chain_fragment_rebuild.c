@@ -109,6 +109,27 @@ START_TEST(a_silent_sibling_delays_only_the_first_fetches)
 }
 END_TEST
 
+START_TEST(siblings_that_are_all_slow_are_not_asked_twice_for_long)
+{
+    group_begin(GROUP_STRIPES);
+    for (unsigned round = 0; round < 3; round++) {
+        for (uint32_t node = 2; node <= GROUP_WIDTH; node++)
+            group.world->nodes[node].are_works_held = true;
+        group.world->nodes[GROUP_SPARE].are_works_held = false;
+        group.sent[WIRE_FRAGMENT_GET] = 0;
+        if (round == 0)
+            replace_first_holder();
+        group_wait(1);
+        for (uint32_t node = 2; node <= GROUP_SPARE; node++)
+            group.world->nodes[node].are_works_held = node == GROUP_SPARE;
+        world_run(group.world);
+        if (round > 0)
+            ck_assert_uint_eq(group.sent[WIRE_FRAGMENT_GET], 2 * GROUP_STRIPES / 3);
+    }
+    group_end();
+}
+END_TEST
+
 START_TEST(a_half_sent_stripe_holds_up_the_slot_only_while_it_may_be_needed)
 {
     static const uint8_t ends[] = {WIRE_FATE_DEAD, WIRE_FATE_UNKNOWN};
@@ -277,6 +298,7 @@ SUITE_MAIN("chain_fragment_rebuild", a_rebuild_reads_k_fragments_of_each_stripe,
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
            a_stripe_that_the_old_epoch_still_stores_is_not_missed,
            a_silent_sibling_delays_only_the_first_fetches,
+           siblings_that_are_all_slow_are_not_asked_twice_for_long,
            a_half_sent_stripe_holds_up_the_slot_only_while_it_may_be_needed,
            a_lost_stripe_stops_no_other_and_returns_with_the_former_holder,
            a_fragment_that_is_rebuilt_after_its_deletion_goes_again,
