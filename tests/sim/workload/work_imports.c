@@ -177,7 +177,8 @@ static void looked(void *self, const struct cl_effect *effect)
 {
     struct importer *importer = self;
     const struct cl_result *result = &effect->result;
-    if (result->err != ERR_OK || !check_listing(importer, result)) {
+    if (result->err != ERR_OK || workload_list_may_lack(topic_world(), importer->actor.called_us) ||
+        !check_listing(importer, result)) {
         actor_rest(self, look);
         return;
     }
