@@ -1,8 +1,6 @@
 /* RenameObject (D119). The request itself is authorized as a copy to its key, and a nested
  * DeleteObject stands for the source. Conditions and policies are evaluated on versions that were
  * just read, and the library's rename is conditional on those versions. */
-#include <stdlib.h>
-
 #include "base/buf.h"
 #include "base/system/clock.h"
 #include "tools/gateway/atomic/compound.h"
@@ -151,7 +149,7 @@ static enum s3_error authorize_write(struct s3 *target, const struct gw_meta *so
     if (error == S3_OK && source->is_public)
         error = authorize(target, "PutObjectAcl", GW_RIGHT_WRITE, NULL);
     target->request = sent;
-    free(headers);
+    mem_free(headers);
     return error;
 }
 
