@@ -108,7 +108,7 @@ static bool are_scrubbed(struct rig *rig, void *context)
     for (size_t i = 0; cluster != NULL && i < cluster->scrub_count; i++) {
         const struct catena_scrub *scrub = &cluster->scrubs[i];
         bool *is_done = &scrubs->is_done[scrub->node - 1];
-        *is_done = *is_done || scrub->last_begun_ms >= scrubs->since_ms;
+        *is_done = *is_done || rig_has_scrubbed(scrub, scrubs->since_ms);
         if (!*is_done && !scrub->is_running)
             (void)catena_admin_scrub_start(rig->client, scrub->node, SCRUB_RATE);
     }

@@ -178,6 +178,8 @@ void rig_swap_disks(struct rig *rig, const struct host *one, const struct host *
 void rig_keep_small_disks(struct rig *rig);
 /* The node reads all that it has, and has repaired what was damaged. */
 void rig_scrub(struct rig *rig, const struct host *node);
+/* Whether a whole pass began since then. One that ran while the node's clock was ahead did not. */
+bool rig_has_scrubbed(const struct catena_scrub *scrub, uint64_t since_ms);
 /* One byte of a file below it is another one, wherever; *ret_name (of HOST_PATH_BYTES): in which
  * file. False: there is none. Legal while the host runs, too. */
 bool rig_rot_disk(struct rig *rig, const struct host *host, char *ret_name);

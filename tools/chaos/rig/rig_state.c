@@ -126,7 +126,9 @@ bool rig_strike_beside_first(struct rig *rig)
     struct text why;
     text_init(&why);
     rig_strike_beside(rig);
-    bool is_whole = !rig->is_pair || rig_wait_whole(rig, 0, PEACE_LIMIT_US, &why) != 0;
+    /* Restarted masters call the cluster whole before the nodes are back. Clients know better. */
+    bool is_whole =
+        !rig->is_pair || rig_wait_whole(rig, clock_monotonic_us(), PEACE_LIMIT_US, &why) != 0;
     text_release(&why);
     return is_whole;
 }
@@ -176,6 +178,11 @@ void rig_any_link(struct rig *rig, struct host **ret_head, struct host **ret_nex
     catena_cluster_free(cluster);
 }
 
+bool rig_has_scrubbed(const struct catena_scrub *scrub, uint64_t since_ms)
+{
+    return scrub->last_begun_ms >= since_ms && scrub->last_begun_ms <= clock_wall_ms();
+}
+
 /* A node that starts again has forgotten that it was asked. */
 void rig_scrub(struct rig *rig, const struct host *node)
 {
@@ -190,7 +197,7 @@ void rig_scrub(struct rig *rig, const struct host *node)
             const struct catena_scrub *scrub = &cluster->scrubs[i];
             if (scrub->node != node->id || scrub->is_running)
                 continue;
-            is_idle = scrub->last_begun_ms < since_ms;
+            is_idle = !rig_has_scrubbed(scrub, since_ms);
             is_done = !is_idle && scrub->damaged == 0;
         }
         if (is_idle)
