@@ -48,11 +48,47 @@ static bool may_have(const struct kv *kv, enum cn_coding_kind kind, uint32_t cha
     return kv_scan_end(&scan) != ERR_OK || is_found;
 }
 
+/* ERR_NOT_FOUND: there is no such record. */
+static enum err version_of(const struct kv *kv, struct cn_key key, struct origin *ret_version)
+{
+    struct buf *record;
+    struct cn_object_row row = {0};
+    enum err err = cn_object_head_get(kv, cn_key_slice(&key), &record);
+    if (err == ERR_OK && !cn_object_row_decode(buf_slice(record), &row))
+        err = record == NULL ? ERR_NOT_FOUND : ERR_CORRUPT;
+    *ret_version = row.version;
+    buf_unref(record);
+    return err;
+}
+
+/* A store can end a scan early without an error. One that works reaches the PASS record at least.
+ */
+static bool may_be_coded(const struct kv *kv, uint32_t chain, struct id128 upload)
+{
+    struct cn_attempt attempt = {.upload = upload};
+    struct cn_key from = cn_key_attempt(chain, CN_CODING_CODED, &attempt);
+    struct cn_key to = cn_key_coding(chain, CN_CODING_PASS + 1);
+    struct kv_scan scan =
+        kv_scan_begin(kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
+    struct origin version;
+    bool is_possible =
+        kv_scan_next(&scan)
+            ? cn_attempt_key_decode(scan.key, &attempt) && id128_equal(attempt.upload, upload)
+            : version_of(kv, cn_key_pass(chain), &version) != ERR_NOT_FOUND;
+    return kv_scan_end(&scan) != ERR_OK || is_possible;
+}
+
+bool cn_has_decoded_since(const struct kv *kv, uint32_t chain, struct origin position)
+{
+    struct origin version;
+    enum err err = version_of(kv, cn_key_decoded(chain), &version);
+    return err == ERR_OK ? origin_compare(version, position) > 0 : err != ERR_NOT_FOUND;
+}
+
 /* In the order in which an attempt moves, because batches are stored meanwhile. */
 bool cn_upload_has_attempts(const struct kv *kv, uint32_t chain, struct id128 upload)
 {
-    return may_have(kv, CN_CODING_BEGUN, chain, upload) ||
-           may_have(kv, CN_CODING_CODED, chain, upload);
+    return may_have(kv, CN_CODING_BEGUN, chain, upload) || may_be_coded(kv, chain, upload);
 }
 
 bool cn_references_are_coded(const struct kv *kv, uint32_t chain, struct cn_references references)

@@ -22,7 +22,8 @@ bool cn_attempts_next(struct kv_scan *scan, struct cn_attempt *ret_attempt);
 enum err cn_attempt_find(const struct kv *kv, enum cn_coding_kind kind, struct cn_chunk_name from,
                          struct cn_attempt_record *ret_record);
 
-/* These two are also true if a record cannot be read. */
+/* These three are also true if a record cannot be read. */
+bool cn_has_decoded_since(const struct kv *kv, uint32_t chain, struct origin position);
 bool cn_upload_has_attempts(const struct kv *kv, uint32_t chain, struct id128 upload);
 bool cn_references_are_coded(const struct kv *kv, uint32_t chain, struct cn_references references);
 

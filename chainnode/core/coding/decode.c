@@ -82,6 +82,9 @@ enum err cn_decode_step(struct cn_core *core, struct cn_coding_task *task)
     }
     if (task->left > 0)
         return ERR_BUSY;
+    struct cn_key decoded = cn_key_decoded(task->chain->id);
+    cn_admit_coding_record(core, task->chain, cn_key_slice(&decoded),
+                           cn_coding_value_encode(&(struct cn_coding_value){0}));
     /* The log orders this after the chunks, and holders hear of it only once it is committed. */
     if (task->has_record)
         cn_attempt_kill(core, task->chain, CN_CODING_CODED, &task->attempt);

@@ -279,11 +279,15 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head, struct 
                    ? begin(core, head, &queued, records->value)
                    : ERR_OK;
     }
-    if (wait_ms == 0)
+    if (wait_ms == 0) {
         cn_walk_fail(core, walk);
-    else
+        skip_bucket(head, queued.bucket);
+    } else {
         cn_walk_again_at(walk, core->now_us + (wait_ms * 1000));
-    skip_bucket(head, queued.bucket);
+        const struct cn_queued horizon = {.bucket = queued.bucket,
+                                          .written_ms = cn_queued_horizon_ms(core, queued.bucket)};
+        walk->cursor = cn_key_queued(head->chain->id, &horizon);
+    }
     kv_scan_seek(records, cn_key_slice(&walk->cursor));
     return ERR_OK;
 }

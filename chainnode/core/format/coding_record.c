@@ -20,6 +20,9 @@ _Static_assert(VALUE_FIXED_BYTES + (int)BOUND_KEY_BYTES + (CN_QUEUED_SPANS_MAX *
                    CN_RUN_CHUNKS_MAX * (int)WIRE_STUB_BYTES_MAX <=
                        CN_QUEUED_SPANS_MAX * CN_SPAN_BYTES,
                "every coding record is an inline object");
+_Static_assert(CN_CODING_PASS_BUCKET == ((uint64_t)CN_SPACE_CODING << CN_SPACE_SHIFT) +
+                                            ((uint64_t)CN_CODING_PASS << CN_CODING_KIND_SHIFT),
+               "spaces.h names the same kind");
 
 /* ---- keys ---- */
 
@@ -31,6 +34,11 @@ struct cn_key cn_key_coding(uint32_t chain, unsigned kind)
 struct cn_key cn_key_pass(uint32_t chain)
 {
     return cn_key_object(chain, CN_CODING_PASS_BUCKET, slice_of_text("pass"));
+}
+
+struct cn_key cn_key_decoded(uint32_t chain)
+{
+    return cn_key_object(chain, CN_CODING_PASS_BUCKET, slice_of_text("decoded"));
 }
 
 uint64_t cn_coding_key_bucket(struct slice key)

@@ -5,6 +5,7 @@
  *
  *   kind                name                   value
  *   PASS                "pass"                 struct cn_pass_record
+ *   PASS                "decoded"              unused; its version says when a run was last decoded
  *   QUEUED              struct cn_queued       struct cn_coding_value, with spans
  *   BEGUN, DEAD         struct cn_attempt      struct cn_coding_value, without items
  *   CODED               struct cn_attempt      struct cn_coding_value, with a stub for each chunk
@@ -17,11 +18,11 @@
 #include "wire/stripe.h"
 
 enum cn_coding_kind {
-    CN_CODING_PASS,
     CN_CODING_QUEUED,
     CN_CODING_DEAD,
     CN_CODING_BEGUN,
     CN_CODING_CODED,
+    CN_CODING_PASS, /* last, so that it shows that a scan has not ended early */
     /* These have counts but no records. The first three are by bucket, the last is by group. */
     CN_COUNT_QUEUED,
     CN_COUNT_CODED,
@@ -76,6 +77,7 @@ struct cn_queued {
 /* Sorts before all records of the kind. */
 struct cn_key cn_key_coding(uint32_t chain, unsigned kind);
 struct cn_key cn_key_pass(uint32_t chain);
+struct cn_key cn_key_decoded(uint32_t chain);
 struct cn_key cn_key_attempt(uint32_t chain, enum cn_coding_kind kind,
                              const struct cn_attempt *attempt);
 bool cn_attempt_key_decode(struct slice key, struct cn_attempt *ret_attempt);

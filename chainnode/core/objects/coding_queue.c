@@ -104,10 +104,16 @@ struct buf *cn_queueing_next(struct cn_queueing *queueing, uint32_t chain, struc
                                                             .items = slice_of(spans, used)});
 }
 
+uint64_t cn_queued_horizon_ms(const struct cn_core *core, uint64_t bucket)
+{
+    return core->wall_ms + ((uint64_t)cn_coding_policy(core, bucket).after_s * 1000);
+}
+
 uint64_t cn_queued_wait_ms(const struct cn_core *core, const struct cn_queued *queued)
 {
     struct wire_coding_policy policy = cn_coding_policy(core, queued->bucket);
     uint64_t due_ms = queued->written_ms + ((uint64_t)policy.after_s * 1000);
-    return policy.k == 0 || policy.after_s == 0 || due_ms <= core->wall_ms ? 0
-                                                                           : due_ms - core->wall_ms;
+    bool is_due = policy.k == 0 || due_ms <= core->wall_ms ||
+                  queued->written_ms >= cn_queued_horizon_ms(core, queued->bucket);
+    return is_due ? 0 : due_ms - core->wall_ms;
 }

@@ -25,6 +25,8 @@ bool cn_queueing_of_put(const struct cn_core *core, const struct cn_admission *a
 /* The value of the next record, which the caller owns; NULL after the last one. */
 struct buf *cn_queueing_next(struct cn_queueing *queueing, uint32_t chain, struct cn_key *ret_key);
 
+/* Records from this time on were written by a clock that was far ahead, and count as due. */
+uint64_t cn_queued_horizon_ms(const struct cn_core *core, uint64_t bucket);
 /* How long until the record is due; 0: it is. */
 uint64_t cn_queued_wait_ms(const struct cn_core *core, const struct cn_queued *queued);
 

@@ -1,9 +1,11 @@
 #include "chainnode/core/rescue/set_aside.h"
 
+#include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/rescue/rescue_steps.h"
 #include "chainnode/core/rescue/set_aside_intents.h"
@@ -31,6 +33,17 @@ struct cn_set_aside *cn_set_aside_begin(struct cn_core *core, const struct cn_ch
     return aside;
 }
 
+/* R102: if chunks were decoded in the lost history, the restarted chain may have older objects only
+ * as stubs whose fragments are gone. */
+static bool may_be_lost(const struct cn_core *core, const struct wire_copy *copy, uint64_t bucket,
+                        const struct cn_object_row *row)
+{
+    return origin_compare(row->version, copy->restart.position) > 0 ||
+           ((row->chunk_count > 0 || row->part_count > 0) &&
+            cn_coding_policy(core, bucket).version != 0 &&
+            cn_has_decoded_since(&core->kv, copy->chain, copy->restart.position));
+}
+
 /* Locks and change feeds are not objects, and stay. A record that only shows the newest version is
  * deleted, because that version goes. A kept record goes like the record that it was (R89). */
 static bool move_record(struct cn_core *core, unsigned family, struct slice key, struct slice value,
@@ -53,7 +66,7 @@ static bool move_record(struct cn_core *core, unsigned family, struct slice key,
         return false;
     bool is_txn = name.bucket == CN_TXN_BUCKET;
     if (!is_of || (cn_space_of(name.bucket) != CN_SPACE_OBJECTS && !is_txn) ||
-        origin_compare(row.version, copy->restart.position) <= 0)
+        !may_be_lost(core, copy, name.bucket, &row))
         return true;
     struct slice payload = slice_of(value.data + row.value_offset, value.length - row.value_offset);
     if (is_txn && !cn_set_aside_intents(core, aside, name.name, row.version, payload, batch))

@@ -38,8 +38,8 @@ enum { CN_SPACE_SHIFT = 60, CN_SPACE_MASK = 7 }; /* below CN_SHADOW_BIT */
 #define CN_TXN_BUCKET ((uint64_t)CN_SPACE_TRANSACTIONS << CN_SPACE_SHIFT)
 enum { CN_TXN_KEY_BYTES = 16, CN_TXN_RECORD_BYTES_MAX = BOUND_CHUNK_BYTES };
 
-/* The only coding record that belongs to no key. */
-#define CN_CODING_PASS_BUCKET ((uint64_t)CN_SPACE_CODING << CN_SPACE_SHIFT)
+/* The only kind of coding record that belongs to no key. */
+#define CN_CODING_PASS_BUCKET ((uint64_t)CN_SPACE_CODING << CN_SPACE_SHIFT | (uint64_t)4 << 56)
 
 static inline uint64_t cn_in_space(enum cn_space space, uint64_t bucket)
 {

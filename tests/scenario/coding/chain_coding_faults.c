@@ -172,6 +172,22 @@ START_TEST(a_lost_record_does_not_make_its_attempt_dead)
 }
 END_TEST
 
+START_TEST(a_purge_does_not_trust_a_scan_that_ends_early)
+{
+    put_coded("a", 1);
+    struct cn_key key =
+        cn_key_attempt(0, CN_CODING_CODED, &(struct cn_attempt){.upload.low = 1, .end = 2});
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_OK);
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    world_advance(world, 4000000);
+    ck_assert_uint_eq(count_fragments(), 6);
+    kv_memory_mend(world->nodes[1].store);
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 0);
+}
+END_TEST
+
 START_TEST(a_pass_that_a_store_cuts_short_is_repeated)
 {
     put_coded("a", 1);
@@ -342,6 +358,26 @@ START_TEST(stubs_whose_record_was_given_up_are_decoded_too)
 }
 END_TEST
 
+START_TEST(an_object_that_a_lost_history_has_decoded_is_set_aside)
+{
+    put_coded("a", 1);
+    put("b", "inline");
+    reconfigure("13");
+    join("4");
+    set_shape(0, 0);
+    come_to_rest();
+    world_crash(world, 3, 0);
+    world_crash(world, 4, 0);
+    restart_from_node_2();
+    world_restart(world, 1);
+    world_advance(world, 1000000);
+    struct wire_copy copy = aside_listed();
+    ck_assert_uint_eq(copy.objects, 1);
+    ck_assert_uint_eq(assert_chunk(1, (struct cn_chunk_name){copy.number, {.low = 1}, 1}),
+                      REPLICATED);
+}
+END_TEST
+
 START_TEST(both_sides_of_a_restart_keep_their_fragments)
 {
     put_coded("a", 1);
@@ -450,6 +486,7 @@ int main(void)
         a_corrupt_chunk_is_repaired_before_it_is_coded,
         a_stub_that_is_corrupt_everywhere_is_repaired_from_its_record,
         a_lost_record_does_not_make_its_attempt_dead,
+        a_purge_does_not_trust_a_scan_that_ends_early,
         a_pass_that_a_store_cuts_short_is_repeated,
         a_repair_takes_no_stub_from_a_stale_replica,
         a_placeholder_replaces_an_outdated_stub,
@@ -458,6 +495,7 @@ int main(void)
         late_stubs_meet_the_pending_entries_of_a_resync,
         a_split_moves_no_fragment_and_leaks_none,
         stubs_whose_record_was_given_up_are_decoded_too,
+        an_object_that_a_lost_history_has_decoded_is_set_aside,
         both_sides_of_a_restart_keep_their_fragments,
         fragments_that_a_set_aside_copy_shares_stay_until_it_is_discarded,
         objects_are_listed_while_too_many_holders_are_away,
