@@ -1,5 +1,8 @@
 /* Recovers or discards a set-aside copy (R62). Both walk over its objects, the versions of a key
  * oldest first, and look for each in its own bucket and in the one that it is recovered to. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "client/io/protection.h"
 #include "client/io/rescue/rescue_bucket.h"
 #include "client/io/status.h"
@@ -13,6 +16,7 @@ struct walk {
     uint64_t time_ms;   /* of the cluster (R55); 0: no bucket has object lock */
     uint64_t bucket_id; /* of the objects that are being walked */
     char original[BOUND_BUCKET_NAME_MAX + 1]; /* its name; "": it was deleted */
+    bool may_be_coded;                        /* that bucket has had a coding policy */
     struct rescue_bucket bucket;
     struct catena_recovery result;
     uint64_t locked_safe;    /* versions with a protection that has ended, or holds elsewhere */
@@ -59,7 +63,41 @@ static enum catena_status read_time(struct walk *walk)
 
 /* ---- is it lost? ---- */
 
-enum presence { ABSENT, OTHER_META, PRESENT };
+enum presence { ABSENT, OTHER_META, UNREADABLE, PRESENT };
+enum { CHECKED_RANGE_BYTES = 32 << 20 };
+
+static bool may_be_coded(const struct walk *walk)
+{
+    struct catena_bucket_coding *codings;
+    size_t count;
+    enum catena_status status = catena_bucket_coding_list(walk->client, &codings, &count);
+    if (status != CATENA_OK)
+        return status != CATENA_UNSUPPORTED;
+    bool is_listed = false;
+    for (size_t i = 0; i < count; i++)
+        is_listed = is_listed || strcmp(codings[i].bucket, walk->original) == 0;
+    free(codings);
+    return is_listed;
+}
+
+/* The restarted chain may have the object only as stubs whose fragments are gone (R102). Any
+ * failure counts, because a needless recovery loses nothing. */
+static bool is_readable(const struct walk *walk, const struct wire_lost_object *object,
+                        struct catena_version id)
+{
+    struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
+    options.id = id;
+    for (uint64_t offset = 0; offset < object->size; offset += CHECKED_RANGE_BYTES) {
+        void *bytes;
+        size_t length;
+        if (catena_get_range(walk->client, walk->original, object->key.data, object->key.length,
+                             offset, CHECKED_RANGE_BYTES, &options, &bytes, &length,
+                             NULL) != CATENA_OK)
+            return false;
+        free(bytes);
+    }
+    return true;
+}
 
 static enum catena_status look_in(const struct walk *walk, const char *bucket,
                                   const struct wire_lost_object *object, struct catena_version id,
@@ -82,8 +120,8 @@ static enum catena_status look_at_original(const struct walk *walk,
     if (walk->original[0] == '\0')
         return CATENA_OK;
     bool is_null = (object->version_kind & WIRE_VERSION_NULL) != 0;
-    enum catena_status status = look_in(walk, walk->original, object,
-                                        is_null ? CATENA_ID_NULL : version_of(object->made), &info);
+    struct catena_version id = is_null ? CATENA_ID_NULL : version_of(object->made);
+    enum catena_status status = look_in(walk, walk->original, object, id, &info);
     (void)catena_info_id(&info, &is_marker);
     if ((object->version_kind & WIRE_VERSION_MARKER) != 0)
         *ret_presence = is_marker ? PRESENT : ABSENT;
@@ -93,6 +131,8 @@ static enum catena_status look_at_original(const struct walk *walk,
                             ? PRESENT
                             : OTHER_META;
     catena_info_release(&info);
+    if (*ret_presence == PRESENT && walk->may_be_coded && !is_readable(walk, object, id))
+        *ret_presence = UNREADABLE;
     return status == CATENA_NO_KEY || status == CATENA_NO_BUCKET ? CATENA_OK : status;
 }
 
@@ -108,7 +148,8 @@ static enum catena_status is_wanted(const struct walk *walk, const struct wire_l
         return CATENA_OK;
     enum catena_status status = look_at_original(walk, object, &presence);
     bool was_kept = origin_compare(object->made, origin_of(walk->copy->restart_position)) <= 0;
-    *ret_wanted = presence == OTHER_META || (presence == ABSENT && (has_lock || !was_kept));
+    *ret_wanted = presence == OTHER_META || presence == UNREADABLE ||
+                  (presence == ABSENT && (has_lock || !was_kept));
     return status;
 }
 
@@ -189,6 +230,7 @@ static enum catena_status take_object(struct walk *walk, const struct wire_messa
         memset(walk->original, 0, sizeof walk->original);
         if (object->bucket_name.length > 0)
             memcpy(walk->original, object->bucket_name.data, object->bucket_name.length);
+        walk->may_be_coded = may_be_coded(walk);
         rescue_bucket_choose(&walk->bucket, object, walk->options.suffix);
     }
     struct rescue_value value = {.link = &walk->link,
