@@ -46,6 +46,10 @@ static void find_bin(char *bin, size_t size)
          .kind = ARGS_BOOL,                                                                        \
          .value = &(options).with_tls,                                                             \
          .help = "use TLS between all processes of the cluster"},                                  \
+        {.name = "coding",                                                                         \
+         .kind = ARGS_BOOL,                                                                        \
+         .value = &(options).with_coding,                                                          \
+         .help = "start seven nodes, and code the workloads' buckets as 4+2"},                     \
         {.name = "older",                                                                          \
          .kind = ARGS_STRING,                                                                      \
          .value = &(options).older,                                                                \
@@ -314,6 +318,8 @@ static int command_explain(const char *name)
         (void)printf("Needs namespaces.\n");
     if ((nemesis->needs & NEEDS_TLS) != 0)
         (void)printf("Needs --tls.\n");
+    if ((nemesis->needs & NEEDS_CODING) != 0)
+        (void)printf("Needs --coding.\n");
     if ((nemesis->needs & NEEDS_SERVER) != 0)
         (void)printf("Needs --server.\n");
     else if (nemesis_suits_server(nemesis))

@@ -17,6 +17,7 @@
 #include "tools/chaos/nemesis/events.h"
 #include "tools/chaos/report/claims.h"
 #include "tools/chaos/report/verdict.h"
+#include "tools/chaos/rig/rig_coding.h"
 #include "tools/chaos/workload/load.h"
 #include "tools/chaos/workload/offer.h"
 
@@ -68,6 +69,8 @@ static const char *missing_for(const struct run *run, const struct nemesis *neme
         return NULL;
     if (!suits_hosts(run, nemesis))
         return rig->with_server ? "not possible with --server" : "needs --server";
+    if ((nemesis->needs & NEEDS_CODING) != 0 && !rig->with_coding)
+        return "needs --coding";
     if ((nemesis->needs & NEEDS_NAMESPACES) != 0 && !run->with_namespaces)
         return "needs network namespaces";
     if ((nemesis->needs & NEEDS_SMALL_DISK) != 0 && rig->small == NULL)
@@ -84,7 +87,7 @@ static const char *missing_for(const struct run *run, const struct nemesis *neme
         return "needs --older";
     if ((nemesis->needs & NEEDS_TLS) != 0 && !rig->with_tls)
         return "needs --tls";
-    if ((nemesis->needs & NEEDS_GATEWAYS) != 0 && rig->hosts[RIG_SERVERS].argv == NULL)
+    if ((nemesis->needs & NEEDS_GATEWAYS) != 0 && rig->hosts[rig->servers].argv == NULL)
         return "no workload goes through a gateway";
     return NULL;
 }
@@ -107,6 +110,7 @@ static bool is_asked_for(const struct run *run, const struct nemesis *nemesis)
              ((nemesis->needs & NEEDS_OLDER) != 0 && options->older[0] == '\0') ||
              ((nemesis->needs & NEEDS_CURRENT) != 0 && options->older[0] != '\0') ||
              ((nemesis->needs & NEEDS_TLS) != 0 && !options->with_tls) ||
+             ((nemesis->needs & NEEDS_CODING) != 0 && !options->with_coding) ||
              ((nemesis->needs & NEEDS_GATEWAYS) != 0 && options->workloads[0] != '\0'));
 }
 
@@ -246,7 +250,7 @@ static void judge_logs(struct rig *rig, const struct faults *faults)
 {
     struct text why;
     text_init(&why);
-    for (uint32_t i = 0; i < RIG_SERVERS + RIG_GATEWAYS; i++) {
+    for (uint32_t i = 0; i < rig->servers + RIG_GATEWAYS; i++) {
         const struct host *host = &rig->hosts[i];
         char path[HOST_PATH_BYTES + 8];
         (void)text_format(path, sizeof path, "%s.log", host->dir);
@@ -331,6 +335,8 @@ static void tell_repeat(struct run *run)
         text_append(&command, " --server");
     if (options->with_tls)
         text_append(&command, " --tls");
+    if (options->with_coding)
+        text_append(&command, " --coding");
     if (options->workloads[0] != '\0')
         text_append(&command, " --workloads %s", options->workloads);
     if (options->pace != 100)
@@ -353,6 +359,10 @@ static bool tell_workloads(struct run *run)
         const char *program = offer.needs_gateway ? "catena-gateway" : offer.program;
         if (!offer_is_wanted(run->options->workloads, offer.name))
             continue;
+        if (offer.needs_coding && !rig->with_coding) {
+            omit(run, offer.name, true, run->options->workloads[0] != '\0', "needs --coding");
+            continue;
+        }
         char why[80] = "";
         const char *obstacle = offer.obstacle == NULL ? NULL : offer.obstacle();
         if (offer.level > rig->level)
@@ -380,7 +390,7 @@ static int run_cluster(struct run *run)
         rig_start_gateways(rig);
     drop_impossible(run);
     if (rig_start_clients(rig, run->history, run->options->pace, run->options->workloads) &&
-        rig_wait(rig, WARM_UP_US))
+        (!rig->with_coding || rig_set_coding(rig, NULL, RIG_SHAPE, 0)) && rig_wait(rig, WARM_UP_US))
         strike_all(run);
     for (size_t i = 0; i < run->chosen_count; i++) {
         omit_if_not_done(run, run->chosen[i].nemesis);
@@ -417,6 +427,7 @@ static int run_inside(void *context)
     (void)text_format(rig->older, sizeof rig->older, "%s", run->options->older);
     rig->with_server = run->options->with_server;
     rig->with_tls = run->options->with_tls;
+    rig->with_coding = run->options->with_coding;
     for (size_t i = 0; i < run->chosen_count; i++) {
         const struct strike *next = &run->chosen[i];
         unsigned needs = next->nemesis->needs | (next->beside == NULL ? 0 : next->beside->needs);
@@ -487,6 +498,8 @@ bool run_check_options(const struct run_options *options, struct text *why)
         text_append(why, "--server cannot be combined with --older or --network proxy");
     else if (options->with_server && !command_is_in(options->bin, "catena"))
         text_append(why, "--server needs the program catena in %s", options->bin);
+    else if (options->with_coding && (options->with_server || options->older[0] != '\0'))
+        text_append(why, "--coding cannot be combined with --server or --older");
     return why->length == 0 && offer_check(options->workloads, why);
 }
 

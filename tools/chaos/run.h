@@ -20,6 +20,7 @@ struct run_options {
     const char *workloads; /* as offer_is_wanted() takes them */
     bool with_tls;
     bool with_server; /* the hosts run `catena server` */
+    bool with_coding; /* seven nodes, and erasure coding in the workloads' buckets */
     uint32_t pace;    /* of the clients, in percent */
     bool with_pairs;  /* also two harms at once */
 };

@@ -33,6 +33,12 @@ if(NOT CATENA_PLANTED)
   # The part bank. A cluster is split only twice, so a campaign adds splits during every other event on new clusters.
   integration_script(chaos_bank_pairs chaos_bank.sh 3300 long ${bin} 2400)
   integration_script(chaos_bank_splits chaos_campaign.sh 3300 long ${bin} --seconds 2100 --events split --workloads txn,snapshot --pace 20)
+  # The part coding. Six power cuts reach all steps.
+  string(REPEAT ,power-cut-coding 6 cuts)
+  integration_script(chaos_coding_faults chaos.sh 900 long ${bin} held --coding --workloads coding,s3.upload --pace 10
+                     --only holders-killed,holders-wiped,holder-full,fragments-corrupt,coding-changed${cuts})
+  integration_script(chaos_coding_pairs chaos_coding.sh 2700 long ${bin} 1800)
+  integration_script(chaos_coding_events chaos_campaign.sh 2700 long ${bin} --seconds 1500 --coding --workloads coding --pace 10)
   integration_script(chaos_skipped chaos_skipped.sh 200 long ${bin})
   return()
 endif()
@@ -52,7 +58,7 @@ target_compile_definitions(catena-node PRIVATE IN_NODE)
 target_link_options(catena-node PRIVATE LINKER:--wrap=cn_halt,--wrap=pread)
 target_compile_definitions(catena-chaos PRIVATE IN_CLIENT)
 foreach(call put list append lock_fence cluster_get access_key_revoke admin_node_drain lock_acquire watch_next
-             get admin_scrub_start bucket_delete quota_set multi_get transaction_check snapshot_delete)
+             get admin_scrub_start bucket_delete quota_set multi_get transaction_check snapshot_delete bucket_coding_set)
   target_link_options(catena-chaos PRIVATE LINKER:--wrap=catena_${call})
 endforeach()
 

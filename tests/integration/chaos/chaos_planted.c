@@ -166,10 +166,22 @@ WRAP(enum catena_status, catena_get,
       const struct catena_op_options *options, void **ret_value, size_t *ret_length,
       struct catena_info *ret_info))
 {
-    if (has_scrubbed && is_made("scrub-drops") && strcmp(bucket, "chaos-corrupt") == 0)
+    if (has_scrubbed && is_made("scrub-drops") && strstr(bucket, "-corrupt") != NULL)
         return CATENA_NO_KEY;
     return __real_catena_get(client, bucket, key, key_length, options, ret_value, ret_length,
                              ret_info);
+}
+
+/* coding-stops: the first policy of a fault's own bucket works; later ones switch coding off. */
+WRAP(enum catena_status, catena_bucket_coding_set,
+     (struct catena_client * client, const char *bucket, const struct catena_coding_policy *policy,
+      struct catena_bucket_coding *ret_coding))
+{
+    static unsigned calls;
+    struct catena_coding_policy used = *policy;
+    if (is_made("coding-stops") && strcmp(bucket, "chaos") != 0 && calls++ > 0)
+        used.shape = (struct catena_shape){0, 0};
+    return __real_catena_bucket_coding_set(client, bucket, &used, ret_coding);
 }
 
 /* bucket-kept: deleting a bucket does nothing. */
@@ -240,6 +252,8 @@ WRAP(enum catena_status, catena_cluster_get,
         cluster->masters[i].is_reachable = true;
     for (size_t i = 0; i < cluster->node_count; i++)
         cluster->nodes[i].state = "alive";
+    if (cluster->coding != NULL)
+        cluster->coding->groups_degraded = 0;
     cluster->trouble_count = 0;
     cluster->alarms = "";
     return status;

@@ -21,8 +21,7 @@ static void make_mark(const struct piece *piece, uint8_t mark[MARK_BYTES])
 {
     bool is_record = piece->kind == PIECE_RECORD;
     size_t length = is_record ? PROBE_META_BYTES : piece->object->length;
-    size_t offset = is_record ? PROBE_META_BYTES - MARK_BYTES
-                              : (size_t)piece->chunk * CORRUPTION_CHUNK_BYTES + MARK_OFFSET;
+    size_t offset = is_record ? PROBE_META_BYTES - MARK_BYTES : piece->offset + MARK_OFFSET;
     PRE(offset + MARK_BYTES <= length);
     uint8_t *bytes = mem_alloc(length);
     value_fill(piece->object->value, bytes, length);
@@ -80,7 +79,7 @@ uint32_t piece_search(const struct piece *piece, const char *dir, bool flips)
 /* ---- the cluster ---- */
 
 size_t corruption_prepare(struct rig *rig, struct probe *objects, size_t count,
-                          uint32_t ret_nodes[RIG_NODES])
+                          uint32_t ret_nodes[RIG_NODES_MAX])
 {
     uint32_t chain = 0;
     size_t replicas = 0;
@@ -97,7 +96,7 @@ size_t corruption_prepare(struct rig *rig, struct probe *objects, size_t count,
 
 struct scrubs {
     uint64_t since_ms;
-    bool is_done[RIG_NODES];
+    bool is_done[RIG_NODES_MAX];
 };
 
 /* A node that starts again has forgotten that it was asked. */
@@ -113,7 +112,7 @@ static bool are_scrubbed(struct rig *rig, void *context)
             (void)catena_admin_scrub_start(rig->client, scrub->node, SCRUB_RATE);
     }
     catena_cluster_free(cluster);
-    return memchr(scrubs->is_done, false, sizeof scrubs->is_done) == NULL;
+    return memchr(scrubs->is_done, false, rig->nodes) == NULL;
 }
 
 void corruption_scrub(struct rig *rig)
@@ -157,7 +156,7 @@ struct damage_list corruption_ask(struct rig *rig, const struct probe *object)
 bool corruption_is_replicated(struct rig *rig, void *object)
 {
     uint32_t chain = 0;
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     return probe_locate(rig, object, &chain, nodes) >= RIG_REPLICAS;
 }
 

@@ -15,7 +15,7 @@ struct piece {
         PIECE_SMALL_VALUE, /* in a table or in the value log */
         PIECE_RECORD,      /* the object's metadata, in a table */
     } kind;
-    uint32_t chunk;
+    size_t offset; /* in the object: where the chunk or the data fragment begins */
 };
 
 /* Counts the intact copies of the piece in the files below `dir`; with `flips`, it also flips one
@@ -25,7 +25,7 @@ uint32_t piece_search(const struct piece *piece, const char *dir, bool flips);
 /* Puts the objects on one chain, in the order of their keys. Returns how many replicas that chain
  * has, whose nodes are in ret_nodes; 0 after probe_decline(). */
 size_t corruption_prepare(struct rig *rig, struct probe *objects, size_t count,
-                          uint32_t ret_nodes[RIG_NODES]);
+                          uint32_t ret_nodes[RIG_NODES_MAX]);
 /* Every node scrubs to the end, as it would within a week by itself. Judges that. */
 void corruption_scrub(struct rig *rig);
 /* Judges that after a scrub the objects are readable, their chains fully replicated and no damage

@@ -51,6 +51,7 @@ static const struct {
     {"txn.append", COVERAGE_TRANSACTIONS},
     {"txn.rename", COVERAGE_TRANSACTIONS},
     {"snapshot", COVERAGE_SNAPSHOTS},
+    {"coding", COVERAGE_CODING},
 };
 
 /* Only the simulator has a workload of imports. */
@@ -59,7 +60,8 @@ static const struct {
 /* Re-creating a bucket affects that bucket alone. What counts is therefore not the workloads, but
  * the features that nemesis/bucket_recreated.c uses in its bucket. */
 static const uint32_t recreated_features =
-    CHAOS_FEATURES & ~(COVERAGE_BIT(COVERAGE_LIFECYCLE) | COVERAGE_BIT(COVERAGE_ENCRYPTION));
+    CHAOS_FEATURES & ~(COVERAGE_BIT(COVERAGE_LIFECYCLE) | COVERAGE_BIT(COVERAGE_ENCRYPTION) |
+                       COVERAGE_BIT(COVERAGE_CODING));
 
 bool event_of(const struct nemesis *nemesis, enum coverage_event *ret_event)
 {

@@ -71,7 +71,7 @@ static bool fill(struct rig *rig, struct filling *filling)
     while (refusals < REFUSALS && filling->written_bytes < disk_bytes &&
            clock_monotonic_us() < until_us && !atomic_load(&rig->is_stopping)) {
         uint64_t taken = filling->written_bytes * (BALLAST_FACTOR + 1);
-        for (uint32_t id = filling->first_node; id <= RIG_NODES; id++) {
+        for (uint32_t id = filling->first_node; id <= rig->nodes; id++) {
             if (refusals == 0 && taken + LAST_PART_BYTES < disk_bytes)
                 grow_ballast(rig_node(rig, id), disk_bytes - taken);
         }
@@ -179,7 +179,7 @@ void filling_run(struct rig *rig, uint32_t first_node)
     } else {
         (void)probe_decline(rig);
     }
-    for (uint32_t id = first_node; id <= RIG_NODES; id++)
+    for (uint32_t id = first_node; id <= rig->nodes; id++)
         remove_ballast(rig_node(rig, id));
     (void)probe_empty_bucket(rig, filling.bucket);
 }

@@ -86,6 +86,12 @@
     X(bucket_recreated)                                                                            \
     X(new_certificates)                                                                            \
     X(kill_children)                                                                               \
+    X(holders_killed)                                                                              \
+    X(holders_wiped)                                                                               \
+    X(holder_full)                                                                                 \
+    X(fragments_corrupt)                                                                           \
+    X(power_cut_coding)                                                                            \
+    X(coding_changed)                                                                              \
     X(disk_lies)                                                                                   \
     X(nothing)
 
@@ -153,13 +159,19 @@ bool strike_is_of_events(const struct strike *strike)
            event_of(strike->beside, &second) && first != second;
 }
 
+/* Other faults that destroy data are never the second of such a pair anyway. */
+static bool exceeds_margin(const struct strike *strike)
+{
+    return (strike->nemesis->needs & NEEDS_MARGIN) != 0 && strike->beside == &nemesis_disk_wiped;
+}
+
 bool strike_is_possible(const struct strike *strike)
 {
     if (strike->beside == NULL)
         return true;
     unsigned needs = strike->nemesis->needs | strike->beside->needs;
     if (strike->beside == strike->nemesis || (strike->beside->needs & NEEDS_LEAD) != 0 ||
-        ((needs & NEEDS_OLDER) != 0 && (needs & NEEDS_CURRENT) != 0))
+        exceeds_margin(strike) || ((needs & NEEDS_OLDER) != 0 && (needs & NEEDS_CURRENT) != 0))
         return false;
     return strike_is_of_events(strike) ||
            ((needs & NEEDS_EVENT) == 0 && (strike->beside->needs & NEEDS_PEACE) == 0);

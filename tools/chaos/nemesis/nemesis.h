@@ -23,8 +23,11 @@ enum nemesis_needs {
     /* Leaves some data with a single copy, which a fault that loses a disk could destroy: it is
      * paired only with the events of events.h. */
     NEEDS_EVENT = 2048,
-    NEEDS_LEAD = 4096,   /* always the first fault of a pair, also of a pair of events */
-    NEEDS_SERVER = 8192, /* hosts that run `catena server` */
+    NEEDS_LEAD = 4096,    /* always the first fault of a pair, also of a pair of events */
+    NEEDS_SERVER = 8192,  /* hosts that run `catena server` */
+    NEEDS_CODING = 16384, /* a run with --coding */
+    /* Uses up the margin of coded objects: never paired with a fault that destroys data. */
+    NEEDS_MARGIN = 32768,
 };
 
 struct nemesis {

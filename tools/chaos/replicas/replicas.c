@@ -4,8 +4,10 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/fragment_record.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/io/families.h"
+#include "tools/chaos/replicas/stripes.h"
 
 enum { CACHE_BYTES = 8 << 20, UPLOAD_KEY_BYTES = 20 /* chain, upload */ };
 enum { BUCKET_OFFSET = 4, NAME_OFFSET = 12 }; /* in the key of an object record */
@@ -94,26 +96,48 @@ static bool end(struct walk *walk)
     return is_good;
 }
 
+/* A replica that has repaired or kept a chunk's bytes may have them where others have its stub. */
+static bool is_stub_of(struct slice value, struct slice chunk)
+{
+    struct wire_stub stub;
+    return wire_stub_parse(value, &stub) && wire_chunk_verify(chunk) != 0 &&
+           bytes_get_u64(chunk.data) == stub.checksum;
+}
+
+static bool are_equivalent(struct slice one, struct slice other)
+{
+    return slice_equal(one, other) || is_stub_of(one, other) || is_stub_of(other, one);
+}
+
+static bool is_at_stub(const struct walk *walk)
+{
+    struct wire_stub stub;
+    return wire_stub_parse(walk->value, &stub);
+}
+
 static bool compare_family(struct walk *walks, unsigned family, uint64_t *rows, struct text *why)
 {
     while (walks[0].is_at_row || walks[1].is_at_row) {
         int order = !walks[0].is_at_row   ? 1
                     : !walks[1].is_at_row ? -1
                                           : slice_compare(walks[0].key, walks[1].key);
-        if (order == 0 && slice_equal(walks[0].value, walks[1].value)) {
+        if (order == 0 && are_equivalent(walks[0].value, walks[1].value)) {
             advance(&walks[0]);
             advance(&walks[1]);
             (*rows)++;
             continue;
         }
         struct walk *lonely = &walks[order > 0];
-        if (order != 0 && waits_for_purge(lonely)) {
+        bool has_stub = order == 0 && (is_at_stub(&walks[0]) || is_at_stub(&walks[1]));
+        if ((order != 0 || has_stub) && waits_for_purge(lonely)) {
             advance(lonely);
             continue;
         }
         text_append(why, "family %u, row ", family);
         text_append_escaped(why, lonely->key);
-        text_append(why, order == 0 ? ": other bytes" : ": one of them lacks it");
+        text_append(why, has_stub     ? ": not coded alike"
+                         : order == 0 ? ": other bytes"
+                                      : ": one of them lacks it");
         return false;
     }
     return true;
@@ -162,4 +186,57 @@ bool replicas_have_none(const struct replicas *replicas, uint32_t chain, size_t 
     }
     (void)end(&walk); /* replicas_compare() reports what cannot be read */
     return !walk.is_at_row;
+}
+
+static bool has_fragments_of(const struct replicas *replicas, const struct wire_stub *stub,
+                             const struct replicas_holders *holders, struct text *why)
+{
+    struct kv stores[BOUND_FRAGMENTS];
+    for (unsigned slot = 0; slot < erasure_width(stub->shape); slot++) {
+        size_t node = 0;
+        if (!holders->find(holders->context, stub->stripe.group, slot, &node)) {
+            text_append(why, "slot %u has no holder", slot);
+            return false;
+        }
+        stores[slot] = kv_store_interface(replicas->stores[node]);
+    }
+    return stripe_is_intact(stub, stores, why);
+}
+
+bool replicas_check_stripes(const struct replicas *replicas, uint32_t chain, size_t node,
+                            const struct replicas_holders *holders, uint64_t *stripes,
+                            struct text *why)
+{
+    struct walk walk;
+    begin(&walk, replicas->stores[node], chain, CN_FAMILY_CHUNKS);
+    for (; walk.is_at_row; advance(&walk)) {
+        struct wire_stub stub;
+        if (!wire_stub_parse(walk.value, &stub) || waits_for_purge(&walk))
+            continue;
+        if (!has_fragments_of(replicas, &stub, holders, why)) {
+            text_append(why, ": group %llu, chain %u, chunk ",
+                        (unsigned long long)stub.stripe.group, chain);
+            text_append_escaped(why, walk.key);
+            break;
+        }
+        (*stripes)++;
+    }
+    (void)end(&walk); /* replicas_compare() reports what cannot be read */
+    return !walk.is_at_row;
+}
+
+bool replicas_have_no_fragments(const struct replicas *replicas, struct text *why)
+{
+    for (size_t node = 0; node < replicas->count; node++) {
+        const struct cn_fragment_name start = {0};
+        struct cn_fragment_name name = {0};
+        struct kv kv = kv_store_interface(replicas->stores[node]);
+        if (cn_fragment_next(&kv, &start, &name) != ERR_NOT_FOUND) {
+            text_append(why, "%s still has a fragment in slot %u of group %llu",
+                        replicas->directories[node], name.slot,
+                        (unsigned long long)name.stripe.group);
+            return false;
+        }
+    }
+    return true;
 }

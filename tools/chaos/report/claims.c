@@ -9,8 +9,9 @@
 
 #define DAMAGE                                                                                     \
     "disk-rots files-truncated file-lost disk-read-error "                                         \
-    "chunks-corrupt records-corrupt chunk-lost"
-#define SHORTAGE "disk-sync-error disk-full disk-fills disks-fill memory-gone descriptors-gone "
+    "chunks-corrupt records-corrupt chunk-lost fragments-corrupt"
+#define SHORTAGE                                                                                   \
+    "disk-sync-error disk-full holder-full disk-fills disks-fill memory-gone descriptors-gone "
 
 /* What is not in the table claims nothing that a run could refute. */
 static const struct {

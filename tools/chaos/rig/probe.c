@@ -28,7 +28,7 @@ struct probe probe_replacing(const struct probe *probe)
 }
 
 size_t probe_locate(struct rig *rig, const struct probe *probe, uint32_t *ret_chain,
-                    uint32_t ret_nodes[RIG_NODES])
+                    uint32_t ret_nodes[RIG_NODES_MAX])
 {
     struct catena_cluster *cluster = NULL;
     const struct catena_chain *chain = NULL;
@@ -37,7 +37,7 @@ size_t probe_locate(struct rig *rig, const struct probe *probe, uint32_t *ret_ch
                       &chain) != CATENA_OK)
         return 0;
     *ret_chain = chain->chain;
-    for (size_t i = 0; i < chain->member_count && count < RIG_NODES; i++) {
+    for (size_t i = 0; i < chain->member_count && count < rig->nodes; i++) {
         if (strcmp(chain->members[i].role, "joiner") != 0)
             ret_nodes[count++] = chain->members[i].node;
     }
@@ -50,7 +50,7 @@ bool probe_move_to(struct rig *rig, struct probe *probe, uint32_t chain)
     size_t length = strlen(probe->key);
     for (uint32_t i = 0; i < MOVE_TRIES; i++) {
         uint32_t found = 0;
-        uint32_t nodes[RIG_NODES];
+        uint32_t nodes[RIG_NODES_MAX];
         (void)text_format(probe->key + length, sizeof probe->key - length, "-%u", i);
         if (probe_locate(rig, probe, &found, nodes) == 0)
             return false;

@@ -26,7 +26,7 @@ bool probe_move_to(struct rig *rig, struct probe *probe, uint32_t chain);
 /* The chain of its key, and the nodes of that chain's replicas. Returns how many there are, or 0 if
  * the masters do not answer. */
 size_t probe_locate(struct rig *rig, const struct probe *probe, uint32_t *ret_chain,
-                    uint32_t ret_nodes[RIG_NODES]);
+                    uint32_t ret_nodes[RIG_NODES_MAX]);
 
 /* One attempt each. A read that returns other bytes is CATENA_INTERNAL. */
 enum catena_status probe_try_put(struct catena_client *client, struct probe *probe);

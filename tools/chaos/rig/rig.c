@@ -73,7 +73,7 @@ static void bury(struct rig *rig)
     int status = 0;
     pid_t dead;
     while ((dead = waitpid(-1, &status, WNOHANG)) > 0) {
-        for (uint32_t i = 0; i <= RIG_SPARE; i++) {
+        for (uint32_t i = 0; i <= rig->host_count; i++) {
             if (rig->hosts[i].pid == dead && host_note_end(&rig->hosts[i], status))
                 note_surprise(rig, &rig->hosts[i]);
         }
@@ -84,12 +84,12 @@ void rig_strike_beside(struct rig *rig)
 {
     void (*strike)(struct rig *) = rig->beside;
     enum link_state links[HOSTS_MAX][HOSTS_MAX];
-    bool may_end[RIG_HOSTS];
+    bool may_end[RIG_HOSTS_MAX];
     if (strike == NULL || rig->is_beside_deferred)
         return;
     rig->beside = NULL;
     memcpy(links, rig->network.links, sizeof links);
-    for (uint32_t i = 0; i < RIG_HOSTS; i++)
+    for (uint32_t i = 0; i < rig->host_count; i++)
         may_end[i] = rig->hosts[i].is_expected_to_end;
     rig->is_beside = true;
     strike(rig);
@@ -97,7 +97,7 @@ void rig_strike_beside(struct rig *rig)
     /* What the first one has cut stays so until it says otherwise, and who it may kill may die. */
     memcpy(rig->network.links, links, sizeof links);
     rig_apply_links(rig);
-    for (uint32_t i = 0; i < RIG_HOSTS; i++)
+    for (uint32_t i = 0; i < rig->host_count; i++)
         rig->hosts[i].is_expected_to_end = rig->hosts[i].is_expected_to_end || may_end[i];
 }
 
@@ -143,7 +143,7 @@ struct host *rig_node(struct rig *rig, uint32_t id)
 
 struct host *rig_host_of_node(struct rig *rig, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         if (rig->hosts[i].node_id == node_id)
             return &rig->hosts[i];
     return rig_node(rig, 1);
@@ -151,17 +151,17 @@ struct host *rig_host_of_node(struct rig *rig, uint32_t node_id)
 
 struct host *rig_gateway(struct rig *rig, uint32_t id)
 {
-    return &rig->hosts[RIG_SERVERS + id - 1];
+    return &rig->hosts[rig->servers + id - 1];
 }
 
 struct host *rig_client(struct rig *rig, uint32_t id)
 {
-    return &rig->hosts[RIG_SERVERS + RIG_GATEWAYS + id - 1];
+    return &rig->hosts[rig->servers + RIG_GATEWAYS + id - 1];
 }
 
-void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS])
+void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS_MAX])
 {
-    for (uint32_t i = 0; i < RIG_SERVERS; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         uint32_t other = (uint32_t)prng_below(&rig->prng, i + 1);
         order[i] = other == i ? i : order[other];
         order[other] = i;
@@ -177,11 +177,11 @@ void rig_kill(struct rig *rig, struct host *host)
 
 void rig_kill_servers(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         rig->hosts[i].is_expected_to_end = true;
         host_signal(&rig->hosts[i], SIGKILL);
     }
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         wait_for_end(rig, &rig->hosts[i]);
 }
 
@@ -220,13 +220,13 @@ void rig_cut_power(struct rig *rig, struct host *host)
 void rig_cut_power_everywhere(struct rig *rig)
 {
     rig_kill_servers(rig);
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         forget(rig, &rig->hosts[i], false);
 }
 
-static void set_disk_pace(struct rig *rig, uint64_t slowest_us)
+void rig_slow_disks(struct rig *rig, uint64_t slowest_us)
 {
-    for (uint32_t id = 1; id <= RIG_NODES; id++)
+    for (uint32_t id = 1; id <= rig->nodes; id++)
         atomic_store(&rig_node(rig, id)->disk->slow_us,
                      slowest_us == 0 ? 0u : (unsigned)prng_below(&rig->prng, slowest_us));
 }
@@ -235,16 +235,21 @@ static void set_disk_pace(struct rig *rig, uint64_t slowest_us)
 void rig_black_out(struct rig *rig, bool tears)
 {
     rig_say(rig, "all servers");
-    set_disk_pace(rig, SLOWEST_US);
+    rig_slow_disks(rig, SLOWEST_US);
     rig_defer_beside(rig, true);
     (void)rig_wait(rig, SLOW_FOR_US);
     rig_defer_beside(rig, false);
+    rig_cycle_power(rig, tears);
+}
+
+void rig_cycle_power(struct rig *rig, bool tears)
+{
     rig_kill_servers(rig);
-    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         forget(rig, &rig->hosts[i], tears);
-    set_disk_pace(rig, 0);
+    rig_slow_disks(rig, 0);
     (void)rig_wait(rig, 500000);
-    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         rig_start(rig, &rig->hosts[i]);
 }
 
@@ -273,7 +278,7 @@ void rig_start(struct rig *rig, struct host *host)
 {
     struct text why;
     text_init(&why);
-    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+    for (uint32_t i = 0; i < rig->host_count; i++) {
         rig_link(rig, host, &rig->hosts[i], LINK_OPEN);
         rig_link(rig, &rig->hosts[i], host, LINK_OPEN);
     }
@@ -286,7 +291,7 @@ void rig_start(struct rig *rig, struct host *host)
 
 void rig_start_missing(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_HOSTS && !rig->is_broken; i++) {
+    for (uint32_t i = 0; i < rig->host_count && !rig->is_broken; i++) {
         if (rig->hosts[i].pid == 0 && rig->hosts[i].argv != NULL && !rig->hosts[i].is_taken_away)
             rig_start(rig, &rig->hosts[i]);
     }
@@ -315,7 +320,7 @@ void rig_hold_links(struct rig *rig, uint64_t us)
 
 void rig_isolate(struct rig *rig, const struct host *host)
 {
-    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+    for (uint32_t i = 0; i < rig->host_count; i++) {
         rig_link(rig, host, &rig->hosts[i], LINK_CUT);
         rig_link(rig, &rig->hosts[i], host, LINK_CUT);
     }
@@ -347,13 +352,13 @@ void rig_apply_links(struct rig *rig)
 
 void rig_stop_servers(struct rig *rig)
 {
-    for (uint32_t i = RIG_MASTERS + RIG_NODES; i-- > 0;) {
+    for (uint32_t i = rig->servers; i-- > 0;) {
         struct host *host = &rig->hosts[i];
         host->is_expected_to_end = true;
         if (host->pid > 0)
             (void)kill(host->pid, SIGTERM);
     }
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         wait_for_end(rig, &rig->hosts[i]);
 }
 
@@ -371,7 +376,7 @@ static void wait_for_orphans(void)
 void rig_close(struct rig *rig)
 {
     catena_close(rig->client);
-    for (uint32_t i = 0; i <= RIG_SPARE; i++) {
+    for (uint32_t i = 0; i <= rig->host_count; i++) {
         if (rig->hosts[i].pid > 0)
             rig_kill(rig, &rig->hosts[i]);
         host_release(&rig->hosts[i]);

@@ -1,7 +1,7 @@
 /* A cluster of separate hosts on one machine, to be broken: what nemeses act on.
  *
- * Three masters, four nodes, two clients with a gateway each. Everything is done from one thread.
- */
+ * Three masters, four nodes (seven with erasure coding), two clients with a gateway each.
+ * Everything is done from one thread. */
 #ifndef CATENA_TOOLS_CHAOS_RIG_H
 #define CATENA_TOOLS_CHAOS_RIG_H
 
@@ -15,12 +15,12 @@
 
 enum {
     RIG_MASTERS = 3,
-    RIG_NODES = 4,
+    RIG_NODES_DEFAULT = 4,
+    RIG_NODES_MAX = 7, /* six holders of 4+2, and one more so that a node can be drained */
     RIG_CLIENTS = 2,
     RIG_GATEWAYS = RIG_CLIENTS,
-    RIG_SERVERS = RIG_MASTERS + RIG_NODES, /* those with disks */
-    RIG_HOSTS = RIG_SERVERS + RIG_GATEWAYS + RIG_CLIENTS,
-    RIG_SPARE = RIG_HOSTS, /* index of a host that only a nemesis uses; no link of it is cut */
+    RIG_SERVERS_MAX = RIG_MASTERS + RIG_NODES_MAX,
+    RIG_HOSTS_MAX = RIG_SERVERS_MAX + RIG_GATEWAYS + RIG_CLIENTS,
     RIG_CHAINS = 8,
     RIG_REPLICAS = 3,
     RIG_SMALL_DISK_MIB = 512,
@@ -29,7 +29,12 @@ enum {
 struct progress;
 
 struct rig {
-    struct host hosts[RIG_HOSTS + 1]; /* masters, nodes, gateways, clients, the spare one */
+    /* Masters, nodes, gateways and clients. A spare host follows, which only a nemesis uses and
+     * whose links are never cut. */
+    struct host hosts[RIG_HOSTS_MAX + 1];
+    uint32_t nodes;      /* how many hosts are of the kind HOST_NODE */
+    uint32_t servers;    /* how many hosts have disks: masters and nodes */
+    uint32_t host_count; /* without the spare host, so also the index of that one */
     struct network network;
     struct prng prng;
     struct catena_client *client;
@@ -59,8 +64,10 @@ struct rig {
     struct text trouble;
     struct history_writer history; /* open before rig_open() */
     bool is_under_way;             /* everybody has started, and was answered */
+    bool has_restarted_chain;      /* fragments of its lost history may stay for ever (D124) */
     bool with_tls;                 /* set before rig_open() */
     bool with_server;              /* set before rig_open(): see rig_server.c */
+    bool with_coding;              /* set before rig_open(): see rig_coding.h */
     uint32_t level;                /* of features, at the start */
 };
 
@@ -79,11 +86,11 @@ bool rig_hold_clients(struct rig *rig);
 void rig_release_clients(struct rig *rig);
 void rig_stop_servers(struct rig *rig);
 /* After the clients have ended: stops the servers, compares the disks of each chain's replicas, and
- * searches them for leftovers. If there are snapshots, deletes them and does all that again.
- * Findings go into the history. Returns how many records were compared. */
+ * searches them for leftovers. If there are snapshots or fragments, removes them and does all that
+ * again. Findings go into the history. Returns how many records were compared. */
 uint64_t rig_inspect_stores(struct rig *rig);
-/* Whether all chains are fully replicated, all servers answer, and there is no alarm. Otherwise
- * appends what is wrong to *why. */
+/* Whether all chains and coding groups are complete, all servers answer, and there is no alarm.
+ * Otherwise appends what is wrong to *why. */
 bool rig_is_whole(struct rig *rig, struct text *why);
 void rig_close(struct rig *rig);
 
@@ -149,6 +156,10 @@ void rig_cut_power(struct rig *rig, struct host *host);
 /* All servers at once, while some disks are slower than others; then they are started again.
  * `tears`: a part of what was not synced stays (disk_tear). */
 void rig_black_out(struct rig *rig, bool tears);
+/* Its two halves: each node's disk gets a random delay below `slowest_us`; the cut, which ends
+ * those delays, and the restart. */
+void rig_slow_disks(struct rig *rig, uint64_t slowest_us);
+void rig_cycle_power(struct rig *rig, bool tears);
 void rig_cut_power_everywhere(struct rig *rig);
 /* SIGTERM, and waits for the end. */
 void rig_stop(struct rig *rig, struct host *host);
@@ -211,7 +222,7 @@ bool rig_until(struct rig *rig, uint64_t limit_us, bool (*holds)(struct rig *rig
 int rig_command(struct rig *rig, const char *const *words, struct text *output);
 /* Appends the reason and what `catena status` says now to status.log, among the hosts' logs. */
 void rig_keep_status(struct rig *rig, const char *reason);
-/* Until it has no chain left; as the second fault of a pair, for ten seconds at most. */
+/* Until it has no chain or slot left; as the second fault of a pair, for ten seconds at most. */
 bool rig_drain(struct rig *rig, const struct host *node);
 /* The node is lost and the masters forget it; a new one takes its number, and gets chains. */
 void rig_replace_node(struct rig *rig, struct host *node);
@@ -254,7 +265,7 @@ void rig_hold_links(struct rig *rig, uint64_t us);
  * cluster is affected. */
 void rig_hold_cut(struct rig *rig, uint64_t us);
 /* The indexes of masters and nodes, in an order that is drawn anew. */
-void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS]);
+void rig_shuffle_servers(struct rig *rig, uint32_t order[RIG_SERVERS_MAX]);
 /* From and to all other servers and clients. */
 void rig_isolate(struct rig *rig, const struct host *host);
 /* The two reach each other and nobody else, at once. */

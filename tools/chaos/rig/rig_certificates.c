@@ -46,7 +46,7 @@ void rig_issue_certificates(struct rig *rig)
     char path[PATH_BYTES];
     cert(rig, (const char *[]){"authority", path_of(rig, "authority", path), "--cluster",
                                rig->cluster, NULL});
-    for (uint32_t i = 0; i < RIG_SERVERS + RIG_GATEWAYS; i++) {
+    for (uint32_t i = 0; i < rig->servers + RIG_GATEWAYS; i++) {
         struct host *host = &rig->hosts[i];
         char role[sizeof host->name];
         (void)text_format(role, sizeof role, "%.*s", (int)strcspn(host->name, "-"), host->name);

@@ -104,6 +104,7 @@ static void start_client(struct rig *rig, struct host *host, const char *history
     }
     atomic_store(&rig->progress[host->id - 1]->is_of_run, true);
     atomic_store(&rig->progress[host->id - 1]->level, rig->level);
+    atomic_store(&rig->progress[host->id - 1]->with_coding, rig->with_coding);
     const char *const arguments[] = {program,     "load",  "--masters",   rig->masters,
                                      "--history", history, "--progress",  progress,
                                      "--gateway", url,     "--workloads", wanted,
@@ -186,7 +187,7 @@ bool rig_stop_clients(struct rig *rig)
     /* What one of them still tried would change replicas while they are compared. */
     for (uint32_t id = 1; id <= RIG_GATEWAYS; id++)
         rig_kill(rig, rig_gateway(rig, id));
-    for (uint32_t i = RIG_SERVERS; i < RIG_HOSTS; i++)
+    for (uint32_t i = rig->servers; i < rig->host_count; i++)
         rig->hosts[i].is_taken_away = true;
     return is_good;
 }

@@ -69,7 +69,7 @@ void rig_keep_small_disks(struct rig *rig)
 {
     rig_kill_servers(rig);
     rig->is_broken = false; /* otherwise no command is run; the reason has been printed */
-    for (uint32_t id = 1; id <= RIG_NODES; id++) {
+    for (uint32_t id = 1; id <= rig->nodes; id++) {
         const struct host *node = rig_node(rig, id);
         char kept[HOST_PATH_BYTES + 8];
         if (node == rig->small || rig->are_all_disks_small)

@@ -14,6 +14,8 @@
 
 enum { START_LIMIT_US = 60000000, OPEN_TIMEOUT_MS = 10000, REQUEST_TIMEOUT_MS = 2000 };
 
+_Static_assert(RIG_HOSTS_MAX + 1 <= HOSTS_MAX, "the network needs a port for each host");
+
 /* "1=HOST:PORT,2=..." for the founders, without the numbers for everybody else. */
 static void list_masters(const struct rig *rig, bool with_numbers, struct text *list)
 {
@@ -63,10 +65,10 @@ static void set_server_command(struct rig *rig, struct host *host, const char *f
 
 struct host *rig_prepare_clone(struct rig *rig, const struct host *node)
 {
-    struct host *clone = &rig->hosts[RIG_SPARE];
+    struct host *clone = &rig->hosts[rig->host_count];
     clone->kind = HOST_NODE;
     clone->id = node->id;
-    clone->index = RIG_SPARE;
+    clone->index = rig->host_count;
     (void)text_format(clone->name, sizeof clone->name, "clone");
     (void)text_format(clone->dir, sizeof clone->dir, "%s/clone", rig->dir);
     (void)text_format(clone->certificate, sizeof clone->certificate, "%s", node->certificate);
@@ -97,15 +99,18 @@ static bool read_uuid(char *uuid)
 static void name_hosts(struct rig *rig)
 {
     static const char *const kinds[] = {"master", "node", "gateway", "client"};
-    static const uint32_t firsts[] = {0, RIG_MASTERS, RIG_SERVERS, RIG_SERVERS + RIG_GATEWAYS,
-                                      RIG_HOSTS};
-    for (uint32_t i = 0, kind = 0; i < RIG_HOSTS; i++) {
+    rig->nodes = rig->with_coding ? RIG_NODES_MAX : RIG_NODES_DEFAULT;
+    rig->servers = RIG_MASTERS + rig->nodes;
+    rig->host_count = rig->servers + RIG_GATEWAYS + RIG_CLIENTS;
+    const uint32_t firsts[] = {0, RIG_MASTERS, rig->servers, rig->servers + RIG_GATEWAYS,
+                               rig->host_count};
+    for (uint32_t i = 0, kind = 0; i < rig->host_count; i++) {
         struct host *host = &rig->hosts[i];
         kind += i == firsts[kind + 1];
         host->index = i;
         host->kind = (enum host_kind)kind;
         host->id = 1 + i - firsts[kind];
-        host->is_server = rig->with_server && i < RIG_SERVERS;
+        host->is_server = rig->with_server && i < rig->servers;
         host->master_id = host->kind == HOST_MASTER ? host->id : 0;
         host->node_id = host->kind == HOST_NODE ? host->id : 0;
         (void)text_format(host->name, sizeof host->name, "%s-%u",
@@ -146,7 +151,7 @@ static uint32_t count_alive(struct rig *rig)
 static bool make_chains(struct rig *rig)
 {
     uint64_t until_us = clock_monotonic_us() + START_LIMIT_US;
-    while (count_alive(rig) < RIG_NODES) {
+    while (count_alive(rig) < rig->nodes) {
         if (!rig_wait(rig, 50000) || clock_monotonic_us() > until_us) {
             if (!rig->is_broken)
                 text_append(&rig->trouble, "the nodes do not register, see %s/node-*.log",
@@ -196,7 +201,7 @@ static bool wait_for_level(struct rig *rig)
 static bool make_disks(struct rig *rig, bool with_namespaces)
 {
     char options[32];
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         struct host *host = &rig->hosts[i];
         host->disk = disk_open(host);
         if (host->disk == NULL) {
@@ -205,7 +210,7 @@ static bool make_disks(struct rig *rig, bool with_namespaces)
         }
     }
     (void)text_format(options, sizeof options, "size=%um", RIG_SMALL_DISK_MIB);
-    for (uint32_t id = rig->are_all_disks_small ? 1 : RIG_NODES; id <= RIG_NODES; id++) {
+    for (uint32_t id = rig->are_all_disks_small ? 1 : rig->nodes; id <= rig->nodes; id++) {
         struct host *node = rig_node(rig, id);
         if (with_namespaces && mkdir(node->dir, 0777) == 0 &&
             mount("tmpfs", node->dir, "tmpfs", 0, options) == 0)
@@ -241,7 +246,7 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
     }
     if (!make_disks(rig, with_namespaces && !rig->with_server))
         return false;
-    if (!network_open(&rig->network, RIG_SPARE + 1, with_namespaces, &rig->trouble))
+    if (!network_open(&rig->network, rig->host_count + 1, with_namespaces, &rig->trouble))
         return false;
     if (!read_uuid(rig->cluster)) {
         text_append(&rig->trouble, "no UUID: %s", strerror(errno));
@@ -254,7 +259,7 @@ bool rig_open(struct rig *rig, const char *dir, const char *bin, uint64_t seed,
     list_masters(rig, true, &founders);
     list_masters(rig, false, &masters);
     (void)text_format(rig->masters, sizeof rig->masters, "%s", text_cstr(&masters));
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES && !rig->with_server && !rig->is_broken; i++) {
+    for (uint32_t i = 0; i < rig->servers && !rig->with_server && !rig->is_broken; i++) {
         set_server_command(rig, &rig->hosts[i], text_cstr(&founders));
         rig_start(rig, &rig->hosts[i]);
     }

@@ -115,8 +115,8 @@ static bool is_drained(struct rig *rig, const struct host *node)
     if (cluster->drain_count == 0 && rig->is_pair_of_events)
         (void)drain(rig, node); /* masters that were restored meanwhile do not know of it */
     for (size_t i = 0; i < cluster->drain_count; i++)
-        is_done =
-            is_done || (cluster->drains[i].node == node->id && cluster->drains[i].chains == 0);
+        is_done = is_done || (cluster->drains[i].node == node->id &&
+                              cluster->drains[i].chains == 0 && cluster->drain_slots[i] == 0);
     catena_cluster_free(cluster);
     return is_done;
 }

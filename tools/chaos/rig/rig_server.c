@@ -11,7 +11,7 @@ enum { START_LIMIT_US = 60000000, PATH_BYTES = HOST_PATH_BYTES + 32 };
 
 uint32_t rig_node_count(const struct rig *rig)
 {
-    return rig->with_server ? RIG_SERVERS : RIG_NODES;
+    return rig->with_server ? rig->servers : rig->nodes;
 }
 
 static bool is_at(const struct rig *rig, const struct host *host, const char *address)
@@ -23,7 +23,7 @@ static bool is_at(const struct rig *rig, const struct host *host, const char *ad
 
 void rig_learn_ids(struct rig *rig, const struct catena_cluster *cluster)
 {
-    for (uint32_t h = 0; rig->with_server && h < RIG_SERVERS; h++) {
+    for (uint32_t h = 0; rig->with_server && h < rig->servers; h++) {
         struct host *host = &rig->hosts[h];
         host->master_id = 0;
         for (size_t i = 0; i < cluster->master_count; i++)
@@ -100,7 +100,7 @@ bool rig_join_others(struct rig *rig)
 {
     if (!rig_until(rig, START_LIMIT_US, has_all_masters, NULL))
         rig_give_up(rig, "the cluster does not reach three masters, see the hosts' logs");
-    for (uint32_t i = RIG_MASTERS; i < RIG_SERVERS && !rig->is_broken; i++)
+    for (uint32_t i = RIG_MASTERS; i < rig->servers && !rig->is_broken; i++)
         start(rig, &rig->hosts[i]);
     return !rig->is_broken;
 }

@@ -61,6 +61,12 @@ static bool cluster_is_whole(const struct catena_cluster *cluster, uint32_t node
         if (!chain_is_whole(&cluster->chains[i], why))
             return false;
     }
+    if (cluster->coding != NULL &&
+        (!cluster->coding->is_known || cluster->coding->groups_degraded > 0)) {
+        text_append(why, "%u coding group(s) lack fragments%s", cluster->coding->groups_degraded,
+                    cluster->coding->is_known ? "" : ", and not all nodes have reported");
+        return false;
+    }
     if (cluster->alarms != NULL && cluster->alarms[0] != '\0') {
         text_append(why, "an alarm: %s", cluster->alarms);
         return false;
@@ -94,7 +100,7 @@ static bool clients_are_served(const struct rig *rig, uint64_t since_us, struct 
 
 static uint64_t note_whole(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_HOSTS; i++) {
+    for (uint32_t i = 0; i < rig->host_count; i++) {
         rig->hosts[i].is_expected_to_end = false;
         rig->hosts[i].has_bad_disk = false;
         rig->hosts[i].is_new = false;
@@ -138,7 +144,7 @@ struct host *rig_leader(struct rig *rig)
     struct catena_cluster *cluster = rig_ask(rig);
     struct host *leader = rig_master(rig, 1 + (uint32_t)prng_below(&rig->prng, RIG_MASTERS));
     for (size_t i = 0; cluster != NULL && i < cluster->master_count; i++) {
-        for (uint32_t h = 0; cluster->masters[i].is_leader && h < RIG_SERVERS; h++)
+        for (uint32_t h = 0; cluster->masters[i].is_leader && h < rig->servers; h++)
             if (rig->hosts[h].master_id == cluster->masters[i].master)
                 leader = &rig->hosts[h];
     }
@@ -150,7 +156,7 @@ struct host *rig_leader(struct rig *rig)
 struct host *rig_any_node(struct rig *rig)
 {
     struct catena_cluster *cluster = rig_ask(rig);
-    uint32_t node = 1 + (uint32_t)prng_below(&rig->prng, RIG_NODES);
+    uint32_t node = 1 + (uint32_t)prng_below(&rig->prng, rig->nodes);
     if (cluster != NULL && cluster->chain_count > 0) {
         const struct catena_chain *chain =
             &cluster->chains[prng_below(&rig->prng, cluster->chain_count)];

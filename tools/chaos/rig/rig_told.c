@@ -68,7 +68,7 @@ static bool has_broken_link(const struct rig *rig, uint32_t server, uint32_t amo
 /* Heartbeats show that. A link between nodes shows only if a chain sends something over it. */
 static bool is_anybody_without_masters(const struct rig *rig)
 {
-    for (uint32_t server = 0; server < RIG_SERVERS; server++) {
+    for (uint32_t server = 0; server < rig->servers; server++) {
         bool is_without = true;
         for (uint32_t master = 0; master < RIG_MASTERS; master++)
             is_without =
@@ -83,8 +83,8 @@ static bool is_anybody_without_masters(const struct rig *rig)
 static bool names_link(const struct rig *rig, const char *why, uint64_t lasted_us)
 {
     char words[64];
-    for (uint32_t low = 0; low < RIG_SERVERS; low++) {
-        for (uint32_t high = 0; high < RIG_SERVERS; high++) {
+    for (uint32_t low = 0; low < rig->servers; low++) {
+        for (uint32_t high = 0; high < rig->servers; high++) {
             const char *at =
                 strstr(why, text_format(words, sizeof words, "between nodes %u and %u failed ",
                                         rig->hosts[low].node_id, rig->hosts[high].node_id));
@@ -144,13 +144,13 @@ static void watch_look(struct rig *rig, struct watch *watch)
     uint64_t lasted_us = clock_monotonic_us() - watch->begun_us;
     for (size_t i = 0; i < cluster->trouble_count; i++)
         watch->is_told |= names_link(rig, cluster->troubles[i].why, lasted_us);
-    for (uint32_t i = 0; i < RIG_SERVERS; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         const struct host *host = &rig->hosts[i];
         bool is_silent = host->master_id != 0 && is_away(cluster, host);
         for (size_t n = 0; n < cluster->node_count; n++)
             is_silent |= cluster->nodes[n].node == host->node_id &&
                          strcmp(cluster->nodes[n].state, "alive") != 0;
-        watch->is_told |= is_silent && has_broken_link(rig, i, RIG_SERVERS);
+        watch->is_told |= is_silent && has_broken_link(rig, i, rig->servers);
         watch->is_told |=
             i < RIG_MASTERS && has_broken_link(rig, i, RIG_MASTERS) && !has_leader(cluster);
         watch->has_other_why |= is_silent;

@@ -23,7 +23,7 @@ const struct workload *const workloads[] = {
     &work_versions,   &work_locks,       &work_appends, &work_retention, &work_watches,
     &work_commands,   &work_versions_s3, &work_keys,    &work_quotas,    &work_lifecycle,
     &work_encryption, &work_mount,       &work_bank,    &work_skew,      &work_list_append,
-    &work_renames,    &work_snapshots,
+    &work_renames,    &work_snapshots,   &work_coding,
 };
 const size_t workloads_count = ARRAY_COUNT(workloads);
 
@@ -53,13 +53,20 @@ static bool find_chain_keys(struct load *load, uint32_t chains)
     return true;
 }
 
+static bool suits_cluster(const struct load *load, const struct workload *workload)
+{
+    const struct progress *progress = load->crew.progress;
+    if (atomic_load(&progress->is_of_run))
+        return !workload->needs_coding || atomic_load(&progress->with_coding);
+    return !(workload->leaves_traces || workload->needs_coding) ||
+           strstr(load->options->workloads, workload->name) != NULL;
+}
+
 static bool is_run(const struct load *load, size_t index)
 {
     const struct load_options *options = load->options;
     struct offer offer;
-    if (index < workloads_count && workloads[index]->leaves_traces &&
-        !atomic_load(&load->crew.progress->is_of_run) &&
-        strstr(options->workloads, workloads[index]->name) == NULL)
+    if (index < workloads_count && !suits_cluster(load, workloads[index]))
         return false;
     return offer_get(index, &offer) && offer_is_wanted(options->workloads, offer.name) &&
            offer.level <= load->level && (!offer.needs_gateway || options->gateway[0] != '\0') &&

@@ -58,6 +58,7 @@ struct workload {
     uint32_t workers;    /* in each client; 0: two for each chain */
     uint32_t level;      /* of features, below which it is left out */
     bool leaves_traces;  /* that are hard to get rid of: on a user's cluster only if it is named */
+    bool needs_coding;   /* in a run only with --coding; on a user's cluster only if it is named */
     const char *program; /* these two: as in struct offer (offer.h) */
     const char *(*obstacle)(void);
     /* Makes its bucket, before any worker starts; NULL: it has none of its own. */
@@ -88,11 +89,15 @@ extern const struct workload work_skew;
 extern const struct workload work_list_append;
 extern const struct workload work_renames;
 extern const struct workload work_snapshots;
+extern const struct workload work_coding;
 extern const struct workload *const workloads[];
 extern const size_t workloads_count;
 
 /* Steps of a worker: one operation each, recorded. Values have `length` bytes, at least 16. */
 enum catena_status worker_get(struct worker *worker, const char *key);
+/* Also returns what it has read. Free *ret_bytes with free(). */
+enum catena_status worker_get_bytes(struct worker *worker, const char *key, void **ret_bytes,
+                                    size_t *ret_length);
 void worker_put(struct worker *worker, const char *key, size_t length,
                 enum catena_condition condition);
 void worker_delete(struct worker *worker, const char *key);

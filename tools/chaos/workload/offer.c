@@ -14,6 +14,7 @@ bool offer_get(size_t index, struct offer *ret_offer)
         (void)text_format(offer.name, sizeof offer.name, "%s", workloads[index]->name);
         offer.what = workloads[index]->what;
         offer.level = workloads[index]->level;
+        offer.needs_coding = workloads[index]->needs_coding;
         offer.program = workloads[index]->program;
         offer.obstacle = workloads[index]->obstacle;
     } else {

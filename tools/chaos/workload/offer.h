@@ -16,6 +16,7 @@ struct offer {
     const char *what;
     uint32_t level; /* of features, that the cluster has to have */
     bool needs_gateway;
+    bool needs_coding;
     const char *program; /* that its workers run; NULL: none */
     /* Why this machine cannot run it, or NULL if it can. NULL: any machine can. */
     const char *(*obstacle)(void);

@@ -23,6 +23,7 @@ struct progress {
     atomic_uint transactions;                           /* how many writing ones have begun */
     /* Written by the run. */
     atomic_bool is_of_run;         /* the cluster is thrown away afterwards */
+    atomic_bool with_coding;       /* the run switches erasure coding on in all buckets */
     atomic_uint_fast64_t asked_us; /* it waits for everybody to be answered after that time */
     atomic_uint restores; /* of the masters: counts backups and their ends, so odd between them */
     atomic_uint level;    /* of features, at least: masters that elect do not tell it */

@@ -36,6 +36,8 @@ static const struct {
     [PROMISE_RENAMED] = {"renamed", "a renamed object has exactly one key"},
     [PROMISE_SNAPSHOTS] = {"snapshots", "a snapshot stays the same until deleted"},
     [PROMISE_LEFTOVERS] = {"leftovers", "transactions and snapshots leave nothing"},
+    [PROMISE_CODED] = {"coded", "objects get coded, and stay readable"},
+    [PROMISE_FRAGMENTS] = {"fragments", "holders have exactly the right fragments"},
 };
 
 const char *promise_name(enum promise promise)

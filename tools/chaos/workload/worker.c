@@ -58,7 +58,8 @@ void worker_return(struct worker *worker, const char *key, struct record *record
     catena_info_release(info);
 }
 
-enum catena_status worker_get(struct worker *worker, const char *key)
+enum catena_status worker_get_bytes(struct worker *worker, const char *key, void **ret_bytes,
+                                    size_t *ret_length)
 {
     void *bytes = NULL;
     size_t length = 0;
@@ -71,6 +72,16 @@ enum catena_status worker_get(struct worker *worker, const char *key)
         record.outcome = record.value == 0 ? RECORD_GARBLED : RECORD_DONE;
     }
     worker_return(worker, key, &record, status, &info);
+    *ret_bytes = bytes;
+    *ret_length = length;
+    return status;
+}
+
+enum catena_status worker_get(struct worker *worker, const char *key)
+{
+    void *bytes = NULL;
+    size_t length = 0;
+    enum catena_status status = worker_get_bytes(worker, key, &bytes, &length);
     free(bytes);
     return status;
 }

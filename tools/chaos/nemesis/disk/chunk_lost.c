@@ -10,17 +10,18 @@ static struct piece piece;
 
 static bool prepare(struct rig *rig)
 {
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     for (size_t i = 0; i < OBJECTS; i++)
         objects[i] = probe_new(corruption_bucket, "lost", BYTES);
-    piece = (struct piece){&objects[LOST], PIECE_CHUNK, (uint32_t)prng_below(&rig->prng, 2)};
+    piece = (struct piece){&objects[LOST], PIECE_CHUNK,
+                           prng_below(&rig->prng, 2) * CORRUPTION_CHUNK_BYTES};
     return corruption_prepare(rig, objects, OBJECTS, nodes) > 0;
 }
 
 static uint32_t count_copies(struct rig *rig, bool flips)
 {
     uint32_t count = 0;
-    for (uint32_t id = 1; id <= RIG_NODES; id++)
+    for (uint32_t id = 1; id <= rig->nodes; id++)
         count += piece_search(&piece, rig_node(rig, id)->dir, flips);
     return count;
 }
@@ -74,7 +75,7 @@ static bool is_refilled(struct rig *rig, void *node)
 {
     const struct piece neighbour = {&objects[NEIGHBOUR], PIECE_CHUNK, 0};
     uint32_t chain = 0;
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     size_t replicas = probe_locate(rig, &objects[LOST], &chain, nodes);
     bool is_done = replicas >= RIG_REPLICAS;
     /* Right after the wipe the masters may still list the node. */
@@ -102,7 +103,7 @@ static bool has_whole_chains(struct rig *rig, void *unused)
 static bool expect_replicated(struct rig *rig)
 {
     uint32_t chain = 0;
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     bool is_whole = rig_until(rig, CORRUPTION_LIMIT_US, has_whole_chains, NULL);
     size_t replicas = probe_locate(rig, &objects[LOST], &chain, nodes);
     if (is_whole && replicas > 0) {

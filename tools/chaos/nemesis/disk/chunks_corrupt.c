@@ -3,18 +3,18 @@
 
 /* First one object for each node. SPREAD is corrupt on all nodes, on each in another chunk. SINGLE
  * is intact on one node only. */
-enum { SPREAD = RIG_NODES, SINGLE, OBJECTS, BYTES = 100000 };
+enum { SPREAD = RIG_NODES_MAX, SINGLE, OBJECTS, BYTES = 100000 };
 
 static struct probe objects[OBJECTS];
 static uint32_t keeper; /* the node with the intact copy of SINGLE */
 
 static bool prepare(struct rig *rig)
 {
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     for (size_t i = 0; i < OBJECTS; i++)
         objects[i] =
             probe_new(corruption_bucket, "chunks",
-                      BYTES + (i == SPREAD ? (RIG_NODES - 1) * CORRUPTION_CHUNK_BYTES : 0));
+                      BYTES + (i == SPREAD ? (rig->nodes - 1) * CORRUPTION_CHUNK_BYTES : 0));
     size_t replicas = corruption_prepare(rig, objects, OBJECTS, nodes);
     if (replicas > 0)
         keeper = nodes[prng_below(&rig->prng, replicas)];
@@ -25,7 +25,8 @@ static bool prepare(struct rig *rig)
 static uint32_t corrupt(const struct host *node)
 {
     const struct piece own = {&objects[node->id - 1], PIECE_CHUNK, 0};
-    const struct piece spread = {&objects[SPREAD], PIECE_CHUNK, node->id - 1};
+    const struct piece spread = {&objects[SPREAD], PIECE_CHUNK,
+                                 (size_t)(node->id - 1) * CORRUPTION_CHUNK_BYTES};
     const struct piece single = {&objects[SINGLE], PIECE_CHUNK, 0};
     return piece_search(&own, node->dir, true) + piece_search(&spread, node->dir, true) +
            (node->id == keeper ? 0 : piece_search(&single, node->dir, true));
@@ -36,7 +37,7 @@ static void run(struct rig *rig)
     uint32_t hit = 0;
     struct text names;
     text_init(&names);
-    for (uint32_t id = 1; id <= RIG_NODES; id++) {
+    for (uint32_t id = 1; id <= rig->nodes; id++) {
         if (corrupt(rig_node(rig, id)) > 0)
             text_append(&names, "%s%s", hit++ == 0 ? "" : " ", rig_node(rig, id)->name);
     }
@@ -52,14 +53,15 @@ static bool are_on_all_replicas(struct rig *rig, void *ret_node)
 {
     for (size_t i = 0; i < OBJECTS; i++) {
         uint32_t chain = 0;
-        uint32_t nodes[RIG_NODES];
+        uint32_t nodes[RIG_NODES_MAX];
         size_t replicas = probe_locate(rig, &objects[i], &chain, nodes);
         if (replicas == 0)
             return false;
         for (size_t r = 0; r < replicas; r++) {
             *(uint32_t *)ret_node = nodes[r];
-            for (uint32_t chunk = 0; chunk < (i == SPREAD ? RIG_NODES : 1); chunk++) {
-                const struct piece piece = {&objects[i], PIECE_CHUNK, chunk};
+            for (uint32_t chunk = 0; chunk < (i == SPREAD ? rig->nodes : 1); chunk++) {
+                const struct piece piece = {&objects[i], PIECE_CHUNK,
+                                            (size_t)chunk * CORRUPTION_CHUNK_BYTES};
                 if (piece_search(&piece, rig_node(rig, nodes[r])->dir, false) == 0)
                     return false;
             }

@@ -5,11 +5,11 @@
 static void run(struct rig *rig)
 {
     rig_say(rig, "all servers");
-    for (uint32_t i = RIG_MASTERS; i < RIG_MASTERS + RIG_NODES; i++)
+    for (uint32_t i = RIG_MASTERS; i < rig->servers; i++)
         atomic_store(&rig->hosts[i].disk->is_lying, 1);
     (void)rig_wait(rig, 2000000);
     rig_cut_power_everywhere(rig);
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         atomic_store(&rig->hosts[i].disk->is_lying, 0);
         rig_start(rig, &rig->hosts[i]);
     }

@@ -5,10 +5,15 @@
 /* Each node has four objects with adjacent keys: a large one, whose record is hit, a small one,
  * whose value is, and two whose metadata fills a block of a table. A flipped bit ruins a whole
  * block, and so the nodes ruin different ones. */
-enum { PER_NODE = 4, OBJECTS = PER_NODE * RIG_NODES, LARGE_BYTES = 100000, SMALL_BYTES = 20000 };
+enum {
+    PER_NODE = 4,
+    OBJECTS = PER_NODE * RIG_NODES_MAX,
+    LARGE_BYTES = 100000,
+    SMALL_BYTES = 20000
+};
 
 static struct probe objects[OBJECTS];
-static bool hits_record[RIG_NODES];
+static bool hits_record[RIG_NODES_MAX];
 
 static struct piece piece_of(uint32_t node)
 {
@@ -27,7 +32,7 @@ static bool is_in_table(struct rig *rig, void *context)
 /* New records are in the journal and in memory. A node writes them to tables when it starts. */
 static bool prepare(struct rig *rig)
 {
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     struct text why;
     for (size_t i = 0; i < OBJECTS; i++) {
         objects[i] =
@@ -64,7 +69,7 @@ static void run(struct rig *rig)
     struct text names;
     text_init(&names);
     tell_clients(rig, true);
-    for (uint32_t id = 1; id <= RIG_NODES; id++) {
+    for (uint32_t id = 1; id <= rig->nodes; id++) {
         struct host *node = rig_node(rig, id);
         struct piece piece = piece_of(id);
         if (piece_search(&piece, node->dir, true) == 0)

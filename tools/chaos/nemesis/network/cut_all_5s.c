@@ -2,7 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    for (uint32_t i = 0; i < RIG_HOSTS; i++)
+    for (uint32_t i = 0; i < rig->host_count; i++)
         rig_isolate(rig, &rig->hosts[i]);
     rig_say(rig, "everybody from everybody");
     rig_hold_cut(rig, 5000000);

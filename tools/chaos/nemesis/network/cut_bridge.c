@@ -1,15 +1,14 @@
 #include "tools/chaos/nemesis/nemesis.h"
 
-enum { MIDDLE = RIG_SERVERS / 2 };
-
 static void run(struct rig *rig)
 {
-    uint32_t order[RIG_SERVERS];
+    uint32_t order[RIG_SERVERS_MAX];
+    uint32_t middle = rig->servers / 2;
     rig_shuffle_servers(rig, order);
-    rig_say(rig, "%s between them", rig->hosts[order[MIDDLE]].name);
-    for (uint32_t from = 0; from < RIG_SERVERS; from++) {
-        for (uint32_t to = 0; to < RIG_SERVERS; to++) {
-            if (from != MIDDLE && to != MIDDLE && (from < MIDDLE) != (to < MIDDLE))
+    rig_say(rig, "%s between them", rig->hosts[order[middle]].name);
+    for (uint32_t from = 0; from < rig->servers; from++) {
+        for (uint32_t to = 0; to < rig->servers; to++) {
+            if (from != middle && to != middle && (from < middle) != (to < middle))
                 rig_link(rig, &rig->hosts[order[from]], &rig->hosts[order[to]], LINK_CUT);
         }
     }

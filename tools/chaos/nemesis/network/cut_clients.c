@@ -2,7 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    for (uint32_t client = RIG_MASTERS + RIG_NODES; client < RIG_HOSTS; client++) {
+    for (uint32_t client = rig->servers; client < rig->host_count; client++) {
         for (uint32_t id = 1; id <= RIG_MASTERS; id++) {
             rig_link(rig, &rig->hosts[client], rig_master(rig, id), LINK_CUT);
             rig_link(rig, rig_master(rig, id), &rig->hosts[client], LINK_CUT);

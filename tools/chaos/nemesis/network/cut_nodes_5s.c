@@ -2,7 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    for (uint32_t node = 1; node <= RIG_NODES; node++) {
+    for (uint32_t node = 1; node <= rig->nodes; node++) {
         for (uint32_t id = 1; id <= RIG_MASTERS; id++) {
             rig_link(rig, rig_node(rig, node), rig_master(rig, id), LINK_CUT);
             rig_link(rig, rig_master(rig, id), rig_node(rig, node), LINK_CUT);

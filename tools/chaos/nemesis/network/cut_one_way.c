@@ -4,7 +4,7 @@ static void run(struct rig *rig)
 {
     struct host *node = rig_any_node(rig);
     rig_say(rig, "from %s", node->name);
-    for (uint32_t i = 0; i < RIG_HOSTS; i++)
+    for (uint32_t i = 0; i < rig->host_count; i++)
         rig_link(rig, node, &rig->hosts[i], LINK_CUT);
     rig_apply_links(rig);
     (void)rig_wait(rig, 5000000);

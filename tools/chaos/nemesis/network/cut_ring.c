@@ -4,13 +4,13 @@ enum { REACH = 2 };
 
 static void run(struct rig *rig)
 {
-    uint32_t order[RIG_SERVERS];
+    uint32_t order[RIG_SERVERS_MAX];
     rig_shuffle_servers(rig, order);
     rig_say(rig, "all servers");
-    for (uint32_t from = 0; from < RIG_SERVERS; from++) {
-        for (uint32_t to = 0; to < RIG_SERVERS; to++) {
-            uint32_t ahead = (to + RIG_SERVERS - from) % RIG_SERVERS;
-            if (ahead > REACH && ahead < RIG_SERVERS - REACH)
+    for (uint32_t from = 0; from < rig->servers; from++) {
+        for (uint32_t to = 0; to < rig->servers; to++) {
+            uint32_t ahead = (to + rig->servers - from) % rig->servers;
+            if (ahead > REACH && ahead < rig->servers - REACH)
                 rig_link(rig, &rig->hosts[order[from]], &rig->hosts[order[to]], LINK_CUT);
         }
     }

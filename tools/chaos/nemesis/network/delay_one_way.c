@@ -5,7 +5,7 @@ static void run(struct rig *rig)
     struct host *node = rig_any_node(rig);
     rig_say(rig, "%s", node->name);
     bool is_outward = prng_once_in(&rig->prng, 2);
-    for (uint32_t i = 0; i < RIG_HOSTS; i++)
+    for (uint32_t i = 0; i < rig->host_count; i++)
         rig_link(rig, is_outward ? node : &rig->hosts[i], is_outward ? &rig->hosts[i] : node,
                  LINK_LATE);
     rig_hold_cut(rig, 5000000);

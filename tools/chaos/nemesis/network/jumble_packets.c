@@ -3,7 +3,7 @@
 static void run(struct rig *rig)
 {
     rig_say(rig, "everywhere");
-    rig_link_all(rig, RIG_HOSTS, LINK_JUMBLED);
+    rig_link_all(rig, rig->host_count, LINK_JUMBLED);
     rig_hold_links(rig, 6000000);
 }
 

@@ -2,7 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    rig_link_all(rig, RIG_HOSTS, LINK_LEAKY);
+    rig_link_all(rig, rig->host_count, LINK_LEAKY);
     rig_say(rig, "everywhere");
     rig_apply_links(rig);
     (void)rig_wait(rig, 8000000);

@@ -2,7 +2,7 @@
 
 static void run(struct rig *rig)
 {
-    rig_link_all(rig, RIG_SERVERS, LINK_LOSSY);
+    rig_link_all(rig, rig->servers, LINK_LOSSY);
     rig_say(rig, "between all servers");
     rig_apply_links(rig);
     (void)rig_wait(rig, 8000000);

@@ -3,7 +3,7 @@
 static void run(struct rig *rig)
 {
     rig_say(rig, "between all servers");
-    rig_link_all(rig, RIG_SERVERS, LINK_NARROW);
+    rig_link_all(rig, rig->servers, LINK_NARROW);
     rig_hold_links(rig, 6000000);
 }
 

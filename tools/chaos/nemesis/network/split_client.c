@@ -5,7 +5,7 @@
 static void run(struct rig *rig)
 {
     const struct host *node = rig_any_node(rig);
-    const struct host *client = &rig->hosts[RIG_HOSTS - 1];
+    const struct host *client = rig_client(rig, RIG_CLIENTS);
     rig_say(rig, "%s and %s", node->name, client->name);
     rig_leave_alone(rig, node, client);
     (void)rig_wait(rig, 5000000);

@@ -27,7 +27,7 @@ static bool prepare(struct rig *rig)
 {
     const struct catena_object_lock lock = {
         .is_on = true, .mode = CATENA_RETENTION_COMPLIANCE, .days = 1};
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     /* A split would move some of the objects to a chain that loses nothing. */
     if (!rig_until(rig, LIMIT_US, rig_is_split_done, NULL)) {
         rig_say(rig, "an earlier split is not finished");
@@ -61,7 +61,7 @@ static bool command_succeeds(struct rig *rig, void *words)
 static bool is_replica(struct rig *rig, const struct host *node)
 {
     uint32_t found = 0;
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     for (size_t i = probe_locate(rig, &objects[KEPT], &found, nodes); i-- > 0;) {
         if (nodes[i] == node->id)
             return true;
@@ -109,7 +109,7 @@ static bool has_lost_values(const struct host *node)
  * were no such writes. Nobody starts any of them again while `is_taken_away` is set. */
 static struct host *make_stale_copy(struct rig *rig)
 {
-    uint32_t nodes[RIG_NODES];
+    uint32_t nodes[RIG_NODES_MAX];
     size_t count = probe_locate(rig, &objects[KEPT], &chain, nodes);
     if (count == 0)
         return NULL;
@@ -134,6 +134,7 @@ static struct host *make_stale_copy(struct rig *rig)
 static void restart(struct rig *rig, struct host *stale)
 {
     rig_say(rig, "chain %u from %s", chain, stale->name);
+    rig->has_restarted_chain = true;
     stale->is_taken_away = false;
     rig_start(rig, stale);
     if (!rig_expect(rig, PROMISE_ORDERS, rig_until(rig, LIMIT_US, is_restarted, stale),
@@ -158,7 +159,7 @@ static void run(struct rig *rig)
         rig_decline(rig);
     }
     rig_release_clients(rig);
-    for (uint32_t id = 1; id <= RIG_NODES; id++)
+    for (uint32_t id = 1; id <= rig->nodes; id++)
         rig_node(rig, id)->is_taken_away = false;
     rig_defer_beside(rig, false);
     (void)rig_wait(rig, SETTLE_US);
@@ -187,7 +188,7 @@ static bool is_recovered(struct rig *rig, const struct probe *lost)
 static bool are_all_back(struct rig *rig, void *unused)
 {
     struct catena_cluster *cluster = rig_ask(rig);
-    bool are_back = cluster != NULL && cluster->node_count == RIG_NODES;
+    bool are_back = cluster != NULL && cluster->node_count == rig->nodes;
     for (size_t i = 0; are_back && i < cluster->node_count; i++)
         are_back = strcmp(cluster->nodes[i].state, "alive") == 0;
     catena_cluster_free(cluster);

@@ -8,7 +8,7 @@ static void run(struct rig *rig)
     struct text why;
     text_init(&why);
     rig_say(rig, "masters, then nodes");
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         rig_stop(rig, &rig->hosts[i]);
         rig_change_release(rig, &rig->hosts[i]);
         rig_start(rig, &rig->hosts[i]);

@@ -10,7 +10,7 @@ static void run(struct rig *rig)
 
 const struct nemesis nemesis_cluster_grows = {
     .name = "cluster-grows",
-    .harm = "a node is drained and removed; then the cluster of three gets a fourth",
+    .harm = "a node is drained and removed; then the cluster gets a new one",
     .survival = "whole chains move to the new node, and who writes does not notice",
     .read_ms = 800,
     .write_ms = 800,

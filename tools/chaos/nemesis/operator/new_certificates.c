@@ -3,7 +3,7 @@
 static void run(struct rig *rig)
 {
     rig_say(rig, "all servers");
-    for (uint32_t i = 0; i < RIG_SERVERS + RIG_GATEWAYS && rig_wait(rig, 500000); i++)
+    for (uint32_t i = 0; i < rig->servers + RIG_GATEWAYS && rig_wait(rig, 500000); i++)
         rig_change_certificate(rig, &rig->hosts[i]);
     (void)rig_wait(rig, 2000000); /* until the last revocation counts */
 }

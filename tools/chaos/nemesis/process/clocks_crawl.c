@@ -10,7 +10,7 @@ static void run(struct rig *rig)
     struct host *node = rig_any_node(rig);
     rig_say(rig, "%s", node->name);
     clock_control_set_rate(&node->disk->clock, (long long)clock_monotonic_us(), CRAWL_PPM);
-    rig_leave_alone(rig, node, &rig->hosts[RIG_HOSTS - 1]);
+    rig_leave_alone(rig, node, rig_client(rig, RIG_CLIENTS));
     (void)rig_wait(rig, 5000000);
     rig_reconnect(rig);
     clock_control_set_rate(&node->disk->clock, (long long)clock_monotonic_us(), 0);

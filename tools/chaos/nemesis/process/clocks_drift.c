@@ -17,12 +17,12 @@ static void run(struct rig *rig)
     struct host *node = rig_any_node(rig);
     rig_say(rig, "%s", node->name);
     set_rate(rig, 0, RIG_MASTERS, DRIFT_PPM / 2);
-    set_rate(rig, RIG_MASTERS, RIG_MASTERS + RIG_NODES, -DRIFT_PPM / 2);
+    set_rate(rig, RIG_MASTERS, rig->servers, -DRIFT_PPM / 2);
     (void)rig_wait(rig, 3000000);
-    rig_leave_alone(rig, node, &rig->hosts[RIG_HOSTS - 1]);
+    rig_leave_alone(rig, node, rig_client(rig, RIG_CLIENTS));
     (void)rig_wait(rig, 3000000);
     rig_reconnect(rig);
-    set_rate(rig, 0, RIG_MASTERS + RIG_NODES, 0);
+    set_rate(rig, 0, rig->servers, 0);
 }
 
 const struct nemesis nemesis_clocks_drift = {

@@ -18,7 +18,7 @@ static void judge_status(struct rig *rig)
     for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
         set_ahead(rig, servers[i]->index, servers[i]->index + 1, day_us);
         rig_expect_clock_told(rig, servers[i]);
-        set_ahead(rig, 0, RIG_SERVERS, 0);
+        set_ahead(rig, 0, rig->servers, 0);
     }
     set_ahead(rig, 0, RIG_MASTERS, day_us);
     rig_expect_time_told(rig);
@@ -28,7 +28,7 @@ static void judge_status(struct rig *rig)
 static void run(struct rig *rig)
 {
     for (uint32_t i = 0; i < JUMPS; i++) {
-        for (uint32_t h = 0; h < RIG_MASTERS + RIG_NODES; h++) {
+        for (uint32_t h = 0; h < rig->servers; h++) {
             long long ahead_us = (long long)prng_below(&rig->prng, 2 * day_us) - (long long)day_us;
             if (!rig->hosts[h].is_new)
                 atomic_store(&rig->hosts[h].disk->clock.wall_ahead_us, ahead_us);
@@ -36,7 +36,7 @@ static void run(struct rig *rig)
         if (!rig_wait(rig, EACH_US))
             break;
     }
-    set_ahead(rig, 0, RIG_SERVERS, 0);
+    set_ahead(rig, 0, rig->servers, 0);
     if (!rig->is_pair)
         judge_status(rig);
     rig_say(rig, "all servers");

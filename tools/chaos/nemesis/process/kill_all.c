@@ -2,12 +2,12 @@
 
 static void run(struct rig *rig)
 {
-    uint32_t order[RIG_MASTERS + RIG_NODES];
+    uint32_t order[RIG_SERVERS_MAX];
     rig_kill_servers(rig);
     (void)rig_wait(rig, 500000);
     rig_shuffle_servers(rig, order);
     rig_say(rig, "%s first", rig->hosts[order[0]].name);
-    for (uint32_t i = 0; i < RIG_MASTERS + RIG_NODES; i++) {
+    for (uint32_t i = 0; i < rig->servers; i++) {
         rig_start(rig, &rig->hosts[order[i]]);
         (void)rig_wait(rig, prng_below(&rig->prng, 500000));
     }

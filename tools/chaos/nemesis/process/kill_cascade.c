@@ -2,10 +2,10 @@
 
 static void run(struct rig *rig)
 {
-    uint32_t first = (uint32_t)prng_below(&rig->prng, RIG_NODES);
+    uint32_t first = (uint32_t)prng_below(&rig->prng, rig->nodes);
     rig_say(rig, "node-%u first", first + 1);
-    for (uint32_t i = 0; i < 2 * RIG_NODES; i++) {
-        struct host *node = rig_node(rig, 1 + (first + i) % RIG_NODES);
+    for (uint32_t i = 0; i < 2 * rig->nodes; i++) {
+        struct host *node = rig_node(rig, 1 + (first + i) % rig->nodes);
         rig_kill(rig, node);
         rig_start(rig, node);
         if (!rig_wait(rig, prng_between(&rig->prng, 200000, 1200000)))

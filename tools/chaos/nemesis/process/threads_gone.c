@@ -5,7 +5,7 @@ enum { TICK_US = 50000, TICKS_MAX = 200 };
 
 static void take_threads(struct rig *rig, bool are_gone)
 {
-    for (uint32_t i = 0; i < RIG_SERVERS; i++)
+    for (uint32_t i = 0; i < rig->servers; i++)
         atomic_store(&rig->hosts[i].disk->has_no_threads, are_gone);
 }
 
