@@ -72,7 +72,7 @@ DEFAULT = [
     Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]
 
-SOAKS = "^(chaos_(long|pairs|campaign|bank)|mount_model_long)_"
+SOAKS = "^(chaos_(long|pairs|campaign|bank|coding)|mount_model_long)_"
 
 
 def integration(minutes, summary, folders, parallel, packages="test"):
@@ -134,6 +134,10 @@ PARTS = {
     ]),
     "bank": Part(48, "transactions and snapshots under pairs of faults, and during splits", [
         Step("the bank under faults", "release", "-R ^chaos_bank_", few_wait),
+    ]),
+    "coding": Part(55, "erasure coding: lost holders, operations, bad input, and pairs of faults", [
+        Step("long tests of coding", "release", "-L ^long$ -L ^coding$", few_wait),
+        Step("coding under faults", "release", "-R ^chaos_coding_", few_wait),
     ]),
     "soak-1": soak(1),
     "soak-2": soak(2),
