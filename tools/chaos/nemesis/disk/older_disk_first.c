@@ -17,16 +17,15 @@ static void run(struct rig *rig)
     if (rig_wait_whole(rig, 0, WHOLE_LIMIT_US, &why) != 0 && rig_wait(rig, AGE_US)) {
         rig_kill_servers(rig);
         rig_copy_disk(rig, copy, node->dir);
+        node->has_bad_disk = true; /* its masters may refuse any number of its first starts */
         for (uint32_t id = 1; id <= RIG_MASTERS; id++)
             rig_start(rig, rig_master(rig, id));
-        for (int i = 0; i < 3; i++) { /* its masters may refuse its first starts */
+        for (int i = 0; i < 3; i++) {
             if (node->pid == 0)
                 rig_start(rig, node);
-            node->is_expected_to_end = true;
             (void)rig_wait(rig, ALONE_US / 3);
         }
         rig_start_missing(rig);
-        node->is_expected_to_end = true;
     }
     text_release(&why);
 }
