@@ -1,6 +1,7 @@
 #include "chainnode/core/chunks/attempts.h"
 
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/rows_sum.h"
 
 struct kv_scan cn_attempts_scan(const struct kv *kv, enum cn_coding_kind kind,
                                 struct cn_chunk_name from)
@@ -61,10 +62,24 @@ static enum err version_of(const struct kv *kv, struct cn_key key, struct origin
     return err;
 }
 
+/* A count of zero has no record (R46). */
+static bool has_count(const struct kv *kv, uint32_t chain, enum cn_coding_kind kind)
+{
+    struct cn_key key = cn_key_count(chain, cn_coding_bucket(kind));
+    struct buf *record;
+    enum err err = kv_get(kv, CN_FAMILY_META, cn_key_slice(&key), &record);
+    bool is_there = err != ERR_OK || record != NULL;
+    buf_unref(record);
+    return is_there;
+}
+
 /* A store can end a scan early without an error. One that works reaches the PASS record at least.
  */
 static bool may_be_coded(const struct kv *kv, uint32_t chain, struct id128 upload)
 {
+    /* If the counts say that no CODED record is left, that scan would pass all their tombstones. */
+    if (has_count(kv, chain, CN_CODING_PASS) && !has_count(kv, chain, CN_CODING_CODED))
+        return may_have(kv, CN_CODING_CODED, chain, upload);
     struct cn_attempt attempt = {.upload = upload};
     struct cn_key from = cn_key_attempt(chain, CN_CODING_CODED, &attempt);
     struct cn_key to = cn_key_coding(chain, CN_CODING_PASS + 1);

@@ -19,6 +19,21 @@ static bool was_purged_at_source(const struct cn_core *core, const struct cn_cha
     return is_absent;
 }
 
+bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt)
+{
+    for (uint32_t i = 0; i < chain->row.restarts_count; i++)
+        if (chain->row.restarts[i].epoch > attempt.epoch)
+            return !PLANTED(R100_RESTART_IGNORED);
+    return false;
+}
+
+/* R101: a stale replica applies its whole log. A later head may have dropped the last entries, and
+ * deleted the fragments that they name. */
+static bool may_be_dropped(const struct cn_chain *chain, const struct cn_attempt *attempt)
+{
+    return chain->is_replaying || cn_is_restarted_since(chain, attempt->begun);
+}
+
 void cn_apply_coding_record(struct cn_core *core, struct cn_chain *chain,
                             const struct cn_entry *entry, struct kv_batch *batch)
 {
@@ -29,7 +44,8 @@ void cn_apply_coding_record(struct cn_core *core, struct cn_chain *chain,
     chain->coding.changed_lsn = update->origin.lsn;
     if (update->bucket != cn_coding_bucket(CN_CODING_CODED) ||
         !cn_attempt_key_decode(cn_key_slice(&key), &attempt) ||
-        !cn_coding_value_decode(buf_slice(entry->payload), &value) || value.is_decoding)
+        !cn_coding_value_decode(buf_slice(entry->payload), &value) || value.is_decoding ||
+        may_be_dropped(chain, &attempt))
         return;
     for (uint32_t index = attempt.first; index < attempt.end; index++) {
         struct wire_stub decoded;

@@ -53,14 +53,6 @@ bool cn_chain_is_full(const struct cn_core *core, const struct cn_chain *chain)
     return core->is_full || chain->successor.is_full;
 }
 
-bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt)
-{
-    for (uint32_t i = 0; i < chain->row.restarts_count; i++)
-        if (chain->row.restarts[i].epoch > attempt.epoch)
-            return !PLANTED(R100_RESTART_IGNORED);
-    return false;
-}
-
 bool cn_may_be_set_aside(const struct cn_core *core, const struct cn_chain *chain,
                          struct origin attempt)
 {
@@ -131,6 +123,7 @@ bool cn_walk_resume(const struct cn_core *core, const struct cn_chain *chain,
     *walk = (struct cn_coding_walk){
         .cursor = cn_key_coding(chain->id, kind),
         .begun_lsn = chain->settled.lsn,
+        .begun_ms = core->wall_ms,
         .again_us = core->now_us + (REST_PERIODS * core->options.idle_us),
         .retry_us = walk->has_failed ? walk->retry_us : 0,
     };

@@ -3,6 +3,7 @@
 #define CATENA_CHAINNODE_CORE_CODING_CODER_H
 
 #include "chainnode/core/chunks/attempts.h"
+#include "chainnode/core/chunks/chunk_form.h"
 #include "chainnode/core/types/cn_internal.h"
 
 enum {
@@ -18,6 +19,7 @@ enum {
 struct cn_coding_walk {
     struct cn_key cursor; /* empty between two walks */
     uint64_t begun_lsn;   /* the last walk has seen what was applied up to here */
+    uint64_t begun_ms;    /* by the wall clock */
     uint64_t again_us;    /* when the next walk begins even if no record has changed */
     uint64_t retry_us;    /* the pause after a walk with a failure; it doubles */
     bool has_failed;
@@ -128,9 +130,7 @@ bool cn_coder_may_work(const struct cn_core *core, const struct cn_chain *chain)
 bool cn_coder_may_use(const struct cn_core *core, const struct cn_chain *chain, struct slice key);
 bool cn_coder_is_running(const struct cn_chain *chain, struct origin attempt);
 bool cn_chain_is_full(const struct cn_core *core, const struct cn_chain *chain);
-/* Whether an operator has restarted the chain since the attempt began (R62). */
-bool cn_is_restarted_since(const struct cn_chain *chain, struct origin attempt);
-/* The same, and a node may still have a set-aside copy, which can share the chunks. */
+/* Whether a restart since the attempt began may have left a set-aside copy that shares it. */
 bool cn_may_be_set_aside(const struct cn_core *core, const struct cn_chain *chain,
                          struct origin attempt);
 void cn_coder_wake(struct cn_core *core, uint64_t due_us);

@@ -29,11 +29,25 @@ static void flag_record(struct cn_core *core, const struct cn_coding_task *task)
     cn_attempt_order(core, task->chain, CN_CODING_CODED, &task->attempt, &value);
 }
 
+/* Without fragments, the head may still have the bytes: from an earlier try, or by R101. */
+static bool take_own_bytes(const struct cn_core *core, struct cn_chunk_name name,
+                           struct cn_stripe_fetch *fetch)
+{
+    struct buf *bytes;
+    uint64_t checksum;
+    if (cn_chunk_read_bytes(&core->kv, name, &bytes, &checksum) != ERR_OK)
+        return false;
+    buf_unref(fetch->bytes);
+    fetch->bytes = bytes;
+    return true;
+}
+
 static enum err store_chunk(struct cn_core *core, struct cn_coding_task *task,
                             struct cn_task_stripe *stripe)
 {
     const struct wire_chunk_id id = {task->attempt.upload, stripe->index};
-    if (stripe->fetch->err != ERR_OK)
+    const struct cn_chunk_name name = {task->chain->id, id.upload, id.index};
+    if (stripe->fetch->err != ERR_OK && !take_own_bytes(core, name, stripe->fetch))
         return stripe->fetch->err;
     if (cn_is_released(core, task->chain->id, id.upload))
         return ERR_UPLOAD_GONE;

@@ -27,13 +27,22 @@ static void skip_to(struct cn_coding_task *task, uint32_t index)
     task->has_skipped = true;
 }
 
+/* R101: after a restart, a CODED record that has not replaced its chunks may have no fragments. */
+static bool is_in_doubt(const struct cn_core *core, const struct cn_coding_task *task,
+                        const struct cn_attempt *attempt)
+{
+    struct wire_stub stub;
+    return cn_is_restarted_since(task->chain, attempt->begun) &&
+           cn_chunk_form_of(&core->kv, next_chunk(task), &stub) != CN_CHUNK_STUB;
+}
+
 static void plan_coded(struct cn_core *core, struct cn_coding_task *task,
                        const struct cn_attempt_record *coded)
 {
     const struct cn_attempt *attempt = &coded->attempt;
     struct cn_key key = cn_key_attempt(task->chain->id, CN_CODING_CODED, attempt);
     if (attempt->shape.data == task->policy.k && attempt->shape.parity == task->policy.m &&
-        !coded->value.is_decoding)
+        !coded->value.is_decoding && !is_in_doubt(core, task, attempt))
         task->span.first = attempt->end;
     else if (cn_decode_is_possible(core, task->chain) &&
              cn_coder_may_use(core, task->chain, cn_key_slice(&key)))
@@ -273,6 +282,10 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head, struct 
         return ERR_CORRUPT;
     core->coding.coder->work += CN_SEEK_WORK;
     uint64_t wait_ms = cn_queued_wait_ms(core, &queued);
+    uint64_t horizon_ms = cn_queued_horizon_ms(core, queued.bucket);
+    /* New writes wait for the next walk, or a busy bucket would keep this one from ending. */
+    if (wait_ms == 0 && queued.written_ms > walk->begun_ms && queued.written_ms < horizon_ms)
+        wait_ms = 1;
     if (wait_ms == 0 && !is_blocked(core, head->chain, queued.bucket)) {
         cn_walk_pass(walk, records->key);
         return cn_coder_may_use(core, head->chain, records->key)
@@ -284,8 +297,7 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head, struct 
         skip_bucket(head, queued.bucket);
     } else {
         cn_walk_again_at(walk, core->now_us + (wait_ms * 1000));
-        const struct cn_queued horizon = {.bucket = queued.bucket,
-                                          .written_ms = cn_queued_horizon_ms(core, queued.bucket)};
+        const struct cn_queued horizon = {.bucket = queued.bucket, .written_ms = horizon_ms};
         walk->cursor = cn_key_queued(head->chain->id, &horizon);
     }
     kv_scan_seek(records, cn_key_slice(&walk->cursor));

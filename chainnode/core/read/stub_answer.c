@@ -1,10 +1,15 @@
 #include "chainnode/core/read/stub_answer.h"
 
+#include "chainnode/core/chunks/attempts.h"
+#include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/refuse.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
+#include "chainnode/core/state/state.h"
+#include "placement/placement.h"
 
 static void add_addresses(struct cn_core *core, struct wire_coded_chunk *coded)
 {
@@ -56,6 +61,24 @@ const struct wire_coded_chunk *cn_describe_stub(struct cn_core *core, const stru
     return coded;
 }
 
+/* Until it is purged, a stub can outlive its fragments: its object was deleted, or a split gave it
+ * to another chain. A reader would take the missing fragments for lost data. */
+static bool is_left_over(const struct cn_core *core, struct cn_chunk_name name,
+                         const struct wire_stub *stub)
+{
+    const struct cn_chain *chain = cn_chain_get(core, name.chain);
+    uint32_t founded = cn_chains_founded(core);
+    if (chain != NULL && chain->row.splits > 0 && founded != 0 &&
+        pl_hashed_chain_after(stub->stripe.owner, founded, chain->row.splits) != chain->id)
+        return true;
+    if (!cn_is_released(core, name.chain, name.upload))
+        return false;
+    struct cn_attempt_record coded;
+    enum err err = cn_attempt_find(&core->kv, CN_CODING_CODED, name, &coded);
+    buf_unref(coded.backing);
+    return err == ERR_NOT_FOUND || (err == ERR_OK && coded.attempt.first > name.index);
+}
+
 void cn_recv_chunk_get(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_chunk_get *get = &event->message->u.chunk_get;
@@ -66,7 +89,9 @@ void cn_recv_chunk_get(struct cn_core *core, const struct cn_event *event)
                   "the chunk has just been decoded or deleted; ask again");
         return;
     }
-    if (cn_group_is_retired(core, stub.stripe.group)) {
+    bool is_retry = get->wants_addresses;
+    if (cn_group_is_retired(core, stub.stripe.group) ||
+        (is_retry && is_left_over(core, name, &stub))) {
         cn_refuse(core, event->conn, get->request, ERR_UPLOAD_GONE, NULL, NULL);
         return;
     }

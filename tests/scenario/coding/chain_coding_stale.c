@@ -1,0 +1,142 @@
+/* Entries, stubs and queue positions that later events have outdated (R97, R99, R101, R103). */
+#include "placement/placement.h"
+#include "tests/scenario/coding/coded.h"
+
+static bool loses_coded(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_FORWARD ||
+           message->message.u.forward.bucket != cn_coding_bucket(CN_CODING_CODED);
+}
+
+/* Node 1 dies with a CODED entry that only it has. The next head deletes its fragments. */
+static void lose_head_with_coded_entry(const char *key)
+{
+    world->filter = loses_coded;
+    put_object(key, 1, 2);
+    world_advance(world, 300000);
+    ck_assert_uint_eq(count_fragments(), 6);
+    world_crash(world, 1, SIZE_MAX);
+    world->filter = NULL;
+    reconfigure("23");
+    world_advance(world, 10000000);
+    assert_object(key, 1, 2, 2);
+    ck_assert_uint_eq(count_fragments(), 6);
+}
+
+START_TEST(a_restart_keeps_the_chunks_of_an_uncommitted_attempt)
+{
+    struct world_row *row = &world->rows[0];
+    lose_head_with_coded_entry("a");
+    world_crash(world, 2, 0);
+    world_crash(world, 3, 0);
+    world_restart(world, 1);
+    row->restarts[row->restarts_count++] =
+        (struct wire_restart){row->epoch + 1, world_view(world, 1, 0).applied};
+    reconfigure("1");
+    world_advance(world, 1000000);
+    assert_object("a", 1, 2, REPLICATED);
+    join("45");
+    come_to_rest();
+    assert_object("a", 1, 2, 2);
+}
+END_TEST
+
+static const char *key_of_child_chain(void)
+{
+    static char key[] = "a";
+    while (pl_chain_after(WORLD_BUCKET, slice_of_text(key), 1, 1) != 1)
+        key[0]++;
+    return key;
+}
+
+START_TEST(a_stale_split_keeps_the_chunks_of_an_uncommitted_attempt)
+{
+    lose_head_with_coded_entry(key_of_child_chain());
+    ck_assert(world_split_now(world));
+    world_crash(world, 2, 0);
+    world_crash(world, 3, 0);
+    world_restart(world, 1);
+    push_map();
+    world_advance(world, 2000000);
+    ck_assert_uint_eq(assert_chunk(1, (struct cn_chunk_name){1, {.low = 1}, 0}), REPLICATED);
+}
+END_TEST
+
+/* As a client that has found too few fragments asks chain 0. */
+static uint64_t get_chunk_again(void)
+{
+    struct wire_message get = {.type = WIRE_CHUNK_GET,
+                               .u.chunk_get = {.request = ++world->next_request,
+                                               .upload.low = 1,
+                                               .knows_stubs = true,
+                                               .wants_addresses = true}};
+    world_client(world, 2, 1, &get);
+    return world->next_request;
+}
+
+START_TEST(a_reader_learns_that_missing_fragments_were_deleted)
+{
+    put_object("a", 1, 2);
+    come_to_rest();
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    expect_reply(get_chunk_again(), WIRE_CHUNK);
+    for (unsigned i = 0; i < 500 && count_fragments() > 0; i++)
+        world_advance(world, 10000);
+    assert_refused(world, get_chunk_again(), ERR_UPLOAD_GONE);
+}
+END_TEST
+
+START_TEST(a_reader_leaves_the_stub_that_a_split_left_behind)
+{
+    put_object(key_of_child_chain(), 1, 2);
+    come_to_rest();
+    ck_assert(world_split_now(world));
+    assert_refused(world, get_chunk_again(), ERR_UPLOAD_GONE);
+}
+END_TEST
+
+START_TEST(writes_that_outpace_coding_do_not_starve_the_rest_of_the_queue)
+{
+    struct cn_key chunk = cn_key_chunk(0, (struct id128){.low = 1}, 0);
+    world->are_disks_broken = true;
+    world->coding_rate = 10 * (uint64_t)CHUNK_BYTES;
+    push_map();
+    put_object("skipped", 1, 1);
+    ck_assert(kv_memory_damage(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&chunk)));
+    for (unsigned upload = 2; upload < 16; upload++) {
+        const char key[] = {(char)('a' + upload), '\0'};
+        put_object(key, upload, 6);
+        world_advance(world, 300000);
+    }
+    assert_object("skipped", 1, 1, 2);
+}
+END_TEST
+
+/* In RocksDB, that scan would pass the tombstone of every CODED record, once for each purge. */
+START_TEST(a_purge_does_not_scan_the_range_of_deleted_records)
+{
+    struct cn_key beyond =
+        cn_key_attempt(0, CN_CODING_CODED, &(struct cn_attempt){.upload.low = 2});
+    put_object("a", 1, 2);
+    come_to_rest();
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&beyond), ERR_OK);
+    expect(world_delete(world, 0, "a"), ERR_OK);
+    come_to_rest();
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *tests[] = {
+        a_restart_keeps_the_chunks_of_an_uncommitted_attempt,
+        a_stale_split_keeps_the_chunks_of_an_uncommitted_attempt,
+        a_reader_learns_that_missing_fragments_were_deleted,
+        a_reader_leaves_the_stub_that_a_split_left_behind,
+        writes_that_outpace_coding_do_not_starve_the_rest_of_the_queue,
+        a_purge_does_not_scan_the_range_of_deleted_records,
+    };
+    return fixture_run("chain_coding_stale", tests, ARRAY_COUNT(tests), coding_set_up);
+}
