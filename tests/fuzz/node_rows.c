@@ -10,6 +10,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_token.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/format/stored_group.h"
 #include "chainnode/core/format/stored_snapshot.h"
 #include "chainnode/core/format/txn_record.h"
 #include "chainnode/core/integrity/sync_rows.h"
@@ -107,6 +108,28 @@ static void decode_coding_value(struct slice bytes)
         (void)cn_span_bytes(&span, span.end);
 }
 
+/* Random values would rarely have the format and the length that their shape calls for. */
+static void decode_stored_group(struct slice key, struct slice value)
+{
+    enum { HEAD_BYTES = 13, SLOT_BYTES = 50 };
+    struct wire_group_slot slots[BOUND_FRAGMENTS];
+    struct wire_group group;
+    (void)cn_stored_group_decode(key, value, slots, &group);
+    if (value.length < 3)
+        return;
+    uint8_t k = value.data[1] % (BOUND_FRAGMENTS + 2);
+    uint8_t m = value.data[2] % (BOUND_PARITY_FRAGMENTS + 2);
+    size_t count = (size_t)k + m;
+    struct buf *record = buf_new(HEAD_BYTES + count * SLOT_BYTES);
+    for (size_t i = 0; i < record->length; i++)
+        record->data[i] = value.data[i % value.length];
+    memcpy(record->data, (uint8_t[]){1, k, m}, 3);
+    bool is_valid =
+        cn_stored_group_decode(slice_of_text("m/g12345678"), buf_slice(record), slots, &group);
+    PRE(is_valid == (count <= BOUND_FRAGMENTS) && (!is_valid || group.slots_count == count));
+    buf_unref(record);
+}
+
 static void decode_each(struct slice key, struct slice value)
 {
     struct cn_state_row state;
@@ -139,6 +162,7 @@ static void decode_each(struct slice key, struct slice value)
         PRE(age.lsn <= CN_LSN_MAX);
     decode_multi_key(key);
     decode_txn_record(key, value);
+    decode_stored_group(key, value);
     decode_coding_key(value);
     decode_coding_value(value);
     decode_snapshot_records(key, value);

@@ -376,6 +376,41 @@ START_TEST(random_faults_lose_no_slot_and_heal)
 }
 END_TEST
 
+static const struct wire_config *map_after(uint64_t version)
+{
+    const struct wire_message watch = {.type = WIRE_WATCH,
+                                       .u.watch = {.request = 1, .have_version = version}};
+    uint64_t conn = world_connect(&world, WIRE_ROLE_NODE, 0, 0);
+    world_step(&world,
+               &(struct cm_event){.kind = CM_EVENT_RECEIVE, .conn = conn, .message = &watch});
+    return &world.last_config.u.config;
+}
+
+START_TEST(a_node_that_missed_forgotten_retirements_gets_a_complete_map)
+{
+    start_coded("abcdefgh", "2+1");
+    fill(0);
+    uint32_t live = groups()->count;
+    uint64_t version = cm_core_state(world.core)->version;
+    for (uint32_t round = 0; round < 6; round++) {
+        ck_assert_uint_eq(groups()->floor, 0);
+        ck_assert_int_eq(set_coding("data", "off"), ERR_OK);
+        run_s(2);
+        ck_assert_uint_eq(groups()->live_count, 0);
+        ck_assert_int_eq(set_coding("data", "2+1"), ERR_OK);
+        run_s(1);
+    }
+    ck_assert(groups()->live_count == live && groups()->count < 2 * live);
+    for (uint32_t i = 0; i < 6 * live; i++)
+        ck_assert(holders[8].map[i].id == 0 || holders[8].map[i].state == WIRE_GROUP_RETIRED);
+    take_over_from_a_snapshot();
+    ck_assert_uint_eq(map_after(version)->from_version, 0);
+    ck_assert_uint_eq(map_after(groups()->floor - 1)->from_version, 0);
+    ck_assert_uint_eq(map_after(groups()->floor)->from_version, groups()->floor);
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_coding_groups", a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
            groups_without_margin_do_not_wait_unless_it_is_maintenance,
            a_wiped_holder_rebuilds_the_smallest_margins_first,
@@ -391,4 +426,5 @@ SUITE_MAIN("cm_coding_groups", a_dead_holder_is_awaited_and_then_rebuilt_by_all_
            a_group_is_retired_only_when_chains_and_holders_have_nothing_in_it,
            groups_beyond_repair_are_replaced_and_go_with_their_objects,
            a_group_that_a_restore_missed_is_adopted_from_its_holders,
-           random_faults_lose_no_slot_and_heal)
+           random_faults_lose_no_slot_and_heal,
+           a_node_that_missed_forgotten_retirements_gets_a_complete_map)

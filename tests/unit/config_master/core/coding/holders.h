@@ -6,7 +6,7 @@
 #include "config_master/core/state/group_table.h"
 #include "tests/unit/config_master/core/health.h"
 
-enum { GROUPS = 96, SLOTS = WORLD_NODES };
+enum { GROUPS = 320, SLOTS = WORLD_NODES };
 #define GIB (UINT64_C(1) << 30)
 
 /* Arrays by group are indexed with index_of(). */
