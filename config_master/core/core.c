@@ -545,6 +545,7 @@ static void on_tick(struct cm_core *core)
 
 static void on_proposed(struct cm_core *core, const struct cm_event *event)
 {
+    cm_coding_proposed(core, event->id);
     if (cm_admin_proposed(core, event->id, event->err))
         return;
     cm_marks_proposed(core, event->id);
@@ -554,7 +555,6 @@ static void on_proposed(struct cm_core *core, const struct cm_event *event)
     cm_planner_proposed(core, event->id, event->err);
     cm_op_bucket_delete_proposed(core, event->id);
     cm_holds_proposed(core, event->id);
-    cm_coding_proposed(core, event->id);
 }
 
 static void dispatch(struct cm_core *core, const struct cm_event *event)

@@ -84,6 +84,7 @@ void cm_op_node_drain(struct cm_core *core, struct cm_request *request)
     item.u.node_drain.node = node->id;
     item.u.node_drain.is_draining = request->b == WIRE_DRAIN_BEGIN;
     cm_request_propose(core, request, &item);
+    cm_coding_await(core, request->id);
 }
 
 /* Copies that have lost their purpose end: those to a node that is to leave, and those that were to

@@ -39,6 +39,7 @@ void cm_op_node_maintenance(struct cm_core *core, struct cm_request *request)
     item.u.node_maintenance.node = node->id;
     item.u.node_maintenance.seconds = (uint32_t)request->b;
     cm_request_propose(core, request, &item);
+    cm_coding_await(core, request->id);
 }
 
 void cm_apply_node_maintenance(struct cm_apply *apply, const struct cm_item *item,

@@ -180,9 +180,27 @@ enum err cm_coding_check_off(struct cm_core *core, const struct cm_bucket *bucke
 
 /* ---- nodes ---- */
 
+void cm_coding_await(struct cm_core *core, uint64_t proposal)
+{
+    core->coding->node_proposal = proposal;
+}
+
+/* A survey sees only what is committed, so two changes could each spend the same margin. */
+static bool must_wait(const struct cm_core *core, struct cm_why *why)
+{
+    if (core->state->groups.live_count == 0 ||
+        (core->coding->node_proposal == 0 && core->coding->pending == 0))
+        return false;
+    text_format(why->text, sizeof why->text,
+                "another change of the nodes or coding groups is being committed; try again");
+    return true;
+}
+
 enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node, struct cm_why *why)
 {
     struct cm_coding *coding = core->coding;
+    if (must_wait(core, why))
+        return ERR_BUSY;
     if (node->is_draining || cm_state_slots(core->state, node) == 0)
         return ERR_OK;
     cm_coding_survey(core);
@@ -228,6 +246,8 @@ static bool needs_node(const struct cm_group_facts *facts, const struct cm_node 
 enum err cm_coding_check_maintenance(struct cm_core *core, const struct cm_node *node,
                                      struct cm_why *why)
 {
+    if (must_wait(core, why))
+        return ERR_BUSY;
     if (node->maintenance_s > 0 || cm_state_slots(core->state, node) == 0)
         return ERR_OK;
     cm_coding_survey(core);

@@ -19,10 +19,12 @@ struct wire_tolerance cm_coding_tolerance(struct cm_core *core, struct cm_shape 
 /* Whether there are several zones, and a group of the shape cannot survive the loss of each. */
 bool cm_coding_needs_all_zones(struct cm_core *core, struct cm_shape shape);
 
-/* These make their own survey. */
+/* These make their own survey. They return ERR_BUSY while another change is being committed, so
+ * the caller passes the id of its own proposal to cm_coding_await(). */
 enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node,
                                struct cm_why *why);
 enum err cm_coding_check_maintenance(struct cm_core *core, const struct cm_node *node,
                                      struct cm_why *why);
+void cm_coding_await(struct cm_core *core, uint64_t proposal);
 
 #endif

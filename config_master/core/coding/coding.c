@@ -34,7 +34,7 @@ void cm_coding_reset(struct cm_core *core)
     }
     cm_map_free(&before);
     cm_map_free(&coding->books);
-    coding->pass_us = coding->shapes_version = 0;
+    coding->pass_us = coding->shapes_version = coding->node_proposal = 0;
     coding->proposals = coding->pending = coding->balanced = 0;
     coding->slots_homeless = coding->slots_undrained = 0;
 }
@@ -113,6 +113,8 @@ static void propose(struct cm_core *core, const struct cm_group *group)
 void cm_coding_proposed(struct cm_core *core, uint64_t id)
 {
     struct cm_coding *coding = core->coding;
+    if (id == coding->node_proposal)
+        coding->node_proposal = 0;
     if (coding->pending > 0 && id >= coding->first_proposal &&
         id < coding->first_proposal + coding->proposals)
         coding->pending--;
@@ -194,7 +196,7 @@ void cm_coding_tick(struct cm_core *core)
     if (state->features < FEATURES_CODING ||
         (!cm_state_has_coding(state) && coding->nodes.count == 0))
         return;
-    if (coding->pending > 0 ||
+    if (coding->pending > 0 || coding->node_proposal != 0 ||
         (core->now_us < coding->pass_us && state->version == coding->pass_version))
         return;
     coding->pass_us = core->now_us + PASS_PERIOD_US;

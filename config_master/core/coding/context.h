@@ -83,6 +83,7 @@ struct cm_coding {
     uint64_t pass_us;        /* when the next pass is due */
     uint64_t pass_version;   /* of the state at the last one */
     uint64_t first_proposal; /* the proposals of a pass have consecutive ids */
+    uint64_t node_proposal;  /* of a drain or maintenance whose outcome is not known yet, or 0 */
     uint32_t proposals;
     uint32_t pending;         /* those whose outcome is not known yet */
     uint32_t balance_next;    /* position in by_margin */

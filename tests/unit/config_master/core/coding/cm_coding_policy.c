@@ -156,8 +156,30 @@ START_TEST(a_backlog_or_rebuild_that_stands_still_is_stuck)
 }
 END_TEST
 
+START_TEST(simultaneous_requests_cannot_spend_the_same_margin)
+{
+    static const struct {
+        enum wire_admin_op op;
+        uint64_t value;
+    } cases[] = {{WIRE_ADMIN_NODE_MAINTENANCE, 600}, {WIRE_ADMIN_NODE_DRAIN, WIRE_DRAIN_BEGIN}};
+    start_coded("abcdef", "4+1");
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        world.holds_log = true;
+        uint64_t conn = world_connect(&world, WIRE_ROLE_CLIENT, 0, 0);
+        world_admin(&world, conn, cases[i].op, 5, cases[i].value, "", 0);
+        world_disconnect(&world, conn);
+        ck_assert_int_eq(admin(cases[i].op, 6, cases[i].value, ""), ERR_BUSY);
+        world.holds_log = false;
+        world_commit(&world);
+        ck_assert_int_eq(admin(cases[i].op, 6, cases[i].value, ""), ERR_INVALID);
+    }
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_coding_policy", the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
            off_needs_room_for_the_replicas, drain_and_maintenance_leave_enough_holders,
-           missing_fragments_fail_the_health_check, a_backlog_or_rebuild_that_stands_still_is_stuck)
+           missing_fragments_fail_the_health_check, a_backlog_or_rebuild_that_stands_still_is_stuck,
+           simultaneous_requests_cannot_spend_the_same_margin)
