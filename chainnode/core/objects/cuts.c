@@ -6,6 +6,7 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
+#include "wire/generation.h"
 
 enum { CACHED_MAX = 1024 }; /* buckets for each chain */
 
@@ -18,7 +19,8 @@ static bool should_have_list(const struct cn_core *core, const struct cn_chain *
     return cn_bucket_has_snapshots(core, bucket) &&
            (chain->proof.is_lossy ||
             (cn_is_head(chain) && core->map_version >= chain->row.version &&
-             chain->row.restarts_count == 0 && core->snapshots.gaps_count == 0));
+             chain->row.restarts_count == 0 && core->snapshots.gaps_count == 0 &&
+             wire_generation_start(core->map_version) == 0));
 }
 
 enum err cn_cuts_read(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,

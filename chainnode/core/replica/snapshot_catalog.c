@@ -4,6 +4,7 @@
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
+#include "wire/generation.h"
 
 struct snapshot {
     struct wire_map_snapshot info; /* its name points to `name` */
@@ -11,12 +12,10 @@ struct snapshot {
     bool is_listed; /* by the installed map; otherwise it is left from an earlier one */
 };
 
-static bool is_in_gap(const struct cn_snapshots *catalog, uint64_t id)
+static bool is_in_gap(const struct cn_snapshots *catalog, uint64_t map_version, uint64_t id)
 {
-    for (uint32_t i = 0; i < catalog->gaps_count; i++)
-        if (id > catalog->gaps[i].after && id < catalog->gaps[i].before)
-            return !PLANTED(R91_UNKNOWN_IS_DELETED);
-    return false;
+    return wire_is_in_gap(catalog->gaps, catalog->gaps_count, map_version, id) &&
+           !PLANTED(R91_UNKNOWN_IS_DELETED);
 }
 
 /* ---- the catalog in memory ---- */
@@ -122,7 +121,8 @@ static void start_over(struct cn_core *core, const struct wire_config *first)
     size_t cursor = 0;
     const struct snapshot *snapshot;
     while ((snapshot = map_next(&before, &cursor, NULL)) != NULL) {
-        if (snapshot->info.state != WIRE_SNAPSHOT_READY || !is_in_gap(catalog, snapshot->info.id))
+        if (snapshot->info.state != WIRE_SNAPSHOT_READY ||
+            !is_in_gap(catalog, first->version, snapshot->info.id))
             continue;
         remember(catalog, &snapshot->info, false);
         cn_stored_snapshot_put(batch, &snapshot->info);
@@ -137,7 +137,8 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
         const struct wire_map_snapshot *info = &page->snapshots[i];
         bool is_gone = info->state == WIRE_SNAPSHOT_GONE;
         catalog->deletions += is_gone ? 1 : 0;
-        if (is_gone && !is_in_gap(catalog, info->id)) { /* its absence says the same */
+        if (is_gone && !is_in_gap(catalog, page->version, info->id)) {
+            /* Its absence says the same. */
             struct cn_key key = cn_key_stored_snapshot(info->id);
             forget(catalog, info->id);
             kv_batch_delete(batch_for(core, page), CN_FAMILY_META, cn_key_slice(&key));
@@ -204,7 +205,7 @@ enum err cn_snapshot_state(const struct cn_core *core, uint64_t bucket, uint64_t
 
 bool cn_map_covers(const struct cn_core *core, uint64_t id)
 {
-    return id <= core->map_version && !is_in_gap(&core->snapshots, id);
+    return id <= core->map_version && !is_in_gap(&core->snapshots, core->map_version, id);
 }
 
 bool cn_snapshot_is_deleted(const struct cn_core *core, uint64_t id)

@@ -10,6 +10,7 @@
 #include "config_master/core/restore/restore_snapshots.h"
 #include "config_master/core/state/restore_pause.h"
 #include "placement/placement.h"
+#include "wire/generation.h"
 
 enum {
     PAGES_MAX = 1024,
@@ -21,8 +22,6 @@ enum {
     TERM_STEP = 1 << 20,        /* elections between two restores */
     TERM_STEPS = 1 << 11,       /* a challenge has 32 bits for the term (cm_challenge_new) */
 };
-/* More log entries than masters write without a change of the map: 1,000 a second for 34 years. */
-#define FOUNDING_STEP ((uint64_t)1 << 40)
 
 /* A map that a node has told, or is telling. */
 struct told {
@@ -386,7 +385,7 @@ static uint64_t new_founding(struct cm_restore *restore)
     while ((witness = map_next(&restore->witnesses, &cursor, NULL)) != NULL)
         if (witness->founding > most)
             most = witness->founding;
-    return most + FOUNDING_STEP + restore->jitter;
+    return most + WIRE_GENERATION_STEP + restore->jitter;
 }
 
 enum cm_restore_phase cm_restore_step(struct cm_restore *restore, uint64_t now_us,
@@ -691,5 +690,5 @@ bool cm_restore_is_unchecked(const struct cm_restore *restore)
 
 uint64_t cm_restore_term(uint64_t founding)
 {
-    return founding / FOUNDING_STEP % TERM_STEPS * TERM_STEP + 1;
+    return founding / WIRE_GENERATION_STEP % TERM_STEPS * TERM_STEP + 1;
 }

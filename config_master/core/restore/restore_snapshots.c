@@ -5,9 +5,10 @@
 #include "base/planted.h"
 #include "base/snapshot_name.h"
 #include "config_master/core/state/bucket_snapshots.h"
+#include "wire/generation.h"
 
-static void restore_one(struct cm_state *state, struct cm_bucket *bucket,
-                        struct wire_map_snapshot snapshot, uint64_t index)
+static void restore_one(struct cm_state *state, const struct wire_config *first,
+                        struct cm_bucket *bucket, struct wire_map_snapshot snapshot, uint64_t index)
 {
     if (snapshot.state == WIRE_SNAPSHOT_READY && bucket != NULL) {
         /* The pages of a map are not of one instant, and a snapshot outranks a deletion mark. */
@@ -16,7 +17,9 @@ static void restore_one(struct cm_state *state, struct cm_bucket *bucket,
             snapshot.locked_until_ms = 0;
         (void)cm_snapshot_recover(state, bucket, &snapshot, index);
     } else if (snapshot.state == WIRE_SNAPSHOT_GONE && snapshot.id < index &&
-               cm_snapshot_is_in_gap(state, snapshot.id) && snapshot_name_is_valid(snapshot.name) &&
+               wire_is_in_gap(first->snapshot_gaps, first->snapshot_gaps_count, first->version,
+                              snapshot.id) &&
+               snapshot_name_is_valid(snapshot.name) &&
                cm_snapshot_by_id(state, snapshot.id) == NULL) {
         (void)cm_snapshot_add(state, NULL, &snapshot, index);
     }
@@ -36,8 +39,8 @@ void cm_restore_snapshots(struct cm_state *state, const struct wire_message *pag
     for (uint32_t i = 0; i < count; i++) {
         const struct wire_config *page = &pages[i].u.config;
         for (uint32_t k = 0; k < page->snapshots_count; k++)
-            restore_one(state, map_get(&buckets, page->snapshots[k].bucket), page->snapshots[k],
-                        index);
+            restore_one(state, first, map_get(&buckets, page->snapshots[k].bucket),
+                        page->snapshots[k], index);
     }
     map_release(&buckets);
     if (all->count > 0 && state->features < FEATURES_SNAPSHOTS)
@@ -47,8 +50,12 @@ void cm_restore_snapshots(struct cm_state *state, const struct wire_message *pag
 void cm_restore_snapshot_gap(struct cm_state *state, uint64_t known_version, uint64_t index)
 {
     struct cm_snapshots *all = &state->snapshots;
-    if (state->features < FEATURES_SNAPSHOTS)
+    if (state->features < FEATURES_SNAPSHOTS && all->gap_count == 0)
         return;
+    /* The gap of an earlier restore below that level is implied only while none is recorded. */
+    if (all->gap_count == 0 && wire_generation_start(known_version) > 0)
+        all->gaps[all->gap_count++] =
+            (struct wire_snapshot_gap){0, wire_generation_start(known_version)};
     /* The old masters may have released such a hold, so it must not be continued. */
     for (uint32_t i = all->count; i > 0; i--)
         if (all->by_id[i - 1]->state == WIRE_SNAPSHOT_HOLDING)

@@ -1,5 +1,6 @@
 #include "config_master/core/snapshots/snapshots.h"
 
+#include "base/features.h"
 #include "base/snapshot_name.h"
 #include "config_master/core/leader/committed_time.h"
 #include "config_master/core/leader/context.h"
@@ -72,7 +73,8 @@ void cm_snapshots_heard(struct cm_core *core, const struct wire_heartbeat *beat)
 {
     cm_holds_heard(core, beat);
     struct cm_live *live = cm_live(core, beat->node);
-    if (beat->unknown_snapshots_count == 0 || core->now_us < live->offers_due_us)
+    if (beat->unknown_snapshots_count == 0 || core->now_us < live->offers_due_us ||
+        core->state->features < FEATURES_SNAPSHOTS)
         return;
     live->offers_due_us = core->now_us + OFFERS_US;
     for (uint32_t i = 0; i < beat->unknown_snapshots_count; i++)

@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "base/snapshot_name.h"
 #include "base/text.h"
+#include "wire/generation.h"
 
 /* ---- look-ups ---- */
 
@@ -59,10 +60,7 @@ bool cm_snapshot_is_locked(const struct cm_state *state, const struct cm_snapsho
 
 bool cm_snapshot_is_in_gap(const struct cm_state *state, uint64_t id)
 {
-    for (uint32_t i = 0; i < state->snapshots.gap_count; i++)
-        if (id > state->snapshots.gaps[i].after && id < state->snapshots.gaps[i].before)
-            return true;
-    return false;
+    return wire_is_in_gap(state->snapshots.gaps, state->snapshots.gap_count, state->founding, id);
 }
 
 const char *cm_snapshots_limit(const struct cm_state *state, const struct cm_bucket *bucket)

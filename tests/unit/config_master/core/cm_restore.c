@@ -694,6 +694,22 @@ START_TEST(coding_groups_and_policies_are_the_newest_known)
 }
 END_TEST
 
+START_TEST(what_a_restore_below_level_9_missed_stays_unknown_after_the_next_one)
+{
+    uint64_t missed = map.u.config.version + 1;
+    const struct cm_state *state = restore_all();
+    uint64_t later = state->founding + 1;
+    ck_assert(state->features < FEATURES_CODING && state->snapshots.gap_count == 0);
+    ck_assert(cm_snapshot_is_in_gap(state, missed) && !cm_snapshot_is_in_gap(state, later));
+    raise_level();
+    back_up();
+    map.u.config.version = later;
+    state = restore_all();
+    ck_assert(cm_snapshot_is_in_gap(state, missed) && !cm_snapshot_is_in_gap(state, later));
+    ck_assert(cm_snapshot_is_in_gap(state, later + 1));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cm_restore");
@@ -725,6 +741,7 @@ int main(void)
                         2);
     tcase_add_test(tcase, the_gaps_of_earlier_restores_and_their_tombstones_stay);
     tcase_add_loop_test(tcase, coding_groups_and_policies_are_the_newest_known, 0, 2);
+    tcase_add_test(tcase, what_a_restore_below_level_9_missed_stays_unknown_after_the_next_one);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
