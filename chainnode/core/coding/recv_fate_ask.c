@@ -50,8 +50,9 @@ static enum wire_fate_kind fate_without_record(const struct cn_core *core,
     enum err err = cn_stubs_name_attempt(&core->kv, chain->id, stripe);
     if (err == ERR_OK)
         return cn_is_released(core, chain->id, stripe->upload) ? WIRE_FATE_PENDING : WIRE_FATE_LIVE;
-    if (err != ERR_NOT_FOUND || chain->proof.is_rotten ||
-        cn_is_restarted_since(chain, stripe->attempt))
+    if (err != ERR_NOT_FOUND || chain->proof.is_rotten)
+        return WIRE_FATE_PENDING;
+    if (cn_is_restarted_since(chain, stripe->attempt))
         return WIRE_FATE_UNKNOWN;
     /* A head that was deposed knows nothing of its successors' attempts. */
     return origin_compare(stripe->attempt, chain->settled) > 0 ? WIRE_FATE_PENDING : WIRE_FATE_DEAD;
@@ -70,13 +71,13 @@ static enum wire_fate_kind fate_of(const struct cn_core *core, const struct cn_c
         return cn_stubs_name_attempt(&core->kv, chain->id, stripe) == ERR_OK ? WIRE_FATE_LIVE
                                                                              : WIRE_FATE_DEAD;
     if (!cn_coder_may_read(core, chain))
-        return chain->proof.is_lossy ? WIRE_FATE_UNKNOWN : WIRE_FATE_PENDING;
+        return WIRE_FATE_PENDING;
     if (is_in_flight(chain, stripe->attempt))
         return WIRE_FATE_PENDING;
     for (unsigned i = 0; i < ARRAY_COUNT(by_precedence); i++) {
         enum err err = find_record(core, chain, by_precedence[i].kind, stripe);
         if (err != ERR_NOT_FOUND)
-            return err == ERR_OK ? by_precedence[i].fate : WIRE_FATE_UNKNOWN;
+            return err == ERR_OK ? by_precedence[i].fate : WIRE_FATE_PENDING;
     }
     return fate_without_record(core, chain, stripe);
 }

@@ -166,6 +166,7 @@ static void advance(struct cn_core *core, struct fetch *fetch)
 {
     uint32_t expected = fetch->arrived | ask_again(core, fetch);
     uint64_t due_us = UINT64_MAX;
+    uint32_t away = 0;
     bool is_any_away = fetch->sources_count == 0;
     for (unsigned i = 0; i < fetch->sources_count; i++) {
         struct source *source = &fetch->sources[i];
@@ -176,10 +177,13 @@ static void advance(struct cn_core *core, struct fetch *fetch)
         }
         if (source->state == SOURCE_ASKED && source->due_us < due_us)
             due_us = source->due_us;
+        if (source->state == SOURCE_AWAY)
+            away |= 1u << source->slot;
         /* An outgoing holder that the masters know to be down may never return. */
         if (source->state == SOURCE_AWAY && (!source->is_outgoing || source->tries > 0))
             is_any_away = true;
     }
+    fetch->result.may_return = __builtin_popcount(fetch->arrived | away) >= fetch->shape.data;
     if (due_us == UINT64_MAX)
         finish(fetch, is_any_away ? ERR_UNREACHABLE : ERR_NOT_FOUND, NULL);
     else if (due_us < core->fragments.due_us)

@@ -17,6 +17,7 @@ struct cn_stripe_fetch {
      * have answered, and too few have one. ERR_CORRUPT: they decode to the wrong bytes. */
     enum err err;
     bool is_partial;       /* a holder with a complete slot has no record of the stripe */
+    bool may_return;       /* after a failure: holders that are away could make up for the rest */
     uint64_t read_bytes;   /* of all fragments that arrived */
     struct wire_stub stub; /* after a success */
     struct buf *bytes;     /* after a success: verified, and owned by the fetch */

@@ -183,8 +183,10 @@ static void want(struct cn_core *core, struct kv_batch *batch, struct cn_slot *s
         !mark(core, batch, &slot->wanted, name))
         return;
     cn_holder(core)->counts.corrupt += is_corrupt;
-    if (slot->wanted.count == 1)
+    if (slot->wanted.count == 1) {
+        slot->lost[0] = slot->lost[1] = 0;
         cn_coding_report_soon(core);
+    }
 }
 
 static void delete_attempt(struct cn_core *core, struct kv_batch *batch, struct cn_slot *slot,

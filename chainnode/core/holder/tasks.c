@@ -75,6 +75,16 @@ static void ask(struct cn_core *core, struct cn_task *task)
     cn_fate_ask(core, task->request, &task->stripe, is_lost(task));
 }
 
+/* R105: a restarted chain never says that a half-sent stripe is dead. But the stripe may only look
+ * half-sent, and belong to a set-aside copy: completing the slot would release its last holders. */
+static bool may_skip(const struct cn_core *core, const struct cn_task *task)
+{
+    const struct cn_stripe_fetch *fetch = task->fetch;
+    const struct cn_chain *chain = cn_chain_of_stripe(core, &task->stripe);
+    bool is_rescued = chain != NULL && core->coding.rescued_version >= chain->row.version;
+    return fetch->err == ERR_NOT_FOUND && fetch->is_partial && (!fetch->may_return || is_rescued);
+}
+
 /* The fragment could not be rebuilt, and its attempt is not dead. */
 static void judge_failure(struct cn_core *core, struct cn_task *task, uint8_t fate)
 {
@@ -83,9 +93,7 @@ static void judge_failure(struct cn_core *core, struct cn_task *task, uint8_t fa
         task->fetch = NULL;
         task->request = task->asks = 0;
         task->due_us = core->now_us + PENDING_PAUSE_US;
-    } else if (fate == WIRE_FATE_UNKNOWN && task->fetch->err == ERR_NOT_FOUND &&
-               task->fetch->is_partial) {
-        /* It was never stored everywhere, and a restarted chain will never say that it is dead. */
+    } else if (fate == WIRE_FATE_UNKNOWN && may_skip(core, task)) {
         end_with(core, task, CN_SLOT_UNWANT);
     } else {
         task->slot->lost[0] += fate == WIRE_FATE_LIVE && is_lost(task);

@@ -156,6 +156,9 @@ bool cn_slot_is_released(const struct cn_core *core, uint64_t group, uint32_t sl
     /* R114: a restore must not find a map on this disk that counts on deleted fragments. */
     if (core->synced_map < core->groups.changed_version)
         return false;
+    /* A deposed leader can send a new process a map from before it was given the slot. */
+    if (core->map_version < core->fragments.map_at_start)
+        return false;
     const struct wire_group *known = cn_group(core, group);
     if (known == NULL)
         return cn_group_is_retired(core, group);

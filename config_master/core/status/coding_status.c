@@ -171,7 +171,8 @@ static void print_stuck(const struct cm_core *core, struct text *text)
         if (!is_stuck(core, &coding->by_margin[i]->rebuild))
             continue;
         text_append(text,
-                    "The rebuild of coding group %llu is stuck: see the logs of its holders. ",
+                    "The rebuild of coding group %llu is stuck: start or remove nodes that are "
+                    "down, and see catena admin damaged and the logs of its holders. ",
                     (unsigned long long)coding->by_margin[i]->facts.group->id);
         break;
     }

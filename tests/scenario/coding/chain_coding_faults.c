@@ -168,7 +168,7 @@ START_TEST(a_lost_record_does_not_make_its_attempt_dead)
     damage(1, 0);
     ck_assert_int_eq(ask_fate(first_stripe_at(4), false), WIRE_FATE_LIVE);
     damage(1, 1);
-    ck_assert_int_eq(ask_fate(first_stripe_at(4), false), WIRE_FATE_UNKNOWN);
+    ck_assert_int_eq(ask_fate(first_stripe_at(4), false), WIRE_FATE_PENDING);
 }
 END_TEST
 

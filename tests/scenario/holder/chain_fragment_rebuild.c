@@ -141,6 +141,7 @@ START_TEST(a_half_sent_stripe_holds_up_the_slot_only_while_it_may_be_needed)
         group_wait(5);
         ck_assert(!group.reports[GROUP_SPARE].is_complete);
         group.fates[1] = ends[i];
+        group.world->rescued_version = group.world->version;
         group_wait(6);
         expect_complete(GROUP_RUN);
         group_end();
@@ -293,6 +294,22 @@ START_TEST(two_slots_are_rebuilt_together_over_a_bad_network)
 }
 END_TEST
 
+START_TEST(a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder)
+{
+    group_begin(GROUP_RUN);
+    group.fates[0] = WIRE_FATE_UNKNOWN;
+    group_lose(1, 1);
+    group_lose(1, 2);
+    replace_first_holder();
+    group_wait(3);
+    ck_assert(!group.reports[GROUP_SPARE].is_complete);
+    group_start(1);
+    group_wait(1);
+    expect_complete(GROUP_RUN);
+    group_end();
+}
+END_TEST
+
 SUITE_MAIN("chain_fragment_rebuild", a_rebuild_reads_k_fragments_of_each_stripe,
            a_move_copies_and_the_former_holder_waits_for_the_masters,
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
@@ -305,4 +322,5 @@ SUITE_MAIN("chain_fragment_rebuild", a_rebuild_reads_k_fragments_of_each_stripe,
            a_rebuild_obeys_the_repair_rate_and_resumes_after_a_power_loss,
            the_group_with_the_least_margin_is_rebuilt_first, a_full_holder_waits_for_space,
            a_holder_that_misses_a_called_off_move_rebuilds_again,
-           two_slots_are_rebuilt_together_over_a_bad_network)
+           two_slots_are_rebuilt_together_over_a_bad_network,
+           a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder)

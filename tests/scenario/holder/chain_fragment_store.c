@@ -1,6 +1,7 @@
 /* What a holder stores, refuses, repairs and deletes (R104, R107-R109). */
 #include "tests/scenario/holder/group_world.h"
 #include "tests/unit/base/suite.h"
+#include "wire/generation.h"
 
 static void tell(uint32_t node, struct cn_event event)
 {
@@ -256,6 +257,57 @@ START_TEST(a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported)
 }
 END_TEST
 
+START_TEST(a_restore_that_recorded_no_gap_retires_no_group)
+{
+    group_begin(6);
+    group.world->groups_count = 0;
+    group.world->version += WIRE_GENERATION_STEP;
+    group_push();
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(1, 0), 6);
+    ck_assert_uint_gt(group.reports[1].bytes, 0);
+    group_end();
+}
+END_TEST
+
+START_TEST(an_old_map_releases_no_slot_after_a_restart)
+{
+    group_begin(6);
+    const struct wire_group info = group.info;
+    const struct wire_group_slot slot = group.slots[0];
+    uint64_t version = group.world->version;
+    group_assign(0, GROUP_SPARE);
+    group_wait(1);
+    group_complete(0);
+    world_crash(group.world, GROUP_SPARE, 0);
+    group.info = info;
+    group.slots[0] = slot;
+    group.world->version = version;
+    world_restart(group.world, GROUP_SPARE);
+    group_wait(2);
+    ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), 6);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_past_loss_does_not_make_the_next_corrupt_fragment_lost)
+{
+    group_begin(6);
+    for (uint8_t slot = 0; slot < 3; slot++)
+        group_corrupt(4, slot);
+    group_wait(3);
+    ck_assert_uint_eq(group.reports[1].lost, 1);
+    for (unsigned slot = 0; slot < GROUP_WIDTH; slot++)
+        ck_assert_uint_eq(group_delete(4, (uint8_t)slot, 1), ERR_OK);
+    group.world->nodes[1].are_works_held = true;
+    group_corrupt(0, 0);
+    world_advance(group.world, 200000);
+    ck_assert_uint_eq(group.reports[1].lacking, 1);
+    ck_assert_uint_eq(group.reports[1].lost, 0);
+    group_end();
+}
+END_TEST
+
 SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_loss,
            puts_need_the_current_epoch_of_a_complete_group,
            an_old_map_does_not_reopen_its_epoch_after_a_restart,
@@ -268,4 +320,7 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_rolled_back_disk_gets_what_it_missed, a_scrub_finds_records_that_vanished,
            corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
-           a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported)
+           a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
+           a_restore_that_recorded_no_gap_retires_no_group,
+           an_old_map_releases_no_slot_after_a_restart,
+           a_past_loss_does_not_make_the_next_corrupt_fragment_lost)
