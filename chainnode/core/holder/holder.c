@@ -104,6 +104,12 @@ static void follow_map(struct cn_core *core)
 
 /* ---- the job ---- */
 
+static uint64_t count_lost(const struct cn_slot *slot)
+{
+    uint64_t lost = slot->lost[0] > slot->lost[1] ? slot->lost[0] : slot->lost[1];
+    return lost < slot->wanted.count ? lost : slot->wanted.count;
+}
+
 static void step_held(struct cn_core *core, struct cn_slot *slot)
 {
     cn_audit_step(core, slot);
@@ -111,7 +117,8 @@ static void step_held(struct cn_core *core, struct cn_slot *slot)
         slot->changes > 0)
         return;
     slot->is_behind = false;
-    bool has_all = slot->is_listed && (slot->wanted.count == 0 || PLANTED(R105_COMPLETE_TOO_EARLY));
+    bool has_all = slot->is_listed &&
+                   (slot->wanted.count == count_lost(slot) || PLANTED(R105_COMPLETE_TOO_EARLY));
     if (slot->is_checked || (!slot->is_complete && !has_all))
         return;
     slot->is_checked = true;
@@ -198,7 +205,6 @@ static uint64_t lacking(const struct cn_slot *slot)
 
 static struct wire_slot_report report_of(const struct cn_core *core, const struct cn_slot *slot)
 {
-    uint64_t lost = slot->lost[0] > slot->lost[1] ? slot->lost[0] : slot->lost[1];
     bool is_empty = slot->sum.count == 0 && slot->puts == 0;
     return (struct wire_slot_report){
         .group = slot->name.stripe.group,
@@ -208,7 +214,7 @@ static struct wire_slot_report report_of(const struct cn_core *core, const struc
         .epoch = slot->epoch,
         .is_complete = slot->is_checked,
         .lacking = lacking(slot),
-        .lost = lost < slot->wanted.count ? lost : slot->wanted.count,
+        .lost = count_lost(slot),
         .bytes = is_empty || slot->sum.bytes > 0 ? slot->sum.bytes : 1,
         .position = slot->position,
         .is_waiting = cn_audit_has_missing(slot) && slot->rebuilds == 0 && !core->is_full,

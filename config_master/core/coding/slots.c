@@ -163,8 +163,11 @@ static bool complete(const struct plan *plan)
     const struct wire_slot_report *report = cm_slot_report(&plan->book->facts, plan->index);
     if (plan->slot->is_complete || report == NULL || !report->is_complete)
         return false;
-    /* The outgoing holder may have just the fragments that the new one could not get. */
-    if (report->lacking > 0 && cm_holder_runs(plan->facts->outgoing))
+    /* The outgoing holder may have just the fragments that the new one could not get. One that is
+     * down is awaited only until other rebuilds need this slot; merge() covers a later return. */
+    const struct cm_coding_node *outgoing = plan->facts->outgoing;
+    bool is_needed = plan->book->facts.sources < plan->next->shape.k;
+    if (report->lacking > 0 && outgoing != NULL && (outgoing->is_running || !is_needed))
         return false;
     set_complete(plan);
     return true;

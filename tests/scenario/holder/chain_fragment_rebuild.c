@@ -157,8 +157,8 @@ START_TEST(a_lost_stripe_stops_no_other_and_returns_with_the_former_holder)
     replace_first_holder();
     group_wait(3);
     ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), GROUP_STRIPES - 1);
-    ck_assert(!group.reports[GROUP_SPARE].is_complete);
-    ck_assert_uint_eq(group.reports[GROUP_SPARE].lost, 1);
+    ck_assert(group.reports[GROUP_SPARE].is_complete);
+    ck_assert(group.reports[GROUP_SPARE].lost == 1 && group.reports[GROUP_SPARE].lacking == 1);
     group_start(1);
     group_wait(1);
     expect_complete(GROUP_STRIPES);

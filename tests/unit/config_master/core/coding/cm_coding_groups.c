@@ -411,6 +411,28 @@ START_TEST(a_node_that_missed_forgotten_retirements_gets_a_complete_map)
 }
 END_TEST
 
+START_TEST(a_lost_stripe_does_not_keep_its_group_from_further_rebuilds)
+{
+    start_coded("abcde", "4+1");
+    set("replace-after", 0);
+    set("delete-after", 0);
+    lose(5);
+    holders[6].lacking = holders[6].lost = 1;
+    world_add_node(&world, 6)->syncs = true;
+    run_s(10);
+    ck_assert_uint_eq(slots_of(5), 16);
+    wipe(4);
+    run_s(10);
+    for (uint32_t i = 0; i < 16; i++)
+        ck_assert(cm_group_is_complete(&groups()->items[i]) && !groups()->items[i].is_whole);
+    ck_assert_uint_eq(stored_by(4), 16 * GIB);
+    world_restart(&world, 5);
+    run_s(5);
+    ck_assert(margin() == 1 && stored_by(5) == 16 * GIB);
+    world_release(&world);
+}
+END_TEST
+
 SUITE_MAIN("cm_coding_groups", a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
            groups_without_margin_do_not_wait_unless_it_is_maintenance,
            a_wiped_holder_rebuilds_the_smallest_margins_first,
@@ -427,4 +449,5 @@ SUITE_MAIN("cm_coding_groups", a_dead_holder_is_awaited_and_then_rebuilt_by_all_
            groups_beyond_repair_are_replaced_and_go_with_their_objects,
            a_group_that_a_restore_missed_is_adopted_from_its_holders,
            random_faults_lose_no_slot_and_heal,
-           a_node_that_missed_forgotten_retirements_gets_a_complete_map)
+           a_node_that_missed_forgotten_retirements_gets_a_complete_map,
+           a_lost_stripe_does_not_keep_its_group_from_further_rebuilds)
