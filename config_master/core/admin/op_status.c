@@ -1,8 +1,10 @@
 #include "config_master/core/admin/op_status.h"
 
+#include "base/features.h"
 #include "base/text.h"
 #include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/admin/tls_only.h"
+#include "config_master/core/leader/conn.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/features.h"
@@ -51,6 +53,9 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_pause_print(core->state, &alarms);
     cm_rescue_print(core, &alarms);
     cm_alarms_print(core, &alarms);
+    const struct cm_conn *client = map_get(&core->conns, conn);
+    if (alarms.length == 0 && client != NULL && client->features < FEATURES_CODING)
+        cm_coding_print_for_old_client(core, &alarms);
     if (alarms.length > 0)
         reply->text = cm_message_format(message, "%s", text_cstr(&alarms));
     reply->features = core->state->features;

@@ -126,6 +126,14 @@ static void print_unreadable(const struct cm_group_facts *worst, uint32_t count,
         text_append(text, " with their old disks. ");
 }
 
+static void print_degraded(const struct wire_coding_status *status, const char *advice,
+                           struct text *text)
+{
+    text_append(text, "%u coding group(s) lack fragments, and the smallest margin is %lld: %s. ",
+                status->groups_degraded - status->groups_unreadable, (long long)status->margin,
+                advice);
+}
+
 /* Only a restore without the group's holders leaves a chain with such a group (R114). */
 static uint64_t find_unknown_group(const struct cm_core *core)
 {
@@ -152,16 +160,19 @@ void cm_coding_print_margins(const struct cm_core *core, struct text *text)
                     (unsigned long long)unknown);
     if (status.groups_unreadable > 0)
         print_unreadable(&coding->by_margin[0]->facts, status.groups_unreadable, text);
-    if (status.groups_degraded == status.groups_unreadable)
+    if (status.groups_degraded > status.groups_unreadable && coding->slots_homeless > 0)
+        print_degraded(
+            &status,
+            "no other node can take them, so start their holders, add a node or free space", text);
+}
+
+void cm_coding_print_for_old_client(const struct cm_core *core, struct text *text)
+{
+    if (!is_in_use(core))
         return;
-    const char *outlook = "they are rebuilt unless their holders return in time";
-    if (coding->slots_homeless > 0)
-        outlook = "no other node can take them, so start their holders, add a node or free space";
-    else if (status.slots_rebuilding > 0 || status.rebuild_bytes == 0)
-        outlook = "they are being rebuilt";
-    text_append(text, "%u coding group(s) lack fragments, and the smallest margin is %lld: %s. ",
-                status.groups_degraded - status.groups_unreadable, (long long)status.margin,
-                outlook);
+    const struct wire_coding_status status = count_all(core);
+    if (status.groups_degraded > status.groups_unreadable)
+        print_degraded(&status, "upgrade this program to see the details", text);
 }
 
 static void print_stuck(const struct cm_core *core, struct text *text)

@@ -11,5 +11,8 @@ void cm_coding_status(struct cm_core *core, struct wire_message *message);
  * cm_coding_status() or cm_core_coding() in the same step. */
 void cm_coding_print_margins(const struct cm_core *core, struct text *text);
 void cm_coding_print_jobs(const struct cm_core *core, struct text *text);
+/* A group that will heal by itself is no alarm. But only an alarm fails the health check of a
+ * client that knows nothing of groups (D132). */
+void cm_coding_print_for_old_client(const struct cm_core *core, struct text *text);
 
 #endif

@@ -126,7 +126,11 @@ START_TEST(missing_fragments_fail_the_health_check)
     ck_assert_str_eq(alarms(), "");
     holders[2].lacking = 1;
     run_s(1);
+    ck_assert_uint_eq(coding()->groups_degraded, 16);
+    ck_assert_str_eq(alarms(), "");
+    world.is_old_client = true;
     expect(alarms(), "16 coding group(s) lack fragments, and the smallest margin is 1");
+    world.is_old_client = false;
     holders[3].lacking = holders[4].lacking = 1;
     run_s(1);
     ck_assert(margin() == 0 && coding()->groups_unreadable == 0);
