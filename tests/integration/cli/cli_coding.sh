@@ -56,6 +56,7 @@ bad_input() {
     refused 4 '2\+1' "$catena" "${coding[@]}" photos 4+2
     refused 4 '2\+1' "$catena" "${coding[@]}" photos 4+2 --dry-run
     refused 2 'coding-rate.*50MiB' "$catena" admin set coding-rate fast
+    refused 2 '1MiB to 1TiB' "$catena" admin set coding-rate 5
 }
 
 policies() {
@@ -90,8 +91,10 @@ policies() {
 }
 
 lose_holders() {
+    ok admin maintenance 3 1h
     kill_9 node-3
     margin_is 0
+    holds '.alarms == "" and .degraded.groups_degraded > 0' status
     is_degraded
     printed 'one more node can make objects unreadable'
     printed 'margin 0 .* 3 \(unavailable\)'
@@ -116,6 +119,7 @@ lose_holders() {
     reads large
     until_true 60 "no object is listed" "$catena" admin damaged
     start_host 3
+    ok admin maintenance 3 0
     healthy
 }
 
@@ -130,23 +134,30 @@ corrupt_values() {
 }
 
 scrub_holder() {
+    local node
     ok admin scrub --wait
     corrupt_values 4
     refused 9 'found and repaired' "$catena" admin scrub --wait
-    printed fragment
+    printed 'corrupt fragment.* found'
     holds '.result == "whole"' admin scrub --wait
     reads large
+
+    for node in $("$catena" status --json | jq '.nodes[].id'); do corrupt_values "$node"; done
+    refused 8 'not (rebuilt|repaired)' "$catena" admin scrub --wait
+    printed 'fragment.* NOT REBUILT'
+    ok rb --force photos
+    healthy
 }
 
 # With one replica per chain, only fragments stand in the way of a drain.
 drain_holder() {
+    ok admin set rebalance off
     ok admin set replicas 1
     until_true 60 "the chains have one replica" status_is '[.chains[] | .replicas, (.members | length)] | max == 1'
     local node
     node=$("$catena" status --json | jq '[1, 2, 3] - [.chains[].members[].node] | first')
     refused 2 'coding groups of 3' "$catena" admin node-drain "host-$node"
     refused 2 '2\+1' "$catena" admin node-drain "$node"
-    ok admin set rebalance off
     start_host 4
     until_true 60 "node 4 has registered" status_is '.hosts == 4'
     holds '.chains == 0 and .slots > 0 and .bytes > 0' admin node-drain "$node" --dry-run

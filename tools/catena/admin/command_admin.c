@@ -352,6 +352,8 @@ static const char *setting_range(const char *name, uint64_t value)
         {"tls-only", 0, 1, "not in its range, on or off"},
         {"delete-after", 0, CLI_DELETE_AFTER_MAX, "not in its range, 0 to 2592000 seconds"},
         {"replace-after", 0, CLI_AWAY_MAX, "not in its range, 0 to 604800 seconds"},
+        {"coding-rate", 1 << 20, 1ULL << 40,
+         "not in its range, 1MiB to 1TiB, or 0 for the default"},
         {"repair-rate", 1 << 20, 1ULL << 40, "not in its range, 1MiB to 1TiB, or 0 for no limit"},
     };
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
