@@ -8,7 +8,7 @@ from pathlib import Path
 from processes import DEADLINE_SECONDS, Group, Load, Result, counter, free_address, run
 
 BUCKET = "bench"
-NODES_MAX = 5
+NODES_KEPT = 5  # nodes whose addresses stay the same in a later run
 
 
 class Cluster(Group):
@@ -18,10 +18,11 @@ class Cluster(Group):
         super().__init__(directory)
         self.programs = programs
         self.client = client
+        self.node_options: list[str] = []
         layout = directory / "layout.json"
         if not layout.exists():
             layout.write_text(json.dumps([str(uuid.uuid4()), [free_address() for _ in range(masters)],
-                                          [free_address() for _ in range(NODES_MAX)]]))
+                                          [free_address() for _ in range(NODES_KEPT)]]))
         self.uuid, self.master_addresses, self.node_addresses = json.loads(layout.read_text())
         self.masters = ",".join(self.master_addresses)
 
@@ -58,7 +59,9 @@ class Cluster(Group):
 
     def start_node(self, number: int) -> float:
         """Returns the seconds until the node has opened its store and registered with the masters."""
-        return self._start("node", number, "--listen", self.node_addresses[number - 1], "--masters", self.masters)
+        self.node_addresses += [free_address() for _ in range(number - len(self.node_addresses))]
+        return self._start("node", number, "--listen", self.node_addresses[number - 1], "--masters", self.masters,
+                           *self.node_options)
 
     def workers(self) -> dict[int, int]:
         """The process id of each running node's worker, which is the child of its supervisor."""

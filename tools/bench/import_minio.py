@@ -131,7 +131,7 @@ def measure(options: argparse.Namespace, directory: Path, program: str) -> dict[
     endpoint = Endpoint()
     source = Bucket(endpoint.address, endpoint.key, endpoint.secret, f"locked-{options.count}")
     with Group((options.keep or directory / "minio").resolve()) as minio:
-        start_minio(minio, program, endpoint, is_single_drive=True)
+        start_minio(minio, program, endpoint, drive_count=1)
         fill(minio, source, options.count)
         versions = source.versions()
         current = sum(version.is_latest and not version.is_marker for version in versions)

@@ -24,14 +24,18 @@ class Endpoint:
 
 def start_catena(cluster: Cluster, endpoint: Endpoint) -> None:
     cluster.create(nodes=3, replicas=3)
+    start_gateway(cluster, endpoint)
+
+
+def start_gateway(cluster: Cluster, endpoint: Endpoint, *options: str) -> None:
     run(cluster.programs / "catena", "admin", "key", "create", endpoint.key, "--grant", "*:owner", "--secret-stdin",
         "--masters", cluster.masters, stdin=endpoint.secret)
     cluster.spawn("gateway", cluster.programs / "catena-gateway", "--masters", cluster.masters,
-                  "--listen", endpoint.address)
+                  "--listen", endpoint.address, "--admin-listen", free_address(), *options)
 
 
-def start_minio(group: Group, program: str, endpoint: Endpoint, is_single_drive: bool = False) -> None:
-    drives, parity = ("drive", 0) if is_single_drive else ("drive-{1...4}", 2)
+def start_minio(group: Group, program: str, endpoint: Endpoint, drive_count: int = 4) -> None:
+    drives, parity = ("drive", 0) if drive_count == 1 else (f"drive-{{1...{drive_count}}}", 2)
     group.spawn("minio", program, "server", "--quiet", "--address", endpoint.address,
                 "--console-address", free_address(), group.directory / drives,
                 variables={"MINIO_ROOT_USER": endpoint.key, "MINIO_ROOT_PASSWORD": endpoint.secret,
