@@ -166,6 +166,7 @@ struct cl_submit {
     bool want_absence; /* set by the core for the reads of a multi-get */
     bool knows_sealed; /* GET, STAT: as in cl_options, for this read */
     bool only_asks;
+    bool takes_spans;  /* CHUNK: the result may have `spans` instead of a payload */
     uint8_t txn_step;  /* enum wire_txn_step */
     struct slice lock; /* not empty: only while the lock of this key is held with `fence` */
     struct origin fence;
@@ -242,6 +243,9 @@ struct cl_result {
     const struct wire_changed *changed; /* CHANGES: checked against what was asked */
     const struct wire_admin_reply *admin; /* ADMIN, BUCKET_CREATE: the answer; else NULL. A payload
                                              that came with it is the effect's. */
+    /* CHUNK: NULL, or the bytes in up to BOUND_DATA_FRAGMENTS consecutive buffers, followed by
+     * NULL. They are borrowed. This spares a coded chunk one copy. */
+    struct buf *const *spans;
     /* One for each member, or NULL if their number is invalid. Of a failed transaction, only the
      * member at fault has an error. */
     const struct cl_member_result *members;

@@ -141,15 +141,19 @@ static void fetch_more(struct cl_core *core, struct stripe *stripe)
 /* False: a fragment was corrupt. */
 static bool deliver(struct cl_core *core, struct op *op)
 {
-    struct cl_result result = {.err = ERR_OK, .checksum = op->stripe->stub.checksum};
-    struct buf *bytes = stripe_join(op->stripe, &result.offset);
-    if (bytes == NULL)
+    struct wire_chunk_range range;
+    if (!stripe_join(op->stripe, &range))
         return false;
     const struct source *source;
     for (unsigned i = 0; (source = stripe_source(op->stripe, i)) != NULL; i++)
         if (source->is_late)
             holder_overtaken(core, source->node);
-    result.size = bytes->length;
+    const struct cl_result result = {.err = ERR_OK,
+                                     .checksum = op->stripe->stub.checksum,
+                                     .offset = range.offset,
+                                     .size = range.length,
+                                     .spans = op->in.takes_spans ? op->stripe->spans : NULL};
+    struct buf *bytes = op->in.takes_spans ? NULL : stripe_concatenate(op->stripe, range.length);
     op_end(core, op, &result, bytes);
     buf_unref(bytes);
     return true;

@@ -14,30 +14,37 @@ static void decode(const struct stripe *stripe, uint8_t *const *missing)
     erasure_compute(stripe->stub.shape, known, missing, stripe->columns.length);
 }
 
-/* Missing parts are decoded in place, so each of them must begin where the columns do. */
-static struct buf *assemble(const struct stripe *stripe, struct wire_chunk_range range)
+static void make_spans(struct stripe *stripe, struct wire_chunk_range range)
 {
     uint8_t *missing[BOUND_FRAGMENTS] = {0};
     bool is_any_missing = false;
-    /* Decoding also writes the padding, which is less than k bytes. */
-    struct buf *out = buf_new((size_t)range.length + stripe->stub.shape.data);
-    out->length = 0;
-    for (unsigned i = range.offset / wire_fragment_bytes(&stripe->stub); out->length < range.length;
-         i++) {
+    uint32_t size = wire_fragment_bytes(&stripe->stub);
+    struct buf **span = stripe->spans;
+    for (unsigned i = range.offset / size; i * size < range.offset + range.length; i++, span++) {
+        const struct fragment *fragment = &stripe->fragments[i];
         struct wire_chunk_range part = stripe_overlap(stripe, i, range);
-        const uint8_t *bytes = stripe_bytes(stripe, i, part);
-        if (bytes != NULL) {
-            memcpy(out->data + out->length, bytes, part.length);
-        } else {
-            INVARIANT(part.offset == stripe->columns.offset);
-            missing[i] = out->data + out->length;
-            is_any_missing = true;
+        if (stripe_bytes(stripe, i, part) != NULL) {
+            *span = buf_view(fragment->bytes, part.offset - fragment->offset, part.length);
+            continue;
         }
-        out->length += part.length;
+        INVARIANT(part.offset == stripe->columns.offset && part.length <= stripe->columns.length);
+        *span = buf_new(stripe->columns.length);
+        (*span)->length = part.length; /* without the padding */
+        missing[i] = (*span)->data;
+        is_any_missing = true;
     }
     if (is_any_missing)
         decode(stripe, missing);
-    return out;
+}
+
+static bool matches_writer(const struct stripe *stripe)
+{
+    struct checksum_stream *sum = checksum_stream_new();
+    for (struct buf *const *span = stripe->spans; *span != NULL; span++)
+        checksum_stream_update(sum, buf_slice(*span));
+    bool matches = checksum_stream_value(sum) == stripe->stub.checksum;
+    checksum_stream_free(sum);
+    return matches || PLANTED(R115_CLIENT_TRUSTS_FRAGMENTS);
 }
 
 static void drop(struct fragment *fragment)
@@ -71,20 +78,30 @@ static void drop_corrupt(struct stripe *stripe)
         drop(&stripe->fragments[last_used]);
 }
 
-struct buf *stripe_join(struct stripe *stripe, uint64_t *ret_offset)
+bool stripe_join(struct stripe *stripe, struct wire_chunk_range *ret_range)
 {
     struct wire_chunk_range range = stripe->wanted;
     /* Decoding across a fragment boundary has fetched k whole fragments. */
     if (stripe->first != stripe->last && !stripe_has_all_parts(stripe))
         range = (struct wire_chunk_range){0, stripe->stub.size};
-    struct buf *bytes = assemble(stripe, range);
-    if (range.length == stripe->stub.size &&
-        checksum_bytes(buf_slice(bytes)) != stripe->stub.checksum &&
-        !PLANTED(R115_CLIENT_TRUSTS_FRAGMENTS)) {
-        buf_unref(bytes);
+    make_spans(stripe, range);
+    if (range.length == stripe->stub.size && !matches_writer(stripe)) {
+        stripe_drop_spans(stripe);
         drop_corrupt(stripe);
-        return NULL;
+        return false;
     }
-    *ret_offset = range.offset;
-    return bytes;
+    *ret_range = range;
+    return true;
+}
+
+struct buf *stripe_concatenate(const struct stripe *stripe, size_t length)
+{
+    struct buf *all = buf_new(length);
+    size_t filled = 0;
+    for (struct buf *const *span = stripe->spans; *span != NULL; span++) {
+        PRE((*span)->length <= length - filled);
+        memcpy(all->data + filled, (*span)->data, (*span)->length);
+        filled += (*span)->length;
+    }
+    return all;
 }

@@ -4,9 +4,11 @@
 
 #include "client/core/state/stripe.h"
 
-/* Requires stripe_has_enough(). The caller owns the result, which begins at *ret_offset of the
- * chunk and covers the wanted range. NULL: it did not match the writer's checksum, and at least
- * one fragment was dropped as corrupt. */
-struct buf *stripe_join(struct stripe *stripe, uint64_t *ret_offset);
+/* Requires stripe_has_enough(). Fills stripe->spans with *ret_range of the chunk, which covers the
+ * wanted range. False: the bytes did not match the writer's checksum, and at least one fragment was
+ * dropped as corrupt. */
+bool stripe_join(struct stripe *stripe, struct wire_chunk_range *ret_range);
+/* The spans, which have `length` bytes together, in one new buffer. */
+struct buf *stripe_concatenate(const struct stripe *stripe, size_t length);
 
 #endif

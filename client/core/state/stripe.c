@@ -136,8 +136,17 @@ static struct stripe *stripe_new(struct op *op, const struct wire_stub *stub)
     return stripe;
 }
 
+void stripe_drop_spans(struct stripe *stripe)
+{
+    for (struct buf **span = stripe->spans; *span != NULL; span++) {
+        buf_unref(*span);
+        *span = NULL;
+    }
+}
+
 void stripe_free(struct stripe *stripe)
 {
+    stripe_drop_spans(stripe);
     for (unsigned i = 0; i < stripe_width(stripe); i++)
         buf_unref(stripe->fragments[i].bytes);
     mem_free(stripe);

@@ -38,7 +38,8 @@ struct stripe {
     bool is_round_over;     /* nothing more is fetched until the stub has been read again */
     uint32_t rounds_failed; /* rounds that ended with too few fragments */
     uint64_t round_began_us;
-    struct fragment fragments[]; /* by number */
+    struct buf *spans[BOUND_DATA_FRAGMENTS + 1]; /* the result, as in struct cl_result */
+    struct fragment fragments[];                 /* by number */
 };
 
 /* Begins a round with this stub and these holders. If the operation has the same stripe already,
@@ -49,6 +50,7 @@ bool stripe_follow(struct cl_core *core, struct op *op, const struct wire_coded_
 void stripe_begin_round(const struct cl_core *core, struct stripe *stripe);
 /* The running fetches end without a result, later in this step. */
 void stripe_abandon_fetches(struct cl_core *core, struct stripe *stripe);
+void stripe_drop_spans(struct stripe *stripe);
 void stripe_free(struct stripe *stripe);
 
 void stripe_start_fetch(struct cl_core *core, struct stripe *stripe, unsigned number,

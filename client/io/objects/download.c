@@ -61,7 +61,7 @@ struct download {
     uint64_t summed;             /* bytes before this one were handed over before */
     struct checksum_stream *sum; /* NULL unless this piece is read from its first byte on */
     struct buf *tail;            /* the bytes that came with the object */
-    struct buf *current;         /* the chunk being read */
+    struct buf *current;         /* the chunk being read, or one span of it */
     struct buf *lent;            /* the chunk that download_next gave bytes of */
     uint64_t current_offset;     /* of its first byte */
     uint32_t ask_piece;          /* the next chunk to ask for */
@@ -90,9 +90,9 @@ struct fetch {
     struct download *download;
     uint64_t number;
     bool is_done;
-    bool is_dropped; /* nobody waits for it any more */
-    struct buf *bytes;
-    uint64_t offset; /* of those bytes in the chunk */
+    bool is_dropped;                             /* nobody waits for it any more */
+    struct buf *spans[BOUND_DATA_FRAGMENTS + 1]; /* up to a NULL; several if the chunk is coded */
+    uint64_t offset;                             /* of those bytes in the chunk */
 };
 
 static char *name_of(const struct target *target)
@@ -290,7 +290,8 @@ static void fetch_free(struct fetch *fetch)
 {
     if (fetch == NULL)
         return;
-    buf_unref(fetch->bytes);
+    for (struct buf **span = fetch->spans; *span != NULL; span++)
+        buf_unref(*span);
     mem_free(fetch);
 }
 
@@ -368,8 +369,11 @@ static void fetch_done(struct call *call, const struct call_end *end)
         fetch_free(fetch);
     else if (end->result->err != ERR_OK)
         note_failure(download, end->result);
+    else if (end->result->spans == NULL)
+        fetch->spans[0] = buf_ref(end->payload);
     else
-        fetch->bytes = buf_ref(end->payload);
+        for (size_t i = 0; end->result->spans[i] != NULL; i++)
+            fetch->spans[i] = buf_ref(end->result->spans[i]);
     download->under_way--;
     pthread_cond_broadcast(&download->is_changed);
     pthread_mutex_unlock(&download->client->mutex);
@@ -404,6 +408,7 @@ static void ask(struct download *download, const struct piece *piece, struct fet
     fetch->call.done = fetch_done;
     fetch->call.submit = (struct cl_submit){
         .kind = CL_OP_CHUNK,
+        .takes_spans = true,
         .chain = download->chain,
         .upload = piece->upload,
         .index = download->ask_index,
@@ -462,6 +467,22 @@ static void ask_ahead(struct download *download, bool may_block)
     }
 }
 
+/* With the mutex. The chunk leaves the ring with its last span. */
+static void take_span(struct download *download, struct fetch **slot, uint64_t chunk_begin)
+{
+    struct buf **span = (*slot)->spans;
+    download->current_offset = chunk_begin + (*slot)->offset;
+    for (; download->current_offset + (*span)->length <= download->offset; span++)
+        download->current_offset += (*span)->length;
+    download->current = buf_ref(*span);
+    if (span[1] == NULL) {
+        download->asked -= (*slot)->call.submit.size;
+        fetch_free(*slot);
+        *slot = NULL;
+    }
+    count(download);
+}
+
 enum take { TAKE_NOTHING_YET, TAKE_CHUNK, TAKE_FAILED };
 
 /* The chunk that holds `offset` becomes the current one, if it has arrived. */
@@ -485,12 +506,7 @@ static enum take take_chunk(struct download *download, bool may_block)
         }
         if (*slot != NULL && (*slot)->is_done) {
             PRE((*slot)->number == number);
-            download->current = buf_ref((*slot)->bytes);
-            download->current_offset = piece->begin + index * piece->chunk_bytes + (*slot)->offset;
-            download->asked -= (*slot)->call.submit.size;
-            fetch_free(*slot);
-            *slot = NULL;
-            count(download);
+            take_span(download, slot, piece->begin + index * piece->chunk_bytes);
             taken = TAKE_CHUNK;
             break;
         }

@@ -47,6 +47,25 @@ START_TEST(a_healthy_read_fetches_only_the_data_that_it_needs)
 }
 END_TEST
 
+static void check_spans(const struct cl_effect *done)
+{
+    struct buf *const *spans = done->result.spans;
+    ck_assert(done->message.payload == NULL && done->result.offset == FRAGMENT - 1);
+    ck_assert(spans[0]->length == 1 && spans[1]->length == 2 && spans[2] == NULL);
+    ck_assert(spans[0]->parent != NULL && spans[1]->parent != NULL);
+}
+
+START_TEST(a_caller_that_takes_spans_gets_views_of_the_fragments)
+{
+    struct holders *h = connected();
+    h->bench->on_done = check_spans;
+    read_submit(h, (struct cl_submit){.range = {FRAGMENT - 1, 3}, .takes_spans = true});
+    holders_serve(h);
+    expect_done(h->bench, h->op, ERR_OK);
+    holders_free(h);
+}
+END_TEST
+
 START_TEST(a_degraded_range_fetches_the_same_blocks_of_k_fragments)
 {
     struct holders *h = connected();
@@ -356,6 +375,7 @@ START_TEST(any_range_of_any_size_and_shape_survives_m_faults)
 END_TEST
 
 SUITE_MAIN("cl_stripe", a_healthy_read_fetches_only_the_data_that_it_needs,
+           a_caller_that_takes_spans_gets_views_of_the_fragments,
            a_degraded_range_fetches_the_same_blocks_of_k_fragments,
            every_pair_of_holders_may_fail_in_every_way,
            a_slow_holder_delays_one_read_per_probe_until_it_recovers,
