@@ -42,10 +42,13 @@ void run_shuffle(struct prng *prng, struct strike *chosen, size_t count)
     }
 }
 
-void run_pair(struct prng *prng, struct strike *chosen, size_t count)
+void run_pair(struct prng *prng, struct strike *chosen, size_t count, unsigned draws)
 {
     for (size_t i = 0; i < count; i++) {
-        struct strike pair = {chosen[i].nemesis, chosen[prng_below(prng, count)].nemesis};
-        chosen[i].beside = strike_is_possible(&pair) ? pair.beside : NULL;
+        chosen[i].beside = NULL;
+        for (unsigned draw = 0; draw < draws && chosen[i].beside == NULL; draw++) {
+            struct strike pair = {chosen[i].nemesis, chosen[prng_below(prng, count)].nemesis};
+            chosen[i].beside = strike_is_possible(&pair) ? pair.beside : NULL;
+        }
     }
 }

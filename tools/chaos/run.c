@@ -25,6 +25,7 @@ enum {
     WARM_UP_US = 1000000,
     PAUSE_US = 1500000,     /* between two faults */
     LARGE_PART = 8,         /* of the duration */
+    CODING_DRAWS = 5,       /* for a second fault: most faults of coding can only be the first */
     STATUS_NO_NETWORK = 99, /* of the enclosure: the proxy has to do */
 };
 
@@ -214,7 +215,8 @@ static void strike_all(struct run *run)
         if (run->options->only[0] == '\0')
             run_shuffle(&run->prng, run->chosen, run->chosen_count);
         if (run->options->with_pairs)
-            run_pair(&run->prng, run->chosen, run->chosen_count);
+            run_pair(&run->prng, run->chosen, run->chosen_count,
+                     run->options->with_coding ? CODING_DRAWS : 1);
         for (size_t i = 0; i < run->chosen_count; i++) {
             const struct strike *next = &run->chosen[i];
             uint64_t now_us = clock_monotonic_us();

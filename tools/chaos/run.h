@@ -39,7 +39,7 @@ bool run_check_options(const struct run_options *options, struct text *why);
  * *ret_unknown is a name that is none. */
 size_t run_choose(const char *only, struct strike *chosen, struct text *ret_unknown);
 void run_shuffle(struct prng *prng, struct strike *chosen, size_t count);
-/* Most of them get another one of them that is done at the same time. */
-void run_pair(struct prng *prng, struct strike *chosen, size_t count);
+/* Each gets another one of them that is done at the same time, if one of `draws` draws fits. */
+void run_pair(struct prng *prng, struct strike *chosen, size_t count, unsigned draws);
 
 #endif

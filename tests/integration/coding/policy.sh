@@ -70,9 +70,10 @@ case_reshape() {
     read_back "from replicas"
 }
 
-# leave_free NODE BYTES: other files take the rest of its disk.
-leave_free() {
-    fallocate -l $(($(df -B1 --output=avail "$work/node-$1" | tail -n 1) - $2)) "$work/node-$1/other" || die "fallocate"
+# leave_free NODE BYTES: other files take the rest of its disk. An attempt fails if the node writes meanwhile.
+leave_free() { until_true 30 "the disk of node $1 is filled" fill "$@"; }
+fill() {
+    fallocate -l $(($(df -B1 --output=avail "$work/node-$1" | tail -n 1) - $2)) "$work/node-$1/other"
 }
 
 case_full_holder() {
@@ -83,7 +84,7 @@ case_full_holder() {
     write_many first 12 2500000
     eventually "node 6 counts" "$catena" admin bucket-coding data 4+2 --dry-run
     half_coded 4+2
-    leave_free 6 2000000
+    leave_free 6 4000000
     full_speed
     write second
     expect "coding waits" '.coding | .backlog_bytes > 0 and all(.groups[]; .is_open | not)'
@@ -107,7 +108,7 @@ case_no_room() {
     eventually "the replicas' space returns" values_below 110000000 "$work"/node-?
     for id in {1..6}; do leave_free "$id" 16000000; done
     expect "the masters know the free space" 'all(.nodes[]; .space_free < 25000000)'
-    refused 4 'space' "$catena" admin bucket-coding data off
+    refused 4 'room for only' "$catena" admin bucket-coding data off
     all_coded 4+2
 
     say "the space runs out after the command was accepted"

@@ -1,4 +1,5 @@
 catena_unit_test(chaos_coverage LIBS catena_history)
+catena_unit_test(chaos_stripes LIBS catena_replicas catena_test_lib)
 foreach(name chaos_book chaos_outage chaos_claims chaos_history_file chaos_parts chaos_models chaos_verdict chaos_events chaos_corruption
              chaos_transactions)
   catena_unit_test(${name} LIBS catena_chaos)

@@ -17,7 +17,7 @@ START_TEST(one_bit_of_the_named_chunk_flips_wherever_it_lies)
     char path[64];
     const struct probe object = probe_new("bucket", "key", BYTES);
     const struct piece first = {&object, PIECE_CHUNK, 0};
-    const struct piece second = {&object, PIECE_CHUNK, 1};
+    const struct piece second = {&object, PIECE_CHUNK, CORRUPTION_CHUNK_BYTES};
     const struct piece in_table = {&object, PIECE_RECORD, 0};
     uint8_t *bytes = mem_alloc(BYTES);
     uint8_t *after = mem_alloc(BYTES);

@@ -41,7 +41,7 @@ START_TEST(the_same_seed_gives_the_same_order)
         prng_init(&prng, 9);
         ck_assert_uint_eq(run_choose("", chosen[i], &unknown), count);
         run_shuffle(&prng, chosen[i], count);
-        run_pair(&prng, chosen[i], count);
+        run_pair(&prng, chosen[i], count, 1);
     }
     ck_assert_mem_eq(chosen[0], chosen[1], sizeof chosen[0]);
 }
