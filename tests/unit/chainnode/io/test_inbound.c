@@ -53,6 +53,12 @@ bool cn_core_view(const struct cn_core *core, uint32_t chain, struct cn_chain_vi
     return false;
 }
 
+void cn_core_fragments(const struct cn_core *core, struct cn_fragment_counts *ret_counts)
+{
+    (void)core;
+    *ret_counts = (struct cn_fragment_counts){0};
+}
+
 struct slice cn_core_bucket_name(const struct cn_core *core, uint64_t bucket)
 {
     (void)core;
