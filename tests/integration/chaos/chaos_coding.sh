@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Erasure coding as 4+2 on seven nodes, under random pairs of faults. One round of all faults takes about ten minutes.
+# Erasure coding as 4+2 on seven nodes, under random pairs of faults. A round of all faults takes six minutes.
 #
 #   chaos_coding.sh BIN SECONDS [OPTION...]     OPTION: more options of catena-chaos run, such as --seed or --tls
 set -uo pipefail
