@@ -11,7 +11,6 @@ enum { POLL_US = 500000 }; /* for free space, a new `repair-rate`, and a map tha
 
 void cn_holder_load(struct cn_core *core)
 {
-    core->fragments.map_at_start = core->stored_map;
     cn_slots_load(core);
 }
 

@@ -212,6 +212,17 @@ static void put_trust(struct cn_core *core, const struct wire_config *config)
     mem_free(value);
 }
 
+/* R104: an older map replaces the stored one, but the next process must distrust it too. */
+static void put_watermark(struct cn_core *core, uint64_t version)
+{
+    bool uses_coding = core->fragments.holder != NULL || core->groups.by_id.count > 0;
+    if (!uses_coding || version >= core->fragments.map_at_start)
+        return;
+    uint8_t value[NUMBER_BYTES] = {FORMAT};
+    bytes_put_u64(value + 1, core->fragments.map_at_start);
+    put(core, key_of('w'), value, sizeof value);
+}
+
 void cn_stored_map_end(struct cn_core *core, const struct wire_config *config)
 {
     put_trust(core, core->pages_count > 0 ? &core->pages[0].u.config : config);
@@ -223,6 +234,7 @@ void cn_stored_map_end(struct cn_core *core, const struct wire_config *config)
     bytes_put_u32(value + 21, config->chains_wanted);
     bool has_splits = (config->chains_founded | config->chains_wanted) != 0;
     put(core, key_of('v'), value, has_splits ? VERSION_SPLITS_BYTES : VERSION_BYTES);
+    put_watermark(core, config->version);
     core->stored_map = config->version;
 }
 
@@ -317,6 +329,10 @@ enum err cn_stored_map_load(struct cn_core *core)
         err = read_row(&core->kv, 'v', VERSION_BYTES, &row);
     if (err == ERR_OK && row != NULL)
         core->stored_map = core->synced_map = bytes_get_u64(row->data + 1);
+    buf_unref(row);
+    row = read_optional(&core->kv, 'w', NUMBER_BYTES, NUMBER_BYTES);
+    uint64_t watermark = row != NULL ? bytes_get_u64(row->data + 1) : 0;
+    core->fragments.map_at_start = watermark > core->stored_map ? watermark : core->stored_map;
     buf_unref(row);
     return err;
 }
@@ -507,7 +523,7 @@ static bool add(struct page *page, struct slice key, struct slice value)
 {
     const struct wire_config *config = &page->message.u.config;
     if (key.length == KEY_PREFIX || key.data[2] == CN_STORED_SNAPSHOT_GAP)
-        return true; /* m/f, m/q, m/s, m/t, m/v */
+        return true; /* m/f, m/q, m/s, m/t, m/v, m/w */
     if (config->rows_count == PAGE_ROWS || config->nodes_count == PAGE_NODES ||
         config->buckets_count == PAGE_BUCKETS || config->snapshots_count == PAGE_SNAPSHOTS ||
         config->groups_count == PAGE_GROUPS)

@@ -283,9 +283,13 @@ START_TEST(an_old_map_releases_no_slot_after_a_restart)
     group.info = info;
     group.slots[0] = slot;
     group.world->version = version;
-    world_restart(group.world, GROUP_SPARE);
-    group_wait(2);
-    ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), 6);
+    for (unsigned restarts = 0; restarts < 3; restarts++) {
+        if (restarts > 0)
+            world_crash(group.world, GROUP_SPARE, 0);
+        world_restart(group.world, GROUP_SPARE);
+        group_wait(2);
+        ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), 6);
+    }
     group_end();
 }
 END_TEST
