@@ -132,14 +132,20 @@ enum err cn_stubs_name_attempt(const struct kv *kv, uint32_t chain,
     return err;
 }
 
-struct buf *cn_current_stub(const struct kv *kv, struct cn_chunk_name name)
+bool cn_attempt_took_effect(const struct kv *kv, uint32_t chain, const struct wire_stripe *stripe)
+{
+    return !has_count(kv, chain, CN_CODING_QUEUED) ||
+           cn_stubs_name_attempt(kv, chain, stripe) == ERR_OK;
+}
+
+struct buf *cn_current_stub(const struct kv *kv, struct cn_chunk_name name,
+                            struct wire_stub *ret_stub)
 {
     struct cn_attempt_record coded;
-    struct wire_stub decoded;
     struct slice stub = slice_of(NULL, 0);
     if (cn_attempt_find(kv, CN_CODING_CODED, name, &coded) == ERR_OK &&
         coded.attempt.first <= name.index && !coded.value.is_decoding)
-        stub = cn_coded_stub(&coded.attempt, coded.value.items, name.index, &decoded);
+        stub = cn_coded_stub(&coded.attempt, coded.value.items, name.index, ret_stub);
     struct buf *copy = stub.length > 0 ? buf_copy(stub) : NULL;
     buf_unref(coded.backing);
     return copy;

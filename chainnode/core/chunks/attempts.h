@@ -32,7 +32,11 @@ bool cn_references_are_coded(const struct kv *kv, uint32_t chain, struct cn_refe
 enum err cn_stubs_name_attempt(const struct kv *kv, uint32_t chain,
                                const struct wire_stripe *stripe);
 
+/* Whether the chain has replaced the chunks of the run. Until it has, the run is queued. */
+bool cn_attempt_took_effect(const struct kv *kv, uint32_t chain, const struct wire_stripe *stripe);
+
 /* A copy of the stub that belongs in the chunk's place (R101); NULL if that is not certain. */
-struct buf *cn_current_stub(const struct kv *kv, struct cn_chunk_name name);
+struct buf *cn_current_stub(const struct kv *kv, struct cn_chunk_name name,
+                            struct wire_stub *ret_stub);
 
 #endif

@@ -10,6 +10,12 @@
 /* Of one kind and key. It bounds the time of a step. Versions are scanned newest first. */
 enum { RECORDS_MAX = 32768 };
 
+struct search {
+    struct id128 upload;
+    struct cn_owner *owner;
+    unsigned records; /* read so far */
+};
+
 static void describe(const struct kv_scan *record, struct cn_owner *owner)
 {
     struct cn_object_key key;
@@ -24,7 +30,7 @@ static void describe(const struct kv_scan *record, struct cn_owner *owner)
 
 /* Both bounds are included. */
 static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first,
-                      struct cn_key last, struct id128 upload, struct cn_owner *owner)
+                      struct cn_key last, struct search *search)
 {
     uint8_t end[sizeof last.bytes + 1] = {0};
     memcpy(end, last.bytes, last.length);
@@ -34,10 +40,11 @@ static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first
     for (unsigned i = 0; i < RECORDS_MAX && !is_found && kv_scan_next(&records); i++) {
         struct cn_references references;
         is_found = !cn_references_of_record(family, records.key, records.value, &references) ||
-                   cn_references_find(&references, upload) || references.is_corrupt;
+                   cn_references_find(&references, search->upload) || references.is_corrupt;
+        search->records++;
     }
     if (is_found && family == CN_FAMILY_OBJECTS)
-        describe(&records, owner);
+        describe(&records, search->owner);
     enum err err = kv_scan_end(&records);
     if (err != ERR_OK && err != ERR_CORRUPT)
         cn_disk_failed(core, err);
@@ -45,31 +52,37 @@ static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first
 }
 
 static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key last,
-                        struct id128 upload, struct cn_owner *owner)
+                        struct search *search)
 {
     return may_be_in(core, CN_FAMILY_OBJECTS, cn_key_kept(cn_key_slice(&first), (struct origin){0}),
-                     cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), upload, owner);
+                     cn_key_kept(cn_key_slice(&last), CN_ENDED_LAST), search);
 }
 
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                          struct slice key, struct id128 upload, struct cn_owner *owner)
+                          struct slice key, struct id128 upload, struct cn_owner *owner,
+                          unsigned *work)
 {
     const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
     struct cn_key object = cn_key_object(chain->id, bucket, key);
     struct cn_key versions = cn_key_versions(chain->id, bucket, key);
     struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
+    struct search search = {.upload = upload, .owner = owner};
     /* In the order in which references move, because batches are stored meanwhile. */
-    return may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
-                     cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), upload, owner) ||
-           may_be_in(core, CN_FAMILY_OBJECTS, object, object, upload, owner) ||
-           may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, upload, owner) ||
-           may_be_kept(core, object, object, upload, owner) ||
-           may_be_kept(core, versions, versions_end, upload, owner);
+    bool is_found =
+        may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
+                  cn_key_part(chain->id, bucket, key, last_id, UINT32_MAX), &search) ||
+        may_be_in(core, CN_FAMILY_OBJECTS, object, object, &search) ||
+        may_be_in(core, CN_FAMILY_OBJECTS, versions, versions_end, &search) ||
+        may_be_kept(core, object, object, &search) ||
+        may_be_kept(core, versions, versions_end, &search);
+    *work += search.records;
+    return is_found;
 }
 
 bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                               struct slice key, struct id128 upload)
 {
     struct cn_owner owner;
-    return cn_upload_find_owner(core, chain, bucket, key, upload, &owner);
+    unsigned work = 0;
+    return cn_upload_find_owner(core, chain, bucket, key, upload, &owner, &work);
 }

@@ -27,6 +27,8 @@ static void kill_released(struct cn_core *core, struct cn_chain *chain, struct i
         cn_attempts_scan(&core->kv, CN_CODING_CODED, (struct cn_chunk_name){chain->id, upload, 0});
     struct cn_attempt attempt;
     struct cn_coding_value value;
+    struct cn_owner owner;
+    unsigned search_work = 0;
     bool is_checked = false;
     while (cn_coder_may_work(core, chain) && cn_attempts_next(&records, &attempt)) {
         if (!cn_coding_record_decode(records.value, &value, NULL)) {
@@ -35,13 +37,14 @@ static void kill_released(struct cn_core *core, struct cn_chain *chain, struct i
         }
         if (!cn_coder_may_use(core, chain, records.key) ||
             cn_coder_is_running(chain, attempt.begun) ||
-            (!is_checked &&
-             (!cn_is_released(core, chain->id, upload) ||
-              cn_upload_may_have_owner(core, chain, attempt.bucket, value.key, upload))))
+            (!is_checked && (!cn_is_released(core, chain->id, upload) ||
+                             cn_upload_find_owner(core, chain, attempt.bucket, value.key, upload,
+                                                  &owner, &search_work))))
             break;
         is_checked = true;
         cn_attempt_kill(core, chain, CN_CODING_CODED, &attempt);
     }
+    core->coding.coder->work += search_work; /* only now, so that one search serves many runs */
     enum err err = kv_scan_end(&records);
     if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);

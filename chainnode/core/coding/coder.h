@@ -87,7 +87,8 @@ struct cn_coding_task {
 
     /* The run that is being coded or decoded. */
     struct cn_attempt attempt;
-    bool has_record; /* decoding: the run has a CODED record */
+    bool has_record;   /* decoding: the run has a CODED record */
+    uint64_t deferred; /* decoding: a bit for each chunk whose bytes the head has already */
     uint64_t group_epoch;
     struct buf *stubs; /* owned: the items of its CODED record */
     uint32_t next;     /* the first chunk that has not been begun */

@@ -12,11 +12,24 @@ bool cn_decode_is_possible(const struct cn_core *core, const struct cn_chain *ch
     return chain->row.members_count >= chain->row.replicas && !cn_chain_is_full(core, chain);
 }
 
+static uint64_t bit_of(uint32_t index)
+{
+    return UINT64_C(1) << (index % CN_RUN_CHUNKS_MAX);
+}
+
 void cn_decode_begin(struct cn_core *core, struct cn_coding_task *task,
                      const struct cn_attempt_record *coded)
 {
     task->attempt = coded->attempt;
     task->has_record = coded->backing != NULL;
+    task->deferred = 0;
+    struct cn_chunk_name name = {task->chain->id, task->attempt.upload, task->attempt.first};
+    for (; name.index < task->attempt.end; name.index++) {
+        struct wire_stub stub;
+        if (cn_chunk_form_of(&core->kv, name, &stub) == CN_CHUNK_BYTES)
+            task->deferred |= bit_of(name.index);
+        core->coding.coder->work++;
+    }
     cn_attempt_trace(core, task->chain, &task->attempt, "is being decoded");
     cn_run_begin(task, CN_TASK_DECODING, buf_copy(coded->value.items));
 }
@@ -72,7 +85,20 @@ static enum err store_chunk(struct cn_core *core, struct cn_coding_task *task,
     if (task->left > 1 || !PLANTED(R102_DEAD_BEFORE_DECODED))
         cn_admit(core, task->chain, &decoded);
     cn_run_stripe_done(core, task, stripe);
+    if (task->left == (uint32_t)__builtin_popcountll(task->deferred))
+        task->next = task->attempt.first; /* the second pass begins */
     return ERR_OK;
+}
+
+/* Another replica may have a stub where the head has bytes, so those chunks are written too. They
+ * wait for all others, or a lost stripe would have them rewritten on every retry. */
+static struct cn_task_stripe *next_stripe(struct cn_core *core, struct cn_coding_task *task)
+{
+    bool is_second_pass = task->left <= (uint32_t)__builtin_popcountll(task->deferred);
+    while (task->next < task->attempt.end &&
+           ((task->deferred & bit_of(task->next)) != 0) != is_second_pass)
+        task->next++;
+    return cn_run_next_stripe(core, task);
 }
 
 enum err cn_decode_step(struct cn_core *core, struct cn_coding_task *task)
@@ -80,7 +106,7 @@ enum err cn_decode_step(struct cn_core *core, struct cn_coding_task *task)
     if (!cn_decode_is_possible(core, task->chain))
         return ERR_NO_SPACE;
     struct cn_task_stripe *stripe;
-    while ((stripe = cn_run_next_stripe(core, task)) != NULL) {
+    while ((stripe = next_stripe(core, task)) != NULL) {
         if (cn_coded_stub(&task->attempt, buf_slice(task->stubs), stripe->index, &stripe->stub)
                 .length == 0)
             return ERR_CORRUPT;

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "chainnode/core/chunks/attempts.h"
+#include "chainnode/core/chunks/chunk_form.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/bad_chunks.h"
@@ -113,6 +114,40 @@ static bool is_usable(const struct buf *record)
            (!cn_chunk_is_stub(buf_slice(record)) || PLANTED(R101_STUB_FROM_DONOR));
 }
 
+/* Whether another replica has the very stub that the CODED record here has. */
+static bool is_confirmed_stub(const struct cn_core *core, const struct cn_fetch *fetch,
+                              uint32_t node, const struct buf *record)
+{
+    bool is_member = false;
+    for (uint32_t i = 0; i < fetch->chain->row.members_count; i++)
+        is_member = is_member || fetch->chain->row.members[i].node == node;
+    if (!is_member || record == NULL)
+        return false;
+    struct wire_stub decoded;
+    struct buf *stub = cn_current_stub(&core->kv, name_of(fetch->chain, fetch->chunk), &decoded);
+    bool is_same = stub != NULL && slice_equal(buf_slice(stub), buf_slice(record));
+    buf_unref(stub);
+    return is_same;
+}
+
+/* R101: a CODED record from before a restart may name deleted fragments, so bytes come first. */
+static bool take_own_stub(const struct cn_core *core, struct cn_fetch *fetch, bool is_last_resort)
+{
+    const struct cn_chain *chain = fetch->chain;
+    struct wire_stub decoded;
+    struct buf *stub = cn_current_stub(&core->kv, name_of(chain, fetch->chunk), &decoded);
+    if (stub == NULL)
+        return false;
+    if (cn_is_restarted_since(chain, decoded.stripe.attempt) &&
+        !(is_last_resort && cn_attempt_took_effect(&core->kv, chain->id, &decoded.stripe))) {
+        buf_unref(stub);
+        return false;
+    }
+    fetch->record = stub;
+    alarm_about(core, fetch, "REPAIRED", "was corrupt and is replaced from its coding record");
+    return true;
+}
+
 static void end_fetch(struct cn_fetch *fetch, enum cn_bad_state state)
 {
     fetch->chunk->state = state;
@@ -138,7 +173,8 @@ static void give_up(struct cn_core *core, struct cn_fetch *fetch)
 
 static void ask_next(struct cn_core *core, struct cn_fetch *fetch)
 {
-    if (!cn_donor_next(core, fetch->chain, &fetch->chain->bad.skipped, &fetch->donor))
+    if (!cn_donor_next(core, fetch->chain, &fetch->chain->bad.skipped, &fetch->donor) &&
+        !take_own_stub(core, fetch, true))
         give_up(core, fetch);
     core->repair.due_us = core->now_us;
 }
@@ -176,7 +212,7 @@ void cn_recv_chunk_fetched(struct cn_core *core, const struct cn_event *event)
             !id128_equal(fetch->chunk->upload, fetched->upload) ||
             fetch->chunk->index != fetched->index)
             continue;
-        if (is_usable(record)) {
+        if (is_usable(record) || is_confirmed_stub(core, fetch, event->node, record)) {
             char what[64];
             text_format(what, sizeof what, "was corrupt and is replaced from node %u", event->node);
             alarm_about(core, fetch, "REPAIRED", what);
@@ -206,10 +242,14 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
 {
     struct buf *record = NULL;
     enum err err = cn_chunk_read(&core->kv, name_of(chain, chunk), &record);
-    /* Bytes that a resync has spared give way to the stub that the other replicas have. */
-    struct buf *stub = cn_current_stub(&core->kv, name_of(chain, chunk));
+    /* Bytes that a resync has spared give way to the stub that the other replicas have, unless
+     * a restart has put its fragments in doubt. */
+    struct wire_stub decoded;
+    struct buf *stub = cn_current_stub(&core->kv, name_of(chain, chunk), &decoded);
     bool is_right =
-        err == ERR_OK && (stub == NULL || slice_equal(buf_slice(stub), buf_slice(record)));
+        err == ERR_OK && (stub == NULL || slice_equal(buf_slice(stub), buf_slice(record)) ||
+                          (!cn_chunk_is_stub(buf_slice(record)) &&
+                           cn_is_restarted_since(chain, decoded.stripe.attempt)));
     buf_unref(record);
     buf_unref(stub);
     if (is_right || cn_is_released(core, chain->id, chunk->upload)) {
@@ -222,11 +262,8 @@ static bool begin_fetch(struct cn_core *core, struct cn_chain *chain, struct cn_
     }
     chunk->state = CN_BAD_FETCHING;
     *fetch = (struct cn_fetch){.chain = chain, .chunk = chunk, .is_absent = err == ERR_NOT_FOUND};
-    fetch->record = cn_current_stub(&core->kv, name_of(chain, chunk));
-    if (fetch->record != NULL) {
-        alarm_about(core, fetch, "REPAIRED", "was corrupt and is replaced from its coding record");
+    if (take_own_stub(core, fetch, false))
         return true;
-    }
     bool has_copy = false;
     fetch->record = cn_set_aside_chunk(core, name_of(chain, chunk), &has_copy);
     if (fetch->record != NULL)

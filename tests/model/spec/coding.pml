@@ -1,9 +1,11 @@
-/* The life of a coded chunk (R97 to R100, R102).
+/* The life of a coded chunk (R97 to R102).
  *
  * One chunk is coded, decoded again, coded once more and deleted, in any order. The head is replaced
  * at any moment, and its successor inherits or lacks the uncommitted entry. Fragments arrive late
  * and twice, holders lose what they have not synced, and the encoder can compute wrong bytes. With
  * RESTART an operator restarts the chain from an empty stale replica, and the lost one is set aside.
+ * With STALE it is restarted from a head that died with an uncommitted CODED entry, and a chunk
+ * repair can run at any moment (R101).
  * Holders do not change here; coding_groups.pml covers that.
  *
  * The claims: every holder has the right fragment for each stub that can be read, also in a
@@ -11,6 +13,7 @@
  *
  * holds:
  * holds: -DRESTART
+ * holds: -DSTALE
  * fails: -DBREAK=RELEASED_EARLY
  * fails: -DBREAK=NOT_VERIFIED
  * fails: -DBREAK=CLEANUP_GUESSES
@@ -21,6 +24,8 @@
  * fails: -DBREAK=DEAD_BEFORE_DECODED
  * fails: -DBREAK=PURGE_DOES_NOT_WAIT
  * fails: -DBREAK=RESTART_IGNORED -DRESTART
+ * fails: -DBREAK=REPLAY_WRITES_STUB -DSTALE
+ * fails: -DBREAK=REPAIR_TRUSTS_RECORD -DSTALE
  */
 #define RELEASED_EARLY 1      /* R98: the first holder's answer is enough (SeaweedFS 9490) */
 #define NOT_VERIFIED 2        /* R98: wrong bytes get valid checksums (HDFS-14768) */
@@ -32,6 +37,8 @@
 #define DEAD_BEFORE_DECODED 8 /* R102 */
 #define PURGE_DOES_NOT_WAIT 9 /* R99 */
 #define RESTART_IGNORED 10    /* R100 */
+#define REPLAY_WRITES_STUB 11 /* R101 */
+#define REPAIR_TRUSTS_RECORD 12 /* R101 */
 #ifndef BREAK
 #define BREAK 0
 #endif
@@ -51,6 +58,7 @@ bit begun[ATTEMPTS + 1], coded[ATTEMPTS + 1], dead[ATTEMPTS + 1]; /* committed r
 byte chunk = BYTES, set_aside;
 bit is_released, has_purge_record, is_restarted; /* released: deleted, and past the grace period */
 byte attempts, failovers;
+bit has_stale_head; /* its log ends with the CODED entry of attempt 1 */
 byte running, confirmed; /* in the head's memory */
 byte sent[ATTEMPTS + 1], cached[ATTEMPTS + 1], synced[ATTEMPTS + 1]; /* sets of holders */
 bit is_wrong[ATTEMPTS + 1], may_repeat = 1;
@@ -121,6 +129,16 @@ end: do
 #ifdef RESTART
   :: d_step { !is_restarted && !is_released -> is_restarted = 1; set_aside = chunk; chunk = 0; running = 0;
        order(0, 0); begun[1] = 0; begun[2] = 0; coded[1] = 0; coded[2] = 0; dead[1] = 0; dead[2] = 0 }
+#endif
+#ifdef STALE
+  :: atomic { entry == CODE && entry_of == 1 && !has_stale_head && !is_released ->
+       has_stale_head = 1; if :: order(0, 0) :: skip fi }
+  :: d_step { has_stale_head && !is_restarted -> is_restarted = 1; is_released = 0; has_purge_record = 0;
+       running = 0; order(0, 0); begun[1] = 1; begun[2] = 0; coded[1] = 1; coded[2] = 0; dead[1] = 0; dead[2] = 0;
+       chunk = (BREAK == REPLAY_WRITES_STUB -> 1 : BYTES) }
+  /* A repair. Taking the bytes, or the stub that the other replicas have, changes nothing here. */
+  :: d_step { BREAK == REPAIR_TRUSTS_RECORD && is_restarted && coded[1] && !dead[1] && IS_QUIET && chunk == BYTES ->
+       chunk = 1 }
 #endif
   od
 }

@@ -1,4 +1,6 @@
 /* Entries, stubs and queue positions that later events have outdated (R97, R99, R101, R103). */
+#include "chainnode/core/coding/coder.h"
+#include "chainnode/core/format/work.h"
 #include "placement/placement.h"
 #include "tests/scenario/coding/coded.h"
 
@@ -25,10 +27,9 @@ static void lose_head_with_coded_entry(const char *key)
     ck_assert_uint_eq(count_fragments(), 6);
 }
 
-START_TEST(a_restart_keeps_the_chunks_of_an_uncommitted_attempt)
+static void restart_from_node_1(void)
 {
     struct world_row *row = &world->rows[0];
-    lose_head_with_coded_entry("a");
     world_crash(world, 2, 0);
     world_crash(world, 3, 0);
     world_restart(world, 1);
@@ -36,10 +37,117 @@ START_TEST(a_restart_keeps_the_chunks_of_an_uncommitted_attempt)
         (struct wire_restart){row->epoch + 1, world_view(world, 1, 0).applied};
     reconfigure("1");
     world_advance(world, 1000000);
+}
+
+START_TEST(a_restart_keeps_the_chunks_of_an_uncommitted_attempt)
+{
+    lose_head_with_coded_entry("a");
+    restart_from_node_1();
     assert_object("a", 1, 2, REPLICATED);
     join("45");
     come_to_rest();
     assert_object("a", 1, 2, 2);
+}
+END_TEST
+
+static void report_corrupt(uint32_t node)
+{
+    world_event(world, node, &(struct cn_event){.kind = CN_EVENT_CHUNK_CORRUPT, .upload.low = 1});
+    world_advance(world, 5000000);
+}
+
+static void corrupt_first_chunk(uint32_t node)
+{
+    struct cn_key key = cn_key_chunk(0, (struct id128){.low = 1}, 0);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_damage(world->nodes[node].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    report_corrupt(node);
+}
+
+START_TEST(a_repair_keeps_intact_bytes_after_a_restart)
+{
+    lose_head_with_coded_entry("a");
+    restart_from_node_1();
+    report_corrupt(1);
+    assert_object("a", 1, 2, REPLICATED);
+}
+END_TEST
+
+START_TEST(a_repair_waits_for_the_bytes_of_an_uncommitted_attempt)
+{
+    lose_head_with_coded_entry("a");
+    restart_from_node_1();
+    join("4");
+    world_crash(world, 4, SIZE_MAX);
+    reconfigure("1");
+    corrupt_first_chunk(1);
+    world_restart(world, 4);
+    join("45");
+    come_to_rest();
+    assert_object("a", 1, 2, 2);
+}
+END_TEST
+
+START_TEST(the_only_stub_of_a_committed_attempt_is_repaired_after_a_restart)
+{
+    put_object("a", 1, 1);
+    come_to_rest();
+    world_crash(world, 1, SIZE_MAX);
+    restart_from_node_1();
+    corrupt_first_chunk(1);
+    assert_object("a", 1, 1, 2);
+}
+END_TEST
+
+START_TEST(retries_of_a_run_with_a_lost_stripe_write_nothing)
+{
+    put_object("a", 1, 12);
+    come_to_rest();
+    world->are_disks_broken = true;
+    for (uint8_t slot = 0; slot < 2; slot++) {
+        const struct cn_fragment_name name = {stub_of(1, 1, 11).stripe, slot};
+        struct cn_fragment_key key = cn_fragment_key(CN_FRAGMENTS, &name, CN_SCOPE_STRIPE);
+        ck_assert(kv_memory_damage(world->nodes[4 + slot].store, CN_FAMILY_CHUNKS,
+                                   cn_fragment_key_slice(&key)));
+    }
+    set_shape(0, 0);
+    world_advance(world, 5000000);
+    assert_object("a", 1, 8, REPLICATED);
+    uint64_t lsn = world_view(world, 1, 0).applied.lsn;
+    world_advance(world, 20000000);
+    ck_assert_uint_eq(world_view(world, 1, 0).applied.lsn, lsn);
+}
+END_TEST
+
+static bool expects_one_kill_per_step(struct world *of, const struct world_message *message,
+                                      void *context)
+{
+    static uint64_t last_us;
+    if (message->from == 1 && message->to == 2 && !loses_coded(of, message, context)) {
+        ck_assert_uint_ne(of->now_us, last_us);
+        last_us = of->now_us;
+    }
+    return true;
+}
+
+START_TEST(the_search_for_an_owner_counts_against_the_budget_of_a_step)
+{
+    reconfigure("12"); /* purges wait while the chain is under-replicated */
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    for (unsigned i = 0; i < CN_CODING_ROUND_WORK; i++)
+        put("a", "old");
+    world->versioning = WIRE_VERSIONING_SUSPENDED;
+    push_map();
+    for (unsigned upload = 1; upload <= 8; upload++) {
+        put_object("a", upload, 1);
+        world_advance(world, 500000);
+    }
+    ck_assert_uint_eq(count_fragments(), 24);
+    world->filter = expects_one_kill_per_step;
+    join("3");
+    come_to_rest();
+    ck_assert_uint_eq(count_fragments(), 3);
 }
 END_TEST
 
@@ -132,6 +240,11 @@ int main(void)
 {
     const TTest *tests[] = {
         a_restart_keeps_the_chunks_of_an_uncommitted_attempt,
+        a_repair_keeps_intact_bytes_after_a_restart,
+        a_repair_waits_for_the_bytes_of_an_uncommitted_attempt,
+        the_only_stub_of_a_committed_attempt_is_repaired_after_a_restart,
+        retries_of_a_run_with_a_lost_stripe_write_nothing,
+        the_search_for_an_owner_counts_against_the_budget_of_a_step,
         a_stale_split_keeps_the_chunks_of_an_uncommitted_attempt,
         a_reader_learns_that_missing_fragments_were_deleted,
         a_reader_leaves_the_stub_that_a_split_left_behind,
