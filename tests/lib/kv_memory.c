@@ -273,6 +273,24 @@ struct kv kv_memory_interface_lazy(struct kv_memory *store)
     return (struct kv){.ops = &ops, .context = store};
 }
 
+static enum err durable_get(void *context, unsigned family, struct slice key,
+                            struct buf **ret_value)
+{
+    const struct kv_memory *store = context;
+    PRE(family < store->families);
+    const struct kv_row *row = kv_tree_get(store->durable.trees[family], key);
+    if (row != NULL && row->is_damaged)
+        return ERR_CORRUPT;
+    *ret_value = row == NULL ? NULL : buf_ref(row->value);
+    return ERR_OK;
+}
+
+struct kv kv_memory_interface_durable(struct kv_memory *store)
+{
+    static const struct kv_ops ops = {.get = durable_get};
+    return (struct kv){.ops = &ops, .context = store};
+}
+
 void kv_memory_set_heads(struct kv_memory *store, unsigned family, kv_head_bytes_fn *head_bytes)
 {
     PRE(family < store->families);
@@ -327,7 +345,7 @@ void kv_memory_wipe(struct kv_memory *store)
 
 /* ---- writing ---- */
 
-static struct buf *value_of(const struct kv_op *op)
+struct buf *kv_memory_value_of(const struct kv_op *op)
 {
     if (op->payload == NULL)
         return buf_copy(op->value);
@@ -360,7 +378,7 @@ static void apply_op(struct kv_memory *store, struct kv_node **tree, const struc
     switch (op->kind) {
     case KV_OP_PUT: {
         INVARIANT(!op->is_new || row == NULL);
-        struct buf *value = value_of(op);
+        struct buf *value = kv_memory_value_of(op);
         *tree = row == NULL ? kv_tree_insert(*tree, op->key, value)
                             : kv_tree_replace(*tree, op->key, value, row->puts + 1);
         buf_unref(value);

@@ -18,10 +18,14 @@ struct kv kv_memory_interface(struct kv_memory *store);
 /* The same with iterate_keys, like a store whose values lie outside its tables: a walk over keys
  * does not notice a value that cannot be read. */
 struct kv kv_memory_interface_lazy(struct kv_memory *store);
+/* Only for gets: they show what a power loss would leave, and count and inject nothing. */
+struct kv kv_memory_interface_durable(struct kv_memory *store);
 /* Reads of heads return only so much of the family's values, and do not notice kv_memory_damage of
  * a value that has a rest. Without this call, heads are whole values. Clones inherit it. */
 void kv_memory_set_heads(struct kv_memory *store, unsigned family, kv_head_bytes_fn *head_bytes);
 
+/* The whole value that a put stores, as a new reference. */
+struct buf *kv_memory_value_of(const struct kv_op *op);
 /* Applies the batch: visible to reads, not yet durable. The batch stays the caller's (free it).
  * ERR_OK, or the injected error (then nothing was applied). A SINGLE_DELETE of a key that was put
  * more than once since it was absent, or in a family with other deletes, is a failed contract:

@@ -90,7 +90,7 @@ enum ledger_fault {
 };
 
 enum {
-    LEDGER_KILLS_MAX = 160,
+    LEDGER_KILLS_MAX = 192,
     LEDGER_INSTANCES = 64,
 };
 

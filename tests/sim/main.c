@@ -13,6 +13,7 @@
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
 #include "tests/lib/kv_tree.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
@@ -23,6 +24,7 @@ enum {
     PREPARE_US = 20000000,
     QUIET_US = 90000000,
     SETTLE_US = 8000000,
+    CODING_POLL_US = 500000,
     FIXED_SEEDS = 12,
     FIXED_SECONDS = 90
 };
@@ -33,6 +35,7 @@ static struct coverage coverage;
 
 /* What the command line says in place of the seed; 0: nothing. */
 static struct sim_options wanted;
+static bool wants_coding;
 
 struct outcome {
     bool failed;
@@ -40,6 +43,7 @@ struct outcome {
     uint64_t trace_hash;
     uint64_t steps;
     uint64_t quiet_after_us;
+    uint64_t stripes;
     struct workload_counts counts;
 };
 
@@ -104,7 +108,7 @@ static bool heals(struct world *world)
     if (!run_until(world, is_quiet, QUIET_US) &&
         !(faults_restart_blocked(world) && run_until(world, is_quiet, QUIET_US)))
         return false;
-    if (!events_include(COVERAGE_CORRUPTION))
+    if (!events_include(COVERAGE_CORRUPTION) && !stripes_need_scrub())
         return true;
     corruption_scrub_all(world);
     return run_until(world, is_repaired, QUIET_US);
@@ -127,6 +131,31 @@ static void settle(struct world *world)
         is_settled =
             world->failed || (is_quiet(world) && verify_leader_state(world)->version == version);
     }
+}
+
+static void await_coding(struct world *world)
+{
+    uint64_t end = world->now_us + QUIET_US;
+    while (!world->failed && !(is_quiet(world) && coding_is_at_rest(world, &missing))) {
+        if (world->now_us > end)
+            world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
+        world_run_until(world, world->now_us + CODING_POLL_US);
+    }
+}
+
+/* Some worlds then go back to replicas, which has to leave no fragment and lose no byte. */
+static void finish_coding(struct world *world)
+{
+    await_coding(world);
+    if (!events_once_in(4))
+        return;
+    coding_switch_off(world);
+    if (!run_until(world, coding_is_off, QUIET_US))
+        world_fail(world, "coding cannot be switched off");
+    await_coding(world);
+    archive_read_all();
+    if (!run_until(world, is_idle, QUIET_US))
+        world_fail(world, "the decoded archive cannot be read");
 }
 
 static void live(struct world *world, struct outcome *outcome)
@@ -160,16 +189,20 @@ static void live(struct world *world, struct outcome *outcome)
         return;
     }
     outcome->quiet_after_us = world->now_us - healed_at;
+    world->may_lack_chunks |= coding_has_outdated_stubs(world);
     if (world->options.hosts)
         hosts_verify(world);
     workload_read_all(world->workload);
     if (!run_until(world, is_idle, QUIET_US))
         world_fail(world, "the last reads are under way for ever");
+    coding_end_grace(world);
     snapshots_delete_all();
     if (!run_until(world, is_idle, QUIET_US))
         world_fail(world, "a snapshot cannot be deleted");
     if (!world->failed)
         settle(world);
+    if (!world->failed && world->options.coding_width > 0)
+        finish_coding(world);
     if (!world->failed)
         verify_replicas_equal(world);
     if (!world->failed)
@@ -184,7 +217,10 @@ static struct outcome run_world(const struct sim_options *options)
     world->ledger = &ledger;
     agreement_init(world);
     events_init(world);
+    stripes_init(world);
     live(world, &outcome);
+    outcome.stripes = stripes_coded();
+    stripes_release();
     ledger_world_ends(world);
     agreement_release(world);
     outcome.failed = world->failed;
@@ -234,6 +270,17 @@ static bool has_snapshots(uint64_t seed)
     return seed % 41 >= 10 && seed % 41 < end && !is_regression(seed);
 }
 
+/* Likewise. Such a world often has one more node, and half of them have one to spare. */
+static void choose_coding(struct sim_options *options)
+{
+    uint64_t seed = options->seed;
+    if (!wants_coding && (seed % 53 < 35 || is_regression(seed)))
+        return;
+    if (wanted.nodes == 0 && seed / 13 % 2 == 0)
+        options->nodes++;
+    options->coding_width = options->nodes - (options->nodes > 3 && seed % 7 < 4 ? 1 : 0);
+}
+
 static struct sim_options options_of(uint64_t seed, uint64_t ticks)
 {
     /* The shape of the cluster follows from the seed too. */
@@ -273,6 +320,7 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
         options.nodes = wanted.nodes;
     if (wanted.clients > 0)
         options.clients = wanted.clients;
+    choose_coding(&options);
     return options;
 }
 
@@ -281,7 +329,7 @@ static bool report(const struct sim_options *options, const struct outcome *outc
     (void)printf(
         "seed=%llu hash=%016llx nodes=%u chains=%u replicas=%u steps=%llu reads=%llu "
         "lists=%llu abandoned=%llu buckets=%llu acknowledged=%llu refused=%llu unknown=%llu "
-        "failed=%llu quiet_ms=%llu "
+        "failed=%llu stripes=%llu quiet_ms=%llu "
         "%s%s\n",
         (unsigned long long)options->seed, (unsigned long long)outcome->trace_hash, options->nodes,
         options->chains, options->replicas, (unsigned long long)outcome->steps,
@@ -289,8 +337,8 @@ static bool report(const struct sim_options *options, const struct outcome *outc
         (unsigned long long)outcome->counts.abandoned, (unsigned long long)outcome->counts.buckets,
         (unsigned long long)outcome->counts.done, (unsigned long long)outcome->counts.refused,
         (unsigned long long)outcome->counts.unknown, (unsigned long long)outcome->counts.failed,
-        (unsigned long long)(outcome->quiet_after_us / 1000), outcome->failed ? "FAILED: " : "ok",
-        outcome->failed ? outcome->failure : "");
+        (unsigned long long)outcome->stripes, (unsigned long long)(outcome->quiet_after_us / 1000),
+        outcome->failed ? "FAILED: " : "ok", outcome->failed ? outcome->failure : "");
     (void)fflush(stdout);
     return !outcome->failed;
 }
@@ -491,6 +539,7 @@ static int usage(void)
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
         "     --versions: a bucket keeps versions in every world\n"
         "     --snapshots: buckets get snapshots in every world\n"
+        "     --coding: buckets are erasure-coded in every world\n"
         "     --topic retention|history|locks|appends|imports|transactions: that workload\n"
         "       in every world\n"
         "     --ledger FILE: append what was hit by what\n"
@@ -582,6 +631,8 @@ int main(int argc, char **argv)
             wanted.versions = true;
         else if (strcmp(argv[i], "--snapshots") == 0)
             wanted.snapshots = true;
+        else if (strcmp(argv[i], "--coding") == 0)
+            wants_coding = true;
         else if (strcmp(argv[i], "--readers") == 0)
             wanted.readers = true;
         else if (strcmp(argv[i], "--alone") == 0)

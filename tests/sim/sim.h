@@ -84,6 +84,8 @@ struct sim_options {
     bool snapshots;            /* of the buckets of its workloads */
     bool short_history;        /* R56: nodes keep few changes, and not for long */
 
+    uint32_t coding_width; /* the most fragments that a stripe gets; 0: no bucket is coded */
+
     uint32_t events;      /* the set that the world draws its pair from (events.h); 0: no pair */
     bool corrupt_records; /* records in use get corrupt too, or unreadable */
 };
@@ -145,7 +147,8 @@ struct world {
     struct workload *workload;
     uint64_t short_until_us; /* walks of a store may end early, as if there were no more rows */
 
-    bool may_split; /* otherwise there are never more chains than at first */
+    bool may_split;       /* otherwise there are never more chains than at first */
+    uint32_t chain_count; /* the most that any master has had */
 
     uint32_t founding_level;                    /* the feature level of the cluster at first */
     uint32_t features_max[SIM_MASTERS_MAX + 1]; /* of each master, from its next start on */
@@ -360,6 +363,9 @@ struct sim_disk *sim_master_disk(const struct sim_process *process);
 /* NULL while it is down or being restored. */
 const struct server *sim_master_server(const struct sim_process *process);
 struct sim_disk *sim_node_disk(const struct sim_process *process);
+struct kv_memory *sim_node_store(struct world *world, uint32_t id);
+/* Whether that disk is in the node, and is not about to be wiped. */
+bool sim_node_has_disk(const struct sim_process *process, const struct uuid *disk);
 const struct cn_core *sim_node_core(const struct sim_process *process);
 /* An empty disk with a new identity; the node is down. */
 void sim_node_lose_disk(struct sim_process *process);
@@ -372,7 +378,7 @@ void sim_node_fail_disk(struct sim_process *process, enum err err);
 /* The reserve is reached, or free again (R36, ENOSPC). */
 void sim_node_set_full(struct sim_process *process, bool is_full);
 bool sim_node_is_full(const struct sim_process *process);
-/* It reads all its chains with their values, one after the other. A restart ends that. */
+/* It reads all its chains with their values, then its fragments. A restart ends that. */
 void sim_node_scrub(struct sim_process *process);
 bool sim_node_is_scrubbing(const struct sim_process *process);
 /* An empty disk, waiting to be added; the master is down. */
@@ -417,11 +423,13 @@ void kill_points_arm(struct world *world);
 /* ---- check_heal.c ---- */
 
 struct cm_state;
+/* The newest leader's core; NULL: there is none. */
+struct cm_core *verify_leader_core(struct world *world);
 /* The newest leader's; NULL: there is none. */
 const struct cm_state *verify_leader_state(struct world *world);
 /* Every chain is of full length and every member serves in its epoch. */
 bool verify_is_serving(struct world *world);
-/* The same, and no piece is corrupt: one copy may be lost. */
+/* The same, no piece is corrupt, and every stripe has a margin: one disk may be lost. */
 bool verify_is_whole(struct world *world);
 /* Is every chain of full length, with nothing pending? Says what is missing otherwise. */
 bool verify_is_quiet(struct world *world, struct text *ret_missing);

@@ -11,10 +11,13 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
+#include "chainnode/core/read/fragment_answer.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
+#include "tests/sim/workers.h"
 
 enum { MASTER_LINK = 1000, HEARTBEAT_US = 100000, WALK_US_MAX = 50000 };
 
@@ -50,6 +53,8 @@ struct sim_node {
     uint64_t stored_token;
     struct walk walk;
     struct walk scrub;
+    bool must_scrub_fragments; /* when the chains are scrubbed */
+    struct workers workers;
     struct map accepted; /* conn -> struct accepted */
     /* Which master leads, as chainnode/io/masters.c sees it. */
     uint32_t leader; /* master id, 0 = unknown */
@@ -215,6 +220,8 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
         begin_walk(node);
         return;
     case CN_EFFECT_WORK:
+        workers_submit(&node->workers, effect->work);
+        effect->work = NULL;
         return;
     case CN_EFFECT_LEAVE_BEHIND:
         if (count_failed_reads(node) == node->failed_reads) {
@@ -260,6 +267,7 @@ static void step(struct sim_node *node, struct cn_event *event)
     cn_core_step(node->core, event, &node->effects);
     if (world->options.check && node->steps++ % world->options.check_every == 0)
         cn_core_check(node->core);
+    stripes_observe(node->process, &node->effects);
     for (uint32_t i = 0; i < node->effects.count && !node->process->doomed; i++)
         run_effect(node, &node->effects.items[i]);
     cn_effects_clear(&node->effects);
@@ -288,6 +296,19 @@ static bool end_walk(struct sim_node *node, struct walk *running)
     cn_verifier_free(verifier);
     kv_memory_free(walk.rows);
     return true;
+}
+
+static void scrub_fragments(struct sim_node *node)
+{
+    struct cn_fragment_name name = {0};
+    while (cn_fragment_next(&node->kv, &name, &name) == ERR_OK) {
+        struct wire_stub stub;
+        struct buf *bytes = NULL;
+        if (cn_fragment_read(&node->kv, &name, &stub, &bytes) == ERR_CORRUPT)
+            step(node, &(struct cn_event){.kind = CN_EVENT_FRAGMENT_CORRUPT, .fragment = &name});
+        buf_unref(bytes);
+    }
+    step(node, &(struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
 }
 
 /* Goes on with the first chain from that one on that the node knows. */
@@ -361,6 +382,8 @@ static void node_start(struct sim_process *process)
         .history_bytes_max = world->options.short_history ? 3000 : 0,
         .block_bytes = 64, /* chunks have some hundred bytes here */
         .key_log_bytes_max = world->options.seed % 4 == 0 ? 4000 : 0, /* so that logs overflow */
+        .run_chunks = (uint32_t)(world->options.seed / 2 % 4),
+        .stripes_listed_max = world->options.seed % 2 == 0 ? 5 : 0,
         .has_met_corruption = node->has_met_corruption,
         .trace = process->trace,
         .on_resync = {.call = ledger_resync, .context = world},
@@ -394,10 +417,13 @@ static void node_stop(struct sim_process *process)
     kv_memory_free(node->walk.rows);
     kv_memory_free(node->scrub.rows);
     node->walk = node->scrub = (struct walk){0};
+    node->must_scrub_fragments = false;
+    workers_clear(&node->workers);
     node->store_token = node->stored_token = 0;
     disk_crash(node->disk);
     if (node->disk_is_lost) {
         process->world->may_have_erased = true;
+        stripes_note_disk_loss(process);
         disk_wipe(node->disk);
         node->disk_uuid = world_uuid(process->world);
         node->disk_is_lost = false;
@@ -423,8 +449,19 @@ static struct buf *read_part(void *context, struct slice key, uint32_t offset, u
     return part;
 }
 
-/* Chunks are read by the driver: they are immutable and need no lease. */
-static void serve_chunk(struct sim_node *node, uint64_t conn, const struct wire_chunk_get *get)
+static void reply_or_refuse(struct sim_node *node, uint64_t conn, uint64_t request, enum err err,
+                            struct wire_message *answer)
+{
+    if (err != ERR_OK)
+        *answer = (struct wire_message){.type = WIRE_REFUSED,
+                                        .u.refused = {.request = request, .err = err}};
+    (void)process_reply(node->process, conn, answer);
+    buf_unref(answer->payload);
+}
+
+/* Chunks are read by the driver: they are immutable and need no lease. False: the chunk is coded,
+ * and the core has to answer. */
+static bool serve_chunk(struct sim_node *node, uint64_t conn, const struct wire_chunk_get *get)
 {
     struct cn_chunk_answer answer;
     enum err err = ERR_OK;
@@ -438,13 +475,23 @@ static void serve_chunk(struct sim_node *node, uint64_t conn, const struct wire_
                                  .upload = get->upload,
                                  .index = get->index};
         step(node, &event);
-        return;
+        return true;
     }
-    if (err != ERR_OK)
-        answer.message = (struct wire_message){.type = WIRE_REFUSED,
-                                               .u.refused = {.request = get->request, .err = err}};
-    (void)process_reply(node->process, conn, &answer.message);
-    buf_unref(answer.message.payload);
+    if (err == ERR_UNSUPPORTED)
+        return false;
+    reply_or_refuse(node, conn, get->request, err, &answer.message);
+    return true;
+}
+
+static void serve_fragment(struct sim_node *node, uint64_t conn,
+                           const struct wire_fragment_get *get)
+{
+    struct cn_chunk_answer answer;
+    enum err err = cn_answer_fragment(&node->kv, read_part, &node->kv, get, &answer);
+    reply_or_refuse(node, conn, get->request, err, &answer.message);
+    const struct cn_fragment_name name = {get->stripe, get->slot};
+    if (err == ERR_CORRUPT)
+        step(node, &(struct cn_event){.kind = CN_EVENT_FRAGMENT_CORRUPT, .fragment = &name});
 }
 
 static void on_accepted_message(struct sim_node *node, struct sim_item *item)
@@ -459,9 +506,10 @@ static void on_accepted_message(struct sim_node *node, struct sim_item *item)
                              .message = &item->message};
     if (accepted->role == WIRE_ROLE_NODE)
         event.kind = CN_EVENT_RECEIVE_NODE;
-    if (item->message.type == WIRE_CHUNK_GET)
-        serve_chunk(node, item->conn, &item->message.u.chunk_get);
-    else
+    if (item->message.type == WIRE_FRAGMENT_GET && accepted->role == WIRE_ROLE_CLIENT)
+        serve_fragment(node, item->conn, &item->message.u.fragment_get);
+    else if (item->message.type != WIRE_CHUNK_GET ||
+             !serve_chunk(node, item->conn, &item->message.u.chunk_get))
         step(node, &event);
 }
 
@@ -547,6 +595,14 @@ static void node_end(struct sim_process *process)
     uint32_t scrubbed = node->scrub.chain;
     if (end_walk(node, &node->scrub))
         scrub_from(node, scrubbed + 1);
+    if (node->must_scrub_fragments && node->scrub.rows == NULL) {
+        node->must_scrub_fragments = false;
+        scrub_fragments(node);
+    }
+    for (struct cn_work *work; (work = workers_poll(&node->workers, &node->kv)) != NULL;) {
+        step(node, &(struct cn_event){.kind = CN_EVENT_WORKED, .work = work});
+        cn_work_free(work);
+    }
     struct cn_event tick = {.kind = CN_EVENT_TICK};
     if (cn_core_deadline_us(node->core) <= process->local_us)
         step(node, &tick);
@@ -558,6 +614,9 @@ static uint64_t node_deadline_us(const struct sim_process *process)
 {
     const struct sim_node *node = process->self;
     uint64_t deadline = cn_core_deadline_us(node->core);
+    uint64_t work_us = workers_deadline_us(&node->workers);
+    if (work_us < deadline)
+        deadline = work_us;
     if (node->scrub.rows != NULL && node->scrub.due_us < deadline)
         deadline = node->scrub.due_us;
     return node->walk.rows != NULL && node->walk.due_us < deadline ? node->walk.due_us : deadline;
@@ -583,6 +642,7 @@ struct sim_process *sim_node_new(struct world *world, uint32_t id)
     node->disk_uuid = world_uuid(world);
     node->boot_uuid = world_uuid(world);
     node->identity = id;
+    workers_init(&node->workers, node->process);
     return node->process;
 }
 
@@ -591,11 +651,23 @@ struct sim_disk *sim_node_disk(const struct sim_process *process)
     return ((const struct sim_node *)process->self)->disk;
 }
 
+struct kv_memory *sim_node_store(struct world *world, uint32_t id)
+{
+    return disk_store(sim_node_disk(process_find(world, SIM_NODE, id)));
+}
+
+bool sim_node_has_disk(const struct sim_process *process, const struct uuid *disk)
+{
+    const struct sim_node *node = process->self;
+    return uuid_equal(&node->disk_uuid, disk) && !disk_has_failed(node->disk);
+}
+
 void sim_node_lose_disk(struct sim_process *process)
 {
     struct sim_node *node = process->self;
     PRE(!process->is_up);
     process->world->may_have_erased = true;
+    stripes_note_disk_loss(process);
     disk_wipe(node->disk);
     node->disk_uuid = world_uuid(process->world);
 }
@@ -643,12 +715,14 @@ void sim_node_scrub(struct sim_process *process)
     kv_memory_free(node->scrub.rows);
     node->scrub = (struct walk){0};
     scrub_from(node, 0);
+    node->must_scrub_fragments = true;
     process_wake(process, 1);
 }
 
 bool sim_node_is_scrubbing(const struct sim_process *process)
 {
-    return ((const struct sim_node *)process->self)->scrub.rows != NULL;
+    const struct sim_node *node = process->self;
+    return node->scrub.rows != NULL || node->must_scrub_fragments;
 }
 
 const struct cn_core *sim_node_core(const struct sim_process *process)

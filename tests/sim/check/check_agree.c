@@ -151,6 +151,8 @@ void agreement_master(struct sim_process *process)
     const struct cm_state *state = cm_core_state(server_core(server));
     note_time(world, state->time_ms);
     note_identifiers(world, state);
+    if (state->chain_count > world->chain_count)
+        world->chain_count = state->chain_count;
     if (world->has_lost_updates)
         note_restarts(world->agreement, state);
     if (raft_role(server_raft(server)) != RAFT_LEADER ||

@@ -9,6 +9,7 @@
 #include "config_master/core/leader/quotas.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/server/server.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/sim.h"
 
@@ -28,6 +29,12 @@ static const struct server *find_leader(struct world *world)
         }
     }
     return leader;
+}
+
+struct cm_core *verify_leader_core(struct world *world)
+{
+    const struct server *leader = find_leader(world);
+    return leader == NULL ? NULL : (struct cm_core *)(uintptr_t)server_core(leader);
 }
 
 const struct cm_state *verify_leader_state(struct world *world)
@@ -143,7 +150,7 @@ static bool is_quota_right(struct world *world, struct text *missing)
 {
     const struct cm_state *state = verify_leader_state(world);
     struct wire_quota quota;
-    struct cm_core *core = (struct cm_core *)(uintptr_t)server_core(find_leader(world));
+    struct cm_core *core = verify_leader_core(world);
     if (state->quotas_version == 0 ||
         cm_quotas_list(core, false, slice_of(NULL, 0), 0, &quota, 1) == 0 || quota.uncounted > 0)
         return true;
@@ -215,5 +222,5 @@ bool verify_is_serving(struct world *world)
 
 bool verify_is_whole(struct world *world)
 {
-    return verify_is_serving(world) && !corruption_is_present(world);
+    return verify_is_serving(world) && !corruption_is_present(world) && coding_has_margin(world);
 }

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/state/keys.h"
 #include "chainnode/core/types/spaces.h"
 #include "config_master/core/state/cm_state.h"
 #include "placement/placement.h"
@@ -72,6 +73,7 @@ static void expect_own_keys(struct world *world, const struct cm_state *state,
     uint32_t node = row->members[0].node;
     struct kv store =
         kv_memory_interface(disk_store(sim_node_disk(process_find(world, SIM_NODE, node))));
+    uint32_t founded = state->chains_founded != 0 ? state->chains_founded : state->chain_count;
     struct kv_scan rows =
         kv_scan_begin(&store, CN_FAMILY_OBJECTS, slice_of(from, 4), slice_of(to, 4));
     while (!world->failed && kv_scan_next(&rows)) {
@@ -84,8 +86,8 @@ static void expect_own_keys(struct world *world, const struct cm_state *state,
         if (space == CN_SPACE_TRANSACTIONS || space == CN_SPACE_CUTS)
             world_fail(world, "chain %u: node %u still has a record of a %s", row->chain, node,
                        space == CN_SPACE_CUTS ? "deleted snapshot" : "transaction");
-        uint32_t chain = pl_chain(cn_without_space(key.bucket), key.name, state->chains_founded,
-                                  state->chain_count);
+        uint32_t chain = cn_record_chain(key.bucket, key.name, founded,
+                                         pl_splits(founded, state->chain_count, row->chain));
         if (chain != row->chain && !cn_is_chain_wide(key.bucket))
             world_fail(world, "chain %u: node %u has an object of chain %u", row->chain, node,
                        chain);

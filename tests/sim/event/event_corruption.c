@@ -11,10 +11,12 @@
 #include "base/contract.h"
 #include "base/features.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/chunk_record.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/verify.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 #include "wire/admin.h"
@@ -43,11 +45,6 @@ static struct {
     uint32_t count;
 } corruption;
 
-static struct kv_memory *store_of(struct world *world, uint32_t node)
-{
-    return disk_store(sim_node_disk(process_find(world, SIM_NODE, node)));
-}
-
 static struct cn_key key_in(const struct piece *piece, uint32_t chain)
 {
     struct cn_key key = piece->key;
@@ -62,7 +59,7 @@ enum copy { COPY_ABSENT, COPY_INTACT, COPY_CORRUPT, COPY_REPLACED };
 static enum copy copy_on(struct world *world, const struct piece *piece, uint32_t node,
                          uint32_t chain)
 {
-    struct kv store = kv_memory_interface(store_of(world, node));
+    struct kv store = kv_memory_interface(sim_node_store(world, node));
     struct cn_key key = key_in(piece, chain);
     struct buf *value = NULL;
     if (kv_get(&store, piece->family, cn_key_slice(&key), &value) != ERR_OK)
@@ -71,9 +68,12 @@ static enum copy copy_on(struct world *world, const struct piece *piece, uint32_
                      : slice_equal(buf_slice(value), buf_slice(piece->intact))  ? COPY_INTACT
                      : slice_equal(buf_slice(value), buf_slice(piece->flipped)) ? COPY_CORRUPT
                                                                                 : COPY_REPLACED;
+    /* A chunk and its stubs replace each other. Anything else there is a placeholder (R59). */
+    if (copy == COPY_REPLACED && piece->family == CN_FAMILY_CHUNKS &&
+        !cn_chunk_is_intact(buf_slice(value)))
+        copy = COPY_CORRUPT;
     buf_unref(value);
-    /* Only records are replaced. Other bytes under a chunk's key are a placeholder (R59). */
-    return copy == COPY_REPLACED && piece->family == CN_FAMILY_CHUNKS ? COPY_CORRUPT : copy;
+    return copy;
 }
 
 static uint32_t count_copies(struct world *world, const struct piece *piece,
@@ -135,7 +135,7 @@ bool corruption_has_missing_chunks(struct world *world)
     bool is_missing = false;
     for (uint32_t c = 0; state != NULL && c < state->chain_count && !is_missing; c++) {
         struct kv store =
-            kv_memory_interface(store_of(world, state->chains[c].active.members[0].node));
+            kv_memory_interface(sim_node_store(world, state->chains[c].active.members[0].node));
         struct cn_verifier *verifier =
             cn_verifier_new(&store, &world->cluster, c, CN_DEPTH_OBJECTS);
         bool is_done = false;
@@ -216,7 +216,7 @@ static struct piece *pick_piece(struct world *world, const struct plan_row *row,
         return NULL;
     struct piece *piece = &corruption.pieces[corruption.count];
     *piece = (struct piece){.family = family};
-    struct kv store = kv_memory_interface(store_of(world, row->members[0].node));
+    struct kv store = kv_memory_interface(sim_node_store(world, row->members[0].node));
     struct cn_key from = cn_key_chain(row->chain);
     struct cn_key to = cn_key_chain(row->chain + 1);
     struct kv_scan rows = kv_scan_begin(&store, family, cn_key_slice(&from), cn_key_slice(&to));
@@ -246,7 +246,7 @@ static struct piece *pick_piece(struct world *world, const struct plan_row *row,
 static void do_harm(struct world *world, const struct piece *piece, uint32_t node, uint32_t chain)
 {
     static const char *const words[] = {"has a flipped bit", "is unreadable", "is missing"};
-    struct kv_memory *store = store_of(world, node);
+    struct kv_memory *store = sim_node_store(world, node);
     struct cn_key key = key_in(piece, chain);
     enum harm worst = piece->family == CN_FAMILY_CHUNKS ? HARM_MISSING
                       : world->options.corrupt_records  ? HARM_UNREADABLE
@@ -350,6 +350,7 @@ static bool begin(struct world *world)
         bool is_record = !events_include(COVERAGE_RESTART_FROM) && events_once_in(3);
         has_harmed |= is_record ? harm_record(world, row, spared) : harm_chunk(world, row, spared);
     }
+    has_harmed |= coding_corrupt_fragments(world);
     if (!has_harmed)
         return false;
     events_note(COVERAGE_CORRUPTION);
@@ -383,7 +384,7 @@ static void discard_unreadable(struct world *world, const struct plan_row *row, 
         if (piece->family == CN_FAMILY_OBJECTS &&
             copy_on(world, piece, node->id, row->chain) == COPY_CORRUPT)
             has_discarded |=
-                kv_memory_lose(store_of(world, node->id), piece->family, cn_key_slice(&key));
+                kv_memory_lose(sim_node_store(world, node->id), piece->family, cn_key_slice(&key));
     }
     if (has_discarded)
         fault_kill_node(node, false, RESTART_US);

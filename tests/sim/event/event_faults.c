@@ -61,6 +61,8 @@ static void add_spare_node(struct world *world)
 {
     if (world->options.nodes <= world->options.replicas)
         world->options.nodes = world->options.replicas + 1;
+    if (world->options.nodes == world->options.coding_width)
+        world->options.nodes++;
 }
 
 static bool is_drain_over(struct world *world)

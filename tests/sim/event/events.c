@@ -4,6 +4,7 @@
 
 #include "base/contract.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/coding/coding.h"
 
 enum {
     POLL_US = 50000,
@@ -73,6 +74,8 @@ static void poll(struct world *world, void *subject, uint64_t number)
     const struct cm_state *state = verify_leader_state(world);
     if (state != NULL && state->quotas_version != 0)
         coverage_use(&events.coverage, COVERAGE_QUOTAS);
+    if (stripes_coded() > 0 && !coding_is_off(world))
+        coverage_use(&events.coverage, COVERAGE_CODING);
     events.is_polling = false;
     for (enum coverage_event event = 0; event < COVERAGE_EVENTS; event++) {
         if (events.coverage.in_progress[event] == 0)

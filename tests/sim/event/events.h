@@ -86,7 +86,7 @@ void upgrade_finish(struct world *world);
 /* A restore has been waiting for a quiet moment for a while. */
 bool restore_needs_quiet(const struct world *world);
 
-/* ---- work_archive.c: objects that are written once, in worlds with events ---- */
+/* ---- work_archive.c: objects that are written once, in worlds with events or coding ---- */
 
 void archive_begin(struct world *world);
 void archive_end(void);

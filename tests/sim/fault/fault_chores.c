@@ -2,6 +2,7 @@
  * Each chore asks the cluster again and again until it is told that it is so. */
 #include "base/contract.h"
 #include "config_master/core/state/cm_state.h"
+#include "config_master/core/state/group_table.h"
 #include "config_master/server/server.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
@@ -102,7 +103,7 @@ static void wait_until_empty(struct chore *chore)
     const struct cm_node *known = state == NULL ? NULL : cm_state_node(state, chore->node);
     if (known != NULL && known->is_draining && faults.swap.stage == CHORE_IDLE &&
         !corruption_is_present(chore->world) &&
-        cm_state_memberships(state, chore->node, NULL) == 0 &&
+        cm_state_memberships(state, chore->node, NULL) == 0 && cm_state_slots(state, known) == 0 &&
         !corruption_has_missing_chunks(chore->world)) {
         struct sim_process *node = process_find(chore->world, SIM_NODE, chore->node);
         world_trace(chore->world, "operator: %s is empty", node->name);
@@ -286,7 +287,7 @@ static bool has_spare_node(struct world *world)
     uint32_t left = 0;
     for (uint32_t id = 1; id <= world->options.nodes; id++)
         left += process_find(world, SIM_NODE, id)->is_retired ? 0 : 1;
-    return left > world->options.replicas;
+    return left > world->options.replicas && left > world->options.coding_width;
 }
 
 /* For good, or until it was forgotten by the cluster: then it comes again as a stranger. */

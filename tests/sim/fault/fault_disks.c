@@ -2,6 +2,7 @@
 #include "base/contract.h"
 #include "chainnode/core/cn_core.h"
 #include "config_master/core/state/cm_state.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
 
@@ -130,6 +131,8 @@ void fault_short_walks(struct world *world)
     world_trace(world, "fault: walks of %s over family %u end early, %s", node->name, family,
                 is_silent ? "as if there were no more" : "and say so");
     ledger_fault(world, LEDGER_FAULT_SHORT_WALKS, node, us);
+    if (family == CN_FAMILY_CHUNKS)
+        stripes_note_hidden_records();
     if (is_silent && world->short_until_us < world->now_us + us)
         world->short_until_us = world->now_us + us;
     world_plan(world, us, walks_are_whole, NULL, 0);
@@ -202,6 +205,7 @@ void fault_restore_disk(struct world *world)
     world_trace(world, "fault: the disk of %s goes back in time", node->name);
     ledger_fault(world, LEDGER_FAULT_RESTORE_DISK, node, FELT_US);
     fault_kill_node(node, world_once_in(world, 2), 2000000);
+    stripes_note_disk_loss(node);
     disk_restore_image(disk);
 }
 

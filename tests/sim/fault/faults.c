@@ -3,6 +3,7 @@
 
 #include "base/contract.h"
 #include "base/features.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 
 struct faults faults;
@@ -109,6 +110,8 @@ void faults_begin(struct world *world)
     fault_repair_rate_begin(world);
     fault_quotas_begin(world);
     fault_alone_begin(world);
+    coding_operator_begin(world);
+    coding_faults_begin(world);
     events_begin(world);
 }
 

@@ -117,9 +117,19 @@ static const struct point points[] = {
     {NODES, SIM_RECEIVES, WIRE_TXN, H | S},
     {NODES, SIM_SENDS, WIRE_RESOLVE, H | S},
     {NODES, SIM_RECEIVES, WIRE_RESOLVE, H | S},
+    /* Erasure coding, in worlds that have it. The role is the one in an arbitrary chain. */
+    {NODES, SIM_SENDS, WIRE_FRAGMENT_PUT, H | M | T},
+    {NODES, SIM_RECEIVES, WIRE_FRAGMENT_PUT, H | M | T},
+    {NODES, SIM_SENDS, WIRE_FRAGMENT_DONE, H | M | T},
+    {NODES, SIM_RECEIVES, WIRE_FRAGMENT_DONE, H | M | T},
+    {NODES, SIM_SENDS, WIRE_FRAGMENT_DELETE, H | M | T},
+    {NODES, SIM_RECEIVES, WIRE_FRAGMENT_DELETE, H | M | T},
+    {NODES, SIM_RECEIVES, WIRE_FRAGMENT_LIST, H | M | T},
+    {NODES, SIM_RECEIVES, WIRE_FRAGMENT_LISTED, H | M | T},
+    {NODES, SIM_RECEIVES, WIRE_FRAGMENT, H | M | T},
 };
 
-enum { FIRST_OF_TRANSACTIONS = ARRAY_COUNT(points) - 3 };
+enum { FIRST_OF_CODING = ARRAY_COUNT(points) - 9, FIRST_OF_TRANSACTIONS = FIRST_OF_CODING - 3 };
 
 /* What the points of multipart uploads are about. */
 static const enum about abouts[] = {
@@ -206,7 +216,9 @@ void kill_points_arm(struct world *world)
         .until_us = world->now_us + ARMED_US,
     };
     if (world->options.topic == &topic_transactions && world_once_in(world, 2))
-        plan->point = (unsigned)world_draw(world, FIRST_OF_TRANSACTIONS, ARRAY_COUNT(points) - 1);
+        plan->point = (unsigned)world_draw(world, FIRST_OF_TRANSACTIONS, FIRST_OF_CODING - 1);
+    if (world->options.coding_width > 0 && world_once_in(world, 2))
+        plan->point = (unsigned)world_draw(world, FIRST_OF_CODING, ARRAY_COUNT(points) - 1);
     plan->countdown = world_once_in(world, 2) ? 1 : (uint32_t)world_draw(world, 1, COUNTDOWN_MAX);
     do
         plan->role = (unsigned)world_draw(world, 0, LEDGER_ROLES - 1);

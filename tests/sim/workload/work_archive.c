@@ -1,4 +1,4 @@
-/* The archive: objects that are written once and never replaced, in worlds with events.
+/* The archive: objects that are written once and never replaced, in worlds with events or coding.
  *
  * The other workloads overwrite their few keys all the time, which hides a loss soon. Here every
  * acknowledged object is read again in the end, and has to have its bytes (promise 7). If
@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
+#include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/workload/workload.h"
 
@@ -167,7 +168,7 @@ static bool is_on_disk(struct sim_process *node, struct slice piece)
     for (unsigned family = 0; family < CN_FAMILY_COUNT && !is_found; family++) {
         struct kv_scan rows = kv_scan_begin(&store, family, slice_of(NULL, 0), slice_of(NULL, 0));
         while (!is_found && kv_scan_next(&rows))
-            is_found = ends_with(rows.value, piece);
+            is_found = ends_with(rows.value, piece) || stripes_can_restore(rows.value, piece);
         is_found = kv_scan_end(&rows) != ERR_OK || is_found; /* corruption hides the rest */
     }
     return is_found;
@@ -312,7 +313,7 @@ static void create_bucket(struct world *world, void *subject, uint64_t number)
 
 void archive_begin(struct world *world)
 {
-    if (world->options.events == 0)
+    if (world->options.events == 0 && world->options.coding_width == 0)
         return;
     archive.world = world;
     archive.is_running = true;

@@ -88,7 +88,8 @@ struct workload *workload_new(struct world *world)
     uint64_t many = world->options.clients > CLIENTS_USUAL ? world->options.clients : CLIENTS_USUAL;
     workload->think_max_us = pauses_us[prng_below(&world->work_prng, 4)] * many / CLIENTS_USUAL;
     /* These workloads are busy themselves, and a world should not cost more for them. */
-    if (world->options.topic == &topic_transactions || world->options.snapshots)
+    if (world->options.topic == &topic_transactions || world->options.snapshots ||
+        world->options.coding_width > 0)
         workload->think_max_us *= 3;
     for (uint32_t i = 0; i < KEYS_MAX; i++)
         text_format(workload->keys[i].history.name, sizeof workload->keys[i].history.name, "key-%u",
