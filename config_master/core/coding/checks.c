@@ -196,30 +196,46 @@ static bool must_wait(const struct cm_core *core, struct cm_why *why)
     return true;
 }
 
+static enum err refuse_drain(const struct cm_node *node, struct cm_shape shape, uint32_t nodes,
+                             struct cm_why *why)
+{
+    text_format(why->text, sizeof why->text,
+                "without node %u, too few %s would be left for objects coded as %u+%u: add a "
+                "node, or first convert them to a narrower shape (catena admin bucket-coding)",
+                node->id, cm_shape_width(shape) > nodes ? "running nodes" : "hosts", shape.k,
+                shape.m);
+    return ERR_INVALID;
+}
+
 enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node, struct cm_why *why)
 {
     struct cm_coding *coding = core->coding;
     if (must_wait(core, why))
         return ERR_BUSY;
-    if (node->is_draining || cm_state_slots(core->state, node) == 0)
+    if (node->is_draining || !cm_state_has_coding(core->state))
         return ERR_OK;
     cm_coding_survey(core);
     uint32_t nodes = select_nodes(coding, node->id);
     uint32_t widths[BOUND_PARITY_FRAGMENTS + 1] = {0};
     for (uint32_t m = 1; m <= BOUND_PARITY_FRAGMENTS; m++)
         widths[m] = pl_group_width_max(&coding->holders, m);
-    for (uint32_t i = 0; i < coding->group_count; i++) {
+    bool is_holder = cm_state_slots(core->state, node) > 0;
+    for (uint32_t i = 0; is_holder && i < coding->group_count; i++) {
         const struct cm_group_facts *facts = &coding->by_margin[i]->facts;
         struct cm_shape shape = facts->group->shape;
         uint32_t width = cm_shape_width(shape);
         if (width <= (facts->is_exposed ? nodes : widths[shape.m]) ||
             (!facts->has_data && !cm_shapes_have(&coding->shapes, shape)))
             continue;
-        text_format(why->text, sizeof why->text,
-                    "without node %u, too few %s would be left for objects coded as %u+%u: add a "
-                    "node, or first convert them to a narrower shape (catena admin bucket-coding)",
-                    node->id, width > nodes ? "running nodes" : "hosts", shape.k, shape.m);
-        return ERR_INVALID;
+        return refuse_drain(node, shape, nodes, why);
+    }
+    /* A policy that was just set has no groups yet. One that does not fit anyway is no reason. */
+    (void)select_nodes(coding, 0);
+    for (uint32_t i = 0; i < coding->shapes.count; i++) {
+        struct cm_shape shape = coding->shapes.items[i];
+        uint32_t width = cm_shape_width(shape);
+        if (width > widths[shape.m] && width <= pl_group_width_max(&coding->holders, shape.m))
+            return refuse_drain(node, shape, nodes, why);
     }
     return ERR_OK;
 }

@@ -12,6 +12,9 @@
 
 /* Keeps the chance differences between nearly empty groups from moving slots. */
 enum { GROWTH_BYTES_MIN = 1 << 30 };
+/* A full node gives nothing away while freed space returns. Less than this is not worth the wait.
+ */
+enum { RECLAIM_BYTES_MIN = 1 << 20 };
 
 bool cm_holder_is_fit(const struct cm_core *core, const struct cm_coding_node *node)
 {
@@ -79,6 +82,14 @@ static void survey_node(struct cm_core *core, uint32_t position)
                       cm_stop_state(core->state) == WIRE_STOP_NONE);
 }
 
+/* Until its next heartbeat, a node that has just registered looks like a host of its own. */
+static bool is_host_known(struct cm_core *core, const struct cm_node *node)
+{
+    const struct cm_live *live = cm_live(core, node->id);
+    return node->profile.host[0] != '\0' || !cm_is_alive(core, node->id) ||
+           (live != NULL && live->has_profile);
+}
+
 static void survey_nodes(struct cm_core *core)
 {
     struct pl_node nodes[BOUND_NODES] = {{0}};
@@ -86,6 +97,8 @@ static void survey_nodes(struct cm_core *core)
     cm_space_count(core);
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         nodes[i] = cm_topology_node(core, core->state->nodes[i]);
+        if (!is_host_known(core, core->state->nodes[i]))
+            nodes[i].weight = 0;
         if (PLANTED(R110_HOSTS_IGNORED))
             nodes[i].host = 0;
     }
@@ -181,7 +194,7 @@ static void enter_report(struct cm_core *core, struct cm_coding_node *node)
         all += bytes;
         stale += enter_slot(core, node, &report->slots[i]) ? 0 : bytes;
     }
-    if (stale < node->stale_bytes)
+    if (stale + RECLAIM_BYTES_MIN <= node->stale_bytes)
         cm_space_reclaims(core, node->live);
     node->stale_bytes = stale;
     node->live->space.fragments = cm_disk_bytes(all);

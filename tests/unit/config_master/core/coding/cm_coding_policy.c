@@ -103,6 +103,18 @@ START_TEST(off_needs_room_for_the_replicas)
 }
 END_TEST
 
+START_TEST(a_drain_respects_a_policy_that_has_no_groups_yet)
+{
+    start_on("aabc");
+    set("stop", 1);
+    ck_assert_int_eq(set_coding("data", "2+1"), ERR_OK);
+    ck_assert_uint_eq(groups()->count, 0);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 4, WIRE_DRAIN_BEGIN, ""), ERR_INVALID);
+    expect(reply_text(), "too few hosts");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(drain_and_maintenance_leave_enough_holders)
 {
     start_coded("aaabbcc", "4+2");
@@ -184,6 +196,7 @@ END_TEST
 SUITE_MAIN("cm_coding_policy", the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
-           off_needs_room_for_the_replicas, drain_and_maintenance_leave_enough_holders,
-           missing_fragments_fail_the_health_check, a_backlog_or_rebuild_that_stands_still_is_stuck,
+           off_needs_room_for_the_replicas, a_drain_respects_a_policy_that_has_no_groups_yet,
+           drain_and_maintenance_leave_enough_holders, missing_fragments_fail_the_health_check,
+           a_backlog_or_rebuild_that_stands_still_is_stuck,
            simultaneous_requests_cannot_spend_the_same_margin)
