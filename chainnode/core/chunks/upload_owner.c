@@ -11,7 +11,7 @@
 enum { RECORDS_MAX = 32768 };
 
 struct search {
-    struct id128 upload;
+    struct cn_reference wanted;
     struct cn_owner *owner;
     unsigned records; /* read so far */
 };
@@ -28,6 +28,15 @@ static void describe(const struct kv_scan *record, struct cn_owner *owner)
                                    .id = key.is_version ? key.id : (struct origin){0}};
 }
 
+static bool includes(struct cn_references *references, struct cn_reference wanted)
+{
+    struct cn_reference reference;
+    while (cn_references_next(references, &reference))
+        if (id128_equal(reference.upload, wanted.upload) && reference.count >= wanted.count)
+            return true;
+    return false;
+}
+
 /* Both bounds are included. */
 static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first,
                       struct cn_key last, struct search *search)
@@ -40,7 +49,7 @@ static bool may_be_in(struct cn_core *core, unsigned family, struct cn_key first
     for (unsigned i = 0; i < RECORDS_MAX && !is_found && kv_scan_next(&records); i++) {
         struct cn_references references;
         is_found = !cn_references_of_record(family, records.key, records.value, &references) ||
-                   cn_references_find(&references, search->upload) || references.is_corrupt;
+                   includes(&references, search->wanted) || references.is_corrupt;
         search->records++;
     }
     if (is_found && family == CN_FAMILY_OBJECTS)
@@ -59,14 +68,14 @@ static bool may_be_kept(struct cn_core *core, struct cn_key first, struct cn_key
 }
 
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                          struct slice key, struct id128 upload, struct cn_owner *owner,
+                          struct slice key, struct cn_reference wanted, struct cn_owner *owner,
                           unsigned *work)
 {
     const struct id128 last_id = {UINT64_MAX, UINT64_MAX};
     struct cn_key object = cn_key_object(chain->id, bucket, key);
     struct cn_key versions = cn_key_versions(chain->id, bucket, key);
     struct cn_key versions_end = cn_key_versions_end(chain->id, bucket, key);
-    struct search search = {.upload = upload, .owner = owner};
+    struct search search = {.wanted = wanted, .owner = owner};
     /* In the order in which references move, because batches are stored meanwhile. */
     bool is_found =
         may_be_in(core, CN_FAMILY_MULTI, cn_key_multi(chain->id, bucket, key, (struct id128){0}),
@@ -84,5 +93,6 @@ bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain
 {
     struct cn_owner owner;
     unsigned work = 0;
-    return cn_upload_find_owner(core, chain, bucket, key, upload, &owner, &work);
+    return cn_upload_find_owner(core, chain, bucket, key, (struct cn_reference){upload, 0}, &owner,
+                                &work);
 }

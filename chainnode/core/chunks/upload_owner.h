@@ -3,16 +3,16 @@
 #ifndef CATENA_CHAINNODE_CORE_CHUNKS_UPLOAD_OWNER_H
 #define CATENA_CHAINNODE_CORE_CHUNKS_UPLOAD_OWNER_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/chunks/references.h"
 
 /* Whether a part, object, version or kept record of the key refers to the upload. Also true if one
  * of them cannot be read. It scans, so it is meant for uploads that are about to be deleted. */
 bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                               struct slice key, struct id128 upload);
-/* The same. It also fills `owner` if that is an object, a version or a kept record, and adds
- * the number of records that it has read to `work`. */
+/* The same for a record that has at least the wanted chunks. It also fills `owner` if that is an
+ * object, a version or a kept record, and adds the number of records that it has read to `work`. */
 bool cn_upload_find_owner(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                          struct slice key, struct id128 upload, struct cn_owner *owner,
+                          struct slice key, struct cn_reference wanted, struct cn_owner *owner,
                           unsigned *work);
 
 #endif

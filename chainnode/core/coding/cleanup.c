@@ -37,9 +37,10 @@ static void kill_released(struct cn_core *core, struct cn_chain *chain, struct i
         }
         if (!cn_coder_may_use(core, chain, records.key) ||
             cn_coder_is_running(chain, attempt.begun) ||
-            (!is_checked && (!cn_is_released(core, chain->id, upload) ||
-                             cn_upload_find_owner(core, chain, attempt.bucket, value.key, upload,
-                                                  &owner, &search_work))))
+            (!is_checked &&
+             (!cn_is_released(core, chain->id, upload) ||
+              cn_upload_find_owner(core, chain, attempt.bucket, value.key,
+                                   (struct cn_reference){upload, 0}, &owner, &search_work))))
             break;
         is_checked = true;
         cn_attempt_kill(core, chain, CN_CODING_CODED, &attempt);

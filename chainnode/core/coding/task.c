@@ -1,6 +1,7 @@
 #include "chainnode/core/coding/task.h"
 
 #include "chainnode/core/chunks/release.h"
+#include "chainnode/core/chunks/upload_owner.h"
 #include "chainnode/core/chunks/upload_state.h"
 #include "chainnode/core/coding/decode.h"
 #include "chainnode/core/coding/encode.h"
@@ -92,6 +93,16 @@ static uint32_t end_of_run(struct cn_core *core, const struct cn_coding_task *ta
     return name.index;
 }
 
+/* The index counts, because an append that a failover lost has not extended its upload. */
+static bool is_referenced(struct cn_core *core, const struct cn_coding_task *task,
+                          struct cn_chunk_name name)
+{
+    struct cn_owner owner;
+    return cn_upload_find_owner(core, task->chain, task->queued.bucket, task->value.key,
+                                (struct cn_reference){name.upload, name.index + 1}, &owner,
+                                &core->coding.coder->work);
+}
+
 /* No CODED record covers the chunks of the span before `limit`. */
 static void plan_replicated(struct cn_core *core, struct cn_coding_task *task, uint32_t limit)
 {
@@ -108,8 +119,8 @@ static void plan_replicated(struct cn_core *core, struct cn_coding_task *task, u
     enum cn_chunk_form form = cn_chunk_form_of(&core->kv, name, &stub);
     if (form == CN_CHUNK_STUB) {
         plan_orphan(core, task, &stub);
-    } else if (form == CN_CHUNK_ABSENT) { /* the object was deleted while it was queued */
-        task->span.first = limit;
+    } else if (form == CN_CHUNK_ABSENT && !is_referenced(core, task, name)) {
+        task->span.first = limit; /* the object was deleted while it was queued */
     } else {
         (void)cn_bad_add(core, task->chain, name.upload, name.index);
         skip_to(task, name.index + 1);

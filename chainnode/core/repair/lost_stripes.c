@@ -94,8 +94,8 @@ static enum err begin_item(struct cn_core *core, const struct cn_chain *chain,
     if (bucket == NULL || !cn_has_key(core, chain, attempt->bucket, value.key) ||
         cn_is_released(core, chain->id, attempt->upload))
         return ERR_OK;
-    (void)cn_upload_find_owner(core, chain, attempt->bucket, value.key, attempt->upload, &owner,
-                               &search->work);
+    (void)cn_upload_find_owner(core, chain, attempt->bucket, value.key,
+                               (struct cn_reference){attempt->upload, 0}, &owner, &search->work);
     search->work += OWNER_WORK;
     search->item = (struct wire_damaged){
         .chain = chain->id,

@@ -172,6 +172,21 @@ START_TEST(a_lost_record_does_not_make_its_attempt_dead)
 }
 END_TEST
 
+START_TEST(a_chunk_that_the_head_has_lost_is_repaired_and_coded)
+{
+    set_shape(0, 0);
+    put_object("a", 1, 2);
+    come_to_rest();
+    struct cn_key key = cn_key_chunk(0, (struct id128){.low = 1}, 0);
+    world->are_disks_broken = true;
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_CHUNKS, cn_key_slice(&key)));
+    set_shape(2, 1);
+    world_advance(world, 2000000);
+    come_to_rest();
+    assert_object("a", 1, 2, 2);
+}
+END_TEST
+
 START_TEST(a_purge_does_not_trust_a_scan_that_ends_early)
 {
     put_coded("a", 1);
@@ -486,6 +501,7 @@ int main(void)
         a_corrupt_chunk_is_repaired_before_it_is_coded,
         a_stub_that_is_corrupt_everywhere_is_repaired_from_its_record,
         a_lost_record_does_not_make_its_attempt_dead,
+        a_chunk_that_the_head_has_lost_is_repaired_and_coded,
         a_purge_does_not_trust_a_scan_that_ends_early,
         a_pass_that_a_store_cuts_short_is_repeated,
         a_repair_takes_no_stub_from_a_stale_replica,
