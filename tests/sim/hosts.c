@@ -57,6 +57,25 @@ static bool takes_replicas(const struct cm_node *node)
     return node->state == WIRE_NODE_ALIVE && !node->is_draining;
 }
 
+uint32_t hosts_stripe_width_max(struct world *world, uint32_t m)
+{
+    const struct cm_state *state = verify_leader_state(world);
+    uint32_t on_host[SIM_NODES_MAX + 1] = {0};
+    uint32_t nodes = 0;
+    uint32_t hosts = 0;
+    uint32_t width = 0;
+    for (uint32_t i = 0; i < state->node_count; i++) {
+        uint32_t id = state->nodes[i]->id;
+        if (!takes_replicas(state->nodes[i]))
+            continue;
+        uint32_t count = ++on_host[world->options.hosts ? host_of(world, id) : id];
+        nodes++;
+        hosts += count == 1;
+        width += count <= m;
+    }
+    return hosts > 1 ? width : nodes;
+}
+
 static bool is_spread(struct world *world)
 {
     const struct cm_state *state = verify_leader_state(world);

@@ -12,5 +12,7 @@ void hosts_report(struct sim_process *node, struct wire_heartbeat *beat);
 /* For a healed world. Fails it unless all chains spread over the hosts, and a replica leaves a disk
  * that fills up. */
 void hosts_verify(struct world *world);
+/* The most fragments that the usable nodes can hold, with at most `m` on each of several hosts. */
+uint32_t hosts_stripe_width_max(struct world *world, uint32_t m);
 
 #endif

@@ -133,12 +133,21 @@ static void settle(struct world *world)
     }
 }
 
+/* Each lost stripe takes a reader a few seconds. */
+static uint64_t reading_us(const struct world *world)
+{
+    return world->may_lack_chunks ? 6 * QUIET_US : QUIET_US;
+}
+
 static void await_coding(struct world *world)
 {
     uint64_t end = world->now_us + QUIET_US;
     while (!world->failed && !(is_quiet(world) && coding_is_at_rest(world, &missing))) {
         if (world->now_us > end)
             world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
+        coding_drop_unfit_policies(world);
+        for (uint32_t id = 1; world->has_lost_updates && id <= world->options.nodes; id++)
+            sim_node_mark_recovered(process_find(world, SIM_NODE, id));
         world_run_until(world, world->now_us + CODING_POLL_US);
     }
 }
@@ -147,14 +156,14 @@ static void await_coding(struct world *world)
 static void finish_coding(struct world *world)
 {
     await_coding(world);
-    if (!events_once_in(4))
+    if (world->failed || !events_once_in(4))
         return;
     coding_switch_off(world);
     if (!run_until(world, coding_is_off, QUIET_US))
         world_fail(world, "coding cannot be switched off");
     await_coding(world);
     archive_read_all();
-    if (!run_until(world, is_idle, QUIET_US))
+    if (!run_until(world, is_idle, reading_us(world)))
         world_fail(world, "the decoded archive cannot be read");
 }
 
@@ -193,16 +202,18 @@ static void live(struct world *world, struct outcome *outcome)
     if (world->options.hosts)
         hosts_verify(world);
     workload_read_all(world->workload);
-    if (!run_until(world, is_idle, QUIET_US))
+    if (!run_until(world, is_idle, reading_us(world)))
         world_fail(world, "the last reads are under way for ever");
     coding_end_grace(world);
     snapshots_delete_all();
     if (!run_until(world, is_idle, QUIET_US))
         world_fail(world, "a snapshot cannot be deleted");
-    if (!world->failed)
-        settle(world);
     if (!world->failed && world->options.coding_width > 0)
         finish_coding(world);
+    if (!world->failed)
+        settle(world);
+    if (world->options.coding_width > 0)
+        await_coding(world);
     if (!world->failed)
         verify_replicas_equal(world);
     if (!world->failed)

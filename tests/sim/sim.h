@@ -381,6 +381,8 @@ bool sim_node_is_full(const struct sim_process *process);
 /* It reads all its chains with their values, then its fragments. A restart ends that. */
 void sim_node_scrub(struct sim_process *process);
 bool sim_node_is_scrubbing(const struct sim_process *process);
+/* An operator declares its set-aside copies recovered, so they hold back no fragments (R100). */
+void sim_node_mark_recovered(struct sim_process *process);
 /* An empty disk, waiting to be added; the master is down. */
 void sim_master_lose_disk(struct sim_process *process);
 /* The worker died: the supervisor tells every master until one confirms. */

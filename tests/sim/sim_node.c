@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/format/set_aside_stored.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "chainnode/core/read/fragment_answer.h"
@@ -717,6 +718,26 @@ void sim_node_scrub(struct sim_process *process)
     scrub_from(node, 0);
     node->must_scrub_fragments = true;
     process_wake(process, 1);
+}
+
+void sim_node_mark_recovered(struct sim_process *process)
+{
+    struct sim_node *node = process->self;
+    struct wire_copy copy = {0};
+    while (node->core != NULL &&
+           cn_set_aside_stored_next(&node->kv, copy.number + 1, &copy) == ERR_OK) {
+        if (copy.state != WIRE_COPY_SET_ASIDE)
+            continue;
+        const struct wire_message order = {.type = WIRE_RESCUE,
+                                           .u.rescue = {.step = WIRE_RESCUE_RECOVERED,
+                                                        .number = copy.number,
+                                                        .chain = copy.chain,
+                                                        .restart_epoch = copy.restart.epoch}};
+        process->world->may_have_erased = true;
+        step(node, &(struct cn_event){
+                       .kind = CN_EVENT_RECEIVE_CLIENT, .conn = UINT64_MAX, .message = &order});
+        process_wake(process, 1);
+    }
 }
 
 bool sim_node_is_scrubbing(const struct sim_process *process)

@@ -14,6 +14,8 @@
 void coding_operator_begin(struct world *world);
 /* Lets former holders delete their fragments without a grace period. */
 void coding_end_grace(struct world *world);
+/* Switches coding off where the hosts have changed so that the shape no longer fits. */
+void coding_drop_unfit_policies(struct world *world);
 /* Switches coding off for every bucket that has a policy. */
 void coding_switch_off(struct world *world);
 bool coding_is_off(struct world *world);

@@ -4,6 +4,7 @@
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
+#include "tests/sim/hosts.h"
 #include "wire/admin.h"
 
 enum { AGAIN_US = 200000, PAUSE_MAX_US = 9000000, MIN_BYTES_MAX = 1500, RATE_STEP = 1 << 20 };
@@ -110,6 +111,16 @@ void coding_end_grace(struct world *world)
                                          .admin_op = WIRE_ADMIN_SETTING_SET,
                                          .bucket = slice_of_text("delete-after")},
                       grace_answered, world);
+}
+
+void coding_drop_unfit_policies(struct world *world)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
+        const struct cm_bucket *bucket = find_bucket(world, buckets[i]);
+        if (bucket != NULL && cm_shape_width(cm_policy_shape(&bucket->coding)) >
+                                  hosts_stripe_width_max(world, bucket->coding.m))
+            set_policy(buckets[i], "off");
+    }
 }
 
 static bool is_on(struct world *world, const char *name)

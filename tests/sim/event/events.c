@@ -56,7 +56,8 @@ void events_submit(struct cl_submit submit, sim_done *done, void *context)
         process_find(events.world, SIM_CLIENT, (uint32_t)events_draw(1, clients));
     if (client == events.world->alone)
         client = process_find(events.world, SIM_CLIENT, clients);
-    submit.deadline_us = ANSWER_US;
+    if (submit.deadline_us == 0)
+        submit.deadline_us = ANSWER_US;
     sim_client_submit(client, &submit, done, context);
 }
 

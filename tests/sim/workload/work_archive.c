@@ -20,6 +20,7 @@ enum {
     CHUNKS_MAX = 3,
     PAUSE_MAX_US = 200000,
     AGAIN_US = 200000,
+    STRIPE_US = 5000000, /* a client tries for over two seconds before it calls a stripe lost */
     LAST_TRIES = 10,
 };
 #define UPLOAD_HIGH UINT64_C(0x61726368697665)
@@ -223,7 +224,8 @@ static void read_chunk(struct job *job)
                                      .chain = job->chain,
                                      .upload = upload_of(job->object),
                                      .index = job->index,
-                                     .size = PIECE_BYTES},
+                                     .size = PIECE_BYTES,
+                                     .deadline_us = stripes_coded() > 0 ? STRIPE_US : 0},
                   piece_read, job);
 }
 
