@@ -117,11 +117,12 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
         err = cn_bad_chunks_load(core);
     if (err == ERR_OK)
         err = cn_lost_records_load(core);
+    if (err == ERR_OK)
+        err = cn_holder_load(core);
     if (err != ERR_OK) {
         cn_core_free(core);
         return err;
     }
-    cn_holder_load(core);
     *ret_core = core;
     return ERR_OK;
 }

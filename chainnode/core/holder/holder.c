@@ -9,9 +9,9 @@
 
 enum { POLL_US = 500000 }; /* for free space, a new `repair-rate`, and a map that has been synced */
 
-void cn_holder_load(struct cn_core *core)
+enum err cn_holder_load(struct cn_core *core)
 {
-    cn_slots_load(core);
+    return cn_slots_load(core);
 }
 
 static void stop(struct cn_core *core, struct cn_slot *slot)

@@ -113,8 +113,14 @@ static void load_record(struct cn_slot *slot, uint32_t space, struct slice value
                                      .digests = bytes_get_u64(value.data + AT_DIGESTS)};
 }
 
+static enum err end_load_scan(struct kv_scan *scan)
+{
+    enum err err = kv_scan_end(scan);
+    return err == ERR_CORRUPT ? ERR_OK : err;
+}
+
 /* A slot that has lost its sum must not look empty. */
-static void find_uncounted(struct cn_core *core)
+static enum err find_uncounted(struct cn_core *core)
 {
     const struct cn_fragment_key start = {0};
     struct kv_scan scan = cn_slot_scan(core, NULL, CN_SCOPE_ALL, start);
@@ -127,10 +133,10 @@ static void find_uncounted(struct cn_core *core)
         struct cn_fragment_key end = cn_fragment_key_end(CN_FRAGMENTS, &name, CN_SCOPE_SLOT);
         kv_scan_seek(&scan, cn_fragment_key_slice(&end));
     }
-    (void)kv_scan_end(&scan);
+    return end_load_scan(&scan);
 }
 
-void cn_slots_load(struct cn_core *core)
+enum err cn_slots_load(struct cn_core *core)
 {
     struct kv_scan scan =
         kv_scan_begin(&core->kv, CN_FAMILY_META, slice_of_text("f/"), slice_of_text("f0"));
@@ -140,8 +146,8 @@ void cn_slots_load(struct cn_core *core)
             load_record(cn_slot_make(core, name.stripe.group, name.slot),
                         bytes_get_u32(scan.key.data), scan.value);
     }
-    (void)kv_scan_end(&scan);
-    find_uncounted(core);
+    enum err err = end_load_scan(&scan);
+    return err == ERR_OK ? find_uncounted(core) : err;
 }
 
 /* ---- scans ---- */

@@ -116,9 +116,9 @@ void cn_slot_free(struct cn_core *core, struct cn_slot *slot);
 /* Reports what has happened to the slot, for the log. `what` is one word. */
 void cn_slot_log(const struct cn_core *core, const struct cn_slot *slot, const char *what);
 
-/* Finds the slots on the disk, at a cost that does not depend on their size. What cannot be read
- * leaves a wrong sum, which the next audit corrects. */
-void cn_slots_load(struct cn_core *core);
+/* Finds the slots on the disk, at a cost that does not depend on their size. Corruption is no
+ * error: it leaves a wrong sum, which the next audit corrects. */
+enum err cn_slots_load(struct cn_core *core);
 void cn_slot_sum_put(struct kv_batch *batch, const struct cn_slot *slot);
 /* Adds (sign 1) or subtracts (-1) the record of a fragment. */
 void cn_slot_sum_add(struct cn_slot_sum *sum, struct slice key, size_t bytes, int sign);

@@ -226,21 +226,27 @@ START_TEST(a_node_whose_store_cannot_be_read_does_not_start)
     uint64_t digest = kv_memory_digest(node->store);
     struct cn_options options = node->core->options;
     uint64_t refused = 0;
+    uint64_t tolerated = 0;
     for (uint64_t n = 1; n < READS_MAX; n++) {
         struct kv_failing failing = {.inner = node->kv, .fail_at = n, .err = told};
         struct kv kv = kv_failing_interface(&failing);
         struct cn_core *core = NULL;
         enum err err = cn_core_new(&options, 1, world->now_us, &kv, &core);
         if (err == ERR_OK) {
-            ck_assert(!failing.has_failed);
             cn_core_free(core);
-            break;
+            if (!failing.has_failed)
+                break;
+            tolerated++;
+            continue;
         }
+        ck_assert_uint_eq(tolerated, 0);
         ck_assert_int_eq(err, told);
         ck_assert(failing.has_failed && core == NULL);
         refused++;
     }
     ck_assert_uint_gt(refused, 1);
+    /* The last two scans look for fragments. Corrupt ones are rebuilt once the node runs. */
+    ck_assert_uint_eq(tolerated, told == ERR_CORRUPT ? 2 : 0);
     ck_assert_uint_eq(kv_memory_digest(node->store), digest);
     world_free(world);
 }
