@@ -171,6 +171,11 @@ static enum cli_exit run_on_bucket(struct cli *cli, enum action action,
         return cli_status_error(cli, status, NULL, "%scannot wait for bucket %s",
                                 action == ACTION_SET ? "the policy is set, but " : "", bucket);
     report(cli, action, &coding);
+    if (cli_value(cli, "wait") != NULL && coding.policy.shape.k > 0 && coding.policy.after_s > 0) {
+        char period[SHOW_SIZE];
+        cli_note(cli, "objects younger than %s are coded later; --after 0 includes them",
+                 show_period(coding.policy.after_s, period));
+    }
     return CLI_OK;
 }
 
