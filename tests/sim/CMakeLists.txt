@@ -42,6 +42,9 @@ foreach(seed 3806611225 3806597834 4974634917 3101647733 7000000631 7000001532 1
   add_test(NAME sim_seed_${seed} COMMAND catena-sim --seed ${seed})
   set_tests_properties(sim_seed_${seed} PROPERTIES TIMEOUT 120 LABELS sim)
 endforeach()
+# A full node frees a few bytes of fragments, which must not keep its replicas from leaving.
+add_test(NAME sim_coding_4356 COMMAND catena-sim --seed 4356 --coding)
+set_tests_properties(sim_coding_4356 PROPERTIES TIMEOUT 120 LABELS sim)
 add_test(NAME sim_corrupt_records COMMAND catena-sim --events corruption --corrupt-records --seed 1 --worlds 700)
 set_tests_properties(sim_corrupt_records PROPERTIES TIMEOUT 1800 LABELS long)
 add_test(NAME sim_determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/determinism.sh)

@@ -103,6 +103,20 @@ START_TEST(off_needs_room_for_the_replicas)
 }
 END_TEST
 
+START_TEST(a_node_that_has_just_registered_is_not_another_host)
+{
+    start_on("aab");
+    struct world_node *node = world_add_node(&world, 4);
+    node->profile.host = slice_of_text("b");
+    for (int i = 0; i < 30; i++) {
+        world_run(&world, 10000);
+        ck_assert_int_eq(set_coding("data", "2+1"), ERR_CONDITION);
+    }
+    ck_assert_int_eq(set_coding("data", "2+2"), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_drain_respects_a_policy_that_has_no_groups_yet)
 {
     start_on("aabc");
@@ -196,7 +210,8 @@ END_TEST
 SUITE_MAIN("cm_coding_policy", the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
-           off_needs_room_for_the_replicas, a_drain_respects_a_policy_that_has_no_groups_yet,
+           off_needs_room_for_the_replicas, a_node_that_has_just_registered_is_not_another_host,
+           a_drain_respects_a_policy_that_has_no_groups_yet,
            drain_and_maintenance_leave_enough_holders, missing_fragments_fail_the_health_check,
            a_backlog_or_rebuild_that_stands_still_is_stuck,
            simultaneous_requests_cannot_spend_the_same_margin)
