@@ -281,7 +281,8 @@ static bool has_snapshots(uint64_t seed)
     return seed % 41 >= 10 && seed % 41 < end && !is_regression(seed);
 }
 
-/* Likewise. Such a world often has one more node, and half of them have one to spare. */
+/* In none of the worlds that were pinned without it. Half of them get one more node, and about half
+ * keep a node to spare. */
 static void choose_coding(struct sim_options *options)
 {
     uint64_t seed = options->seed;

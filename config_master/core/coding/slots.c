@@ -173,6 +173,15 @@ static bool complete(const struct plan *plan)
     return true;
 }
 
+/* Whether the node may go on filling the slot. Without a margin, a drain has to wait: the node may
+ * have the fragments that a stripe cannot do without (see merge()). */
+static bool may_fill(const struct plan *plan, const struct cm_coding_node *node)
+{
+    return cm_holder_is_fit(plan->core, node) ||
+           (plan->book->facts.margin <= 0 && cm_holder_runs(node) && node->node->is_draining &&
+            !node->live->is_full);
+}
+
 /* Calls a rebuild off when the failed holder is back, and a move when its target has failed. */
 static bool reinstate(const struct plan *plan)
 {
@@ -182,7 +191,7 @@ static bool reinstate(const struct plan *plan)
     /* A holder that keeps failing must not keep its replacement from finishing. */
     bool is_leaving = (plan->next->moving >> plan->index & 1) != 0 || outgoing->node->is_draining ||
                       plan->core->now_us < outgoing->live->readmit_us;
-    if (is_leaving && cm_holder_is_fit(plan->core, plan->facts->holder))
+    if (is_leaving && may_fill(plan, plan->facts->holder))
         return false;
     set_holder(plan, outgoing);
     set_complete(plan);
@@ -215,9 +224,10 @@ static bool recall(const struct plan *plan)
 static bool merge(const struct plan *plan)
 {
     const struct cm_slot_facts *facts = plan->facts;
+    bool may_take = plan->book->facts.has_lost ? may_fill(plan, facts->former)
+                                               : cm_holder_is_fit(plan->core, facts->former);
     if (!plan->slot->is_complete || facts->source == NULL || facts->is_available ||
-        plan->book->facts.margin > 0 || !cm_holder_is_fit(plan->core, facts->former) ||
-        has_role(plan, facts->former))
+        plan->book->facts.margin > 0 || !may_take || has_role(plan, facts->former))
         return false;
     move(plan, facts->former);
     return true;
@@ -230,7 +240,7 @@ static bool needs_new_holder(const struct plan *plan)
     if (holder == NULL)
         return true;
     if (holder->is_running)
-        return !plan->slot->is_complete && !cm_holder_is_fit(core, holder);
+        return !plan->slot->is_complete && !may_fill(plan, holder);
     uint64_t patience_us = cm_replace_after_us(core);
     bool is_urgent = plan->book->facts.margin <= 0 && plan->book->facts.has_data &&
                      cm_stop_state(core->state) == WIRE_STOP_NONE;

@@ -433,7 +433,34 @@ START_TEST(a_lost_stripe_does_not_keep_its_group_from_further_rebuilds)
 }
 END_TEST
 
-SUITE_MAIN("cm_coding_groups", a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
+START_TEST(a_drained_node_gives_back_what_only_it_has)
+{
+    start_coded("abcde", "4+1");
+    set("replace-after", 0);
+    lose(5);
+    holders[6].lacking = holders[6].lost = 1;
+    world_add_node(&world, 6)->syncs = true;
+    run_s(10);
+    wipe(4);
+    run_s(10);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 5, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    holders[5].is_stalled = true;
+    world_restart(&world, 5);
+    run_s(5);
+    ck_assert_uint_eq(slots_of(5), 16);
+    uint64_t version = groups()->version;
+    run_s(3);
+    ck_assert_uint_eq(groups()->version, version);
+    holders[5].is_stalled = false;
+    holders[6].lacking = holders[6].lost = 0;
+    run_s(10);
+    ck_assert(margin() == 1 && slots_of(5) == 0);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_coding_groups", a_drained_node_gives_back_what_only_it_has,
+           a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
            groups_without_margin_do_not_wait_unless_it_is_maintenance,
            a_wiped_holder_rebuilds_the_smallest_margins_first,
            only_a_report_of_the_present_epoch_completes_a_slot,
