@@ -243,6 +243,9 @@ class Metadata(Case):
         wanted = dict.fromkeys(("new", "page", "draft"), "text/html") | {"chosen": "text/x-chosen"}
         wanted |= dict.fromkeys(("link", "e/untyped", "off"), untyped)
         self.assertEqual({name: self.get(f"{name}.html").headers["content-type"] for name in wanted}, wanted)
+        attribute = "user.catena.content-type"
+        self.assertEqual([os.listxattr(self.a / name) for name in ("new.html", "chosen.html")], [[], [attribute]])
+        self.assertEqual(os.getxattr(self.a / "new.html", attribute), b"text/html")
 
 
 class Ranges(unittest.TestCase):

@@ -5,6 +5,7 @@
 #include "tools/mount/files/placeholder.h"
 #include "tools/mount/files/write_back.h"
 #include "tools/mount/ops/operations.h"
+#include "tools/mount/rules/content_guess.h"
 #include "tools/mount/rules/xattr.h"
 
 enum { SPACE_BLOCK_BYTES = 4096 };
@@ -215,16 +216,29 @@ static void on_removexattr(fuse_req_t kernel, fuse_ino_t id, const char *name)
     change_xattr(kernel, id, &(struct change){.name = name});
 }
 
+/* A content type that follows from the name is not listed: `rsync -X` would remove it, because its
+ * source has no such attribute. */
+static bool is_listed(const struct fs *fs, const struct inode *inode, const struct attribute *item)
+{
+    if (!fs->store.guesses_content_type || inode->parent == NULL ||
+        strcmp(item->name, "user.catena.content-type") != 0)
+        return true;
+    const char *guess = content_guess_of(slice_of_text(inode->name));
+    return guess == NULL || !slice_equal(slice_of_text(guess), slice_of(item->value, item->length));
+}
+
 /* name NULL: the names, each with its NUL. */
-static int select_xattr(struct slice meta, const char *name, struct text *out)
+static int select_xattr(const struct fs *fs, const struct inode *inode, const char *name,
+                        struct text *out)
 {
     struct attributes attributes;
     int error = name == NULL ? 0 : ENODATA;
-    xattr_list(meta, &attributes);
+    xattr_list(buf_slice(inode->stored.meta), &attributes);
     for (size_t i = 0; i < attributes.count; i++) {
         const struct attribute *item = &attributes.items[i];
         if (name == NULL) {
-            text_append_bytes(out, slice_of(item->name, strlen(item->name) + 1));
+            if (is_listed(fs, inode, item))
+                text_append_bytes(out, slice_of(item->name, strlen(item->name) + 1));
         } else if (error == ENODATA && strcmp(item->name, name) == 0) {
             text_append_bytes(out, slice_of(item->value, item->length));
             error = 0;
@@ -241,7 +255,7 @@ static void on_getxattr(fuse_req_t kernel, fuse_ino_t id, const char *name, size
     struct inode *inode = request_begin(&request, kernel, id);
     int error = name == NULL || xattr_is_supported(name) ? freshen(&request, inode) : ENOTSUP;
     if (error == 0)
-        error = select_xattr(buf_slice(inode->stored.meta), name, &out);
+        error = select_xattr(request.fs, inode, name, &out);
     if (error == 0 && size > 0 && out.length > size)
         error = ERANGE;
     if (request_end(&request, error))
