@@ -265,7 +265,9 @@ static void compare_names(struct cn_core *core, struct cn_slot *slot)
             audit->missing[audit->missing_count++] = name.stripe;
             continue;
         }
-        if (!is_everywhere && !wire_stripe_same_attempt(&doubted, &name.stripe))
+        /* A former holder has missed deletions, and its siblings may have missed the same ones. */
+        bool is_in_doubt = !is_everywhere || !slot->is_complete;
+        if (is_in_doubt && !wire_stripe_same_attempt(&doubted, &name.stripe))
             doubted = cn_slot_change(core, slot, CN_SLOT_DOUBT, &name.stripe)->stub.stripe;
         cn_slot_sum_add(&slot->recount, scan.key, kv_scan_length(&scan), 1);
         own = next_own(&scan);
