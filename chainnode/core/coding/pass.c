@@ -3,6 +3,8 @@
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/replica/rotten.h"
@@ -68,7 +70,25 @@ static enum err visit(struct cn_core *core, struct cn_chain *chain,
     return ERR_OK;
 }
 
-/* ERR_BUSY: it goes on at the cursor. */
+/* 0 if it is not known. */
+static uint64_t count_of(const struct cn_core *core, const struct cn_chain *chain, uint64_t range)
+{
+    struct cn_count_row count;
+    return chain->counts.id != 0 && cn_counts_get(core, chain, range, &count) == ERR_OK ? count.rows
+                                                                                        : 0;
+}
+
+/* The fewest records that a scan to the end of the chain's key space has to return (R46), if it
+ * finds none behind the range. UINT64_MAX: it has to find one there, the PASS record. */
+static uint64_t records_expected(const struct cn_core *core, const struct cn_chain *chain,
+                                 uint64_t range, bool is_resumed)
+{
+    if (range < CN_CODING_PASS_BUCKET && count_of(core, chain, CN_CODING_PASS_BUCKET) > 0)
+        return UINT64_MAX;
+    return is_resumed ? 0 : count_of(core, chain, range);
+}
+
+/* ERR_BUSY: it goes on at the cursor. ERR_NOT_READY: the store has ended the scan early. */
 static enum err walk_range(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_bucket *bucket, uint64_t range, struct cn_key *cursor)
 {
@@ -76,11 +96,19 @@ static enum err walk_range(struct cn_core *core, struct cn_chain *chain,
     struct cn_key to = cn_key_object(chain->id, range + 1, slice_of(NULL, 0));
     if (slice_compare(cn_key_slice(cursor), cn_key_slice(&to)) >= 0)
         return ERR_OK;
-    if (slice_compare(cn_key_slice(cursor), cn_key_slice(&from)) > 0)
+    bool is_resumed = slice_compare(cn_key_slice(cursor), cn_key_slice(&from)) > 0;
+    if (is_resumed)
         from = *cursor;
+    uint64_t expected = records_expected(core, chain, range, is_resumed);
+    uint64_t seen = 0;
+    struct cn_key end = cn_key_chain(chain->id + 1);
     struct kv_scan records =
-        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
-    while (kv_scan_next(&records)) {
+        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&end));
+    for (; kv_scan_next(&records); seen++) {
+        if (slice_compare(records.key, cn_key_slice(&to)) >= 0) {
+            expected = 0;
+            break;
+        }
         if (records.key.length > sizeof cursor->bytes) {
             records.err = ERR_CORRUPT;
         } else if (cn_coder_may_work(core, chain)) {
@@ -91,7 +119,10 @@ static enum err walk_range(struct cn_core *core, struct cn_chain *chain,
         }
     }
     core->coding.coder->work += CN_SEEK_WORK;
-    return kv_scan_end(&records);
+    enum err err = kv_scan_end(&records);
+    /* A batch that was stored meanwhile may have deleted records. */
+    bool is_short = seen < expected && seen < records_expected(core, chain, range, is_resumed);
+    return err == ERR_OK && is_short ? ERR_NOT_READY : err;
 }
 
 /* Chunks move from an object to its version, and from both to a kept record. So none is missed. */
@@ -149,7 +180,9 @@ void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
         head->passed_version = coder->policy_version;
     else if (err == ERR_OK)
         err = walk_bucket(core, chain, bucket, &pass);
-    if (err != ERR_OK)
+    if (err == ERR_NOT_READY)
+        cn_proof_want(core, chain);
+    else if (err != ERR_OK)
         cn_unreadable(core, chain, true, err);
     head->pass_lsn = chain->applied.lsn;
     coder->work += CN_SEEK_WORK + (unsigned)(core->buckets.count / CN_SEEK_WORK);

@@ -213,7 +213,10 @@ START_TEST(a_pass_that_a_store_cuts_short_is_repeated)
     world_advance(world, 2000000);
     assert_object("a", 1, 2, 2);
     ck_assert(reported[1].is_counting);
+    struct cn_chain_view view;
+    ck_assert(cn_core_view(world->nodes[1].core, 0, &view) && view.is_damaged);
     kv_memory_mend(world->nodes[1].store);
+    scrub(1);
     world_advance(world, 20000000);
     assert_object("a", 1, 2, REPLICATED);
     ck_assert(!reported[1].is_counting);
