@@ -77,10 +77,7 @@ void cn_audit_cancel(struct cn_slot *slot)
 
 static uint32_t page_limit(const struct cn_core *core, const struct cn_audit *audit)
 {
-    uint32_t limit = core->options.stripes_listed_max;
-    if (audit->depth == CN_AUDIT_SUMS)
-        return 0;
-    return limit == 0 || limit > WIRE_STRIPES_LISTED_MAX ? WIRE_STRIPES_LISTED_MAX : limit;
+    return audit->depth == CN_AUDIT_SUMS ? 0 : cn_stripes_per_page(core);
 }
 
 static void choose_siblings(const struct cn_core *core, const struct cn_slot *slot)

@@ -1,6 +1,7 @@
 #include "chainnode/core/holder/holder.h"
 
 #include "chainnode/core/holder/audit.h"
+#include "chainnode/core/holder/hand_back.h"
 #include "chainnode/core/holder/serve.h"
 #include "chainnode/core/holder/tasks.h"
 #include "chainnode/core/integrity/donor.h"
@@ -17,6 +18,7 @@ enum err cn_holder_load(struct cn_core *core)
 static void stop(struct cn_core *core, struct cn_slot *slot)
 {
     cn_audit_cancel(slot);
+    cn_hand_back_cancel(slot);
     cn_tasks_cancel(core, slot);
     slot->is_listed = slot->is_checked = slot->is_behind = slot->is_gone = false;
     slot->dropped.length = 0;
@@ -134,7 +136,7 @@ static void step_former(struct cn_core *core, struct cn_slot *slot)
         cn_slot_log(core, slot, "deleted");
         stop(core, slot);
         cn_slot_free(core, slot);
-    } else if (cn_slot_may_drop(core, slot)) {
+    } else if (cn_slot_may_drop(core, slot) && cn_hand_back_step(core, slot)) {
         (void)cn_slot_change(core, slot, CN_SLOT_DROP, &slot->name.stripe);
     }
 }
@@ -167,6 +169,8 @@ void cn_holder_run(struct cn_core *core)
 bool cn_holder_receive(struct cn_core *core, const struct cn_event *event)
 {
     unsigned type = event->message->type;
+    if (cn_hand_back_receive(core, event->message))
+        return true;
     if (type == WIRE_FRAGMENT_PUT)
         cn_recv_fragment_put(core, event);
     else if (type == WIRE_FRAGMENT_DELETE)

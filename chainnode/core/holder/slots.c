@@ -175,3 +175,9 @@ bool cn_slot_scan_next(struct kv_scan *scan)
     } while (!cn_is_fragment_key(scan->key));
     return true;
 }
+
+uint32_t cn_stripes_per_page(const struct cn_core *core)
+{
+    uint32_t limit = core->options.stripes_listed_max;
+    return limit == 0 || limit > WIRE_STRIPES_LISTED_MAX ? WIRE_STRIPES_LISTED_MAX : limit;
+}

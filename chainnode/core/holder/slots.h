@@ -7,6 +7,7 @@
 #include "chainnode/core/types/cn_internal.h"
 
 struct cn_audit;
+struct cn_hand_back;
 struct cn_stripe_fetch;
 
 /* What a slot holds. At rest, `digests` is equal in all slots of a group (R109). */
@@ -59,6 +60,7 @@ struct cn_slot {
     bool is_listed;                 /* an audit has compared all names since `since` */
     bool is_checked; /* its rebuild, or its comparison in this epoch, has ended and is durable */
 
+    struct cn_hand_back *hand_back; /* owned or NULL */
     struct cn_fragment_key dropped; /* the last key deleted of a released slot; empty: none */
     bool is_gone;                   /* its last records are being deleted */
 };
@@ -128,5 +130,7 @@ void cn_slot_sum_add(struct cn_slot_sum *sum, struct slice key, size_t bytes, in
 struct kv_scan cn_slot_scan(const struct cn_core *core, const struct cn_fragment_name *name,
                             enum cn_fragment_scope scope, struct cn_fragment_key after);
 bool cn_slot_scan_next(struct kv_scan *scan);
+/* How many names this node asks for in one FRAGMENT_LIST. */
+uint32_t cn_stripes_per_page(const struct cn_core *core);
 
 #endif

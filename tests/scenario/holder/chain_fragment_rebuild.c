@@ -310,7 +310,80 @@ START_TEST(a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder)
 }
 END_TEST
 
-SUITE_MAIN("chain_fragment_rebuild", a_rebuild_reads_k_fragments_of_each_stripe,
+START_TEST(a_removed_holder_hands_back_a_stripe_that_the_rebuild_skipped)
+{
+    group_begin(2 * GROUP_RUN);
+    group_lose(1, 1);
+    group_lose(1, 2);
+    group.fates[0] = WIRE_FATE_UNKNOWN;
+    replace_first_holder();
+    group.world->rescued_version = UINT64_MAX; /* node 1 is removed */
+    group_wait(3);
+    expect_complete((2 * GROUP_RUN) - 1);
+    group_complete(0);
+    for (unsigned slot = 0; slot < GROUP_WIDTH; slot++)
+        ck_assert_uint_eq(group_delete(GROUP_RUN, (uint8_t)slot, 2), ERR_OK);
+    group.fates[1] = WIRE_FATE_UNKNOWN; /* its DEAD record is gone */
+    group_start(1);
+    group_wait(2);
+    ck_assert_uint_eq(group_intact(1, 0), 0);
+    expect_complete(GROUP_RUN);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_former_holder_keeps_a_live_stripe_until_its_successor_has_it)
+{
+    group_begin(GROUP_STRIPES);
+    for (unsigned slot = 1; slot < GROUP_WIDTH; slot++) { /* as if all were outdated copies */
+        group_lose(WORLD_STRIPES_LISTED, (uint8_t)slot);
+        group_lose(GROUP_STRIPES - 1, (uint8_t)slot);
+    }
+    replace_first_holder();
+    group_wait(1);
+    group_complete(0);
+    for (unsigned slot = 0; slot < GROUP_WIDTH; slot++)
+        ck_assert_uint_eq(group_delete(GROUP_STRIPES / 2, (uint8_t)slot, 2), ERR_OK);
+    group.is_lost[WIRE_FRAGMENT_PUT][GROUP_SPARE] = true;
+    group_start(1);
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(1, 0), GROUP_STRIPES);
+    ck_assert_uint_lt(group.sent[WIRE_FRAGMENT_PUT], 10);
+    group.sent[WIRE_FRAGMENT_PUT] = 0;
+    group.is_lost[WIRE_FRAGMENT_PUT][GROUP_SPARE] = false;
+    group_wait(2);
+    ck_assert_uint_eq(group.sent[WIRE_FRAGMENT_PUT], 2);
+    ck_assert_uint_eq(group_intact(1, 0), 0);
+    expect_complete(GROUP_STRIPES - GROUP_RUN);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it)
+{
+    group_begin(GROUP_RUN + 1);
+    for (unsigned slot = 1; slot < GROUP_WIDTH; slot++)
+        group_lose(GROUP_RUN, (uint8_t)slot);
+    group.fates[1] = WIRE_FATE_UNKNOWN;
+    world_row(group.world, 0, &(uint32_t){GROUP_HEAD}, 1, 0);
+    struct world_row *row = &group.world->rows[0];
+    row->restarts[row->restarts_count++] =
+        (struct wire_restart){.epoch = row->epoch, .position = {1, 0}};
+    replace_first_holder();
+    group_wait(1);
+    group_complete(0);
+    group_start(1);
+    group_wait(2);
+    expect_complete(GROUP_RUN + 1);
+    group_end();
+}
+END_TEST
+
+SUITE_MAIN("chain_fragment_rebuild",
+           a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it,
+           a_removed_holder_hands_back_a_stripe_that_the_rebuild_skipped,
+           a_former_holder_keeps_a_live_stripe_until_its_successor_has_it,
+           a_rebuild_reads_k_fragments_of_each_stripe,
            a_move_copies_and_the_former_holder_waits_for_the_masters,
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
            a_stripe_that_the_old_epoch_still_stores_is_not_missed,
