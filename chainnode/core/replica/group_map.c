@@ -6,6 +6,7 @@
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/map.h"
+#include "wire/generation.h"
 
 enum { REPORT_PERIOD_US = 1000000 };
 
@@ -31,12 +32,24 @@ static bool is_sound(const struct wire_group *info)
            info->m <= BOUND_PARITY_FRAGMENTS && info->slots_count == (uint32_t)info->k + info->m;
 }
 
-static void install_group(struct cn_core *core, const struct wire_group *info)
+/* R114: the absence of an adopted group says nothing, so its retirement is remembered. It does not
+ * count if the holders that the masters never heard from could have a whole stripe. */
+static bool keeps_retirement(const struct cn_core *core, const struct wire_group *info,
+                             uint64_t map_version)
+{
+    uint32_t vacant = 0;
+    for (uint32_t i = 0; i < info->slots_count; i++)
+        vacant += info->slots[i].node == 0;
+    return vacant < info->k &&
+           wire_is_in_gap(core->snapshots.gaps, core->snapshots.gaps_count, map_version, info->id);
+}
+
+static void install_group(struct cn_core *core, const struct wire_group *info, uint64_t map_version)
 {
     mem_free(map_remove(&core->groups.by_id, info->id));
     cn_stored_group_put(cn_stored_map_batch(core), info);
     core->is_map_wanted = true;
-    if (info->state == WIRE_GROUP_RETIRED)
+    if (info->state == WIRE_GROUP_RETIRED && !keeps_retirement(core, info, map_version))
         return;
     size_t bytes = info->slots_count * sizeof *info->slots;
     struct group *group = mem_alloc(sizeof *group + bytes);
@@ -49,7 +62,7 @@ static void install_page(struct cn_core *core, const struct wire_config *page)
 {
     for (uint32_t i = 0; i < page->groups_count; i++)
         if (is_sound(&page->groups[i]))
-            install_group(core, &page->groups[i]);
+            install_group(core, &page->groups[i], page->version);
     if (page->groups_count > 0)
         core->groups.changed_version = page->version;
     if (page->groups_count > 0 || page->nodes_count > 0 || page->buckets_count > 0)
@@ -78,18 +91,25 @@ struct wire_coding_policy cn_coding_policy(const struct cn_core *core, uint64_t 
 
 const struct wire_group *cn_group(const struct cn_core *core, uint64_t id)
 {
-    return map_get(&core->groups.by_id, id);
+    const struct wire_group *group = map_get(&core->groups.by_id, id);
+    return group != NULL && group->state != WIRE_GROUP_RETIRED ? group : NULL;
 }
 
 const struct wire_group *cn_group_next(const struct cn_core *core, size_t *cursor)
 {
-    return map_next(&core->groups.by_id, cursor, NULL);
+    const struct wire_group *group;
+    do {
+        group = map_next(&core->groups.by_id, cursor, NULL);
+    } while (group != NULL && group->state == WIRE_GROUP_RETIRED);
+    return group;
 }
 
 bool cn_group_is_retired(const struct cn_core *core, uint64_t id)
 {
-    return cn_group(core, id) == NULL &&
-           (cn_map_covers(core, id) || PLANTED(R114_UNKNOWN_IS_RETIRED));
+    const struct wire_group *group = map_get(&core->groups.by_id, id);
+    if (group != NULL)
+        return group->state == WIRE_GROUP_RETIRED;
+    return cn_map_covers(core, id) || PLANTED(R114_UNKNOWN_IS_RETIRED);
 }
 
 bool cn_holder_is_alive(const struct cn_core *core, uint32_t node, const struct uuid *disk)

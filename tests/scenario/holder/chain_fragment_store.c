@@ -257,6 +257,21 @@ START_TEST(a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported)
 }
 END_TEST
 
+START_TEST(an_adopted_group_is_retired_unless_k_holders_were_never_found)
+{
+    for (unsigned vacant = 1; vacant <= 2; vacant++) {
+        group_begin(1);
+        group.world->snapshot_gap = (struct wire_snapshot_gap){.before = group.info.id + 1};
+        group.info.state = WIRE_GROUP_RETIRED;
+        memset(group.slots, 0, vacant * sizeof *group.slots);
+        group_push();
+        group_wait(2);
+        ck_assert_uint_eq(group_intact(1, 0), vacant == group.info.k);
+        group_end();
+    }
+}
+END_TEST
+
 START_TEST(a_restore_that_recorded_no_gap_retires_no_group)
 {
     group_begin(6);
@@ -326,5 +341,6 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
            a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
            a_restore_that_recorded_no_gap_retires_no_group,
+           an_adopted_group_is_retired_unless_k_holders_were_never_found,
            an_old_map_releases_no_slot_after_a_restart,
            a_past_loss_does_not_make_the_next_corrupt_fragment_lost)
