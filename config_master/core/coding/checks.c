@@ -196,6 +196,16 @@ static bool must_wait(const struct cm_core *core, struct cm_why *why)
     return true;
 }
 
+static bool lacks_reports(const struct cm_core *core, const struct cm_node *node,
+                          struct cm_why *why)
+{
+    uint32_t holder = cm_unreported_holder(core->coding, node->id);
+    if (holder != 0)
+        text_format(why->text, sizeof why->text,
+                    "node %u has not reported its fragments yet; try again", holder);
+    return holder != 0;
+}
+
 static enum err refuse_drain(const struct cm_node *node, struct cm_shape shape, uint32_t nodes,
                              struct cm_why *why)
 {
@@ -215,6 +225,8 @@ enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node,
     if (node->is_draining || !cm_state_has_coding(core->state))
         return ERR_OK;
     cm_coding_survey(core);
+    if (lacks_reports(core, node, why))
+        return ERR_BUSY;
     uint32_t nodes = select_nodes(coding, node->id);
     uint32_t widths[BOUND_PARITY_FRAGMENTS + 1] = {0};
     for (uint32_t m = 1; m <= BOUND_PARITY_FRAGMENTS; m++)
@@ -267,6 +279,8 @@ enum err cm_coding_check_maintenance(struct cm_core *core, const struct cm_node 
     if (node->maintenance_s > 0 || cm_state_slots(core->state, node) == 0)
         return ERR_OK;
     cm_coding_survey(core);
+    if (lacks_reports(core, node, why))
+        return ERR_BUSY;
     for (uint32_t i = 0; i < core->coding->group_count; i++) {
         const struct cm_group_facts *facts = &core->coding->by_margin[i]->facts;
         if ((!facts->has_data && facts->group->state != WIRE_GROUP_OPEN) ||

@@ -46,6 +46,19 @@ struct pl_group cm_group_members(const struct cm_group_facts *facts, uint32_t ex
     return members;
 }
 
+uint32_t cm_unreported_holder(const struct cm_coding *coding, uint32_t except)
+{
+    for (uint32_t i = 0; i < coding->group_count; i++) {
+        const struct cm_group_facts *facts = &coding->by_margin[i]->facts;
+        for (uint32_t j = 0; j < cm_shape_width(facts->group->shape); j++) {
+            const struct cm_coding_node *source = facts->slots[j].source;
+            if (source != NULL && source->report == NULL && source->node->id != except)
+                return source->node->id;
+        }
+    }
+    return 0;
+}
+
 static void note_progress(const struct cm_core *core, struct cm_coding_progress *progress,
                           uint64_t position, bool is_expected)
 {

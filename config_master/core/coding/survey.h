@@ -22,5 +22,8 @@ const struct wire_slot_report *cm_slot_report(const struct cm_group_facts *facts
 uint64_t cm_slot_bytes_left(const struct cm_group_book *book, uint32_t slot);
 /* The holders of all slots but `except`, which may be BOUND_FRAGMENTS. */
 struct pl_group cm_group_members(const struct cm_group_facts *facts, uint32_t except);
+/* A running holder other than `except` that has sent this leader no report yet, or 0. While there
+ * is one, margins may be too high. */
+uint32_t cm_unreported_holder(const struct cm_coding *coding, uint32_t except);
 
 #endif

@@ -164,6 +164,12 @@ void cm_coding_print_margins(const struct cm_core *core, struct text *text)
         print_degraded(
             &status,
             "no other node can take them, so start their holders, add a node or free space", text);
+    uint32_t unreported = cm_unreported_holder(coding, 0);
+    if (unreported != 0)
+        text_append(text,
+                    "Node %u has not reported its fragments yet, so margins may be lower than "
+                    "shown: check again in a few seconds. ",
+                    unreported);
 }
 
 void cm_coding_print_for_old_client(const struct cm_core *core, struct text *text)

@@ -459,7 +459,26 @@ START_TEST(a_drained_node_gives_back_what_only_it_has)
 }
 END_TEST
 
-SUITE_MAIN("cm_coding_groups", a_drained_node_gives_back_what_only_it_has,
+START_TEST(a_new_leader_trusts_no_margin_until_the_holders_have_reported)
+{
+    start_coded("abcdef", "4+1");
+    holders[5].lacking = 1;
+    holders[5].is_mute = true;
+    take_over_from_a_snapshot();
+    run_s(1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, 4, 600, ""), ERR_BUSY);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 4, WIRE_DRAIN_BEGIN, ""), ERR_BUSY);
+    expect(alarms(), "Node 5 has not reported");
+    holders[5].is_mute = false;
+    run_s(1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_MAINTENANCE, 4, 600, ""), ERR_INVALID);
+    ck_assert_ptr_null(strstr(alarms(), "has not reported"));
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_coding_groups", a_new_leader_trusts_no_margin_until_the_holders_have_reported,
+           a_drained_node_gives_back_what_only_it_has,
            a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
            groups_without_margin_do_not_wait_unless_it_is_maintenance,
            a_wiped_holder_rebuilds_the_smallest_margins_first,

@@ -14,6 +14,7 @@ struct holder {
     struct cm_group map[GROUPS];
     uint64_t bytes[GROUPS][SLOTS];
     bool is_stalled;    /* it neither rebuilds nor confirms its slots */
+    bool is_mute;       /* its heartbeats have no coding report */
     uint64_t epoch_lag; /* it reports epochs that are this much too old */
     uint64_t lacking;   /* in each slot that it holds */
     uint64_t lost;
@@ -75,7 +76,7 @@ static inline void report_groups(const struct world_node *node, struct wire_hear
     static struct wire_group_use uses[GROUPS];
     static struct wire_coding_report report;
     const struct holder *holder = &holders[node->id];
-    if (node->map_version == 0 || (beat->beat % 5 != 0 && !node->is_beat_due))
+    if (holder->is_mute || node->map_version == 0 || (beat->beat % 5 != 0 && !node->is_beat_due))
         return;
     report = (struct wire_coding_report){.map_version = node->map_version,
                                          .slots = slots,
