@@ -25,6 +25,15 @@ struct cn_coding_walk {
     bool has_failed;
 };
 
+/* The buckets of a queue take turns, so a walk makes laps until none has had to yield. */
+struct cn_queue_turns {
+    uint64_t bucket;    /* whose turn it is; 0: nobody's */
+    uint64_t end_us;    /* of that turn */
+    uint64_t newest_ms; /* that bucket's later writes wait until its queue is begun again */
+    bool has_yielded;   /* some bucket has, in this lap */
+    struct map places;  /* bucket -> where its next turn begins; owned (task.c) */
+};
+
 /* The counts of a chain, as they were last read (report.h). */
 struct cn_coding_figures {
     struct cn_coding_count *counts; /* owned */
@@ -44,7 +53,9 @@ struct cn_coding_head {
     uint64_t pass_lsn;           /* the pass goes on when this entry is settled */
     uint64_t complete_us;        /* when the pass last seemed to have missed nothing */
     unsigned repeats;            /* of the pass, because it had */
+    bool has_pass_verified; /* the pass has asked to verify the replica for its current bucket */
     struct cn_coding_walk queue;
+    struct cn_queue_turns turns;
     struct cn_coding_walk cleanup;
     uint64_t ended_lsn;  /* the last entry before which an attempt has ended */
     uint64_t pushed_lsn; /* DEAD records up to here were sent to the holders that were alive */

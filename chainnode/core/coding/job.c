@@ -58,6 +58,7 @@ void cn_coding_end_epoch(struct cn_core *core, struct cn_chain *chain)
     struct cn_coding_head *head = chain->coding.head;
     if (head != NULL) {
         cn_task_free(core, head->task);
+        cn_queue_turns_reset(&head->turns);
         cn_deletions_cancel(core, head);
         list_remove(&head->link);
         mem_free(head->figures.counts);

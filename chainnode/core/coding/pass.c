@@ -79,16 +79,19 @@ static uint64_t count_of(const struct cn_core *core, const struct cn_chain *chai
 }
 
 /* The fewest records that a scan to the end of the chain's key space has to return (R46), if it
- * finds none behind the range. UINT64_MAX: it has to find one there, the PASS record. */
+ * finds none behind the range. UINT64_MAX: it has to find one there, such as the PASS record.
+ * No count covers the rest of a range, so that scan is repeated once the replica is verified. */
 static uint64_t records_expected(const struct cn_core *core, const struct cn_chain *chain,
                                  uint64_t range, bool is_resumed)
 {
     if (range < CN_CODING_PASS_BUCKET && count_of(core, chain, CN_CODING_PASS_BUCKET) > 0)
         return UINT64_MAX;
-    return is_resumed ? 0 : count_of(core, chain, range);
+    if (is_resumed)
+        return chain->coding.head->has_pass_verified ? 0 : UINT64_MAX;
+    return count_of(core, chain, range);
 }
 
-/* ERR_BUSY: it goes on at the cursor. ERR_NOT_READY: the store has ended the scan early. */
+/* ERR_BUSY: it goes on at the cursor. ERR_NOT_READY: the store may have ended the scan early. */
 static enum err walk_range(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_bucket *bucket, uint64_t range, struct cn_key *cursor)
 {
@@ -133,9 +136,12 @@ static enum err walk_bucket(struct cn_core *core, struct cn_chain *chain,
                                cn_kept_bucket(bucket->bucket)};
     if (pass->version != bucket->coding.version)
         *pass = (struct cn_pass_record){.version = bucket->coding.version};
+    bool is_first_step = pass->cursor.length == 0;
     enum err err = ERR_OK;
     for (unsigned i = 0; i < ARRAY_COUNT(ranges) && err == ERR_OK; i++)
         err = walk_range(core, chain, bucket, ranges[i], &pass->cursor);
+    if (err == ERR_OK || is_first_step)
+        chain->coding.head->has_pass_verified = false;
     if (err == ERR_OK)
         *pass = (struct cn_pass_record){.version = pass->version + 1};
     else if (err != ERR_BUSY)
@@ -173,6 +179,8 @@ void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
     if (!cn_pass_is_due(core, head) || chain->settled.lsn < head->pass_lsn ||
         !cn_coder_may_work(core, chain))
         return;
+    if (head->has_pass_verified && (chain->proof.is_wanted || chain->proof.is_running))
+        return;
     struct cn_pass_record pass = {.version = 1};
     enum err err = read_pass(core, chain, &pass);
     const struct cn_bucket *bucket = next_bucket(core, pass.version);
@@ -180,6 +188,7 @@ void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
         head->passed_version = coder->policy_version;
     else if (err == ERR_OK)
         err = walk_bucket(core, chain, bucket, &pass);
+    head->has_pass_verified |= err == ERR_NOT_READY;
     if (err == ERR_NOT_READY)
         cn_proof_want(core, chain);
     else if (err != ERR_OK)

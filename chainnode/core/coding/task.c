@@ -13,7 +13,7 @@
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/write/admission.h"
 
-enum { STALL_PERIODS = 100 }; /* of cn_options.idle_us */
+enum { STALL_PERIODS = 100, TURN_PERIODS = 50 }; /* of cn_options.idle_us */
 
 /* ---- choosing the next run ---- */
 
@@ -262,6 +262,60 @@ void cn_task_step(struct cn_core *core, struct cn_coding_task *task)
     }
 }
 
+/* ---- the turns of the buckets ---- */
+
+struct place {
+    struct cn_queued next;
+    uint64_t newest_ms;
+};
+
+void cn_queue_turns_reset(struct cn_queue_turns *turns)
+{
+    size_t cursor = 0;
+    for (struct place *place; (place = map_next(&turns->places, &cursor, NULL)) != NULL;)
+        mem_free(place);
+    map_release(&turns->places);
+    *turns = (struct cn_queue_turns){0};
+}
+
+/* Begins or ends the turn of the record's bucket, if that is due. True: the cursor has moved. */
+static bool switch_turn(const struct cn_core *core, struct cn_coding_head *head,
+                        const struct cn_queued *queued)
+{
+    struct cn_queue_turns *turns = &head->turns;
+    if (queued->bucket != turns->bucket) {
+        struct place *place = map_remove(&turns->places, queued->bucket);
+        turns->bucket = queued->bucket;
+        turns->end_us = core->now_us + (TURN_PERIODS * core->options.idle_us);
+        turns->newest_ms = place != NULL ? place->newest_ms : head->queue.begun_ms;
+        if (place == NULL)
+            return false;
+        head->queue.cursor = cn_key_queued(head->chain->id, &place->next);
+        mem_free(place);
+        return true;
+    }
+    if (core->now_us < turns->end_us || queued->written_ms > turns->newest_ms)
+        return false;
+    struct place *place = mem_alloc(sizeof *place);
+    *place = (struct place){*queued, turns->newest_ms};
+    mem_free(map_put(&turns->places, queued->bucket, place));
+    turns->has_yielded = true;
+    skip_bucket(head, queued->bucket);
+    return true;
+}
+
+static void end_lap(const struct cn_core *core, struct cn_coding_head *head)
+{
+    if (head->turns.has_yielded) {
+        head->turns = (struct cn_queue_turns){.places = head->turns.places};
+        head->queue.cursor = cn_key_coding(head->chain->id, CN_CODING_QUEUED);
+        head->queue.begun_ms = core->wall_ms;
+    } else {
+        cn_queue_turns_reset(&head->turns);
+        head->queue.cursor.length = 0;
+    }
+}
+
 /* ---- the queue ---- */
 
 static enum err begin(struct cn_core *core, struct cn_coding_head *head,
@@ -292,10 +346,14 @@ static enum err visit(struct cn_core *core, struct cn_coding_head *head, struct 
     if (!cn_queued_key_decode(records->key, &queued))
         return ERR_CORRUPT;
     core->coding.coder->work += CN_SEEK_WORK;
+    if (switch_turn(core, head, &queued)) {
+        kv_scan_seek(records, cn_key_slice(&walk->cursor));
+        return ERR_OK;
+    }
     uint64_t wait_ms = cn_queued_wait_ms(core, &queued);
     uint64_t horizon_ms = cn_queued_horizon_ms(core, queued.bucket);
     /* New writes wait for the next walk, or a busy bucket would keep this one from ending. */
-    if (wait_ms == 0 && queued.written_ms > walk->begun_ms && queued.written_ms < horizon_ms)
+    if (wait_ms == 0 && queued.written_ms > head->turns.newest_ms && queued.written_ms < horizon_ms)
         wait_ms = 1;
     if (wait_ms == 0 && !is_blocked(core, head->chain, queued.bucket)) {
         cn_walk_pass(walk, records->key);
@@ -334,7 +392,7 @@ void cn_task_find(struct cn_core *core, struct cn_coding_head *head)
     core->coding.coder->work += CN_SEEK_WORK;
     enum err err = kv_scan_end(&records);
     if (err == ERR_OK)
-        walk->cursor.length = 0;
+        end_lap(core, head);
     else if (err != ERR_BUSY)
         cn_unreadable(core, chain, true, err);
 }

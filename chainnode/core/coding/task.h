@@ -11,5 +11,6 @@ void cn_task_find(struct cn_core *core, struct cn_coding_head *head);
 void cn_task_step(struct cn_core *core, struct cn_coding_task *task);
 /* Leaves its record in the queue. NULL is allowed. */
 void cn_task_free(struct cn_core *core, struct cn_coding_task *task);
+void cn_queue_turns_reset(struct cn_queue_turns *turns);
 
 #endif

@@ -223,6 +223,29 @@ START_TEST(a_pass_that_a_store_cuts_short_is_repeated)
 }
 END_TEST
 
+START_TEST(a_resumed_pass_over_versions_does_not_trust_an_early_end)
+{
+    enum { VERSIONS = 80 }; /* more than one step visits */
+    set_shape(0, 0);
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    for (unsigned upload = 1; upload <= VERSIONS; upload++)
+        put_object(upload < VERSIONS - 1 ? "a" : "z", upload, 1);
+    come_to_rest();
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET | CN_SHADOW_BIT, slice_of_text("z"));
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_OK);
+    set_shape(2, 1);
+    world_advance(world, 2000000);
+    kv_memory_mend(world->nodes[1].store);
+    scrub(1);
+    world_advance(world, 5000000);
+    come_to_rest();
+    assert_object("z", VERSIONS - 1, 1, 2);
+    ck_assert(!reported[1].is_counting);
+}
+END_TEST
+
 /* Node 3 keeps stubs whose fragments are gone, and the chain is on 1, 2 and 4. */
 static void outdate_node_3(void)
 {
@@ -507,6 +530,7 @@ int main(void)
         a_chunk_that_the_head_has_lost_is_repaired_and_coded,
         a_purge_does_not_trust_a_scan_that_ends_early,
         a_pass_that_a_store_cuts_short_is_repeated,
+        a_resumed_pass_over_versions_does_not_trust_an_early_end,
         a_repair_takes_no_stub_from_a_stale_replica,
         a_placeholder_replaces_an_outdated_stub,
         a_returning_replica_catches_up_on_stubs,

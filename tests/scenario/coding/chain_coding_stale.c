@@ -1,4 +1,5 @@
 /* Entries, stubs and queue positions that later events have outdated (R97, R99, R101, R103). */
+#include "base/hash.h"
 #include "chainnode/core/coding/coder.h"
 #include "chainnode/core/format/work.h"
 #include "placement/placement.h"
@@ -236,6 +237,52 @@ START_TEST(a_purge_does_not_scan_the_range_of_deleted_records)
 }
 END_TEST
 
+/* Adds a second bucket to the map, and writes an object of one chunk to it. */
+static void put_in_second_bucket(uint64_t upload)
+{
+    const struct wire_bucket_info bucket = {.bucket = WORLD_BUCKET + 1,
+                                            .name = slice_of_text("second"),
+                                            .state = world->bucket_state,
+                                            .coding = world->coding};
+    world->second_bucket = bucket;
+    push_map();
+    struct slice bytes = slice_of_text("exactly twenty bytes");
+    struct wire_message stage = {.type = WIRE_STAGE,
+                                 .u.stage = {.request = ++world->next_request,
+                                             .epoch = world->rows[0].epoch,
+                                             .map_version = world->version,
+                                             .bucket = bucket.bucket,
+                                             .key = slice_of_text("a"),
+                                             .upload.low = upload,
+                                             .checksum = checksum_bytes(bytes)},
+                                 .payload = buf_copy(bytes)};
+    world_client(world, 1, 1, &stage);
+    const struct wire_put request = {.bucket = bucket.bucket,
+                                     .upload.low = upload,
+                                     .chunk_count = 1,
+                                     .chunk_bytes = CHUNK_BYTES,
+                                     .size = bytes.length};
+    expect(send_put("a", slice_of(NULL, 0), request), ERR_OK);
+}
+
+START_TEST(a_backlog_does_not_hold_up_the_other_buckets)
+{
+    enum { OBJECTS = 16 };
+    set_shape(0, 0);
+    for (unsigned upload = 1; upload <= OBJECTS; upload++)
+        put_object((char[]){(char)('a' + upload), '\0'}, upload, 2);
+    world->coding_rate = 2 * (uint64_t)CHUNK_BYTES;
+    world_advance(world, 500000);
+    set_shape(2, 1);
+    world_advance(world, 1000000);
+    put_in_second_bucket(OBJECTS + 1);
+    world_advance(world, 12000000);
+    (void)stub_of(1, OBJECTS + 1, 0);
+    ck_assert_uint_gt(count_records(1, 0, CN_CODING_QUEUED), 0);
+    come_to_rest();
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -250,6 +297,7 @@ int main(void)
         a_reader_leaves_the_stub_that_a_split_left_behind,
         writes_that_outpace_coding_do_not_starve_the_rest_of_the_queue,
         a_purge_does_not_scan_the_range_of_deleted_records,
+        a_backlog_does_not_hold_up_the_other_buckets,
     };
     return fixture_run("chain_coding_stale", tests, ARRAY_COUNT(tests), coding_set_up);
 }

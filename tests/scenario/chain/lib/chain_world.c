@@ -612,6 +612,7 @@ void world_push(struct world *world, uint32_t id)
         .history = world->history,
         .coding = world->coding,
     };
+    const struct wire_bucket_info buckets[] = {bucket, world->second_bucket};
     struct wire_message message = {.type = WIRE_CONFIG};
     message.u.config = (struct wire_config){
         .version = world->version,
@@ -624,8 +625,8 @@ void world_push(struct world *world, uint32_t id)
         .rows_count = rows_count,
         .nodes = nodes,
         .nodes_count = nodes_count,
-        .buckets = &bucket,
-        .buckets_count = 1,
+        .buckets = buckets,
+        .buckets_count = world->second_bucket.bucket != 0 ? 2 : 1,
         .groups = world->groups,
         .groups_count = world->groups_count,
         .snapshots = world->snapshots,

@@ -111,7 +111,8 @@ struct world {
     struct wire_snapshot_gap snapshot_gap; /* all zero: there is none (R91) */
     const struct wire_group *groups;       /* the test owns them */
     uint32_t groups_count;
-    struct wire_coding_policy coding; /* of the bucket */
+    struct wire_coding_policy coding;      /* of the bucket */
+    struct wire_bucket_info second_bucket; /* all zero: there is none */
     bool are_leases_off;
     bool tells_deaths; /* maps say that nodes which do not run are down */
     bool any_replica;  /* every row says that members above the tail read too (R17) */
