@@ -6,8 +6,8 @@
 
 /* LARGE_ROUNDS: a channel takes a large message in pieces, and each that nng sends by itself wakes
  * a thread. So the thread that was woken goes on with the next ones, but not for long: others want
- * conn.lock. */
-enum { AT_ONCE_BYTES_MAX = 256 << 10, LARGE_ROUNDS = 3 };
+ * conn.lock. AT_ONCE_BYTES_MAX covers the largest fragment of a coded chunk, with its header. */
+enum { AT_ONCE_BYTES_MAX = 528 << 10, LARGE_ROUNDS = 3 };
 
 static void on_sent(void *argument);
 

@@ -40,6 +40,7 @@ struct frame_reader {
     uint32_t payload_bytes;
     struct buf *large; /* the large part being filled, or NULL */
     size_t large_filled;
+    unsigned short_reads; /* how many more reads are offered only a small part of the block */
     struct wire_message message;
 };
 

@@ -6,6 +6,10 @@
 _Static_assert(FRAME_BLOCK_BYTES >= 2 * (FRAME_PREFIX_BYTES + FRAME_LARGE_BYTES),
                "a small frame always fits the block");
 
+/* Bulk data tends to follow bulk data, and what lands in the block has to be copied. So the next
+ * few reads after it take little more than a header into the block. */
+enum { SHORT_READS = 8, SHORT_READ_BYTES = 8192 };
+
 void frame_reader_init(struct frame_reader *reader, uint32_t header_bytes_max,
                        uint32_t payload_bytes_max)
 {
@@ -51,8 +55,10 @@ unsigned frame_reader_space(struct frame_reader *reader, struct frame_part parts
             (struct frame_part){.data = reader->large->data + reader->large_filled,
                                 .length = reader->large->length - reader->large_filled};
     }
-    parts[count++] = (struct frame_part){.data = reader->block + reader->end,
-                                         .length = FRAME_BLOCK_BYTES - reader->end};
+    size_t space = FRAME_BLOCK_BYTES - reader->end;
+    if (reader->short_reads > 0 && space > SHORT_READ_BYTES)
+        space = SHORT_READ_BYTES;
+    parts[count++] = (struct frame_part){.data = reader->block + reader->end, .length = space};
     POST(parts[count - 1].length > 0);
     return count;
 }
@@ -67,6 +73,7 @@ void frame_reader_received(struct frame_reader *reader, size_t bytes)
     }
     PRE(bytes <= FRAME_BLOCK_BYTES - reader->end);
     reader->end += bytes;
+    reader->short_reads -= reader->short_reads > 0 && bytes > 0;
 }
 
 struct slice frame_reader_give_back(struct frame_reader *reader)
@@ -107,6 +114,7 @@ static enum err fill_large(struct frame_reader *reader, uint32_t bytes)
     if (reader->large == NULL) {
         reader->large = buf_new(bytes);
         reader->large_filled = 0;
+        reader->short_reads = bytes >= FRAME_BLOCK_BYTES ? SHORT_READS : 0;
     }
     size_t wanted = bytes - reader->large_filled;
     size_t here = available(reader) < wanted ? available(reader) : wanted;

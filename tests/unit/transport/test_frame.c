@@ -122,6 +122,45 @@ START_TEST(large_payload_is_referenced_not_copied)
 }
 END_TEST
 
+/* Returns how many bytes went through the reader's block, from which they had to be copied. */
+static size_t transfer(struct frame_reader *reader, size_t payload_bytes)
+{
+    struct frame_writer writer;
+    frame_writer_init(&writer);
+    struct wire_message message = {.type = WIRE_CHUNK, .payload = buf_new(payload_bytes)};
+    memset(message.payload->data, 9, payload_bytes);
+    ck_assert_int_eq(frame_writer_add(&writer, &message, BOUND_FRAME_PAYLOAD_BYTES), ERR_OK);
+    wire_message_release(&message);
+    size_t copied = 0;
+    size_t bytes;
+    while (frame_reader_next(reader, &message, &bytes) == ERR_NOT_READY) {
+        ck_assert_uint_gt(move_bytes(&writer, reader, SIZE_MAX), 0);
+        copied += reader->end - reader->start;
+    }
+    wire_message_release(&message);
+    frame_writer_release(&writer);
+    return copied;
+}
+
+START_TEST(bulk_data_arrives_in_place_and_small_frames_get_the_whole_block_again)
+{
+    enum { FRAGMENT_BYTES = 256 << 10 };
+    struct frame_reader reader;
+    frame_reader_init(&reader, BOUND_FRAME_HEADER_BYTES, BOUND_FRAME_PAYLOAD_BYTES);
+    (void)transfer(&reader, FRAGMENT_BYTES);
+    for (int i = 0; i < 20; i++) {
+        (void)transfer(&reader, 100);
+        ck_assert_uint_lt(transfer(&reader, FRAGMENT_BYTES), FRAGMENT_BYTES / 16);
+    }
+    for (int i = 0; i < 20; i++)
+        (void)transfer(&reader, 100);
+    struct frame_part parts[2];
+    ck_assert_uint_eq(frame_reader_space(&reader, parts), 1);
+    ck_assert_uint_eq(parts[0].length, FRAME_BLOCK_BYTES);
+    frame_reader_release(&reader);
+}
+END_TEST
+
 START_TEST(large_payload_that_arrives_pins_only_itself)
 {
     struct frame_writer writer;
@@ -216,6 +255,7 @@ int main(void)
     tcase_add_test(tcase, small_frames_gather_into_one_part);
     tcase_add_test(tcase, large_payload_is_referenced_not_copied);
     tcase_add_test(tcase, large_payload_that_arrives_pins_only_itself);
+    tcase_add_test(tcase, bulk_data_arrives_in_place_and_small_frames_get_the_whole_block_again);
     tcase_add_test(tcase, payload_over_the_limit_is_not_queued);
     tcase_add_test(tcase, prefix_over_the_limits_is_refused_before_memory_is_taken);
     tcase_add_test(tcase, reader_dropped_in_the_middle_of_a_frame_leaks_nothing);
