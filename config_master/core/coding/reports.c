@@ -70,6 +70,9 @@ void cm_coding_heard(struct cm_core *core, const struct wire_heartbeat *beat)
     if (node->message.type != WIRE_NONE && last->incarnation == beat->incarnation &&
         last->beat > beat->beat)
         return;
+    /* A node gets slots only after its first report, and a rebuild may be waiting for that. */
+    if (node->message.type == WIRE_NONE || last->incarnation != beat->incarnation)
+        core->coding->pass_us = 0;
     keep_report(node, beat);
     node->heard_us = core->now_us;
     for (uint32_t i = 0; i < beat->coding->slots_count; i++)

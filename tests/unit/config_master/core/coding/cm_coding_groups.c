@@ -107,6 +107,23 @@ START_TEST(a_wiped_holder_rebuilds_the_smallest_margins_first)
 }
 END_TEST
 
+START_TEST(the_first_report_of_a_new_disk_starts_its_rebuild)
+{
+    start_coded("abcdef", "4+2");
+    stall(true);
+    holders[6].is_mute = true;
+    wipe(6);
+    run_s(8);
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, "other"), ERR_OK); /* causes a pass */
+    world_run(&world, 100000);
+    ck_assert_uint_eq(slots_of(6), 0);
+    holders[6].is_mute = false;
+    world_run(&world, 700000);
+    ck_assert_uint_gt(slots_of(6), 0);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(only_a_report_of_the_present_epoch_completes_a_slot)
 {
     start_coded("abcdef", "4+2");
@@ -482,6 +499,7 @@ SUITE_MAIN("cm_coding_groups", a_new_leader_trusts_no_margin_until_the_holders_h
            a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
            groups_without_margin_do_not_wait_unless_it_is_maintenance,
            a_wiped_holder_rebuilds_the_smallest_margins_first,
+           the_first_report_of_a_new_disk_starts_its_rebuild,
            only_a_report_of_the_present_epoch_completes_a_slot,
            a_holder_that_returns_gets_its_slots_back,
            beyond_m_losses_the_holders_are_kept_even_if_they_are_removed,
