@@ -100,21 +100,38 @@ def put(bench: Bench) -> None:
 
 
 def fill(bench: Bench) -> None:
-    """One load in scattered order, so that the deletions leave holes in every segment."""
     for store in bench.stores:
         store.add(max(3, bench.options.size // LARGE))
-    bench.coded.settle()
-    for store in bench.stores:
-        store.delete(len(store.keys) // 3)
     bench.coded.settle()
     rest(bench.stores, bench.options.rest)
 
 
-def space(bench: Bench) -> None:
-    for store in bench.stores:
-        used, live, note = store.used_bytes(), store.live_bytes(), bench.table.note
-        note(store.name, "bytes on disk per byte, a third deleted (target: <= 1.7)", used / live)
-        note(store.name, "the same, without the WAL files and ballast of the nodes", (used - store.fixed_bytes()) / live)
+def space(store: Store, options: argparse.Namespace, table: figures.Table) -> None:
+    """Each load is in scattered order, so that the deletions leave holes in every segment."""
+    third = max(1, min(options.size, options.space_size) // LARGE // 3)
+    while store.live_bytes() < options.space_size:
+        store.add(3 * third)
+        store.settle()
+    for first in store.keys[::3 * third]:
+        store.delete(range(first, first + third))
+    store.settle()
+    rest([store], options.rest)
+    used, live = store.used_bytes(), store.live_bytes()
+    table.note(store.name, "bytes on disk per byte, a third deleted (target: <= 1.7)", used / live)
+    table.note(store.name, "the same, without the WAL files and ballast of the nodes",
+               (used - store.fixed_bytes()) / live)
+
+
+def compare_space(options: argparse.Namespace, table: figures.Table, minio: str | None) -> None:
+    """One server at a time, because only a large store hides the fixed size of a node."""
+    needed = 1.6 * options.space_size + 4 * options.size + 2e9
+    with table.attempt("space") as directory, Cluster(directory, options.bin, options.bin) as cluster:
+        figures.require_space(directory, needed)
+        space(CodedCatena("4+2", cluster, options.chains), options, table)
+    if minio:
+        with table.attempt("space-minio") as directory, Group(directory) as group:
+            figures.require_space(directory, needed)
+            space(Minio(group, minio, options.bin), options, table)
 
 
 def get(bench: Bench) -> None:
@@ -153,6 +170,7 @@ def rebuild(bench: Bench) -> None:
         rate = lost_bytes / 1e6 / coded.rebuild()
         note(coded.name, title, rate)
         note(RATIO, title, rate / min(disk, network))
+        note(coded.name, "processors busy during a rebuild: %", coded.busy_percent)
         note(coded.name, "limit of a rebuild, by disk writes: MB/s", disk)
         note(coded.name, "limit of a rebuild, by the network: MB/s", network)
     for store in bench.coded_stores[1:]:
@@ -166,8 +184,8 @@ def degraded(bench: Bench) -> None:
     bench.compare_gets("GET, two holders gone: MB/s (target: ratio >= 0.5)")
 
 
-STORED_ROWS = {row.__name__: row for row in (space, get, rebuild, degraded)}  # in this order, on the same objects
-ROWS = ["put", *STORED_ROWS]
+STORED_ROWS = {row.__name__: row for row in (get, rebuild, degraded)}  # in this order, on the same objects
+ROWS = ["put", *STORED_ROWS, "space"]
 
 
 def runs_of(rows: list[str]) -> Iterator[list[Callable[[Bench], None]]]:
@@ -184,6 +202,7 @@ def main() -> int:
     add = parser.add_argument
     add("--rows", type=figures.names_from(ROWS), default=ROWS, help=f"what to measure ({','.join(ROWS)})")
     add("--size", type=figures.size, default="2GB", help="total size of the objects in each server (2GB)")
+    add("--space-size", type=figures.size, default="24GB", help="size of the objects in the row `space` (24GB)")
     add("--rest", type=figures.between(1, 3600), default=12,
         help="seconds in which no space returns, after which a server counts as at rest (12)")
     add("--chains", type=figures.between(1, 1024), help="chains of each cluster (the default of catena admin init)")
@@ -199,6 +218,8 @@ def main() -> int:
                 with servers(directory, options, table) as bench:
                     for step in steps:
                         step(bench)
+        if "space" in options.rows:
+            compare_space(options, table, minio)
     return int(table.has_failed)
 
 

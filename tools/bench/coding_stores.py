@@ -1,6 +1,7 @@
 """The three S3 servers of coding.py: Catena with replicas, Catena with 4+2, and MinIO with 4+2."""
 
 import abc
+import os
 import shutil
 import time
 from pathlib import Path
@@ -15,6 +16,12 @@ WIDTH = 6
 PATIENCE_SECONDS = 600
 
 
+def idle_seconds() -> float:
+    """How long the average processor has been idle or has waited for a disk."""
+    idle, iowait = Path("/proc/stat").read_text().split()[4:6]
+    return (int(idle) + int(iowait)) / os.sysconf("SC_CLK_TCK") / os.sysconf("SC_NPROCESSORS_ONLN")
+
+
 class Store:
     """A running server, and the numbers of its objects of 8 MiB."""
 
@@ -24,6 +31,7 @@ class Store:
         self.client = client
         self.endpoint = Endpoint()
         self.keys = range(0)
+        self.deleted = 0
 
     def load(self, mix: str, keys: range, size: int = LARGE, **options: object) -> Result:
         variables = {"AWS_ACCESS_KEY_ID": self.endpoint.key, "AWS_SECRET_ACCESS_KEY": self.endpoint.secret}
@@ -37,13 +45,12 @@ class Store:
         self.keys = range(self.keys.start, self.keys.stop + count)
         return self.load("put", self.keys[-count:], once=True)
 
-    def delete(self, count: int) -> None:
-        """Deletes the lowest numbers."""
-        self.load("delete", self.keys[:count], once=True)
-        self.keys = self.keys[count:]
+    def delete(self, keys: range) -> None:
+        self.load("delete", keys, once=True)
+        self.deleted += len(keys)
 
     def live_bytes(self) -> int:
-        return len(self.keys) * LARGE
+        return (len(self.keys) - self.deleted) * LARGE
 
     def used_bytes(self) -> int:
         return disk_bytes(files(self.group.directory))
@@ -84,6 +91,7 @@ class CodedCatena(Catena, CodedStore):
     def __init__(self, name: str, cluster: Cluster, chains: int | None) -> None:
         super().__init__(name, cluster, chains)
         self.newest_node = WIDTH
+        self.busy_percent = 0.0  # of the machine's processors, during the last rebuild
         shape = f"{DATA}+{WIDTH - DATA}"
         cluster.catena("admin", "bucket-coding", BUCKET, shape, "--after", "0s", "--min-size", "1MiB")
 
@@ -112,11 +120,17 @@ class CodedCatena(Catena, CodedStore):
         self.kill(lost)
         shutil.rmtree(self.cluster.directory / f"node-{lost}")
         self.cluster.wait_until("the removal", lambda: self.cluster.catena("admin", "node-remove", lost) is not None)
+        slots = len(self.coding()["groups"])
         self.newest_node += 1
+        log = self.cluster.directory / f"node-{self.newest_node}.log"
         self.cluster.start_node(self.newest_node)
-        began = time.monotonic()
-        self.cluster.wait_until("the rebuild", lambda: self.is_whole_without(lost), PATIENCE_SECONDS)
+        began, idle = time.monotonic(), idle_seconds()
+        # Polling `catena status` all the time would take a tenth of the processors.
+        self.cluster.wait_until("the rebuild", lambda: log.read_text().count("state=rebuilt") >= slots,
+                                PATIENCE_SECONDS)
+        self.cluster.wait_until("full redundancy", lambda: self.is_whole_without(lost), PATIENCE_SECONDS)
         seconds = time.monotonic() - began
+        self.busy_percent = 100 * (1 - (idle_seconds() - idle) / seconds)
         self.cluster.wait_replicated()
         return seconds
 
