@@ -16,7 +16,7 @@
     F(ARRAY, nodes, node_info, 2 * BOUND_FRAGMENTS) /* their addresses, if asked for (R52) */
 
 enum wire_fate_kind {
-    WIRE_FATE_UNKNOWN, /* the chain has lost records, or was restarted since the attempt */
+    WIRE_FATE_UNKNOWN, /* the chain was restarted since the attempt */
     WIRE_FATE_PENDING, /* ask again later */
     WIRE_FATE_LIVE,
     WIRE_FATE_DEAD,
