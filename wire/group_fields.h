@@ -22,6 +22,8 @@ enum {
 
 /* In a request: the bucket's present value, or the default if it has never had a policy. */
 #define WIRE_CODING_KEEP UINT64_MAX
+/* As `a` of a BUCKET_CODING_GET without a shape: `is_known` waits for new reports of all heads. */
+#define WIRE_CODING_RECOUNT (UINT64_MAX - 1)
 
 /* ---- the cluster map ---- */
 

@@ -65,6 +65,10 @@ CATENA_API enum catena_status catena_bucket_coding_plan(struct catena_client *cl
 CATENA_API enum catena_status catena_bucket_coding_get(struct catena_client *client,
                                                        const char *bucket,
                                                        struct catena_bucket_coding *ret_coding);
+/* Makes catena_coding.is_known false until the bucket's usage covers every write that was
+ * acknowledged before this call. Masters of release 0.5.0 ignore it. */
+CATENA_API enum catena_status catena_bucket_coding_recount(struct catena_client *client,
+                                                           const char *bucket);
 /* The buckets in which coding is or was on, sorted by name. Free *ret_codings with free(). */
 CATENA_API enum catena_status catena_bucket_coding_list(struct catena_client *client,
                                                         struct catena_bucket_coding **ret_codings,

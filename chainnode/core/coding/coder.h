@@ -57,8 +57,10 @@ struct cn_coding_head {
     struct cn_coding_walk queue;
     struct cn_queue_turns turns;
     struct cn_coding_walk cleanup;
-    uint64_t ended_lsn;  /* the last entry before which an attempt has ended */
-    uint64_t pushed_lsn; /* DEAD records up to here were sent to the holders that were alive */
+    uint64_t ended_lsn;     /* the last entry before which an attempt has ended */
+    uint64_t pushed_lsn;    /* DEAD records up to here were sent to the holders that were alive */
+    uint64_t challenge;     /* the masters' newest one at the last report */
+    uint64_t challenge_lsn; /* the last entry at the first report that echoed it */
     struct cn_coding_figures figures;
 };
 

@@ -121,6 +121,17 @@ static bool refresh(struct cn_core *core, struct cn_coding_head *head, unsigned 
     return figures->is_known;
 }
 
+/* A report that echoes a challenge has to cover all writes acknowledged before it. The figures
+ * come from the store, which such a write may reach only later. */
+static bool covers_challenge(const struct cn_core *core, struct cn_coding_head *head)
+{
+    if (head->challenge != core->challenge) {
+        head->challenge = core->challenge;
+        head->challenge_lsn = head->chain->applied.lsn;
+    }
+    return head->chain->settled.lsn >= head->challenge_lsn;
+}
+
 struct totals {
     struct wire_coding_report *report;
     struct wire_coding_usage *buckets;
@@ -193,7 +204,7 @@ void cn_coder_report(struct cn_core *core)
         if (cn_row_my_index(core, &chain->row) != 0)
             continue;
         if (head == NULL || !refresh(core, head, &work) || cn_pass_is_due(core, head) ||
-            head->figures.missed_version != 0)
+            head->figures.missed_version != 0 || !covers_challenge(core, head))
             report->is_counting = true;
         if (head != NULL)
             add_chain(&totals, &head->figures);

@@ -163,6 +163,13 @@ enum catena_status catena_bucket_coding_get(struct catena_client *client, const 
     return ask(client, bucket, submit, ret_coding);
 }
 
+enum catena_status catena_bucket_coding_recount(struct catena_client *client, const char *bucket)
+{
+    const struct cl_submit submit = {.admin_op = WIRE_ADMIN_BUCKET_CODING_GET,
+                                     .a = WIRE_CODING_RECOUNT};
+    return ask(client, bucket, submit, NULL);
+}
+
 enum catena_status catena_bucket_coding_list(struct catena_client *client,
                                              struct catena_bucket_coding **ret_codings,
                                              size_t *ret_count)

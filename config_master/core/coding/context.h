@@ -67,6 +67,7 @@ struct cm_group_book {
 struct cm_coding {
     struct map nodes; /* node id -> struct cm_coding_node */
     struct map books; /* group id -> struct cm_group_book */
+    uint64_t recount; /* the challenge that was new when a client last asked for a recount, or 0 */
 
     /* The latest survey (survey.c). */
     struct pl_holders holders;                            /* in the order of the state's nodes */

@@ -46,6 +46,7 @@ static void keep_report(struct cm_coding_node *node, const struct wire_heartbeat
         .type = WIRE_HEARTBEAT,
         .u.heartbeat = {.incarnation = beat->incarnation,
                         .beat = beat->beat,
+                        .echo = beat->echo,
                         .coding = beat->coding,
                         .coding_count = 1},
     };

@@ -32,12 +32,25 @@ static void count_group(const struct cm_core *core, const struct cm_group_book *
     }
 }
 
+/* A report that echoes the challenge was made after the recount was asked for. */
+static bool is_recounted(const struct cm_core *core)
+{
+    for (uint32_t i = 0; core->coding->recount != 0 && i < core->state->chain_count; i++) {
+        const struct cm_coding_node *head =
+            map_get(&core->coding->nodes, core->state->chains[i].active.members[0].node);
+        if (head == NULL || head->report == NULL ||
+            head->message.u.heartbeat.echo < core->coding->recount)
+            return false;
+    }
+    return true;
+}
+
 static struct wire_coding_status count_all(const struct cm_core *core)
 {
     const struct cm_coding *coding = core->coding;
     struct wire_coding_status status = {
         .total = cm_coding_usage(core, 0),
-        .is_known = coding->is_usage_known,
+        .is_known = coding->is_usage_known && is_recounted(core),
         .groups_total = coding->group_count,
     };
     uint64_t replicated = status.total.coded_bytes * core->state->replicas;

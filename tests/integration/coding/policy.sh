@@ -142,4 +142,15 @@ case_space() {
     eventually "all space returns" values_below 6000000 "$work"/node-?
 }
 
+# Only the first round changes the policy. In the others, the nodes' last reports say that there is no backlog.
+case_wait() {
+    local round
+    new_cluster 3
+    for round in 1 2 3 4 5; do
+        write "round$round" 2000000 300000
+        if ((round % 2)); then set_shape 2+1 --wait --json; else must admin bucket-coding data --wait --json; fi
+        said "\"coded_bytes\": ?$(chunked_bytes),"
+    done
+}
+
 run_case "$2"

@@ -123,14 +123,17 @@ static enum cli_exit list_buckets(struct cli *cli)
 /* ---- one bucket ---- */
 
 /* Updates coding->usage until no backlog is left. The cluster is asked first, because a backlog of
- * 0 means nothing before all chains have looked for work under the new policy. */
+ * 0 means nothing before all chains have reported again, under the new policy. */
 static enum catena_status wait_for_backlog(struct cli *cli, struct catena_bucket_coding *coding)
 {
     bool is_noted = false;
+    enum catena_status status = catena_bucket_coding_recount(cli->client, coding->bucket);
+    if (status != CATENA_OK)
+        return status;
     for (;;) {
         struct catena_cluster *cluster = NULL;
         struct catena_bucket_coding now;
-        enum catena_status status = catena_cluster_get(cli->client, &cluster);
+        status = catena_cluster_get(cli->client, &cluster);
         if (status != CATENA_OK)
             return status;
         bool is_known =

@@ -170,6 +170,8 @@ void cm_op_bucket_coding_ready(struct cm_core *core, struct cm_request *request)
         err = parse_policy(request, policy, &why);
         if (err == ERR_OK)
             err = check_change(core, bucket, cm_policy_shape(policy), &why);
+    } else if (request->a == WIRE_CODING_RECOUNT) {
+        core->coding->recount = cm_challenge_new(core);
     }
     if (err != ERR_OK)
         cm_request_reply(core, request, err, 0, 0, "%s", why.text);

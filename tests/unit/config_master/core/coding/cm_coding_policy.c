@@ -81,6 +81,21 @@ START_TEST(coding_waits_for_its_feature_level)
 }
 END_TEST
 
+START_TEST(a_recount_waits_for_new_reports)
+{
+    start_coded("abc", "2+1");
+    holders[1].backlog_bytes = GIB;
+    world.admin_text = "";
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CODING_GET, WIRE_CODING_KEEP, 0, "data"), ERR_OK);
+    ck_assert(coding()->is_known && coding()->total.backlog_bytes == 0);
+    ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CODING_GET, WIRE_CODING_RECOUNT, 0, "data"), ERR_OK);
+    ck_assert(!coding()->is_known);
+    run_s(2);
+    ck_assert(coding()->is_known && coding()->total.backlog_bytes == GIB);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(off_needs_room_for_the_replicas)
 {
     start_coded("abcdef", "4+2");
@@ -210,7 +225,8 @@ END_TEST
 SUITE_MAIN("cm_coding_policy", the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
-           off_needs_room_for_the_replicas, a_node_that_has_just_registered_is_not_another_host,
+           a_recount_waits_for_new_reports, off_needs_room_for_the_replicas,
+           a_node_that_has_just_registered_is_not_another_host,
            a_drain_respects_a_policy_that_has_no_groups_yet,
            drain_and_maintenance_leave_enough_holders, missing_fragments_fail_the_health_check,
            a_backlog_or_rebuild_that_stands_still_is_stuck,
