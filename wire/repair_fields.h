@@ -44,8 +44,10 @@
     F(BOOL, lost, 0)  /* every running node was asked, and none has one of these pieces */         \
     F(BYTES, end_bucket, BOUND_BUCKET_NAME_MAX) /* a range of records ends before this key */      \
     F(BYTES, end_key, BOUND_KEY_BYTES)                                                             \
-    F(BOOL, is_kept, 0)  /* only snapshots still show this value (R89) */                          \
-    F(BOOL, is_coded, 0) /* the pieces are stripes with too few fragments */
+    F(BOOL, is_kept, 0)       /* only snapshots still show this value (R89) */                     \
+    F(BOOL, is_coded, 0)      /* the pieces are stripes with too few fragments */                  \
+    F(U64, snapshot_first, 0) /* the bucket's snapshots with ids in this range need the pieces; */ \
+    F(U64, snapshot_last, 0)  /* both are 0 if none does, or if that is not known */
 
 #define WIRE_FIELDS_damage_listed(F)                                                               \
     F(U64, request, 0)                                                                             \

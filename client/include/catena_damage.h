@@ -35,11 +35,19 @@ struct catena_damaged {
     size_t end_key_length;
 };
 
+/* The snapshots of an item's bucket that need its damaged chunks, oldest first. They show the same
+ * key, perhaps as it was before an append. Empty if there is none, or the node cannot tell. */
+struct catena_damaged_snapshots {
+    const struct catena_snapshot *items;
+    size_t count;
+};
+
 struct catena_damaged_list {
     struct catena_damaged *items; /* sorted by bucket and key */
     size_t count;
     bool is_complete;
     char incomplete_text[256]; /* why the list may lack something; empty if it is complete */
+    struct catena_damaged_snapshots *snapshots; /* [count] one for each item */
 };
 
 /* Asks every running node which corruption it knows of in the chains that it serves, and which

@@ -3,12 +3,15 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/repair/damaged_snapshots.h"
 #include "chainnode/core/repair/lost_stripes.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
+
+enum { CHAIN_WORK = 4096 }; /* records that one page reads for the corrupt chunks of a chain */
 
 static struct slice bucket_name(struct cn_core *core, uint64_t id)
 {
@@ -90,15 +93,18 @@ static void list_gaps(struct cn_core *core, const struct cn_chain *chain,
 
 /* The entries of one upload, from *place on. False: since a split its key is another chain's. */
 static bool upload_item(struct cn_core *core, const struct cn_chain *chain, uint32_t *place,
-                        struct wire_damaged *ret_item)
+                        unsigned *work, struct wire_damaged *ret_item)
 {
     const struct cn_bad_chunks *bad = &chain->bad;
     struct id128 upload = bad->items[*place]->upload;
+    uint32_t first = bad->items[*place]->index; /* of the lost chunks, if there are any */
     const struct buf *known = NULL;
     *ret_item = (struct wire_damaged){.chain = chain->id, .kind = WIRE_DAMAGED_UNNAMED};
     for (; *place < bad->count && id128_equal(bad->items[*place]->upload, upload); ++*place) {
         const struct cn_bad_chunk *chunk = bad->items[*place];
         ret_item->pieces++;
+        if (chunk->was_lost && !ret_item->lost)
+            first = chunk->index;
         ret_item->lost = ret_item->lost || chunk->was_lost;
         known = chunk->owner != NULL ? chunk->owner : known;
     }
@@ -113,6 +119,9 @@ static bool upload_item(struct cn_core *core, const struct cn_chain *chain, uint
     ret_item->version = owner.version;
     ret_item->id = owner.id;
     ret_item->is_kept = owner.is_kept;
+    if (owner.kind == WIRE_DAMAGED_OBJECT)
+        *work += cn_damaged_find_snapshots(core, chain, owner.bucket,
+                                           (struct cn_reference){upload, first + 1}, ret_item);
     return cn_has_key(core, chain, owner.bucket, ret_item->key);
 }
 
@@ -122,6 +131,7 @@ static bool list_uploads(struct cn_core *core, const struct cn_chain *chain,
                          struct wire_damage_listed *listed)
 {
     enum err coded = ERR_NOT_FOUND;
+    unsigned work = 0;
     if (search != NULL && cn_is_head(chain)) {
         *search = (struct cn_lost_search){.upload = listed->upload, .work = search->work};
         coded = cn_lost_stripes_next(core, chain, search);
@@ -135,10 +145,12 @@ static bool list_uploads(struct cn_core *core, const struct cn_chain *chain,
         bool is_bad = has_bad && (!has_coded || id128_compare(chain->bad.items[place]->upload,
                                                               search->upload) < 0);
         listed->upload = is_bad ? chain->bad.items[place]->upload : search->upload;
-        if (listed->items_count == BOUND_DAMAGED_ITEMS || (!is_bad && coded == ERR_BUSY))
+        if (listed->items_count == BOUND_DAMAGED_ITEMS || work > CHAIN_WORK ||
+            (!is_bad && coded == ERR_BUSY))
             return false;
         if (is_bad) {
-            listed->items_count += upload_item(core, chain, &place, &items[listed->items_count]);
+            listed->items_count +=
+                upload_item(core, chain, &place, &work, &items[listed->items_count]);
         } else {
             items[listed->items_count++] = search->item;
             coded = cn_lost_stripes_next(core, chain, search);

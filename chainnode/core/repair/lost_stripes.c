@@ -4,6 +4,7 @@
 #include "chainnode/core/chunks/attempts.h"
 #include "chainnode/core/chunks/release.h"
 #include "chainnode/core/chunks/upload_owner.h"
+#include "chainnode/core/repair/damaged_snapshots.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
@@ -71,20 +72,27 @@ bool cn_lost_stripes_may_exist(struct cn_core *core, bool *is_incomplete)
     return core->coding.lost.count > 0;
 }
 
-static unsigned count_lost(const struct cn_core *core, const struct cn_attempt *attempt)
+/* *ret_first: the index of the first lost chunk, if there is one. */
+static unsigned count_lost(const struct cn_core *core, const struct cn_attempt *attempt,
+                           uint32_t *ret_first)
 {
     const struct wire_group *group = cn_group(core, attempt->group);
+    *ret_first = attempt->first;
     if (group == NULL || cn_group_margin(core, group) < 0)
         return attempt->end - attempt->first;
     struct wire_stripe stripe = cn_attempt_stripe(attempt, 0);
     const struct reported *run = map_get(&core->coding.lost, hash_of(&stripe));
-    return run == NULL ? 0 : (unsigned)__builtin_popcountll(run->chunks);
+    if (run == NULL || run->chunks == 0)
+        return 0;
+    while ((run->chunks >> (*ret_first % CN_RUN_CHUNKS_MAX) & 1) == 0)
+        ++*ret_first;
+    return (unsigned)__builtin_popcountll(run->chunks);
 }
 
 /* Leaves the item empty if the object is deleted, or belongs to another chain since a split. */
 static enum err begin_item(struct cn_core *core, const struct cn_chain *chain,
                            const struct cn_attempt *attempt, struct slice record,
-                           struct cn_lost_search *search)
+                           uint32_t first_lost, struct cn_lost_search *search)
 {
     const struct cn_bucket *bucket = cn_bucket(core, attempt->bucket);
     struct cn_coding_value value;
@@ -108,6 +116,9 @@ static enum err begin_item(struct cn_core *core, const struct cn_chain *chain,
         .lost = true,
         .is_coded = true,
     };
+    search->work += cn_damaged_find_snapshots(
+        core, chain, attempt->bucket, (struct cn_reference){attempt->upload, first_lost + 1},
+        &search->item);
     return ERR_OK;
 }
 
@@ -126,11 +137,12 @@ enum err cn_lost_stripes_next(struct cn_core *core, const struct cn_chain *chain
         if (is_next_upload && search->item.lost)
             break;
         search->upload = attempt.upload;
-        unsigned lost = count_lost(core, &attempt);
+        uint32_t first_lost;
+        unsigned lost = count_lost(core, &attempt, &first_lost);
         if (++search->work > PAGE_WORK && is_next_upload)
             scan.err = ERR_BUSY;
         else if (lost > 0 && !search->item.lost)
-            scan.err = begin_item(core, chain, &attempt, scan.value, search);
+            scan.err = begin_item(core, chain, &attempt, scan.value, first_lost, search);
         search->item.pieces += lost;
     }
     enum err err = kv_scan_end(&scan);

@@ -13,12 +13,34 @@ enum { ANSWER_MS = 5000, EVENTS_MAX = 64 };
 _Static_assert((int)CATENA_DAMAGED_RECORDS == (int)WIRE_DAMAGED_RECORDS,
                "the kinds are the wire's");
 
+/* An item, and the range of the ids of the snapshots that it affects. */
+struct finding {
+    struct catena_damaged item;
+    uint64_t snapshot_first; /* UINT64_MAX if there is none */
+    uint64_t snapshot_last;
+};
+
+/* All snapshots of one bucket. */
+struct catalog {
+    struct catalog *next;
+    char bucket[BOUND_BUCKET_NAME_MAX + 1];
+    struct catena_snapshot *snapshots;
+    size_t count;
+};
+
+struct result {
+    struct catena_damaged_list list;
+    struct catalog *catalogs; /* list.snapshots points into them */
+};
+
 struct asking {
     struct transport *transport;
     const struct catena_cluster *cluster;
     bool *is_awaited; /* by the node's place in the cluster */
     size_t awaited;
     struct catena_damaged_list *list;
+    struct finding *findings;
+    size_t count;
     size_t capacity;
     bool is_denied;
 };
@@ -63,12 +85,15 @@ static char *copy_bucket(const struct wire_damaged *item)
 
 static void add_item(struct asking *asking, uint32_t node, const struct wire_damaged *item)
 {
-    struct catena_damaged_list *list = asking->list;
-    if (list->count == asking->capacity) {
+    if (asking->count == asking->capacity) {
         asking->capacity = asking->capacity == 0 ? 16 : asking->capacity * 2;
-        list->items = mem_realloc(list->items, asking->capacity * sizeof *list->items);
+        asking->findings =
+            mem_realloc(asking->findings, asking->capacity * sizeof *asking->findings);
     }
-    list->items[list->count++] = (struct catena_damaged){
+    struct finding *finding = &asking->findings[asking->count++];
+    finding->snapshot_first = item->snapshot_last == 0 ? UINT64_MAX : item->snapshot_first;
+    finding->snapshot_last = item->snapshot_last;
+    finding->item = (struct catena_damaged){
         .kind = item->kind <= WIRE_DAMAGED_RECORDS ? (enum catena_damaged_kind)item->kind
                                                    : CATENA_DAMAGED_UNNAMED,
         .chain = item->chain,
@@ -186,8 +211,8 @@ static int compare_subjects(const struct catena_damaged *a, const struct catena_
 
 static int compare_items(const void *left, const void *right)
 {
-    const struct catena_damaged *a = left;
-    const struct catena_damaged *b = right;
+    const struct catena_damaged *a = &((const struct finding *)left)->item;
+    const struct catena_damaged *b = &((const struct finding *)right)->item;
     int order = compare_subjects(a, b);
     return order != 0 ? order : compare_numbers(a->nodes[0], b->nodes[0]);
 }
@@ -200,52 +225,115 @@ static void item_release(struct catena_damaged *item)
     mem_free(item->end_key);
 }
 
-static void merge(struct catena_damaged_list *list)
+static void absorb(struct finding *into, struct finding *other)
 {
-    if (list->count == 0)
+    struct catena_damaged *last = &into->item;
+    struct catena_damaged *item = &other->item;
+    if (item->kind != CATENA_DAMAGED_RECORDS)
+        last->pieces += item->pieces;
+    else if (item->pieces > last->pieces)
+        last->pieces = item->pieces;
+    last->is_lost = last->is_lost || item->is_lost;
+    if (last->nodes[last->node_count - 1] != item->nodes[0] &&
+        last->node_count < CATENA_DAMAGED_NODES_MAX)
+        last->nodes[last->node_count++] = item->nodes[0];
+    if (other->snapshot_first < into->snapshot_first)
+        into->snapshot_first = other->snapshot_first;
+    if (other->snapshot_last > into->snapshot_last)
+        into->snapshot_last = other->snapshot_last;
+    item_release(item);
+}
+
+static void merge(struct asking *asking)
+{
+    if (asking->count == 0)
         return;
-    qsort(list->items, list->count, sizeof *list->items, compare_items);
-    struct catena_damaged *last = &list->items[0];
-    for (size_t i = 1; i < list->count; i++) {
-        struct catena_damaged *item = &list->items[i];
-        if (compare_subjects(last, item) != 0) {
-            *++last = *item;
-            continue;
-        }
-        if (item->kind != CATENA_DAMAGED_RECORDS)
-            last->pieces += item->pieces;
-        else if (item->pieces > last->pieces)
-            last->pieces = item->pieces;
-        last->is_lost = last->is_lost || item->is_lost;
-        if (last->nodes[last->node_count - 1] != item->nodes[0] &&
-            last->node_count < CATENA_DAMAGED_NODES_MAX)
-            last->nodes[last->node_count++] = item->nodes[0];
-        item_release(item);
+    qsort(asking->findings, asking->count, sizeof *asking->findings, compare_items);
+    struct finding *last = &asking->findings[0];
+    for (size_t i = 1; i < asking->count; i++) {
+        if (compare_subjects(&last->item, &asking->findings[i].item) == 0)
+            absorb(last, &asking->findings[i]);
+        else
+            *++last = asking->findings[i];
     }
-    list->count = (size_t)(last - list->items) + 1;
+    asking->count = (size_t)(last - asking->findings) + 1;
+}
+
+/* ---- snapshots ---- */
+
+/* The items are sorted by bucket, so only the latest catalog is worth comparing. */
+static const struct catalog *catalog_of(struct catena_client *client, struct result *result,
+                                        const char *name)
+{
+    struct catalog catalog = {.next = result->catalogs};
+    text_format(catalog.bucket, sizeof catalog.bucket, "%.*s", (int)strcspn(name, "@"), name);
+    if (catalog.next != NULL && strcmp(catalog.next->bucket, catalog.bucket) == 0)
+        return catalog.next;
+    if (catena_snapshot_list(client, catalog.bucket, &catalog.snapshots, &catalog.count) !=
+        CATENA_OK) {
+        result->list.is_complete = false;
+        text_format(result->list.incomplete_text, sizeof result->list.incomplete_text, "%s",
+                    catena_error_text());
+    }
+    result->catalogs = mem_alloc(sizeof catalog);
+    *result->catalogs = catalog;
+    return result->catalogs;
+}
+
+static struct catena_damaged_snapshots snapshots_of(const struct catalog *catalog,
+                                                    const struct finding *finding)
+{
+    struct catena_damaged_snapshots range = {0};
+    for (size_t i = 0; i < catalog->count; i++) {
+        const struct catena_snapshot *snapshot = &catalog->snapshots[i];
+        if (snapshot->id < finding->snapshot_first || snapshot->id > finding->snapshot_last)
+            continue;
+        if (range.count++ == 0)
+            range.items = snapshot;
+    }
+    return range;
+}
+
+/* The list takes the findings' items over. */
+static void fill_list(struct catena_client *client, const struct asking *asking,
+                      struct result *result)
+{
+    struct catena_damaged_list *list = &result->list;
+    list->count = asking->count;
+    list->items = mem_calloc(list->count + 1, sizeof *list->items);
+    list->snapshots = mem_calloc(list->count + 1, sizeof *list->snapshots);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct finding *finding = &asking->findings[i];
+        list->items[i] = finding->item;
+        if (finding->snapshot_last != 0)
+            list->snapshots[i] =
+                snapshots_of(catalog_of(client, result, finding->item.bucket), finding);
+    }
 }
 
 /* ---- the calls ---- */
 
 static enum catena_status get(struct catena_client *client, const struct catena_cluster *cluster,
-                              struct catena_damaged_list *list)
+                              struct result *result)
 {
     if (cluster->features < FEATURES_REPAIR)
         return fail_text(CATENA_UNSUPPORTED,
                          "listing corrupt objects needs feature level 6; catena status says what "
                          "the cluster waits for, and shows corruption by chain");
     struct asking asking = {
-        .transport = own_transport_new(client, cluster), .cluster = cluster, .list = list};
+        .transport = own_transport_new(client, cluster), .cluster = cluster, .list = &result->list};
     if (asking.transport == NULL)
         return fail_text(CATENA_INTERNAL, "no threads are left to ask the nodes");
     asking.is_awaited = mem_calloc(cluster->node_count + 1, sizeof *asking.is_awaited);
     ask_all(&asking);
     transport_free(asking.transport);
     mem_free(asking.is_awaited);
+    merge(&asking);
+    fill_list(client, &asking, result);
+    mem_free(asking.findings);
     if (asking.is_denied)
         return fail_text(status_of_err(ERR_ACCESS),
                          "listing corrupt objects needs an operator's certificate");
-    merge(list);
     return succeed();
 }
 
@@ -258,9 +346,10 @@ enum catena_status catena_damaged_get(struct catena_client *client,
     enum catena_status status = catena_cluster_get(client, &cluster);
     if (status != CATENA_OK)
         return status;
-    struct catena_damaged_list *list = mem_calloc(1, sizeof *list);
+    struct result *result = mem_calloc(1, sizeof *result);
+    struct catena_damaged_list *list = &result->list;
     list->is_complete = true;
-    status = get(client, cluster, list);
+    status = get(client, cluster, result);
     catena_cluster_free(cluster);
     if (status == CATENA_OK)
         *ret_list = list;
@@ -276,5 +365,13 @@ void catena_damaged_free(struct catena_damaged_list *list)
     for (size_t i = 0; i < list->count; i++)
         item_release(&list->items[i]);
     mem_free(list->items);
-    mem_free(list);
+    mem_free(list->snapshots);
+    struct result *result = CONTAINER_OF(list, struct result, list);
+    while (result->catalogs != NULL) {
+        struct catalog *catalog = result->catalogs;
+        result->catalogs = catalog->next;
+        free(catalog->snapshots);
+        mem_free(catalog);
+    }
+    mem_free(result);
 }

@@ -193,4 +193,45 @@ case_beyond_margin() {
     read_without "${others[0]}" 7
 }
 
+lost_names_are() {
+    { "$catena" admin damaged || true; } | awk '{ print $5 }' | sort >"$work/listed"
+    printf '%s\n' "$@" | sort | diff - "$work/listed"
+}
+
+# Snapshot "a" has the log from before it had chunks, so it stays readable.
+case_lost_names() {
+    local others name
+    new_cluster 5 1
+    head -c 1500000 /dev/urandom >"$work/large"
+    echo first line >"$work/line"
+    must append data/log <"$work/line"
+    must put "$work/large" data/deleted
+    must snapshot create data a
+    must append data/log <"$work/large"
+    must snapshot create data b
+    must rm data/deleted
+    must append data/log <"$work/large"
+    must snapshot create data c
+    must append data/log <"$work/line"
+    must mb history
+    must versioning history on
+    must snapshot create history before
+    must put "$work/large" history/key
+    must snapshot create history newest
+    must put "$work/line" history/key
+    must snapshot create history older
+    set_shape 4+1 --wait
+    must admin bucket-coding history 4+1 --after 0 --wait
+    read -ra others <<<"$(chain_nodes not)"
+    nodes_down "${others[@]}"
+    eventually "every name is listed" lost_names_are data{,@b,@c}/log data@{a,b}/deleted history{,@newest,@older}/key
+    for name in data@b/log data@a/deleted; do refused 6 'fragments' "$catena" cat "$name"; done
+    must cat data@a/log
+    refused 8 'snapshots' "$catena" admin damaged --json
+    said '"snapshots": ?\["a", ?"b"\]'
+    must rm data/log
+    must snapshot rm data@b
+    eventually "deleted names leave the list" lost_names_are data@c/log data@a/deleted history{,@newest,@older}/key
+}
+
 run_case "$2"

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "tools/catena/common/name.h"
 #include "tools/catena/common/progress.h"
@@ -25,7 +26,8 @@ static bool has_id(const struct catena_damaged *item)
     return item->id.epoch != 0 || item->id.lsn != 0;
 }
 
-static void write_item(struct json *json, const struct catena_damaged *item)
+static void write_item(struct json *json, const struct catena_damaged *item,
+                       struct catena_damaged_snapshots snapshots)
 {
     static const char *const kinds[] = {"unnamed", "object", "upload", "records"};
     char version[CATENA_VERSION_TEXT_SIZE];
@@ -49,6 +51,10 @@ static void write_item(struct json *json, const struct catena_damaged *item)
     json_number(json, "pieces", item->pieces);
     json_bool(json, "lost", item->is_lost);
     json_bool(json, "coded", item->is_coded);
+    json_array(json, "snapshots");
+    for (size_t i = 0; i < snapshots.count; i++)
+        json_text(json, NULL, snapshots.items[i].name);
+    json_end(json);
     json_end(json);
 }
 
@@ -72,7 +78,7 @@ static void write_list(const struct catena_damaged_list *list, size_t out_of_ser
     json_begin(&json, stdout);
     json_array(&json, "damaged");
     for (size_t i = 0; i < list->count; i++)
-        write_item(&json, &list->items[i]);
+        write_item(&json, &list->items[i], list->snapshots[i]);
     json_end(&json);
     json_bool(&json, "complete", list->is_complete);
     json_number(&json, "copies_out_of_service", out_of_service);
@@ -126,15 +132,33 @@ static void print_subject(const struct catena_damaged *item)
     }
 }
 
-static void print_item(const struct catena_damaged *item)
+static void print_state(const struct catena_damaged *item)
 {
     (void)printf("%-9s  chain %-5" PRIu32 "  %s", item->is_lost ? "LOST" : "repairing", item->chain,
                  item->is_coded ? "fragments" : "nodes ");
     for (size_t i = 0; i < item->node_count && !item->is_coded; i++)
         (void)printf("%s%" PRIu32, i == 0 ? "" : ",", item->nodes[i]);
     (void)printf("  ");
-    print_subject(item);
-    (void)printf("\n");
+}
+
+/* One line for each name under which the value is read. */
+static void print_item(const struct catena_damaged *item, struct catena_damaged_snapshots snapshots)
+{
+    char id[CATENA_ID_TEXT_SIZE];
+    size_t bucket_length = strcspn(item->bucket, "@");
+    if (item->bucket[bucket_length] == '\0' || snapshots.count == 0) {
+        print_state(item);
+        print_subject(item);
+        (void)printf("\n");
+    }
+    for (size_t i = 0; i < snapshots.count; i++) {
+        print_state(item);
+        (void)printf("%.*s@%s/", (int)bucket_length, item->bucket, snapshots.items[i].name);
+        name_print(stdout, item->key, item->key_length);
+        if (has_id(item))
+            (void)printf("  id %s", catena_id_format(item->id, id));
+        (void)printf("\n");
+    }
 }
 
 /* What to do about the first item with lost records, or about lost objects. */
@@ -165,7 +189,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
             list->items[i].kind == CATENA_DAMAGED_RECORDS)
             records = &list->items[i];
         if (!cli->is_json)
-            print_item(&list->items[i]);
+            print_item(&list->items[i], list->snapshots[i]);
     }
     (void)fflush(stdout);
     if (out_of_service > 0 && !cli->is_json)
@@ -179,7 +203,8 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
         return cli_error(cli, CLI_CORRUPT,
                          "%zu lost: running nodes have too few of their fragments. They are "
                          "readable again when enough nodes return with their disks (see catena "
-                         "status); if none can, store these objects again or delete them",
+                         "status); if none can, store these objects again or delete them, and "
+                         "delete any snapshots that are listed",
                          lost);
     if (lost > 0)
         return cli_error(cli, CLI_CORRUPT,
