@@ -29,6 +29,7 @@
 #include "wire/manifest.h"
 
 enum {
+    NAME_SHOWN_BYTES = CL_TEXT_BYTES / 2, /* leaves room for the reason in an error text */
     WINDOW_CHUNKS_MAX = 1024,
     WINDOW_GROWN_CHUNKS = 64, /* 1 MiB of them; each is an operation, of which a client has few */
     MEMORY_PATIENCE_US = 3000000, /* who holds a chunk that long may be waiting for this one */
@@ -352,7 +353,8 @@ static void note_failure(struct download *download, const struct cl_result *resu
                           "read it again",
                           download->name);
     } else {
-        (void)text_format(download->text, sizeof download->text, "get %s: %s", download->name,
+        (void)text_format(download->text, sizeof download->text, "get %.*s%s: %s", NAME_SHOWN_BYTES,
+                          download->name, strlen(download->name) > NAME_SHOWN_BYTES ? "..." : "",
                           result->text);
     }
 }

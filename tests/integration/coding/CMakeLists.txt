@@ -1,6 +1,6 @@
 # Erasure coding. Power cuts and pairs of faults are in ../chaos.
 integration_script(coding_basic holders.sh 300 ${bin} basic)
-foreach(case pairs wide hosts tls late rebuild corrupt beyond_margin lost_names)
+foreach(case pairs wide hosts tls late rebuild corrupt beyond_margin lost_names lost_over_s3)
   integration_script(coding_${case} holders.sh 900 long ${bin} ${case})
 endforeach()
 foreach(case refusals thresholds reshape full_holder no_room space wait)

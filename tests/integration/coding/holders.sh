@@ -234,4 +234,26 @@ case_lost_names() {
     eventually "deleted names leave the list" lost_names_are data@c/log data@a/deleted history{,@newest,@older}/key
 }
 
+# The key is as long as it can be, and must not crowd the reason out of the library's error text.
+case_lost_over_s3() {
+    local others key
+    key=$(printf '%01024d' 0)
+    new_cluster 5 1
+    write first 1500000
+    must put "$work/in/first-1" "data/$key"
+    set_shape 4+1 --wait
+    start_gateway "$bin"
+    read -ra others <<<"$(chain_nodes not)"
+    nodes_down "${others[@]}"
+    python3 - "$url" "$key" <<'END' || complain "the gateway's answer"
+import sys
+from s3_signer import Client
+client = Client(sys.argv[1], "AKIATEST", "secret-of-the-test")
+for answer in (client.request("GET", "data", sys.argv[2]),
+               client.request("PUT", "data", "copy", headers={"x-amz-copy-source": "data/first-1"})):
+    assert answer.status == 503 and b"<Code>ServiceUnavailable<" in answer.body, (answer.status, answer.body)
+    assert b"erasure-coded" in answer.body and b"127.0.0.1" not in answer.body, answer.body
+END
+}
+
 run_case "$2"

@@ -195,7 +195,7 @@ enum copied copy_source_read(struct s3 *s3, struct copy_source *source, uint64_t
     /* CATENA_NO_KEY: replaced, and its bytes are gone: the whole copy has to be made again. */
     if (status == CATENA_NO_KEY)
         s3_fail(s3, S3_SlowDown, NULL);
-    else if (status != CATENA_OK)
+    else if (status != CATENA_OK && !s3_fail_if_fragments_lack(s3, status))
         s3_fail_status(s3, status);
     return status == CATENA_OK ? COPIED_ALL : COPIED_FAILED;
 }

@@ -329,6 +329,18 @@ void s3_fail_status(struct s3 *s3, enum catena_status status)
                       : NULL);
 }
 
+/* Not the library's own text, which has the addresses of servers. A timeout may be overload. */
+bool s3_fail_if_fragments_lack(struct s3 *s3, enum catena_status status)
+{
+    if ((status != CATENA_UNREACHABLE && status != CATENA_TIMEOUT) ||
+        strstr(catena_error_text(), "fragments of an erasure-coded chunk") == NULL)
+        return false;
+    s3_fail(s3, status == CATENA_TIMEOUT ? S3_SlowDown : S3_ServiceUnavailable,
+            "The object is erasure-coded, and too few of the storage nodes with its fragments "
+            "respond. Try again later, or ask the operator to check catena status.");
+    return true;
+}
+
 void s3_fail_read(struct s3 *s3, enum catena_status status, const struct catena_info *info)
 {
     bool is_marker = false;

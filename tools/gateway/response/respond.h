@@ -9,6 +9,9 @@ void s3_fail(struct s3 *s3, enum s3_error error, const char *detail);
 void s3_name(struct s3 *s3, const char *element, const char *value);
 /* Of the calling thread's last catena call. */
 void s3_fail_status(struct s3 *s3, enum catena_status status);
+/* True: the calling thread's last catena call has failed because too few fragments of a coded
+ * object could be reached, and the request is answered. */
+bool s3_fail_if_fragments_lack(struct s3 *s3, enum catena_status status);
 /* For an object that could not be read; a delete marker in its place is told. info: of the call
  * that said so, with tell_marker. */
 void s3_fail_read(struct s3 *s3, enum catena_status status, const struct catena_info *info);
