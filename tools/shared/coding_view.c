@@ -51,6 +51,15 @@ bool view_coding_warning(const struct catena_bucket_coding *coding, struct text 
     return true;
 }
 
+const char *view_coding_loss(const struct catena_coding *coding)
+{
+    if (coding == NULL || coding->groups_unreadable == 0)
+        return NULL;
+    return "some erasure-coded objects in this cluster are UNREADABLE; catena admin damaged lists "
+           "them. No change of policy, not even off, can convert them until their holders return: "
+           "see catena status";
+}
+
 bool view_group_is_degraded(const struct catena_coding_group *group)
 {
     return group->margin < (int32_t)group->shape.m && group->bytes > 0;
@@ -61,7 +70,7 @@ const char *view_coding_trouble(const struct catena_coding *coding, struct text 
     text_append(out, "%u of %u coding group(s) lack fragments; ", coding->groups_degraded,
                 coding->groups_total);
     if (coding->groups_unreadable > 0) {
-        text_append(out, "%u have too few to read all their data", coding->groups_unreadable);
+        text_append(out, "objects in %u of them are unreadable", coding->groups_unreadable);
         return "start the nodes that are down, with their disks; catena admin damaged lists the "
                "objects";
     }

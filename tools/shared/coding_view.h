@@ -17,6 +17,9 @@ const char *view_shape_format(struct catena_shape shape, char out[VIEW_SHAPE_SIZ
 /* True if the policy tolerates fewer losses than the one before; `out` then has a warning. */
 bool view_coding_warning(const struct catena_bucket_coding *coding, struct text *out);
 
+/* A warning if coded objects are unreadable; otherwise NULL. `coding` may be NULL. */
+const char *view_coding_loss(const struct catena_coding *coding);
+
 /* An empty group endangers nothing, whatever its margin. */
 bool view_group_is_degraded(const struct catena_coding_group *group);
 /* For coding with degraded groups: describes them in `out`, and returns what to do. */

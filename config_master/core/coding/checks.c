@@ -29,17 +29,21 @@ static uint32_t select_nodes(struct cm_coding *coding, uint32_t without)
 
 /* ---- shapes ---- */
 
-static void append_what_fits(const struct pl_holders *holders, struct text *text)
+/* Suggests no shape that takes more space than 2+2. One parity fragment is too few for an only
+ * copy, so that is for those who asked for it, or the last resort. */
+static void append_what_fits(const struct pl_holders *holders, struct cm_shape asked,
+                             struct text *text)
 {
     uint32_t count = 0;
     for (uint32_t m = 1; m <= BOUND_PARITY_FRAGMENTS; m++) {
         uint32_t width = pl_group_width_max(holders, m);
-        if (width >= m + 2)
-            text_append(text, "%s%u+%u", count++ == 0 ? "The widest shapes that fit are " : ", ",
-                        width - m, m);
+        bool is_relevant = m == 2 || m == asked.m || (m == 1 && pl_group_width_max(holders, 2) < 4);
+        if (is_relevant && width >= m + 2 && width >= 2 * m)
+            text_append(text, "%s%u+%u%s", count++ == 0 ? "Add nodes, or use at most " : " or ",
+                        width - m, m, m == 1 ? " (which survives only one lost disk)" : "");
     }
     if (count == 0)
-        text_append(text, "No shape fits: add nodes");
+        text_append(text, "Add nodes or hosts first");
 }
 
 enum err cm_coding_check_shape(struct cm_core *core, struct cm_shape shape, struct cm_why *why)
@@ -56,7 +60,7 @@ enum err cm_coding_check_shape(struct cm_core *core, struct cm_shape shape, stru
         text_append(&text, ", at most %u of them on one host", shape.m);
     text_append(&text, "; the cluster has %u running node(s) and %u host(s). ", nodes,
                 holders->hosts);
-    append_what_fits(holders, &text);
+    append_what_fits(holders, shape, &text);
     text_format(why->text, sizeof why->text, "%s", text_cstr(&text));
     text_release(&text);
     return ERR_CONDITION;
@@ -98,6 +102,11 @@ bool cm_coding_needs_all_zones(struct cm_core *core, struct cm_shape shape)
 {
     return shape.k != 0 && core->coding->holders.has_zones &&
            tolerated(core->coding, shape, pl_group_zones_tolerated) == 0;
+}
+
+bool cm_coding_lacks_spare(struct cm_core *core, struct cm_shape shape)
+{
+    return shape.k != 0 && select_nodes(core->coding, 0) <= cm_shape_width(shape);
 }
 
 /* ---- back to replicas ---- */

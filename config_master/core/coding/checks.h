@@ -18,6 +18,8 @@ enum err cm_coding_check_off(struct cm_core *core, const struct cm_bucket *bucke
 struct wire_tolerance cm_coding_tolerance(struct cm_core *core, struct cm_shape shape);
 /* Whether there are several zones, and a group of the shape cannot survive the loss of each. */
 bool cm_coding_needs_all_zones(struct cm_core *core, struct cm_shape shape);
+/* Whether a group of the shape leaves no running node on which a slot could be rebuilt. */
+bool cm_coding_lacks_spare(struct cm_core *core, struct cm_shape shape);
 
 /* These make their own survey. They return ERR_BUSY while another change is being committed, so
  * the caller passes the id of its own proposal to cm_coding_await(). */

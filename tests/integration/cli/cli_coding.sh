@@ -68,7 +68,7 @@ policies() {
     holds '.shape == "off"' "${coding[@]}" photos
     holds '.buckets == []' "${coding[@]}"
     holds '.coding == null' status
-    refused 0 'loss of a zone' "$catena" "${coding[@]}" photos 2+1 --dry-run
+    refused 0 'loss of a zone.*no spare node.*at least 4 nodes' "$catena" "${coding[@]}" photos 2+1 --dry-run
 
     ok admin set coding-rate 200MiB
     refused 0 'less than before' "$catena" "${coding[@]}" photos 2+1 --after 90d --min-size 2MiB
@@ -106,7 +106,11 @@ lose_holders() {
     margin_is -1
     exports 'coding_margin -1'
     is_degraded
+    printed '^health .*UNREADABLE'
     printed 'catena admin damaged'
+    refused 0 'UNREADABLE' "$catena" "${coding[@]}"
+    refused 0 'UNREADABLE' "$catena" "${coding[@]}" photos
+    refused 0 'UNREADABLE.*not even off' "$catena" "${coding[@]}" photos off --dry-run
     refused 8 'readable again' "$catena" admin damaged
     printed '^LOST .* fragments +photos/large +version'
     "$catena" admin damaged --json >"$work/stdout" 2>/dev/null

@@ -71,8 +71,18 @@ static void report(const struct cli *cli, enum action action,
         print_usage(&coding->usage);
 }
 
+static void warn_about_loss(const struct cli *cli)
+{
+    struct catena_cluster *cluster = NULL;
+    if (catena_cluster_get(cli->client, &cluster) == CATENA_OK &&
+        view_coding_loss(cluster->coding) != NULL)
+        cli_warn(cli, "%s", view_coding_loss(cluster->coding));
+    catena_cluster_free(cluster);
+}
+
 static void print_warnings(const struct cli *cli, const struct catena_bucket_coding *coding)
 {
+    warn_about_loss(cli);
     struct text warning;
     text_init(&warning);
     if (view_coding_warning(coding, &warning))
@@ -104,6 +114,7 @@ static enum cli_exit list_buckets(struct cli *cli)
     enum catena_status status = catena_bucket_coding_list(cli->client, &codings, &count);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "admin bucket-coding");
+    warn_about_loss(cli);
     if (cli->is_json) {
         struct json json;
         json_begin(&json, stdout);

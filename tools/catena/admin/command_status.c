@@ -85,7 +85,10 @@ static void print_degraded(const struct catena_cluster *cluster, const struct vi
     }
     /* Without a leader the master that answered may not know of them. */
     bool is_new = health->has_leader && !health->has_chains;
-    (void)printf("health   %s\n", is_new ? "NOT SERVING" : "DEGRADED");
+    bool has_loss = cluster->stop == CATENA_STOP_NONE && cluster->coding != NULL &&
+                    cluster->coding->groups_unreadable > 0;
+    (void)printf("health   %s%s\n", is_new ? "NOT SERVING" : "DEGRADED",
+                 has_loss ? ": some erasure-coded objects are UNREADABLE" : "");
     if (is_new)
         (void)printf("         there are no chains yet, so nothing can be stored: start the nodes, "
                      "then create them\n"

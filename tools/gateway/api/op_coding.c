@@ -38,6 +38,11 @@ static bool read_policy(struct api_call *call, struct catena_coding_policy *poli
 
 static void write_outcome(struct api_call *call, const struct catena_bucket_coding *coding)
 {
+    struct catena_cluster *cluster = NULL;
+    if (catena_cluster_get(call->client, &cluster) == CATENA_OK &&
+        view_coding_loss(cluster->coding) != NULL)
+        api_warn(call, "%s", view_coding_loss(cluster->coding));
+    catena_cluster_free(cluster);
     struct text warning;
     text_init(&warning);
     if (view_coding_warning(coding, &warning))

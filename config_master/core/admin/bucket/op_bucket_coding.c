@@ -21,6 +21,27 @@ static struct wire_bucket_coding describe(struct cm_core *core, const struct cm_
     };
 }
 
+/* Together they fit catena_bucket_coding.warning. */
+static struct slice describe_weaknesses(struct cm_core *core, struct cm_shape shape,
+                                        struct wire_message *message)
+{
+    struct text text;
+    text_init(&text);
+    if (cm_coding_needs_all_zones(core, shape))
+        text_append(&text,
+                    "coded objects do not survive the loss of a zone, because one zone holds more "
+                    "than %u of their %u fragments",
+                    shape.m, cm_shape_width(shape));
+    if (cm_coding_lacks_spare(core, shape))
+        text_append(&text,
+                    "%s%u+%u leaves no spare node, so the fragments of a failed node cannot be "
+                    "rebuilt until it is replaced: run at least %u nodes",
+                    text.length > 0 ? "; " : "", shape.k, shape.m, cm_shape_width(shape) + 1);
+    struct slice words = cm_message_format(message, "%s", text_cstr(&text));
+    text_release(&text);
+    return words;
+}
+
 static void answer_one(struct cm_core *core, struct cm_request *request,
                        const struct cm_bucket *bucket, struct cm_shape before,
                        const struct wire_coding_policy *policy)
@@ -34,11 +55,7 @@ static void answer_one(struct cm_core *core, struct cm_request *request,
     reply->value = bucket->id;
     reply->codings = coding;
     reply->codings_count = 1;
-    if (cm_coding_needs_all_zones(core, cm_policy_shape(policy)))
-        reply->text = cm_message_format(message,
-                                        "coded objects do not survive the loss of a zone, because "
-                                        "one zone holds more than %u of their %u fragments",
-                                        policy->m, policy->k + policy->m);
+    reply->text = describe_weaknesses(core, cm_policy_shape(policy), message);
 }
 
 static void answer_list(struct cm_core *core, struct cm_request *request)

@@ -95,7 +95,7 @@ START_TEST(missing_fragments_are_unhealthy_although_all_nodes_run)
     } cases[] = {
         {1, "warning", "1 more node(s) may be lost"},
         {0, "error", "one more node can make objects unreadable"},
-        {-1, "error", "1 have too few"},
+        {-1, "error", "in 1 of them are unreadable"},
     };
     struct catena_node nodes[] = {{.node = 1, .state = "alive"}, {.node = 12, .state = "alive"}};
     struct catena_coding coding = {.groups_total = 3, .groups_degraded = 2};

@@ -40,7 +40,13 @@ START_TEST(a_shape_that_does_not_fit_is_refused_with_those_that_do)
     start_on("aaaabbc");
     ck_assert_int_eq(set_coding("data", "4+2"), ERR_CONDITION);
     expect(reply_text(), "at most 2 of them on one host");
-    expect(reply_text(), "fit are 2+1, 3+2, 3+3, 3+4");
+    ck_assert_str_eq(strstr(reply_text(), "use at most"), "use at most 3+2");
+    ck_assert_int_eq(set_coding("data", "12+4"), ERR_CONDITION);
+    ck_assert_str_eq(strstr(reply_text(), "use at most"), "use at most 3+2");
+    ck_assert_int_eq(set_coding("data", "6+3"), ERR_CONDITION);
+    expect(reply_text(), "3+2 or 3+3");
+    ck_assert_int_eq(set_coding("data", "4+1"), ERR_CONDITION);
+    expect(reply_text(), "2+1 (which survives only one lost disk) or 3+2");
     const char *const bad[] = {"", "4", "4+", "+2", "1+1", "17+1", "4+0", "4+5", "4+2x", "260+2"};
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
         ck_assert_int_eq(set_coding("data", bad[i]), ERR_INVALID);
@@ -77,6 +83,17 @@ START_TEST(coding_waits_for_its_feature_level)
     ck_assert_int_eq(admin(WIRE_ADMIN_BUCKET_CREATE, 0, 0, "data"), ERR_OK);
     ck_assert_int_eq(set_coding("data", "2+1"), ERR_UNSUPPORTED);
     ck_assert_int_eq(admin(WIRE_ADMIN_SETTING_SET, 0, 0, "coding-rate"), ERR_UNSUPPORTED);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_shape_that_leaves_no_spare_node_gets_a_warning)
+{
+    start_on("abcdef");
+    ck_assert_int_eq(set_coding("data", "4+2"), ERR_OK);
+    expect(reply_text(), "cannot be rebuilt until it is replaced: run at least 7 nodes");
+    ck_assert_int_eq(set_coding("data", "3+2"), ERR_OK);
+    ck_assert_str_eq(reply_text(), "");
     world_release(&world);
 }
 END_TEST
@@ -225,8 +242,8 @@ END_TEST
 SUITE_MAIN("cm_coding_policy", the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
-           a_recount_waits_for_new_reports, off_needs_room_for_the_replicas,
-           a_node_that_has_just_registered_is_not_another_host,
+           a_shape_that_leaves_no_spare_node_gets_a_warning, a_recount_waits_for_new_reports,
+           off_needs_room_for_the_replicas, a_node_that_has_just_registered_is_not_another_host,
            a_drain_respects_a_policy_that_has_no_groups_yet,
            drain_and_maintenance_leave_enough_holders, missing_fragments_fail_the_health_check,
            a_backlog_or_rebuild_that_stands_still_is_stuck,
