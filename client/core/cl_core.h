@@ -165,7 +165,7 @@ struct cl_submit {
     bool want_lock;
     bool want_absence; /* set by the core for the reads of a multi-get */
     bool knows_sealed; /* GET, STAT: as in cl_options, for this read */
-    bool only_asks;
+    bool only_asks;    /* CHUNK: a coded chunk is not read; the result has `coded` */
     bool takes_spans;  /* CHUNK: the result may have `spans` instead of a payload */
     uint8_t txn_step;  /* enum wire_txn_step */
     struct slice lock; /* not empty: only while the lock of this key is held with `fence` */
@@ -246,6 +246,7 @@ struct cl_result {
     /* CHUNK: NULL, or the bytes in up to BOUND_DATA_FRAGMENTS consecutive buffers, followed by
      * NULL. They are borrowed. This spares a coded chunk one copy. */
     struct buf *const *spans;
+    const struct wire_coded_chunk *coded; /* CHUNK with only_asks: checked and borrowed, or NULL */
     /* One for each member, or NULL if their number is invalid. Of a failed transaction, only the
      * member at fault has an error. */
     const struct cl_member_result *members;

@@ -74,6 +74,33 @@ CATENA_API enum catena_status catena_bucket_coding_list(struct catena_client *cl
                                                         struct catena_bucket_coding **ret_codings,
                                                         size_t *ret_count);
 
+/* ---- one object ---- */
+
+enum { CATENA_CODING_CHUNKS_EXAMINED_MAX = 256 };
+
+struct catena_object_group {
+    uint64_t id;
+    struct catena_shape shape;
+    uint32_t chunks;                                         /* of those that were examined */
+    uint32_t nodes[CATENA_SHAPE_K_MAX + CATENA_SHAPE_M_MAX]; /* the k + m holders; 0: none */
+};
+
+struct catena_object_coding {
+    uint64_t chunks;                    /* 0 for an inline value */
+    uint32_t chunks_examined;           /* all, or an evenly spaced sample if there are too many */
+    uint32_t chunks_coded;              /* of those; the others are replicated */
+    struct catena_object_group *groups; /* free it with free() */
+    size_t group_count;
+};
+
+/* Which coding groups hold an object. It needs only the right to read, and asks no holder, so it
+ * also works while the object is unreadable. `options` are those of catena_stat, or NULL. */
+CATENA_API enum catena_status catena_object_coding_get(struct catena_client *client,
+                                                       const char *bucket, const void *key,
+                                                       size_t key_length,
+                                                       const struct catena_op_options *options,
+                                                       struct catena_object_coding *ret_coding);
+
 /* ---- the state of the cluster: catena_cluster.coding ---- */
 
 struct catena_coding_slot {

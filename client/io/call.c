@@ -112,6 +112,7 @@ static void wait_done(struct call *call, const struct call_end *end)
     wait->result.parts = NULL;
     wait->result.admin = NULL;
     wait->result.changed = NULL;
+    wait->result.coded = NULL;
     wait->result.members = NULL;
     wait->result.meta = (struct slice){0};
     wait->payload = buf_ref(end->payload);

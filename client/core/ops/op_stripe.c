@@ -36,6 +36,10 @@ void stripe_receive(struct cl_core *core, struct request *request,
         retry_refused(core, request, ERR_CORRUPT, slice_of_text("the stub is corrupt"), false);
         return;
     }
+    if (op->in.only_asks) {
+        op_end(core, op, &(struct cl_result){.coded = coded}, NULL);
+        return;
+    }
     request_free_all(core, op);
     op_wake(core, op);
 }

@@ -79,6 +79,10 @@ policies() {
     holds ".min_bytes == 2097152 and .coded_bytes == $size and .backlog_bytes == 0" \
         "${coding[@]}" photos 2+1 --after 0 --wait
     reads large
+    holds '.coding | .chunks_coded == 4 and all(.groups[]; .shape == "2+1" and (.nodes | sort) == [1, 2, 3])' \
+        locate photos/large
+    holds '.coding == null' locate photos/small
+    holds '.coding == null' locate photos/missing
     ok status --check --groups
     printed '^coding +4.0 MiB coded in 6.0 MiB of fragments, 6.0 MiB saved; backlog 0 B; smallest margin 1$'
     printed '2\+1 +margin 1 .* nodes [1-3] [1-3] [1-3]$'
@@ -111,6 +115,8 @@ lose_holders() {
     refused 0 'UNREADABLE' "$catena" "${coding[@]}"
     refused 0 'UNREADABLE' "$catena" "${coding[@]}" photos
     refused 0 'UNREADABLE.*not even off' "$catena" "${coding[@]}" photos off --dry-run
+    ok locate photos/large
+    printed 'group .* 2\+1 .* 3 \(down\)'
     refused 8 'readable again' "$catena" admin damaged
     printed '^LOST .* fragments +photos/large +version'
     "$catena" admin damaged --json >"$work/stdout" 2>/dev/null

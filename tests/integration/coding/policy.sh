@@ -153,4 +153,23 @@ case_wait() {
     done
 }
 
+# Small appends make small chunks, more of them than locate examines.
+case_locate() {
+    new_cluster 3 1
+    write record 60000 1500000
+    must append data/log <"$work/in/record-2"
+    for _ in {1..75}; do must append data/log <"$work/in/record-1"; done
+    must snapshot create data kept
+    set_shape 2+1 --wait
+    must locate data/log
+    said '^erasure-coded: [0-9]+ of 138 chunk.s., sampled from 276$'
+    must rm data/record-2
+    must locate data@kept/record-2
+    said '^erasure-coded: 2 of 2 chunk.s.$'
+    nodes_down 1 2 3
+    must locate data/log
+    said 'cannot tell whether'
+    said '^chain 0'
+}
+
 run_case "$2"
