@@ -77,6 +77,8 @@ static bool is_explained_refusal(const struct op *op, enum err err)
     uint32_t admin_op = admin_op_of(op);
     if (admin_op == WIRE_ADMIN_BUCKET_GET)
         return err == ERR_NO_BUCKET && snapshot_is_named(op->in.bucket);
+    if (admin_op == WIRE_ADMIN_NODE_DRAIN || admin_op == WIRE_ADMIN_NODE_MAINTENANCE)
+        return err == ERR_INVALID;
     if (admin_op == WIRE_ADMIN_BUCKET_CODING_SET || admin_op == WIRE_ADMIN_BUCKET_CODING_GET)
         return err == ERR_INVALID || err == ERR_CONDITION || err == ERR_NO_SPACE;
     return admin_op >= WIRE_ADMIN_SNAPSHOT_CREATE && admin_op <= WIRE_ADMIN_SCHEDULE_DELETE &&

@@ -57,6 +57,34 @@ case_maintenance() {
     read_without 2 3
 }
 
+# 2+1 needs all three hosts, but only one node of each, so the masters refuse only a host's last node.
+case_whole_host() {
+    nodes_per_host=3
+    new_cluster 7 1
+    write first 2000000
+    code 2+1
+    refused 2 'drain a node: without node 7, too few hosts' "$catena" admin node-drain 7
+    must admin node-drain 2 --wait
+    refused 2 'without node 3, too few hosts.*as they were' "$catena" admin node-drain host1
+    must status
+    [ "$(awk '/ drain(ed|ing):/ { print $1 }' "$work/stdout")" = 2 ] || complain "not just node 2: $(<"$work/stdout")"
+
+    say "with 4+3, the fourth node in maintenance is refused"
+    switch_off
+    must admin node-undrain 2
+    code 4+3
+    expect "the old groups take no data" 'all(.coding.groups[]; .shape == "4+3" or (.is_open | not))'
+    settled 3
+    must admin maintenance 7 1h
+    must admin maintenance 1 1h
+    refused 2 'without node 3.*unreadable.*as they were' "$catena" admin maintenance host1 5h
+    status_is '[.nodes[] | select(.maintenance_ms > 0) | [.id, .maintenance_ms <= 3600000]] == [[1, true], [7, true]]' ||
+        complain "a refused maintenance has changed nodes"
+    must admin maintenance 7 0
+    must admin maintenance host1 5h
+    expect "the host is in maintenance" '[.nodes[] | select(.maintenance_ms > 3600000).id] == [1, 2, 3]'
+}
+
 case_split() {
     new_cluster 6 1
     write_many first 16 700000

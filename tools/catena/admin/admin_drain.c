@@ -106,21 +106,23 @@ static enum catena_status warn_about_spread(struct cli *cli, const struct node_s
     return status;
 }
 
-/* All nodes are drained before any is waited for, so that no replica moves between them. */
-enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
-                                   const struct admin_drain_options *options)
+enum catena_status admin_drain_plan(struct cli *cli, const struct node_set *set,
+                                    struct catena_drain_plan *plans)
 {
-    struct catena_drain_plan plans[BOUND_NODES] = {0};
     enum catena_status status = CATENA_OK;
     for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++)
         status = catena_admin_node_drain_plan(cli->client, set->nodes[i], &plans[i]);
-    if (status == CATENA_OK)
-        status = warn_about_spread(cli, set);
-    for (uint32_t i = 0; i < set->count && status == CATENA_OK && !options->asks; i++) {
-        status = catena_admin_node_drain(cli->client, set->nodes[i]);
-        if (status == CATENA_OK)
-            cli_done(cli, "node %" PRIu32 " is being drained", set->nodes[i]);
-    }
+    return status == CATENA_OK ? warn_about_spread(cli, set) : status;
+}
+
+enum catena_status admin_drain_report(struct cli *cli, const struct node_set *set,
+                                      struct catena_drain_plan *plans,
+                                      const struct admin_drain_options *options)
+{
+    enum catena_status status = CATENA_OK;
+    if (!options->asks)
+        cli_done(cli, "%s %s is being drained", set->host != NULL ? "host" : "node",
+                 cli->operands[1]);
     for (uint32_t i = 0; i < set->count && status == CATENA_OK; i++) {
         if (options->waits && !options->asks) {
             status = wait_until_empty(cli, set->nodes[i]);

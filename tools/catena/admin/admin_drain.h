@@ -12,8 +12,12 @@ struct admin_drain_options {
 
 /* Refuses a host without which too few nodes would be left, before any of its nodes is drained. */
 enum cli_exit admin_drain_check(struct cli *cli, const struct node_set *set);
-/* Drains the nodes. CATENA_OK: what was asked for is printed; else the caller reports the error. */
-enum catena_status admin_drain_run(struct cli *cli, const struct node_set *set,
-                                   const struct admin_drain_options *options);
+/* Fills one plan for each node, and prints warnings. Here and below, the caller reports errors. */
+enum catena_status admin_drain_plan(struct cli *cli, const struct node_set *set,
+                                    struct catena_drain_plan *plans);
+/* For a dry run, or a drain that has begun: waits if asked to, and prints the outcome. */
+enum catena_status admin_drain_report(struct cli *cli, const struct node_set *set,
+                                      struct catena_drain_plan *plans,
+                                      const struct admin_drain_options *options);
 
 #endif

@@ -22,6 +22,7 @@
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/commands.h"
 #include "tools/shared/cluster_view.h"
+#include "tools/shared/host_change.h"
 #include "tools/shared/json.h"
 
 enum { NOTICED_MS = 2500, LOOK_MS = 250 };
@@ -130,9 +131,10 @@ static enum cli_exit exit_of_refusal(struct cli *cli, const struct named *named)
     return exit;
 }
 
-static enum cli_exit fail(struct cli *cli, enum catena_status status, const struct named *named)
+static enum cli_exit fail_because(struct cli *cli, enum catena_status status, const char *why,
+                                  const struct named *named)
 {
-    char *text = cli_format("%s", catena_error_text()); /* the next call has another */
+    char *text = cli_format("%s", why); /* the next call has another */
     enum cli_exit exit = CLI_OK;
     if (status == CATENA_INVALID)
         exit = exit_of_refusal(cli, named);
@@ -141,6 +143,11 @@ static enum cli_exit fail(struct cli *cli, enum catena_status status, const stru
                : cli_status_error(cli, status, text, "admin %s", cli->operands[0]);
     free(text);
     return exit;
+}
+
+static enum cli_exit fail(struct cli *cli, enum catena_status status, const struct named *named)
+{
+    return fail_because(cli, status, catena_error_text(), named);
 }
 
 static enum cli_exit finish(struct cli *cli, enum catena_status status, struct named named)
@@ -245,6 +252,22 @@ static enum cli_exit run_node_remove(struct cli *cli)
     return finish(cli, catena_admin_node_remove(cli->client, node), (struct named){.node = node});
 }
 
+/* Starts maintenance on all the nodes, or with 0 seconds a drain. */
+static enum cli_exit start_change(struct cli *cli, const struct node_set *set,
+                                  uint64_t maintenance_s)
+{
+    const struct host_change change = {set->nodes, set->count, maintenance_s};
+    bool is_partial = false;
+    struct text why;
+    text_init(&why);
+    enum catena_status status = host_change_start(cli->client, &change, &why, &is_partial);
+    enum cli_exit exit = CLI_OK;
+    if (status != CATENA_OK)
+        exit = fail_because(cli, status, text_cstr(&why), &(struct named){.node = set->nodes[0]});
+    text_release(&why);
+    return exit;
+}
+
 static enum cli_exit run_node_drain(struct cli *cli)
 {
     struct node_set set;
@@ -257,7 +280,15 @@ static enum cli_exit run_node_drain(struct cli *cli)
         .asks = cli->values[ADMIN_DRY_RUN] != NULL,
         .waits = cli->values[ADMIN_WAIT] != NULL,
     };
-    enum catena_status status = admin_drain_run(cli, &set, &drain);
+    struct catena_drain_plan plans[BOUND_NODES] = {0};
+    enum catena_status status = admin_drain_plan(cli, &set, plans);
+    /* All nodes are drained before any is waited for, so that no replica moves between them. */
+    if (status == CATENA_OK && !drain.asks)
+        exit = start_change(cli, &set, 0);
+    if (exit != CLI_OK)
+        return exit;
+    if (status == CATENA_OK)
+        status = admin_drain_report(cli, &set, plans, &drain);
     return status == CATENA_OK ? CLI_OK : fail(cli, status, &(struct named){.node = set.nodes[0]});
 }
 
@@ -307,6 +338,15 @@ static enum cli_exit run_node_weight(struct cli *cli)
     return run_on_nodes(cli, weight, set_weight);
 }
 
+static enum cli_exit start_maintenance(struct cli *cli, uint64_t seconds)
+{
+    struct node_set set;
+    enum cli_exit exit = node_set_open(cli, &set);
+    if (exit == CLI_OK)
+        exit = start_change(cli, &set, seconds);
+    return exit == CLI_OK ? finish(cli, CATENA_OK, (struct named){.node = set.nodes[0]}) : exit;
+}
+
 static enum cli_exit run_maintenance(struct cli *cli)
 {
     uint32_t time_ms = 0;
@@ -321,7 +361,8 @@ static enum cli_exit run_maintenance(struct cli *cli)
                          "admin maintenance: %s: a time of 1s to 168h is required, such as 2h or "
                          "30m; 0 ends maintenance",
                          time);
-    enum cli_exit exit = run_on_nodes(cli, time_ms / 1000, catena_admin_node_maintenance);
+    enum cli_exit exit = time_ms == 0 ? run_on_nodes(cli, 0, catena_admin_node_maintenance)
+                                      : start_maintenance(cli, time_ms / 1000);
     if (exit != CLI_OK || cli->is_json)
         return exit;
     char end[SHOW_CLOCK_SIZE];

@@ -14,6 +14,11 @@ bool api_fail(struct api_call *call, unsigned status, const char *code, const ch
 
 bool api_check(struct api_call *call, enum catena_status status)
 {
+    return api_check_text(call, status, catena_error_text());
+}
+
+bool api_check_text(struct api_call *call, enum catena_status status, const char *text)
+{
     static const struct {
         enum catena_status status;
         unsigned http;
@@ -34,8 +39,8 @@ bool api_check(struct api_call *call, enum catena_status status)
     };
     if (status == CATENA_OK)
         return true;
-    const char *text =
-        catena_error_text()[0] == '\0' ? catena_status_text(status) : catena_error_text();
+    if (text[0] == '\0')
+        text = catena_status_text(status);
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++)
         if (errors[i].status == status)
             return api_fail(call, errors[i].http, errors[i].code, "%s", text);

@@ -54,6 +54,8 @@ bool api_fail(struct api_call *call, unsigned status, const char *code, const ch
     __attribute__((format(printf, 4, 5)));
 /* True for CATENA_OK. Anything else becomes the call's error, with the library's text. */
 bool api_check(struct api_call *call, enum catena_status status);
+/* The same with an error text that the caller has kept. */
+bool api_check_text(struct api_call *call, enum catena_status status, const char *text);
 void api_warn(struct api_call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The response's object, opened on first use. An operation writes either to this or to `out`. */
 struct json *api_json(struct api_call *call);

@@ -5,6 +5,7 @@
 #include "tools/gateway/text/encode.h"
 #include "tools/shared/cluster_view.h"
 #include "tools/shared/drain_view.h"
+#include "tools/shared/host_change.h"
 #include "tools/shared/status_document.h"
 
 enum { MAINTENANCE_SECONDS_MAX = 7 * 86400 };
@@ -105,12 +106,22 @@ static void estimate_drain(struct api_call *call)
         api_write_warnings(call);
 }
 
+static void start_change(struct api_call *call, const struct nodes *nodes, uint64_t maintenance_s)
+{
+    const struct host_change change = {nodes->ids, nodes->count, maintenance_s};
+    bool is_partial = false;
+    struct text why;
+    text_init(&why);
+    enum catena_status status = host_change_start(call->client, &change, &why, &is_partial);
+    (void)api_check_text(call, is_partial ? CATENA_OUTCOME_UNKNOWN : status, text_cstr(&why));
+    text_release(&why);
+}
+
 static void start_drain(struct api_call *call)
 {
     struct nodes nodes = {0};
-    bool is_good = plan_drain(call, &nodes);
-    for (uint32_t i = 0; is_good && i < nodes.count; i++)
-        is_good = check_step(call, catena_admin_node_drain(call->client, nodes.ids[i]), i);
+    if (plan_drain(call, &nodes))
+        start_change(call, &nodes, 0);
 }
 
 static void cancel_drain(struct api_call *call)
@@ -121,14 +132,19 @@ static void cancel_drain(struct api_call *call)
         is_good = check_step(call, catena_admin_node_undrain(call->client, nodes.ids[i]), i);
 }
 
-static void set_maintenance(struct api_call *call)
+static void start_maintenance(struct api_call *call)
 {
     struct nodes nodes = {0};
-    uint64_t seconds = api_integer(call->body, "seconds");
+    if (find_nodes(call, &nodes))
+        start_change(call, &nodes, api_integer(call->body, "seconds"));
+}
+
+static void end_maintenance(struct api_call *call)
+{
+    struct nodes nodes = {0};
     bool is_good = find_nodes(call, &nodes);
     for (uint32_t i = 0; is_good && i < nodes.count; i++)
-        is_good =
-            check_step(call, catena_admin_node_maintenance(call->client, nodes.ids[i], seconds), i);
+        is_good = check_step(call, catena_admin_node_maintenance(call->client, nodes.ids[i], 0), i);
 }
 
 /* ---- scrub ---- */
@@ -189,16 +205,16 @@ const struct api_route api_cluster_routes[] = {
     {"GET", "/v1/nodes/{node}/drain", "EstimateNodeDrain", estimate_drain, 0, NULL},
     {"PUT", "/v1/nodes/{node}/drain", "StartNodeDrain", start_drain, API_CHANGES, NULL},
     {"DELETE", "/v1/nodes/{node}/drain", "CancelNodeDrain", cancel_drain, API_CHANGES, NULL},
-    {"PUT", "/v1/nodes/{node}/maintenance", "StartNodeMaintenance", set_maintenance, API_CHANGES,
+    {"PUT", "/v1/nodes/{node}/maintenance", "StartNodeMaintenance", start_maintenance, API_CHANGES,
      maintenance},
-    {"DELETE", "/v1/nodes/{node}/maintenance", "EndNodeMaintenance", set_maintenance, API_CHANGES,
+    {"DELETE", "/v1/nodes/{node}/maintenance", "EndNodeMaintenance", end_maintenance, API_CHANGES,
      NULL},
     {"GET", "/v1/hosts/{host}/drain", "EstimateHostDrain", estimate_drain, 0, NULL},
     {"PUT", "/v1/hosts/{host}/drain", "StartHostDrain", start_drain, API_CHANGES, NULL},
     {"DELETE", "/v1/hosts/{host}/drain", "CancelHostDrain", cancel_drain, API_CHANGES, NULL},
-    {"PUT", "/v1/hosts/{host}/maintenance", "StartHostMaintenance", set_maintenance, API_CHANGES,
+    {"PUT", "/v1/hosts/{host}/maintenance", "StartHostMaintenance", start_maintenance, API_CHANGES,
      maintenance},
-    {"DELETE", "/v1/hosts/{host}/maintenance", "EndHostMaintenance", set_maintenance, API_CHANGES,
+    {"DELETE", "/v1/hosts/{host}/maintenance", "EndHostMaintenance", end_maintenance, API_CHANGES,
      NULL},
     {"GET", "/v1/scrub", "GetScrub", get_scrub, 0, NULL},
     {"POST", "/v1/scrub", "StartScrub", start_scrub, API_CHANGES, scrub},
