@@ -18,3 +18,5 @@ integration_script(coding_old_clients releases.sh 300 long ${bin} old_clients bf
 set_tests_properties(coding_old_clients PROPERTIES FIXTURES_REQUIRED released_bf6944b)
 integration_script(coding_upgrade releases.sh 300 long ${bin} upgrade 0c545c7)
 set_tests_properties(coding_upgrade PROPERTIES FIXTURES_REQUIRED released_0c545c7)
+integration_script(coding_released_store releases.sh 600 long ${bin} released_store c5e4a39)
+set_tests_properties(coding_released_store PROPERTIES FIXTURES_REQUIRED released_c5e4a39)

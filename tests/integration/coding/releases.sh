@@ -79,4 +79,43 @@ case_upgrade() {
     read_back "after a rolling restart"
 }
 
+rebuild() { # NODE
+    nodes_down "$1"
+    wipe "$1"
+    nodes_up "$1"
+    settled 1
+}
+
+# Each release reads, scrubs and rebuilds what the other has coded.
+case_released_store() {
+    bin=$old
+    new_cluster 4
+    catena=$old/catena write first
+    catena=$old/catena code 3+1
+    must admin bucket-coding data --wait
+    must locate data/first-7
+    said 'erasure-coded: 4 of 4'
+    replace "$today" master-1 node-{1,2}
+    write mixed
+    must admin bucket-coding data --wait
+    all_coded 3+1
+    replace "$today" node-{3,4}
+    must admin scrub --wait
+    rebuild 1
+    read_without 2
+    remove "$work/in/first-6"
+    write second
+    all_coded 3+1
+    settled 1
+
+    replace "$old" master-1 node-{1..4}
+    catena=$old/catena must admin scrub --wait
+    rebuild 3
+    catena=$old/catena read_without 4
+    settled 1
+    replace "$today" master-1 node-{1..4}
+    switch_off
+    read_back "from replicas"
+}
+
 run_case "$2"

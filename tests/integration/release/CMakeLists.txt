@@ -12,11 +12,17 @@ if(NOT CATENA_SANITIZE)
   set_tests_properties(debian_hosts PROPERTIES COST 1000)
 endif()
 
-# Earlier releases are built once, from the repository's history. Every run tests the last one; the others are long tests.
+# Earlier releases are built once, from the repository's history. Every run tests the last one below today's
+# feature level, because only that upgrade raises the level; the others are long tests.
 file(STRINGS ${CMAKE_SOURCE_DIR}/tests/releases.txt releases REGEX "^[0-9]")
+file(STRINGS ${CMAKE_SOURCE_DIR}/base/features.h level REGEX "^#define FEATURES_KNOWN ")
+string(REGEX MATCH "[0-9]+" level "${level}")
+set(below ${releases})
+list(FILTER below EXCLUDE REGEX "^${level} ")
+list(TRANSFORM below REPLACE "^[0-9]+ " "")
 list(TRANSFORM releases REPLACE "^[0-9]+ " "")
 list(GET releases 0 first)
-list(GET releases -1 last)
+list(GET below -1 last)
 foreach(release ${releases})
   set(long long)
   if(release STREQUAL last)

@@ -51,16 +51,18 @@ newest=$("$today/catena-master" --help | sed -n '/--features-max/,/(default/s/.*
 loaded "after the switch"
 say "upgraded again, and switched on"
 
-until_true 30 "the store of node 2 is upgraded" grep store_upgraded "$work/node-2.log"
-stop node-2
-old_node=("$old/catena-node" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS")
-refusal='newer release' # by the store
-[ "$level" -lt 7 ] || refusal='older release' # by the masters: stores have the format of level 7
-refused 1 "$refusal" "${old_node[@]}" --id 2 --dir "$work/node-2"
-[ "$level" -lt 4 ] || refused 1 'older release' "${old_node[@]}" --id 4 --dir "$work/node-4" # by the masters
-start_node 2
-healthy
-loaded "after an older node was refused"
+if [ "$level" -lt "$newest" ]; then
+    until_true 30 "the store of node 2 is upgraded" grep store_upgraded "$work/node-2.log"
+    stop node-2
+    old_node=("$old/catena-node" --cluster "$cluster_uuid" --masters "$CATENA_MASTERS")
+    refusal='newer release' # by the store
+    [ "$level" -lt 7 ] || refusal='older release' # by the masters: stores have the format of level 7
+    refused 1 "$refusal" "${old_node[@]}" --id 2 --dir "$work/node-2"
+    [ "$level" -lt 4 ] || refused 1 'older release' "${old_node[@]}" --id 4 --dir "$work/node-4" # by the masters
+    start_node 2
+    healthy
+    loaded "after an older node was refused"
+fi
 
 "$today/catena" admin split-chains --wait >/dev/null || complain "split-chains"
 # Splits came with level 3: who does not know them would show half of the objects.

@@ -81,6 +81,13 @@ whole "$old" "opened again, seen by the older client"
 "$program" finish "completed later" "$completed" || complain "an upload of the release before cannot be completed"
 status_is ".features == $level" >/dev/null || complain "the level has risen by itself"
 
+newest=$("$today/catena-master" --help | sed -n '/--features-max/,/(default/s/.*(default \([0-9]*\))/\1/p')
+if [ "$level" -eq "$newest" ]; then # there is no level to raise, so the release is never refused
+    all_alive
+    [ "$failures" -eq 0 ] && say "ok: two releases of one feature level, on one store"
+    exit
+fi
+
 "$today/catena" admin set features $((level + 1)) >/dev/null || die "set features"
 write "$today" fourth
 picture "$today" >"$work/picture"
@@ -95,7 +102,6 @@ older_node() { # TEXT
     healthy
 }
 [ "$level" -ge 3 ] || older_node 'older release'
-newest=$("$today/catena-master" --help | sed -n '/--features-max/,/(default/s/.*(default \([0-9]*\))/\1/p')
 "$today/catena" admin set features "$newest" >/dev/null || die "set features $newest"
 has_journal() { # it begins with a write
     echo soon gone | "$today/catena" put - parts/passing >/dev/null && "$today/catena" rm --quiet parts/passing >/dev/null &&
