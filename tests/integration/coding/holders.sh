@@ -204,15 +204,15 @@ case_lost_names() {
     new_cluster 5 1
     head -c 1500000 /dev/urandom >"$work/large"
     echo first line >"$work/line"
-    must append data/log <"$work/line"
+    must append "$work/line" data/log
     must put "$work/large" data/deleted
     must snapshot create data a
-    must append data/log <"$work/large"
+    must append "$work/large" data/log
     must snapshot create data b
     must rm data/deleted
-    must append data/log <"$work/large"
+    must append "$work/large" data/log
     must snapshot create data c
-    must append data/log <"$work/line"
+    must append "$work/line" data/log
     must mb history
     must versioning history on
     must snapshot create history before
@@ -228,9 +228,9 @@ case_lost_names() {
     for name in data@b/log data@a/deleted; do refused 6 'fragments' "$catena" cat "$name"; done
     must cat data@a/log
     refused 8 'snapshots' "$catena" admin damaged --json
-    said '"snapshots": ?\["a", ?"b"\]'
+    jq -e '.damaged[] | select(.key == "deleted").snapshots == ["a", "b"]' "$work/stdout" || complain "the JSON"
     must rm data/log
-    must snapshot rm data@b
+    must snapshot rm data b
     eventually "deleted names leave the list" lost_names_are data@c/log data@a/deleted history{,@newest,@older}/key
 }
 

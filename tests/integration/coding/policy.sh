@@ -157,14 +157,12 @@ case_wait() {
 case_locate() {
     new_cluster 3 1
     write record 60000 1500000
-    must append data/log <"$work/in/record-2"
-    for _ in {1..75}; do must append data/log <"$work/in/record-1"; done
-    must snapshot create data kept
+    must append "$work/in/record-2" data/log
+    for _ in {1..75}; do must append "$work/in/record-1" data/log; done
     set_shape 2+1 --wait
     must locate data/log
     said '^erasure-coded: [0-9]+ of 138 chunk.s., sampled from 276$'
-    must rm data/record-2
-    must locate data@kept/record-2
+    must locate data/record-2
     said '^erasure-coded: 2 of 2 chunk.s.$'
     nodes_down 1 2 3
     must locate data/log

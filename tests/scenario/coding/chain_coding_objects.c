@@ -28,6 +28,25 @@ START_TEST(a_large_object_is_coded_in_runs_and_keeps_its_version)
 }
 END_TEST
 
+START_TEST(a_report_that_echoes_a_challenge_covers_earlier_entries)
+{
+    put_object("a", 1, 2);
+    come_to_rest();
+    stage_chunks("b", 2, 2);
+    world->nodes[3].are_stores_held = true;
+    (void)send_object("b", 2, 2, (struct wire_put){0});
+    world_advance(world, 1500000);
+    ck_assert(!reported[1].is_counting);
+    world->challenge++;
+    world_advance(world, 1500000);
+    ck_assert(reported[1].is_counting);
+    world->nodes[3].are_stores_held = false;
+    come_to_rest();
+    world_advance(world, 1500000);
+    ck_assert(!reported[1].is_counting && reported[1].total.coded_bytes == 80);
+}
+END_TEST
+
 START_TEST(young_and_small_objects_stay_replicated)
 {
     set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5, .min_bytes = 40});
@@ -314,6 +333,7 @@ int main(void)
 {
     const TTest *tests[] = {
         a_large_object_is_coded_in_runs_and_keeps_its_version,
+        a_report_that_echoes_a_challenge_covers_earlier_entries,
         young_and_small_objects_stay_replicated,
         existing_versions_and_kept_values_are_coded_and_decoded,
         a_pass_over_many_objects_survives_a_new_head,

@@ -169,6 +169,7 @@ START_TEST(a_lost_chunk_is_listed_as_kept_until_its_snapshot_is_deleted)
     scrub(1);
     const struct wire_damage_listed *listed = list_damage();
     ck_assert(listed->items_count == 1 && listed->items[0].is_kept);
+    ck_assert(listed->items[0].snapshot_first == id && listed->items[0].snapshot_last == id);
     ck_assert(slice_equal(listed->items[0].key, slice_of_text("b")));
     delete_snapshot(id);
     ck_assert_uint_eq(list_damage()->items_count, 0);

@@ -119,6 +119,7 @@ struct world {
     uint64_t lease_us;
     uint64_t repair_rate;
     uint64_t coding_rate;
+    uint64_t challenge;
     uint64_t rescued_version;   /* R100 */
     uint32_t features;          /* that the master has switched on: all */
     uint64_t key_log_bytes_max; /* for nodes that start from now on; 0: the default */
