@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/bucket_name.h"
+#include "base/lost_fragments.h"
 #include "base/system/clock.h"
 #include "tools/gateway/lifecycle/lifecycle_worker.h"
 #include "tools/gateway/response/fields.h"
@@ -333,7 +334,7 @@ void s3_fail_status(struct s3 *s3, enum catena_status status)
 bool s3_fail_if_fragments_lack(struct s3 *s3, enum catena_status status)
 {
     if ((status != CATENA_UNREACHABLE && status != CATENA_TIMEOUT) ||
-        strstr(catena_error_text(), "fragments of an erasure-coded chunk") == NULL)
+        strstr(catena_error_text(), LOST_FRAGMENTS_TEXT) == NULL)
         return false;
     s3_fail(s3, status == CATENA_TIMEOUT ? S3_SlowDown : S3_ServiceUnavailable,
             "The object is erasure-coded, and too few of the storage nodes with its fragments "
