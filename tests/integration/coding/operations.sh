@@ -57,15 +57,46 @@ case_maintenance() {
     read_without 2 3
 }
 
+# The masters answer BUSY until the holders have reported, and the commands wait for that.
+case_after_restart() {
+    new_cluster 5 1
+    write first 2000000
+    code 2+2
+    settled 2
+    kill_9 master-1
+    start_master 1
+    must admin maintenance 1 1h
+    must admin maintenance 1 0
+    nodes_down 2
+    nodes_up 2
+    must admin maintenance 3 1h
+    must admin maintenance 3 0
+    settled 2
+    kill_9 master-1
+    start_master 1
+    must admin node-drain 5
+}
+
+api_put_answers() { # PATTERN PATH [BODY]: the pattern is for the body, followed by the status
+    curl -sS --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u "OPS:$admin_secret" -w ' %{http_code}' \
+        -X PUT "http://$admin_address/v1/$2" ${3:+--json "$3"} | tr -d '\n' | tee /dev/stderr | grep -qE -- "$1"
+}
+
 # 2+1 needs all three hosts, but only one node of each, so the masters refuse only a host's last node.
 case_whole_host() {
     nodes_per_host=3
     new_cluster 7 1
     write first 2000000
     code 2+1
+    must admin key create OPS --admin on --json
+    admin_secret=$(jq -r .secret "$work/stdout")
+    start_gateway "$bin" --admin-api
+    admin_address=$(sed -n 's/.* admin=\([^ ]*\).*/\1/p' "$work/gateway.ready")
+    eventually "the gateway knows the key" api_put_answers 'too few hosts.* 400$' nodes/7/drain
     refused 2 'drain a node: without node 7, too few hosts' "$catena" admin node-drain 7
     must admin node-drain 2 --wait
     refused 2 'without node 3, too few hosts.*as they were' "$catena" admin node-drain host1
+    api_put_answers 'without node 3.*as they were.* 400$' hosts/host1/drain || complain "the API's drain"
     must status
     [ "$(awk '/ drain(ed|ing):/ { print $1 }' "$work/stdout")" = 2 ] || complain "not just node 2: $(<"$work/stdout")"
 
@@ -78,6 +109,8 @@ case_whole_host() {
     must admin maintenance 7 1h
     must admin maintenance 1 1h
     refused 2 'without node 3.*unreadable.*as they were' "$catena" admin maintenance host1 5h
+    api_put_answers 'without node 3.*as they were.* 400$' hosts/host1/maintenance '{"seconds": 18000}' ||
+        complain "the API's maintenance"
     status_is '[.nodes[] | select(.maintenance_ms > 0) | [.id, .maintenance_ms <= 3600000]] == [[1, true], [7, true]]' ||
         complain "a refused maintenance has changed nodes"
     must admin maintenance 7 0
