@@ -46,6 +46,15 @@ static void append_what_fits(const struct pl_holders *holders, struct cm_shape a
         text_append(text, "Add nodes or hosts first");
 }
 
+/* How many nodes could hold slots if they ran. */
+static uint32_t count_absent(const struct cm_coding *coding)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < coding->holders.count; i++)
+        count += !coding->by_position[i]->is_running && !coding->by_position[i]->node->is_draining;
+    return count;
+}
+
 enum err cm_coding_check_shape(struct cm_core *core, struct cm_shape shape, struct cm_why *why)
 {
     const struct pl_holders *holders = &core->coding->holders;
@@ -60,6 +69,9 @@ enum err cm_coding_check_shape(struct cm_core *core, struct cm_shape shape, stru
         text_append(&text, ", at most %u of them on one host", shape.m);
     text_append(&text, "; the cluster has %u running node(s) and %u host(s). ", nodes,
                 holders->hosts);
+    if (count_absent(core->coding) > 0)
+        text_append(&text, "%u more node(s) are down, and count once you start them. ",
+                    count_absent(core->coding));
     append_what_fits(holders, shape, &text);
     text_format(why->text, sizeof why->text, "%s", text_cstr(&text));
     text_release(&text);

@@ -63,6 +63,10 @@ static void report(const struct cli *cli, enum action action,
     print_tolerance("survives", coding->tolerance);
     if (action != ACTION_SHOW)
         print_tolerance("before", coding->tolerance_before);
+    if (action != ACTION_SHOW && cli_value(cli, "wait") == NULL &&
+        (coding->tolerance.disks > coding->tolerance_before.disks ||
+         coding->tolerance.hosts > coding->tolerance_before.hosts))
+        (void)printf("an object has the better protection only once it is converted\n");
     if (action == ACTION_PLAN)
         (void)printf("this was a dry run; nothing has changed\n");
     else if (action == ACTION_SET && cli_value(cli, "wait") == NULL)

@@ -35,6 +35,16 @@ START_TEST(the_answer_compares_what_may_be_lost)
 }
 END_TEST
 
+START_TEST(a_refusal_mentions_nodes_that_are_down)
+{
+    start_on("abcdef");
+    lose(6);
+    ck_assert_int_eq(set_coding("data", "4+2"), ERR_CONDITION);
+    expect(reply_text(), "1 more node(s) are down");
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_shape_that_does_not_fit_is_refused_with_those_that_do)
 {
     start_on("aaaabbc");
@@ -239,7 +249,8 @@ START_TEST(simultaneous_requests_cannot_spend_the_same_margin)
 }
 END_TEST
 
-SUITE_MAIN("cm_coding_policy", the_answer_compares_what_may_be_lost,
+SUITE_MAIN("cm_coding_policy", a_refusal_mentions_nodes_that_are_down,
+           the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
            a_shape_that_leaves_no_spare_node_gets_a_warning, a_recount_waits_for_new_reports,
