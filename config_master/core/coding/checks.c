@@ -27,6 +27,21 @@ static uint32_t select_nodes(struct cm_coding *coding, uint32_t without)
     return count;
 }
 
+/* A node that has just registered counts once it has named its host, so a refusal for too few nodes
+ * is not final before that. */
+static bool awaits_new_node(const struct cm_coding *coding, struct cm_why *why)
+{
+    for (uint32_t i = 0; i < coding->holders.count; i++) {
+        const struct cm_coding_node *node = coding->by_position[i];
+        if (!node->is_running || node->holder->weight > 0 || node->live->has_profile)
+            continue;
+        text_format(why->text, sizeof why->text, "node %u has not reported its host yet; try again",
+                    node->node->id);
+        return true;
+    }
+    return false;
+}
+
 /* ---- shapes ---- */
 
 /* Suggests no shape that takes more space than 2+2. One parity fragment is too few for an only
@@ -62,6 +77,8 @@ enum err cm_coding_check_shape(struct cm_core *core, struct cm_shape shape, stru
     uint32_t width = cm_shape_width(shape);
     if (width <= pl_group_width_max(holders, shape.m))
         return ERR_OK;
+    if (awaits_new_node(core->coding, why))
+        return ERR_BUSY;
     struct text text;
     text_init(&text);
     text_append(&text, "%u+%u needs %u nodes", shape.k, shape.m, width);
@@ -246,7 +263,7 @@ enum err cm_coding_check_drain(struct cm_core *core, const struct cm_node *node,
     if (node->is_draining || !cm_state_has_coding(core->state))
         return ERR_OK;
     cm_coding_survey(core);
-    if (lacks_reports(core, node, why))
+    if (lacks_reports(core, node, why) || awaits_new_node(coding, why))
         return ERR_BUSY;
     uint32_t nodes = select_nodes(coding, node->id);
     uint32_t widths[BOUND_PARITY_FRAGMENTS + 1] = {0};

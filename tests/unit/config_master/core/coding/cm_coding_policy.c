@@ -45,6 +45,21 @@ START_TEST(a_refusal_mentions_nodes_that_are_down)
 }
 END_TEST
 
+START_TEST(no_refusal_is_final_while_a_new_node_has_not_named_its_host)
+{
+    start_coded("abcdef", "4+2");
+    world_add_node(&world, 7)->profile.host = slice_of_text("g");
+    while (cm_state_node(cm_core_state(world.core), 7) == NULL)
+        world_run(&world, 1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 1, WIRE_DRAIN_BEGIN, ""), ERR_BUSY);
+    ck_assert_int_eq(set_coding("data", "5+2"), ERR_BUSY);
+    expect(reply_text(), "node 7 has not reported its host");
+    run_s(1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 1, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_shape_that_does_not_fit_is_refused_with_those_that_do)
 {
     start_on("aaaabbc");
@@ -152,8 +167,9 @@ START_TEST(a_node_that_has_just_registered_is_not_another_host)
     node->profile.host = slice_of_text("b");
     for (int i = 0; i < 30; i++) {
         world_run(&world, 10000);
-        ck_assert_int_eq(set_coding("data", "2+1"), ERR_CONDITION);
+        ck_assert_int_ne(set_coding("data", "2+1"), ERR_OK);
     }
+    ck_assert_int_eq(set_coding("data", "2+1"), ERR_CONDITION);
     ck_assert_int_eq(set_coding("data", "2+2"), ERR_OK);
     world_release(&world);
 }
@@ -249,8 +265,8 @@ START_TEST(simultaneous_requests_cannot_spend_the_same_margin)
 }
 END_TEST
 
-SUITE_MAIN("cm_coding_policy", a_refusal_mentions_nodes_that_are_down,
-           the_answer_compares_what_may_be_lost,
+SUITE_MAIN("cm_coding_policy", no_refusal_is_final_while_a_new_node_has_not_named_its_host,
+           a_refusal_mentions_nodes_that_are_down, the_answer_compares_what_may_be_lost,
            a_shape_that_does_not_fit_is_refused_with_those_that_do,
            on_one_host_the_disks_are_the_failure_domains, coding_waits_for_its_feature_level,
            a_shape_that_leaves_no_spare_node_gets_a_warning, a_recount_waits_for_new_reports,
