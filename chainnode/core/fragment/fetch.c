@@ -10,6 +10,7 @@ enum {
     FIRST_WAIT_US_MAX = 4000000,
     TRIES = 3,
     AVOID_US = 10000000, /* a holder that was late is asked last for this long */
+    GUESSES_MAX = 8,
 };
 
 enum source_state { SOURCE_UNASKED, SOURCE_ASKED, SOURCE_ANSWERED, SOURCE_AWAY };
@@ -20,6 +21,7 @@ struct source {
     uint8_t tries;
     bool is_outgoing;
     bool is_complete;
+    bool is_guess; /* the map does not name it for the slot, so its silence means nothing */
     enum source_state state;
     uint64_t asked_us; /* for the first time */
     uint64_t due_us;
@@ -32,7 +34,7 @@ struct fetch {
     struct erasure_shape shape;
     uint8_t slot;
     uint64_t request;
-    struct source sources[2 * BOUND_FRAGMENTS]; /* in the order in which they are asked */
+    struct source sources[(2 * BOUND_FRAGMENTS) + GUESSES_MAX]; /* asked in this order */
     unsigned sources_count;
     struct buf *fragments[BOUND_FRAGMENTS]; /* verified, by number */
     uint32_t arrived;                       /* their slots, as a bit set */
@@ -110,7 +112,7 @@ static uint64_t first_wait_us(const struct cn_core *core)
 static void ask(struct cn_core *core, const struct fetch *fetch, struct source *source)
 {
     if (source->tries == TRIES) {
-        source->state = SOURCE_AWAY;
+        source->state = source->is_guess ? SOURCE_ANSWERED : SOURCE_AWAY;
         return;
     }
     if (source->tries == 0)
@@ -291,8 +293,28 @@ static void add_sources(const struct cn_core *core, struct fetch *fetch,
     }
 }
 
-struct cn_stripe_fetch *cn_stripe_fetch_new(struct cn_core *core, const struct wire_stripe *stripe,
-                                            uint8_t slot)
+/* Any node may be a former holder. In a large cluster, each search asks another random sample. */
+static void add_guesses(struct cn_core *core, struct fetch *fetch,
+                        const struct wire_group_slot *slot)
+{
+    struct source *guesses = &fetch->sources[fetch->sources_count];
+    unsigned seen = 0;
+    size_t cursor = 0;
+    for (const struct cn_peer *peer; (peer = map_next(&core->peers, &cursor, NULL)) != NULL;) {
+        if (!peer->is_alive || was_late(core, peer->node) || peer->node == slot->node ||
+            peer->node == slot->outgoing)
+            continue;
+        uint64_t at = seen < GUESSES_MAX ? seen : prng_below(&core->prng, seen + 1);
+        seen++;
+        if (at < GUESSES_MAX)
+            guesses[at] =
+                (struct source){.node = peer->node, .slot = fetch->slot, .is_guess = true};
+    }
+    fetch->sources_count += seen < GUESSES_MAX ? seen : GUESSES_MAX;
+}
+
+static struct cn_stripe_fetch *begin(struct cn_core *core, const struct wire_stripe *stripe,
+                                     uint8_t slot, bool is_search)
 {
     struct fetch *fetch = mem_calloc(1, sizeof *fetch);
     fetch->stripe = *stripe;
@@ -304,9 +326,23 @@ struct cn_stripe_fetch *cn_stripe_fetch_new(struct cn_core *core, const struct w
         fetch->shape = (struct erasure_shape){group->k, group->m};
         add_sources(core, fetch, group, true);
         add_sources(core, fetch, group, false);
+        if (is_search && slot < group->slots_count)
+            add_guesses(core, fetch, &group->slots[slot]);
     }
     advance(core, fetch);
     return &fetch->result;
+}
+
+struct cn_stripe_fetch *cn_stripe_fetch_new(struct cn_core *core, const struct wire_stripe *stripe,
+                                            uint8_t slot)
+{
+    return begin(core, stripe, slot, false);
+}
+
+struct cn_stripe_fetch *cn_stripe_search_new(struct cn_core *core, const struct wire_stripe *stripe,
+                                             uint8_t slot)
+{
+    return begin(core, stripe, slot, true);
 }
 
 void cn_stripe_fetch_free(struct cn_stripe_fetch *result)

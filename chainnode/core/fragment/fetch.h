@@ -26,6 +26,9 @@ struct cn_stripe_fetch {
 /* `slot` is that of the wanted fragment, or CN_WHOLE_CHUNK. The result may be done at once. */
 struct cn_stripe_fetch *cn_stripe_fetch_new(struct cn_core *core, const struct wire_stripe *stripe,
                                             uint8_t slot);
+/* The same for a fragment, but if the holders fail, it also looks for a former holder (R109). */
+struct cn_stripe_fetch *cn_stripe_search_new(struct cn_core *core, const struct wire_stripe *stripe,
+                                             uint8_t slot);
 /* Also cancels it. NULL is allowed. */
 void cn_stripe_fetch_free(struct cn_stripe_fetch *result);
 

@@ -165,7 +165,9 @@ static void run(struct cn_core *core, struct cn_task *task)
     if (!cn_holder_is_due(core, task->due_us))
         return;
     if (task->is_rebuild && task->fetch == NULL) {
-        task->fetch = cn_stripe_fetch_new(core, &task->stripe, task->slot->name.slot);
+        uint8_t slot = task->slot->name.slot;
+        task->fetch = task->is_marked ? cn_stripe_search_new(core, &task->stripe, slot)
+                                      : cn_stripe_fetch_new(core, &task->stripe, slot);
         task->fetches++;
     }
     if (has_fetched(task))

@@ -379,7 +379,26 @@ START_TEST(a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it)
 }
 END_TEST
 
+/* The masters cannot move the slot back to a node that holds another one. */
+START_TEST(a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot)
+{
+    group_begin(GROUP_RUN);
+    group_lose(1, 1);
+    group_lose(1, 2);
+    replace_first_holder();
+    group_wait(3);
+    group_complete(0);
+    group_assign(3, 1);
+    ck_assert_uint_eq(group.reports[GROUP_SPARE].lost, 1);
+    group_start(1);
+    group_wait(15);
+    expect_complete(GROUP_RUN);
+    group_end();
+}
+END_TEST
+
 SUITE_MAIN("chain_fragment_rebuild",
+           a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot,
            a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it,
            a_removed_holder_hands_back_a_stripe_that_the_rebuild_skipped,
            a_former_holder_keeps_a_live_stripe_until_its_successor_has_it,

@@ -72,6 +72,8 @@ static bool on_message(struct world *world, const struct world_message *entry, v
     group.sent[message->type]++;
     wire_message_release(&group.last[message->type]);
     wire_message_copy(message, &group.last[message->type]);
+    if (message->type == WIRE_FRAGMENT_GET && entry->to == GROUP_HEAD)
+        return true; /* its core answers, like that of any node without fragments */
     if (message->type == WIRE_FATE_ASK)
         answer_fate(entry->from, &message->u.fate_ask);
     if (message->type == WIRE_FRAGMENT_DONE)
