@@ -64,7 +64,7 @@ void cn_coding_end_epoch(struct cn_core *core, struct cn_chain *chain)
         mem_free(head->figures.counts);
         mem_free(head);
     }
-    chain->coding = (struct cn_chain_coding){0};
+    chain->coding = (struct cn_chain_coding){.has_unqueued = chain->coding.has_unqueued};
 }
 
 /* A chain that has done something goes to the end of the line. */

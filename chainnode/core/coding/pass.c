@@ -4,6 +4,7 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/coding_queue.h"
 #include "chainnode/core/objects/object.h"
@@ -167,11 +168,24 @@ static void repeat_if_missed(struct cn_core *core, struct cn_coding_head *head)
     head->repeats += head->repeats < DOUBLINGS_MAX;
 }
 
+static void repeat_after_repair(struct cn_core *core, struct cn_coding_head *head)
+{
+    struct cn_chain *chain = head->chain;
+    if (!chain->coding.has_unqueued || cn_lost_records_are_located(chain) ||
+        !cn_coder_may_work(core, chain))
+        return;
+    chain->coding.has_unqueued = false;
+    order_pass(core, chain, &(struct cn_pass_record){.version = 1});
+    head->passed_version = 0;
+    head->pass_lsn = chain->applied.lsn;
+}
+
 void cn_pass_step(struct cn_core *core, struct cn_coding_head *head)
 {
     struct cn_coder *coder = core->coding.coder;
     struct cn_chain *chain = head->chain;
     repeat_if_missed(core, head);
+    repeat_after_repair(core, head);
     if (head->pass_version != coder->policy_version) { /* entries so far followed an older policy */
         head->pass_version = coder->policy_version;
         head->pass_lsn = chain->applied.lsn;

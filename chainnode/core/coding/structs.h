@@ -17,6 +17,7 @@ struct cn_coding {
 struct cn_chain_coding {
     struct cn_coding_head *head; /* owned; only at a head, and only for one epoch */
     uint64_t changed_lsn;        /* of the last applied entry that changed a coding record */
+    bool has_unqueued;           /* lost records may have kept objects out of the queue (R97) */
 };
 
 #endif

@@ -36,6 +36,7 @@ enum err cn_lost_records_load(struct cn_core *core)
             records.err = ERR_CORRUPT;
         chain->proof.is_rotten = true;
         chain->proof.is_lossy = true;
+        chain->coding.has_unqueued = true;
     }
     return kv_scan_end(&records);
 }

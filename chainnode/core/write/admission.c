@@ -347,10 +347,12 @@ void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_que
     struct buf *value;
     while ((value = cn_queueing_next(queueing, chain->id, &key)) != NULL) {
         if (cn_lost_records_hide(chain, cn_coding_bucket(CN_CODING_QUEUED),
-                                 cn_coding_key_name(cn_key_slice(&key))))
-            buf_unref(value); /* R60 forbids the write, so the object stays replicated */
-        else
+                                 cn_coding_key_name(cn_key_slice(&key)))) {
+            buf_unref(value); /* R60 forbids the write */
+            chain->coding.has_unqueued = true;
+        } else {
             cn_admit_coding_record(core, chain, cn_key_slice(&key), value);
+        }
     }
 }
 

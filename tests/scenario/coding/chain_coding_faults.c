@@ -223,6 +223,25 @@ START_TEST(a_pass_that_a_store_cuts_short_is_repeated)
 }
 END_TEST
 
+START_TEST(an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later)
+{
+    set_policy((struct wire_coding_policy){.k = 2, .m = 1, .after_s = 5});
+    put_object("z", 1, 2); /* the unreadable range begins after its QUEUED record */
+    reconfigure("1");
+    struct cn_key key = cn_key_coding(0, CN_CODING_QUEUED + 1);
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&key), ERR_CORRUPT);
+    scrub(1);
+    put_object("a", 2, 2);
+    kv_memory_mend(world->nodes[1].store);
+    ck_assert_uint_eq(count_records(1, 0, CN_CODING_QUEUED), 1);
+    reconfigure("1");
+    scrub(1);
+    world_advance(world, 5000000);
+    assert_object("a", 2, 2, 2);
+}
+END_TEST
+
 START_TEST(a_resumed_pass_over_versions_does_not_trust_an_early_end)
 {
     enum { VERSIONS = 80 }; /* more than one step visits */
@@ -530,6 +549,7 @@ int main(void)
         a_chunk_that_the_head_has_lost_is_repaired_and_coded,
         a_purge_does_not_trust_a_scan_that_ends_early,
         a_pass_that_a_store_cuts_short_is_repeated,
+        an_object_that_was_written_while_the_queue_was_unreadable_is_coded_later,
         a_resumed_pass_over_versions_does_not_trust_an_early_end,
         a_repair_takes_no_stub_from_a_stale_replica,
         a_placeholder_replaces_an_outdated_stub,
