@@ -146,6 +146,7 @@ static void await_coding(struct world *world)
         if (world->now_us > end)
             world_fail(world, "coding does not come to rest: %s", text_cstr(&missing));
         coding_drop_unfit_policies(world);
+        coding_remove_nodes_again(world);
         for (uint32_t id = 1; world->has_lost_updates && id <= world->options.nodes; id++)
             sim_node_mark_recovered(process_find(world, SIM_NODE, id));
         world_run_until(world, world->now_us + CODING_POLL_US);
