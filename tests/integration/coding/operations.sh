@@ -79,7 +79,7 @@ case_after_restart() {
 
 api_put_answers() { # PATTERN PATH [BODY]: the pattern is for the body, followed by the status
     curl -sS --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u "OPS:$admin_secret" -w ' %{http_code}' \
-        -X PUT "http://$admin_address/v1/$2" ${3:+--json "$3"} | tr -d '\n' | tee /dev/stderr | grep -qE -- "$1"
+        -X PUT "http://$admin_address/v1/$2" ${3:+--json "$3"} | tr -d '\n' | tee /dev/stderr | grep -E -- "$1" >/dev/null
 }
 
 # 2+1 needs all three hosts, but only one node of each, so the masters refuse only a host's last node.

@@ -114,7 +114,7 @@ class Buckets(Case):
         self.visit("settings")
         browser.click("Edit erasure coding")
         browser.attempt("Review", {"Shape": "12+4"})
-        browser.sees("2+1")
+        browser.sees("use at most 2+2")
         browser.attempt("Review", {"Shape": "2+1", "Minimum age in hours": "0"})
         browser.sees("less than before")
         self.assertEqual(policy()[0], "off")
