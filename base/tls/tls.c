@@ -74,6 +74,9 @@ static bool configure(SSL_CTX *context, const struct certificate *certificate)
 
 static struct tls_identity *read_identity(const char *path, struct text *error)
 {
+    /* OpenSSL would free its state in exit(), while other threads still use their connections.
+     * This has an effect only if it is the process's first call of OpenSSL. */
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     struct certificate *certificate = certificate_read(path, error);
     if (certificate == NULL)
         return NULL;

@@ -123,6 +123,13 @@ static void use_own_client_around_a_fork(void)
     catena_close(client);
 }
 
+/* The handler runs after any that OpenSSL registers, as the threads of an open client may. */
+static void use_own_client_during_exit(void)
+{
+    CHECK(atexit(use_own_client) == 0);
+    use_own_client();
+}
+
 static void be_refused(void)
 {
     struct catena_client *client;
@@ -195,6 +202,7 @@ int main(int count, char **arguments)
     for (size_t i = 0; i < sizeof large; i++)
         large[i] = (char)(1 + i % 101);
     in_child(use_own_client); /* a fork before the first client is always fine */
+    in_child(use_own_client_during_exit);
     begin_in_parent();
     in_child(use_and_close_inherited);
     in_child(is_shared ? use_own_client_around_a_fork : be_refused);
