@@ -6,6 +6,7 @@
 #include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/leader/moves.h"
+#include "config_master/core/leader/rescue.h"
 #include "config_master/core/state/membership.h"
 
 enum { BAD_FLAGS = WIRE_REPORT_ROTTEN | WIRE_REPORT_DAMAGED | WIRE_REPORT_HALTED };
@@ -62,6 +63,7 @@ void cm_old_copies_order(struct cm_core *core, const struct wire_heartbeat *beat
 {
     if (beat->old_epoch == 0 || !is_needless(core, beat->node, beat->old_chain, beat->old_epoch))
         return;
+    cm_rescue_give_up(core, beat->node, beat->old_chain, beat->old_epoch);
     reply->old_chain = beat->old_chain;
     reply->old_epoch = beat->old_epoch;
 }

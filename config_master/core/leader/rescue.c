@@ -9,8 +9,9 @@
 enum { NAMED_MAX = 4 };
 
 struct stale_copy {
-    uint64_t incarnation;   /* that reported it */
-    struct origin position; /* none unless the copy is complete and intact */
+    uint64_t incarnation;    /* that reported it */
+    struct origin position;  /* none unless the copy is complete and intact */
+    uint64_t given_up_epoch; /* in which the node was permitted to delete it; 0: never */
     bool is_blocked;
 };
 
@@ -28,16 +29,21 @@ static void note_report(struct cm_core *core, const struct wire_heartbeat *beat,
     bool is_blocked = (report->flags & WIRE_REPORT_BLOCKED) != 0;
     struct stale_copy *copy = map_remove(&core->stale_copies, key);
     bool was_blocked = copy != NULL && copy->is_blocked;
+    /* A report from that epoch may have been sent before the permission arrived. */
+    bool is_given_up = copy != NULL && copy->incarnation == beat->incarnation &&
+                       copy->given_up_epoch != 0 && report->epoch <= copy->given_up_epoch;
+    uint64_t given_up_epoch = is_given_up ? copy->given_up_epoch : 0;
     mem_free(copy);
     if (report->chain >= core->state->chain_count)
         return;
     if (is_blocked != was_blocked)
         cm_replan_chain(core, report->chain);
-    if (!is_intact && !is_blocked)
+    if (!is_intact && !is_blocked && !is_given_up)
         return;
     copy = mem_alloc(sizeof *copy);
     *copy = (struct stale_copy){.incarnation = beat->incarnation,
                                 .position = is_intact ? report->applied : (struct origin){0},
+                                .given_up_epoch = given_up_epoch,
                                 .is_blocked = is_blocked};
     (void)map_put(&core->stale_copies, key, copy);
 }
@@ -55,6 +61,13 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
         note_report(core, beat, &beat->chains[i]);
 }
 
+void cm_rescue_give_up(struct cm_core *core, uint32_t node, uint32_t chain, uint64_t epoch)
+{
+    struct stale_copy *copy = map_get(&core->stale_copies, key_of(node, chain));
+    if (copy != NULL)
+        copy->given_up_epoch = epoch;
+}
+
 uint64_t cm_rescued_version(const struct cm_core *core)
 {
     uint64_t lowest = UINT64_MAX;
@@ -70,8 +83,9 @@ struct origin cm_rescue_position(const struct cm_core *core, const struct cm_nod
                                  uint32_t chain)
 {
     const struct stale_copy *copy = map_get(&core->stale_copies, key_of(node->id, chain));
-    return copy != NULL && copy->incarnation == node->incarnation ? copy->position
-                                                                  : (struct origin){0};
+    return copy != NULL && copy->incarnation == node->incarnation && copy->given_up_epoch == 0
+               ? copy->position
+               : (struct origin){0};
 }
 
 /* A node stops reporting a chain of which it has nothing, so its summary has to agree. */

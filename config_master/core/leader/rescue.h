@@ -9,10 +9,12 @@
 #include "config_master/core/state/cm_state.h"
 
 void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
+/* The node may delete its stale copy (R44), which can be gone before the next report. */
+void cm_rescue_give_up(struct cm_core *core, uint32_t node, uint32_t chain, uint64_t epoch);
 /* No registered node has objects left that the chain restarts up to this map have lost (R100). */
 uint64_t cm_rescued_version(const struct cm_core *core);
 /* The node's copy of the chain has every update up to this one. None: the copy is missing,
- * incomplete or corrupt, or the node has not said. */
+ * incomplete, corrupt or given up, or the node has not said. */
 struct origin cm_rescue_position(const struct cm_core *core, const struct cm_node *node,
                                  uint32_t chain);
 /* The node cannot join the chain: corruption or a full disk stops the work on its stale copy. */

@@ -1,6 +1,7 @@
 /* When the leading master gives up the copy of a chain that its node has left (R44): only after the
  * chain was whole without it for the whole grace. */
 #include "base/features.h"
+#include "config_master/core/leader/rescue.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/config_master/core/world.h"
 
@@ -116,6 +117,22 @@ START_TEST(the_grace_is_a_setting)
 }
 END_TEST
 
-SUITE_MAIN("cm_old_copies", a_copy_is_given_up_after_the_grace,
-           a_chain_that_is_not_whole_needs_every_copy,
+/* The node goes on reporting the copy, as in heartbeats that cross the permission. */
+START_TEST(a_copy_that_is_given_up_has_no_position_for_a_restart)
+{
+    struct world_node *node = start();
+    node->applied[0] = node->committed[0] = 7;
+    world_run(&world, GRACE_US);
+    const struct cm_node *known = cm_state_node(cm_core_state(world.core), node->id);
+    ck_assert_uint_eq(cm_rescue_position(world.core, known, 0).lsn, 7);
+    ck_assert(is_given_up(node));
+    node->old_epoch = 0;
+    world_run(&world, 300000);
+    ck_assert(origin_is_none(cm_rescue_position(world.core, known, 0)));
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_old_copies", a_copy_that_is_given_up_has_no_position_for_a_restart,
+           a_copy_is_given_up_after_the_grace, a_chain_that_is_not_whole_needs_every_copy,
            another_leader_waits_for_the_whole_grace_again, the_grace_is_a_setting)
