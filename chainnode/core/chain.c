@@ -193,6 +193,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         become_nothing(core, chain);
         return;
     }
+    if (chain->role == CN_ROLE_JOINER && chain->proof.needs_values)
+        cn_proof_want(core, chain); /* a scrub found corruption during the resync */
     cn_target_end(core, chain);
     chain->is_log_kept = false;
     set_role(core, chain, role);

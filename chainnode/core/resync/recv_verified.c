@@ -94,6 +94,15 @@ static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_
     proven(core, chain, verified->has_values);
 }
 
+/* A scrub has found corruption. A resync that has begun may have kept those values unread (R45),
+ * so they are read as soon as the replica serves. */
+static void distrust_stale_replica(struct cn_chain *chain)
+{
+    if (chain->role == CN_ROLE_JOINER && chain->target.sync != 0 && !chain->trust.is_damaged)
+        chain->proof.needs_values = true;
+    chain->trust.is_damaged = true;
+}
+
 /* The snapshot may be older than what was applied meanwhile. */
 static void keep_ranges(struct cn_core *core, struct cn_chain *chain,
                         const struct cn_verified *verified)
@@ -138,7 +147,7 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
     } else if (is_heard && cn_catch_up_is_on(core) && event->verified->has_chain &&
                !event->verified->is_syncing &&
                (!cn_verified_has_records(event->verified) || event->verified->chunks_missing > 0)) {
-        chain->trust.is_damaged = true; /* a scrub of a stale replica */
+        distrust_stale_replica(chain);
     }
     if (!is_asked)
         return;
