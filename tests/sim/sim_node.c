@@ -15,6 +15,7 @@
 #include "chainnode/core/read/fragment_answer.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/fault/faults.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
@@ -236,7 +237,7 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
         process_doom(process, false);
         return;
     case CN_EFFECT_HALT:
-        if (node->expects_halt ||
+        if (node->expects_halt || fault_accept_late_removal(process, effect->text) ||
             (effect->is_corrupt && process->world->options.corrupt_records &&
              corruption_is_on(process->world, process->id)) ||
             (effect->err == ERR_DISK_LOST && count_failed_reads(node) > node->failed_reads)) {

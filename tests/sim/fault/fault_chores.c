@@ -1,5 +1,7 @@
 /* What operators do, badly timed: masters and nodes come and go, disks are mixed up and put right.
  * Each chore asks the cluster again and again until it is told that it is so. */
+#include <string.h>
+
 #include "base/contract.h"
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/group_table.h"
@@ -25,6 +27,8 @@ static void answered(void *context, const struct cl_effect *done)
     world_trace(chore->world, "operator: %s %s", err_name(err), done->result.text);
     if (err == ERR_OK && chore->stage == CHORE_NODE_DRAIN)
         events_note(COVERAGE_DRAIN);
+    if (chore->stage == CHORE_NODE_REMOVE)
+        faults.was_removal_sent[chore->node] = true;
     if (is_so && chore->stage == CHORE_MASTER_REMOVE)
         chore->stage = CHORE_MASTER_WAIT;
     else if (is_so && chore->stage == CHORE_MASTER_ADD)
@@ -304,6 +308,27 @@ void fault_replace_node(struct world *world)
     node->is_retired = true;
     fault_kill_node_for_now(node, world_once_in(world, 2));
     begin(world, chore, CHORE_NODE_REMOVE, 500000);
+}
+
+static void restart_empty(struct world *world, void *subject, uint64_t number)
+{
+    (void)world;
+    (void)number;
+    fault_kill_node(subject, false, ASK_AGAIN_US);
+    sim_node_lose_disk(subject);
+}
+
+bool fault_accept_late_removal(struct sim_process *node, const char *why)
+{
+    const struct chore *chore = &faults.nodes;
+    bool is_draining = chore->node == node->id &&
+                       (chore->stage == CHORE_NODE_DRAIN || chore->stage == CHORE_NODE_UNDRAIN ||
+                        chore->stage == CHORE_NODE_EMPTY);
+    if (!is_draining || !faults.was_removal_sent[node->id] || why == NULL ||
+        strstr(why, "drained and removed") == NULL)
+        return false;
+    world_plan(node->world, 1, restart_empty, node, 0);
+    return true;
 }
 
 /* R44: what nodes have of chains that they left goes at once, soon or not at all. */

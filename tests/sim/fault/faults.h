@@ -45,6 +45,7 @@ struct faults {
     struct chore masters;
     struct chore nodes;
     struct chore swap;
+    bool was_removal_sent[SIM_NODES_MAX + 1];
 };
 
 /* One at a time in a program; the world holds no pointer to it. */
@@ -94,6 +95,8 @@ void fault_disks_heal(struct world *world);
 /* fault_chores.c */
 void fault_swap_disks(struct world *world);
 void fault_replace_node(struct world *world);
+/* Whether a late copy of an earlier removal explains the halt. If so, the node restarts empty. */
+bool fault_accept_late_removal(struct sim_process *node, const char *why);
 /* False: an operator is busy with a node, or none can be spared. */
 bool fault_drain(struct world *world);
 void fault_drains_begin(struct world *world);
