@@ -37,6 +37,9 @@ void cn_old_copies_tell(struct cn_core *core, struct wire_heartbeat *beat)
         if (chain->id > core->old_copy.asked && (next == NULL || chain->id < next->id))
             next = chain;
     }
+    /* A new leader is told that the copy is complete, so only that leader may give it up. */
+    if (beat->full_report && !core->old_copy.is_marked)
+        core->old_copy.is_given_up = false;
     if (first == NULL || core->old_copy.is_given_up)
         return;
     chain = next != NULL ? next : first;
@@ -46,13 +49,13 @@ void cn_old_copies_tell(struct cn_core *core, struct wire_heartbeat *beat)
 }
 
 /* The masters speak of a row: if it is not the one that is known here, this node may be on its way
- * back into the chain. */
+ * back into the chain. A later report of the copy may have gone to a new leader. */
 void cn_old_copy_ordered(struct cn_core *core, const struct wire_beat_reply *reply)
 {
     const struct cn_chain *chain =
         reply->old_epoch == 0 ? NULL : cn_chain_get(core, reply->old_chain);
     if (chain == NULL || core->old_copy.is_given_up || !is_old(core, chain) ||
-        chain->epoch != reply->old_epoch)
+        chain->epoch != reply->old_epoch || reply->beat < chain->report_sent_beat)
         return;
     core->old_copy.chain = chain->id;
     core->old_copy.is_given_up = true;

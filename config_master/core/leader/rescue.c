@@ -57,6 +57,8 @@ void cm_rescue_told(struct cm_core *core, struct cm_live *live, const struct wir
     live->set_aside = beat->set_aside;
     if (beat->coding_count > 0 && beat->coding->is_rescued)
         live->rescued_version = beat->coding->map_version;
+    if (!live->is_reported)
+        return; /* a former leader's permission may still delete a copy (R44) */
     for (uint32_t i = 0; i < beat->chains_count; i++)
         note_report(core, beat, &beat->chains[i]);
 }

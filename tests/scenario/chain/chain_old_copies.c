@@ -167,7 +167,49 @@ START_TEST(an_answer_about_another_row_deletes_nothing)
 }
 END_TEST
 
-SUITE_MAIN("chain_old_copies", a_copy_stays_until_the_masters_give_it_up_and_then_goes_as_a_whole,
+static bool notes_beat(struct world *world, uint32_t node, const struct wire_heartbeat *beat,
+                       void *context)
+{
+    (void)world;
+    if (node == 3)
+        *(struct wire_beat_reply *)context =
+            (struct wire_beat_reply){.beat = beat->beat, .incarnation = beat->incarnation};
+    return false;
+}
+
+static void reply_to_node_3(struct world *world, struct wire_beat_reply reply)
+{
+    struct wire_message message = {.type = WIRE_BEAT_REPLY, .u.beat_reply = reply};
+    world_event(world, 3, &(struct cn_event){.kind = CN_EVENT_RECEIVE_MASTER, .message = &message});
+}
+
+/* The new leader has been told that the replica is complete, and may restart the chain from it. */
+START_TEST(a_former_leaders_permission_is_void_after_the_report_to_the_next)
+{
+    struct world *world = with_an_old_copy();
+    size_t rows = rows_of(world, 3, 0);
+    struct wire_beat_reply latest = {0};
+    world->on_beat = notes_beat;
+    world->on_beat_context = &latest;
+    world_advance(world, 200000);
+    struct wire_beat_reply permission = latest;
+    permission.old_epoch = world->rows[0].epoch;
+    world_advance(world, 200000);
+    latest.want_full_report = true;
+    reply_to_node_3(world, latest);
+    world_advance(world, 200000);
+    reply_to_node_3(world, permission);
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(rows_of(world, 3, 0), rows);
+    world->gives_up_old = true;
+    world_advance(world, 1000000);
+    ck_assert_uint_eq(rows_of(world, 3, 0), 0);
+    world_free(world);
+}
+END_TEST
+
+SUITE_MAIN("chain_old_copies", a_former_leaders_permission_is_void_after_the_report_to_the_next,
+           a_copy_stays_until_the_masters_give_it_up_and_then_goes_as_a_whole,
            a_kill_in_the_middle_leaves_half_a_copy_that_goes_later,
            a_node_that_joins_again_meanwhile_gets_everything,
            an_answer_about_another_row_deletes_nothing)

@@ -133,6 +133,37 @@ START_TEST(a_copy_that_is_given_up_has_no_position_for_a_restart)
 }
 END_TEST
 
-SUITE_MAIN("cm_old_copies", a_copy_that_is_given_up_has_no_position_for_a_restart,
+static void reports_a_change(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    (void)node;
+    beat->full_report = false;
+}
+
+static void reports_no_replica(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    (void)node;
+    beat->full_report = true;
+    beat->chains_count = 0;
+}
+
+/* The former leader's permission arrives between the two reports. */
+START_TEST(a_copy_that_the_full_report_lacks_has_no_position_for_a_restart)
+{
+    struct world_node *node = start();
+    node->applied[0] = node->committed[0] = 7;
+    world_lose_leader(&world);
+    world.on_beat = reports_a_change;
+    world_become_leader(&world);
+    world_run(&world, 300000);
+    world.on_beat = reports_no_replica;
+    world_run(&world, 300000);
+    const struct cm_node *known = cm_state_node(cm_core_state(world.core), node->id);
+    ck_assert(origin_is_none(cm_rescue_position(world.core, known, 0)));
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_old_copies", a_copy_that_the_full_report_lacks_has_no_position_for_a_restart,
+           a_copy_that_is_given_up_has_no_position_for_a_restart,
            a_copy_is_given_up_after_the_grace, a_chain_that_is_not_whole_needs_every_copy,
            another_leader_waits_for_the_whole_grace_again, the_grace_is_a_setting)
