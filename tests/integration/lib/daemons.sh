@@ -13,6 +13,7 @@ port_claims=${TMPDIR:-/tmp}/catena-port-
 failures=0
 mounts=()
 unset CATENA_MASTERS
+test_errors=2 # the test's standard error, also inside a condition of until_true
 
 finish() {
     local status=$? name mount
@@ -22,7 +23,7 @@ finish() {
     for name in "$port_claims"*; do [ "$(readlink "$name")" != "$work" ] || rm -f -- "$name"; done
     for mount in "${mounts[@]}"; do until_true 10 "$mount is unmounted" umount "$mount"; done
     [ "$failures" -eq 0 ] || status=1
-    if [ "$status" -eq 0 ] || [ "$status" -eq 77 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&2; fi
+    if [ "$status" -eq 0 ] || [ "$status" -eq 77 ]; then rm -rf -- "$work"; else echo "kept for a look: $work" >&"$test_errors"; fi
     exit "$status"
 }
 trap finish EXIT
@@ -35,15 +36,15 @@ complain() {
     echo "FAILED: $*" >&2
 }
 die() {
-    complain "$@"
+    complain "$@" 2>&"$test_errors"
     exit 1
 }
 
 # until_true SECONDS WHAT COMMAND...: repeats the command until it succeeds.
 until_true() {
-    local deadline=$((SECONDS + $1)) what=$2
+    local deadline=$((SECONDS + $1)) what=$2 errors=$test_errors
     shift 2
-    until "$@" >/dev/null 2>&1; do
+    until test_errors=99 "$@" 99>&"$errors" >/dev/null 2>&1; do
         [ "$SECONDS" -lt "$deadline" ] || die "not in time: $what"
         sleep 0.05
     done
