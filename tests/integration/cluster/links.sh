@@ -62,8 +62,10 @@ wait_for() { # LIMIT_MS COMMAND...: prints how long it took
     done
     echo $(($(now_ms) - began))
 }
-wait_for 30000 "$bin/catena" admin init --chains 4 --replicas 3 >/dev/null || fail "no cluster"
-wait_for 30000 "$bin/catena" mb -q links >/dev/null || fail "no bucket"
+# An attempt that was cut short may have taken effect: status 4 says that it exists.
+create() { wait_for 30000 sh -c '"$@" || [ $? = 4 ]' sh "$bin/catena" "$@" >/dev/null; }
+create admin init --chains 4 --replicas 3 || fail "no cluster"
+create mb -q links || fail "no bucket"
 wait_for 30000 "$bin/catena" put -q "$dir/value" links/first >/dev/null || fail "no first put"
 
 for number in 1 2 3; do
