@@ -7,6 +7,7 @@
 #include "tools/chaos/workload/value.h"
 
 enum { BEAT_US = 400000, JITTER_US = 8000, NAMES = 4, VALUE = 1, VALUE_BYTES = 70000 };
+enum { WATCH_ONE_IN = 4, WATCH_READS_MAX = 8 };
 
 static const char bucket[] = "chaos-renames";
 static const struct catena_key names[NAMES] = {
@@ -64,12 +65,27 @@ static bool find(struct worker *worker, uint32_t *ret_name)
     return true;
 }
 
+/* On a slow machine, the reads at the beat all end before the first rename commits. */
+static void read_until_moved(struct worker *worker, uint32_t source)
+{
+    uint32_t name = source;
+    for (uint32_t i = 0; i < WATCH_READS_MAX && name == source; i++) {
+        if (!find(worker, &name)) {
+            return;
+        }
+    }
+}
+
 static void step(struct worker *worker)
 {
     uint32_t source = 0;
     (void)crew_beat(&worker->load->crew, worker->number, BEAT_US);
     crew_rest(&worker->load->crew, prng_below(&worker->prng, JITTER_US));
     if (!find(worker, &source)) {
+        return;
+    }
+    if (prng_below(&worker->prng, WATCH_ONE_IN) == 0) {
+        read_until_moved(worker, source);
         return;
     }
     uint64_t target = (source + prng_between(&worker->prng, 1, NAMES - 1)) % NAMES;
