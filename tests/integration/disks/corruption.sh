@@ -389,11 +389,15 @@ scrub_full() {
     store_in_records 100 6000
     restart_all
     corrupt 2 150 sst
-    cat /dev/zero >"$disk/foreign" 2>/dev/null
+    # A full node frees space of its own, which can be more than the reserve.
+    # shellcheck disable=SC2094 # the file is not read
+    while [ -e "$disk/foreign" ]; do cat /dev/zero 2>/dev/null || sleep 0.02; done >"$disk/foreign" &
+    local filler=$!
     until_true 60 "node 2 is full" status_says 'node 2 has reached the reserve'
     exits 7 admin scrub --wait
     says 'the disk of node 2 is full'
     rm "$disk/foreign"
+    wait "$filler"
     until_true 120 "the store is rewritten" was_rewritten 1 2
     healthy 120
     same || complain "the objects are not what went in"
