@@ -146,8 +146,12 @@ bool window_excuses(struct cl_core *core, struct op *op)
     const struct peer *peer = peer_find(core, target);
     uint64_t until_us = peer == NULL ? 0 : peer->window_moved_us + op->patience_us;
     if (until_us <= core->now_us) {
-        op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
-                       peer_describe(core, target, name, sizeof name));
+        /* If most of the time went on earlier attempts, their failure is the reason. */
+        bool is_recent_retry = copy != NULL && op->last_err != ERR_OK &&
+                               core->now_us - copy->sent_us < op->patience_us / 2;
+        if (!is_recent_retry)
+            op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
+                           peer_describe(core, target, name, sizeof name));
         return false;
     }
     op->in.deadline_us = until_us;

@@ -143,6 +143,24 @@ START_TEST(a_silent_server_is_told_in_the_usual_time)
 }
 END_TEST
 
+START_TEST(a_retry_in_flight_at_the_deadline_does_not_hide_the_refusals)
+{
+    struct bench *b = bench_new();
+    stage(b, 1, 0);
+    for (uint32_t i = 0; i < 9000; i++) {
+        while (count_sent(b, WIRE_STAGE) > 0)
+            answer_refused(b, expect_sent(b, WIRE_STAGE), ERR_NOT_READY, NULL);
+        bench_advance(b, SECOND / 1000);
+    }
+    bench_advance(b, SECOND - 1000);
+    (void)expect_sent(b, WIRE_STAGE);
+    bench_advance(b, 2000);
+    struct bench_done *done = expect_done(b, 100, ERR_TIMEOUT);
+    ck_assert_msg(strstr(done->text, "NOT_READY") != NULL, "%s", done->text);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(a_lost_connection_leaves_nobody_waiting)
 {
     struct bench *b = bench_new();
@@ -163,4 +181,5 @@ END_TEST
 SUITE_MAIN("cl_window", what_is_beyond_the_window_waits_and_small_requests_pass_by,
            transfers_take_turns_by_chunks, a_chunk_is_not_late_while_others_go_before_it,
            the_line_takes_none_of_a_chunks_time, a_chain_that_is_never_ready_is_told_in_time,
+           a_retry_in_flight_at_the_deadline_does_not_hide_the_refusals,
            a_silent_server_is_told_in_the_usual_time, a_lost_connection_leaves_nobody_waiting)
