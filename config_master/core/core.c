@@ -243,6 +243,7 @@ static void lead_row_change(struct cm_core *core, uint32_t chain, unsigned chang
     cm_swap_row_changed(core, chain, is_decided);
     cm_split_row_changed(core, chain, change_kind);
     cm_moves_row_changed(core, chain);
+    cm_space_row_changed(core, chain);
     cm_books_row_changed(core, chain);
     /* The copy under way keeps its place; what waited for places may go on. */
     cm_replan_chain(core, chain);

@@ -42,6 +42,7 @@ struct cm_chain_book {
     uint64_t bytes_least_until_us;
     uint64_t target_used; /* space used on the target when this leader ordered the latest move */
     uint32_t target;      /* that node; 0: none */
+    uint32_t joiner;      /* of the active row, before its newest change; 0: none */
     struct cm_seen seen[CM_SEEN];
     struct cm_chain_jobs jobs;
 };

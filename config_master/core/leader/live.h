@@ -38,6 +38,7 @@ struct cm_space {
     uint64_t reserve;
     bool is_records_disk_low;
     uint64_t reclaiming_until_us; /* it has deleted a stale replica, whose space returns slowly */
+    uint64_t size_lags_until_us;  /* its reported size may lack a replica that it has just got */
     /* As of the latest survey of coding groups. */
     uint64_t fragments;          /* the part of its data that belongs to no chain */
     uint64_t fragments_incoming; /* of slots that it is rebuilding */

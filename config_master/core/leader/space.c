@@ -8,6 +8,8 @@
 #include "config_master/core/state/node_profile.h"
 
 enum { CHECK_PERIOD_US = 1000000, RECLAIM_US = 60000000 };
+/* A node measures its data once a second, and reports the result with a later heartbeat. */
+enum { SIZE_LAG_US = 3000000 };
 /* How long the size that a cancelled move has shown is believed: objects may be deleted. */
 #define SIZE_MEMORY_US (UINT64_C(24) * 3600 * 1000000)
 
@@ -24,6 +26,16 @@ static uint64_t minus(uint64_t a, uint64_t b)
 void cm_space_reclaims(const struct cm_core *core, struct cm_live *live)
 {
     live->space.reclaiming_until_us = core->now_us + RECLAIM_US;
+}
+
+void cm_space_row_changed(struct cm_core *core, uint32_t chain)
+{
+    struct cm_chain_book *book = &core->books[chain];
+    uint32_t joiner = core->state->chains[chain].active.joiner.node;
+    struct cm_live *former = book->joiner == 0 ? NULL : cm_live(core, book->joiner);
+    if (former != NULL && book->joiner != joiner)
+        former->space.size_lags_until_us = core->now_us + SIZE_LAG_US;
+    book->joiner = joiner;
 }
 
 uint64_t cm_space_replica_bytes(const struct cm_live *live)
@@ -67,18 +79,31 @@ static void count_members(struct cm_core *core, const struct cm_chain *chain)
     }
 }
 
-static uint64_t mean_chain_bytes(struct cm_core *core)
+/* Over the nodes whose size lags behind their replicas, or over the others; 0: there are none. */
+static uint64_t mean_chain_bytes(struct cm_core *core, bool is_lagging)
 {
     uint64_t bytes = 0;
     uint64_t replicas = 0;
     for (uint32_t i = 0; i < core->state->node_count; i++) {
         const struct cm_live *live = cm_live(core, core->state->nodes[i]->id);
-        if (live == NULL || !live->was_alive || live->data_bytes == 0 || live->space.members == 0)
+        if (live == NULL || !live->was_alive || live->data_bytes == 0 || live->space.members == 0 ||
+            (core->now_us < live->space.size_lags_until_us) != is_lagging)
             continue;
         bytes += cm_space_replica_bytes(live);
         replicas += (uint64_t)live->space.members + live->old_copies;
     }
     return replicas == 0 ? 0 : bytes / replicas;
+}
+
+/* A lagging size makes chains look too small, so it can only raise the estimate. */
+static void estimate_chain_bytes(struct cm_core *core)
+{
+    uint64_t current = mean_chain_bytes(core, false);
+    uint64_t lagging = mean_chain_bytes(core, true);
+    if (current != 0 || lagging == 0)
+        core->chain_bytes = current;
+    else if (lagging > core->chain_bytes)
+        core->chain_bytes = lagging;
 }
 
 void cm_space_count(struct cm_core *core)
@@ -93,7 +118,7 @@ void cm_space_count(struct cm_core *core)
     }
     for (uint32_t i = 0; i < state->chain_count; i++)
         count_members(core, &state->chains[i]);
-    core->chain_bytes = mean_chain_bytes(core);
+    estimate_chain_bytes(core);
     for (uint32_t i = 0; i < state->chain_count; i++) {
         uint32_t joiner = state->chains[i].active.joiner.node;
         struct cm_live *live = joiner == 0 ? NULL : cm_live(core, joiner);

@@ -17,6 +17,8 @@ enum { CM_SPACE_WARN_PERCENT = 80, CM_SPACE_FILL_PERCENT = 85, CM_SPACE_LEAVE_PE
 void cm_space_heard(struct cm_core *core, struct cm_live *live, const struct wire_heartbeat *beat);
 /* The node has deleted stale data, whose space returns slowly. */
 void cm_space_reclaims(const struct cm_core *core, struct cm_live *live);
+/* Notes the end of a resync, which the size that its target reports does not show yet. */
+void cm_space_row_changed(struct cm_core *core, uint32_t chain);
 /* The data of the node without its fragments. */
 uint64_t cm_space_replica_bytes(const struct cm_live *live);
 /* Returns whether the limits have changed enough to plan moves again. */

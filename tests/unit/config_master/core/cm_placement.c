@@ -22,6 +22,8 @@ static struct disk {
     uint32_t stale_ticks[CHAINS];
     uint64_t foreign_bytes;
     uint64_t peak_bytes;
+    uint32_t lag_ticks; /* the node measures its data only once in this many ticks; 0: always */
+    uint32_t ticks;
 } disks[WORLD_NODES + 1];
 
 static enum err admin(enum wire_admin_op op, uint64_t a, uint64_t b, const char *name)
@@ -75,7 +77,7 @@ static void add_nodes(const char *hosts, uint64_t capacity)
 static void update_disk(struct world_node *node)
 {
     struct disk *disk = &disks[node->id];
-    node->data_bytes = 0;
+    uint64_t data_bytes = 0;
     node->stale_replicas = 0;
     for (uint32_t i = 0; i < CHAINS; i++) {
         const struct plan_row *row = world_row(&world, i);
@@ -92,9 +94,11 @@ static void update_disk(struct world_node *node)
         } else {
             disk->stored[i] = 0;
         }
-        node->data_bytes += disk->stored[i];
+        data_bytes += disk->stored[i];
     }
-    uint64_t used = node->data_bytes + disk->foreign_bytes;
+    if (disk->lag_ticks == 0 || disk->ticks++ % disk->lag_ticks == 0)
+        node->data_bytes = data_bytes;
+    uint64_t used = data_bytes + disk->foreign_bytes;
     disk->peak_bytes = used > disk->peak_bytes ? used : disk->peak_bytes;
     node->has_no_space = used >= node->profile.capacity;
     node->profile.free = node->has_no_space ? 0 : node->profile.capacity - used;
@@ -176,6 +180,27 @@ START_TEST(the_first_placement_respects_hosts_and_capacities)
     add_nodes("d", LARGE);
     run(1);
     ck_assert_uint_eq(status()->layout.chains_advised, 96);
+    world_release(&world);
+}
+END_TEST
+
+/* `catena server` raises the number of replicas permanently if this figure says that they fit. */
+START_TEST(the_used_space_does_not_drop_while_new_replicas_are_not_measured_yet)
+{
+    begin();
+    add_nodes("a", LARGE);
+    create_chains(1);
+    add_nodes("bc", LARGE);
+    for (uint32_t node = 1; node <= 3; node++)
+        disks[node].lag_ticks = 10;
+    run(1);
+    set("replicas", 3);
+    for (uint32_t tick = 0; tick < 300; tick++) {
+        run_ticks(1);
+        ck_assert_uint_ge(status()->layout.used_bytes, (uint64_t)CHAINS * CHAIN_BYTES);
+    }
+    expect_hosts_per_chain(3);
+    ck_assert_uint_eq(status()->layout.used_bytes, (uint64_t)CHAINS * CHAIN_BYTES);
     world_release(&world);
 }
 END_TEST
@@ -502,6 +527,7 @@ SUITE_MAIN("cm_placement", rebalancing_follows_a_drain,
            two_hosts_do_not_fill_up_to_replace_the_third,
            a_repair_leaves_a_full_disk_for_one_that_is_large_enough,
            the_first_placement_respects_hosts_and_capacities,
+           the_used_space_does_not_drop_while_new_replicas_are_not_measured_yet,
            more_replicas_go_to_other_hosts_by_capacity,
            chains_on_one_of_several_hosts_raise_an_alarm_until_they_are_spread,
            chains_in_one_of_two_zones_are_reported_and_spread,
