@@ -22,6 +22,7 @@
 #ifndef CATENA_WIRE_STRIPE_H
 #define CATENA_WIRE_STRIPE_H
 
+#include "base/contract.h"
 #include "base/erasure.h"
 #include "wire/chunk_blocks.h"
 #include "wire/messages.h"
@@ -50,7 +51,9 @@ size_t wire_stub_of_stripe(struct slice bytes, const struct wire_stripe *stripe,
 
 static inline uint32_t wire_fragment_bytes(const struct wire_stub *stub)
 {
-    return (stub->size + stub->shape.data - 1) / stub->shape.data;
+    uint32_t fragments = stub->shape.data;
+    PRE(fragments > 0);
+    return (stub->size + fragments - 1) / fragments;
 }
 
 /* Fragments rotate over the `width` slots from stripe to stripe, so that all holders serve reads.

@@ -88,7 +88,7 @@ static void run_writers(struct contention *shared, const struct bench_settings *
     struct writer writers[WRITERS];
     uint64_t started_ns = bench_now_ns();
     shared->end_ns = started_ns + settings->duration_us * 1000;
-    for (; result->writers < WRITERS; result->writers++) {
+    for (result->writers = 0; result->writers < WRITERS; result->writers++) {
         struct writer *writer = &writers[result->writers];
         *writer = (struct writer){.shared = shared};
         prng_init(&writer->prng, settings->seed + result->writers);

@@ -20,17 +20,18 @@ static struct slice bucket_name(struct cn_core *core, uint64_t id)
                           : cn_arena_keep(core, slice_of(bucket->name, bucket->name_length));
 }
 
-/* Leaves both empty unless the record is an object or a version. */
-static void name_record(struct cn_core *core, struct slice record_key, struct slice *ret_bucket,
+/* Leaves both empty unless the record is an object or a version. True: only snapshots keep it. */
+static bool name_record(struct cn_core *core, struct slice record_key, struct slice *ret_bucket,
                         struct slice *ret_key, struct origin *ret_id)
 {
     struct cn_object_key key;
     if (!cn_object_key_decode(record_key, &key) || cn_space_of(key.bucket) != CN_SPACE_OBJECTS ||
         key.name.length > BOUND_KEY_BYTES)
-        return;
+        return false;
     *ret_bucket = bucket_name(core, key.bucket);
     *ret_key = cn_arena_keep(core, key.name);
     *ret_id = key.id;
+    return !origin_is_none(key.ended);
 }
 
 /* The key of a corrupt record is known. Those in a corrupt block are not: the item has the last key
@@ -47,9 +48,8 @@ static void describe_gap(struct cn_core *core, const struct cn_gap *gap, struct 
         name_record(core, buf_slice(gap->to), &item->end_bucket, &item->end_key, &id);
         return;
     }
-    name_record(core, from, &item->bucket, &item->key, &item->id);
+    item->is_kept = name_record(core, from, &item->bucket, &item->key, &item->id);
     item->kind = item->key.length > 0 ? WIRE_DAMAGED_OBJECT : WIRE_DAMAGED_RECORDS;
-    item->is_kept = item->key.length > 0 && cn_is_kept(bytes_get_u64(from.data + 4));
     item->pieces = 1;
     struct buf *record = NULL;
     struct cn_object_row row;

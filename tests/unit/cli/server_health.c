@@ -130,6 +130,7 @@ START_TEST(host_waits_for_its_own_fragments_if_they_can_be_rebuilt)
     ck_assert_ptr_null(health_caught_up(&view, &plan));
     ck_assert_str_eq(health_replicated(&view, text),
                      "every coding group to have all its fragments");
+    view.coding = NULL;
 }
 END_TEST
 

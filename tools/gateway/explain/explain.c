@@ -1,5 +1,6 @@
 #include "tools/gateway/explain/explain.h"
 
+#include "base/contract.h"
 #include "base/system/clock.h"
 #include "tools/gateway/s3/policy/actions.h"
 #include "tools/gateway/s3/policy/decision.h"
@@ -164,8 +165,10 @@ static void describe_statement(const struct gw_rules *rules, struct gw_decision 
         text_append(&out->reason, "this release cannot read the bucket's policy");
         return;
     }
+    const struct gw_policy *policy = rules->policies[decision.policy];
+    INVARIANT(policy != NULL);
     for (const cJSON *each = NULL; each != decision.statement; out->statement_number++)
-        each = gw_policy_next(rules->policies[decision.policy]->statements, each);
+        each = gw_policy_next(policy->statements, each);
     const cJSON *sid = cJSON_GetObjectItemCaseSensitive(decision.statement, "Sid");
     char *printed = cJSON_PrintUnformatted(decision.statement);
     text_append(&out->sid, "%s", cJSON_IsString(sid) ? sid->valuestring : "");
