@@ -7,6 +7,15 @@
 set -uo pipefail
 . "$(dirname "$0")/../lib/daemons.sh"
 dir="$work/cluster"
+# A failover would shorten chains and add moves, so the servers get timeouts that a busy machine or a sanitizer does not
+# reach. `catena up` has no such options, but starts the programs that lie beside it.
+with_options() { # PROGRAM OPTION...
+    printf '#!/bin/sh\nexec "%s" "$@" %s\n' "$bin/$1" "${*:2}" >"$work/bin/$1" && chmod +x "$work/bin/$1"
+}
+mkdir "$work/bin" && cp "$catena" "$work/bin" || die "cp"
+catena=$work/bin/catena
+with_options catena-master --silence 5s --lease 5s --election-min 2s --election-max 4s
+with_options catena-node --neighbour 5s
 trap '"$catena" down --dir "$dir" >/dev/null 2>&1; finish' EXIT
 up() { "$catena" up --dir "$dir" --no-gateway "$@" >"$work/out" 2>"$work/err" || die "up $*: $(cat "$work/err")"; }
 up --nodes 3 --chains 16
