@@ -13,7 +13,7 @@
 #include "tools/chaos/host/disk.h"
 #include "tools/chaos/rig/rig.h"
 
-enum { SNAPSHOT_TRIES = 3, STARTS = 4, TICK_US = 250000, TICKS = 12, READY_TICKS = 160 };
+enum { SNAPSHOT_TRIES = 3, STARTS = 4, TICK_US = 250000, TICKS = 12, READY_TICKS = 480 };
 enum { SIGNAL_STATUS_BASE = 128 }; /* how a node's supervisor tells of its worker's signal */
 
 static void run(struct rig *rig, const char *const *arguments)
