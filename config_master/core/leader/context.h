@@ -114,13 +114,14 @@ struct cm_stop_book {
 
 /* The chain that is being split, as far as it is not in the log (R50, split.c). */
 struct cm_split_book {
-    uint64_t begun_us;  /* this leader looks on since then */
-    uint32_t done;      /* splits since */
-    uint64_t frozen_us; /* the chain is frozen to be split since then; 0: it is not */
-    bool is_ended;      /* ... for too long: it is to be unfrozen */
-    uint64_t again_us;  /* not tried again before, 0: now */
-    uint32_t failures;  /* of this chain */
-    bool awaits_repair; /* at the last tick, the chain waited for the repair of corrupt chunks */
+    uint64_t begun_us;   /* this leader looks on since then */
+    uint32_t done;       /* splits since */
+    uint64_t frozen_us;  /* the chain is frozen to be split since then; 0: it is not */
+    bool is_ended;       /* ... for too long: it is to be unfrozen */
+    uint64_t again_us;   /* not tried again before, 0: now */
+    uint32_t failures;   /* of this chain */
+    uint32_t extensions; /* how often the time limit of a freeze has doubled in this split */
+    bool awaits_repair;  /* at the last tick, the chain waited for the repair of corrupt chunks */
 };
 
 /* How the committed time is advanced (R55, committed_time.c). */

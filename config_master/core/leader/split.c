@@ -4,7 +4,8 @@
  * a new leader goes on where the last one was. The members of that chain prepare by themselves:
  * they read in the map that it is its turn. When all have said that they are ready, chain_plan
  * freezes it, and splits it as soon as they have shown the same two halves. A chain that does not
- * get there within the failure budget is unfrozen (R36) and tried again later. */
+ * get there in time is unfrozen (R36) and tried again later. If it keeps failing, the cluster's
+ * writes are probably that slow, so it and the following chains get more time. */
 #include "config_master/core/leader/split.h"
 
 #include "base/text.h"
@@ -16,7 +17,8 @@
 #include "config_master/core/leader/replan.h"
 #include "placement/placement.h"
 
-enum { FAILURES_MAX = 6 }; /* doublings of the time until the next attempt */
+enum { FAILURES_MAX = 6 };   /* doublings of the time until the next attempt */
+enum { EXTENSIONS_MAX = 3 }; /* doublings of the time for which a chain may be frozen */
 
 bool cm_split_is_running(const struct cm_core *core)
 {
@@ -59,10 +61,14 @@ void cm_split_ordered(struct cm_core *core)
 
 /* ---- what it waits for ---- */
 
+static uint64_t unfreeze_at_us(const struct cm_core *core)
+{
+    return core->split.frozen_us + (core->options.silence_us << core->split.extensions);
+}
+
 static bool is_overdue(const struct cm_core *core)
 {
-    return core->split.frozen_us != 0 &&
-           core->now_us >= core->split.frozen_us + core->options.silence_us;
+    return core->split.frozen_us != 0 && core->now_us >= unfreeze_at_us(core);
 }
 
 /* Something that has to end first, with a word about it for people (may be NULL). A chain that
@@ -157,8 +163,12 @@ static void note_failure(struct cm_core *core, uint32_t chain)
 {
     struct cm_split_book *book = &core->split;
     TRACE(&core->options.trace, "split-delayed chain=%u failures=%u", chain, book->failures + 1);
-    book->again_us = core->now_us + (core->options.silence_us << book->failures);
+    /* Writes get at least as much time between two attempts as an attempt may take from them. */
+    uint32_t doublings = book->failures > book->extensions ? book->failures : book->extensions;
+    book->again_us = core->now_us + (core->options.silence_us << doublings);
     book->failures += book->failures < FAILURES_MAX ? 1 : 0;
+    if (book->failures == FAILURES_MAX && book->extensions < EXTENSIONS_MAX)
+        book->extensions++;
 }
 
 void cm_split_row_changed(struct cm_core *core, uint32_t chain, unsigned change_kind)
@@ -172,7 +182,9 @@ void cm_split_row_changed(struct cm_core *core, uint32_t chain, unsigned change_
               core->state->chain_count, core->state->chains_wanted);
         /* The next order is told from this one by nothing being done yet. */
         uint32_t done = cm_split_is_running(core) ? book->done + 1 : 0;
-        *book = (struct cm_split_book){.begun_us = book->begun_us, .done = done};
+        *book = (struct cm_split_book){.begun_us = book->begun_us,
+                                       .done = done,
+                                       .extensions = done == 0 ? 0 : book->extensions};
         note_turn(core);
         if (cm_split_is_running(core))
             cm_replan_chain(core, parent_of(core));
@@ -196,7 +208,7 @@ uint64_t cm_split_deadline_us(const struct cm_core *core)
     if (!cm_split_is_running(core))
         return UINT64_MAX;
     if (book->frozen_us != 0)
-        return book->is_ended ? UINT64_MAX : book->frozen_us + core->options.silence_us;
+        return book->is_ended ? UINT64_MAX : unfreeze_at_us(core);
     return book->again_us != 0 ? book->again_us : UINT64_MAX;
 }
 

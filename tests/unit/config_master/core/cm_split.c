@@ -265,6 +265,46 @@ START_TEST(a_chain_that_is_not_ready_in_time_takes_updates_again)
 }
 END_TEST
 
+static void hold_writes(bool is_held)
+{
+    for (uint32_t i = 0; i < world.node_count; i++)
+        world.nodes[i].never_drains = is_held;
+}
+
+/* Splits all chains, while a frozen chain needs `quiesce_ms` to commit its writes.
+ * Returns the longest time for which one was frozen. */
+static uint32_t split_with_slow_writes(uint32_t quiesce_ms, uint32_t limit_ms)
+{
+    uint32_t longest_ms = 0;
+    start(FEATURES_KNOWN, 3, CHAINS);
+    hold_writes(true);
+    order_split();
+    for (uint32_t ms = 0, since_ms = 0; ms < limit_ms && chain_count() < 2 * CHAINS; ms += 10) {
+        uint32_t before = chain_count();
+        hold_writes(since_ms < quiesce_ms);
+        prepare(before - CHAINS + 1);
+        world_run(&world, 10000);
+        since_ms = is_any_frozen() && chain_count() == before ? since_ms + 10 : 0;
+        longest_ms = since_ms > longest_ms ? since_ms : longest_ms;
+    }
+    return longest_ms;
+}
+
+START_TEST(chains_whose_writes_take_longer_than_the_heartbeat_timeout_are_split)
+{
+    /* Only the first chain goes through the attempts that are too short. */
+    ck_assert_uint_lt(split_with_slow_writes(1000, 60000 + CHAINS * 2000), 1300);
+    expect_split(2 * CHAINS);
+}
+END_TEST
+
+START_TEST(a_chain_that_is_never_ready_is_frozen_for_eight_heartbeat_timeouts_at_most)
+{
+    ck_assert_uint_le(split_with_slow_writes(UINT32_MAX, 300000), 8 * 400 + 20);
+    ck_assert_uint_eq(chain_count(), CHAINS);
+}
+END_TEST
+
 START_TEST(status_says_who_prepares)
 {
     start(FEATURES_KNOWN, 3, CHAINS);
@@ -463,6 +503,9 @@ int main(void)
     tcase_add_test(tcase, a_member_that_dies_meanwhile_leaves_both_halves_whole);
     tcase_add_loop_test(tcase, a_chain_that_is_not_ready_in_time_takes_updates_again, 0, 3);
     tcase_add_test(tcase, a_chain_that_is_frozen_already_when_its_turn_comes_goes_on);
+    tcase_add_test(tcase, chains_whose_writes_take_longer_than_the_heartbeat_timeout_are_split);
+    tcase_add_test(tcase,
+                   a_chain_that_is_never_ready_is_frozen_for_eight_heartbeat_timeouts_at_most);
     tcase_add_test(tcase, status_says_who_prepares);
     tcase_add_test(tcase, what_cannot_be_split_now_is_refused);
     tcase_add_test(tcase, a_cluster_of_an_older_release_is_not_split);
