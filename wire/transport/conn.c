@@ -113,11 +113,13 @@ bool conn_start(struct transport *transport, nng_stream *stream, const struct co
     /* Small messages must not wait for acknowledgements of earlier ones. Best effort. */
     (void)nng_stream_set_bool(stream, NNG_OPT_TCP_NODELAY, true);
     (void)nng_stream_set_bool(stream, NNG_OPT_TCP_KEEPALIVE, true);
+    /* Locked first: once it is in the map, the keeper can end it and the owner can free it. */
+    pthread_mutex_lock(&conn->lock);
     if (!enter_map(transport, conn)) {
+        pthread_mutex_unlock(&conn->lock);
         conn_bury(conn);
         return false;
     }
-    pthread_mutex_lock(&conn->lock);
     forks_block();
     conn_secure_start(conn);
     forks_unblock();

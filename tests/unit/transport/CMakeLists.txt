@@ -17,6 +17,8 @@ foreach(name aio_stop aio_free stream_send stream_recv stream_close stream_free
         stream_dialer_dial stream_dialer_close stream_dialer_free)
   target_link_options(test_ends PRIVATE -Wl,--wrap=nng_${name})
 endforeach()
+catena_unit_test(test_conn_start LIBS catena_test_lib catena_transport SOURCES harness.c)
+target_link_options(test_conn_start PRIVATE -Wl,--wrap=map_put,--wrap=pthread_mutex_unlock)
 catena_unit_test(test_wakes LIBS catena_test_lib catena_transport SOURCES harness.c)
 target_link_options(test_wakes PRIVATE -Wl,--wrap=frame_writer_sent)
 catena_unit_test(test_secure LIBS catena_test_lib catena_transport SOURCES ../tls/certificates.c harness.c)
