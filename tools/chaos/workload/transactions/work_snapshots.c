@@ -43,8 +43,17 @@ static struct slot *choose_slot(struct worker *worker)
     return &slots[index];
 }
 
+/* Restored masters know no earlier requests, so a retry can meet the snapshot that it created. */
+static bool may_be_own(const struct worker *worker, enum catena_status status,
+                       unsigned restores_before)
+{
+    unsigned restores = atomic_load(&worker->load->crew.progress->restores);
+    return status == CATENA_EXISTS && (restores != restores_before || restores % 2 == 1);
+}
+
 static void create(struct worker *worker)
 {
+    unsigned restores = atomic_load(&worker->load->crew.progress->restores);
     char name[16];
     struct catena_snapshot snapshot;
     struct transaction_entry entry = {.id = worker_next_value(worker),
@@ -61,7 +70,7 @@ static void create(struct worker *worker)
         *slot = (struct slot){.id = entry.id, .objects = own};
         memcpy(slot->pinned, snapshot.pinned, sizeof slot->pinned);
         group_record(worker, &bank, &entry);
-    } else if (status != CATENA_OUTCOME_UNKNOWN) {
+    } else if (status != CATENA_OUTCOME_UNKNOWN && !may_be_own(worker, status, restores)) {
         gone[gone_count++ % GONE_MAX] = entry.id;
     }
 }
