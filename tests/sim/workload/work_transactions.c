@@ -144,7 +144,8 @@ static void disturb_client(struct world *world, void *subject, uint64_t number)
         return;
     }
     if (!all.is_healed && topic_once_in(2)) {
-        process_pause(all.unreliable, topic_draw(1, STALL_US_MAX), topic_once_in(2));
+        bool in_batch = topic_once_in(2); /* compilers evaluate arguments in different orders */
+        process_pause(all.unreliable, topic_draw(1, STALL_US_MAX), in_batch);
     } else {
         all.crashed_us = world->now_us;
         sim_client_crash(all.unreliable);
