@@ -73,7 +73,7 @@ void cn_record_repair_free(struct cn_core *core)
 /* ---- offers ---- */
 
 /* What the record of this key adds to the sum of the intact records here. A record behind a corrupt
- * block adds nothing even if it can be read by its key: a rewrite of the store would drop it. */
+ * block adds nothing even if it can be read by its key, because no verification has seen it. */
 static struct content_sum local_sum(struct cn_core *core, const struct cn_chain *chain,
                                     unsigned family, struct slice key)
 {
@@ -131,6 +131,20 @@ static void take_offer(struct cn_core *core, struct cn_record_repair *repair, un
     offer->is_exact = content_sum_equal(&sum, &repair->chain->lost.deficit) ||
                       restores_value(core, repair->chain, offer);
     repair->bytes += key.length + value.length;
+}
+
+/* A corrupt block also hides the records that newer tables have in its range. They can be read by
+ * key and survive the rewrite of the store, so a stale donor need only supply their keys. */
+static void take_donated(struct cn_core *core, struct cn_record_repair *repair, unsigned family,
+                         struct slice key, struct slice value)
+{
+    struct buf *own = NULL;
+    const struct cn_gap *gap = cn_gaps_find(&repair->chain->lost.found, family, key);
+    if (gap != NULL && gap->is_table)
+        (void)kv_get(&core->kv, family, key, &own);
+    bool has_own = own != NULL && cn_record_is_intact(family, key, buf_slice(own));
+    take_offer(core, repair, family, key, has_own ? buf_slice(own) : value);
+    buf_unref(own);
 }
 
 /* A donor that missed the entry which kept a record (R89) still has it as a current one. Only the
@@ -319,7 +333,7 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
         if (repair->former_end.length > 0)
             take_former_value(core, repair, value);
         else
-            take_offer(core, repair, fetched->family, key, value);
+            take_donated(core, repair, fetched->family, key, value);
     }
     if (slice_compare(fetched->next, range.from) > 0 && slice_compare(fetched->next, range.to) < 0)
         move_to(core, repair, repair->gap, fetched->next);

@@ -244,6 +244,34 @@ START_TEST(a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere)
 }
 END_TEST
 
+/* Node 2 has an older version of a record in the gap. Returns whether node 1 may drop its block. */
+static bool is_restorable_with_stale_donor(bool is_readable_by_key)
+{
+    struct cn_key block = record_key(5);
+    reconfigure("1");
+    expect(world_put(world, 0, key_of(5), "second"), ERR_OK);
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&block), ERR_CORRUPT);
+    if (!is_readable_by_key)
+        damage(1, 5);
+    scrub(1);
+    world_advance(world, 4000000);
+    return world_view(world, 1, 0).is_restorable;
+}
+
+START_TEST(a_record_of_a_newer_table_behind_a_corrupt_block_need_not_be_elsewhere)
+{
+    ck_assert(is_restorable_with_stale_donor(true));
+    ck_assert_ptr_null(strstr(text_cstr(&world->alarms), "LOST"));
+}
+END_TEST
+
+START_TEST(a_corrupt_block_stays_if_only_an_older_version_of_its_record_is_elsewhere)
+{
+    ck_assert(!is_restorable_with_stale_donor(false));
+    ck_assert_uint_eq(flags(1), WIRE_REPORT_ROTTEN | WIRE_REPORT_LOST);
+}
+END_TEST
+
 START_TEST(a_record_that_the_head_replaces_in_the_tails_gap_does_not_stall_the_repair)
 {
     struct cn_key block = record_key(5);
@@ -528,6 +556,8 @@ int main(void)
         no_outcome_says_that_a_vanished_record_is_absent,
         an_older_version_is_not_taken_for_the_lost_one,
         a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere,
+        a_record_of_a_newer_table_behind_a_corrupt_block_need_not_be_elsewhere,
+        a_corrupt_block_stays_if_only_an_older_version_of_its_record_is_elsewhere,
         a_record_that_the_head_replaces_in_the_tails_gap_does_not_stall_the_repair,
         a_node_that_did_not_answer_is_asked_again,
         a_replica_with_gaps_never_calls_their_records_absent,
