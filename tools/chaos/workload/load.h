@@ -119,6 +119,8 @@ struct origin worker_origin(struct catena_version version);
 uint32_t worker_next_value(struct worker *worker);
 void worker_pause(const struct worker *worker, uint64_t us);
 bool worker_goes_on(const struct worker *worker);
+/* A fault has corrupted records: an error about corruption then counts only as a wait. */
+bool worker_expects_corruption(const struct worker *worker);
 
 /* It is no failure if it is there. */
 enum catena_status load_make_bucket(struct load *load, const char *bucket);

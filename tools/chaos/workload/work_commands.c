@@ -61,7 +61,9 @@ static void operate(struct worker *worker, struct command command, struct record
     text_init(&output);
     crew_call(&worker->load->crew, worker->number, command.key, &record);
     int status = run(worker, &command, &output);
-    record.outcome = outcome_of(record.kind, status);
+    record.outcome = status == EXIT_CORRUPT && worker_expects_corruption(worker)
+                         ? RECORD_FAILED
+                         : outcome_of(record.kind, status);
     if (record.kind == LINEAR_READ && status == 0) {
         record.value = value_parse(output.data, output.length);
         record.outcome = record.value == 0 ? RECORD_GARBLED : RECORD_DONE;

@@ -42,12 +42,17 @@ static enum record_outcome outcome_of(enum linear_kind kind, enum catena_status 
     }
 }
 
+bool worker_expects_corruption(const struct worker *worker)
+{
+    return atomic_load(&worker->load->crew.progress->has_corrupt_records);
+}
+
 void worker_return(struct worker *worker, const char *key, struct record *record,
                    enum catena_status status, struct catena_info *info)
 {
     record->worker = worker->number;
     record->version = worker_origin(info->version);
-    if (status == CATENA_CORRUPT && atomic_load(&worker->load->crew.progress->has_corrupt_records))
+    if (status == CATENA_CORRUPT && worker_expects_corruption(worker))
         record->outcome = RECORD_FAILED; /* counts as a wait, which has its own limit */
     else if (record->outcome != RECORD_GARBLED)
         record->outcome = outcome_of(record->kind, status);
