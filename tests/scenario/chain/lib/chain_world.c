@@ -1,5 +1,6 @@
 #include "tests/scenario/chain/lib/chain_world.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/bytes.h"
@@ -395,6 +396,9 @@ static void deliver(struct world *world, const struct world_message *entry)
     if (world->are_resyncs_full && message.type == WIRE_SYNC_ACK &&
         message.u.sync_ack.reason == WIRE_RESYNC_RETURNED)
         message.u.sync_ack.reason = WIRE_RESYNC_TOO_OLD;
+    const struct wire_sync_items *items = &message.u.sync_items;
+    if (message.type == WIRE_SYNC_ITEMS && items->last && items->chain < WORLD_CHAINS)
+        world->nodes[entry->to].copied_lsn[items->chain] = items->as_of.lsn;
     struct cn_event event = {
         .kind = CN_EVENT_RECEIVE_NODE,
         .node = entry->from,
@@ -461,6 +465,15 @@ static bool complete_works(struct world *world)
     return has_moved;
 }
 
+/* A joiner that has left before it had applied the entries up to the end of its resync. It can lack
+ * the chunks of an object that one of those entries deletes, because the source had purged them. */
+static bool is_abandoned_joiner(const struct world_node *node, uint32_t chain)
+{
+    struct cn_chain_view view;
+    return cn_core_view(node->core, chain, &view) && view.role == CN_ROLE_NONE &&
+           view.applied.lsn < node->copied_lsn[chain];
+}
+
 void world_check_sums(struct world *world)
 {
     for (uint32_t id = 1; id <= WORLD_NODES && !world->are_disks_broken; id++) {
@@ -470,9 +483,14 @@ void world_check_sums(struct world *world)
             continue;
         struct text fault;
         text_init(&fault);
-        for (uint32_t chain = 0; chain < world->chains; chain++)
-            if (!content_check(&node->kv, &cluster, chain, &fault))
-                contract_fail("content sum", text_cstr(&fault), __FILE__, __LINE__);
+        for (uint32_t chain = 0; chain < world->chains; chain++) {
+            if (is_abandoned_joiner(node, chain) ||
+                content_check(&node->kv, &cluster, chain, &fault))
+                continue;
+            (void)fputs(text_cstr(&world->story), stderr);
+            text_append(&fault, " (chain %u on node %u)", chain, id);
+            contract_fail("content sum", text_cstr(&fault), __FILE__, __LINE__);
+        }
         text_release(&fault);
         node->changes_judged = kv_memory_changes(node->store);
     }

@@ -71,7 +71,8 @@ struct world_node {
     bool is_verifier_held;
     struct list_node works; /* that have not run yet */
     bool are_works_held;
-    uint64_t changes_judged; /* of its store, by world_check_sums() */
+    uint64_t copied_lsn[WORLD_CHAINS]; /* the source's position at the end of its last resync */
+    uint64_t changes_judged;           /* of its store, by world_check_sums() */
 };
 
 struct world_row {
