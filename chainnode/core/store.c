@@ -122,7 +122,7 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
     core->repair.may_skip = cn_repair_is_on(core) && (is_last_try || chain->is_replaying);
     cn_apply(core, chain, entry, batch);
     core->repair.may_skip = false;
-    cn_lost_records_apply(core, chain, &entry->update, batch);
+    cn_lost_records_apply(core, chain, &entry->update, batch, from);
     if (core->repair.has_skipped && cn_is_serving(chain))
         cn_unreadable(core, chain, true, ERR_CORRUPT);
     else if (core->repair.has_skipped)

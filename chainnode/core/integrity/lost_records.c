@@ -1,6 +1,7 @@
 #include "chainnode/core/integrity/lost_records.h"
 
 #include "chainnode/core/format/gaps.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
@@ -10,6 +11,7 @@
 
 /* With other replicas around, one of them is usually verified by then and replaces this one. */
 enum { WITH_OTHERS_US = 2000000 };
+enum { WRITTEN_BYTES_MAX = 32768 }; /* of cn_lost_records.written, which then starts over */
 
 static void delete_record(struct cn_core *core, struct slice key)
 {
@@ -41,8 +43,17 @@ enum err cn_lost_records_load(struct cn_core *core)
     return kv_scan_end(&records);
 }
 
+static void forget_written(struct cn_lost_records *lost)
+{
+    if (lost->written != NULL)
+        mem_free(lost->written->bytes);
+    mem_free(lost->written);
+    lost->written = NULL;
+}
+
 void cn_lost_records_free(struct cn_chain *chain)
 {
+    forget_written(&chain->lost);
     cn_gaps_release(&chain->lost.salvaged);
     cn_gaps_release(&chain->lost.found);
     chain->lost = (struct cn_lost_records){0};
@@ -162,10 +173,37 @@ static bool touches(const struct cn_gaps *gaps, const struct cn_update *update)
            (changes_kept && cn_gaps_hide_kept(gaps, update->chain, update->bucket, update->key));
 }
 
-void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
-                           const struct cn_update *update, struct kv_batch *batch)
+struct cn_key_reader cn_lost_records_written(const struct cn_chain *chain)
+{
+    const struct cn_key_list *list = chain->lost.written;
+    return (struct cn_key_reader){.chain = chain->id,
+                                  .rest = list == NULL ? slice_of(NULL, 0)
+                                                       : slice_of(list->bytes, list->length)};
+}
+
+static void note_written(struct cn_chain *chain, const struct kv_op *op)
 {
     struct cn_lost_records *lost = &chain->lost;
+    const struct cn_gap *gap = cn_gaps_find(&lost->found, op->family, op->key);
+    if (op->kind != KV_OP_PUT || gap == NULL || !gap->is_table || !cn_is_summed(op->family))
+        return;
+    struct cn_key_reader known = cn_lost_records_written(chain);
+    while (cn_key_list_next(&known))
+        if (known.family == op->family && slice_equal(cn_key_slice(&known.key), op->key))
+            return;
+    if (lost->written != NULL && lost->written->length >= WRITTEN_BYTES_MAX)
+        forget_written(lost);
+    if (lost->written == NULL)
+        lost->written = mem_calloc(1, sizeof *lost->written);
+    cn_key_list_add(lost->written, op->family, op->key, slice_of(NULL, 0));
+}
+
+void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
+                           const struct cn_update *update, struct kv_batch *batch, size_t from)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    for (size_t i = from; lost->found.count > 0 && i < batch->count; i++)
+        note_written(chain, &batch->ops[i]);
     bool has_skipped = core->repair.has_skipped;
     if (cn_is_serving(chain) &&
         cn_gaps_may_close(&lost->found, chain->id, update->bucket, update->key))

@@ -3,6 +3,7 @@
 #ifndef CATENA_CHAINNODE_CORE_LOST_RECORDS_H
 #define CATENA_CHAINNODE_CORE_LOST_RECORDS_H
 
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/types/cn_internal.h"
 
 /* After the chains were loaded. A replica with salvaged gaps is rotten from the start. */
@@ -23,9 +24,13 @@ bool cn_lost_records_are_located(const struct cn_chain *chain);
 bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct slice key);
 /* Whether it might write a kept record into such a range (R89). */
 bool cn_lost_records_hide_kept(const struct cn_chain *chain, uint64_t bucket, struct slice key);
+/* Reads the keys that recent entries have put into the ranges of corrupt blocks. Valid until the
+ * next entry is applied. */
+struct cn_key_reader cn_lost_records_written(const struct cn_chain *chain);
 /* An entry is applied. If it touches a salvaged gap, or has skipped a corrupt record, the sum no
- * longer says which records belong there: a repair could bring back one that this entry deletes. */
+ * longer says which records belong there: a repair could bring back one that this entry deletes.
+ * The entry's operations are those of the batch from index `from` on. */
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
-                           const struct cn_update *update, struct kv_batch *batch);
+                           const struct cn_update *update, struct kv_batch *batch, size_t from);
 
 #endif

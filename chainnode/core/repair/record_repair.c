@@ -134,17 +134,20 @@ static void take_offer(struct cn_core *core, struct cn_record_repair *repair, un
 }
 
 /* A corrupt block also hides the records that newer tables have in its range. They can be read by
- * key and survive the rewrite of the store, so a stale donor need only supply their keys. */
-static void take_donated(struct cn_core *core, struct cn_record_repair *repair, unsigned family,
-                         struct slice key, struct slice value)
+ * key and survive the rewrite of the store, so no donor needs to have them. False: the key has no
+ * such record. */
+static bool take_own(struct cn_core *core, struct cn_record_repair *repair, unsigned family,
+                     struct slice key)
 {
     struct buf *own = NULL;
     const struct cn_gap *gap = cn_gaps_find(&repair->chain->lost.found, family, key);
     if (gap != NULL && gap->is_table)
         (void)kv_get(&core->kv, family, key, &own);
     bool has_own = own != NULL && cn_record_is_intact(family, key, buf_slice(own));
-    take_offer(core, repair, family, key, has_own ? buf_slice(own) : value);
+    if (has_own)
+        take_offer(core, repair, family, key, buf_slice(own));
     buf_unref(own);
+    return has_own;
 }
 
 /* A donor that missed the entry which kept a record (R89) still has it as a current one. Only the
@@ -332,8 +335,8 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
     while (cn_sync_next(&records, &key, &value)) {
         if (repair->former_end.length > 0)
             take_former_value(core, repair, value);
-        else
-            take_donated(core, repair, fetched->family, key, value);
+        else if (!take_own(core, repair, fetched->family, key))
+            take_offer(core, repair, fetched->family, key, value);
     }
     if (slice_compare(fetched->next, range.from) > 0 && slice_compare(fetched->next, range.to) < 0)
         move_to(core, repair, repair->gap, fetched->next);
@@ -392,6 +395,9 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
     chain->lost.due_us = UINT64_MAX; /* until the next verification, or the next map */
     chain->lost.round_map = core->map_version;
     core->repair.records = repair;
+    struct cn_key_reader written = cn_lost_records_written(chain);
+    while (cn_key_list_next(&written))
+        (void)take_own(core, repair, written.family, cn_key_slice(&written.key));
     if (chain->content.is_loss_accepted)
         repair->is_matched = true; /* nobody is asked */
     else

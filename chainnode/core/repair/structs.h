@@ -59,8 +59,11 @@ struct cn_gaps {
 };
 
 struct cn_lost_records {
-    struct cn_gaps salvaged;    /* left out when the store was rewritten; durable */
-    struct cn_gaps found;       /* met by the last verification */
+    struct cn_gaps salvaged; /* left out when the store was rewritten; durable */
+    struct cn_gaps found;    /* met by the last verification */
+    /* The latest keys that entries have put into corrupt blocks of `found`; NULL: none. A replica
+     * that leaves before it applies those entries cannot name them. */
+    struct cn_key_list *written;
     uint64_t verified_lsn;      /* the position of the last verification */
     bool was_head;              /* then: so it has admitted no update in the gaps since */
     uint64_t barred_lsn;        /* no update after this entry has touched `found` */

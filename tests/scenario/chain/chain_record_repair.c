@@ -265,6 +265,23 @@ START_TEST(a_record_of_a_newer_table_behind_a_corrupt_block_need_not_be_elsewher
 }
 END_TEST
 
+/* The head has the entry only as a pending one when it leaves, so no donor knows the key. */
+START_TEST(a_record_that_is_created_in_the_tails_gap_need_not_be_elsewhere)
+{
+    struct cn_key created = cn_key_object(0, WORLD_BUCKET, slice_of_text("key-05-new"));
+    kv_memory_cut(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&created), ERR_CORRUPT);
+    world_scrub(world, 2, 0);
+    world_advance(world, 500000);
+    expect(world_put(world, 0, "key-05-new", "first"), ERR_OK);
+    reconfigure("2");
+    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&created)));
+    scrub(2);
+    world_advance(world, 8000000);
+    ck_assert(world_view(world, 2, 0).is_restorable);
+    ck_assert_ptr_null(strstr(text_cstr(&world->alarms), "LOST"));
+}
+END_TEST
+
 START_TEST(a_corrupt_block_stays_if_only_an_older_version_of_its_record_is_elsewhere)
 {
     ck_assert(!is_restorable_with_stale_donor(false));
@@ -557,6 +574,7 @@ int main(void)
         an_older_version_is_not_taken_for_the_lost_one,
         a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere,
         a_record_of_a_newer_table_behind_a_corrupt_block_need_not_be_elsewhere,
+        a_record_that_is_created_in_the_tails_gap_need_not_be_elsewhere,
         a_corrupt_block_stays_if_only_an_older_version_of_its_record_is_elsewhere,
         a_record_that_the_head_replaces_in_the_tails_gap_does_not_stall_the_repair,
         a_node_that_did_not_answer_is_asked_again,
