@@ -1,7 +1,10 @@
 #include "config_master/core/admin/op_node_remove.h"
 
 #include "config_master/core/admin/request.h"
+#include "config_master/core/coding/checks.h"
+#include "config_master/core/coding/survey.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/live.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/group_table.h"
@@ -29,6 +32,14 @@ static bool is_free(const struct cm_state *state, const struct cm_node *node,
             "node %u is not empty yet: %u slots of coding groups are to move; see `catena status`",
             node->id, slots);
     return count == 0 && slots == 0;
+}
+
+/* A drained node's disk is refused from its removal on, and its operator is told to empty it. */
+static bool may_have_last_copy(struct cm_core *core, const struct cm_node *node)
+{
+    if (cm_state_has_coding(core->state))
+        cm_coding_survey(core);
+    return cm_coding_groups_left(core, node) > 0 || cm_corruption_needs_node(core, node->id);
 }
 
 void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
@@ -60,6 +71,14 @@ void cm_op_node_remove(struct cm_core *core, struct cm_request *request)
     struct cm_answer answer = {.err = ERR_OK};
     if (!is_free(core->state, node, &answer)) {
         cm_request_reply(core, request, answer.err, 0, 0, "%s", answer.text);
+        return;
+    }
+    if (node->is_draining && may_have_last_copy(core, node)) {
+        cm_request_reply(core, request, ERR_BUSY, 0, 0,
+                         "node %u may have the only copy of missing or corrupt data: start it if "
+                         "it is down, and see `catena status`. To give it up, stop it and run "
+                         "catena admin node-undrain %u first",
+                         node->id, node->id);
         return;
     }
     struct cm_item item = {.kind = CM_ITEM_NODE_REMOVE};

@@ -49,6 +49,7 @@ struct cm_group_facts {
     uint32_t sources;
     int margin;
     bool has_lost;   /* some holder has found a stripe that cannot be decoded */
+    bool is_short;   /* some stripe may be undecodable without the fragments of a former holder */
     bool is_used;    /* some chain has stripes in it */
     bool has_data;   /* it may have stripes */
     bool is_exposed; /* it would not survive the loss of one of several hosts */

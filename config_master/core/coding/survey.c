@@ -233,6 +233,18 @@ static int margin_of(const struct cm_group_facts *facts)
     return margin < 0 ? 0 : margin;
 }
 
+/* A holder that lacks a fragment may not have found out yet that it cannot rebuild it. */
+static bool may_be_short(const struct cm_group_facts *facts)
+{
+    for (uint32_t i = 0; i < cm_shape_width(facts->group->shape); i++) {
+        const struct cm_slot_facts *slot = &facts->slots[i];
+        if ((slot->source != NULL && (slot->source->report == NULL || !slot->is_available)) ||
+            (slot->report != NULL && slot->report->lacking > 0))
+            return true;
+    }
+    return facts->margin < 0;
+}
+
 static void measure_group(struct cm_core *core, struct cm_group_book *book)
 {
     struct cm_group_facts *facts = &book->facts;
@@ -254,6 +266,7 @@ static void measure_group(struct cm_core *core, struct cm_group_book *book)
     facts->margin = margin_of(facts);
     facts->has_data =
         facts->is_used || largest > 0 || (reported == 0 && !core->coding->is_usage_known);
+    facts->is_short = facts->has_data && may_be_short(facts);
     const struct pl_group members = cm_group_members(facts, BOUND_FRAGMENTS);
     facts->is_exposed = core->coding->holders.hosts > 1 && members.count > 0 &&
                         pl_group_hosts_tolerated(&members) == 0;

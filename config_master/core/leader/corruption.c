@@ -33,17 +33,30 @@ bool cm_corruption_needs_stale(const struct cm_core *core, uint32_t chain)
     return false;
 }
 
+static bool was_asked(const struct cm_core *core, uint32_t node)
+{
+    const struct cm_live *live = map_get(&core->lives, node);
+    return live != NULL && cm_is_alive(core, node) &&
+           core->now_us >= live->alive_since_us + ASKED_US;
+}
+
+bool cm_corruption_needs_node(const struct cm_core *core, uint32_t node)
+{
+    if (was_asked(core, node))
+        return false;
+    for (uint32_t chain = 0; chain < core->book_count; chain++)
+        if (reporter(core, chain, WIRE_REPORT_CORRUPT | WIRE_REPORT_ROTTEN) != 0)
+            return true;
+    return false;
+}
+
 bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain)
 {
     if (reporter(core, chain, WIRE_REPORT_CORRUPT) == 0)
         return false;
-    for (uint32_t i = 0; i < core->state->node_count; i++) {
-        uint32_t node = core->state->nodes[i]->id;
-        const struct cm_live *live = map_get(&core->lives, node);
-        if (live == NULL || !cm_is_alive(core, node) ||
-            core->now_us < live->alive_since_us + ASKED_US)
+    for (uint32_t i = 0; i < core->state->node_count; i++)
+        if (!was_asked(core, core->state->nodes[i]->id))
             return true;
-    }
     return reporter(core, chain, WIRE_REPORT_LOST) == 0;
 }
 

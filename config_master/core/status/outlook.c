@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/text.h"
+#include "config_master/core/coding/checks.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/conn.h"
@@ -12,7 +13,6 @@
 #include "config_master/core/leader/node_start.h"
 #include "config_master/core/leader/patience.h"
 #include "config_master/core/leader/space.h"
-#include "config_master/core/state/group_table.h"
 #include "config_master/core/state/node_history.h"
 #include "config_master/core/status/certificates.h"
 
@@ -68,7 +68,7 @@ void cm_outlook_drain(struct cm_core *core, const struct cm_node *node,
     const struct cm_live *live = cm_live(core, node->id);
     reply->moves.bytes_left += live == NULL ? 0 : live->space.fragments;
     struct wire_drain *drain = cm_message_alloc(message, sizeof *drain);
-    *drain = (struct wire_drain){node->id, chains, cm_state_slots(core->state, node)};
+    *drain = (struct wire_drain){node->id, chains, cm_coding_groups_left(core, node)};
     reply->drains = drain;
     reply->drains_count = 1;
 }
@@ -84,7 +84,7 @@ static void fill_drains(const struct cm_core *core, struct wire_message *message
             drains[count++] =
                 (struct wire_drain){.node = node->id,
                                     .chains = cm_state_memberships(core->state, node->id, NULL),
-                                    .slots = cm_state_slots(core->state, node)};
+                                    .slots = cm_coding_groups_left(core, node)};
     }
     message->u.admin_reply.drains = drains;
     message->u.admin_reply.drains_count = count;

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/contract.h"
+#include "config_master/core/coding/checks.h"
 #include "config_master/core/state/cm_state.h"
-#include "config_master/core/state/group_table.h"
 #include "config_master/server/server.h"
 #include "tests/sim/event/events.h"
 #include "tests/sim/fault/faults.h"
@@ -35,6 +35,10 @@ static void answered(void *context, const struct cl_effect *done)
         chore->stage = CHORE_IDLE;
     else if (is_so && chore->stage == CHORE_NODE_REMOVE)
         chore->stage = CHORE_NODE_RETURN;
+    else if (chore->stage == CHORE_NODE_REMOVE && strstr(done->result.text, "only copy") != NULL)
+        chore->stage = CHORE_NODE_UNDRAIN; /* the corruption came after it was switched off */
+    else if (is_so && chore->stage == CHORE_NODE_UNDRAIN && chore->is_drained)
+        chore->stage = CHORE_NODE_REMOVE;
     else if (is_so && chore->stage == CHORE_NODE_DRAIN)
         chore->stage = world_once_in(chore->world, 4) ? CHORE_NODE_UNDRAIN : CHORE_NODE_EMPTY;
     else if ((is_so && chore->stage == CHORE_NODE_UNDRAIN) ||
@@ -103,12 +107,13 @@ static void node_returns(struct chore *chore)
  * piece whose corruption no scrub has found yet, and nothing could save that. */
 static void wait_until_empty(struct chore *chore)
 {
-    const struct cm_state *state = verify_leader_state(chore->world);
+    const struct cm_core *leader = verify_leader_core(chore->world);
+    const struct cm_state *state = leader == NULL ? NULL : cm_core_state(leader);
     const struct cm_node *known = state == NULL ? NULL : cm_state_node(state, chore->node);
     if (known != NULL && known->is_draining && faults.swap.stage == CHORE_IDLE &&
         !corruption_is_present(chore->world) &&
-        cm_state_memberships(state, chore->node, NULL) == 0 && cm_state_slots(state, known) == 0 &&
-        !corruption_has_missing_chunks(chore->world)) {
+        cm_state_memberships(state, chore->node, NULL) == 0 &&
+        cm_coding_groups_left(leader, known) == 0 && !corruption_has_missing_chunks(chore->world)) {
         struct sim_process *node = process_find(chore->world, SIM_NODE, chore->node);
         world_trace(chore->world, "operator: %s is empty", node->name);
         chore->stage = CHORE_NODE_REMOVE;
@@ -139,7 +144,8 @@ static void chore_step(struct world *world, void *subject, uint64_t number)
     /* Chains would wait for a node that is gone for good (D35), so its removal is brought to an
      * end. So would the feature level. */
     bool must_end = chore->for_ever || (chore->is_drained && world->options.events != 0);
-    bool is_wanted = !faults.is_over || (must_end && chore->stage == CHORE_NODE_REMOVE);
+    bool is_removing = chore->stage == CHORE_NODE_REMOVE || chore->stage == CHORE_NODE_UNDRAIN;
+    bool is_wanted = !faults.is_over || (must_end && is_removing);
     if (faults.world != world || !is_wanted || chore->is_asking)
         return;
     switch (chore->stage) {

@@ -191,6 +191,24 @@ START_TEST(a_drained_node_is_emptied_and_removed_while_it_runs)
 }
 END_TEST
 
+START_TEST(a_drained_node_that_is_down_is_not_removed_while_it_may_have_a_lost_chunk)
+{
+    start(4);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 2, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_whole(30000000);
+    world_kill(&world, 2);
+    world_node(&world, world_row(&world, 0)->members[0].node)->has_lost_chunks[0] = true;
+    run_whole(3000000);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_BUSY);
+    expect_reply("node-undrain 2");
+    world_restart(&world, 2);
+    run_whole(1000000);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_BUSY);
+    run_whole(6000000); /* it has been asked, and does not have the chunk */
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_OK);
+}
+END_TEST
+
 START_TEST(a_drain_that_leaves_too_few_is_refused)
 {
     start(4);
@@ -487,6 +505,8 @@ int main(void)
     tcase_add_test(tcase, an_undrained_node_keeps_what_it_has);
     tcase_add_test(tcase, another_leader_goes_on_with_the_same_plan);
     tcase_add_test(tcase, repairs_go_first);
+    tcase_add_test(tcase,
+                   a_drained_node_that_is_down_is_not_removed_while_it_may_have_a_lost_chunk);
     tcase_add_test(tcase, a_node_that_is_away_moves_nothing);
     tcase_add_test(tcase, status_says_what_becomes_of_chains_that_are_not_whole);
     tcase_add_test(tcase, status_says_when_a_resync_is_blocked);

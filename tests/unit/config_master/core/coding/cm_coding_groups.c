@@ -476,6 +476,55 @@ START_TEST(a_drained_node_gives_back_what_only_it_has)
 }
 END_TEST
 
+START_TEST(a_drained_node_that_is_down_is_not_empty_while_a_stripe_may_need_it)
+{
+    start_coded("abcde", "4+1");
+    set("replace-after", 0);
+    lose(5);
+    holders[6].lacking = holders[6].lost = 1;
+    world_add_node(&world, 6)->syncs = true;
+    run_s(10);
+    wipe(4);
+    run_s(10);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 5, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_s(5);
+    ck_assert_uint_eq(slots_of(5), 0);
+    ck_assert_uint_eq(status()->drains->slots, 16);
+    expect(alarms(), "The drain of node 5 cannot finish");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 5, 0, ""), ERR_BUSY);
+    expect(reply_text(), "node-undrain 5");
+
+    holders[6].is_mute = true;
+    take_over_from_a_snapshot();
+    run_s(1);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 5, 0, ""), ERR_BUSY);
+
+    holders[6].is_mute = false;
+    holders[6].lacking = holders[6].lost = 0; /* the damaged objects were deleted */
+    run_s(2);
+    ck_assert_uint_eq(status()->drains->slots, 0);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 5, 0, ""), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_drained_node_that_runs_is_needed_only_for_the_fragments_that_it_has)
+{
+    start_coded("abcdef", "4+1");
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 6, WIRE_DRAIN_BEGIN, ""), ERR_OK);
+    run_s(10);
+    ck_assert_uint_eq(status()->drains->slots, 0);
+    holders[1].lacking = 1;
+    run_s(2);
+    ck_assert_uint_eq(status()->drains->slots, stored_by(6) / GIB);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 6, 0, ""), ERR_BUSY);
+    memset(holders[6].bytes, 0, sizeof holders[6].bytes);
+    run_s(2);
+    ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 6, 0, ""), ERR_OK);
+    world_release(&world);
+}
+END_TEST
+
 START_TEST(a_new_leader_trusts_no_margin_until_the_holders_have_reported)
 {
     start_coded("abcdef", "4+1");
@@ -496,6 +545,8 @@ END_TEST
 
 SUITE_MAIN("cm_coding_groups", a_new_leader_trusts_no_margin_until_the_holders_have_reported,
            a_drained_node_gives_back_what_only_it_has,
+           a_drained_node_that_is_down_is_not_empty_while_a_stripe_may_need_it,
+           a_drained_node_that_runs_is_needed_only_for_the_fragments_that_it_has,
            a_dead_holder_is_awaited_and_then_rebuilt_by_all_nodes,
            groups_without_margin_do_not_wait_unless_it_is_maintenance,
            a_wiped_holder_rebuilds_the_smallest_margins_first,
