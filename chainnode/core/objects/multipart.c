@@ -92,6 +92,31 @@ static void parts_add(struct cn_parts *parts, uint32_t number, const struct cn_p
         parts->highest = number;
 }
 
+static void parts_keep(struct cn_core *core, struct cn_parts *parts, const struct cn_part *part)
+{
+    struct cn_part *kept = cn_arena_alloc(core, sizeof *kept);
+    *kept = *part;
+    kept->part.meta = cn_arena_keep(core, part->part.meta);
+    parts_add(parts, part->part.number, kept);
+}
+
+/* A scan ends at corruption. The parts behind it would outlive their upload, and their chunks. */
+static enum err collect_by_key(struct cn_core *core, const struct cn_chain *chain,
+                               const struct cn_multi_name *name, struct cn_parts *parts)
+{
+    for (uint32_t number = 1; number <= BOUND_PARTS; number++) {
+        struct cn_part part;
+        if (parts->items[number] != NULL)
+            continue;
+        enum err err = cn_part_state(core, chain, name, number, 0, &part);
+        if (err == ERR_OK)
+            parts_keep(core, parts, &part);
+        else if (err != ERR_NOT_FOUND && err != ERR_CORRUPT)
+            return err;
+    }
+    return ERR_OK;
+}
+
 /* The parts in rows that nothing newer in memory has replaced. */
 static enum err collect_rows(struct cn_core *core, const struct cn_chain *chain,
                              const struct cn_multi_name *name, struct cn_parts *parts)
@@ -106,14 +131,13 @@ static enum err collect_rows(struct cn_core *core, const struct cn_chain *chain,
             rows.err = ERR_CORRUPT;
             break;
         }
-        if (parts->items[part.part.number] != NULL)
-            continue;
-        struct cn_part *kept = cn_arena_alloc(core, sizeof *kept);
-        *kept = part;
-        kept->part.meta = cn_arena_keep(core, part.part.meta);
-        parts_add(parts, part.part.number, kept);
+        if (parts->items[part.part.number] == NULL)
+            parts_keep(core, parts, &part);
     }
-    return cn_skip_corrupt(core, kv_scan_end(&rows));
+    enum err err = kv_scan_end(&rows);
+    if (err == ERR_OK || cn_skip_corrupt(core, err) != ERR_OK)
+        return err;
+    return collect_by_key(core, chain, name, parts);
 }
 
 enum err cn_parts_collect(struct cn_core *core, const struct cn_chain *chain,

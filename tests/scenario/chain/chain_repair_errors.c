@@ -322,6 +322,29 @@ START_TEST(the_parts_of_a_lost_multipart_upload_go_with_it)
 }
 END_TEST
 
+START_TEST(the_last_replica_ends_an_upload_with_the_parts_behind_a_corrupt_block)
+{
+    expect(world_open(world, 0, "large", MULTI), ERR_OK);
+    for (uint32_t number = 1; number <= 3; number++)
+        expect(world_part(world, 0, "large", MULTI, number, FIRST_UPLOAD + number, "part"), ERR_OK);
+    world_advance(world, SETTLE_US);
+    world->is_link_cut[1][2] = true;
+    (void)world_complete(world, 0, "large", MULTI, (uint32_t[]){1, 2, 0});
+    world_run(world);
+    struct cn_key block =
+        cn_key_part(0, WORLD_BUCKET, slice_of_text("large"), (struct id128){0, MULTI}, 2);
+    world->are_disks_broken = true;
+    kv_memory_cut(world->nodes[1].store, CN_FAMILY_MULTI, cn_key_slice(&block), ERR_CORRUPT);
+    leave_node_1_alone();
+    world_advance(world, SETTLE_US);
+    ck_assert_uint_gt(kv_memory_cuts_met(world->nodes[1].store), 0);
+    kv_memory_mend(world->nodes[1].store);
+    world_advance(world, REPAIR_US);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_MULTI, 0), 0);
+    ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_CHUNKS, 0), 2);
+}
+END_TEST
+
 static struct cn_key ledger_key(void)
 {
     uint8_t bucket[8];
@@ -391,6 +414,7 @@ int main(void)
         a_corrupt_chunk_of_a_part_is_listed_under_its_upload_and_then_under_the_object,
         a_copy_from_before_a_split_is_listed_with_each_object_counted_once,
         the_parts_of_a_lost_multipart_upload_go_with_it,
+        the_last_replica_ends_an_upload_with_the_parts_behind_a_corrupt_block,
         the_changes_of_a_lost_ledger_go_with_it,
         changes_stay_when_only_an_object_is_lost,
         the_stored_gaps_of_a_chain_that_is_gone_are_deleted,
