@@ -28,7 +28,7 @@ enum wire_fate_kind {
     F(STRUCT, stripe, stripe)                                                                      \
     F(BOOL, is_lost, 0) /* too few fragments of this stripe are intact */
 
-/* The answer repeats the first two fields. */
+/* The answer repeats the first two fields. Request 0 is a hint from another holder (R107). */
 #define WIRE_FIELDS_fate(F)                                                                        \
     F(U64, request, 0) F(STRUCT, stripe, stripe) F(U8, fate, 0) /* enum wire_fate_kind */
 

@@ -5,6 +5,7 @@
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/holder/audit.h"
 #include "chainnode/core/holder/changes.h"
+#include "chainnode/core/replica/group_map.h"
 
 enum {
     REBUILT_STRIPES_MAX = 16,
@@ -101,6 +102,39 @@ static void judge_failure(struct cn_core *core, struct cn_task *task, uint8_t fa
     }
 }
 
+static bool has_attempt(const struct cn_core *core, const struct cn_slot *slot,
+                        const struct wire_stripe *stripe)
+{
+    const struct cn_fragment_name name = {*stripe, slot->name.slot};
+    struct kv_scan scan = cn_slot_scan(core, &name, CN_SCOPE_ATTEMPT, (struct cn_fragment_key){0});
+    bool is_there = cn_slot_scan_next(&scan);
+    (void)kv_scan_end(&scan);
+    return is_there;
+}
+
+/* R107: a sibling that compared its names while this slot had the attempt has no doubt about it. */
+static void tell_siblings(struct cn_core *core, const struct cn_task *task)
+{
+    const struct wire_group *group = cn_group(core, task->stripe.group);
+    const struct wire_message hint = {.type = WIRE_FATE,
+                                      .u.fate = {.stripe = task->stripe, .fate = WIRE_FATE_DEAD}};
+    if (group == NULL || !task->slot->is_held || !has_attempt(core, task->slot, &task->stripe))
+        return;
+    for (uint32_t i = 0; i < group->slots_count; i++)
+        if (i != task->slot->name.slot && group->slots[i].node != 0)
+            cn_send_any(core, group->slots[i].node, &hint);
+}
+
+static void take_hint(struct cn_core *core, const struct wire_stripe *stripe)
+{
+    for (uint8_t number = 0; number < BOUND_FRAGMENTS; number++) {
+        struct cn_slot *slot = cn_slot_find(core, stripe->group, number);
+        if (slot != NULL && slot->is_held && !cn_slot_changes_are_full(cn_holder(core)) &&
+            has_attempt(core, slot, stripe))
+            (void)cn_slot_change(core, slot, CN_SLOT_DOUBT, stripe);
+    }
+}
+
 static void obey(struct cn_core *core, struct cn_task *task, uint8_t fate)
 {
     if (fate == WIRE_FATE_DEAD || (PLANTED(R107_GARBAGE_GUESSED) && fate != WIRE_FATE_LIVE)) {
@@ -108,6 +142,7 @@ static void obey(struct cn_core *core, struct cn_task *task, uint8_t fate)
               (unsigned long long)task->stripe.group, task->slot->name.slot,
               (unsigned long long)task->stripe.attempt.epoch,
               (unsigned long long)task->stripe.attempt.lsn);
+        tell_siblings(core, task);
         end_with(core, task, CN_SLOT_DELETE);
     } else if (task->is_rebuild) {
         judge_failure(core, task, fate);
@@ -120,6 +155,8 @@ static void obey(struct cn_core *core, struct cn_task *task, uint8_t fate)
 
 void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer)
 {
+    if (answer->request == 0)
+        take_hint(core, &answer->stripe);
     LIST_FOREACH (link, &cn_holder(core)->tasks) {
         struct cn_task *task = TASK_OF(link);
         if (task->request != 0 && task->request == answer->request &&

@@ -189,6 +189,37 @@ START_TEST(a_rolled_back_disk_gets_what_it_missed)
 }
 END_TEST
 
+START_TEST(a_dead_stripe_that_one_holder_rebuilds_leaves_all_that_missed_its_deletion)
+{
+    group_begin(GROUP_RUN + GROUP_RUN);
+    group.fates[0] = WIRE_FATE_DEAD;
+    ck_assert_uint_eq(group_delete(0, 0, 1), ERR_OK);
+    tell(1, (struct cn_event){.kind = CN_EVENT_FRAGMENTS_SCRUBBED});
+    group_wait(5);
+    for (uint32_t node = 1; node <= GROUP_WIDTH; node++)
+        ck_assert_uint_eq(group_counts(node).stored, GROUP_RUN);
+    unsigned sent = group.sent[WIRE_FATE];
+    group_wait(5);
+    ck_assert_uint_eq(group.sent[WIRE_FATE], sent);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_sibling_alone_cannot_have_a_stripe_deleted)
+{
+    group_begin(GROUP_RUN);
+    const struct wire_message hint = {
+        .type = WIRE_FATE,
+        .u.fate = {.stripe = group.stripes[0]->stub.stripe, .fate = WIRE_FATE_DEAD}};
+    unsigned asked = group.sent[WIRE_FATE_ASK];
+    group_send(1, &hint);
+    group_wait(5);
+    ck_assert_uint_gt(group.sent[WIRE_FATE_ASK], asked);
+    ck_assert(group_counts(1).stored == GROUP_RUN && group_counts(1).unconfirmed == 0);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_scrub_finds_records_that_vanished)
 {
     group_begin(GROUP_STRIPES);
@@ -336,8 +367,9 @@ SUITE_MAIN("chain_fragment_store", an_acknowledged_fragment_survives_a_power_los
            a_stripe_that_arrives_after_its_deletion_goes_even_after_restarts,
            a_late_answer_does_not_confirm_a_later_put,
            a_group_at_rest_is_silent_and_a_restart_lists_no_names,
-           a_rolled_back_disk_gets_what_it_missed, a_scrub_finds_records_that_vanished,
-           corruption_on_every_holder_is_repaired,
+           a_dead_stripe_that_one_holder_rebuilds_leaves_all_that_missed_its_deletion,
+           a_sibling_alone_cannot_have_a_stripe_deleted, a_rolled_back_disk_gets_what_it_missed,
+           a_scrub_finds_records_that_vanished, corruption_on_every_holder_is_repaired,
            a_lost_stripe_is_reported_across_restarts_and_heals_if_a_fault_passes,
            a_slot_of_a_group_that_the_map_lacks_is_kept_and_reported,
            a_restore_that_recorded_no_gap_retires_no_group,
