@@ -297,9 +297,11 @@ static bool is_lost(uint32_t chain)
         state->has_decided ? state->decided.members : state->active.serving;
     uint32_t count =
         state->has_decided ? state->decided.members_count : state->active.serving_count;
-    for (uint32_t i = 0; i < count; i++)
-        if (!world_node(&world, kept[i].node)->is_rotten[chain])
+    for (uint32_t i = 0; i < count; i++) {
+        const struct world_node *node = world_node(&world, kept[i].node);
+        if (!node->is_rotten[chain] && !node->is_unfit[chain])
             return false;
+    }
     return true;
 }
 
@@ -440,6 +442,10 @@ int main(void)
     /* A link that breaks just after a move was ordered: the joiner came and went without end. */
     if (one == NULL)
         tcase_add_loop_test(tcase, no_removed_tail_reads_and_all_chains_recover, 172, 173);
+    /* Two replicas lose their disks after the third has become corrupt. */
+    if (one == NULL)
+        tcase_add_loop_test(tcase, no_removed_tail_reads_and_all_chains_recover, 515478272,
+                            515478273);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
