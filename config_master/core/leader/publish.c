@@ -10,7 +10,7 @@
 #include "config_master/core/state/summary.h"
 #include "config_master/core/state/trust.h"
 
-enum { PAGE_GROUPS = 128 };
+enum { PAGE_GROUPS = 128, SMALL_PAGES_MAX = 256 };
 
 static void fill_common(struct cm_core *core, struct wire_message *message, uint64_t request,
                         uint64_t from_version, uint64_t version)
@@ -106,10 +106,11 @@ static uint32_t count_tombstones(const struct cm_state *state, uint64_t from)
     return count;
 }
 
-/* Small in the simulator, so that its maps come in pages too. */
+/* Small in the simulator, so that its maps come in pages too, but not in more than a node takes. */
 static uint32_t page_rows(const struct cm_core *core)
 {
-    return core->options.page_rows == 0 ? CM_PAGE_ROWS : core->options.page_rows;
+    uint32_t rows = core->options.page_rows + core->state->snapshots.count / SMALL_PAGES_MAX;
+    return core->options.page_rows == 0 || rows > CM_PAGE_ROWS ? CM_PAGE_ROWS : rows;
 }
 
 static uint32_t page_groups(const struct cm_core *core)
