@@ -233,15 +233,15 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
 void cn_enter_epoch(struct cn_core *core, struct cn_chain *chain)
 {
     PRE(chain->row.epoch >= chain->epoch);
+    bool is_restarted = cn_is_restarted_after(chain, chain->epoch);
     chain->epoch = chain->row.epoch;
     end_epoch(core, chain);
     enum cn_role role = role_in(core, &chain->row);
     enum cn_role before = chain->role;
-    /* A joiner whose resync has not ended is named as a member only by chain-restart-from. Older
-     * feature levels do not record that in the row. */
+    /* A joiner whose resync has not ended is named as a member only by chain-restart-from, whose
+     * epoch it may have missed. Older feature levels do not record that in the row. */
     if (before == CN_ROLE_JOINER && role == CN_ROLE_SINGLE &&
-        chain->target.state != CN_TARGET_DONE &&
-        (cn_is_restarted_now(chain) || core->features < FEATURES_RESCUE))
+        chain->target.state != CN_TARGET_DONE && (is_restarted || core->features < FEATURES_RESCUE))
         become_nothing(core, chain);
     chain->is_held_back = role != CN_ROLE_NONE && cn_role_must_wait(core, chain, role);
     if (chain->is_held_back)

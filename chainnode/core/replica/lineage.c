@@ -109,6 +109,11 @@ bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row
     return false;
 }
 
+bool cn_is_restarted_after(const struct cn_chain *chain, uint64_t epoch)
+{
+    return newest_restart(&chain->row) > epoch;
+}
+
 bool cn_is_restarted_now(const struct cn_chain *chain)
 {
     return newest_restart(&chain->row) == chain->row.epoch;

@@ -24,6 +24,8 @@ void cn_lineage_delete(struct cn_chain *chain, struct kv_batch *batch);
 bool cn_row_counts_on_me(const struct cn_core *core, const struct cn_row *row);
 /* Another node that the masters call alive is a member. */
 bool cn_row_has_live_member(const struct cn_core *core, const struct cn_row *row);
+/* The chain was restarted in a later epoch than this one. */
+bool cn_is_restarted_after(const struct cn_chain *chain, uint64_t epoch);
 /* The chain's row is the one that chain-restart-from made. */
 bool cn_is_restarted_now(const struct cn_chain *chain);
 

@@ -417,6 +417,27 @@ START_TEST(records_of_an_abandoned_history_do_not_stall_a_resync)
 }
 END_TEST
 
+START_TEST(a_joiner_that_misses_the_epoch_of_its_restart_starts_the_chain_in_the_next)
+{
+    begin();
+    lose_replicas();
+    world_advance(world, SETTLE_US);
+    restart_from(0, 3);
+    world->filter = loses_ranges;
+    world_row_push(world, 0, "3", 4);
+    world_advance(world, SETTLE_US);
+    world_crash(world, 3, SIZE_MAX);
+    world->filter = NULL;
+    struct world_row *row = &world->rows[0];
+    row->restarts[row->restarts_count++] = (struct wire_restart){.epoch = row->epoch + 1};
+    world_row(world, 0, (const uint32_t[]){4}, 1, 0);
+    world_restart(world, 3);
+    assert_joins(0, "4", 3);
+    put_all("later", 1);
+    world_free(world);
+}
+END_TEST
+
 START_TEST(a_restart_from_nothing_sets_everything_aside_once)
 {
     begin();
@@ -724,6 +745,7 @@ SUITE_MAIN("chain_rescue", a_replica_that_returns_sets_the_lost_objects_aside_an
            a_record_that_the_store_hides_makes_the_copy_incomplete,
            a_second_restart_can_use_the_better_copy_and_sets_the_other_history_aside,
            records_of_an_abandoned_history_do_not_stall_a_resync,
+           a_joiner_that_misses_the_epoch_of_its_restart_starts_the_chain_in_the_next,
            a_restart_from_nothing_sets_everything_aside_once,
            a_copy_that_is_not_ahead_sets_nothing_aside,
            a_copy_from_before_two_splits_serves_all_four_chains,
