@@ -125,6 +125,6 @@
 #define FEATURES_CODING 9u
 
 /* What this build can do. */
-#define FEATURES_KNOWN 9u
+#define FEATURES_KNOWN 10u
 
 #endif

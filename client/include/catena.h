@@ -34,7 +34,7 @@ extern "C" {
 /* The release. The minor number rises with each feature level (0.2 knows level 6). A program that
  * was built against an earlier release with the same major number keeps working. */
 #define CATENA_VERSION_MAJOR 0
-#define CATENA_VERSION_MINOR 5
+#define CATENA_VERSION_MINOR 6
 #define CATENA_VERSION_PATCH 0
 
 #if defined(__GNUC__)

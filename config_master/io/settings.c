@@ -10,7 +10,7 @@
 #define HOUR_US 3600000000ull
 #define REPLACE_AFTER_US 300000000ull
 
-_Static_assert(FEATURES_KNOWN == 9, "the default of --features-max is what this build knows");
+_Static_assert(FEATURES_KNOWN == 10, "the default of --features-max is what this build knows");
 
 /* clang-format off */
 static const char footer[] =
@@ -118,7 +118,7 @@ static size_t fill_times(struct master_settings *s, struct args_option *options)
         .name = "features-max",
         .kind = ARGS_U32,
         .value = &s->features_max,
-        .initial = "9",
+        .initial = "10",
         .maximum = 1000,
         .value_name = "LEVEL",
         .help = "highest feature level that the cluster may enable; the lowest value\n"

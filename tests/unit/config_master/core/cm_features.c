@@ -99,11 +99,11 @@ START_TEST(an_upgrade_gets_time_to_go_back)
     upgrade_node(2);
     world_run(&world, 2 * SETTLE_US);
     ck_assert_uint_eq(level(), FEATURES_NONE);
-    ck_assert_str_eq(status_text(), "level 9 waits for node 3");
+    ck_assert_str_eq(status_text(), "level 10 waits for node 3");
     upgrade_node(3);
     world_run(&world, SETTLE_US - 1500000);
     ck_assert_uint_eq(level(), FEATURES_NONE);
-    ck_assert_ptr_nonnull(strstr(status_text(), "every server supports level 9"));
+    ck_assert_ptr_nonnull(strstr(status_text(), "every server supports level 10"));
     world_run(&world, 2000000);
     ck_assert_uint_eq(level(), FEATURES_KNOWN);
     ck_assert_uint_eq(world_node(&world, 3)->level, FEATURES_KNOWN);
@@ -120,7 +120,7 @@ START_TEST(one_that_goes_back_begins_the_wait_again)
     tell_masters(FEATURES_NONE); /* the second master's operator holds it, or has gone back */
     world_run(&world, 2 * SETTLE_US);
     ck_assert_uint_eq(level(), FEATURES_NONE);
-    ck_assert_str_eq(status_text(), "level 9 waits for master 2");
+    ck_assert_str_eq(status_text(), "level 10 waits for master 2");
     tell_masters(FEATURES_KNOWN);
     world_run(&world, SETTLE_US / 2);
     ck_assert_uint_eq(level(), FEATURES_NONE);
@@ -138,7 +138,7 @@ START_TEST(a_node_that_was_never_heard_holds_it_back)
     world_kill(&world, 3);
     world_run(&world, 2 * SETTLE_US);
     ck_assert_uint_eq(level(), FEATURES_NONE);
-    ck_assert_str_eq(status_text(), "level 9 waits for node 3 (down)");
+    ck_assert_str_eq(status_text(), "level 10 waits for node 3 (down)");
     ck_assert_int_eq(set_features(FEATURES_KNOWN, 50), ERR_NOT_READY);
 }
 END_TEST
