@@ -12,7 +12,7 @@
 
 #include "base/text.h"
 
-enum { HOSTS_MAX = 16, ADDRESS_BYTES = 32 };
+enum { HOSTS_MAX = 16, ADDRESS_BYTES = 32, NETWORK_QUEUE_MS = 50 };
 
 enum link_state {
     LINK_OPEN,
@@ -46,6 +46,10 @@ bool network_open(struct network *network, uint32_t hosts, bool with_namespaces,
 void network_close(struct network *network);
 /* Makes the matrix true. */
 bool network_apply(struct network *network, struct text *why);
+/* Gives the host's link a bandwidth in each direction; 0 takes it away. All its connections share
+ * one queue of NETWORK_QUEUE_MS on the host, which holds its senders back, and one on the bridge,
+ * which drops what does not fit. Only with namespaces. */
+bool network_limit(struct network *network, uint32_t host, uint32_t mbit, struct text *why);
 /* Where the host's server listens, and where others find it; of ADDRESS_BYTES. */
 void network_listen_address(const struct network *network, uint32_t host, char *address);
 void network_address(const struct network *network, uint32_t host, char *address);

@@ -12,6 +12,7 @@
 
 static const char *const batch[] = {"ip", "-batch", "-", NULL};
 static const char *const rules[] = {"nft", "-f", "-", NULL};
+static const char *const queues[] = {"tc", "-batch", "-", NULL};
 
 /* The calling thread comes back to where it was. */
 static bool make_namespace(struct network *network, uint32_t host, int home)
@@ -22,18 +23,29 @@ static bool make_namespace(struct network *network, uint32_t host, int home)
     return setns(home, CLONE_NEWNET) == 0 && network->namespaces[host] >= 0;
 }
 
-static bool configure_host(const struct network *network, uint32_t host, int home, struct text *why)
+/* Runs a command in the host's namespace. */
+static bool run_on_host(const struct network *network, uint32_t host, const char *const *arguments,
+                        const char *input, struct text *why)
+{
+    int home = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+    bool is_entered = home >= 0 && setns(network->namespaces[host], CLONE_NEWNET) == 0;
+    if (!is_entered)
+        text_append(why, "a host's network cannot be entered: %s", strerror(errno));
+    bool is_good = is_entered && command_run(arguments, input, why);
+    if (is_entered && setns(home, CLONE_NEWNET) != 0)
+        is_good = false;
+    if (home >= 0)
+        (void)close(home);
+    return is_good;
+}
+
+static bool configure_host(const struct network *network, uint32_t host, struct text *why)
 {
     char lines[256];
     (void)text_format(lines, sizeof lines,
                       "link set lo up\naddress add 10.77.0.%u/24 dev eth0\nlink set eth0 up\n",
                       host + 1);
-    if (setns(network->namespaces[host], CLONE_NEWNET) != 0) {
-        text_append(why, "a host's network cannot be entered: %s", strerror(errno));
-        return false;
-    }
-    bool is_good = command_run(batch, lines, why);
-    return setns(home, CLONE_NEWNET) == 0 && is_good;
+    return run_on_host(network, host, batch, lines, why);
 }
 
 static bool make_bridge(const struct network *network, struct text *why)
@@ -62,10 +74,29 @@ bool network_open_namespaces(struct network *network, struct text *why)
         text_append(why, "a network namespace cannot be made: %s", strerror(errno));
     is_good = is_good && make_bridge(network, why);
     for (uint32_t i = 0; is_good && i < network->hosts; i++)
-        is_good = configure_host(network, i, home, why);
+        is_good = configure_host(network, i, why);
     if (home >= 0)
         (void)close(home);
     return is_good && network_apply_namespaces(network, why);
+}
+
+/* A token bucket (tc-tbf(8)). Its burst has room for the largest frame between namespaces. */
+static const char *queue_of(const char *device, uint32_t mbit, char *line, size_t size)
+{
+    if (mbit == 0)
+        return text_format(line, size, "qdisc delete dev %s root\n", device);
+    return text_format(line, size,
+                       "qdisc replace dev %s root tbf rate %umbit burst 128kb latency %dms\n",
+                       device, mbit, NETWORK_QUEUE_MS);
+}
+
+bool network_limit(struct network *network, uint32_t host, uint32_t mbit, struct text *why)
+{
+    char port[16];
+    char line[128];
+    (void)text_format(port, sizeof port, "host%u", host);
+    return run_on_host(network, host, queues, queue_of("eth0", mbit, line, sizeof line), why) &&
+           command_run(queues, queue_of(port, mbit, line, sizeof line), why);
 }
 
 bool network_apply_namespaces(struct network *network, struct text *why)

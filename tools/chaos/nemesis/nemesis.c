@@ -43,6 +43,7 @@
     X(jumble_packets)                                                                              \
     X(corrupt_packets)                                                                             \
     X(narrow_links)                                                                                \
+    X(full_links)                                                                                  \
     X(disk_hang)                                                                                   \
     X(disk_slow)                                                                                   \
     X(disk_sync_error)                                                                             \
@@ -127,7 +128,7 @@ bool nemesis_suits_server(const struct nemesis *nemesis)
         &nemesis_disk_hang,      &nemesis_disk_lies,       &nemesis_cut_host,
         &nemesis_cut_one_way,    &nemesis_cut_link,        &nemesis_cut_halves,
         &nemesis_cut_all_5s,     &nemesis_split_client,    &nemesis_lose_packets,
-        &nemesis_chains_split,   &nemesis_nothing,
+        &nemesis_chains_split,   &nemesis_full_links,      &nemesis_nothing,
     };
     for (size_t i = 0; i < sizeof suitable / sizeof *suitable; i++)
         if (suitable[i] == nemesis)

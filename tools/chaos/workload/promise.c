@@ -38,6 +38,7 @@ static const struct {
     [PROMISE_LEFTOVERS] = {"leftovers", "transactions and snapshots leave nothing"},
     [PROMISE_CODED] = {"coded", "objects get coded, and stay readable"},
     [PROMISE_FRAGMENTS] = {"fragments", "holders have exactly the right fragments"},
+    [PROMISE_LOAD] = {"load", "load alone costs no replica"},
 };
 
 const char *promise_name(enum promise promise)

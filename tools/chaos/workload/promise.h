@@ -38,6 +38,7 @@ enum promise {
     PROMISE_LEFTOVERS,
     PROMISE_CODED,
     PROMISE_FRAGMENTS,
+    PROMISE_LOAD,
     PROMISES,
 };
 
