@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 
 import plan
 import tree
-from tally import Result, Tally, read_expected, read_junit
+from tally import Result, Tally, load_results, read_expected, read_junit, save_results
 
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
@@ -137,30 +137,49 @@ class Run:
                 for step in its_steps:
                     self.test(step)
 
+    def include(self, path):
+        results = load_results(path)
+        self.tally.results += results
+        self.summary.append(f"{'':8}  the earlier run: {self.tally.line(results)}")
+
     def finish(self):
         print(f"\n-- summary: {clock(time.monotonic() - self.began)} in all, on {self.cores} cores --")
         print("\n".join(self.summary), self.tally.report(), sep="\n\n")
         return 0 if self.tally.is_good() else 1
 
 
-def parse_arguments():
+def parse_arguments(arguments=None):
     parser = argparse.ArgumentParser(
         prog="tests/run",
-        description="Installs missing packages (tools/packages), builds, and runs the tests. Without options it runs what must "
-        "pass before a change goes in, in under 20 minutes on two cores. The last line is 'N passed, N failed, N skipped'.",
+        description="Installs missing packages (tools/packages), builds, and runs the tests. Without options it runs the tests "
+        "of the release build, in under 20 minutes on two cores. The last line is 'N passed, N failed, N skipped'.",
         epilog="One test: ctest --test-dir build -R NAME --output-on-failure. More in docs/testing.md.",
     )
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--quick", action="store_true", help="one build, style and unit tests")
+    mode.add_argument("--sanitizers", action="store_true", help="the tests under the thread and address sanitizers, and the fuzz targets")
     mode.add_argument("--long", nargs="*", choices=plan.PARTS, metavar="PART",
-                      help="these parts of the long tests, each under an hour; without names, the default run and every part")
+                      help="these parts of the long tests, each under an hour; without names, the default run, --sanitizers and every part")
     mode.add_argument("--list-parts", action="store_true", help="list the parts of --long")
     parser.add_argument("--strict", action="store_true", help="fail on a skip that tests/runner/expected_skips.txt does not list")
+    parser.add_argument("--save", type=Path, metavar="FILE", help="also write the results to this file")
+    parser.add_argument("--include", type=Path, metavar="FILE", help="also count the results that an earlier run saved there")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), metavar="N", help="cores to use (default: all)")
-    options = parser.parse_args()
+    options = parser.parse_args(arguments)
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
     return options
+
+
+def first_steps(options):
+    """The steps before the parts of --long."""
+    if options.quick:
+        return plan.QUICK
+    if options.sanitizers:
+        return plan.SANITIZERS
+    if options.long is None:
+        return plan.DEFAULT
+    return [] if options.long else plan.DEFAULT + plan.SANITIZERS
 
 
 def main():
@@ -175,10 +194,13 @@ def main():
         if subprocess.run([REPOSITORY / "tools/install-packages", section], check=False).returncode != 0:
             return 1
     run = Run(REPOSITORY, options.jobs, Tally(read_expected(HERE / "expected_skips.txt"), options.strict))
-    if not options.long:
-        run.perform(plan.QUICK if options.quick else plan.DEFAULT)
+    if options.include:
+        run.include(options.include)
+    run.perform(first_steps(options))
     for part in parts:
         run.perform(part.steps)
+    if options.save:
+        save_results(run.tally.results, options.save)
     return run.finish()
 
 

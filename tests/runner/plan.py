@@ -1,4 +1,4 @@
-"""What tests/run runs: the steps of the default run, of --quick, and of each part of --long."""
+"""What tests/run runs: the steps of the default run, of --quick, of --sanitizers, and of each part of --long."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -45,7 +45,7 @@ def all_three(cores):
     return 3
 
 
-# The slowest tests under each sanitizer. The default run has them in the release tree only.
+# The slowest tests under each sanitizer. Only --long runs them there.
 SLOW_ASAN = (
     "^(test_kv_(.*journal|clone|divided|full_disk|torn|values_(collect|counts))|test_(cl|raft)_random"
     "|cm_(command|jobs|keys|moves|old_copies|patience|walk)|base_map|gw_lifecycle_scan|placement_rebalance"
@@ -61,13 +61,16 @@ SLOW_TSAN = (
 
 QUICK = [Step("style and unit", "release", "-L ^(style|unit)$ -LE ^long$", compiles_everything=True)]
 
-# Three trees serve two compilers and three sanitizers. Fuzz targets run where the address sanitizer watches them. Models
-# do not: they allocate from their own heaps, of which it sees little. The last tree is the one whose tests wait least,
-# because nothing is left to build meanwhile.
 DEFAULT = [
     Step("style", "release", "-L ^style$ -LE ^long$", compiles_everything=True),
     Step("unit, scenario and simulation", "release", "-LE ^(style|integration|long|fuzz)$", few_wait),
     Step("integration", "release", "-L ^integration$ -LE ^long$", most_wait),
+]
+
+# Two more trees serve a second compiler and three sanitizers. Fuzz targets run where the address sanitizer watches them.
+# Models do not: they allocate from their own heaps, of which it sees little. The last tree is the one whose tests wait
+# least, because nothing is left to build meanwhile.
+SANITIZERS = [
     Step("thread sanitizer", "tsan", f"-L ^threaded$ -LE ^long$ -E {SLOW_TSAN}", lambda cores: cores * 4, compiles_everything=True),
     Step("address and undefined-behaviour sanitizers", "asan", f"-LE ^(style|integration|long|model)$ -E {SLOW_ASAN}", few_wait),
 ]

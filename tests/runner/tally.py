@@ -4,8 +4,9 @@ A test skips itself with exit status 77, after a line "SKIPPED: reason". A test 
 skipped a part of itself, and counts as skipped too.
 """
 
+import json
 import re
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from xml.etree import ElementTree
 
 NO_REASON = "it gives no reason"
@@ -44,6 +45,18 @@ def read_junit(step, path):
         else:  # ctest also files a missing program and a failed fixture under "skipped"
             results.append(Result(step, name, failure=message))
     return results
+
+
+def save_results(results, path):
+    path.write_text(json.dumps([asdict(result) for result in results]))
+
+
+def load_results(path):
+    """What save_results wrote. A run that did not get that far has failed."""
+    try:
+        return [Result(**(fields | {"skips": tuple(fields["skips"])})) for fields in json.loads(path.read_text())]
+    except (OSError, ValueError):
+        return [Result("the earlier run", str(path), failure="it ended without results")]
 
 
 def read_expected(path):

@@ -4,6 +4,8 @@ import contextlib
 import io
 import json
 import re
+import shutil
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -104,6 +106,26 @@ class Runner(unittest.TestCase):
         self.assertEqual(self.perform("-R unbuildable"), (1, "0 passed, 1 failed, 0 skipped"))
         self.assertEqual(self.perform(Step("step", "release", "-L good", compiles_everything=True)), (1, "0 passed, 1 failed, 0 skipped"))
 
+    def continuous_integration(self, default, sanitizers):
+        """The exit status and the last line of the real .ci/run, whose plan has these selections."""
+        for path in (".ci", "tests/runner"):
+            shutil.copytree(main.REPOSITORY / path, self.source / path, dirs_exist_ok=True)
+        shutil.copy(main.REPOSITORY / "tests/run", self.source / "tests/run")
+        (self.source / "tools").mkdir(exist_ok=True)
+        shutil.copy(shutil.which("true"), self.source / "tools/install-packages")
+        (self.source / "tests/runner/expected_skips.txt").write_text("whole no root\n")
+        with (self.source / "tests/runner/plan.py").open("a") as file:
+            file.write(f'DEFAULT = [Step("first", "release", {default})]\nSANITIZERS = [Step("second", "other", {sanitizers})]\n')
+        done = subprocess.run([self.source / ".ci/run"], capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout.splitlines()[-1]
+
+    def test_ci_counts_both_runs_and_fails_with_either(self):
+        run = self.continuous_integration
+        self.assertEqual(run("'-R passes|whole'", "'-L good'"), (0, "2 passed, 0 failed, 1 skipped"))
+        self.assertEqual(run("'-R passes|silent'", "'-L good'"), (1, "2 passed, 1 failed, 0 skipped"))
+        self.assertEqual(run("'-L good'", "'-R ^fails'"), (1, "1 passed, 1 failed, 0 skipped"))
+        self.assertEqual(run("None", "'-L good'"), (1, "1 passed, 1 failed, 0 skipped"))  # the first run crashes
+
     def test_a_test_in_no_part_or_in_two_is_found(self):
         def faults(*selections):
             parts = {f"p{i}": Part(1, "", [Step("step", "release", selection)]) for i, selection in enumerate(selections)}
@@ -123,6 +145,15 @@ class Files(unittest.TestCase):
         self.assertFalse(tally.is_expected("s3_clients", "rclone: rclone is not installed"))
         self.assertFalse(tally.is_expected("page", "chromium is not installed"))
         self.assertFalse(tally.is_expected("links", "it gives no reason"))
+
+    def test_the_sanitizers_run_on_request_and_with_all_long_tests(self):
+        def presets(*arguments):
+            return {step.preset for step in main.first_steps(main.parse_arguments(arguments))}
+
+        self.assertEqual(presets(), {"release"})
+        self.assertEqual(presets("--sanitizers"), {"asan", "tsan"})
+        self.assertEqual(presets("--long"), {"release", "asan", "tsan"})
+        self.assertEqual(presets("--long", "sim"), set())
 
     def test_every_part_is_planned_for_less_than_an_hour(self):
         self.assertEqual([name for name, part in plan.PARTS.items() if part.minutes >= 60], [])
