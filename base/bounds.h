@@ -90,6 +90,7 @@
 #define BOUND_FRAME_HEADER_BYTES 1048576u
 #define BOUND_FRAME_PAYLOAD_BYTES (BOUND_CHUNK_BYTES + 65536u)
 #define BOUND_ROWS_PER_MESSAGE 1024u
+#define BOUND_PEERS_HEARD 32u /* in one heartbeat (R117) */
 #define BOUND_VACANCIES 1000u /* in one heartbeat (R54) */
 #define BOUND_USAGES 1000u    /* usages, rooms and quotas in one message (R51) */
 

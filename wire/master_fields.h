@@ -63,7 +63,9 @@
     F(STRUCT, profile, node_profile)                                                               \
     F(ARRAY, cuts, cut_report, BOUND_SNAPSHOT_HOLDS)                                               \
     F(ARRAY, unknown_snapshots, map_snapshot, WIRE_SNAPSHOTS_OFFERED_MAX) /* R91 */                \
-    F(ARRAY, coding, coding_report, 1)                                    /* about once a second */
+    F(ARRAY, coding, coding_report, 1)             /* about once a second */                       \
+    F(ARRAY, heard, peer_heard, BOUND_PEERS_HEARD) /* since its last heartbeats (R117) */          \
+    F(BOOL, is_loaded, 0) /* one of its connections was behind in the last second (R118) */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \

@@ -155,6 +155,9 @@ static inline bool origin_is_none(struct origin a)
 #define WIRE_FIELDS_link_report(F)                                                                 \
     F(U32, chain, 0) F(U64, epoch, 0) F(U32, peer, 0) F(U64, silent_ms, 0) F(BOOL, refused, 0)
 
+/* The sender of a heartbeat has received a byte from this node so long ago (R117). */
+#define WIRE_FIELDS_peer_heard(F) F(U32, node, 0) F(U32, ago_ms, 0)
+
 /* A bucket with object lock that is being deleted, and has no version in the chains that the sender
  * heads (R54). */
 #define WIRE_FIELDS_vacancy(F) F(U64, bucket, 0)
@@ -174,7 +177,8 @@ static inline bool origin_is_none(struct origin a)
     F(U32, quiet_ms, 0) /* the sender says something at least so often, if need be by repeating    \
                            its hello; 0: no promise. Set by the transport */                       \
     F(BYTES, address, BOUND_ADDRESS_BYTES) /* masters: where others reach this one, if it is sure  \
-                                            */
+                                            */                                                     \
+    F(U64, received_bytes, 0)              /* a repeated hello: a receipt (wire/transport/flow.h) */
 
 /* A negative answer to any request, and (request 0) the last word before a connection is closed. */
 #define WIRE_FIELDS_refused(F)                                                                     \
@@ -523,6 +527,7 @@ static inline bool origin_is_none(struct origin a)
     X(part_item)                                                                                   \
     X(chain_report)                                                                                \
     X(link_report)                                                                                 \
+    X(peer_heard)                                                                                  \
     X(damage)                                                                                      \
     X(job)                                                                                         \
     X(scrub)                                                                                       \

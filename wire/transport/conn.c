@@ -85,6 +85,7 @@ void conn_queue_hello(struct conn *conn)
     pthread_mutex_lock(&conn->transport->lock);
     wire_message_copy(&conn->transport->hello, &hello);
     pthread_mutex_unlock(&conn->transport->lock);
+    hello.u.hello.received_bytes = conn->flow.told_bytes;
     (void)conn_queue(conn, &hello);
     wire_message_release(&hello);
 }
@@ -272,6 +273,9 @@ void conn_look(struct conn *conn, uint64_t now_us)
     if (conn->state == CONN_OPEN)
         conn_secure_look(conn, now_us);
     if (conn->state != CONN_ENDED) {
+        uint64_t behind_us = atomic_load(&conn->transport->behind_us);
+        conn->patience.is_eager =
+            conn->is_of_server && behind_us != 0 && now_us < behind_us + PATIENCE_EAGER_US;
         switch (patience_judge(&conn->patience, now_us)) {
         case PATIENCE_WAITS:
             break;

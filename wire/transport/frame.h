@@ -42,6 +42,7 @@ struct frame_reader {
     size_t large_filled;
     unsigned short_reads; /* how many more reads are offered only a small part of the block */
     struct wire_message message;
+    uint64_t total_bytes; /* received since the start, parts of frames included */
 };
 
 void frame_reader_init(struct frame_reader *reader, uint32_t header_bytes_max,
@@ -75,7 +76,8 @@ struct frame_writer {
     size_t count;
     struct buf *block; /* small parts are appended here */
     size_t block_used;
-    uint64_t bytes; /* queued */
+    uint64_t bytes;       /* queued */
+    uint64_t total_bytes; /* queued since the start */
 };
 
 void frame_writer_init(struct frame_writer *writer);

@@ -65,6 +65,7 @@ unsigned frame_reader_space(struct frame_reader *reader, struct frame_part parts
 
 void frame_reader_received(struct frame_reader *reader, size_t bytes)
 {
+    reader->total_bytes += bytes;
     if (reader->large != NULL && reader->large_filled < reader->large->length) {
         size_t wanted = reader->large->length - reader->large_filled;
         size_t taken = bytes < wanted ? bytes : wanted;

@@ -35,6 +35,7 @@ static void grow(struct frame_writer *writer)
 static void push(struct frame_writer *writer, struct buf *buf, size_t offset, size_t length)
 {
     writer->bytes += length;
+    writer->total_bytes += length;
     if (writer->count > 0) {
         struct frame_segment *last =
             &writer->segments[(writer->head + writer->count - 1) % writer->capacity];

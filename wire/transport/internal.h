@@ -27,6 +27,7 @@
 
 #include "base/map.h"
 #include "base/tls/channel.h"
+#include "wire/transport/flow.h"
 #include "wire/transport/frame.h"
 #include "wire/transport/inbox.h"
 #include "wire/transport/names.h"
@@ -80,6 +81,7 @@ struct conn {
     pthread_mutex_t lock; /* all below */
     enum conn_state state;
     struct patience patience;
+    struct flow flow;
     struct frame_writer writer;
     struct channel *channel; /* NULL: plain */
     size_t encrypted_bytes;  /* of the writer, that are on their way through the channel */
@@ -164,8 +166,9 @@ struct transport {
     uint32_t replaced_clients; /* the keeper's: clients' connections replaced in this round */
     struct names *names;
     struct keeper keeper;
-    atomic_uint_least64_t lost_us; /* patience_lost_us(), summed up */
-    struct conn *dirty;            /* the owner's alone */
+    atomic_uint_least64_t lost_us;   /* patience_lost_us(), summed up */
+    atomic_uint_least64_t behind_us; /* the latest flow.behind_us of any connection */
+    struct conn *dirty;              /* the owner's alone */
 
     pthread_mutex_t lock; /* all below */
     struct wire_message hello;

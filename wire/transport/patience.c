@@ -21,7 +21,8 @@ static enum patience_verdict judge_open(struct patience *patience, uint64_t now_
                                                                     : patience->peer_quiet_ms;
     if (patience->is_listening && unheard_us >= quiet_ms * PATIENCE_PROMISES * 1000)
         return PATIENCE_SILENT;
-    bool must_speak = unsaid_us >= (uint64_t)PATIENCE_QUIET_MS * 1000;
+    bool must_speak = unsaid_us >= (patience->is_eager ? PATIENCE_LOOK_US / 2
+                                                       : (uint64_t)PATIENCE_QUIET_MS * 1000);
     return must_speak && !patience->is_sending ? PATIENCE_SPEAKS : PATIENCE_WAITS;
 }
 

@@ -23,6 +23,7 @@ enum {
     PATIENCE_HELLO_US = 5000000,  /* of an accepted connection */
     PATIENCE_STUCK_US = 30000000, /* not one byte taken, though the peer may well be heard */
     PATIENCE_LINGER_US = 1000000, /* to deliver what was queued before a close */
+    PATIENCE_EAGER_US = 5000000,  /* how long after a connection was behind others stay eager */
     PATIENCE_NEXT_US = 250000,    /* then the next address of a name is tried as well */
 };
 
@@ -32,12 +33,13 @@ enum patience_phase { PATIENCE_HELLO, PATIENCE_OPEN, PATIENCE_LINGER };
 
 struct patience {
     enum patience_phase phase;
-    uint64_t since_us;      /* HELLO, LINGER: from then on, */
-    uint64_t limit_us;      /* so long */
-    bool is_listening;      /* a receive is under way: silence is the peer's */
-    bool is_sending;        /* a send is under way */
-    uint64_t heard_us;      /* when the last byte arrived, or we began to listen again */
-    uint64_t spoke_us;      /* when the last send began */
+    uint64_t since_us; /* HELLO, LINGER: from then on, */
+    uint64_t limit_us; /* so long */
+    bool is_listening; /* a receive is under way: silence is the peer's */
+    bool is_sending;   /* a send is under way */
+    bool is_eager;     /* speaks at every look: a full link loses packets, and with them time */
+    uint64_t heard_us; /* when the last byte arrived, or we began to listen again */
+    uint64_t spoke_us; /* when the last send began */
     uint32_t peer_quiet_ms; /* what the peer promised; 0: nothing */
 };
 

@@ -176,6 +176,25 @@ static void add_message(struct conn *conn, const struct wire_message *message, s
     atomic_fetch_add(&conn->transport->inbox_bytes, item->bytes);
 }
 
+/* A repeated hello shows that the peer is there, and how much it has received. */
+static void take_receipt(struct conn *conn, const struct wire_hello *hello)
+{
+    uint64_t now_us = transport_now_us(conn->transport);
+    if (flow_confirmed(&conn->flow, hello->received_bytes, conn->writer.total_bytes, now_us))
+        atomic_store(&conn->transport->behind_us, now_us);
+}
+
+/* Peers that promise nothing take no repeated hello. heard_us is the time of this call, unless
+ * receiving has paused. */
+static void send_receipt(struct conn *conn)
+{
+    if (conn->patience.peer_quiet_ms == 0 ||
+        !flow_received(&conn->flow, conn->reader.total_bytes, conn->patience.heard_us))
+        return;
+    conn_queue_hello(conn);
+    conn_send(conn);
+}
+
 void conn_drain(struct conn *conn)
 {
     enum { BATCH_ITEMS_MAX = 64 };
@@ -189,7 +208,8 @@ void conn_drain(struct conn *conn)
         if (conn->batch.count >= BATCH_ITEMS_MAX)
             inbox_push(&conn->transport->inbox, &conn->batch);
         if (conn->state == CONN_OPEN && message.type == WIRE_HELLO) {
-            wire_message_release(&message); /* it only shows that the peer is there */
+            take_receipt(conn, &message.u.hello);
+            wire_message_release(&message);
         } else if (conn->state == CONN_OPEN) {
             add_message(conn, &message, bytes);
         } else if (!take_hello(conn, &message)) {
@@ -247,6 +267,8 @@ void conn_on_received(void *argument)
     }
     if (conn->state <= CONN_OPEN)
         receive_or_pause(conn);
+    if (conn->state == CONN_OPEN)
+        send_receipt(conn);
     pthread_mutex_unlock(&conn->lock);
     transport_arrived(conn->transport);
 }

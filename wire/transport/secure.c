@@ -102,6 +102,7 @@ static void hear_first(struct conn *conn)
         return;
     }
     size_t size;
+    conn->reader.total_bytes = 0; /* those were not bytes of frames */
     conn->channel = channel_new(conn->transport->tls, false);
     uint8_t *space = channel_space(conn->channel, &size);
     memcpy(space, first.data, first.length);

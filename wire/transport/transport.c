@@ -129,6 +129,37 @@ bool transport_is_full(struct transport *transport, uint64_t id)
     return is_full;
 }
 
+/* The transport's clock is set back after a pause, so a time that was noted may lie ahead. */
+static uint64_t ago_us(struct transport *transport, uint64_t then_us)
+{
+    if (then_us == 0)
+        return UINT64_MAX;
+    uint64_t now_us = transport_now_us(transport);
+    return now_us > then_us ? now_us - then_us : 0;
+}
+
+struct transport_signs transport_signs(struct transport *transport, uint64_t id)
+{
+    struct transport_signs signs = {UINT64_MAX, UINT64_MAX};
+    struct conn *conn = find(transport, id);
+    if (conn == NULL)
+        return signs;
+    pthread_mutex_lock(&conn->lock);
+    if (conn->state == CONN_OPEN) {
+        signs.heard_ago_us =
+            conn->patience.is_listening ? ago_us(transport, conn->patience.heard_us) : 0;
+        signs.behind_ago_us = ago_us(transport, conn->flow.behind_us);
+    }
+    pthread_mutex_unlock(&conn->lock);
+    conn_unref(conn);
+    return signs;
+}
+
+uint64_t transport_behind_ago_us(struct transport *transport)
+{
+    return ago_us(transport, atomic_load(&transport->behind_us));
+}
+
 void transport_close(struct transport *transport, uint64_t id)
 {
     struct conn *conn = find(transport, id);

@@ -116,6 +116,16 @@ bool transport_post(struct transport *transport, uint64_t conn, const struct wir
  * any thread. Whoever has much to send (values, chunks, copies) looks here first and leaves it at
  * its source meanwhile. */
 bool transport_is_full(struct transport *transport, uint64_t conn);
+/* How long ago something happened on a connection; UINT64_MAX: never, or there is no such one. */
+struct transport_signs {
+    uint64_t
+        heard_ago_us; /* a byte arrived; 0 while we do not read, since the peer may be sending */
+    uint64_t behind_ago_us; /* it carried our bytes, but more slowly than we queued them (flow.h) */
+};
+/* Signs of life, to tell a slow peer from a dead one. From any thread. */
+struct transport_signs transport_signs(struct transport *transport, uint64_t conn);
+/* The least behind_ago_us of all connections, past ones included. From any thread. */
+uint64_t transport_behind_ago_us(struct transport *transport);
 /* Replaces our hello's incarnation or cluster for later connections. */
 void transport_set_hello(struct transport *transport, const struct wire_hello *hello);
 /* From now on clients whose hello says a lower feature level are refused with this text, which
