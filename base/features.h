@@ -124,6 +124,9 @@
 /* The chunks of large objects are erasure coded. */
 #define FEATURES_CODING 9u
 
+/* A node that knows this level takes small messages on the connection that it dialed (D133). */
+#define FEATURES_RETURN_PATH 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -122,6 +122,15 @@ enum cn_event_kind {
     CN_EVENT_WORKED,             /* work: it has run */
     CN_EVENT_FRAGMENT_CORRUPT,   /* fragment: a reader or a scrub could not read or verify it */
     CN_EVENT_FRAGMENTS_SCRUBBED, /* a scrub has read them all: the core looks for missing ones */
+    /* node, link: what the connections with it show; node 0: all connections, also of clients.
+     * About once per heartbeat for each node that is connected. */
+    CN_EVENT_LINK,
+};
+
+/* Signs of life (R117). UINT64_MAX: never. */
+struct cn_link {
+    uint64_t heard_ago_us;  /* the last byte from the node arrived, on any connection */
+    uint64_t behind_ago_us; /* the connection to it was moving, but what we sent had to queue */
 };
 
 struct cn_event {
@@ -144,6 +153,7 @@ struct cn_event {
         const struct cn_verified *verified; /* of one snapshot */
         const struct cn_work *work;
         const struct cn_fragment_name *fragment;
+        const struct cn_link *link;
     };
     struct id128 upload;
     uint32_t index;
@@ -207,6 +217,15 @@ void cn_core_free(struct cn_core *core);
 void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_effects *effects);
 uint64_t cn_core_deadline_us(const struct cn_core *core);
 void cn_core_check(const struct cn_core *core);
+
+/* Whether a driver should let this message to a node overtake a long queue: it is small, and
+ * somebody waits for it. A MARK must not, because it reveals lost entries by arriving after them.
+ */
+static inline bool cn_may_overtake(enum wire_type type)
+{
+    return type == WIRE_ACK || type == WIRE_SYNC_ACK || type == WIRE_ROWS || type == WIRE_ROW_ASK ||
+           type == WIRE_RESOLVE || type == WIRE_FRAGMENT_DONE;
+}
 
 /* The key of a chunk row, for the driver's chunk reads. key has CN_CHUNK_KEY_BYTES. The row's value
  * is the checksum (u64, big-endian) and then the bytes. */

@@ -41,6 +41,7 @@
 #include "chainnode/core/snapshot/held_writes.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/store.h"
@@ -376,6 +377,9 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
         break;
     case CN_EVENT_NODE_DOWN:
         node_down(core, event->node, event->refused);
+        break;
+    case CN_EVENT_LINK:
+        cn_recv_link(core, event);
         break;
     case CN_EVENT_STORED:
         cn_recv_stored(core, event);

@@ -10,17 +10,16 @@
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/reports/chain_report.h"
 #include "chainnode/core/reports/disk_health.h"
+#include "chainnode/core/reports/link_report.h"
 #include "chainnode/core/reports/map_ack.h"
 #include "chainnode/core/reports/quota_told.h"
 #include "chainnode/core/resync/old_copy.h"
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/snapshot/cut.h"
 #include "chainnode/core/state/effects.h"
-#include "chainnode/core/state/map.h"
-#include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 
-enum { LINKS_MAX = 1024, TEXT_BYTES_MAX = 400, REPORTS_PER_GAP = 512 };
+enum { TEXT_BYTES_MAX = 400, REPORTS_PER_GAP = 512 };
 
 /* ---- leases ---- */
 
@@ -127,71 +126,6 @@ static struct wire_chain_report *collect_reports(struct cn_core *core, bool is_f
     return reports;
 }
 
-/* How long a neighbour has owed an answer; 0 = it owes none. */
-static uint64_t successor_silence(const struct cn_core *core, const struct cn_chain *chain)
-{
-    const struct cn_successor *successor = &chain->successor;
-    if (cn_is_quiet(chain) || chain->committed == chain->applied.lsn)
-        return successor->is_known ? 0 : core->now_us - successor->heard_us;
-    uint64_t silence = core->now_us - successor->heard_us;
-    if (successor->is_known && successor->acked.lsn < successor->sent &&
-        core->now_us - successor->progress_us > silence)
-        silence = core->now_us - successor->progress_us;
-    return silence;
-}
-
-static uint64_t predecessor_silence(const struct cn_core *core, const struct cn_chain *chain)
-{
-    const struct cn_predecessor *predecessor = &chain->predecessor;
-    if (chain->committed == chain->applied.lsn || predecessor->owed_since_us == 0)
-        return 0;
-    uint64_t since = predecessor->heard_us > predecessor->owed_since_us
-                         ? predecessor->heard_us
-                         : predecessor->owed_since_us;
-    return core->now_us - since;
-}
-
-static void complain(struct cn_core *core, const struct cn_chain *chain,
-                     const struct wire_member *member, uint64_t silence,
-                     struct wire_link_report *links, uint32_t *count)
-{
-    if (member == NULL || *count == LINKS_MAX)
-        return;
-    const struct cn_peer *peer = cn_peer(core, member->node);
-    bool is_refused = peer != NULL && peer->is_refused && !peer->is_up;
-    if (silence < core->options.neighbour_us && !is_refused)
-        return;
-    links[(*count)++] = (struct wire_link_report){
-        .chain = chain->id,
-        .epoch = chain->epoch,
-        .peer = member->node,
-        .silent_ms = silence / 1000,
-        .refused = is_refused,
-    };
-}
-
-static struct wire_link_report *collect_links(struct cn_core *core, uint32_t *ret_count)
-{
-    struct wire_link_report *links = cn_arena_alloc(core, LINKS_MAX * sizeof *links);
-    *ret_count = 0;
-    LIST_FOREACH (node, &core->active) {
-        const struct cn_chain *chain = CONTAINER_OF(node, struct cn_chain, active);
-        if (chain->is_halted)
-            continue;
-        complain(core, chain, cn_successor_of(core, chain), successor_silence(core, chain), links,
-                 ret_count);
-        complain(core, chain, cn_predecessor_of(core, chain), predecessor_silence(core, chain),
-                 links, ret_count);
-        if (cn_is_tail(chain) && chain->row.joiner.node != 0)
-            complain(core, chain, &chain->row.joiner,
-                     chain->source.is_handover && chain->source.durable < chain->applied.lsn
-                         ? core->now_us - chain->source.progress_us
-                         : 0,
-                     links, ret_count);
-    }
-    return links;
-}
-
 static void send_heartbeat(struct cn_core *core)
 {
     core->beat++;
@@ -222,7 +156,7 @@ static void send_heartbeat(struct cn_core *core)
     if (core->is_dead)
         return;
     beat.chains = collect_reports(core, is_full, &beat.chains_count);
-    beat.links = collect_links(core, &beat.links_count);
+    cn_links_report(core, &beat);
     cn_disk_tell(core, &beat);
     cn_jobs_report(core, &beat);
     cn_old_copies_tell(core, &beat);

@@ -42,6 +42,7 @@ static void on_peer(struct node *node, const struct cn_effect *effect)
     node->wants_own = true; /* it dials */
     if (effect->address.length == 0) {
         links_remove(node->peers, effect->node);
+        peers_forget(node->paths, effect->node);
         return;
     }
     if (effect->address.length > BOUND_ADDRESS_BYTES)
@@ -117,7 +118,7 @@ static void run(struct node *node, struct cn_effect *effect)
 {
     switch (effect->kind) {
     case CN_EFFECT_SEND_NODE:
-        if (!links_offer(node->peers, effect->node, &effect->message))
+        if (!peers_send(node->paths, effect->node, &effect->message))
             node->counters.lost_sends++;
         else if (effect->message.type == WIRE_SYNC_ITEMS)
             node->counters.copied_out_bytes += buf_slice(effect->message.payload).length;

@@ -142,6 +142,7 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         return;
     }
     case ROUTE_NODE:
+        peers_received(node->paths, inbound->id, inbound->conn, inbound->features);
         event.kind = CN_EVENT_RECEIVE_NODE;
         node_step(node, &event);
         return;
@@ -183,6 +184,7 @@ static void on_accepted(struct node *node, const struct transport_event *event)
     inbound->role = (enum wire_role)hello->role;
     inbound->id = hello->id;
     inbound->incarnation = hello->incarnation;
+    inbound->features = hello->features;
     inbound->holder = (struct rights_holder){
         .is_proven = event->is_proven,
         .role = (enum certificate_role)event->role,
@@ -229,6 +231,7 @@ static void on_peer_event(struct node *node, const struct transport_event *event
     struct cn_event told = {.node = peer};
     if (change == LINKS_UP) {
         log_info("peer_up", "node=%u", peer);
+        peers_dialed(node->paths, peer, &event->message.u.hello);
         told.kind = CN_EVENT_NODE_UP;
         node_step(node, &told);
     } else if (change == LINKS_DOWN || change == LINKS_DOWN_REFUSED) {
@@ -239,7 +242,15 @@ static void on_peer_event(struct node *node, const struct transport_event *event
         told.refused = change == LINKS_DOWN_REFUSED;
         node_step(node, &told);
     }
-    if (event->kind == TRANSPORT_MESSAGE && event->message.type == WIRE_REFUSED)
+    if (event->kind != TRANSPORT_MESSAGE)
+        return;
+    told.incarnation = peers_returned(node->paths, peer, event->conn, event->message.type);
+    if (told.incarnation != 0) {
+        told.kind = CN_EVENT_RECEIVE_NODE;
+        told.message = &event->message;
+        node_step(node, &told);
+    }
+    if (event->message.type == WIRE_REFUSED)
         log_warning("peer_refused", "node=%u err=%u text=%s", peer, event->message.u.refused.err,
                     log_quote(event->message.u.refused.text, quoted, sizeof quoted));
 }

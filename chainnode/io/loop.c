@@ -184,6 +184,20 @@ static void step_verified(struct node *node)
         node_rebuild(node);
 }
 
+static void step_link(void *context, struct cn_event *event)
+{
+    node_step(context, event);
+}
+
+/* Before the tick, so that a heartbeat judges the neighbours by recent signs. */
+static void step_links(struct node *node)
+{
+    if (node->now_us < node->paths_due_us)
+        return;
+    node->paths_due_us = node->now_us + node->settings->heartbeat_us / 2;
+    peers_look(node->paths, step_link, node);
+}
+
 static void step_mail(void *context, struct cn_event *event)
 {
     struct node *node = context;
@@ -234,6 +248,7 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
     if (!mailbox_is_empty(&node->mailbox))
         mailbox_deliver(&node->mailbox, step_mail, node);
     step_events(node, events, count);
+    step_links(node);
     struct cn_event tick = {.kind = CN_EVENT_TICK};
     if (cn_core_deadline_us(node->core) <= node->now_us)
         node_step(node, &tick);

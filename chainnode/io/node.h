@@ -20,6 +20,7 @@
 #include "chainnode/io/corruption.h"
 #include "chainnode/io/get_queue.h"
 #include "chainnode/io/masters.h"
+#include "chainnode/io/peers.h"
 #include "chainnode/io/pulse.h"
 #include "chainnode/io/rights.h"
 #include "chainnode/io/settings.h"
@@ -43,6 +44,7 @@ struct inbound {
     enum wire_role role;
     uint32_t id;
     uint64_t incarnation;
+    uint32_t features;
     struct rights_holder holder;
 };
 
@@ -76,6 +78,8 @@ struct node {
     struct masters *masters;
     struct keeper *keeper;
     struct links *peers;
+    struct peers *paths;   /* what travels on `peers`, and back */
+    uint64_t paths_due_us; /* when the core is told of them again */
     struct store_writer *writer;
     struct chunk_reader *reader;
     struct work_pool *works;

@@ -459,6 +459,7 @@ static enum err start_network(struct worker *worker)
         .seed = random_seed(),
     };
     node->peers = links_new(node->transport, &peers);
+    node->paths = peers_new(node->transport, node->peers);
     return ERR_OK;
 }
 
@@ -660,6 +661,7 @@ static void stop(struct worker *worker)
         log_warning("flush_failed", "text=\"%s\"", text);
     masters_free(node->masters);
     keeper_free(node->keeper);
+    peers_free(node->paths);
     if (node->peers != NULL)
         links_free(node->peers);
     daemon_stop_attach(&worker->stop, NULL, NULL);

@@ -62,6 +62,7 @@ static void note_beat(struct cm_core *core, struct cm_conn *conn, struct cm_live
     }
     live->conn = conn->conn;
     cm_live_heard(core, live);
+    cm_live_peers_heard(core, beat);
     live->refused = false;
     if (live->map_version != beat->map_version)
         core->admin->heads_due = true;

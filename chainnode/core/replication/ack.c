@@ -6,6 +6,7 @@
 #include "chainnode/core/resync/dispute.h"
 #include "chainnode/core/resync/sync_source.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 
@@ -76,7 +77,9 @@ static void ack_from_successor(struct cn_core *core, struct cn_chain *chain,
                 TRACE(&core->options.trace, "chain %u epoch %llu: sends %llu inherited again",
                       chain->id, (unsigned long long)chain->epoch,
                       (unsigned long long)(chain->applied.lsn - ack->applied.lsn));
-        } else if (ack->resend || ack->applied.lsn > successor->sent) {
+        } else if (ack->applied.lsn > successor->sent ||
+                   (ack->resend && cn_link_may_resend(core, cn_successor_of(core, chain)->node,
+                                                      &successor->resend, ack->applied.lsn))) {
             successor->sent = ack->applied.lsn;
         }
     }

@@ -8,11 +8,18 @@ enum {
     CN_LOG_ENTRIES_MAX = 16384, /* in memory per chain, above what any head admits */
 };
 
+/* The entries after `lsn` were sent again at that time, because a neighbour asked for them. */
+struct cn_resend {
+    uint64_t lsn;
+    uint64_t at_us;
+};
+
 /* The neighbour below, in this epoch. */
 struct cn_successor {
     bool is_known; /* it told its position in this epoch (R20) */
     struct origin acked;
     uint64_t sent;
+    struct cn_resend resend; /* at a tail: to its joiner */
     uint64_t marked_stable;
     uint64_t heard_us;
     uint64_t progress_us; /* acked advanced, or nothing was owed */

@@ -1,12 +1,17 @@
 #include "chainnode/core/resync/sync_pace.h"
 
 #include "chainnode/core/format/rows_codec.h"
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/state.h"
 
 enum {
     BURST_US = 100000,         /* this much unused time can be made up for */
     CLIENTS_ACTIVE_US = 20000, /* after a request, the node counts as serving clients this long */
     READ_AHEAD_POLL_US = 1000,
+    LOADED_BYTES = 3 * BOUND_CHUNK_BYTES / 2, /* no range is added to this much in flight */
+    TURN_POLL_US = 20000,
+    TURN_POLLS_MISSED = 3,
+    TURN_US = 5000000, /* on a full link, requests and acknowledgements can be this far apart */
 };
 
 static void wake_at(struct cn_core *core, uint64_t due_us)
@@ -37,12 +42,57 @@ bool cn_pace_holds(const struct cn_core *core, const struct cn_chain *chain)
            (has_clients && source->next_number > source->acked_number + 1);
 }
 
+static uint64_t bytes_in_flight(const struct cn_source *source)
+{
+    uint64_t bytes = 0;
+    for (uint64_t number = source->acked_number + 1; number < source->next_number; number++)
+        bytes += buf_slice(source->window[number % CN_SYNC_WINDOW].payload).length;
+    return bytes;
+}
+
+/* The chain that has waited longest goes first. Neither one that has stopped asking nor a range
+ * without an answer holds up the others for long. */
+static bool must_yield(const struct cn_core *core, const struct cn_source *source)
+{
+    if (!cn_is_loaded(core) || core->pace.client_us == 0 ||
+        core->now_us >= core->pace.client_us + TURN_US)
+        return false;
+    uint64_t bytes = 0;
+    LIST_FOREACH (node, &core->active) {
+        const struct cn_source *other = &CONTAINER_OF(node, struct cn_chain, active)->source;
+        if (core->now_us < other->range_us + TURN_US)
+            bytes += bytes_in_flight(other);
+        if (core->now_us < other->yielded_us + TURN_POLLS_MISSED * (uint64_t)TURN_POLL_US &&
+            other->yields_since_us != 0 &&
+            (source->yields_since_us == 0 || other->yields_since_us < source->yields_since_us))
+            return true;
+    }
+    return bytes >= LOADED_BYTES;
+}
+
+bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_source *source = &chain->source;
+    if (!must_yield(core, source)) {
+        source->yields_since_us = 0;
+        if (source->next_number == source->acked_number + 1)
+            source->range_us = core->now_us; /* an answer is owed from now on */
+        return false;
+    }
+    if (source->yields_since_us == 0)
+        source->yields_since_us = core->now_us;
+    source->yielded_us = core->now_us;
+    source->resume_us = core->now_us + TURN_POLL_US;
+    wake_at(core, source->resume_us);
+    return true;
+}
+
 bool cn_pace_allows(struct cn_core *core, struct cn_chain *chain, unsigned family,
                     struct slice from)
 {
     struct cn_source *source = &chain->source;
     const struct cn_read_ahead *ahead = &core->options.read_ahead;
-    if (cn_pace_holds(core, chain))
+    if (cn_pace_holds(core, chain) || cn_pace_yields(core, chain))
         return false;
     if (ahead->is_ready == NULL || source->is_comparing)
         return true;

@@ -16,6 +16,7 @@
 #include "chainnode/core/resync/sync_pace.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/ranges.h"
@@ -420,6 +421,8 @@ static bool send_changes(struct cn_core *core, struct cn_chain *chain)
 {
     struct cn_source *source = &chain->source;
     struct buf *changes;
+    if (cn_pace_yields(core, chain))
+        return false;
     enum wire_resync_reason reason = cn_catch_up_pack(core, chain, &changes, &source->is_all_sent);
     if (reason != WIRE_RESYNC_RETURNED) {
         choose_copy(core, chain, reason);
@@ -523,7 +526,9 @@ void cn_source_ack(struct cn_core *core, struct cn_chain *chain, const struct wi
         source->again_us = core->now_us + CN_SYNC_FULL_PAUSE_US;
     source->is_full = ack->full;
     source->is_joiner_proven = (ack->proof & WIRE_PROOF_GIVEN) != 0;
-    if (ack->resend || ack->applied.lsn > source->sent)
+    if (ack->applied.lsn > source->sent ||
+        (ack->resend && cn_link_may_resend(core, chain->row.joiner.node, &chain->successor.resend,
+                                           ack->applied.lsn)))
         source->sent = ack->applied.lsn;
     if (ack->durable > source->durable)
         source->durable = ack->durable;

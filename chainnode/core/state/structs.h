@@ -78,6 +78,8 @@ struct cn_peer {
     bool is_announced;
     bool is_up;
     bool is_refused;
+    uint64_t heard_us;  /* when its last byte arrived; 0: never */
+    uint64_t behind_us; /* when the connection to it was last moving, but behind; 0: never */
 };
 
 struct cn_bucket {

@@ -35,6 +35,7 @@ struct cm_accusation {
     uint32_t to;
     uint64_t first_us;
     uint64_t last_us;
+    bool may_be_load; /* the cluster was loaded at some time since it began (R118) */
 };
 
 /* What the strikes against a link are worth: they are replicated, their age is not (R35). */
@@ -184,6 +185,7 @@ struct cm_core {
     /* Links (links.c). */
     struct cm_accusation accusations[CM_ACCUSATIONS];
     uint32_t accusation_count;
+    uint64_t loaded_until_us; /* the cluster counts as loaded until then (R118) */
     struct cm_link_evidence link_evidence[CM_BAD_LINKS]; /* of state->bad_links */
 
     /* Disks (disks.c). */

@@ -36,9 +36,11 @@ static bool judge(const struct cm_core *core, const struct cm_node *node,
     if (live->obituary == node->incarnation || live->refused || live->accused)
         return false;
     if (live->beat_us == 0 || live->incarnation != node->incarnation)
-        return live->was_alive && core->now_us < core->grace_until_us;
-    bool is_silent = core->now_us >= live->beat_us + cm_silence_allowed_us(core, live);
-    if (!is_silent)
+        return live->was_alive && (core->now_us < core->grace_until_us ||
+                                   (live->beat_us == 0 && !cm_live_is_silent(core, live)));
+    /* A timeout that has grown since does not bring a failed node back. */
+    if (live->was_alive ? !cm_live_is_silent(core, live)
+                        : core->now_us < live->beat_us + cm_silence_allowed_us(core, live))
         return true;
     /* Only a tick, which comes after every message that was there, and no pause of our own, makes
      * silence a verdict. */

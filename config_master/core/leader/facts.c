@@ -119,12 +119,13 @@ static void give_up_disks(const struct cm_core *core, struct cm_facts *facts,
     }
 }
 
-static void add_link(struct cm_core *core, struct cm_facts *facts, uint32_t a, uint32_t b)
+static void add_link(struct cm_core *core, struct cm_facts *facts, uint32_t a, uint32_t b,
+                     uint64_t least_us)
 {
     /* Who halted says nothing any more: that is no cut link, and nobody is taken out for it (R27).
      */
-    bool is_cut =
-        cm_link_is_cut(core, a, b) && !cm_chain_is_halted(core, facts->input.active->chain);
+    bool is_cut = cm_link_is_cut_for(core, a, b, least_us) &&
+                  !cm_chain_is_halted(core, facts->input.active->chain);
     if (!is_cut && !cm_link_is_remembered(core, a, b))
         return;
     if (facts->input.links_count < CM_FACT_LINKS)
@@ -201,11 +202,13 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
     else
         add_row_nodes(core, chain, facts, &chain->decided);
     give_up_disks(core, facts, row);
+    /* A cut link, like silence, takes the last copy but one only after a longer while. */
+    uint64_t least_us = row->members_count == 2 ? core->options.last_copies_us : 0;
     for (uint32_t i = 0; i + 1 < row->members_count; i++)
-        add_link(core, facts, row->members[i].node, row->members[i + 1].node);
+        add_link(core, facts, row->members[i].node, row->members[i + 1].node, least_us);
     uint32_t tail = row->members[row->members_count - 1].node;
     if (row->joiner.node != 0)
-        add_link(core, facts, tail, row->joiner.node);
+        add_link(core, facts, tail, row->joiner.node, 0);
     if (cm_chain_is_short(chain)) {
         input->candidates_count = cm_candidates(core, row, facts->candidates, CM_CANDIDATES);
         for (uint32_t i = 0; i < input->candidates_count; i++) {

@@ -44,8 +44,9 @@ static bool accusation_counts(const struct cm_core *core, const struct cm_accusa
                               uint64_t now_us)
 {
     const struct cm_live *from = map_get(&core->lives, one->from);
-    return now_us >= one->first_us + link_silence_allowed_us(core, one->from, one->to) &&
-           (from == NULL || one->last_us >= from->beat_us);
+    uint64_t allowed_us = one->may_be_load ? cm_load_patience_us(core)
+                                           : link_silence_allowed_us(core, one->from, one->to);
+    return now_us >= one->first_us + allowed_us && (from == NULL || one->last_us >= from->beat_us);
 }
 
 /* Two or more neighbours complain about it, and it about fewer: it is the slow one (case 43).
@@ -64,6 +65,8 @@ static void judge_accused(struct cm_core *core)
             accusers += one->to == live->node ? 1 : 0;
             accuses += one->from == live->node ? 1 : 0;
         }
+        if (!live->accused)
+            live->accused_us = core->now_us;
         live->accused = accusers >= 2 && accusers > accuses;
     }
 }
@@ -91,12 +94,47 @@ static void excuse_late_disks(struct cm_core *core)
     }
 }
 
+static bool is_among_the_living(const struct cm_core *core, const struct cm_accusation *one)
+{
+    return cm_is_alive(core, one->from) && cm_is_alive(core, one->to);
+}
+
+static bool is_in_all_complaints(const struct cm_core *core, uint32_t node)
+{
+    for (uint32_t i = 0; i < core->accusation_count; i++) {
+        const struct cm_accusation *one = &core->accusations[i];
+        if (one->from != node && one->to != node && is_among_the_living(core, one))
+            return false;
+    }
+    return true;
+}
+
+/* R118: no single node or link explains the complaints between nodes that are alive. */
+static bool are_complaints_many(const struct cm_core *core)
+{
+    for (uint32_t i = 0; i < core->accusation_count; i++) {
+        const struct cm_accusation *one = &core->accusations[i];
+        if (is_among_the_living(core, one))
+            return !is_in_all_complaints(core, one->from) && !is_in_all_complaints(core, one->to);
+    }
+    return false;
+}
+
+static void excuse_load(struct cm_core *core)
+{
+    if (!cm_is_loaded(core) && (!are_complaints_many(core) || PLANTED(R118_LOAD_IGNORED)))
+        return;
+    for (uint32_t i = 0; i < core->accusation_count; i++)
+        core->accusations[i].may_be_load = true;
+}
+
 void cm_links_tick(struct cm_core *core)
 {
     if (core->accusation_count == 0)
         return;
     expire_accusations(core);
     excuse_late_disks(core);
+    excuse_load(core);
     judge_accused(core);
     for (uint32_t i = 0; i < core->accusation_count; i++) {
         if (cm_link_is_cut(core, core->accusations[i].from, core->accusations[i].to))
@@ -164,12 +202,12 @@ void cm_links_accuse(struct cm_core *core, uint32_t from, const struct wire_link
     }
 }
 
-bool cm_link_is_cut(const struct cm_core *core, uint32_t a, uint32_t b)
+bool cm_link_is_cut_for(const struct cm_core *core, uint32_t a, uint32_t b, uint64_t least_us)
 {
     for (uint32_t i = 0; i < core->accusation_count; i++) {
         const struct cm_accusation *one = &core->accusations[i];
         bool same = (one->from == a && one->to == b) || (one->from == b && one->to == a);
-        if (!same)
+        if (!same || core->now_us < one->first_us + least_us)
             continue;
         /* The accused must have been heard well after the complaint began: else it is dead, not
          * cut off, and the living end must not be the one that goes. Nor is it cut off while it
@@ -180,6 +218,11 @@ bool cm_link_is_cut(const struct cm_core *core, uint32_t a, uint32_t b)
             return true;
     }
     return false;
+}
+
+bool cm_link_is_cut(const struct cm_core *core, uint32_t a, uint32_t b)
+{
+    return cm_link_is_cut_for(core, a, b, 0);
 }
 
 bool cm_link_is_remembered(const struct cm_core *core, uint32_t a, uint32_t b)

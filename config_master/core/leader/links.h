@@ -15,6 +15,8 @@ void cm_links_tick(struct cm_core *core);
 void cm_links_accuse(struct cm_core *core, uint32_t from, const struct wire_link_report *report);
 /* R35: reported now. */
 bool cm_link_is_cut(const struct cm_core *core, uint32_t a, uint32_t b);
+/* The same, and it has been reported for at least that long. */
+bool cm_link_is_cut_for(const struct cm_core *core, uint32_t a, uint32_t b, uint64_t least_us);
 /* R35: cut before, and its growing delay is not over. */
 bool cm_link_is_remembered(const struct cm_core *core, uint32_t a, uint32_t b);
 /* The link at that position of bad_links has failed now; returns what its failures weigh. */

@@ -2,11 +2,14 @@
 
 #include "base/buf.h"
 #include "base/features.h"
+#include "base/planted.h"
 #include "config_master/core/leader/context.h"
 
 /* On a busy machine heartbeats come late. A node may be silent for so many times the longest wait
  * of the last half minute or so, and for so many times the usual limit at most. */
 enum { WAITS_ALLOWED = 3, SILENCE_STRETCHED = 5, WAIT_FADES_US = 30000000 };
+/* In heartbeat timeouts: TCP sends a lost packet again four times in 3 s. */
+enum { LOAD_PATIENCE = 10 };
 
 struct cm_live *cm_live(struct cm_core *core, uint32_t node)
 {
@@ -72,13 +75,55 @@ uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live 
     return allowed_us > usual_us ? allowed_us : usual_us;
 }
 
+void cm_live_peers_heard(struct cm_core *core, const struct wire_heartbeat *beat)
+{
+    if (beat->is_loaded && !PLANTED(R118_LOAD_IGNORED))
+        core->loaded_until_us = core->now_us + cm_load_patience_us(core);
+    for (uint32_t i = 0; i < beat->heard_count; i++) {
+        struct cm_live *peer = cm_live(core, beat->heard[i].node);
+        uint64_t ago_us = (uint64_t)beat->heard[i].ago_ms * 1000;
+        if (peer != NULL && ago_us < core->now_us && core->now_us - ago_us > peer->heard_us)
+            peer->heard_us = core->now_us - ago_us;
+    }
+}
+
+bool cm_is_loaded(const struct cm_core *core)
+{
+    return core->now_us < core->loaded_until_us;
+}
+
+uint64_t cm_load_patience_us(const struct cm_core *core)
+{
+    return LOAD_PATIENCE * core->options.silence_us;
+}
+
+/* Under load the timeout grows to twice its usual length. With the defaults that delays no
+ * failover much, because the lease of a silent node has to expire first. A node that only its peers
+ * hear gets no lease and soon serves no reads, so their word counts for a limited time. */
+bool cm_live_is_silent(const struct cm_core *core, const struct cm_live *live)
+{
+    uint64_t allowed_us = cm_silence_allowed_us(core, live);
+    uint64_t most_us = SILENCE_STRETCHED * core->options.silence_us;
+    if (cm_is_loaded(core)) {
+        most_us = cm_load_patience_us(core);
+        if (allowed_us < 2 * core->options.silence_us)
+            allowed_us = 2 * core->options.silence_us;
+    }
+    uint64_t since_us = live->beat_us != 0 ? live->beat_us : core->since_us;
+    bool is_heard = live->heard_us != 0 && core->now_us < live->heard_us + allowed_us &&
+                    core->now_us < since_us + most_us;
+    return core->now_us >= since_us + allowed_us && !is_heard;
+}
+
 uint64_t cm_silent_since_us(const struct cm_core *core, struct wire_member member)
 {
     const struct cm_live *live = map_get(&core->lives, member.node);
     const struct cm_node *node = cm_state_node(core->state, member.node);
     if (live == NULL || node == NULL || node->incarnation != member.incarnation ||
-        live->was_alive || live->obituary == member.incarnation || live->refused || live->accused)
+        live->was_alive || live->obituary == member.incarnation || live->refused)
         return 0;
+    if (live->accused)
+        return live->accused_us;
     if (live->beat_us == 0)
         return live->was_inherited ? core->since_us : 0;
     return live->incarnation == member.incarnation ? live->beat_us : 0;

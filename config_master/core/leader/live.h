@@ -69,6 +69,8 @@ struct cm_live {
     uint64_t incarnation;        /* that beats */
     uint64_t conn;               /* 0: none */
     uint64_t beat_us;            /* newest heartbeat in this term, 0: none */
+    uint64_t heard_us;           /* another node last received a byte from it; 0: unknown */
+    uint64_t accused_us;         /* since when it is `accused` */
     uint64_t wait_us;            /* the longest between two of them lately; fades */
     uint64_t lease_end_us;       /* no lease of that incarnation can be valid after this */
     uint64_t older_lease_end_us; /* the same for all older ones */
@@ -143,8 +145,16 @@ bool cm_is_alive(const struct cm_core *core, uint32_t node);
 bool cm_member_is_alive(const struct cm_core *core, struct wire_member member);
 /* The adaptive timeout: how long this node may send no heartbeat before it is judged down. */
 uint64_t cm_silence_allowed_us(const struct cm_core *core, const struct cm_live *live);
-/* Since when this process is silent, if nothing else speaks against it; else 0. Who was alive for
- * the leader before us and was never heard by us is silent since we lead. */
+/* Records what a heartbeat says of the load (R118), and of the nodes that its sender hears. */
+void cm_live_peers_heard(struct cm_core *core, const struct wire_heartbeat *beat);
+/* R118: some node has reported a full link in the last seconds. */
+bool cm_is_loaded(const struct cm_core *core);
+/* R118: how long a fault is tolerated that load could explain. */
+uint64_t cm_load_patience_us(const struct cm_core *core);
+/* R117: its heartbeats are overdue, and no other node hears it either. */
+bool cm_live_is_silent(const struct cm_core *core, const struct cm_live *live);
+/* Since when this process is silent or accused, if nothing proves it dead; else 0. Who was alive
+ * for the leader before us and was never heard by us is silent since we lead. */
 uint64_t cm_silent_since_us(const struct cm_core *core, struct wire_member member);
 /* How long a node or link with that many recent failures is avoided. */
 uint64_t cm_readmit_delay_us(const struct cm_core *core, uint32_t failures);

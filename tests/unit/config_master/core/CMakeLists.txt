@@ -5,5 +5,6 @@ foreach(test beat bucket_snapshots command cut_links damage disks features golde
   catena_unit_test(cm_${test} LIBS catena_test_master)
 endforeach()
 catena_unit_test(cm_rescue LIBS catena_test_master)
+catena_unit_test(cm_load LIBS catena_test_master)
 add_subdirectory(admin)
 add_subdirectory(coding)

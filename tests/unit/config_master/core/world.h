@@ -76,7 +76,9 @@ struct world_node {
     uint32_t level;                 /* highest that it was told to use */
     uint64_t founding;              /* of the masters that it obeys */
     uint32_t accuses;               /* node id, 0 none: in each heartbeat, for every shared chain */
-    enum err last_err;              /* of the newest BEAT_REPLY */
+    uint32_t hears; /* node id, 0 none: each heartbeat says that it was just heard */
+    bool is_loaded;
+    enum err last_err; /* of the newest BEAT_REPLY */
     char last_text[256];
     bool last_lease;
     uint64_t last_lease_map_version;

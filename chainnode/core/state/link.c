@@ -1,0 +1,51 @@
+#include "chainnode/core/state/link.h"
+
+enum { LOADED_US = 1000000, RESEND_QUEUED_US = 5000000 };
+
+static void note(const struct cn_core *core, uint64_t *at_us, uint64_t ago_us)
+{
+    if (ago_us < core->now_us && core->now_us - ago_us > *at_us)
+        *at_us = core->now_us - ago_us;
+}
+
+static uint64_t ago(const struct cn_core *core, uint64_t at_us)
+{
+    return at_us == 0 ? UINT64_MAX : core->now_us - at_us;
+}
+
+void cn_recv_link(struct cn_core *core, const struct cn_event *event)
+{
+    note(core, &core->behind_us, event->link->behind_ago_us);
+    struct cn_peer *peer = map_get(&core->peers, event->node);
+    if (peer == NULL)
+        return;
+    note(core, &peer->heard_us, event->link->heard_ago_us);
+    note(core, &peer->behind_us, event->link->behind_ago_us);
+}
+
+uint64_t cn_link_heard_ago_us(const struct cn_core *core, uint32_t node)
+{
+    const struct cn_peer *peer = map_get(&core->peers, node);
+    return ago(core, peer == NULL ? 0 : peer->heard_us);
+}
+
+uint64_t cn_link_behind_ago_us(const struct cn_core *core, uint32_t node)
+{
+    const struct cn_peer *peer = map_get(&core->peers, node);
+    return ago(core, peer == NULL ? 0 : peer->behind_us);
+}
+
+bool cn_is_loaded(const struct cn_core *core)
+{
+    return ago(core, core->behind_us) < LOADED_US;
+}
+
+bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,
+                        uint64_t lsn)
+{
+    if (last->lsn == lsn && ago(core, last->at_us) < RESEND_QUEUED_US &&
+        cn_link_behind_ago_us(core, node) < LOADED_US)
+        return false;
+    *last = (struct cn_resend){.lsn = lsn, .at_us = core->now_us};
+    return true;
+}

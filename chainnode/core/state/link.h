@@ -1,0 +1,23 @@
+/* What the driver's connections show of other nodes: whether they are heard, and whether what this
+ * node sends has to queue (R117, R118). Without CN_EVENT_LINK nothing is heard and nothing queues.
+ */
+#ifndef CATENA_CHAINNODE_CORE_STATE_LINK_H
+#define CATENA_CHAINNODE_CORE_STATE_LINK_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+void cn_recv_link(struct cn_core *core, const struct cn_event *event);
+
+/* How long ago a byte arrived from that node; UINT64_MAX: never. */
+uint64_t cn_link_heard_ago_us(const struct cn_core *core, uint32_t node);
+/* How long ago the connection to that node was moving, but behind; UINT64_MAX: never. */
+uint64_t cn_link_behind_ago_us(const struct cn_core *core, uint32_t node);
+/* One of this node's connections, to a server or a client, was behind in the last second. */
+bool cn_is_loaded(const struct cn_core *core);
+
+/* A neighbour asks again for the entries after `lsn`. False: they were sent again already, and may
+ * still be queued. Each message that is ahead of them in the queue makes the neighbour ask. */
+bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,
+                        uint64_t lsn);
+
+#endif

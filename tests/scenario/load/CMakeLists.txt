@@ -1,0 +1,1 @@
+catena_unit_test(chain_load LIBS catena_chain_world)

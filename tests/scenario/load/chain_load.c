@@ -1,0 +1,219 @@
+/* Slow is not dead (R117, R118): when a replica complains of a neighbour, and what yields. */
+#include <string.h>
+
+#include "tests/scenario/chain/lib/chain_assert.h"
+#include "tests/unit/base/suite.h"
+
+enum { STEP_US = 50000, SECOND = 1000000, CHAINS = WORLD_CHAINS };
+
+static const struct cn_link nothing = {UINT64_MAX, UINT64_MAX};
+static const struct cn_link heard = {0, UINT64_MAX};
+static const struct cn_link moving = {0, 0};
+
+static void tell(struct world *world, uint32_t node, uint32_t peer, const struct cn_link *link)
+{
+    world_event(world, node, &(struct cn_event){.kind = CN_EVENT_LINK, .node = peer, .link = link});
+}
+
+/* No message of a put gets from node 1 to node 2 or back, while node 1 sees those signs. */
+static struct world *stalled(void)
+{
+    struct world *world = world_new(2, 1);
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, SECOND);
+    world->is_link_cut[1][2] = world->is_link_cut[2][1] = true;
+    world_put(world, 0, "key", "value");
+    return world;
+}
+
+static uint64_t complains_after_us(struct world *world, uint32_t node, const struct cn_link *link,
+                                   uint64_t most_us)
+{
+    uint64_t passed_us = 0;
+    for (; world->nodes[node].links_reported == 0 && passed_us < most_us; passed_us += STEP_US) {
+        tell(world, node, 3 - node, link);
+        world_advance(world, STEP_US);
+    }
+    return passed_us;
+}
+
+START_TEST(a_neighbour_that_is_not_heard_is_reported_soon)
+{
+    struct world *world = stalled();
+    ck_assert_uint_le(complains_after_us(world, 1, &nothing, SECOND), 600000);
+    world_free(world);
+}
+END_TEST
+
+START_TEST(a_neighbour_that_is_heard_gets_seconds)
+{
+    struct world *world = stalled();
+    uint64_t waited_us = complains_after_us(world, 1, &heard, 10ULL * SECOND);
+    ck_assert(waited_us >= 3ULL * SECOND && waited_us <= 5ULL * SECOND);
+    world_free(world);
+}
+END_TEST
+
+START_TEST(a_queue_that_moves_is_waited_for_until_it_stops)
+{
+    struct world *world = stalled();
+    ck_assert_uint_eq(complains_after_us(world, 1, &moving, 30ULL * SECOND), 30ULL * SECOND);
+    ck_assert_uint_le(complains_after_us(world, 1, &nothing, SECOND), 600000);
+    world_free(world);
+}
+END_TEST
+
+START_TEST(no_queue_excuses_a_chain_for_ever)
+{
+    struct world *world = stalled();
+    ck_assert_uint_le(complains_after_us(world, 1, &moving, 200ULL * SECOND), 121ULL * SECOND);
+    world_free(world);
+}
+END_TEST
+
+static bool lose_marks(struct world *world, const struct world_message *message, void *context)
+{
+    (void)world;
+    (void)context;
+    return message->message.type != WIRE_MARK;
+}
+
+START_TEST(a_predecessor_whose_bytes_arrive_is_not_reported)
+{
+    struct world *world = world_new(2, 1);
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, SECOND);
+    world->filter = lose_marks;
+    world_put(world, 0, "key", "value");
+    ck_assert_uint_eq(complains_after_us(world, 2, &heard, 10ULL * SECOND), 10ULL * SECOND);
+    ck_assert_uint_le(complains_after_us(world, 2, &nothing, SECOND), 600000);
+    world_free(world);
+}
+END_TEST
+
+static bool count_lost_forwards(struct world *world, const struct world_message *message,
+                                void *context)
+{
+    (void)world;
+    *(unsigned *)context += message->message.type == WIRE_FORWARD;
+    return message->message.type != WIRE_FORWARD;
+}
+
+/* The entry never arrives, as if it were queued, and each STABLE message makes node 2 ask for it.
+ */
+static unsigned copies_sent(const struct cn_link *link)
+{
+    unsigned copies = 0;
+    struct world *world = world_new(2, 1);
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, SECOND);
+    world->filter = count_lost_forwards;
+    world->filter_context = &copies;
+    uint64_t request = world_put(world, 0, "key", "value");
+    for (unsigned i = 0; i < 2 * SECOND / STEP_US; i++) {
+        tell(world, 1, 2, link);
+        world_advance(world, STEP_US);
+    }
+    world->filter = NULL;
+    world_advance(world, 2ULL * SECOND);
+    ck_assert_ptr_nonnull(world_reply(world, request));
+    world_free(world);
+    return copies;
+}
+
+START_TEST(an_entry_is_not_added_to_a_long_queue_again_and_again)
+{
+    ck_assert_uint_gt(copies_sent(&heard), 10);
+    ck_assert_uint_eq(copies_sent(&moving), 2);
+}
+END_TEST
+
+static bool keep_beat(struct world *world, uint32_t node, const struct wire_heartbeat *beat,
+                      void *context)
+{
+    (void)world;
+    struct wire_heartbeat *kept = context;
+    if (node == 1) {
+        kept->is_loaded = beat->is_loaded;
+        kept->heard_count = beat->heard_count;
+        kept->node = beat->heard_count > 0 ? beat->heard[0].node : 0;
+    }
+    return false;
+}
+
+START_TEST(heartbeats_name_who_is_heard_and_report_load)
+{
+    struct wire_heartbeat kept = {0};
+    struct world *world = world_new(3, 1);
+    world_row_push(world, 0, "123", 0);
+    world->on_beat = keep_beat;
+    world->on_beat_context = &kept;
+    world_advance(world, SECOND);
+    tell(world, 1, 3, &heard);
+    tell(world, 1, 0, &moving);
+    world_advance(world, 200000);
+    ck_assert(kept.is_loaded && kept.heard_count == 1 && kept.node == 3);
+    world_advance(world, SECOND);
+    ck_assert(!kept.is_loaded && kept.heard_count == 0);
+    world_free(world);
+}
+END_TEST
+
+static bool count_ranges(struct world *world, const struct world_message *message, void *context)
+{
+    if (message->message.type == WIRE_SYNC_ITEMS) {
+        world->nodes[2].are_stores_held = true;
+        *(uint64_t *)context += buf_slice(message->message.payload).length;
+    }
+    return true;
+}
+
+/* What the resyncs of all chains send before the joiner has acknowledged anything. */
+static uint64_t resync_bytes_in_flight(const struct cn_link *link)
+{
+    static char value[60001];
+    char key[16];
+    uint64_t bytes = 0;
+    struct world *world = world_new(2, CHAINS);
+    memset(value, 'v', sizeof value - 1);
+    for (uint32_t chain = 0; chain < CHAINS; chain++) {
+        world_row_push(world, chain, "1", 0);
+        for (unsigned i = 0; i < 10; i++) {
+            world_run(world);
+            world_put(world, chain, text_format(key, sizeof key, "key-%u", i), value);
+        }
+    }
+    world_advance(world, 300000);
+    world_get(world, 1, "key-1");
+    world_advance(world, 100000);
+    tell(world, 1, 0, link);
+    world->filter = count_ranges;
+    world->filter_context = &bytes;
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        world_row_push(world, chain, "1", 2);
+    world_advance(world, 500000);
+    world->filter = NULL;
+    world->nodes[2].are_stores_held = false;
+    for (unsigned i = 0; i < 2 * SECOND / STEP_US; i++) {
+        tell(world, 1, 0, link);
+        world_advance(world, STEP_US);
+    }
+    for (uint32_t chain = 0; chain < CHAINS; chain++)
+        ck_assert(world->rows[chain].is_synced && world_same_rows(world, chain, 1, 2));
+    world_free(world);
+    return bytes;
+}
+
+START_TEST(resyncs_yield_to_clients_on_full_links_and_still_finish)
+{
+    ck_assert_uint_gt(resync_bytes_in_flight(&nothing), 4U << 20);
+    ck_assert_uint_le(resync_bytes_in_flight(&moving), 2U << 20);
+}
+END_TEST
+
+SUITE_MAIN("chain_load", a_neighbour_that_is_not_heard_is_reported_soon,
+           a_neighbour_that_is_heard_gets_seconds, a_queue_that_moves_is_waited_for_until_it_stops,
+           no_queue_excuses_a_chain_for_ever, a_predecessor_whose_bytes_arrive_is_not_reported,
+           an_entry_is_not_added_to_a_long_queue_again_and_again,
+           heartbeats_name_who_is_heard_and_report_load,
+           resyncs_yield_to_clients_on_full_links_and_still_finish)
