@@ -59,6 +59,9 @@ endforeach()
 # A full node frees a few bytes of fragments, which must not keep its replicas from leaving.
 add_test(NAME sim_coding_4356 COMMAND catena-sim --seed 4356 --coding)
 set_tests_properties(sim_coding_4356 PROPERTIES TIMEOUT 120 LABELS sim)
+# Promise 11: full links cost no replica.
+add_test(NAME sim_overload COMMAND catena-sim --overload --seed 1 --worlds 12)
+set_tests_properties(sim_overload PROPERTIES TIMEOUT 300 LABELS sim)
 add_test(NAME sim_corrupt_records COMMAND catena-sim --events corruption --corrupt-records --seed 1 --worlds 700)
 set_tests_properties(sim_corrupt_records PROPERTIES TIMEOUT 1800 LABELS long)
 add_test(NAME sim_determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/determinism.sh)

@@ -333,6 +333,13 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
         options.nodes = wanted.nodes;
     if (wanted.clients > 0)
         options.clients = wanted.clients;
+    options.narrow = wanted.narrow || (seed % 59 >= 10 && seed % 59 < 17 && !is_regression(seed));
+    options.overload = wanted.overload;
+    if (options.overload) { /* their operators stop nodes, or move replicas */
+        options.events = 0;
+        options.hosts = false;
+        return options;
+    }
     choose_coding(&options);
     return options;
 }
@@ -550,6 +557,8 @@ static int usage(void)
         "     --alone: no master reaches one of the clients in every world\n"
         "     --drains: nodes are drained and come again in every world\n"
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
+        "     --narrow: links are narrow now and then in every world\n"
+        "     --overload: links are always narrow, there is no other fault, and no replica may go\n"
         "     --versions: a bucket keeps versions in every world\n"
         "     --snapshots: buckets get snapshots in every world\n"
         "     --coding: buckets are erasure-coded in every world\n"
@@ -636,6 +645,10 @@ int main(int argc, char **argv)
             wanted.drains = true;
         else if (strcmp(argv[i], "--hosts") == 0)
             wanted.hosts = true;
+        else if (strcmp(argv[i], "--narrow") == 0)
+            wanted.narrow = true;
+        else if (strcmp(argv[i], "--overload") == 0)
+            wanted.overload = true;
         else if (strcmp(argv[i], "--stops") == 0)
             wanted.stops = true;
         else if (strcmp(argv[i], "--splits") == 0)

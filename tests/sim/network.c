@@ -6,9 +6,10 @@
  * again, as TCP does, and then they arrive; or the connection ends, because nobody listens to
  * silence for more than three seconds (D23). A connection that breaks ends for who dialed it, and
  * what was under way comes late: after what follows it on the next connection. */
+#include "tests/sim/network.h"
+
 #include "base/buf.h"
 #include "base/contract.h"
-#include "tests/sim/sim.h"
 #include "wire/schema.h"
 
 enum {
@@ -23,41 +24,6 @@ enum {
     RECORDED = 256,
     RECORD_ONE_IN = 16,
     REPLAYED_MAX = 8,
-};
-
-enum packet_kind { PACKET_HELLO, PACKET_MESSAGE, PACKET_CLOSE };
-
-struct packet {
-    struct list_node node;
-    enum packet_kind kind;
-    uint64_t arrival_us;
-    struct sim_item *item; /* what the process gets, with the message; NULL once it has */
-    struct conn *conn;     /* for packets outside the order */
-    unsigned to;
-};
-
-struct side {
-    struct sim_process *process;
-    uint64_t generation;
-    struct wire_hello hello; /* as it was when the connection was made */
-    bool is_open;            /* this side has not closed it */
-    struct list_node coming; /* packets to this side, by arrival */
-    uint64_t last_arrival_us;
-    uint64_t stalled_until_us; /* nothing that is sent arrives before */
-    uint64_t blocked_since_us;
-    uint64_t silent_until_us; /* after a block; 0: there was none */
-    bool is_pumping;
-};
-
-/* Freed when both sides are closed and nothing is under way. */
-struct conn {
-    uint64_t id;
-    struct side sides[2];
-    uint32_t link;    /* of the dialing side */
-    uint64_t attempt; /* of that link */
-    bool is_accepted; /* the accepting process has seen it */
-    bool has_lost;    /* a message */
-    uint32_t loose;   /* packets outside the order */
 };
 
 static struct conn *conn_find(struct world *world, uint64_t id)
@@ -103,6 +69,24 @@ static void packet_free(struct packet *packet)
     mem_free(packet);
 }
 
+static void packets_free(struct list_node *packets)
+{
+    while (!list_is_empty(packets)) {
+        struct list_node *node = packets->next;
+        list_remove(node);
+        packet_free(CONTAINER_OF(node, struct packet, node));
+    }
+}
+
+static void conn_free(struct conn *conn)
+{
+    for (unsigned s = 0; s < 2; s++) {
+        packets_free(&conn->sides[s].coming);
+        packets_free(&conn->sides[s].queued);
+    }
+    mem_free(conn);
+}
+
 static void conn_collect(struct world *world, struct conn *conn)
 {
     for (unsigned s = 0; s < 2; s++) {
@@ -111,15 +95,8 @@ static void conn_collect(struct world *world, struct conn *conn)
     }
     if (conn->loose > 0)
         return;
-    for (unsigned s = 0; s < 2; s++) {
-        while (!list_is_empty(&conn->sides[s].coming)) {
-            struct list_node *node = conn->sides[s].coming.next;
-            list_remove(node);
-            packet_free(CONTAINER_OF(node, struct packet, node));
-        }
-    }
     (void)map_remove(&world->conns, conn->id);
-    mem_free(conn);
+    conn_free(conn);
 }
 
 static struct sim_link *link_of(struct conn *conn)
@@ -155,8 +132,8 @@ static void side_ends(struct conn *conn, unsigned s)
 
 static void deliver(struct world *world, struct conn *conn, unsigned to, struct packet *packet)
 {
-    (void)world;
     struct side *side = &conn->sides[to];
+    side->heard_us = world->now_us;
     struct sim_link *link = to == 0 ? link_of(conn) : NULL;
     if (packet->kind == PACKET_CLOSE) {
         side_ends(conn, to);
@@ -266,7 +243,7 @@ static struct packet *packet_new(enum packet_kind kind, const struct wire_messag
     return packet;
 }
 
-static void enqueue(struct world *world, struct conn *conn, unsigned to, struct packet *packet)
+void network_launch(struct world *world, struct conn *conn, unsigned to, struct packet *packet)
 {
     struct side *side = &conn->sides[to];
     packet->arrival_us = world->now_us + latency(world, conn->sides[1 - to].process, side->process);
@@ -280,6 +257,12 @@ static void enqueue(struct world *world, struct conn *conn, unsigned to, struct 
         side->is_pumping = true;
         world_plan(world, packet->arrival_us - world->now_us, pump, conn, to);
     }
+}
+
+static void enqueue(struct world *world, struct conn *conn, unsigned to, struct packet *packet)
+{
+    if (!bandwidth_queue(world, conn, to, packet))
+        network_launch(world, conn, to, packet);
 }
 
 static void arrive_loose(struct world *world, void *subject, uint64_t number)
@@ -501,6 +484,7 @@ static struct conn *conn_new(struct world *world, const struct dial *dial,
         conn->sides[s].is_open = true;
         conn->sides[s].hello = conn->sides[s].process->hello;
         list_init(&conn->sides[s].coming);
+        list_init(&conn->sides[s].queued);
     }
     (void)map_put(&world->conns, conn->id, conn);
     return conn;
@@ -651,13 +635,6 @@ void network_release(struct world *world)
     size_t cursor = 0;
     struct conn *conn;
     while ((conn = map_next(&world->conns, &cursor, NULL)) != NULL) {
-        for (unsigned s = 0; s < 2; s++) {
-            while (!list_is_empty(&conn->sides[s].coming)) {
-                struct list_node *node = conn->sides[s].coming.next;
-                list_remove(node);
-                packet_free(CONTAINER_OF(node, struct packet, node));
-            }
-        }
-        mem_free(conn);
+        conn_free(conn);
     }
 }

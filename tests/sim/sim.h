@@ -78,6 +78,8 @@ struct sim_options {
     bool versions;         /* D47: a bucket keeps versions */
     bool alone;            /* R52: no master reaches a client, whatever the seed says */
     bool hosts;            /* R71, R72: nodes share hosts and have unequal disks (hosts.h) */
+    bool narrow;           /* links are narrow now and then (bandwidth.c) */
+    bool overload;         /* they always are, and there is no other fault */
     uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */
@@ -132,6 +134,9 @@ struct world {
     const struct sim_process *alone; /* a client that no master reaches; NULL: none */
     uint64_t clogged_us[SIM_PROCESSES_MAX]
                        [SIM_PROCESSES_MAX]; /* what travels takes so much longer */
+    uint64_t link_bytes_per_s;              /* what each host can send; 0: there is no limit */
+    bool is_sending;                        /* some packet is in a queue of bandwidth.c */
+    bool is_link_full[SIM_PROCESSES_MAX];   /* by host */
     struct network_recorder *recorder;      /* what travelled, for late copies */
     struct sim_kill_plan kill_plan;
     struct agreement *agreement;

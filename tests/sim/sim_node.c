@@ -18,6 +18,7 @@
 #include "tests/sim/fault/faults.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
+#include "tests/sim/network.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/workers.h"
 
@@ -57,7 +58,9 @@ struct sim_node {
     struct walk scrub;
     bool must_scrub_fragments; /* when the chains are scrubbed */
     struct workers workers;
-    struct map accepted; /* conn -> struct accepted */
+    struct map accepted;                      /* conn -> struct accepted */
+    uint64_t links_due_us;                    /* when the core is told of its links again */
+    uint64_t return_paths[SIM_NODES_MAX + 1]; /* as in chainnode/io/peers.h */
     /* Which master leads, as chainnode/io/masters.c sees it. */
     uint32_t leader; /* master id, 0 = unknown */
     uint64_t confirmed_until_us;
@@ -180,7 +183,9 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
     case CN_EFFECT_SEND_NODE:
         if (kill_point(process, SIM_SENDS, &effect->message, SIM_BEFORE))
             return;
-        (void)process_link_send(process, effect->node, &effect->message);
+        if (!cn_may_overtake(effect->message.type) ||
+            !process_reply(process, node->return_paths[effect->node], &effect->message))
+            (void)process_link_send(process, effect->node, &effect->message);
         (void)kill_point(process, SIM_SENDS, &effect->message, SIM_AFTER);
         return;
     case CN_EFFECT_SEND_MASTER:
@@ -345,6 +350,8 @@ static void node_start(struct sim_process *process)
     node->leader = 0;
     node->confirmed_until_us = 0;
     node->expects_halt = false;
+    node->links_due_us = 0;
+    memset(node->return_paths, 0, sizeof node->return_paths);
     node->core = NULL;
     if (node->identity != process->id) {
         world_trace(world, "%s does not start: its disk is that of node %u", process->name,
@@ -528,7 +535,11 @@ static void on_link(struct sim_node *node, struct sim_item *item)
             return;
         event = (struct cn_event){.kind = CN_EVENT_RECEIVE_MASTER, .message = &item->message};
     } else if (item->kind == SIM_ITEM_MESSAGE) {
-        return; /* a refusal: nodes answer on their own connections */
+        if (!cn_may_overtake(item->message.type))
+            return; /* a refusal */
+        event.kind = CN_EVENT_RECEIVE_NODE;
+        event.incarnation = item->hello.incarnation;
+        event.message = &item->message;
     } else {
         event.kind = item->kind == SIM_ITEM_UP ? CN_EVENT_NODE_UP : CN_EVENT_NODE_DOWN;
     }
@@ -586,6 +597,20 @@ static void node_item(struct sim_process *process, struct sim_item *item)
     }
 }
 
+static void tell_links(struct sim_node *node)
+{
+    struct cn_link links[SIM_NODES_MAX + 1];
+    node->links_due_us = node->process->local_us + HEARTBEAT_US / 2;
+    bandwidth_signs(node->process, links, node->return_paths);
+    for (uint32_t id = 0; id <= node->process->world->options.nodes; id++)
+        cn_core_step(node->core,
+                     &(struct cn_event){.kind = CN_EVENT_LINK,
+                                        .now_us = node->process->local_us,
+                                        .node = id,
+                                        .link = &links[id]},
+                     &node->effects);
+}
+
 static void node_end(struct sim_process *process)
 {
     struct sim_node *node = process->self;
@@ -605,6 +630,8 @@ static void node_end(struct sim_process *process)
         step(node, &(struct cn_event){.kind = CN_EVENT_WORKED, .work = work});
         cn_work_free(work);
     }
+    if (process->local_us >= node->links_due_us)
+        tell_links(node);
     struct cn_event tick = {.kind = CN_EVENT_TICK};
     if (cn_core_deadline_us(node->core) <= process->local_us)
         step(node, &tick);

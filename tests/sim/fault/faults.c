@@ -96,6 +96,9 @@ static void rule_out_faults(const struct world *world)
 void faults_begin(struct world *world)
 {
     faults = (struct faults){.world = world};
+    fault_narrow_begin(world);
+    if (world->options.overload)
+        return;
     for (uint32_t kind = 0; kind < LEDGER_FAULTS; kind++)
         faults.is_enabled[kind] = world_once_in(world, 2);
     faults.is_enabled[world_draw(world, 0, LEDGER_FAULTS - 1)] = true;
@@ -120,6 +123,7 @@ void faults_end(struct world *world)
     faults.is_over = true;
     world->kill_plan.is_armed = false;
     fault_network_heals(world);
+    world->link_bytes_per_s = 0;
     fault_disks_heal(world);
     fault_chores_end(world);
     fault_stops_end(world);

@@ -81,6 +81,8 @@ void fault_replay(struct world *world);
 void fault_break(struct world *world);
 void fault_network_heals(struct world *world);
 void fault_alone_begin(struct world *world);
+/* Narrows the links, in the worlds whose options ask for it (fault_narrow.c). */
+void fault_narrow_begin(struct world *world);
 
 /* fault_disks.c */
 void fault_slow_disk(struct world *world);
