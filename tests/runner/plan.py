@@ -102,6 +102,7 @@ def planted(number, *others):
 PARTS = {
     "cluster": integration(20, "failover, commands, the library, TLS", ["cli", "cluster", "library", "tls"], half_wait),
     "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", ["peers"], half_wait),
+    "overload": integration(30, "full links, disks and CPUs under every kind of load", ["overload"], alone),
     "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks"], half_wait),
     "s3": integration(35, "all S3 clients; the gateway under load and while nodes are killed", ["s3"], few_wait),
     "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),

@@ -1,0 +1,167 @@
+"""Runs one cell: peak, overload, recovery, and reading back."""
+
+import contextlib
+import datetime
+import math
+import time
+from pathlib import Path
+
+from cluster import REPLICAS, replica_counts
+from generator import Generator, Load, failures, successes, throughput
+from oracle import MEMORY_MAX, RECOVERY_SECONDS_MAX, Result, follow_replicas
+from resources import KIB, MIB
+from sandbox import Failure, lift_limits
+
+OVERLOAD = 3  # times the peak
+STEP_SECONDS = 1.5
+OVERLOAD_SECONDS = 5
+QUEUED_SECONDS = 3  # the work that may be outstanding during the overload
+OUTSTANDING_MAX = 3072
+PROBE_SECONDS = 0.4
+PEAK_MISSED = 1.3  # an overload that achieves this much of the peak shows that the peak is higher
+
+
+def machine_usage():
+    """Seconds for which all CPUs were busy, and all seconds, in ticks."""
+    ticks = [int(word) for word in Path("/proc/stat").read_text().split("\n", 1)[0].split()[1:9]]
+    return sum(ticks) - ticks[3] - ticks[4], sum(ticks)
+
+
+class Measurement:
+    def __init__(self, cell, cluster, program, length):
+        self.cell = cell
+        self.cluster = cluster
+        self.length = length
+        self.generator = Generator(program, cell.load)
+        self.probe = Generator(program, Load("put", KIB))  # a put needs every node, link and disk
+        self.cold = Generator(program, Load("get", MIB, int(cell.resource.backlog_bytes * length) // MIB, "cold"))
+        self.result = Result()
+
+    def keep_cold(self):
+        # Dropping a file's cache also writes its dirty pages, and this process is not throttled.
+        if self.cell.load.kind in ("get", "list"):
+            self.cell.resource.drop_caches(self.cluster)
+
+    def latency(self):
+        """The upper quartile for small puts, one at a time through each gateway."""
+        self.probe.start(3, PROBE_SECONDS)
+        responses = self.probe.finish()
+        times = sorted(response.end - response.start if response.outcome == "ok" else math.inf for response in responses)
+        return times[len(times) * 3 // 4]
+
+    def find_peak(self):
+        """Closed loops with ever more clients, until they keep a queue of 0.3 s or the time is used up."""
+        seconds = STEP_SECONDS * self.length
+        deadline = time.monotonic() + 2.8 * seconds
+        clients = 6
+        while True:
+            self.generator.start(clients, seconds)
+            self.result.peak = max(self.result.peak, throughput(self.generator.finish(self.keep_cold), seconds))
+            wanted = min(max(round(self.result.peak * 0.1) * 3, 12), 384)
+            if wanted < 1.5 * clients or time.monotonic() > deadline:
+                return
+            clients = wanted
+
+    def overload(self):
+        """Returns when the admitted work has drained, with the time of the last response."""
+        seconds = OVERLOAD_SECONDS * self.length
+        outstanding = min(max(round(self.result.peak * QUEUED_SECONDS * self.length), 12), OUTSTANDING_MAX)
+        samples = []
+        start = time.monotonic()
+
+        def sample():
+            self.keep_cold()
+            now = time.monotonic()
+            if now < start + seconds or len(samples) < 2:
+                samples.append((now, self.cell.resource.usage(self.cluster), machine_usage()))
+
+        self.generator.start(outstanding, seconds, rate=max(OVERLOAD * self.result.peak, 1))
+        responses = self.generator.finish(sample)
+        self.result.overloaded = throughput(responses, seconds)
+        (since, before, (busy_before, all_before)), (until, after, (busy, everything)) = samples[len(samples) // 4], samples[-1]
+        self.result.usage = max(new - old for old, new in zip(before, after, strict=True)) / (until - since)
+        self.result.machine_busy = (busy - busy_before) / max(everything - all_before, 1)
+        return max(response.end for response in responses)
+
+    def recover(self, drained, normal):
+        while True:
+            waited = time.monotonic() - drained
+            if self.latency() <= 2 * normal + 0.01:
+                self.result.recovery_seconds = waited
+                return
+            if time.monotonic() - drained > RECOVERY_SECONDS_MAX:
+                return
+
+    def note_job(self, when):
+        with contextlib.suppress(Failure):  # masters that do not answer have other consequences, which are judged
+            if self.cell.job and not self.result.notes and not self.cell.job.is_running(self.cluster.status()):
+                self.result.notes.append(f"the job ended {when}")
+
+    def lift(self):
+        self.cluster.network.restore()
+        lift_limits(self.cluster.live.parent)
+
+    def judge_replicas(self, start, since):
+        end = self.cluster.await_status("the masters answer", lambda status: status["chains"])
+        events = self.cluster.events(since)
+        epochs = {chain["chain"]: chain["epoch"] for chain in start["chains"]}
+        final_epochs = {chain["chain"]: chain["epoch"] for chain in end["chains"]}
+        changes = []
+        for event in events:
+            if event["event"] == "chain-active" and epochs[chain := int(event["chain"])] < int(event["epoch"]):
+                epochs[chain] = int(event["epoch"])
+                changes.append((event["time"], chain, int(event["members"])))
+        unlogged = {chain: count for chain, count in replica_counts(end).items() if final_epochs[chain] > epochs[chain]}
+        result = self.result
+        expected = dict.fromkeys(epochs, REPLICAS - (self.cell.job.removed_replicas if self.cell.job else 0))
+        result.evictions, periods, result.fewest_replicas = follow_replicas(expected, changes, unlogged)
+        writes = [response.end for response in successes(self.generator.responses + self.probe.responses)
+                  if response.operation in ("put", "transaction")]
+        result.writes_below = sum(any(begin <= end < until for begin, until in periods) for end in writes)
+
+    def keep_responses(self, file):
+        offset = time.time() - time.monotonic()
+        with file.open("w") as output:
+            for name, generator in (("load", self.generator), ("probe", self.probe)):
+                for operation, number, start, end, outcome in generator.responses:
+                    clock = datetime.datetime.fromtimestamp(start + offset, datetime.UTC).strftime("%T.%f")[:-3]
+                    print(f"{name} {operation} {number} start={clock} seconds={end - start:.3f} {outcome}", file=output)
+
+    def run(self):
+        cell, cluster, result = self.cell, self.cluster, self.result
+        since = time.monotonic()
+        start = cluster.await_status("every chain has all its replicas", lambda status: set(replica_counts(status).values()) == {REPLICAS})
+        try:
+            self.generator.store()
+            if cell.job:
+                self.cold.store()
+                cell.job.prepare(cluster)
+            cell.resource.limit(cluster)
+            if cell.job:
+                cell.job.begin(cluster)
+            began = time.monotonic()
+            cluster.reset_peak_memory()
+            normal = self.latency()
+            if normal == math.inf:
+                raise Failure("small puts fail without any load")
+            self.find_peak()
+            self.note_job("before the overload")
+            drained = self.overload()
+            if result.ratio > PEAK_MISSED:
+                result.peak = result.overloaded
+                drained = self.overload()
+            self.recover(drained, normal)
+            self.note_job("before the recovery")
+            if result.ratio > PEAK_MISSED:
+                result.notes.append(f"the load was only {OVERLOAD / result.ratio:.1f} times what was carried")
+            result.memory = {program: cluster.peak_memory(program) for program in MEMORY_MAX}
+        finally:
+            self.generator.abandon()
+            self.lift()
+        self.judge_replicas(start, since)
+        result.failures = failures(self.generator.responses + self.probe.responses)
+        result.unreadable = self.generator.read_back() + self.probe.read_back()
+        if cell.job:
+            result.unreadable += self.cold.each("get-these", range(self.cold.load.stored))
+        result.exits = sum(event["event"] == "process_exited" for event in cluster.events(began))
+        return result
