@@ -98,7 +98,9 @@
 #define BOUND_CHAIN_PENDING_ENTRIES 512u    /* per chain: admitted at the head, not committed */
 #define BOUND_CHAIN_PENDING_BYTES 16777216u /* per chain, payload bytes of the same */
 #define BOUND_NODE_PENDING_BYTES 134217728u /* per node, over all its chains */
-#define BOUND_PARKED_READS 4096u            /* per node */
+#define BOUND_WRITE_WAIT_MS 5000u /* if commits take longer, a head admits fewer bytes (R119) */
+#define BOUND_WRITE_WINDOW_MIN 4194304u /* it always admits this many */
+#define BOUND_PARKED_READS 4096u        /* per node */
 #define BOUND_SESSIONS_PER_CHAIN 1024u
 #define BOUND_SESSIONS_AHEAD 1024u /* ids accepted beyond the last one known to be issued (R63) */
 #define BOUND_SESSION_WINDOW 256u  /* outcomes kept per session and chain */

@@ -212,6 +212,7 @@
     X(D47_LIST_WITHOUT_NULL, "D47", "chain", "a listing leaves a key's null version out")                \
     X(R117_QUEUE_IS_SILENCE, "R117", "chain", "a neighbour behind a moving queue is reported as silent") \
     X(R118_LOAD_IGNORED, "R118", "master", "a loaded cluster gets the timeouts of an idle one") \
+    X(R119_WAIT_IGNORED, "R119", "chain", "a head admits as much however long commits take")       \
     X(R68_LATE_DISK_ACCUSED, "R68", "master", "a node that waited for its disk is evicted as silent")    \
     X(R71_HOST_IGNORED, "R71", "master", "replicas are placed without regard to hosts")                  \
     X(R72_SPACE_IGNORED, "R72", "master", "replicas move to a disk that they fill")                      \

@@ -151,6 +151,6 @@ void cn_core_check(const struct cn_core *core)
         check_chain(core, chain);
         bytes += chain->bytes;
     }
-    INVARIANT(bytes == core->bytes);
+    INVARIANT(bytes == core->bytes && core->write_window.bytes <= bytes);
     INVARIANT(core->stores_count <= CN_STORES_MAX);
 }

@@ -2,17 +2,21 @@
 
 #include "chainnode/core/fragment/fetch.h"
 #include "chainnode/core/fragment/send.h"
+#include "chainnode/core/state/link.h"
 
 enum {
     CLIENTS_ACTIVE_US = 200000, /* after a request, the node counts as serving clients this long */
     PAUSE_FACTOR = 5, /* it then pauses this many times as long as a full chunk has taken */
     PAUSE_US_MAX = 500000,
-    BURST_US = 100000, /* with a set rate, this much unused time can be made up for */
+    LOADED_PAUSE_US_MAX = 5000000, /* while links are full (R118) */
+    BURST_US = 100000,             /* with a set rate, this much unused time can be made up for */
 };
 
 static bool yields_to_clients(const struct cn_core *core)
 {
-    return core->groups.coding_rate == 0 && core->now_us < core->pace.client_us + CLIENTS_ACTIVE_US;
+    return core->groups.coding_rate == 0 &&
+           (core->now_us < core->pace.client_us + CLIENTS_ACTIVE_US ||
+            (cn_is_loaded(core) && cn_has_had_clients(core)));
 }
 
 static uint64_t stripe_bytes(const struct cn_coding_task *task)
@@ -83,7 +87,8 @@ void cn_run_stripe_done(struct cn_core *core, struct cn_coding_task *task,
     if (yields_to_clients(core)) {
         uint64_t pause_us = PAUSE_FACTOR * (core->now_us - stripe->begun_us) * coder->flying_bytes /
                             BOUND_CHUNK_BYTES;
-        uint64_t resume_us = core->now_us + (pause_us < PAUSE_US_MAX ? pause_us : PAUSE_US_MAX);
+        uint64_t most_us = cn_is_loaded(core) ? LOADED_PAUSE_US_MAX : PAUSE_US_MAX;
+        uint64_t resume_us = core->now_us + (pause_us < most_us ? pause_us : most_us);
         coder->resume_us = resume_us > coder->resume_us ? resume_us : coder->resume_us;
     }
     release_stripe(core, task, stripe);

@@ -73,6 +73,7 @@ struct cn_task {
     bool is_rebuild;
     bool is_marked;                /* it comes from a mark, not from an audit */
     struct cn_stripe_fetch *fetch; /* owned or NULL; kept after a failure */
+    uint64_t fetch_us;             /* when that fetch began */
     uint8_t fetches;
     uint64_t request; /* of the question that is open; 0: none */
     uint8_t asks;
@@ -94,6 +95,7 @@ struct cn_holder {
 
     struct list_node tasks;
     uint32_t rebuilds;
+    uint32_t extra_rebuilds; /* how many more than one may fetch while the node has clients */
     uint32_t questions;
     uint32_t reads;        /* for other nodes, on the driver's threads */
     uint64_t paced_us;     /* `repair-rate` allows the next rebuild then */

@@ -6,9 +6,11 @@
 #include "chainnode/core/holder/audit.h"
 #include "chainnode/core/holder/changes.h"
 #include "chainnode/core/replica/group_map.h"
+#include "chainnode/core/state/link.h"
 
 enum {
     REBUILT_STRIPES_MAX = 16,
+    SLOW_FETCH_US = 200000,
     QUESTIONS_MAX = 64,
     ASKS_MAX = 3,
     ANSWER_US = 200000, /* doubles with each ask */
@@ -170,10 +172,22 @@ void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer)
 
 /* ---- running ---- */
 
+/* R118. A holder receives, so no queue of its own shows that links or disks are full: the time
+ * that a fetch takes does. */
+static void adapt_to_clients(struct cn_core *core, const struct cn_task *task)
+{
+    struct cn_holder *holder = cn_holder(core);
+    if (core->now_us - task->fetch_us > SLOW_FETCH_US)
+        holder->extra_rebuilds /= 2;
+    else if (holder->extra_rebuilds < REBUILT_STRIPES_MAX)
+        holder->extra_rebuilds++;
+}
+
 static void fetched(struct cn_core *core, struct cn_task *task)
 {
     struct cn_holder *holder = cn_holder(core);
     const struct cn_stripe_fetch *fetch = task->fetch;
+    adapt_to_clients(core, task);
     if (core->pace.rate != 0) {
         if (holder->paced_us + BURST_US < core->now_us)
             holder->paced_us = core->now_us - BURST_US;
@@ -206,6 +220,7 @@ static void run(struct cn_core *core, struct cn_task *task)
         task->fetch = task->is_marked ? cn_stripe_search_new(core, &task->stripe, slot)
                                       : cn_stripe_fetch_new(core, &task->stripe, slot);
         task->fetches++;
+        task->fetch_us = core->now_us;
     }
     if (has_fetched(task))
         fetched(core, task);
@@ -318,13 +333,27 @@ static struct cn_slot *most_urgent(struct cn_core *core)
     return best;
 }
 
+/* Rebuilds that wait to try again use no link, and must not hold up the others. */
+static bool yields_to_clients(struct cn_core *core)
+{
+    const struct cn_holder *holder = cn_holder(core);
+    if (!cn_has_had_clients(core) || holder->rebuilds <= holder->extra_rebuilds)
+        return false;
+    uint32_t fetching = 0;
+    LIST_FOREACH (link, &holder->tasks) {
+        const struct cn_task *task = CONTAINER_OF(link, struct cn_task, link);
+        fetching += task->is_rebuild && task->fetch != NULL && !task->fetch->is_done;
+    }
+    return fetching > holder->extra_rebuilds;
+}
+
 /* A throttled node keeps about a second's worth in flight, so that it shows steady progress. */
 static bool may_rebuild(struct cn_core *core)
 {
     const struct cn_holder *holder = cn_holder(core);
     uint64_t rate = core->pace.rate;
     if (core->is_full || holder->rebuilds == REBUILT_STRIPES_MAX ||
-        cn_slot_changes_are_many(holder))
+        cn_slot_changes_are_many(holder) || yields_to_clients(core))
         return false;
     return rate == 0 || (holder->rebuilds <= rate / BOUND_CHUNK_BYTES &&
                          cn_holder_is_due(core, holder->paced_us));

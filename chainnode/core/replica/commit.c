@@ -4,6 +4,7 @@
 #include "chainnode/core/state/absence.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/write_window.h"
 #include "chainnode/core/update/update_wire.h"
 
 uint64_t cn_digest_at(const struct cn_chain *chain, uint64_t lsn)
@@ -46,6 +47,8 @@ void cn_commit_to(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
         chain->digest = cn_entry_digest(chain->digest, entry);
         entry->digest = chain->digest;
         chain->uncommitted_bytes -= entry->bytes;
+        if (entry->window_bytes != 0)
+            cn_write_window_committed(core, entry);
         chain->committed++;
         if (entry->update.feed.change != WIRE_CHANGE_NONE)
             chain->changed_lsn = chain->committed;

@@ -11,7 +11,7 @@ enum {
     LOADED_BYTES = 3 * BOUND_CHUNK_BYTES / 2, /* no range is added to this much in flight */
     TURN_POLL_US = 20000,
     TURN_POLLS_MISSED = 3,
-    TURN_US = 5000000, /* on a full link, requests and acknowledgements can be this far apart */
+    TURN_US = 5000000, /* on a full link, an acknowledgement can take this long */
 };
 
 static void wake_at(struct cn_core *core, uint64_t due_us)
@@ -54,8 +54,7 @@ static uint64_t bytes_in_flight(const struct cn_source *source)
  * without an answer holds up the others for long. */
 static bool must_yield(const struct cn_core *core, const struct cn_source *source)
 {
-    if (!cn_is_loaded(core) || core->pace.client_us == 0 ||
-        core->now_us >= core->pace.client_us + TURN_US)
+    if (!cn_is_loaded(core) || !cn_has_had_clients(core))
         return false;
     uint64_t bytes = 0;
     LIST_FOREACH (node, &core->active) {

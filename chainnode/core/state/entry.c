@@ -4,6 +4,7 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/write_window.h"
 #include "chainnode/core/types/spaces.h"
 #include "chainnode/core/update/update_wire.h"
 
@@ -141,6 +142,8 @@ void cn_entry_add_waiter(struct cn_entry *entry, uint64_t conn, uint64_t request
 static void bury(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry)
 {
     cn_index_remove(core, entry);
+    if (entry->window_bytes != 0)
+        cn_write_window_dropped(core, entry);
     chain->bytes -= entry->bytes;
     core->bytes -= entry->bytes;
     entry->next_dead = core->dead;

@@ -1,6 +1,6 @@
 #include "chainnode/core/state/link.h"
 
-enum { LOADED_US = 1000000, RESEND_QUEUED_US = 5000000 };
+enum { LOADED_US = 1000000, RESEND_QUEUED_US = 5000000, CLIENTS_US = 5000000 };
 
 static void note(const struct cn_core *core, uint64_t *at_us, uint64_t ago_us)
 {
@@ -38,6 +38,11 @@ uint64_t cn_link_behind_ago_us(const struct cn_core *core, uint32_t node)
 bool cn_is_loaded(const struct cn_core *core)
 {
     return ago(core, core->behind_us) < LOADED_US;
+}
+
+bool cn_has_had_clients(const struct cn_core *core)
+{
+    return ago(core, core->pace.client_us) < CLIENTS_US;
 }
 
 bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,

@@ -15,6 +15,10 @@ uint64_t cn_link_behind_ago_us(const struct cn_core *core, uint32_t node);
 /* One of this node's connections, to a server or a client, was behind in the last second. */
 bool cn_is_loaded(const struct cn_core *core);
 
+/* Clients have used this node in the last seconds: on a full link, their requests are that far
+ * apart. */
+bool cn_has_had_clients(const struct cn_core *core);
+
 /* A neighbour asks again for the entries after `lsn`. False: they were sent again already, and may
  * still be queued. Each message that is ahead of them in the queue makes the neighbour ask. */
 bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,

@@ -65,6 +65,15 @@ struct cn_entry {
     bool is_indexed[CN_INDEX_COUNT];
     struct cn_entry *next_dead;
     struct cn_amount adds; /* at the head that took it, if a quota concerns the bucket (R51) */
+    uint64_t ordered_us;   /* when this node ordered it as the head */
+    uint64_t window_bytes; /* the write window then, with this entry; 0: it is not in that window */
+};
+
+/* See write_window.h. */
+struct cn_write_window {
+    uint64_t bytes;       /* of the uncommitted entries that this node has ordered */
+    uint64_t limit_bytes; /* applies before until_us */
+    uint64_t until_us;
 };
 
 struct cn_peer {

@@ -186,6 +186,7 @@ struct cn_core {
     struct map keys[CN_INDEX_COUNT]; /* hash -> newest struct cn_entry */
     uint64_t bytes;                  /* of all entries in memory */
 
+    struct cn_write_window write_window;
     uint64_t behind_us; /* when any connection was last behind (state/link.h); 0: never */
     struct map peers;
     bool are_peers_stale;

@@ -24,6 +24,7 @@
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/state/write_window.h"
 #include "chainnode/core/update/update_wire.h"
 #include "wire/version_id.h"
 
@@ -181,7 +182,8 @@ static enum err room(const struct cn_core *core, const struct cn_chain *chain,
         return ERR_NOT_READY;
     if (chain->applied.lsn - chain->committed >= BOUND_CHAIN_PENDING_ENTRIES ||
         chain->uncommitted_bytes + payload > BOUND_CHAIN_PENDING_BYTES ||
-        core->bytes + payload > core->options.pending_bytes_max)
+        core->bytes + payload > core->options.pending_bytes_max ||
+        !cn_write_window_fits(core, payload))
         return ERR_BUSY;
     return ERR_OK;
 }
@@ -312,6 +314,7 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
     if (admission->conn != 0)
         cn_entry_add_waiter(entry, admission->conn, admission->request);
     cn_entry_append(core, chain, entry);
+    cn_write_window_add(core, entry);
     cn_session_accepted(core, chain, &entry->update);
     cn_forward_pump(core, chain);
 }

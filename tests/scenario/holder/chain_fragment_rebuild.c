@@ -130,6 +130,37 @@ START_TEST(siblings_that_are_all_slow_are_not_asked_twice_for_long)
 }
 END_TEST
 
+static void hold_siblings(bool is_held)
+{
+    for (uint32_t node = 2; node <= GROUP_WIDTH; node++)
+        group.world->nodes[node].are_works_held = is_held;
+}
+
+/* R118: each fetch takes 300 ms. */
+START_TEST(a_slow_rebuild_yields_to_clients_and_speeds_up_with_its_links)
+{
+    group_begin(GROUP_STRIPES);
+    (void)world_get_at(group.world, GROUP_SPARE, 0, "key");
+    hold_siblings(true);
+    replace_first_holder();
+    for (unsigned round = 0; round < 4; round++) {
+        world_advance(group.world, 300000);
+        group.world->nodes[GROUP_SPARE].are_works_held = true;
+        hold_siblings(false);
+        world_run(group.world);
+        hold_siblings(true);
+        group.world->nodes[GROUP_SPARE].are_works_held = false;
+        world_run(group.world);
+    }
+    ck_assert_uint_le(group_counts(GROUP_SPARE).rebuilt, 4);
+    ck_assert_uint_ge(group_counts(GROUP_SPARE).rebuilt, 2);
+    hold_siblings(false);
+    group_wait(1);
+    expect_complete(GROUP_STRIPES);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_half_sent_stripe_holds_up_the_slot_only_while_it_may_be_needed)
 {
     static const uint8_t ends[] = {WIRE_FATE_DEAD, WIRE_FATE_UNKNOWN};
@@ -407,6 +438,7 @@ SUITE_MAIN("chain_fragment_rebuild",
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
            a_stripe_that_the_old_epoch_still_stores_is_not_missed,
            a_silent_sibling_delays_only_the_first_fetches,
+           a_slow_rebuild_yields_to_clients_and_speeds_up_with_its_links,
            siblings_that_are_all_slow_are_not_asked_twice_for_long,
            a_half_sent_stripe_holds_up_the_slot_only_while_it_may_be_needed,
            a_lost_stripe_stops_no_other_and_returns_with_the_former_holder,

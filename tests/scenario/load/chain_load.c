@@ -211,9 +211,44 @@ START_TEST(resyncs_yield_to_clients_on_full_links_and_still_finish)
 }
 END_TEST
 
+/* How many chunks node 1 admits while nothing commits; they then commit after `wait_us`. */
+static unsigned admitted_chunks(struct world *world, uint64_t upload, uint64_t wait_us)
+{
+    static char chunk[BOUND_CHUNK_BYTES + 1];
+    unsigned count = 0;
+    memset(chunk, 'c', BOUND_CHUNK_BYTES);
+    world->nodes[2].are_stores_held = true;
+    for (; count < 12; count++) {
+        uint64_t request = world_stage(world, 0, "key", upload, count, chunk);
+        world_run(world);
+        const struct wire_message *reply = world_reply(world, request);
+        if (reply != NULL) {
+            ck_assert(reply->type == WIRE_REFUSED && reply->u.refused.err == ERR_BUSY);
+            break;
+        }
+    }
+    world_advance(world, wait_us);
+    world->nodes[2].are_stores_held = false;
+    world_advance(world, 200000);
+    return count;
+}
+
+START_TEST(a_head_admits_what_commits_in_time)
+{
+    struct world *world = world_new(2, 1);
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, SECOND);
+    ck_assert_uint_eq(admitted_chunks(world, 1, 10ULL * SECOND), 12);
+    unsigned slow = admitted_chunks(world, 2, 0);
+    ck_assert(slow >= 4 && slow <= 6);
+    ck_assert_uint_gt(admitted_chunks(world, 3, 0), slow + 3);
+    world_free(world);
+}
+END_TEST
+
 SUITE_MAIN("chain_load", a_neighbour_that_is_not_heard_is_reported_soon,
            a_neighbour_that_is_heard_gets_seconds, a_queue_that_moves_is_waited_for_until_it_stops,
            no_queue_excuses_a_chain_for_ever, a_predecessor_whose_bytes_arrive_is_not_reported,
            an_entry_is_not_added_to_a_long_queue_again_and_again,
-           heartbeats_name_who_is_heard_and_report_load,
+           a_head_admits_what_commits_in_time, heartbeats_name_who_is_heard_and_report_load,
            resyncs_yield_to_clients_on_full_links_and_still_finish)

@@ -1,0 +1,27 @@
+/* Admission by the time that writes wait (R119): how many bytes the heads of this node may have
+ * uncommitted. The limit follows commits, so it covers every link, disk and CPU of the chains. */
+#ifndef CATENA_CHAINNODE_CORE_STATE_WRITE_WINDOW_H
+#define CATENA_CHAINNODE_CORE_STATE_WRITE_WINDOW_H
+
+#include "chainnode/core/types/cn_internal.h"
+
+static inline bool cn_write_window_fits(const struct cn_core *core, uint64_t value_bytes)
+{
+    const struct cn_write_window *window = &core->write_window;
+    return core->now_us >= window->until_us || value_bytes == 0 ||
+           window->bytes + value_bytes <= window->limit_bytes;
+}
+
+/* A head has ordered the entry. */
+static inline void cn_write_window_add(struct cn_core *core, struct cn_entry *entry)
+{
+    core->write_window.bytes += entry->bytes;
+    entry->ordered_us = core->now_us;
+    entry->window_bytes = core->write_window.bytes;
+}
+
+/* For entries whose window_bytes is not 0: one is committed, or dropped before that. */
+void cn_write_window_committed(struct cn_core *core, struct cn_entry *entry);
+void cn_write_window_dropped(struct cn_core *core, struct cn_entry *entry);
+
+#endif
