@@ -10,7 +10,7 @@ import time
 import options
 import sandbox
 from cluster import Cluster, send_signal
-from generator import Generator, Load, successes
+from generator import Generator, Load
 from network import HOSTS, Network
 from oracle import SATURATED
 from resources import KIB, MIB
@@ -50,11 +50,10 @@ FAULTS = {
 
 
 def longest_wait(responses, operation, since, until):
-    """Of the requests that ended in this period. A failed request is repeated, and its wait goes on."""
-    if any(response.operation == operation and response.outcome == "NoResponse" for response in responses):
-        return math.inf
-    return max((response.end - response.start for response in successes(responses)
-                if response.operation == operation and since <= response.end < until), default=math.inf)
+    """Of the requests that were open in this period, up to its end. A failed request is repeated, and its wait goes on."""
+    waits = [(response.start, response.end if response.outcome == "ok" else math.inf) for response in responses
+             if response.operation == operation and response.outcome in ("ok", "NoResponse")]
+    return max((min(end, until) - start for start, end in waits if start < until and end >= since), default=math.inf)
 
 
 def link_usage(cluster, seconds):
@@ -95,7 +94,7 @@ def measure(cluster, program, fault, is_full):
                if event["event"] == "chain-active" and event["time"] < injected and int(event["members"]) < len(HOSTS)}
     return {"usage": usage, "evicted": len(evicted),
             **{operation: longest_wait(responses, operation, injected, math.inf) for operation in ("put", "get")},
-            **{f"{operation} before": longest_wait(successes(responses), operation, 0, injected) for operation in ("put", "get")}}
+            **{f"{operation} before": longest_wait(responses, operation, 0, injected) for operation in ("put", "get")}}
 
 
 def row(name, runs):
