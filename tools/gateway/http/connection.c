@@ -72,7 +72,7 @@ static void wait_until(struct http_connection *connection, uint64_t us)
     connection->deadline_us = connection->loop->now_us + us;
 }
 
-static uint64_t idle_us(const struct http_connection *connection)
+uint64_t http_connection_idle_us(const struct http_connection *connection)
 {
     return (uint64_t)connection->loop->server->options.idle_seconds * 1000000;
 }
@@ -104,7 +104,7 @@ static bool next_request(struct http_connection *connection)
     connection->state = HTTP_STATE_HEAD;
     connection->turned_us = connection->loop->now_us;
     connection->scanned = 0;
-    wait_until(connection, idle_us(connection));
+    wait_until(connection, http_connection_idle_us(connection));
     return true;
 }
 
@@ -127,10 +127,12 @@ static bool begin_send(struct http_connection *connection)
 {
     struct http_exchange *exchange = connection->exchange;
     connection->state = HTTP_STATE_SEND;
-    if (!exchange->is_answer_paced)
+    if (!exchange->is_answer_paced) {
         gw_pace_begin(&exchange->pace, connection->loop->now_us);
+        exchange->paced_bytes = 0;
+    }
     exchange->is_answer_paced = true;
-    wait_until(connection, idle_us(connection));
+    wait_until(connection, http_connection_idle_us(connection));
     return true;
 }
 
@@ -167,7 +169,7 @@ static bool step_send(struct http_connection *connection)
         if (reads_too_slowly(connection))
             break;
         if (exchange->bytes_sent > before)
-            wait_until(connection, idle_us(connection));
+            wait_until(connection, http_connection_idle_us(connection));
         return false;
     case HTTP_SEND_EMPTY:
         return hand_over(connection, http_exchange_pump);
@@ -352,7 +354,7 @@ static bool step_body(struct http_connection *connection)
             return goes_on;
     }
     if (result == HTTP_WIRE_DONE)
-        wait_until(connection, idle_us(connection));
+        wait_until(connection, http_connection_idle_us(connection));
     if (result == HTTP_WIRE_BLOCKED && exchange->in_length == 0)
         http_exchange_drop_buffer(exchange); /* others have something to put into one */
     if (result == HTTP_WIRE_ENDED)
@@ -378,7 +380,7 @@ static bool begin_body(struct http_connection *connection)
     if (!exchange->head.has_body)
         return body_ended(connection);
     connection->state = HTTP_STATE_BODY;
-    wait_until(connection, idle_us(connection));
+    wait_until(connection, http_connection_idle_us(connection));
     return true;
 }
 
@@ -530,7 +532,7 @@ static bool goes_on_after(struct http_connection *connection)
             exchange->head.body_length - exchange->bytes_in > HTTP_DISCARD_BYTES_MAX)
             return begin_send(connection);
         connection->state = HTTP_STATE_BODY;
-        wait_until(connection, idle_us(connection));
+        wait_until(connection, http_connection_idle_us(connection));
         return true;
     case HTTP_OUTCOME_BLOCKED:
         return begin_send(connection);

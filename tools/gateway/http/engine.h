@@ -3,6 +3,7 @@
  *   server.c      listens, starts the loops, renews certificates, drains
  *   loop.c        a thread with epoll: which connection can go on, which one is too late
  *   connection.c  the life of one connection: head, body, answer, next
+ *   progress.c    what each client has sent or taken, sampled every second
  *   room.c        who goes when places run out
  *   exchange.c    one request and its answer: what callbacks see, and the jobs of workers
  *   nested.c      exchanges without a connection, for requests inside a request
@@ -116,12 +117,12 @@ struct http_connection {
     bool has_hung_up; /* the client sends no more than what is there */
     unsigned generation;
     uint64_t deadline_us;
-    uint64_t looked_bytes; /* of the exchange, when the loop looked last */
-    uint64_t stalled_us;   /* the client owes progress since then; 0: it does not */
-    uint64_t turned_us;    /* when the present state without an exchange began */
-    uint64_t address;      /* a hash; of a network where addresses are free */
-    uint64_t sender;       /* a hash, by http_set_sender; of the last request */
-    uint8_t *pending;      /* read and not used, while nobody advances it; NULL if none */
+    struct http_traffic traffic; /* at the last sample */
+    struct gw_stall stall;
+    uint64_t turned_us; /* when the present state without an exchange began */
+    uint64_t address;   /* a hash; of a network where addresses are free */
+    uint64_t sender;    /* a hash, by http_set_sender; of the last request */
+    uint8_t *pending;   /* read and not used, while nobody advances it; NULL if none */
     size_t pending_length;
     size_t scanned; /* of a head that is not complete */
     struct http_exchange *exchange;
@@ -153,8 +154,10 @@ struct http_exchange {
     uint64_t bytes_sent; /* with the head */
     struct gw_pace pace; /* of the client: with the body, then with the answer */
     bool is_answer_paced;
-    uint64_t moved_us;    /* when GW_TURN_BYTES of the body had been taken again */
-    uint64_t moved_bytes; /* how many were, then */
+    uint64_t paced_bytes;  /* that samples have seen move since `pace` began */
+    uint64_t sampled_sent; /* bytes_sent at the last sample */
+    uint64_t moved_us;     /* when GW_TURN_BYTES of the body had been taken again */
+    uint64_t moved_bytes;  /* how many were, then */
     uint8_t *in;
     size_t in_length;
     size_t in_capacity;
@@ -216,15 +219,18 @@ void http_connection_begin(struct http_connection *connection);
 void http_connection_event(struct http_connection *connection, bool has_hung_up);
 /* A worker gave it back. */
 void http_connection_resume(struct http_connection *connection);
+/* How long its client may make no progress. */
+uint64_t http_connection_idle_us(const struct http_connection *connection);
 /* Its deadline is over. */
 void http_connection_expire(struct http_connection *connection);
 /* Not in WORK. Cuts whatever is under way, and frees. */
 void http_connection_free(struct http_connection *connection);
 
+/* ---- progress.c ---- */
+/* Every second, before the deadline is checked: progress extends it, and a trickle ends it. */
+void http_connection_sample(struct http_connection *connection);
+
 /* ---- room.c ---- */
-/* Every second: does the client keep up? One that takes nothing of its answer holds no memory that
- * others want. */
-void http_connection_look(struct http_connection *connection);
 /* After every round: idle and stalled connections go, if places are wanted. True: some did. */
 bool http_loop_make_room(struct http_loop *loop);
 

@@ -36,8 +36,7 @@ struct http_exchange *http_exchange_new(struct http_connection *connection, cons
     exchange->refusal = http_head_parse(exchange->head_bytes, length, &exchange->head);
     atomic_fetch_add(&exchange->server->active, 1);
     connection->exchange = exchange;
-    connection->looked_bytes = 0;
-    connection->stalled_us = 0;
+    connection->stall.since_us = 0;
     http_exchange_identify(exchange);
     return exchange;
 }

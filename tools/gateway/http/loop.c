@@ -144,10 +144,9 @@ static void expire(struct http_loop *loop)
     for (struct http_connection *connection = loop->connections; connection != NULL;
          connection = next) {
         next = connection->next;
+        http_connection_sample(connection);
         if (connection->state != HTTP_STATE_WORK && connection->deadline_us <= loop->now_us)
             http_connection_expire(connection);
-        else
-            http_connection_look(connection);
     }
 }
 
@@ -230,8 +229,10 @@ static void *run(void *context)
             close_all(loop);
         if (is_stopping && loop->connections == NULL)
             return NULL;
-        if (loop->now_us >= next_tick_us || atomic_load(&loop->server->is_draining)) {
+        bool is_tick = loop->now_us >= next_tick_us;
+        if (is_tick || atomic_load(&loop->server->is_draining))
             tend_listener(loop);
+        if (is_tick) {
             expire(loop);
             next_tick_us = loop->now_us + TICK_MS * 1000ull;
         }

@@ -22,3 +22,23 @@ bool gw_pace_is_trickle(const struct gw_pace *pace, uint64_t now_us, uint64_t by
     uint64_t own_us = now_us - pace->begun_us - pace->ours_us;
     return own_us > GW_PACE_GRACE_US && bytes < own_us / 1000000 * GW_PACE_BYTES_PER_SECOND;
 }
+
+/* A receiver opens its TCP window in steps, so a steady reader shows as pauses and bursts. A burst
+ * pays for the next pause, but only for one like the last: a fast client that stops has no credit.
+ */
+void gw_stall_sample(struct gw_stall *stall, uint64_t now_us, uint64_t bytes)
+{
+    uint64_t paid = bytes / GW_STALL_BYTES_PER_SECOND;
+    if (paid > 0) {
+        uint64_t usual = 2 * (uint64_t)stall->quiet;
+        uint32_t earned = (uint32_t)(paid < usual ? paid : usual);
+        uint32_t left = stall->excused > 0 ? stall->excused - 1 : 0;
+        stall->since_us = 0;
+        stall->excused = earned > left ? earned : left;
+    } else if (stall->excused > 0) {
+        stall->excused--;
+    } else if (stall->since_us == 0) {
+        stall->since_us = now_us;
+    }
+    stall->quiet = bytes == 0 ? stall->quiet + 1 : 0;
+}

@@ -22,4 +22,16 @@ void gw_pace_return(struct gw_pace *pace, uint64_t now_us);
 /* `bytes`: moved since the beginning. */
 bool gw_pace_is_trickle(const struct gw_pace *pace, uint64_t now_us, uint64_t bytes);
 
+/* Whether a client stalls, so that it may be dropped when slots run out. All zero at first. */
+enum { GW_STALL_BYTES_PER_SECOND = 8 * 1024 };
+
+struct gw_stall {
+    uint64_t since_us; /* when the client began to stall; 0: it keeps up */
+    uint32_t quiet;    /* samples in a row without a byte */
+    uint32_t excused;  /* slow samples to come that its last burst has paid for */
+};
+
+/* Call once a second, with the bytes that moved in that second. */
+void gw_stall_sample(struct gw_stall *stall, uint64_t now_us, uint64_t bytes);
+
 #endif

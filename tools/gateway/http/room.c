@@ -6,44 +6,36 @@
 #include "tools/gateway/text/encode.h"
 
 enum {
-    STALL_BYTES = 8 * 1024,         /* in a second; less is no progress */
     PAUSE_US = HTTP_ROOM_MS * 1000, /* between two looks at all connections */
     FULL_PART = 16,                 /* so little free is full */
     FREED_PART = 4,                 /* then so much is made free */
     FAREWELL_US = 300 * 1000,       /* for a client to read a last answer, when places are wanted */
 };
 
-void http_connection_look(struct http_connection *connection)
+/* It has no request, but its client is still receiving the last response. */
+static bool is_delivering(struct http_connection *connection)
 {
-    bool is_sending = connection->state == HTTP_STATE_SEND;
-    if (!is_sending && connection->state != HTTP_STATE_BODY) {
-        connection->stalled_us = 0; /* not the client's fault, or nothing is under way */
-        return;
-    }
-    const struct http_exchange *exchange = connection->exchange;
-    uint64_t bytes = exchange->bytes_in + exchange->bytes_sent;
-    uint64_t moved = bytes - connection->looked_bytes;
-    connection->looked_bytes = bytes;
-    if (moved >= STALL_BYTES)
-        connection->stalled_us = 0;
-    else if (connection->stalled_us == 0)
-        connection->stalled_us = connection->loop->now_us;
-    if (is_sending && moved == 0)
-        http_exchange_pause(connection->exchange);
+    bool is_between = connection->state == HTTP_STATE_LINGER ||
+                      (connection->state == HTTP_STATE_HEAD && connection->pending == NULL);
+    return is_between && http_wire_traffic(&connection->wire).is_delivering;
 }
 
-static struct gw_guest guest_of(const struct http_connection *connection, bool for_requests)
+static struct gw_guest guest_of(struct http_connection *connection, bool for_requests)
 {
     struct gw_guest guest = {.address = connection->address, .key = connection->sender};
+    if (is_delivering(connection)) {
+        guest.since_us = for_requests ? 0 : connection->stall.since_us;
+        return guest;
+    }
     switch (connection->state) {
     case HTTP_STATE_BODY:
         guest.address = connection->exchange->address;
         if (!for_requests || connection->exchange->has_been_taken)
-            guest.since_us = connection->stalled_us;
+            guest.since_us = connection->stall.since_us;
         break;
     case HTTP_STATE_SEND:
         guest.address = connection->exchange->address;
-        guest.since_us = connection->stalled_us;
+        guest.since_us = connection->stall.since_us;
         break;
     case HTTP_STATE_LINGER:
         guest.is_idle = true;

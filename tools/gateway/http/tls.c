@@ -1,9 +1,11 @@
 #include "tools/gateway/http/tls.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -198,6 +200,7 @@ enum http_wire_result http_wire_read(struct http_wire *wire, void *bytes, size_t
     if (got == 0)
         return HTTP_WIRE_ENDED;
     *ret_length = got > 0 ? (size_t)got : 0;
+    wire->plain_read += *ret_length;
     return result_of_socket(got);
 }
 
@@ -211,7 +214,25 @@ enum http_wire_result http_wire_write(struct http_wire *wire, const void *bytes,
     }
     ssize_t got = send(wire->fd, bytes, length, MSG_NOSIGNAL | (is_last ? 0 : MSG_MORE));
     *ret_written = got > 0 ? (size_t)got : 0;
+    wire->plain_written += *ret_written;
     return result_of_socket(got);
+}
+
+/* SIOCOUTQ counts the bytes that are unsent or unacknowledged, and a FIN as one more. */
+struct http_traffic http_wire_traffic(struct http_wire *wire)
+{
+    SSL *session = wire->session;
+    uint64_t written =
+        session == NULL ? wire->plain_written : BIO_number_written(SSL_get_wbio(session));
+    int waiting = 0;
+    if (written > wire->delivered && ioctl(wire->fd, SIOCOUTQ, &waiting) == 0 &&
+        (uint64_t)waiting < written - wire->delivered)
+        wire->delivered = written - (uint64_t)waiting;
+    return (struct http_traffic){
+        .received = session == NULL ? wire->plain_read : BIO_number_read(SSL_get_rbio(session)),
+        .delivered = wire->delivered,
+        .is_delivering = written > wire->delivered,
+    };
 }
 
 bool http_wire_needs_reconnect(const struct http_wire *wire)

@@ -18,6 +18,9 @@ struct http_wire {
     int fd;
     void *session; /* NULL: plain */
     struct key_usage keys;
+    uint64_t plain_read; /* bytes so far; with TLS, OpenSSL counts them */
+    uint64_t plain_written;
+    uint64_t delivered; /* written bytes that the peer is known to have acknowledged */
 };
 enum http_wire_result {
     HTTP_WIRE_DONE,    /* at least one byte moved; the handshake is complete */
@@ -33,6 +36,14 @@ enum http_wire_result http_wire_read(struct http_wire *wire, void *bytes, size_t
 /* is_last: no more follows at once; otherwise the kernel may wait for it. */
 enum http_wire_result http_wire_write(struct http_wire *wire, const void *bytes, size_t length,
                                       bool is_last, size_t *ret_written);
+/* Bytes of the TCP stream so far, so with TLS also parts of records. */
+struct http_traffic {
+    uint64_t received;  /* not counting what http_wire_discard() threw away */
+    uint64_t delivered; /* acknowledged by the peer */
+    bool is_delivering; /* written bytes still wait in the kernel */
+};
+/* Makes a system call only if bytes may still wait. */
+struct http_traffic http_wire_traffic(struct http_wire *wire);
 /* True if the TLS keys are used up and cannot be updated: close after the current response. */
 bool http_wire_needs_reconnect(const struct http_wire *wire);
 /* After the handshake: "1.2" or "1.3". NULL for a plain connection. */

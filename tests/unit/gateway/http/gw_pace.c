@@ -26,5 +26,39 @@ START_TEST(what_it_waited_for_us_is_not_its_own)
 }
 END_TEST
 
+/* Samples a burst of `bytes` and then a pause, and returns the seconds of it that count as a stall.
+ */
+static unsigned stalled_seconds(struct gw_stall *stall, uint64_t bytes, unsigned pause)
+{
+    unsigned stalled = 0;
+    for (unsigned i = 0; i <= pause; i++) {
+        gw_stall_sample(stall, BEGUN, i == 0 ? bytes : 0);
+        stalled += stall->since_us != 0;
+    }
+    return stalled;
+}
+
+START_TEST(a_steady_reader_keeps_up_between_the_steps_of_its_window)
+{
+    struct gw_stall stall = {0};
+    ck_assert_uint_eq(stalled_seconds(&stall, 65536, 6), 6); /* it may have stopped */
+    for (int i = 0; i < 10; i++)
+        ck_assert_uint_eq(stalled_seconds(&stall, 65536, 6), 0);
+    ck_assert_uint_eq(stalled_seconds(&stall, 65536, 30), 30 - 8);
+}
+END_TEST
+
+START_TEST(a_fast_client_that_stops_and_a_slow_one_stall)
+{
+    struct gw_stall stall = {0};
+    ck_assert_uint_eq(stalled_seconds(&stall, 100000000, 0), 0);
+    ck_assert_uint_eq(stalled_seconds(&stall, 100000000, 5), 5);
+    for (int i = 0; i < 10; i++)
+        ck_assert_uint_eq(stalled_seconds(&stall, GW_STALL_BYTES_PER_SECOND - 1, 0), 1);
+}
+END_TEST
+
 SUITE_MAIN("pace", a_client_that_trickles_is_found_after_a_minute,
-           what_it_waited_for_us_is_not_its_own)
+           what_it_waited_for_us_is_not_its_own,
+           a_steady_reader_keeps_up_between_the_steps_of_its_window,
+           a_fast_client_that_stops_and_a_slow_one_stall)
