@@ -468,6 +468,12 @@ CATENA_API enum catena_status catena_multipart_abort(struct catena_client *clien
                                                      const char *bucket, const void *key,
                                                      size_t key_length,
                                                      struct catena_upload_id upload);
+/* Its asynchronous form; see struct catena_result. */
+CATENA_API enum catena_status catena_multipart_abort_async(struct catena_client *client,
+                                                           const char *bucket, const void *key,
+                                                           size_t key_length,
+                                                           struct catena_upload_id upload,
+                                                           catena_callback callback, void *context);
 
 /* Uploads that go on, ordered by key, then by id. Start after (key, id): id {0, 0} = after all
  * uploads of the key (or of the common prefix). limit 0 = 1,000, here and for parts. */

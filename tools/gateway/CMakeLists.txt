@@ -44,7 +44,7 @@ list(TRANSFORM page_files PREPEND ${page}/ OUTPUT_VARIABLE page_paths)
 add_custom_command(OUTPUT page_files.c DEPENDS ${page_paths} ${page}/embed.cmake VERBATIM
   COMMAND ${CMAKE_COMMAND} -DOUT=page_files.c "-DFILES=${page_files}" -P ${page}/embed.cmake)
 
-catena_sources(sources state federation lifecycle response auth notify admin object ops atomic)
+catena_sources(sources state batch federation lifecycle response auth notify admin object ops atomic)
 list(REMOVE_ITEM sources ${tables})
 add_executable(catena-gateway main.c options.c service.c page_files.c ${sources})
 target_link_libraries(catena-gateway PRIVATE catena_gateway_explain catena_gateway_http catena_gateway_md5 catena_gateway_sts catena_gateway_tables catena_static PkgConfig::CURL)

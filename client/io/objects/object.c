@@ -11,6 +11,7 @@
 #include "client/io/engine.h"
 #include "client/io/info.h"
 #include "client/io/objects/download.h"
+#include "client/io/objects/multipart.h"
 #include "client/io/objects/upload.h"
 #include "client/io/rights.h"
 #include "client/io/status.h"
@@ -365,4 +366,23 @@ enum catena_status catena_delete_async(struct catena_client *client, const char 
     if (status != CATENA_OK)
         return status;
     return run_async(client, CL_OP_DELETE, bucket, key, key_length, options, callback, context);
+}
+
+enum catena_status catena_multipart_abort_async(struct catena_client *client, const char *bucket,
+                                                const void *key, size_t key_length,
+                                                struct catena_upload_id upload,
+                                                catena_callback callback, void *context)
+{
+    struct target target;
+    if (callback == NULL)
+        return fail_text(CATENA_INVALID, "the callback is NULL");
+    enum catena_status status = multi_check(bucket, upload);
+    if (status == CATENA_OK)
+        status = target_begin(client, bucket, key, key_length, NULL, false, &target);
+    if (status != CATENA_OK)
+        return status;
+    struct async *async = async_new(client, &target, CL_OP_DELETE, callback, context);
+    async->call.submit.multi = id_of_upload(upload);
+    call_start_in_batch(client, &async->call);
+    return succeed();
 }

@@ -26,7 +26,8 @@ catena_unit_test(service/gw_trend LIBS catena_gateway_text SOURCES ${CMAKE_SOURC
 catena_unit_test(service/gw_conditional LIBS catena_gateway_tables SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/object/conditional.c ${CMAKE_SOURCE_DIR}/tools/gateway/response/version.c)
 set(lifecycle ${CMAKE_SOURCE_DIR}/tools/gateway/lifecycle/lifecycle)
 catena_unit_test(service/gw_lifecycle_scan LIBS catena_gateway_tables
-                 SOURCES ${lifecycle}_page.c ${lifecycle}_progress.c ${lifecycle}_scan.c)
+                 SOURCES ${lifecycle}_page.c ${lifecycle}_progress.c ${lifecycle}_scan.c
+                         ${CMAKE_SOURCE_DIR}/tools/gateway/batch/batch.c)
 catena_unit_test(gw_bucket_terms LIBS catena_gateway_tables
                  SOURCES ${CMAKE_SOURCE_DIR}/tools/gateway/state/bucket_configs.c ${CMAKE_SOURCE_DIR}/tools/gateway/state/ticker.c)
 set(gateway ${CMAKE_SOURCE_DIR}/tools/gateway)

@@ -1,16 +1,29 @@
 #include "tools/gateway/lifecycle/lifecycle_page.h"
 
+#include <stdlib.h>
+
 #include "base/contract.h"
+#include "base/list.h"
+#include "tools/gateway/batch/batch.h"
 #include "tools/gateway/s3/meta.h"
+#include "tools/gateway/text/encode.h"
 
 struct page {
     struct lifecycle_context *context;
     const char *bucket;
     const struct gw_lifecycle *rules;
     struct lifecycle_progress *progress;
+    struct batch *batch;
     struct slice prefix;
     struct slice after; /* no data: from the first key of the prefix */
     bool is_last;       /* set when the listing of the prefix has ended */
+};
+
+/* A deletion in flight. It outlives the listing that it comes from. */
+struct doomed {
+    struct batch_item item;
+    const char *rule;
+    char key[];
 };
 
 static bool is_ending(const struct page *page)
@@ -25,16 +38,42 @@ static void keep_until(struct page *page, uint64_t due_ms)
         page->progress->due_ms = due_ms;
 }
 
-static void note_deletion(struct page *page, struct lifecycle_deletion deletion)
+static void note_deletion(struct page *page, const struct doomed *doomed)
 {
-    if (deletion.status == CATENA_NO_KEY || deletion.status == CATENA_NO_UPLOAD)
+    const struct batch_item *item = &doomed->item;
+    const struct lifecycle_deletion deletion = {.action = page->progress->action,
+                                                .bucket = page->bucket,
+                                                .key = slice_of(item->key, item->key_length),
+                                                .id = item->options.id,
+                                                .rule = doomed->rule,
+                                                .status = item->status};
+    if (item->status == CATENA_NO_KEY || item->status == CATENA_NO_UPLOAD)
         return;
-    if (deletion.status != CATENA_OK)
+    if (item->status != CATENA_OK)
         keep_until(page, 0);
-    deletion.action = page->progress->action;
-    deletion.bucket = page->bucket;
-    if (deletion.status != CATENA_CONDITION_FAILED)
+    if (item->status != CATENA_CONDITION_FAILED)
         page->context->report(page->context, &deletion);
+}
+
+static void end_deletion(void *page, struct batch_item *item)
+{
+    struct doomed *doomed = CONTAINER_OF(item, struct doomed, item);
+    note_deletion(page, doomed);
+    free(doomed);
+}
+
+/* No deletion of a page depends on another, so their order does not matter: a delete marker goes
+ * only if the listing showed no version below it. */
+static void start_deletion(struct page *page, struct slice key, struct batch_item item,
+                           const char *rule)
+{
+    struct doomed *doomed = gw_zalloc(sizeof *doomed + key.length);
+    memcpy(doomed->key, key.data, key.length);
+    doomed->item = item;
+    doomed->item.key = doomed->key;
+    doomed->item.key_length = key.length;
+    doomed->rule = rule;
+    batch_add(page->batch, &doomed->item);
 }
 
 /* options: the version that was listed, and what else names it. */
@@ -44,10 +83,7 @@ static void delete_unchanged(struct page *page, struct slice key, struct catena_
     options.struct_size = sizeof options;
     options.condition = CATENA_IF_VERSION;
     options.cause = CATENA_CAUSE_LIFECYCLE;
-    struct lifecycle_deletion deletion = {.key = key, .id = options.id, .rule = rule->id};
-    deletion.status =
-        catena_delete(page->context->client, page->bucket, key.data, key.length, &options, NULL);
-    note_deletion(page, deletion);
+    start_deletion(page, key, (struct batch_item){.options = options}, rule->id);
 }
 
 /* ---- objects ---- */
@@ -223,17 +259,14 @@ static enum catena_status remove_versions(struct page *page)
 
 static void abort_upload(struct page *page, const struct catena_upload_item *item)
 {
-    struct lifecycle_deletion deletion = {.key = slice_of(item->key, item->key_length), .rule = ""};
+    struct slice key = slice_of(item->key, item->key_length);
     uint64_t due_ms = gw_lifecycle_abortion(page->rules, item->key, item->key_length,
                                             item->created_ms, page->context->day_ms, NULL);
-    if (due_ms > page->context->wall_ms) {
+    if (due_ms > page->context->wall_ms)
         keep_until(page, due_ms);
-    } else {
-        deletion.status = catena_multipart_abort(page->context->client, page->bucket, item->key,
-                                                 item->key_length, item->upload);
-        note_deletion(page, deletion);
-    }
-    lifecycle_progress_pass_key(page->progress, deletion.key);
+    else
+        start_deletion(page, key, (struct batch_item){.upload = item->upload}, "");
+    lifecycle_progress_pass_key(page->progress, key);
     page->progress->upload = item->upload;
 }
 
@@ -276,7 +309,9 @@ static enum catena_status run_page(struct page *page)
         [GW_LIFECYCLE_REMOVE] = remove_versions,
         [GW_LIFECYCLE_ABORT] = abort_uploads,
     };
+    page->batch = batch_new(page->context->client, page->bucket, end_deletion, page);
     enum catena_status status = actions[page->progress->action](page);
+    batch_finish(page->batch); /* before the position, which has passed them, can be stored */
     if (status == CATENA_OK && page->is_last && !is_ending(page)) {
         lifecycle_progress_pass_key(page->progress, page->prefix);
         page->progress->is_prefix = true;

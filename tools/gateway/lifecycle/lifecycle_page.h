@@ -1,7 +1,8 @@
 /* Applies lifecycle rules to one page of a listing of objects, versions or multipart uploads.
  *
  * Nothing but the position is carried from one page to the next, so a scan can pause for any time
- * and continue in another process. Every deletion is conditional on the version that was listed. */
+ * and continue in another process. Every deletion is conditional on the version that was listed,
+ * and has ended before its page does. */
 #ifndef CATENA_TOOLS_GATEWAY_LIFECYCLE_PAGE_H
 #define CATENA_TOOLS_GATEWAY_LIFECYCLE_PAGE_H
 
@@ -30,7 +31,7 @@ struct lifecycle_context {
     uint64_t now_us;
     uint32_t features; /* of the cluster, as last seen */
     void (*report)(struct lifecycle_context *context, const struct lifecycle_deletion *deletion);
-    atomic_bool is_ending; /* ends a page after the deletion in flight */
+    atomic_bool is_ending; /* ends a page after the deletions in flight */
     atomic_uint_fast64_t listed;
     atomic_uint_fast64_t failures;
 };

@@ -91,8 +91,9 @@ void s3_audit_object(const struct s3 *s3, const struct batch_item *item, enum s3
     struct gw_audit_entry entry = entry_of(s3);
     char id[CATENA_ID_TEXT_SIZE];
     entry.key = slice_of(item->key, item->key_length);
-    entry.version = s3_has_version(item->id) ? catena_id_format(item->id, id) : NULL;
-    entry.is_bypassing = item->is_bypassing;
+    entry.version =
+        s3_has_version(item->options.id) ? catena_id_format(item->options.id, id) : NULL;
+    entry.is_bypassing = item->options.bypass_governance;
     entry.status = error == S3_OK ? 200 : s3_error_status(error);
     entry.error = code_of(error);
     gw_audit_write(s3->gateway->audit, &entry);

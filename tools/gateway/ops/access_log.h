@@ -2,7 +2,8 @@
 #ifndef CATENA_TOOLS_GATEWAY_ACCESS_LOG_H
 #define CATENA_TOOLS_GATEWAY_ACCESS_LOG_H
 
-#include "tools/gateway/object/batch.h"
+#include "tools/gateway/batch/batch.h"
+#include "tools/gateway/state/gateway.h"
 
 void s3_log_access(const struct s3 *s3, unsigned status, uint64_t duration_us);
 void s3_audit(const struct s3 *s3, unsigned status, uint64_t duration_us);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "tools/gateway/auth/auth.h"
-#include "tools/gateway/object/batch.h"
+#include "tools/gateway/batch/batch.h"
 #include "tools/gateway/object/conditional.h"
 #include "tools/gateway/object/protection.h"
 #include "tools/gateway/ops/access_log.h"
@@ -16,6 +16,7 @@
 #include "tools/gateway/s3/xml.h"
 #include "tools/gateway/s3/xml_read.h"
 #include "tools/gateway/state/op.h"
+#include "tools/gateway/text/encode.h"
 
 struct deletion {
     struct s3 *s3;
@@ -144,9 +145,20 @@ void op_delete_object(struct s3 *s3)
     catena_info_release(&info);
 }
 
-static void append_result(struct text *out, const struct gw_delete_object *object,
-                          const struct batch_item *item, enum s3_error error, bool is_quiet)
+/* One object of the document. */
+struct named {
+    struct s3 *s3;
+    const struct gw_delete_object *object;
+    struct batch_item item;
+    enum s3_error refusal;
+    bool is_batched;
+};
+
+static void append_result(struct text *out, const struct named *named, enum s3_error error,
+                          bool is_quiet)
 {
+    const struct gw_delete_object *object = named->object;
+    const struct batch_item *item = &named->item;
     char id[CATENA_ID_TEXT_SIZE];
     if (error == S3_OK && is_quiet)
         return;
@@ -170,29 +182,13 @@ static bool names_version(const struct gw_delete_object *object)
     return object->version_id != NULL && *object->version_id != '\0';
 }
 
-/* What cannot or must not go with the others: refused objects, and those with a condition. */
-static bool is_special(const struct gw_delete_object *object, struct catena_version *ret_id)
-{
-    *ret_id = (struct catena_version){0};
-    return object->key_length > GW_KEY_BYTES_MAX ||
-           (names_version(object) && !catena_id_parse(object->version_id, ret_id)) ||
-           object->etag != NULL || object->has_other_condition;
-}
-
-/* One object of the document. */
-struct named {
-    struct s3 *s3;
-    const struct gw_delete_object *object;
-    const struct batch_item *item;
-};
-
 /* tags: as in struct s3_access. */
 static enum s3_error judge(const struct named *named, const struct gw_tags *tags)
 {
     struct s3 *s3 = named->s3;
     struct s3_access access = {.bucket = s3->route.bucket,
                                .key = slice_of(named->object->key, named->object->key_length),
-                               .id = named->item->id,
+                               .id = named->item.options.id,
                                .action = "DeleteObject",
                                .right = GW_RIGHT_WRITE,
                                .tags = tags};
@@ -201,7 +197,7 @@ static enum s3_error judge(const struct named *named, const struct gw_tags *tags
         access.action = "GetObject";
         error = s3_judge_access(s3, &access);
     }
-    if (error == S3_OK && named->item->is_bypassing) {
+    if (error == S3_OK && named->item.options.bypass_governance) {
         access.action = "BypassGovernanceRetention";
         access.right = GW_RIGHT_OWNER;
         error = s3_judge_access(s3, &access);
@@ -214,32 +210,44 @@ static enum s3_error judge_found(void *context, const struct gw_meta *found)
     return judge(context, &found->tags);
 }
 
-static enum s3_error delete_special(struct s3 *s3, const struct gw_delete_object *object,
-                                    struct batch_item *item)
+/* Decides on the object, once, and deletes nothing. */
+static enum s3_error admit(struct named *named)
 {
-    struct catena_info info = {0};
-    enum catena_status status = CATENA_OK;
-    struct named named = {.s3 = s3, .object = object, .item = item};
+    const struct gw_delete_object *object = named->object;
+    struct catena_op_options *options = &named->item.options;
     if (object->key_length > GW_KEY_BYTES_MAX)
         return S3_KeyTooLongError;
-    enum s3_error error = judge(&named, NULL);
-    const struct write_conditions conditions = {.if_match = object->etag,
-                                                .guard = s3->has_judged_tags ? judge_found : NULL,
-                                                .guard_context = &named};
+    bool has_bad_id = names_version(object) && !catena_id_parse(object->version_id, &options->id);
+    options->bypass_governance =
+        s3_has_version(options->id) &&
+        protection_is_bypassed(named->s3, slice_of(object->key, object->key_length), options->id);
+    enum s3_error error = judge(named, NULL);
     if (error != S3_OK)
         return error;
-    if (names_version(object) && !catena_id_parse(object->version_id, &item->id))
+    if (has_bad_id)
         return S3_NoSuchVersion;
-    if (object->has_other_condition)
-        return S3_NotImplemented;
-    error = s3_has_version(item->id)
-                ? delete_version(s3, object->key, object->key_length, item->id, item->is_bypassing,
-                                 &conditions, &info, &status)
-                : delete_one(s3, object->key, object->key_length, &conditions, &info, &status);
+    return object->has_other_condition ? S3_NotImplemented : S3_OK;
+}
+
+static enum s3_error delete_conditionally(struct named *named)
+{
+    struct s3 *s3 = named->s3;
+    const struct gw_delete_object *object = named->object;
+    const struct catena_op_options *options = &named->item.options;
+    struct catena_info info = {0};
+    enum catena_status status = CATENA_OK;
+    const struct write_conditions conditions = {.if_match = object->etag,
+                                                .guard = s3->has_judged_tags ? judge_found : NULL,
+                                                .guard_context = named};
+    enum s3_error error =
+        s3_has_version(options->id)
+            ? delete_version(s3, object->key, object->key_length, options->id,
+                             options->bypass_governance, &conditions, &info, &status)
+            : delete_one(s3, object->key, object->key_length, &conditions, &info, &status);
     bool is_marker = false;
     struct catena_version id = catena_info_id(&info, &is_marker);
     if (is_marker)
-        item->marker = id;
+        named->item.marker = id;
     catena_info_release(&info);
     if (error == S3_NoSuchKey &&
         !s3_may_know_absence(s3, s3->route.bucket, slice_of(object->key, object->key_length)))
@@ -247,45 +255,59 @@ static enum s3_error delete_special(struct s3 *s3, const struct gw_delete_object
     return error;
 }
 
-static void delete_all(struct s3 *s3, const struct gw_delete *request)
+static enum s3_error finish_object(struct named *named)
 {
-    struct batch_item *items = calloc(request->count, sizeof *items);
-    if (items == NULL)
-        abort();
-    for (size_t i = 0; i < request->count; i++) {
-        items[i].key = request->objects[i].key;
-        items[i].key_length = request->objects[i].key_length;
-        items[i].is_skipped = is_special(&request->objects[i], &items[i].id);
-        items[i].is_bypassing =
-            s3_has_version(items[i].id) &&
-            protection_is_bypassed(s3, slice_of(items[i].key, items[i].key_length), items[i].id);
-        /* A decision by tags holds for one version, and a batch has no conditions. */
-        const struct named named = {.s3 = s3, .object = &request->objects[i], .item = &items[i]};
-        items[i].is_skipped =
-            items[i].is_skipped || judge(&named, NULL) != S3_OK || s3->has_judged_tags;
+    if (named->refusal != S3_OK)
+        return named->refusal;
+    if (!named->is_batched)
+        return delete_conditionally(named);
+    return named->item.status == CATENA_NO_KEY ? S3_OK : s3_error_of_status(named->item.status);
+}
+
+static void delete_admitted(struct s3 *s3, struct named *objects, size_t count, bool is_quiet)
+{
+    struct batch *batch = batch_new(s3->gateway->client, s3->route.bucket, NULL, NULL);
+    for (size_t i = 0; i < count; i++) {
+        if (objects[i].is_batched)
+            batch_add(batch, &objects[i].item);
     }
-    batch_delete(s3->gateway->client, s3->route.bucket, items, request->count);
+    batch_finish(batch);
     struct text out;
     bool has_bucket = true;
     text_init(&out);
     gw_xml_open_root(&out, "DeleteResult");
-    for (size_t i = 0; i < request->count && has_bucket; i++) {
-        enum s3_error error =
-            items[i].is_skipped                ? delete_special(s3, &request->objects[i], &items[i])
-            : items[i].status == CATENA_NO_KEY ? S3_OK
-                                               : s3_error_of_status(items[i].status);
+    for (size_t i = 0; i < count && has_bucket; i++) {
+        enum s3_error error = finish_object(&objects[i]);
         has_bucket = error != S3_NoSuchBucket;
-        append_result(&out, &request->objects[i], &items[i], error, request->is_quiet);
-        s3_audit_object(s3, &items[i], error);
+        append_result(&out, &objects[i], error, is_quiet);
+        s3_audit_object(s3, &objects[i].item, error);
     }
     gw_xml_close(&out, "DeleteResult");
-    free(items);
     if (has_bucket) {
         s3_respond_xml(s3, &out);
     } else {
         text_release(&out);
         s3_fail(s3, S3_NoSuchBucket, NULL);
     }
+}
+
+static void delete_all(struct s3 *s3, const struct gw_delete *request)
+{
+    struct named *objects = gw_zalloc(request->count * sizeof *objects);
+    for (size_t i = 0; i < request->count; i++) {
+        const struct gw_delete_object *object = &request->objects[i];
+        struct named *named = &objects[i];
+        *named = (struct named){.s3 = s3,
+                                .object = object,
+                                .item = {.key = object->key,
+                                         .key_length = object->key_length,
+                                         .options = CATENA_OP_OPTIONS_INIT}};
+        named->refusal = admit(named);
+        /* An ETag, and a decision by tags, hold for one version, which has to be read first. */
+        named->is_batched = named->refusal == S3_OK && object->etag == NULL && !s3->has_judged_tags;
+    }
+    delete_admitted(s3, objects, request->count, request->is_quiet);
+    free(objects);
 }
 
 void op_delete_objects(struct s3 *s3)

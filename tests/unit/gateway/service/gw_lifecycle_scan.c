@@ -2,6 +2,7 @@
  * bucket whose keys are numbers of six digits. */
 #include "base/features.h"
 #include "tests/unit/base/suite.h"
+#include "tools/gateway/batch/batch.h"
 #include "tools/gateway/lifecycle/lifecycle_scan.h"
 #include "tools/gateway/text/encode.h"
 
@@ -37,6 +38,16 @@ static struct {
     size_t deleted;
     bool is_versioned;
     bool ends_at_deletion;
+    bool is_busy;    /* asynchronous calls are refused */
+    size_t gathered; /* deletions are answered when so many wait; 0: each immediately */
+    size_t waiting_count;
+    struct {
+        catena_callback callback;
+        void *context;
+        enum catena_status status;
+    } waiting[BATCH_WINDOW];
+    size_t round_trips;
+    size_t reported;
     enum catena_status list_status;
     enum catena_status delete_status;
     struct catena_cluster cluster;
@@ -173,18 +184,69 @@ static enum catena_status delete_entry(const void *key, uint64_t version)
     return fake.delete_status;
 }
 
+static enum catena_status delete_version(const void *key, const struct catena_op_options *options)
+{
+    ck_assert_int_eq(options->condition, CATENA_IF_VERSION);
+    ck_assert_uint_eq(options->cause, CATENA_CAUSE_LIFECYCLE);
+    return delete_entry(key, options->version.lsn);
+}
+
+/* Answers those that wait together, the last one first. */
+static enum catena_status answer(enum catena_status status, catena_callback callback, void *context)
+{
+    fake.waiting[fake.waiting_count].callback = callback;
+    fake.waiting[fake.waiting_count].context = context;
+    fake.waiting[fake.waiting_count].status = status;
+    if (++fake.waiting_count < fake.gathered)
+        return CATENA_OK;
+    fake.round_trips++;
+    while (fake.waiting_count > 0) {
+        size_t i = --fake.waiting_count;
+        const struct catena_result result = {.status = fake.waiting[i].status};
+        fake.waiting[i].callback(fake.waiting[i].context, &result);
+    }
+    return CATENA_OK;
+}
+
+enum catena_status catena_delete_async(struct catena_client *client, const char *bucket,
+                                       const void *key, size_t key_length,
+                                       const struct catena_op_options *options,
+                                       catena_callback callback, void *context)
+{
+    return fake.is_busy ? CATENA_BUSY : answer(delete_version(key, options), callback, context);
+}
+
+enum catena_status catena_multipart_abort_async(struct catena_client *client, const char *bucket,
+                                                const void *key, size_t key_length,
+                                                struct catena_upload_id upload,
+                                                catena_callback callback, void *context)
+{
+    return fake.is_busy ? CATENA_BUSY : answer(delete_entry(key, upload.low), callback, context);
+}
+
+struct catena_version catena_info_id(const struct catena_info *info, bool *ret_is_marker)
+{
+    *ret_is_marker = false;
+    return (struct catena_version){0};
+}
+
+void catena_info_release(struct catena_info *info)
+{
+}
+
 enum catena_status catena_delete(struct catena_client *client, const char *bucket, const void *key,
                                  size_t key_length, const struct catena_op_options *options,
                                  struct catena_info *ret_info)
 {
-    ck_assert_int_eq(options->condition, CATENA_IF_VERSION);
-    return delete_entry(key, options->version.lsn);
+    fake.round_trips++;
+    return delete_version(key, options);
 }
 
 enum catena_status catena_multipart_abort(struct catena_client *client, const char *bucket,
                                           const void *key, size_t key_length,
                                           struct catena_upload_id upload)
 {
+    fake.round_trips++;
     return delete_entry(key, upload.low);
 }
 
@@ -234,8 +296,9 @@ const char *catena_status_text(enum catena_status status)
     return "failed";
 }
 
-static void ignore(struct lifecycle_context *context, const struct lifecycle_deletion *deletion)
+static void report(struct lifecycle_context *context, const struct lifecycle_deletion *deletion)
 {
+    fake.reported += deletion->status == CATENA_OK;
 }
 
 /* NOLINTEND(misc-unused-parameters) */
@@ -264,7 +327,7 @@ static void set_up(size_t count, size_t per_key, const char *rules)
     fake.count = count;
     fake.cluster.features = FEATURES_KNOWN;
     gateway = (struct lifecycle_context){
-        .day_ms = DAY_MS, .interval_us = HOUR_MS * 1000, .wall_ms = START_MS, .report = ignore};
+        .day_ms = DAY_MS, .interval_us = HOUR_MS * 1000, .wall_ms = START_MS, .report = report};
     for (size_t i = 0; i < count; i++) {
         entries[i] = (struct entry){.mtime_ms = START_MS};
         (void)text_format(entries[i].key, sizeof entries[i].key, "%06zu", i / per_key);
@@ -410,6 +473,42 @@ START_TEST(nothing_is_stored_below_the_feature_level)
 }
 END_TEST
 
+/* ---- cost ---- */
+
+/* Objects, noncurrent versions, delete markers and uploads: `due` of each. */
+static void expect_round_trips(size_t due, bool is_busy, size_t round_trips)
+{
+    static const char *const rules[] = {RULE("", DAYS(1)), RULE("", KEEP_TWO), RULE("", MARKERS),
+                                        RULE("", ABORT)};
+    for (size_t kind = 0; kind < 4; kind++) {
+        size_t count = kind == 1 ? due + 3 : due;
+        set_up(count, kind == 1 ? count : 1, rules[kind]);
+        fake.is_versioned = kind == 1 || kind == 2;
+        fake.is_busy = is_busy;
+        fake.gathered = BATCH_WINDOW;
+        for (size_t i = 0; i < count; i++)
+            entries[i].is_marker = kind == 2;
+        advance(2 * DAY_MS);
+        pass();
+        ck_assert_uint_eq(fake.deleted, due);
+        ck_assert_uint_eq(fake.reported, due);
+        ck_assert_uint_eq(fake.round_trips, round_trips);
+    }
+}
+
+START_TEST(deletions_share_round_trips)
+{
+    expect_round_trips(BATCH_WINDOW, false, 1);
+    expect_round_trips(10UL * BATCH_WINDOW, false, 10);
+}
+END_TEST
+
+START_TEST(a_full_library_slows_deletions_and_loses_none)
+{
+    expect_round_trips(100, true, 100);
+}
+END_TEST
+
 /* ---- interruptions ---- */
 
 START_TEST(a_scan_resumes_after_a_shutdown_and_after_a_crash)
@@ -528,7 +627,8 @@ SUITE_MAIN("gw_lifecycle_scan", only_the_prefixes_of_an_action_are_listed,
            an_object_written_after_a_scan_expires_on_time,
            tags_versions_and_failed_deletions_need_a_scan_a_day,
            new_rules_a_wrong_clock_or_unreadable_progress_end_the_rest,
-           nothing_is_stored_below_the_feature_level,
+           nothing_is_stored_below_the_feature_level, deletions_share_round_trips,
+           a_full_library_slows_deletions_and_loses_none,
            a_scan_resumes_after_a_shutdown_and_after_a_crash, of_two_gateways_one_scans,
            a_rule_that_is_deleted_stops_deleting, rules_that_change_during_a_scan_reach_all_keys,
            a_failed_listing_is_retried_in_place_but_not_for_ever,
