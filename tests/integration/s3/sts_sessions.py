@@ -246,10 +246,38 @@ def sessions_end():
     refused("a renewal by an expired session", "ExpiredToken", assume, brief)
 
 
+def policies_have_a_budget():
+    def session_that_denies(*resources, **more):
+        return assume(ROOT, Policy=policy(allow("s3:*", "*"), {**allow("s3:*", *resources, **more), "Effect": "Deny"}))
+
+    def delete(session, count):
+        objects = [{"Key": "a" * 1000 + str(number)} for number in range(count)]
+        return client("s3", session).delete_objects(Bucket="shared", Delete={"Objects": objects})
+
+    def check_refusal(what, answer):
+        check(f"{what} is refused for its cost", answer.status == 403 and b"too much work" in answer.body, answer.body)
+
+    ordinary = session_that_denies(*(f"shared/*/secret-{number}/*" for number in range(200)))
+    check("a large policy allows a large request", len(delete(ordinary, 1000)["Deleted"]) == 1000)
+    costly = session_that_denies(*["*a?z*"] * 340)
+    root.put_object(Bucket="shared", Key="a" * 1000 + "0", Body=b"kept")
+    refused("a costly DeleteObjects", "AccessDenied", delete, costly, 1000, naming="too much work")
+    check("and deletes nothing", outcome(client("s3", costly).head_object, Bucket="shared", Key="a" * 1000 + "0") == "OK")
+    check("the same policy allows fewer objects", len(delete(costly, 10)["Deleted"]) == 10)
+    by_header = SessionClient(session_that_denies("*", Condition={"StringLike": {"aws:Referer": ["*z*"] * 1000}}))
+    expect("a short header", by_header.request("GET", "shared", "theirs", headers={"Referer": "a" * 100}), 200)
+    check_refusal("a long header", by_header.request("GET", "shared", "theirs", headers={"Referer": "a" * 12000}))
+    check_refusal("ListBuckets", by_header.request("GET", None, None, headers={"Referer": "a" * 7000}))
+    manifest = json.dumps({"Operations": [{"Bucket": "shared", "Key": f"k{number}"} for number in range(20)]})
+    check_refusal("a multi-get", by_header.request("POST", None, None, {"catena-multi-get": ""}, body=manifest.encode() + b"\n",
+                                                   headers={"Referer": "a" * 2000}))
+
+
 root.create_bucket(Bucket="shared")
 root.put_object(Bucket="shared", Key="theirs", Body=b"theirs")
 limited = assume(ROOT, Policy=MINE)
 identities_are_reported(limited)
+policies_have_a_budget()
 every_form_of_request_obeys_the_policy(limited)
 no_operation_passes_the_policy(limited)
 no_session_exceeds_its_parent()

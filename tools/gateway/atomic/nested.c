@@ -34,6 +34,7 @@ struct s3 *nested_new(struct s3 *parent, const struct manifest_operation *operat
     s3->gateway = parent->gateway;
     s3->parent = parent;
     s3->index = index;
+    parent->budget.extra += GW_POLICY_OPERATION_STEPS;
     s3->exchange = new_exchange(parent, operation);
     s3->request = http_request(s3->exchange);
     s3->route = operation->route;

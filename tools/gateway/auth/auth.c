@@ -12,6 +12,7 @@
 #include "tools/gateway/s3/append.h"
 #include "tools/gateway/s3/policy/actions.h"
 #include "tools/gateway/s3/policy/decision.h"
+#include "tools/gateway/s3/policy/policy_shortlist.h"
 #include "tools/gateway/state/key_uses.h"
 #include "tools/gateway/text/encode.h"
 
@@ -135,8 +136,7 @@ static void read_request_tags(const struct s3 *s3, struct gw_tags *ret_tags)
     }
 }
 
-static struct gw_policy_question question_of(const struct s3 *s3,
-                                             const struct gw_bucket_terms *terms,
+static struct gw_policy_question question_of(struct s3 *s3, const struct gw_bucket_terms *terms,
                                              const char *bucket, const char *action,
                                              struct slice key)
 {
@@ -168,7 +168,7 @@ static void add_lock_terms(const struct s3 *s3, struct gw_policy_question *quest
                                           (unsigned long long)((left_ms + DAY_MS - 1) / DAY_MS));
 }
 
-bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *tags)
+bool s3_may_see(struct s3 *s3, const char *action, const struct gw_tags *tags)
 {
     const struct gw_route *route = &s3->route;
     const struct gw_rules rules = rules_of(s3, s3->terms, route->bucket);
@@ -179,6 +179,13 @@ bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *t
            GW_VERDICT_ALLOW;
 }
 
+void s3_expect_objects(struct s3 *s3, size_t count)
+{
+    PRE(s3->parent == NULL && s3->shortlists == NULL);
+    s3->budget.extra += count * GW_POLICY_OBJECT_STEPS;
+    s3->shortlists = gw_policy_shortlists_new();
+}
+
 bool s3_has_slow_policy(const struct s3 *s3)
 {
     return !has_only_grants(s3, s3->terms) && traits_of(s3, s3->terms).is_slow;
@@ -186,31 +193,34 @@ bool s3_has_slow_policy(const struct s3 *s3)
 
 /* ---- actions that no bucket policy applies to ---- */
 
-static struct gw_decision decide_by_identity(const struct s3 *s3, const char *bucket,
-                                             const char *action, enum gw_right right)
+static struct gw_decision decide_by_identity(struct s3 *s3, const char *bucket, const char *action,
+                                             enum gw_right right)
 {
     const struct gw_rules rules = rules_of(s3, NULL, bucket);
-    const struct gw_policy_question question =
-        question_of(s3, NULL, bucket, action, slice_of(NULL, 0));
+    struct gw_policy_question question = question_of(s3, NULL, bucket, action, slice_of(NULL, 0));
+    question.shortlists = s3->shortlists;
     return gw_decide(&rules, &question, right, false);
 }
 
-bool s3_may_see_bucket(const struct s3 *s3, const char *bucket)
+bool s3_may_see_bucket(struct s3 *s3, const char *bucket)
 {
     if (has_only_grants(s3, NULL))
         return has_grant(s3, bucket, GW_RIGHT_READ);
+    s3->budget.extra += GW_POLICY_BUCKET_STEPS;
+    if (s3->shortlists == NULL)
+        s3->shortlists = gw_policy_shortlists_new();
     struct gw_decision all = decide_by_identity(s3, "", GW_ACTION_LIST_BUCKETS, GW_RIGHT_NONE);
     return (all.verdict == GW_VERDICT_ALLOW && all.policy == GW_POLICY_OF_KEY) ||
            decide_by_identity(s3, bucket, "ListBucket", GW_RIGHT_READ).verdict == GW_VERDICT_ALLOW;
 }
 
-bool s3_may_create_with(const struct s3 *s3, const char *action)
+bool s3_may_create_with(struct s3 *s3, const char *action)
 {
     return decide_by_identity(s3, s3->route.bucket, action, GW_RIGHT_OWNER).verdict ==
            GW_VERDICT_ALLOW;
 }
 
-bool s3_may_assume_role(const struct s3 *s3, const char *role_arn)
+bool s3_may_assume_role(struct s3 *s3, const char *role_arn)
 {
     const struct gw_policy_question question = question_of(
         s3, NULL, role_arn == NULL ? "" : role_arn, GW_ACTION_ASSUME_ROLE, slice_of(NULL, 0));
@@ -218,7 +228,7 @@ bool s3_may_assume_role(const struct s3 *s3, const char *role_arn)
 }
 
 /* As in S3, headers that configure the new bucket need the actions that would do so later. */
-static const char *find_denied_creation(const struct s3 *s3)
+static const char *find_denied_creation(struct s3 *s3)
 {
     static const struct {
         const char *header;
@@ -240,7 +250,7 @@ static const char *find_denied_creation(const struct s3 *s3)
 }
 
 /* An action that the request needs and may not do. NULL: the request is allowed. */
-static const char *find_denied_without_bucket(const struct s3 *s3)
+static const char *find_denied_without_bucket(struct s3 *s3)
 {
     if (s3->route.operation == GW_OPERATION_CREATE_BUCKET)
         return find_denied_creation(s3);
@@ -284,15 +294,16 @@ static enum gw_verdict decide(struct s3 *s3, const struct gw_bucket_terms *terms
     struct gw_tags object_tags = {0};
     struct gw_tags request_tags = {0};
     enum catena_status status = CATENA_OK;
-    if (access->key.length > 0 && gw_rules_read_object_tags(&rules, action, has_version)) {
+    struct gw_policy_question question =
+        question_of(s3, terms, access->bucket, action, access->key);
+    question.shortlists = s3->shortlists;
+    if (access->key.length > 0 && gw_rules_read_object_tags(&rules, &question, has_version)) {
         s3->has_judged_tags = s3->has_judged_tags || is_of_route(s3, access);
         if (access->tags == NULL)
             status = load_object_tags(s3, access, &object_tags);
     }
     if (traits.has_request_tags && gw_starts_with(action, "Put"))
         read_request_tags(s3, &request_tags);
-    struct gw_policy_question question =
-        question_of(s3, terms, access->bucket, action, access->key);
     char days[DAYS_SIZE];
     if (is_listing(s3->route.operation))
         question.query = &s3->query;
@@ -302,7 +313,7 @@ static enum gw_verdict decide(struct s3 *s3, const struct gw_bucket_terms *terms
         add_lock_terms(s3, &question, days);
     struct gw_decision decision = gw_decide(&rules, &question, access->right, has_version);
     if (access->needs_no_allow && decision.policy == GW_POLICY_OF_SESSION &&
-        decision.statement == NULL)
+        decision.statement == NULL && !s3_is_over_budget(s3))
         decision.verdict = GW_VERDICT_ALLOW; /* a Deny in any policy would have come first */
     gw_tags_release(&object_tags);
     gw_tags_release(&request_tags);
@@ -364,8 +375,9 @@ static void name_denied_action(struct s3 *s3, const struct gw_bucket_terms *term
 {
     const struct gw_route *route = &s3->route;
     const struct gw_permission *permission = gw_permission_of(route);
-    if (has_only_grants(s3, NULL) || s3->has_judged_tags || permission == NULL ||
-        *permission->action == '\0' || (terms != NULL && terms->blocks_acls && has_public_acl(s3)))
+    if (has_only_grants(s3, NULL) || s3->has_judged_tags || s3_is_over_budget(s3) ||
+        permission == NULL || *permission->action == '\0' ||
+        (terms != NULL && terms->blocks_acls && has_public_acl(s3)))
         return;
     const char *actions[GW_ACTIONS_BESIDE + 2] = {permission->action};
     gw_actions_beside(route->operation, s3->request, false, actions + 1);
@@ -415,7 +427,7 @@ enum s3_error s3_judge_object(struct s3 *s3, const char *bucket, const char *act
 }
 
 /* A listing with this prefix, and with the delimiter "/" if is_folder. */
-static bool may_list(const struct s3 *s3, const struct gw_bucket_terms *terms, const char *bucket,
+static bool may_list(struct s3 *s3, const struct gw_bucket_terms *terms, const char *bucket,
                      struct slice prefix, bool is_folder)
 {
     const struct gw_rules rules = rules_of(s3, terms, bucket);
@@ -435,8 +447,8 @@ static bool may_list(const struct s3 *s3, const struct gw_bucket_terms *terms, c
 
 /* By a listing of the key itself, or of the folder that it would be in. The request's own
  * parameters do not count: a GET could claim any prefix. */
-static bool may_know_absence(const struct s3 *s3, const struct gw_bucket_terms *terms,
-                             const char *bucket, struct slice key)
+static bool may_know_absence(struct s3 *s3, const struct gw_bucket_terms *terms, const char *bucket,
+                             struct slice key)
 {
     PRE(key.length <= GW_KEY_BYTES_MAX);
     struct slice folder = key;
@@ -454,7 +466,7 @@ bool s3_may_know_absence(struct s3 *s3, const char *bucket, struct slice key)
 }
 
 /* Of the operations that can answer NoSuchKey for the request's object. */
-static bool must_hide_absence(const struct s3 *s3, const struct gw_bucket_terms *terms)
+static bool must_hide_absence(struct s3 *s3, const struct gw_bucket_terms *terms)
 {
     const struct gw_route *route = &s3->route;
     return !has_only_grants(s3, terms) && route->key_length > 0 &&

@@ -36,18 +36,20 @@ enum s3_error s3_judge_access(struct s3 *s3, const struct s3_access *access);
 /* The same without a version at hand. */
 enum s3_error s3_judge_object(struct s3 *s3, const char *bucket, const char *action,
                               struct slice key, struct catena_version id, enum gw_right right);
+/* Call once before deciding on so many objects of the request's document. */
+void s3_expect_objects(struct s3 *s3, size_t count);
 /* Whether the caller may learn that this key does not exist, as a listing would show. Workers
  * only. */
 bool s3_may_know_absence(struct s3 *s3, const char *bucket, struct slice key);
 /* Whether an answer about the request's object, which has these tags, may tell what another action
  * reads. Any thread; does not block. */
-bool s3_may_see(const struct s3 *s3, const char *action, const struct gw_tags *tags);
+bool s3_may_see(struct s3 *s3, const char *action, const struct gw_tags *tags);
 /* Whether ListBuckets shows the bucket. Workers only. */
-bool s3_may_see_bucket(const struct s3 *s3, const char *bucket);
+bool s3_may_see_bucket(struct s3 *s3, const char *bucket);
 /* Whether CreateBucket may also do this action on the new bucket. Workers only. */
-bool s3_may_create_with(const struct s3 *s3, const char *action);
+bool s3_may_create_with(struct s3 *s3, const char *action);
 /* False if the key's policy denies sts:AssumeRole for that role (NULL: none is named). */
-bool s3_may_assume_role(const struct s3 *s3, const char *role_arn);
+bool s3_may_assume_role(struct s3 *s3, const char *role_arn);
 /* That would take too long for a thread of the engine. */
 bool s3_has_slow_policy(const struct s3 *s3);
 /* The guard of the request (name: a header, which may be absent) against the bucket's owner.

@@ -43,9 +43,9 @@ static uint64_t arrival_ms(const struct s3 *s3)
     return clock_wall_ms() - (clock_monotonic_us() - http_begun_us(s3->exchange)) / 1000;
 }
 
-struct gw_policy_question s3_policy_context(const struct s3 *s3)
+struct gw_policy_question s3_policy_context(struct s3 *s3)
 {
-    const struct s3 *sender = s3->parent != NULL ? s3->parent : s3;
+    struct s3 *sender = s3->parent != NULL ? s3->parent : s3;
     return (struct gw_policy_question){
         .who = s3->key == NULL ? NULL : gw_key_name(s3->key),
         .operation = s3->route.operation,
@@ -59,5 +59,6 @@ struct gw_policy_question s3_policy_context(const struct s3 *s3)
         .tls_version = http_tls_version(s3->exchange),
         .signature = signature_of(sender),
         .now_ms = arrival_ms(s3),
+        .budget = &sender->budget,
     };
 }

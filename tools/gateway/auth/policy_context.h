@@ -7,6 +7,6 @@
 
 /* For an authenticated request: who sent it, how and when. The caller adds the action, the
  * resource, tags and object lock. The question borrows from the request. Does not block. */
-struct gw_policy_question s3_policy_context(const struct s3 *s3);
+struct gw_policy_question s3_policy_context(struct s3 *s3);
 
 #endif

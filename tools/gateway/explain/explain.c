@@ -193,7 +193,9 @@ static void decide(struct inquiry *inquiry, const struct gw_policy *key_policy,
         .granted = (enum gw_right)grant->right,
         .is_closed = terms != NULL && terms->is_closed,
     };
+    struct gw_policy_budget budget = {0};
     question.query = &query;
+    question.budget = &budget;
     struct gw_decision decision =
         gw_decide(&rules, &question, inquiry->needed, inquiry->has_version);
     enum gw_public_access access = gw_public_access_of(
@@ -201,7 +203,11 @@ static void decide(struct inquiry *inquiry, const struct gw_policy *key_policy,
     out->is_allowed = decision.verdict == GW_VERDICT_ALLOW;
     out->has_conditions =
         has_conditions(key_policy) || has_conditions(rules.policies[GW_POLICY_OF_BUCKET]);
-    if (decision.policy != GW_POLICY_KINDS) {
+    if (budget.is_exhausted) {
+        out->decided_by = decision.policy == GW_POLICY_OF_KEY ? "key_policy" : "bucket_policy";
+        text_append(&out->reason, "evaluating the policies takes too much work; use a shorter key "
+                                  "or prefix, or fewer wildcards in the policies");
+    } else if (decision.policy != GW_POLICY_KINDS) {
         describe_statement(&rules, decision, out);
     } else if (inquiry->needed == GW_RIGHT_NONE) {
         text_append(&out->reason, "every key may list the buckets that it can read");

@@ -136,6 +136,11 @@ void op_list_buckets(struct s3 *s3)
     append_buckets(s3, buckets, count, after, limit, &out);
     gw_xml_close(&out, "ListAllMyBucketsResult");
     free(buckets);
+    if (s3_is_over_budget(s3)) { /* the list may lack buckets */
+        text_release(&out);
+        s3_fail(s3, S3_AccessDenied, NULL);
+        return;
+    }
     s3_respond_xml(s3, &out);
 }
 

@@ -172,7 +172,7 @@ static void append_result(struct text *out, const struct named *named, enum s3_e
     }
     if (error != S3_OK) {
         gw_xml_element(out, "Code", s3_error_code(error));
-        gw_xml_element(out, "Message", s3_error_message(error));
+        gw_xml_element(out, "Message", s3_message(named->s3, error));
     }
     gw_xml_close(out, error == S3_OK ? "Deleted" : "Error");
 }
@@ -294,7 +294,8 @@ static void delete_admitted(struct s3 *s3, struct named *objects, size_t count, 
 static void delete_all(struct s3 *s3, const struct gw_delete *request)
 {
     struct named *objects = gw_zalloc(request->count * sizeof *objects);
-    for (size_t i = 0; i < request->count; i++) {
+    s3_expect_objects(s3, request->count);
+    for (size_t i = 0; i < request->count && !s3_is_over_budget(s3); i++) {
         const struct gw_delete_object *object = &request->objects[i];
         struct named *named = &objects[i];
         *named = (struct named){.s3 = s3,
@@ -306,7 +307,10 @@ static void delete_all(struct s3 *s3, const struct gw_delete *request)
         /* An ETag, and a decision by tags, hold for one version, which has to be read first. */
         named->is_batched = named->refusal == S3_OK && object->etag == NULL && !s3->has_judged_tags;
     }
-    delete_admitted(s3, objects, request->count, request->is_quiet);
+    if (s3_is_over_budget(s3))
+        s3_fail(s3, S3_AccessDenied, NULL);
+    else
+        delete_admitted(s3, objects, request->count, request->is_quiet);
     free(objects);
 }
 

@@ -222,6 +222,11 @@ static unsigned decide(struct s3 *s3, const struct wanted *wanted, const struct 
         if (wanted->part != 0 && s3_has_parts(info))
             s3_add_u64(s3, "x-amz-mp-parts-count", info->part_count);
     }
+    if (status != 0 && s3_is_over_budget(s3)) { /* headers may be missing */
+        http_clear_headers(s3->exchange);
+        s3_fail(s3, S3_AccessDenied, NULL);
+        status = 0;
+    }
     if (status == 206) {
         char text[80];
         http_add_header(s3->exchange, "Content-Range",

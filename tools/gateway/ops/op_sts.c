@@ -137,7 +137,7 @@ static enum s3_error issue(struct work *work, struct sts_claims claims, const ch
 
 static enum s3_error assume_role(struct work *work)
 {
-    const struct s3 *s3 = work->s3;
+    struct s3 *s3 = work->s3;
     char arn[ARN_SIZE];
     struct sts_claims claims = {
         .role = work->call.role, .subject = "", .expires_ms = expiry_ms(work, STS_SECONDS_MAX)};
@@ -145,7 +145,10 @@ static enum s3_error assume_role(struct work *work)
         return refuse(work, S3_AccessDenied,
                       "A session that has a session policy cannot create further sessions.");
     if (!s3_may_assume_role(s3, text_format(arn, sizeof arn, GW_ROLE_ARN "%s", claims.role)))
-        return refuse(work, S3_AccessDenied, "The policy of the access key denies sts:AssumeRole.");
+        return refuse(work, S3_AccessDenied,
+                      s3_is_over_budget(s3)
+                          ? GW_POLICY_BUDGET_MESSAGE
+                          : "The policy of the access key denies sts:AssumeRole.");
     /* The caller would expect that role's rights, and get its own. */
     if (sts_federation_has_other_key(s3->gateway->federation, claims.role, gw_key_name(s3->key)))
         return refuse(work, S3_AccessDenied,

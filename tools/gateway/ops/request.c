@@ -17,6 +17,7 @@
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/response/slow.h"
 #include "tools/gateway/s3/policy/policy_document.h"
+#include "tools/gateway/s3/policy/policy_shortlist.h"
 #include "tools/gateway/state/key_tables.h"
 #include "tools/gateway/sts/session.h"
 
@@ -167,6 +168,7 @@ void s3_free(struct s3 *s3)
         gw_policy_free(s3->session_policy);
     }
     sts_session_free(s3->issued);
+    gw_policy_shortlists_free(s3->shortlists);
     gateway_keys_drop(s3->keys);
     gw_bucket_terms_drop(s3->terms);
     opened_free(s3->opened);

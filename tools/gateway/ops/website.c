@@ -63,7 +63,7 @@ void website_fail(struct s3 *s3, enum s3_error error, const char *detail)
     text_init(&page);
     text_append(&page, "<!DOCTYPE html>\n<title>%u %s</title>\n<h1>%u %s</h1>\n", status,
                 s3_error_code(error), status, s3_error_code(error));
-    gw_xml_element(&page, "p", detail != NULL ? detail : s3_error_message(error));
+    gw_xml_element(&page, "p", detail != NULL ? detail : s3_message(s3, error));
     text_append(&page, "\n<p>Request ID: %s</p>\n", s3->request_id);
     s3->error = error;
     s3_add_common_headers(s3);

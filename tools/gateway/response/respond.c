@@ -38,6 +38,17 @@ void s3_name(struct s3 *s3, const char *element, const char *value)
     (void)text_format(s3->named_value, sizeof s3->named_value, "%s", value);
 }
 
+bool s3_is_over_budget(const struct s3 *s3)
+{
+    return gw_policy_budget_is_exhausted(s3->parent != NULL ? &s3->parent->budget : &s3->budget);
+}
+
+const char *s3_message(const struct s3 *s3, enum s3_error error)
+{
+    return error == S3_AccessDenied && s3_is_over_budget(s3) ? GW_POLICY_BUDGET_MESSAGE
+                                                             : s3_error_message(error);
+}
+
 /* A write that did not say which of its conditions failed. */
 static void name_condition(struct s3 *s3, enum s3_error error)
 {
@@ -72,7 +83,7 @@ static void append_message(const struct s3 *s3, enum s3_error error, const char 
     const char *host = gw_header(s3->request, "host");
     struct text message;
     text_init(&message);
-    text_append(&message, "%s", detail == NULL ? s3_error_message(error) : detail);
+    text_append(&message, "%s", detail == NULL ? s3_message(s3, error) : detail);
     if (error == S3_NotImplemented && s3->named != NULL) /* most tools show the message alone */
         text_append(&message, " %s: %s.", s3->named, s3->named_value);
     if (error == S3_SignatureDoesNotMatch && s3->is_sigv4 && host != NULL)
@@ -108,7 +119,8 @@ static void append_error(const struct s3 *s3, enum s3_error error, const char *d
         return;
     }
     char denial[sizeof s3->named_value + 64];
-    if (error == S3_AccessDenied && s3->named != NULL && strcmp(s3->named, "DeniedAction") == 0)
+    if (error == S3_AccessDenied && !s3_is_over_budget(s3) && s3->named != NULL &&
+        strcmp(s3->named, "DeniedAction") == 0)
         detail =
             text_format(denial, sizeof denial,
                         "Access Denied. s3:%s is not allowed for this request.", s3->named_value);
@@ -153,7 +165,7 @@ static void append_json_error(const struct s3 *s3, enum s3_error error, const ch
                               struct text *out)
 {
     text_append(out, "{\"Error\":{\"Code\":\"%s\"", s3_error_code(error));
-    append_json_member(out, "Message", detail == NULL ? s3_error_message(error) : detail);
+    append_json_member(out, "Message", detail == NULL ? s3_message(s3, error) : detail);
     if (s3->parent != NULL) {
         text_append(out, ",\"Operation\":%zu", s3->index);
         append_json_member(out, "Bucket", gw_route_name(&s3->route));

@@ -24,5 +24,9 @@ void s3_fail_configuration(struct s3 *s3, enum catena_status status);
 void s3_fail_write(struct s3 *s3, enum s3_error error, enum catena_status status);
 void s3_respond_xml(struct s3 *s3, struct text *document);
 void s3_respond_empty(struct s3 *s3, unsigned status);
+/* True once the request's policies have taken too much work: from then on they deny everything. */
+bool s3_is_over_budget(const struct s3 *s3);
+/* The usual message of the error, or that about the budget. */
+const char *s3_message(const struct s3 *s3, enum s3_error error);
 
 #endif

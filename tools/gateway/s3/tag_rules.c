@@ -17,7 +17,7 @@ static bool may_concern(const cJSON *statement, const char *action)
     return false;
 }
 
-static bool has_tag_condition(const cJSON *statement)
+bool gw_statement_has_tag_condition(const cJSON *statement)
 {
     const cJSON *conditions = cJSON_GetObjectItemCaseSensitive(statement, "Condition");
     const cJSON *group = NULL;
@@ -41,7 +41,7 @@ bool gw_policy_reads_object_tags(const struct gw_policy *policy, const char *act
     if (!policy->has_object_tags)
         return false;
     while ((statement = gw_policy_next(policy->statements, statement)) != NULL) {
-        if (has_tag_condition(statement) && may_concern(statement, action))
+        if (gw_statement_has_tag_condition(statement) && may_concern(statement, action))
             return true;
     }
     return false;

@@ -11,6 +11,7 @@
 #include "tools/gateway/md5/streams.h"
 #include "tools/gateway/s3/aws_chunked.h"
 #include "tools/gateway/s3/meta.h"
+#include "tools/gateway/s3/policy/policy_budget.h"
 #include "tools/gateway/s3/route.h"
 #include "tools/gateway/s3/sigv2.h"
 #include "tools/gateway/state/bucket_config.h"
@@ -78,6 +79,7 @@ struct compound;
 struct gw_audit;
 struct gw_lifecycle_worker;
 struct gw_notifier;
+struct gw_policy_shortlists;
 struct gw_targets;
 struct post;
 struct s3;
@@ -210,7 +212,9 @@ struct s3 {
     struct gw_bucket_terms *terms; /* by which it was judged; NULL: none */
     enum catena_status unjudged;   /* why the policy could not be asked; CATENA_OK: it was */
     bool has_judged_tags;          /* a decision rests on its object's tags: see s3_judge_found() */
-    const struct gw_tags *inherited_tags; /* that a copy takes from its source; NULL: none */
+    struct gw_policy_budget budget;          /* for policies; a nested request uses its parent's */
+    struct gw_policy_shortlists *shortlists; /* of DeleteObjects and ListBuckets; else NULL */
+    const struct gw_tags *inherited_tags;    /* that a copy takes from its source; NULL: none */
     bool has_public_acl; /* it asks that everybody may read the new object, and that counts */
     /* With temporary credentials, `key` is their parent. */
     struct sts_session *session;      /* NULL: a permanent key, or anonymous */

@@ -1,6 +1,7 @@
 #include "tools/gateway/s3/policy/decision.h"
 
 #include "tools/gateway/s3/policy/actions.h"
+#include "tools/gateway/s3/policy/policy_shortlist.h"
 #include "tools/gateway/s3/tag_rules.h"
 
 /* Versions have actions of their own. A Deny for the object covers its versions too: otherwise
@@ -35,6 +36,8 @@ struct gw_decision gw_decide(const struct gw_rules *rules,
         if (rules->policies[kind] == NULL || (kind == GW_POLICY_OF_BUCKET && !consults_bucket))
             continue;
         found[kind] = find_statement(rules->policies[kind], question, has_version);
+        if (gw_policy_budget_is_exhausted(question->budget)) /* it may have missed a Deny */
+            return (struct gw_decision){GW_VERDICT_DENY, kind, NULL};
         if (found[kind] == NULL ? kind == GW_POLICY_OF_SESSION : gw_policy_denies(found[kind]))
             return (struct gw_decision){GW_VERDICT_DENY, kind, found[kind]};
     }
@@ -48,14 +51,27 @@ struct gw_decision gw_decide(const struct gw_rules *rules,
     return (struct gw_decision){GW_VERDICT_NONE, GW_POLICY_KINDS, NULL};
 }
 
-bool gw_rules_read_object_tags(const struct gw_rules *rules, const char *action, bool has_version)
+static bool reads_object_tags(const struct gw_policy *policy,
+                              const struct gw_policy_question *question)
 {
-    const char *of_version = has_version ? gw_version_action(action) : NULL;
+    enum { BYTE_STEPS = 2 };
+    if (question->shortlists != NULL)
+        return gw_policy_shortlist_reads_tags(policy, question);
+    return gw_policy_spend(question->budget, BYTE_STEPS * policy->length) &&
+           gw_policy_reads_object_tags(policy, question->action);
+}
+
+bool gw_rules_read_object_tags(const struct gw_rules *rules,
+                               const struct gw_policy_question *question, bool has_version)
+{
     for (size_t i = 0; i < GW_POLICY_KINDS; i++) {
         const struct gw_policy *policy = rules->policies[i];
-        if (policy != NULL &&
-            (gw_policy_reads_object_tags(policy, action) ||
-             (of_version != NULL && gw_policy_reads_object_tags(policy, of_version))))
+        if (policy == NULL || !policy->has_object_tags)
+            continue;
+        struct gw_policy_question of_version = *question;
+        of_version.action = has_version ? gw_version_action(question->action) : NULL;
+        if (reads_object_tags(policy, question) ||
+            (of_version.action != NULL && reads_object_tags(policy, &of_version)))
             return true;
     }
     return false;

@@ -1,6 +1,6 @@
 /* The decision on one action, from grants and all policies (D99). Pure.
  *
- * 1. A Deny in any policy refuses it.
+ * 1. A Deny in any policy refuses it, and so does an exhausted budget (policy_budget.h).
  * 2. A session policy refuses it unless it has an Allow.
  * 3. The key's policy, a grant or the bucket's policy allows it.
  * 4. Otherwise only public access can (bucket_terms.h). */
@@ -27,7 +27,7 @@ struct gw_rules {
 struct gw_decision {
     enum gw_verdict verdict;    /* NONE: case 4 */
     enum gw_policy_kind policy; /* that decided; GW_POLICY_KINDS: a grant, or nothing */
-    const cJSON *statement;     /* of that policy; NULL in case 2, and if it cannot be read */
+    const cJSON *statement;     /* of that policy; NULL in case 2, and if it cannot be evaluated */
 };
 
 /* needed: the grant that would allow the action. has_version: the request names a version. */
@@ -37,7 +37,8 @@ struct gw_decision gw_decide(const struct gw_rules *rules,
 /* False: the bucket's policy and settings do not count for the action. */
 bool gw_rules_consult_bucket(const struct gw_rules *rules, const char *action);
 /* Whether the question needs the tags of the object. */
-bool gw_rules_read_object_tags(const struct gw_rules *rules, const char *action, bool has_version);
+bool gw_rules_read_object_tags(const struct gw_rules *rules,
+                               const struct gw_policy_question *question, bool has_version);
 
 /* pattern: a bucket's name, or a prefix and "*". */
 bool gw_grant_covers(const char *pattern, const char *bucket);

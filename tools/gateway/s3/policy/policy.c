@@ -3,91 +3,45 @@
 
 #include "tools/gateway/s3/policy/policy_keys.h"
 #include "tools/gateway/s3/policy/policy_pattern.h"
+#include "tools/gateway/s3/policy/policy_shortlist.h"
+#include "tools/gateway/s3/policy/policy_statement.h"
 #include "tools/gateway/s3/policy/policy_terms.h"
 #include "tools/gateway/s3/policy/policy_variables.h"
 #include "tools/gateway/text/address.h"
 #include "tools/gateway/text/encode.h"
 
-/* In NotPrincipal the account exempts no key. AWS's guide tells people to list it beside the
- * exempted users, and there too the account's other users stay denied. */
-static bool covers_asker(struct gw_policy_element principal, const char *account,
-                         const struct gw_policy_question *question)
-{
-    const cJSON *values =
-        cJSON_IsObject(principal.values) ? principal.values->child : principal.values;
-    const cJSON *item = NULL;
-    bool is_named = false;
-    while (!is_named && (item = gw_policy_next(values, item)) != NULL) {
-        const char *name;
-        switch (gw_policy_principal(item->valuestring, account, &name)) {
-        case GW_PRINCIPAL_EVERYBODY:
-            is_named = true;
-            break;
-        case GW_PRINCIPAL_KEYS:
-            is_named = question->who != NULL && !principal.is_negated;
-            break;
-        case GW_PRINCIPAL_KEY:
-            is_named = question->who != NULL && strcmp(question->who, name) == 0;
-            break;
-        case GW_PRINCIPAL_NONE:
-            break;
-        }
-    }
-    return is_named != principal.is_negated;
-}
-
-static bool covers_action(struct gw_policy_element actions, const char *action)
-{
-    const cJSON *item = NULL;
-    while ((item = gw_policy_next(actions.values, item)) != NULL) {
-        if (gw_policy_action_matches(item->valuestring, action))
-            return !actions.is_negated;
-    }
-    return actions.is_negated;
-}
+enum { QUESTION_STEPS = 100, EFFECT_STEPS = 30 };
 
 static bool covers_resource(struct gw_policy_element resources,
-                            const struct gw_policy_question *question)
+                            const struct gw_policy_question *question,
+                            struct gw_policy_subject *name)
 {
-    struct text name;
     const cJSON *item = NULL;
     bool is_named = false;
-    bool is_of_s3 = strchr(question->action, ':') == NULL;
-    text_init(&name);
-    text_append(&name, "%s", question->bucket);
-    if (question->key.length > 0) {
-        text_append(&name, "/");
-        text_append_bytes(&name, question->key);
-    }
     while (!is_named && (item = gw_policy_next(resources.values, item)) != NULL) {
         struct text scratch;
         text_init(&scratch);
-        const char *pattern = is_of_s3 ? gw_policy_resource(item->valuestring) : item->valuestring;
-        if (pattern != NULL)
-            pattern = gw_policy_expand(pattern, question, true, &scratch);
-        is_named =
-            pattern != NULL && gw_policy_matches(pattern, slice_of(name.data, name.length), false);
+        const char *pattern = gw_statement_resource(item, question, &scratch);
+        is_named = pattern != NULL && gw_policy_subject_matches(name, pattern);
         text_release(&scratch);
     }
-    text_release(&name);
     return is_named != resources.is_negated;
 }
 
-const cJSON *gw_policy_find_statement(const struct gw_policy *policy,
-                                      const struct gw_policy_question *question)
+static const cJSON *find_among_all(const struct gw_policy *policy,
+                                   const struct gw_policy_question *question,
+                                   struct gw_policy_subject *name, bool may_allow)
 {
     const cJSON *allowing = NULL;
     const cJSON *statement = NULL;
     while ((statement = gw_policy_next(policy->statements, statement)) != NULL) {
         bool is_denial = gw_policy_denies(statement);
-        if ((!is_denial && allowing != NULL) ||
-            (!is_denial && question->is_restricted && question->who == NULL) ||
-            (!policy->is_identity && !covers_asker(gw_policy_element(statement, "NotPrincipal"),
-                                                   policy->account, question)) ||
-            !covers_action(gw_policy_element(statement, "NotAction"), question->action) ||
-            !covers_resource(gw_policy_element(statement, "NotResource"), question) ||
-            !gw_policy_conditions_hold(cJSON_GetObjectItemCaseSensitive(statement, "Condition"),
-                                       question, is_denial))
+        if (!gw_policy_spend(question->budget, EFFECT_STEPS))
+            return NULL;
+        if ((!is_denial && (allowing != NULL || !may_allow)) ||
+            !gw_statement_concerns(policy, statement, question) ||
+            !covers_resource(gw_policy_element(statement, "NotResource"), question, name) ||
+            !gw_statement_conditions_hold(statement, question))
             continue;
         if (is_denial)
             return statement;
@@ -96,12 +50,35 @@ const cJSON *gw_policy_find_statement(const struct gw_policy *policy,
     return allowing;
 }
 
+const cJSON *gw_policy_find_statement(const struct gw_policy *policy,
+                                      const struct gw_policy_question *question)
+{
+    struct gw_policy_subject subject;
+    struct text name;
+    bool may_allow = !question->is_restricted || question->who != NULL;
+    if (!gw_policy_spend(question->budget, QUESTION_STEPS))
+        return NULL;
+    text_init(&name);
+    text_reserve(&name, strlen(question->bucket) + 1 + question->key.length);
+    text_append_bytes(&name, slice_of_text(question->bucket));
+    if (question->key.length > 0) {
+        text_append_bytes(&name, slice_of_text("/"));
+        text_append_bytes(&name, question->key);
+    }
+    gw_policy_subject_init(&subject, slice_of(name.data, name.length), question->budget);
+    const cJSON *statement = question->shortlists == NULL
+                                 ? find_among_all(policy, question, &subject, may_allow)
+                                 : gw_policy_shortlist_find(policy, question, &subject, may_allow);
+    text_release(&name);
+    return gw_policy_budget_is_exhausted(question->budget) ? NULL : statement;
+}
+
 enum gw_verdict gw_policy_judge(const struct gw_policy *policy,
                                 const struct gw_policy_question *question)
 {
     const cJSON *statement = gw_policy_find_statement(policy, question);
     if (statement == NULL)
-        return GW_VERDICT_NONE;
+        return gw_policy_budget_is_exhausted(question->budget) ? GW_VERDICT_DENY : GW_VERDICT_NONE;
     return gw_policy_denies(statement) ? GW_VERDICT_DENY : GW_VERDICT_ALLOW;
 }
 

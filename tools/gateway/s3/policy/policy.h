@@ -7,10 +7,11 @@
 
 enum gw_verdict { GW_VERDICT_NONE, GW_VERDICT_ALLOW, GW_VERDICT_DENY };
 
-/* The first Deny that applies, or else the first Allow. NULL: no statement applies. */
+/* The first Deny that applies, or else the first Allow. NULL: no statement applies, or the
+ * budget is exhausted. */
 const cJSON *gw_policy_find_statement(const struct gw_policy *policy,
                                       const struct gw_policy_question *question);
-/* The effect of that statement. */
+/* The effect of that statement; GW_VERDICT_DENY if the budget is exhausted. */
 enum gw_verdict gw_policy_judge(const struct gw_policy *policy,
                                 const struct gw_policy_question *question);
 /* True if it grants something to everybody, without a condition that limits the grant to fixed

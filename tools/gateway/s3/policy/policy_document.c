@@ -1,6 +1,7 @@
 #include "tools/gateway/s3/policy/policy_document.h"
 
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "tools/gateway/s3/policy/actions.h"
@@ -17,6 +18,7 @@ struct reading {
     const char *bucket; /* NULL: an identity policy */
     struct slice document;
     unsigned statement_number; /* from 1; 0: outside the statements */
+    size_t searches;           /* that its resources need so far */
     bool allows_variables;
     bool is_new; /* it is being put, not read from storage */
     struct gw_policy_problem *problem;
@@ -327,9 +329,16 @@ static bool is_unchecked_sts_action(const char *value)
            !gw_policy_action_matches(value, GW_ACTION_ASSUME_ROLE);
 }
 
+/* What a statement's resources can be; found once for all its actions. */
+struct targets {
+    bool has_bucket;
+    bool has_object;
+    bool has_role;
+};
+
 /* is_excluded: the action is one of NotAction, so it only has to exist. */
 static enum s3_error check_action(struct reading *reading, const cJSON *statement,
-                                  struct culprit value, bool is_excluded)
+                                  struct targets targets, struct culprit value, bool is_excluded)
 {
     struct gw_policy_element resources = gw_policy_element(statement, "NotResource");
     bool is_grant = !gw_policy_denies(statement) && !is_excluded;
@@ -339,11 +348,8 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
     bool is_applied = is_excluded || resources.is_negated;
     const char *pattern = gw_policy_action(value.value);
     if (reading->policy->is_identity) {
-        if (!reading->is_new)
-            return S3_OK;
         if (pattern == NULL && !is_applied && !is_grant &&
-            gw_policy_action_matches(value.value, GW_ACTION_ASSUME_ROLE) &&
-            !has_role_resource(resources.values))
+            gw_policy_action_matches(value.value, GW_ACTION_ASSUME_ROLE) && !targets.has_role)
             return malformed(reading, value,
                              "it applies to none of the resources; it needs * or " GW_ROLE_ARN
                              "NAME.");
@@ -355,8 +361,7 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
             return S3_OK;
         is_known = gw_policy_action_matches(value.value, GW_ACTION_LIST_BUCKETS);
         /* IAM takes an Allow that applies to nothing, and it does no harm. Such a Deny would. */
-        is_applied =
-            is_applied || is_grant || (is_known && has_resource_for(resources.values, false));
+        is_applied = is_applied || is_grant || (is_known && targets.has_bucket);
     }
     for (const struct gw_action *action = gw_actions; pattern != NULL && action->name != NULL;
          action++) {
@@ -365,7 +370,7 @@ static enum s3_error check_action(struct reading *reading, const cJSON *statemen
         is_known = true;
         is_of_objects = is_of_objects || (action->traits & GW_ACTION_OBJECT) != 0;
         if (is_excluded || resources.is_negated ||
-            has_resource_for(resources.values, (action->traits & GW_ACTION_OBJECT) != 0)) {
+            ((action->traits & GW_ACTION_OBJECT) != 0 ? targets.has_object : targets.has_bucket)) {
             is_applied = true;
             needs_level_9 = needs_level_9 && (action->traits & GW_ACTION_LEVEL_9) != 0;
         }
@@ -397,8 +402,15 @@ static enum s3_error check_actions(struct reading *reading, const cJSON *stateme
     enum s3_error error = find_element(reading, statement, "NotAction", &actions, &element);
     if (error == S3_OK)
         error = check_strings(reading, element, actions.values, false);
+    if (reading->policy->is_identity && !reading->is_new)
+        return error;
+    const cJSON *resources = gw_policy_element(statement, "NotResource").values;
+    const struct targets targets = {has_resource_for(resources, false),
+                                    has_resource_for(resources, true),
+                                    has_role_resource(resources)};
     while (error == S3_OK && (item = gw_policy_next(actions.values, item)) != NULL)
-        error = check_action(reading, statement, value_of(element, item), actions.is_negated);
+        error =
+            check_action(reading, statement, targets, value_of(element, item), actions.is_negated);
     return error;
 }
 
@@ -433,6 +445,7 @@ static enum s3_error check_resources(struct reading *reading, const cJSON *state
         error = check_strings(reading, element, resources.values, true);
     while (error == S3_OK && (item = gw_policy_next(resources.values, item)) != NULL) {
         const char *resource = gw_policy_resource(item->valuestring);
+        reading->searches += gw_policy_search_count(item->valuestring);
         if (reading->policy->is_identity)
             error = check_identity_resource(reading, value_of(element, item));
         else if (resource == NULL || !is_in_bucket(resource, reading->bucket))
@@ -725,6 +738,7 @@ static enum s3_error read_policy(struct slice document, const char *bucket, cons
                                  bool is_new, struct gw_policy **ret_policy,
                                  struct gw_policy_problem *problem)
 {
+    static atomic_uint_fast64_t serials;
     struct gw_policy *policy = gw_zalloc(sizeof *policy);
     struct reading reading = {.policy = policy,
                               .bucket = bucket,
@@ -734,12 +748,15 @@ static enum s3_error read_policy(struct slice document, const char *bucket, cons
     policy->is_identity = bucket == NULL;
     policy->account = gw_copy(account);
     policy->bytes = sizeof *policy + memory_of(document);
-    policy->is_slow = document.length > GW_POLICY_QUICK_BYTES_MAX;
+    policy->length = document.length;
+    policy->serial = atomic_fetch_add(&serials, 1);
     enum s3_error error = parse(&reading);
     if (error == S3_OK) {
         policy->statements = cJSON_GetObjectItemCaseSensitive(policy->root, "Statement");
         error = check(&reading, policy->root);
     }
+    policy->is_slow |= document.length > GW_POLICY_QUICK_BYTES_MAX ||
+                       reading.searches > GW_POLICY_QUICK_SEARCHES_MAX;
     if (error == S3_OK)
         *ret_policy = policy;
     else

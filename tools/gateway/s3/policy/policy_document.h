@@ -15,6 +15,7 @@
 enum {
     GW_BUCKET_POLICY_BYTES_MAX = 20 * 1024,
     GW_POLICY_QUICK_BYTES_MAX = 4 * 1024,
+    GW_POLICY_QUICK_SEARCHES_MAX = 16, /* parts between two stars, in all its resources */
     GW_POLICY_PROBLEM_SIZE = 384,
 };
 
@@ -25,12 +26,14 @@ struct gw_policy {
     bool has_object_tags;    /* conditions speak of the tags that an object has */
     bool has_request_tags;   /* of those that a request brings */
     bool has_lock_terms;     /* of the retention or legal hold that it asks for */
-    bool is_slow; /* to judge by: it is long, or has patterns for headers, which may be long */
+    bool is_slow; /* to judge by: it is long, searches keys often, or has patterns for headers */
     bool needs_level_6; /* gateways of older releases cannot read it, and so deny everything */
     bool needs_level_9; /* likewise, for a bucket policy that names an action on snapshots */
     bool is_identity;   /* of a key or a session: its statements have no principal */
     char *account;
-    size_t bytes; /* of memory, at most */
+    size_t bytes;    /* of memory, at most */
+    size_t length;   /* of the document */
+    uint64_t serial; /* no other policy of this process has it */
 };
 
 /* What a policy is refused for. */

@@ -117,19 +117,32 @@ static const char *signature_age(const struct lookup *lookup)
 
 /* ---- what is asked for ---- */
 
+/* A request can have a thousand headers or parameters, and a value of many kilobytes. */
+static const char *pay_for(const struct lookup *lookup, size_t candidates, const char *value)
+{
+    enum { CANDIDATE_STEPS = 6, BYTE_STEPS = 4 };
+    (void)gw_policy_spend(lookup->question->budget,
+                          CANDIDATE_STEPS * candidates +
+                              (value == NULL ? 0 : BYTE_STEPS * strlen(value)));
+    return value;
+}
+
 static const char *http_header(const struct lookup *lookup)
 {
-    return gw_header(lookup->question->sent, lookup->argument);
+    const struct gw_request *request = lookup->question->sent;
+    return pay_for(lookup, request->header_count, gw_header(request, lookup->argument));
 }
 
 static const char *amz_header(const struct lookup *lookup)
 {
-    return gw_header(lookup->question->request, lookup->argument);
+    const struct gw_request *request = lookup->question->request;
+    return pay_for(lookup, request->header_count, gw_header(request, lookup->argument));
 }
 
 static const char *parameter(const struct lookup *lookup)
 {
-    return gw_query_get(lookup->question->query, lookup->argument);
+    const struct gw_query *query = lookup->question->query;
+    return pay_for(lookup, query->count, gw_query_get(query, lookup->argument));
 }
 
 /* BUCKET/KEY, however the client encoded it; an invalid source as it is. */
@@ -282,7 +295,12 @@ static bool is_of_tag(const struct key *key)
 
 static const struct key *find(const char *name)
 {
+    enum { TELLING = 4, CASE_BIT = 0x20 }; /* the first letter after "aws:" rules out most keys */
+    if (strnlen(name, TELLING + 1) <= TELLING)
+        return NULL;
     for (const struct key *key = keys; key < keys + sizeof keys / sizeof keys[0]; key++) {
+        if (((name[TELLING] ^ key->name[TELLING]) & ~CASE_BIT) != 0)
+            continue;
         if (is_of_tag(key)
                 ? gw_starts_with_ignoring_case(name, key->name) && name[strlen(key->name)] != '\0'
                 : gw_is_equal_ignoring_case(name, key->name))

@@ -2,7 +2,9 @@
  * while the text so far ends with all elements up to that one (Baeza-Yates and Gonnet, "A new
  * approach to text searching", 1992). The time grows with the length of the text times a 64th of
  * the pattern's, whatever they consist of. To compare again from each place on would take their
- * product, and who writes a policy may choose it to be slow for everybody. */
+ * product, and who writes a policy may choose it to be slow for everybody. Most patterns need
+ * no search at all: they differ at their start or end, or have three bytes in a row that the text
+ * lacks. */
 #include "tools/gateway/s3/policy/policy_pattern.h"
 
 #include <ctype.h>
@@ -10,17 +12,25 @@
 
 #include "tools/gateway/text/encode.h"
 
-enum { BLOCK = 64 }; /* elements in a word */
+enum {
+    BLOCK = 64,        /* elements in a word */
+    BLOCK_STEPS = 150, /* to set up the search for them */
+    BYTE_STEPS = 2,    /* for each byte of a text or pattern that is looked at */
+    PATTERN_STEPS = 20,
+    UNSIEVED_SEARCHES = 2, /* so few cost less than collecting the text's trigrams */
+    TRIGRAM_BITS = 13,
+};
 
 /* How a pattern holds `*` and `?` that are not wildcards. UTF-8 never has these bytes. */
 enum { LITERAL_STAR = 0xfe, LITERAL_QUESTION_MARK = 0xff };
 
 void gw_policy_append_literal(struct text *pattern, struct slice bytes)
 {
+    text_append_bytes(pattern, bytes);
+    uint8_t *added = (uint8_t *)pattern->data + pattern->length - bytes.length;
     for (size_t i = 0; i < bytes.length; i++) {
-        uint8_t byte = bytes.data[i];
-        byte = byte == '*' ? LITERAL_STAR : byte == '?' ? LITERAL_QUESTION_MARK : byte;
-        text_append_bytes(pattern, slice_of(&byte, 1));
+        if (added[i] == '*' || added[i] == '?')
+            added[i] = added[i] == '*' ? LITERAL_STAR : LITERAL_QUESTION_MARK;
     }
 }
 
@@ -100,7 +110,7 @@ static bool scan(const struct block *block, struct slice text, uint8_t *before, 
 
 /* Elements without a star, as scan(). */
 static bool find(struct slice elements, struct slice text, bool ignores_case, bool is_anywhere,
-                 size_t *ret_end)
+                 struct gw_policy_budget *budget, size_t *ret_end)
 {
     bool is_found = false;
     if (elements.length > text.length)
@@ -112,6 +122,11 @@ static bool find(struct slice elements, struct slice text, bool ignores_case, bo
         bool is_end = left <= BLOCK;
         block_init(&block, slice_of(elements.data + first, is_end ? left : BLOCK), ignores_case);
         is_found = scan(&block, text, before, first == 0, is_anywhere && is_end, ret_end);
+        size_t scanned = is_found && is_anywhere && is_end ? *ret_end : text.length;
+        if (!gw_policy_spend(budget, BLOCK_STEPS + BYTE_STEPS * scanned)) {
+            is_found = false;
+            break;
+        }
     }
     free(before);
     return is_found;
@@ -127,26 +142,45 @@ static struct slice tail_for(struct slice text, size_t elements)
     return slice_of(text.data + at, text.length - at);
 }
 
-/* The elements before the first star have one place. */
+/* The elements before the first star have one place. Also if they differ, the text is advanced by
+ * what was compared. */
 static bool skip_beginning(const char **pattern, struct slice *text, bool ignores_case)
 {
+    const char *element = *pattern;
     size_t at = 0;
-    for (; **pattern != '\0' && **pattern != '*'; ++*pattern) {
-        if (at == text->length)
-            return false;
-        if (**pattern == '?')
+    for (; *element != '\0' && *element != '*' && at < text->length; element++) {
+        if (*element == '?')
             at = after_character(*text, at);
-        else if (!is_same(literal_of((uint8_t) * *pattern), text->data[at++], ignores_case))
+        else if (!is_same(literal_of((uint8_t)*element), text->data[at++], ignores_case))
+            break;
+    }
+    *pattern = element;
+    if (at > 0)
+        *text = slice_of(text->data + at, text->length - at);
+    return *element == '\0' || *element == '*';
+}
+
+/* What follows the last star. */
+static bool ends_with(struct slice elements, struct slice text, bool ignores_case,
+                      struct gw_policy_budget *budget)
+{
+    size_t end = 0;
+    if (memchr(elements.data, '?', elements.length) != NULL)
+        return find(elements, tail_for(text, elements.length), ignores_case, false, budget, &end);
+    if (elements.length > text.length)
+        return false;
+    const uint8_t *tail = text.data + text.length - elements.length;
+    for (size_t i = 0; i < elements.length; i++) {
+        if (!is_same(literal_of(elements.data[i]), tail[i], ignores_case))
             return false;
     }
-    *text = slice_of(text->data + at, text->length - at);
     return true;
 }
 
-bool gw_policy_matches(const char *pattern, struct slice text, bool ignores_case)
+/* pattern: what skip_beginning() has left. */
+static bool matches_rest(const char *pattern, struct slice text, bool ignores_case,
+                         struct gw_policy_budget *budget)
 {
-    if (!skip_beginning(&pattern, &text, ignores_case))
-        return false;
     if (*pattern == '\0')
         return text.length == 0;
     for (;;) {
@@ -157,12 +191,93 @@ bool gw_policy_matches(const char *pattern, struct slice text, bool ignores_case
             return true;
         pattern += elements.length;
         if (*pattern == '\0')
-            return find(elements, tail_for(text, elements.length), ignores_case, false, &end);
+            return ends_with(elements, text, ignores_case, budget);
         /* The first place leaves the most to what follows. */
-        if (!find(elements, text, ignores_case, true, &end))
+        if (!find(elements, text, ignores_case, true, budget, &end))
             return false;
-        if (pattern[-1] == '?')
-            end = after_character(text, end - 1);
+        if (pattern[-1] == '?') { /* outside UTF-8, a character can have any length */
+            size_t last = end - 1;
+            end = after_character(text, last);
+            (void)gw_policy_spend(budget, end - last);
+        }
         text = slice_of(text.data + end, text.length - end);
     }
+}
+
+bool gw_policy_matches(const char *pattern, struct slice text, bool ignores_case)
+{
+    return skip_beginning(&pattern, &text, ignores_case) &&
+           matches_rest(pattern, text, ignores_case, NULL);
+}
+
+size_t gw_policy_fixed_length(const char *pattern)
+{
+    static const char special[] = {'*', '?', (char)LITERAL_STAR, (char)LITERAL_QUESTION_MARK, 0};
+    return strcspn(pattern, special);
+}
+
+size_t gw_policy_search_count(const char *pattern)
+{
+    size_t stars = 0;
+    for (; *pattern != '\0'; pattern++)
+        stars += *pattern == '*';
+    return stars == 0 ? 0 : stars - 1;
+}
+
+/* ---- many patterns, one text ---- */
+
+/* Of the last three bytes in `window`; Fibonacci hashing. */
+static uint32_t trigram_of(uint32_t window)
+{
+    return ((window & 0xffffff) * 0x9e3779b1U) >> (32 - TRIGRAM_BITS);
+}
+
+static void collect_trigrams(struct gw_policy_subject *subject)
+{
+    _Static_assert(sizeof subject->trigrams * 8 == 1 << TRIGRAM_BITS, "a bit for each hash");
+    uint32_t window = 0;
+    memset(subject->trigrams, 0, sizeof subject->trigrams);
+    for (size_t i = 0; i < subject->text.length; i++) {
+        window = window << 8 | subject->text.data[i];
+        uint32_t bit = trigram_of(window);
+        subject->trigrams[bit / 64] |= UINT64_C(1) << bit % 64;
+    }
+    (void)gw_policy_spend(subject->budget, BLOCK_STEPS + BYTE_STEPS * subject->text.length);
+}
+
+/* False: the pattern has three fixed bytes in a row that the text does not have. */
+static bool passes_sieve(struct gw_policy_subject *subject, const char *pattern)
+{
+    if (subject->searches <= UNSIEVED_SEARCHES) {
+        if (gw_policy_search_count(pattern) == 0 || ++subject->searches <= UNSIEVED_SEARCHES)
+            return true;
+        collect_trigrams(subject);
+    }
+    uint32_t window = 0;
+    for (size_t fixed = 0; *pattern != '\0'; pattern++) {
+        fixed = *pattern == '*' || *pattern == '?' ? 0 : fixed + 1;
+        window = window << 8 | literal_of((uint8_t)*pattern);
+        uint32_t bit = trigram_of(window);
+        if (fixed >= 3 && (subject->trigrams[bit / 64] >> bit % 64 & 1) == 0)
+            return false;
+    }
+    return true;
+}
+
+void gw_policy_subject_init(struct gw_policy_subject *subject, struct slice text,
+                            struct gw_policy_budget *budget)
+{
+    subject->text = text;
+    subject->budget = budget;
+    subject->searches = 0;
+}
+
+bool gw_policy_subject_matches(struct gw_policy_subject *subject, const char *pattern)
+{
+    struct slice text = subject->text;
+    const char *rest = pattern;
+    bool may_match = skip_beginning(&rest, &text, false);
+    size_t looked_at = subject->text.length - text.length + (may_match ? strlen(rest) : 0);
+    return gw_policy_spend(subject->budget, PATTERN_STEPS + BYTE_STEPS * looked_at) && may_match &&
+           passes_sieve(subject, rest) && matches_rest(rest, text, false, subject->budget);
 }

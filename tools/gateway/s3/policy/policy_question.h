@@ -3,8 +3,11 @@
 #define CATENA_TOOLS_GATEWAY_S3_POLICY_QUESTION_H
 
 #include "tools/gateway/s3/operations.h"
+#include "tools/gateway/s3/policy/policy_budget.h"
 #include "tools/gateway/s3/tagging.h"
 #include "tools/gateway/text/request.h"
+
+struct gw_policy_shortlists;
 
 struct gw_policy_signature {
     enum { GW_SIGNED_NOWHERE, GW_SIGNED_IN_HEADER, GW_SIGNED_IN_QUERY, GW_SIGNED_IN_FORM } place;
@@ -36,6 +39,8 @@ struct gw_policy_question {
     bool is_secure;     /* over TLS */
     bool is_restricted; /* what everybody may do counts for access keys only */
     bool is_begun;      /* it goes on with an upload, whose creation said what the object is */
+    struct gw_policy_budget *budget;         /* of the request; NULL: no limit */
+    struct gw_policy_shortlists *shortlists; /* see policy_shortlist.h; mostly NULL */
 };
 
 #endif

@@ -76,7 +76,7 @@ bool gw_policy_operator(const char *name, struct gw_policy_operator *ret_operato
         {"ArnNotLike", GW_BY_ARN, 0, true},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (!gw_starts_with(name, rows[i].name))
+        if (*name != *rows[i].name || !gw_starts_with(name, rows[i].name))
             continue;
         const char *rest = name + strlen(rows[i].name);
         bool if_exists = strcmp(rest, "IfExists") == 0 && rows[i].comparison != GW_BY_ABSENCE;
@@ -146,12 +146,15 @@ bool gw_policy_number(const cJSON *value, enum gw_comparison comparison,
 
 /* ---- evaluation ---- */
 
+enum { OPERATOR_STEPS = 80, CONDITION_STEPS = 170, TEXT_STEPS = 40, PARSED_STEPS = 400 };
+
 /* One key of one operator, with the request's value. */
 struct test {
     const struct gw_policy_question *question;
     struct gw_policy_operator op;
     unsigned traits; /* of the key */
     const char *value;
+    struct gw_policy_subject *subject; /* the same value, for patterns */
 };
 
 static const char *text_of(const cJSON *value)
@@ -210,7 +213,7 @@ static bool is_text_match(const struct test *test, const cJSON *item)
     if (wanted != NULL) {
         wanted = normalize(test, wanted, &normalized);
         if (is_pattern)
-            is_match = gw_policy_matches(wanted, slice_of_text(test->value), false);
+            is_match = gw_policy_subject_matches(test->subject, wanted);
         else if (comparison == GW_BY_TEXT)
             is_match = strcmp(test->value, wanted) == 0;
         else
@@ -223,20 +226,34 @@ static bool is_text_match(const struct test *test, const cJSON *item)
 
 static bool is_match(const struct test *test, const cJSON *item)
 {
-    if (test->op.comparison == GW_BY_NUMBER || test->op.comparison == GW_BY_DATE)
-        return is_number_match(test, item);
-    return test->op.comparison == GW_BY_ADDRESS ? is_address_match(test, item)
-                                                : is_text_match(test, item);
+    struct gw_policy_budget *budget = test->question->budget;
+    enum gw_comparison comparison = test->op.comparison;
+    if (comparison != GW_BY_NUMBER && comparison != GW_BY_DATE && comparison != GW_BY_ADDRESS)
+        return gw_policy_spend(budget, TEXT_STEPS + strlen(text_of(item))) &&
+               is_text_match(test, item);
+    if (!gw_policy_spend(budget, PARSED_STEPS + 2 * test->subject->text.length))
+        return false;
+    return comparison == GW_BY_ADDRESS ? is_address_match(test, item) : is_number_match(test, item);
+}
+
+static void look_up(struct test *test, const char *key, struct gw_policy_subject *subject,
+                    struct text *scratch)
+{
+    test->value = gw_policy_key_value(key, test->question, scratch);
+    test->subject = subject;
+    gw_policy_subject_init(subject, slice_of_text(test->value == NULL ? "" : test->value),
+                           test->question->budget);
 }
 
 static bool matches_asker(const char *key, enum gw_comparison comparison, const cJSON *item,
                           const struct gw_policy_question *question)
 {
     struct test test = {.question = question, .op.comparison = comparison};
+    struct gw_policy_subject subject;
     struct text scratch;
     text_init(&scratch);
     (void)gw_policy_key_traits(key, &test.traits);
-    test.value = gw_policy_key_value(key, question, &scratch);
+    look_up(&test, key, &subject, &scratch);
     bool does = test.value != NULL && is_match(&test, item);
     text_release(&scratch);
     return does;
@@ -284,12 +301,13 @@ static bool does_hold(const struct test *test, const cJSON *wanted)
 
 static bool is_met(struct test test, const cJSON *condition, bool is_denial)
 {
+    struct gw_policy_subject subject;
     struct text scratch;
     (void)gw_policy_key_traits(condition->string, &test.traits);
     if ((test.traits & GW_KEY_OF_CREATION) != 0 && test.question->is_begun)
         return !is_denial;
     text_init(&scratch);
-    test.value = gw_policy_key_value(condition->string, test.question, &scratch);
+    look_up(&test, condition->string, &subject, &scratch);
     bool does = does_hold(&test, condition);
     text_release(&scratch);
     return does;
@@ -304,9 +322,11 @@ bool gw_policy_conditions_hold(const cJSON *conditions, const struct gw_policy_q
     {
         struct test test = {.question = question};
         (void)gw_policy_operator(group->string, &test.op);
+        (void)gw_policy_spend(question->budget, OPERATOR_STEPS);
         cJSON_ArrayForEach(condition, group)
         {
-            if (!is_met(test, condition, is_denial))
+            if (!gw_policy_spend(question->budget, CONDITION_STEPS) ||
+                !is_met(test, condition, is_denial))
                 return false;
         }
     }

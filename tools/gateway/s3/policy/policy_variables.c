@@ -3,6 +3,8 @@
 #include "tools/gateway/s3/policy/policy_keys.h"
 #include "tools/gateway/s3/policy/policy_pattern.h"
 
+enum { VARIABLE_STEPS = 300 };
+
 struct variable {
     char key[64];          /* empty for ${*}, ${?} and ${$}; cut off if it is too long to exist */
     struct slice fallback; /* data NULL: none */
@@ -76,7 +78,8 @@ static bool append_value(const struct variable *variable, const struct gw_policy
     else if (bytes.length > 0)
         text_append_bytes(out, bytes);
     text_release(&scratch);
-    return value != NULL || variable->fallback.data != NULL;
+    return gw_policy_spend(question->budget, VARIABLE_STEPS + bytes.length) &&
+           (value != NULL || variable->fallback.data != NULL);
 }
 
 const char *gw_policy_expand(const char *value, const struct gw_policy_question *question,
@@ -87,11 +90,11 @@ const char *gw_policy_expand(const char *value, const struct gw_policy_question 
         return value;
     for (; at != NULL; at = strstr(value, "${")) {
         struct variable variable;
-        text_append(scratch, "%.*s", (int)(at - value), value);
+        text_append_bytes(scratch, slice_of(value, (size_t)(at - value)));
         if (!parse(at, &variable) || !append_value(&variable, question, is_pattern, scratch))
             return NULL;
         value = variable.end;
     }
-    text_append(scratch, "%s", value);
+    text_append_bytes(scratch, slice_of_text(value));
     return text_cstr(scratch);
 }
