@@ -326,6 +326,7 @@ static void init_gateway(struct daemon *daemon)
         .website_domain = options->website_domain[0] == '\0' ? NULL : options->website_domain,
         .is_region_strict = options->is_region_strict,
         .answer_after_us = options->answer_after_us,
+        .queue_delay_max_us = options->timeout_us,
         .is_acl_rejected = strcmp(options->acl_mode, "reject") == 0,
         .is_public_allowed = strcmp(options->acl_mode, "owners") == 0,
         .keys_max_age_us = options->keys_max_age_us,

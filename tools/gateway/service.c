@@ -111,6 +111,29 @@ static bool moves_much(const struct s3 *s3)
                                    gw_header(s3->request, "range") != NULL);
 }
 
+static const char overloaded[] =
+    "The gateway is overloaded: earlier requests still wait for a worker. Please reduce your "
+    "request rate.";
+
+/* Admission follows the time that work waits (D148). It is decided once, before the request first
+ * queues, and before a long body is read. */
+static bool may_queue(struct s3 *s3)
+{
+    s3->is_admitted = s3->is_admitted ||
+                      http_queue_delay_us(s3->exchange) <= s3->gateway->config.queue_delay_max_us;
+    return s3->is_admitted;
+}
+
+/* Its end must not queue either: refusals would pile up behind the work that caused them. */
+static void refuse_early(struct s3 *s3, enum s3_error error, const char *detail)
+{
+    s3_fail(s3, error, detail);
+    if (s3->route.bucket[0] == '\0')
+        s3_add_cors(s3); /* only for our own page, which needs no bucket's rules */
+    s3_give_place(s3);   /* what still comes of the body is only thrown away */
+    http_need_no_worker(s3->exchange);
+}
+
 static void on_begin(struct http_exchange *exchange)
 {
     struct s3 *s3 = s3_new(exchange);
@@ -121,19 +144,16 @@ static void on_begin(struct http_exchange *exchange)
         (has_origin || s3_may_lack_bucket(s3, error) || s3->must_be_public)) {
         s3->deferred = error; /* with the headers of CORS, which a worker finds out */
         s3->detail = detail;
-        http_want_check(exchange);
+    } else if (error != S3_OK) {
+        refuse_early(s3, error, detail);
         return;
-    }
-    if (error != S3_OK) {
-        s3_fail(s3, error, detail);
-        if (s3->route.bucket[0] == '\0')
-            s3_add_cors(s3); /* only for our own page, which needs no bucket's rules */
-        s3_give_place(s3);   /* what still comes of the body is only thrown away */
-        return;
-    }
-    if (moves_much(s3))
+    } else if (moves_much(s3)) {
         http_be_bulk(exchange);
-    if (s3_needs_check(s3))
+    }
+    bool needs_check = error != S3_OK || s3_needs_check(s3);
+    if ((needs_check || http_body_length(exchange) > HTTP_SHORT_BYTES) && !may_queue(s3))
+        refuse_early(s3, S3_SlowDown, overloaded);
+    else if (needs_check)
         http_want_check(exchange);
 }
 
@@ -196,9 +216,8 @@ static const struct quick *quick_of(const struct s3 *s3)
 
 /* The most frequent requests go without a worker: the two changes of threads cost more than all the
  * rest of a small request. Not those of web pages, whose answers need the bucket's CORS rules. */
-static bool on_start(struct http_exchange *exchange, struct slice bytes)
+static bool start_quickly(struct s3 *s3, struct slice bytes)
 {
-    struct s3 *s3 = http_context(exchange);
     const struct quick *quick = quick_of(s3);
     if (quick == NULL || gw_header(s3->request, "origin") != NULL || !s3->is_known ||
         s3_has_slow_policy(s3))
@@ -209,6 +228,17 @@ static bool on_start(struct http_exchange *exchange, struct slice bytes)
     }
     s3->is_body_taken = true;
     return !take_body(s3, bytes, true) || quick->start(s3);
+}
+
+static bool on_start(struct http_exchange *exchange, struct slice bytes)
+{
+    struct s3 *s3 = http_context(exchange);
+    if (start_quickly(s3, bytes))
+        return true;
+    if (may_queue(s3))
+        return false;
+    refuse_early(s3, S3_SlowDown, overloaded);
+    return true;
 }
 
 static bool on_resume(struct http_exchange *exchange)
@@ -342,10 +372,12 @@ static void on_website_begin(struct http_exchange *exchange)
     enum s3_error error = check_gateway(s3, &detail);
     if (error == S3_OK)
         error = website_route(s3, &detail);
-    if (error == S3_OK && !s3_take_strangers_place(s3))
+    if (error == S3_OK && (!may_queue(s3) || !s3_take_strangers_place(s3)))
         error = S3_SlowDown;
-    if (error != S3_OK)
+    if (error != S3_OK) {
         website_fail(s3, error, detail);
+        http_need_no_worker(exchange);
+    }
 }
 
 static void on_website_body(struct http_exchange *exchange, struct slice bytes, bool is_end)

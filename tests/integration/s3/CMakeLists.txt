@@ -3,6 +3,7 @@
 # As a service.
 integration_script(s3_gateway s3_gateway.sh 600 ${bin})
 integration_script(s3_slow_clients s3_slow_clients.sh 200 ${bin})
+integration_script(s3_overload s3_overload.sh 200 ${bin})
 integration_script(s3_audit s3_audit.sh 120 ${bin})
 integration_script(admin_api admin_api.sh 200 ${bin} contract)
 integration_script(admin_api_faults admin_api.sh 400 long ${bin} faults)

@@ -239,12 +239,16 @@ static struct http_exchange *exchange_of(struct gw_job *job)
     return (struct http_exchange *)(void *)job;
 }
 
+static struct gw_pool *pool_of(const struct http_exchange *exchange)
+{
+    const struct http_options *options = &exchange->server->options;
+    return exchange->is_bulk && options->bulk_pool != NULL ? options->bulk_pool : options->pool;
+}
+
 static void submit(struct http_exchange *exchange, void (*run)(struct gw_job *job))
 {
     exchange->job.run = run;
-    const struct http_options *options = &exchange->server->options;
-    bool is_bulk = exchange->is_bulk && options->bulk_pool != NULL;
-    gw_pool_submit(is_bulk ? options->bulk_pool : options->pool, &exchange->job);
+    gw_pool_submit(pool_of(exchange), &exchange->job);
 }
 
 static void give_back(struct http_exchange *exchange, enum http_outcome outcome)
@@ -433,6 +437,22 @@ void http_be_bulk(struct http_exchange *exchange)
 void http_set_sender(struct http_exchange *exchange, uint64_t hash)
 {
     exchange->connection->sender = hash;
+}
+
+uint64_t http_queue_delay_us(const struct http_exchange *exchange)
+{
+    struct gw_pool *turn_pool = exchange->server->options.turn_pool;
+    uint64_t sender = exchange->connection->sender;
+    uint64_t delay_us = gw_pool_delay_us(pool_of(exchange), exchange->address, sender);
+    if (turn_pool == NULL || !exchange->is_bulk || !exchange->head.has_body)
+        return delay_us;
+    uint64_t turn_us = gw_pool_delay_us(turn_pool, exchange->address, sender);
+    return turn_us > delay_us ? turn_us : delay_us;
+}
+
+void http_need_no_worker(struct http_exchange *exchange)
+{
+    exchange->is_light = true;
 }
 
 void http_want_room(struct http_exchange *exchange)

@@ -125,6 +125,10 @@ void http_be_bulk(struct http_exchange *exchange);
 void http_set_sender(struct http_exchange *exchange, uint64_t hash);
 /* A hash of the client's address, or of its network. */
 uint64_t http_peer_group(const struct http_exchange *exchange);
+/* In begin or start: how late the work is that this request would queue behind (pool.h). */
+uint64_t http_queue_delay_us(const struct http_exchange *exchange);
+/* In begin, after responding: finish will not block, so it need not wait for a worker. */
+void http_need_no_worker(struct http_exchange *exchange);
 /* There is no place for this request: some of those whose clients stall should end. */
 void http_want_room(struct http_exchange *exchange);
 

@@ -84,6 +84,7 @@ struct gw_pool *gw_pool_new(uint32_t threads)
 void gw_pool_submit(struct gw_pool *pool, struct gw_job *job)
 {
     job->next = NULL;
+    job->queued_us = clock_monotonic_us();
     pthread_mutex_lock(&pool->mutex);
     if (pool->last == NULL)
         pool->first = job;
@@ -96,11 +97,25 @@ void gw_pool_submit(struct gw_pool *pool, struct gw_job *job)
 
 void gw_pool_submit_in_turn(struct gw_pool *pool, struct gw_job *job, const struct gw_turn *turn)
 {
+    struct gw_turn queued = *turn;
+    queued.queued_us = clock_monotonic_us();
     pthread_mutex_lock(&pool->mutex);
-    gw_turns_add(pool->turns, turn, job);
+    gw_turns_add(pool->turns, &queued, job);
     pool->waiting++;
     announce_job(pool);
     pthread_mutex_unlock(&pool->mutex);
+}
+
+uint64_t gw_pool_delay_us(struct gw_pool *pool, uint64_t address, uint64_t key)
+{
+    uint64_t delay_us = 0;
+    pthread_mutex_lock(&pool->mutex);
+    if (pool->first != NULL)
+        delay_us = clock_monotonic_us() - pool->first->queued_us;
+    else if (pool->waiting > 0)
+        delay_us = gw_turns_delay_us(pool->turns, address, key, clock_monotonic_us());
+    pthread_mutex_unlock(&pool->mutex);
+    return delay_us;
 }
 
 void gw_pool_free(struct gw_pool *pool)

@@ -80,6 +80,19 @@ static bool is_before(const struct rank *a, const struct rank *b)
     return a->begun_us < b->begun_us;
 }
 
+uint64_t gw_turns_delay_us(const struct gw_turns *turns, uint64_t address, uint64_t key,
+                           uint64_t now_us)
+{
+    uint64_t due_us = now_us;
+    for (size_t i = 0; i < turns->count; i++) {
+        const struct gw_turn *turn = &turns->waiting[i].turn;
+        if ((turn->address == address || turn->key == key) &&
+            turn->queued_us + GW_TURN_PATIENCE_US < due_us)
+            due_us = turn->queued_us + GW_TURN_PATIENCE_US;
+    }
+    return now_us - due_us;
+}
+
 void *gw_turns_take(struct gw_turns *turns, uint64_t now_us)
 {
     if (turns->count == 0)

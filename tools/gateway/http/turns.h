@@ -17,10 +17,11 @@ enum {
 };
 
 struct gw_turn {
-    uint64_t address;  /* a hash */
-    uint64_t key;      /* a hash of the access key; 0: none is known */
-    uint64_t begun_us; /* when the upload came */
-    uint64_t moved_us; /* when it last made progress, or came */
+    uint64_t address;   /* a hash */
+    uint64_t key;       /* a hash of the access key; 0: none is known */
+    uint64_t begun_us;  /* when the upload came */
+    uint64_t moved_us;  /* when it last made progress, or came */
+    uint64_t queued_us; /* when this piece began to wait */
 };
 
 struct gw_turns;
@@ -29,6 +30,9 @@ struct gw_turns *gw_turns_new(void);
 void gw_turns_free(struct gw_turns *turns); /* NULL is allowed */
 /* `whose` is the caller's, not NULL. */
 void gw_turns_add(struct gw_turns *turns, const struct gw_turn *turn, void *whose);
+/* How long the pieces of this address or key have waited beyond GW_TURN_PATIENCE_US, at most. */
+uint64_t gw_turns_delay_us(const struct gw_turns *turns, uint64_t address, uint64_t key,
+                           uint64_t now_us);
 /* Takes the next one out. NULL: nobody waits. */
 void *gw_turns_take(struct gw_turns *turns, uint64_t now_us);
 

@@ -47,7 +47,8 @@ struct gw_config {
     bool is_audit_required; /* while the audit log cannot be written, nothing is done */
     bool is_tls;
     bool is_admin_tls;
-    uint64_t answer_after_us; /* of a copy: then its answer begins */
+    uint64_t queue_delay_max_us; /* beyond it, requests that need a worker are refused */
+    uint64_t answer_after_us;    /* of a copy: then its answer begins */
 };
 
 /* Of requests of known senders that are worked on, and who has them. */
@@ -243,6 +244,7 @@ struct s3 {
     uint32_t part_number;
     bool is_append;
     uint64_t append_offset; /* 0 for other requests */
+    bool is_admitted;       /* to the queues of the workers */
     bool is_body_taken;     /* by start */
     struct early early;
     struct encryption encryption;

@@ -88,5 +88,21 @@ START_TEST(whoever_made_no_progress_for_long_goes_before)
 }
 END_TEST
 
-SUITE_MAIN("turns", the_first_that_came_ends_first, keys_and_addresses_take_turns,
+START_TEST(a_delay_counts_beyond_the_patience_and_only_for_its_address_or_key)
+{
+    turns = gw_turns_new();
+    gw_turns_add(turns, &(struct gw_turn){.address = 1, .key = 1, .queued_us = NOW + SECOND},
+                 names);
+    gw_turns_add(turns, &(struct gw_turn){.address = 1, .key = 1, .queued_us = NOW}, names);
+    uint64_t due_us = NOW + GW_TURN_PATIENCE_US;
+    ck_assert_uint_eq(gw_turns_delay_us(turns, 1, 1, due_us - SECOND), 0);
+    ck_assert_uint_eq(gw_turns_delay_us(turns, 1, 2, due_us + 5UL * SECOND), 5UL * SECOND);
+    ck_assert_uint_eq(gw_turns_delay_us(turns, 2, 1, due_us + 5UL * SECOND), 5UL * SECOND);
+    ck_assert_uint_eq(gw_turns_delay_us(turns, 2, 2, due_us + 5UL * SECOND), 0);
+    gw_turns_free(turns);
+}
+END_TEST
+
+SUITE_MAIN("turns", a_delay_counts_beyond_the_patience_and_only_for_its_address_or_key,
+           the_first_that_came_ends_first, keys_and_addresses_take_turns,
            behind_one_address_keys_take_turns, whoever_made_no_progress_for_long_goes_before)
