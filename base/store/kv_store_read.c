@@ -7,7 +7,9 @@
 #include "base/store/kv_store_internal.h"
 #include "base/store/value_layer/kv_values.h"
 #include "base/store/value_layer/kv_values_row.h"
+#include "base/store/value_log/disk_meter.h"
 #include "base/store/value_log/value_sweep.h"
+#include "base/system/clock.h"
 
 struct kv_iterator {
     struct kv_walk walk;
@@ -40,22 +42,40 @@ static enum err store_ops_get(void *context, unsigned family, struct slice key,
     return get(context, NULL, family, key, ret_value);
 }
 
+void kv_store_meter_read(const struct kv_store *store, uint64_t begun_us, uint64_t ended_us)
+{
+    enum { BLOCK_BYTES = 16 << 10 };
+    if (store->values != NULL)
+        disk_meter_add(value_log_meter(kv_values_log(store->values)), begun_us, ended_us,
+                       BLOCK_BYTES);
+}
+
+enum err kv_store_cut_to_head(const struct kv_store *store, unsigned family, struct buf **record,
+                              struct kv_rest *ret_rest)
+{
+    struct buf *row = *record;
+    if (row == NULL || !kv_values_reads(store->values, family))
+        return ERR_OK;
+    struct slice head;
+    enum err err = kv_values_head(store->values, family, buf_slice(row), &head, ret_rest);
+    if (err == ERR_OK && head.length == row->length)
+        return ERR_OK;
+    *record = err == ERR_OK ? buf_copy(head) : NULL;
+    buf_unref(row);
+    return err;
+}
+
 static enum err get_head(struct kv_store *store, const struct kv_journal_view *view,
                          unsigned family, struct slice key, struct buf **ret_head,
                          struct kv_rest *ret_rest)
 {
     PRE(family < store->family_count);
+    uint64_t begun_us = clock_monotonic_us();
     enum err err = kv_journal_get(store->journal, view, family, key, ret_head);
-    struct buf *row = *ret_head;
-    if (row == NULL || !kv_values_reads(store->values, family))
+    if (err != ERR_OK)
         return err;
-    struct slice head;
-    err = kv_values_head(store->values, family, buf_slice(row), &head, ret_rest);
-    if (err == ERR_OK && head.length == row->length)
-        return ERR_OK;
-    *ret_head = err == ERR_OK ? buf_copy(head) : NULL;
-    buf_unref(row);
-    return err;
+    kv_store_meter_read(store, begun_us, clock_monotonic_us());
+    return kv_store_cut_to_head(store, family, ret_head, ret_rest);
 }
 
 static enum err store_ops_get_head(void *context, unsigned family, struct slice key,

@@ -215,6 +215,10 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
                      const struct kv *kv, struct cn_core **ret_core);
 void cn_core_free(struct cn_core *core);
 void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_effects *effects);
+/* A step with a client's GET that reads `cached` instead of the store (R124). If one of those reads
+ * sets *has_missed, the step has no effects and is as if the request had not arrived yet. */
+void cn_core_try_get(struct cn_core *core, const struct cn_event *event, const struct kv *cached,
+                     const bool *has_missed, struct cn_effects *effects);
 uint64_t cn_core_deadline_us(const struct cn_core *core);
 void cn_core_check(const struct cn_core *core);
 

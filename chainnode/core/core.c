@@ -424,6 +424,25 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     }
 }
 
+void cn_core_try_get(struct cn_core *core, const struct cn_event *event, const struct kv *cached,
+                     const bool *has_missed, struct cn_effects *effects)
+{
+    PRE(event->kind == CN_EVENT_RECEIVE_CLIENT && event->message->type == WIRE_GET);
+    uint32_t first_effect = effects->count;
+    core->whole_kv = core->kv;
+    core->kv.ops = cached->ops;
+    core->kv.context = cached->context;
+    core->has_missed = has_missed;
+    cn_core_step(core, event, effects);
+    if (*has_missed) {
+        for (uint32_t i = first_effect; i < effects->count; i++)
+            INVARIANT(effects->items[i].kind == CN_EFFECT_REPLY);
+        cn_effects_truncate(effects, first_effect);
+    }
+    core->kv = core->whole_kv;
+    core->has_missed = NULL;
+}
+
 uint64_t cn_core_deadline_us(const struct cn_core *core)
 {
     if (core->is_dead)

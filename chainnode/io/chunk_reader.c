@@ -16,6 +16,7 @@ enum { THREADS_MAX = 64, LOOK_AGAIN_US = 5000 };
 
 struct request {
     uint64_t conn;
+    uint64_t since_us; /* it has waited for a thread since then; 0: its connection was full */
     bool is_fragment;
     union {
         struct wire_chunk_get get;
@@ -43,7 +44,7 @@ static void refuse(struct chunk_reader *reader, const struct request *request, e
     message.u.refused.request =
         request->is_fragment ? request->fragment.request : request->get.request;
     message.u.refused.err = err;
-    message.u.refused.text = slice_of_text(err_text(err));
+    message.u.refused.text = slice_of_text(err == ERR_BUSY ? READ_BUSY_TEXT : err_text(err));
     reader->options.reply(reader->options.context, request->conn, &message);
 }
 
@@ -153,6 +154,7 @@ static bool take_ready(struct chunk_reader *reader, struct request *ret_request)
             (request.conn == full_conn ||
              reader->options.is_full(reader->options.context, request.conn))) {
             full_conn = request.conn;
+            reader->ring[(reader->first + i) % places].since_us = 0;
             continue;
         }
         for (uint32_t j = i; j > 0; j--)
@@ -188,8 +190,13 @@ static void *reader_run(void *argument)
             wait_for_room(reader);
             continue;
         }
+        bool is_late = request.since_us != 0 &&
+                       clock_monotonic_us() - request.since_us > reader->options.wait_us_max;
+        reader->stats.busy += is_late ? 1 : 0;
         (void)pthread_mutex_unlock(&reader->mutex);
-        if (request.is_fragment)
+        if (is_late)
+            refuse(reader, &request, ERR_BUSY);
+        else if (request.is_fragment)
             serve_fragment(reader, thread, &request);
         else
             serve(reader, thread, &request);
@@ -202,7 +209,7 @@ static void *reader_run(void *argument)
 struct chunk_reader *chunk_reader_new(const struct chunk_reader_options *options)
 {
     PRE(options->threads > 0 && options->threads <= THREADS_MAX);
-    PRE(options->queue_max > 0);
+    PRE(options->queue_max > 0 && options->wait_us_max > 0);
     struct chunk_reader *reader = mem_calloc(1, sizeof *reader);
     reader->options = *options;
     reader->ring = mem_calloc(options->queue_max, sizeof *reader->ring);
@@ -237,6 +244,7 @@ static bool submit(struct chunk_reader *reader, const struct request *request)
     if (has_room) {
         uint32_t place = (reader->first + reader->count) % reader->options.queue_max;
         reader->ring[place] = *request;
+        reader->ring[place].since_us = clock_monotonic_us();
         reader->count++;
         (void)pthread_cond_signal(&reader->changed);
     } else {
@@ -257,6 +265,20 @@ bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
 {
     return submit(reader,
                   &(struct request){.conn = conn, .is_fragment = true, .fragment = *request});
+}
+
+void chunk_reader_forget(struct chunk_reader *reader, uint64_t conn)
+{
+    uint32_t places = reader->options.queue_max;
+    uint32_t kept = 0;
+    (void)pthread_mutex_lock(&reader->mutex);
+    for (uint32_t i = 0; i < reader->count; i++) {
+        struct request request = reader->ring[(reader->first + i) % places];
+        if (request.conn != conn)
+            reader->ring[(reader->first + kept++) % places] = request;
+    }
+    reader->count = kept;
+    (void)pthread_mutex_unlock(&reader->mutex);
 }
 
 uint64_t chunk_reader_waited_us(struct chunk_reader *reader)

@@ -4,8 +4,9 @@
  * lease. Every chunk is compared with its checksum before it leaves: a mismatch is counted and told
  * to the owner, and refused with ERR_CORRUPT unless the owner answers; a chunk that is not there is
  * ERR_UPLOAD_GONE (its object was replaced or deleted meanwhile: the client asks for the object
- * again). The queue is bounded; beyond it the answer is ERR_BUSY, given by the caller. A client
- * that takes its chunks slowly leaves them on the disk, not in memory.
+ * again). The queue is bounded; beyond it the answer is ERR_BUSY, given by the caller. A request
+ * that has waited too long for a thread gets ERR_BUSY too (R125). A client that takes its chunks
+ * slowly leaves them on the disk, not in memory.
  *
  * A client that can read the file itself gets the chunk's place, and checks it itself (D53).
  *
@@ -19,6 +20,8 @@
 #include "base/kv.h"
 #include "chainnode/core/read/chunk_answer.h"
 #include "wire/messages.h"
+
+#define READ_BUSY_TEXT "too many reads wait for the disk of this node; try again"
 
 struct chunk_reader;
 struct cn_fragment_name;
@@ -45,6 +48,7 @@ struct chunk_reader_options {
     void *context;
     uint32_t threads;
     uint32_t queue_max;
+    uint64_t wait_us_max; /* for a thread; a wait for room in the connection does not count */
 };
 
 struct chunk_reader_stats {
@@ -63,6 +67,8 @@ bool chunk_reader_submit(struct chunk_reader *reader, uint64_t conn,
                          const struct wire_chunk_get *request);
 bool chunk_reader_submit_fragment(struct chunk_reader *reader, uint64_t conn,
                                   const struct wire_fragment_get *request);
+/* Drops the queued requests of a connection. */
+void chunk_reader_forget(struct chunk_reader *reader, uint64_t conn);
 struct chunk_reader_stats chunk_reader_stats(struct chunk_reader *reader);
 /* How long the oldest read that is under way has waited for the disk; 0: there is none. */
 uint64_t chunk_reader_waited_us(struct chunk_reader *reader);

@@ -1,3 +1,5 @@
+#include <sys/resource.h>
+
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/contract.h"
@@ -78,6 +80,25 @@ static void report_scrub(struct node *node, struct wire_scrub *scrub)
     scrub->is_auditing = fragments.audits > 0 || !mailbox_is_empty(&node->mailbox);
 }
 
+/* R43, R68. The core has reported how long its batches wait. */
+static void report_disk(struct node *node, struct wire_heartbeat *beat)
+{
+    enum { PROMPT_MS = 100, BLOCK_BYTES = 512 };
+    uint64_t now_us = clock_monotonic_us();
+    bool has_caught_up = beat->disk_wait_ms < PROMPT_MS && beat->disk_us < PROMPT_MS * 1000ULL &&
+                         beat->disk_done_ms != 0 && beat->disk_done_ms <= PROMPT_MS;
+    struct rusage usage;
+    if (getrusage(RUSAGE_SELF, &usage) == 0)
+        disk_meter_written(node->disk_meter, now_us, (uint64_t)usage.ru_oublock * BLOCK_BYTES,
+                           has_caught_up);
+    uint64_t chunk_us = chunk_reader_waited_us(node->reader);
+    uint64_t get_us = get_queue_waited_us(node->gets);
+    uint64_t read_ms = (chunk_us > get_us ? chunk_us : get_us) / 1000;
+    if (read_ms > beat->disk_wait_ms)
+        beat->disk_wait_ms = read_ms;
+    disk_meter_discount(node->disk_meter, now_us, &beat->disk_wait_ms, &beat->disk_us);
+}
+
 static void send_master(struct node *node, struct wire_message *message)
 {
     if (message->type == WIRE_HEARTBEAT) {
@@ -85,11 +106,7 @@ static void send_master(struct node *node, struct wire_message *message)
         verifier_set_corrupt_copy(node->verifier,
                                   (beat->set_aside.flags & WIRE_COPY_UNREADABLE) != 0);
         report_scrub(node, &beat->scrub);
-        uint64_t read_ms = chunk_reader_waited_us(node->reader) / 1000;
-        if (read_ms > beat->disk_wait_ms)
-            beat->disk_wait_ms = read_ms;
-        disk_meter_discount(node->disk_meter, clock_monotonic_us(), &beat->disk_wait_ms,
-                            &beat->disk_us);
+        report_disk(node, beat);
         struct tls_credential certificate = tls_current(node->settings->own.tls);
         beat->certificate_end_s = (uint64_t)certificate.ends_s;
         beat->certificate = certificate.name.serial;
@@ -162,7 +179,7 @@ static void run(struct node *node, struct cn_effect *effect)
     IMPOSSIBLE("unknown effect of the core");
 }
 
-static void node_run_effects(struct node *node)
+void node_run_effects(struct node *node)
 {
     for (uint32_t i = 0; i < node->effects.count; i++)
         run(node, &node->effects.items[i]);

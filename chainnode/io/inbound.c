@@ -78,14 +78,10 @@ static bool submit_read(struct node *node, const struct inbound *inbound,
     return chunk_reader_submit(node->reader, inbound->conn, &request);
 }
 
-static void on_bulk_read(struct node *node, const struct inbound *inbound,
-                         const struct wire_message *message)
+void node_refuse_busy(struct node *node, uint64_t conn, const struct wire_message *request)
 {
-    if (submit_read(node, inbound, message))
-        return;
     node->counters.refused_busy++;
-    refuse(node, inbound->conn, wire_message_request(message), ERR_BUSY,
-           "too many chunk reads are queued; try again");
+    refuse(node, conn, wire_message_request(request), ERR_BUSY, READ_BUSY_TEXT);
 }
 
 static struct slice name_of_bucket(const void *core, uint64_t bucket)
@@ -138,7 +134,10 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         rights_set_session_owner(&inbound->holder, &request);
         event.kind = CN_EVENT_RECEIVE_CLIENT;
         event.message = &request;
-        node_step(node, &event);
+        if (request.type == WIRE_GET)
+            node_step_get(node, &event);
+        else
+            node_step(node, &event);
         return;
     }
     case ROUTE_NODE:
@@ -147,7 +146,8 @@ static void on_accepted_message(struct node *node, const struct inbound *inbound
         node_step(node, &event);
         return;
     case ROUTE_CHUNK:
-        on_bulk_read(node, inbound, message);
+        if (!submit_read(node, inbound, message))
+            node_refuse_busy(node, inbound->conn, message);
         return;
     case ROUTE_IGNORE:
         return;
@@ -216,6 +216,8 @@ static void on_accepted_event(struct node *node, const struct transport_event *e
     }
     struct inbound *inbound = map_remove(&node->inbound, event->conn);
     if (inbound != NULL && inbound->role == WIRE_ROLE_CLIENT) {
+        get_queue_forget(node->gets, event->conn);
+        chunk_reader_forget(node->reader, event->conn);
         struct cn_event gone = {.kind = CN_EVENT_CLIENT_GONE, .conn = event->conn};
         node_step(node, &gone);
     }
@@ -383,14 +385,6 @@ void node_on_event(struct node *node, struct transport_event *event)
         on_accepted_event(node, event);
     if (event->kind == TRANSPORT_OPENED || event->kind == TRANSPORT_MESSAGE)
         wire_message_release(&event->message);
-}
-
-void node_refuse_busy(struct node *node, struct transport_event *event)
-{
-    node->counters.refused_busy++;
-    refuse(node, event->conn, wire_message_request(&event->message), ERR_BUSY,
-           "too many reads wait for the disk of this node");
-    wire_message_release(&event->message);
 }
 
 void node_inbound_release(struct node *node)

@@ -9,7 +9,7 @@
 #include "chainnode/io/node.h"
 #include "chainnode/io/rebuild.h"
 
-enum { EVENTS_MAX = 256, DONE_MAX = 256, MEMBERS_PERIOD_US = 500000, GETS_SLICE_US = 20000 };
+enum { EVENTS_MAX = 256, DONE_MAX = 256, MEMBERS_PERIOD_US = 500000 };
 
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
@@ -19,7 +19,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 /* Until when the loop may sleep, by the clock of the last batch. */
 static uint64_t next_due_us(struct node *node)
 {
-    uint64_t until_us = node->gets.count > 0 ? node->now_us : cn_core_deadline_us(node->core);
+    uint64_t until_us = cn_core_deadline_us(node->core);
     until_us = earlier(until_us, masters_tick(node->masters, node->now_us));
     until_us = earlier(until_us, links_tick(node->peers, node->now_us));
     until_us = earlier(until_us, node->space.next_us);
@@ -207,29 +207,6 @@ static void step_mail(void *context, struct cn_event *event)
         node_look_for_bad_tables(node);
 }
 
-static bool has_time_for_gets(const struct node *node)
-{
-    return clock_boot_us() < node->now_us + GETS_SLICE_US;
-}
-
-/* R68: see get_queue.h. Each batch serves at least one GET that waits. */
-static void step_events(struct node *node, struct transport_event *events, uint32_t count)
-{
-    struct get_queue *gets = &node->gets;
-    for (struct transport_event *event = events; event < events + count; event++) {
-        bool is_get = event->kind == TRANSPORT_MESSAGE && event->message.type == WIRE_GET;
-        if (!is_get || (gets->count == 0 && has_time_for_gets(node)))
-            node_on_event(node, event);
-        else if (!get_queue_push(gets, event))
-            node_refuse_busy(node, event);
-    }
-    for (bool is_first = true; gets->count > 0 && (is_first || has_time_for_gets(node));
-         is_first = false)
-        node_on_event(node, get_queue_pop(gets));
-    if (gets->count > 0)
-        node->wants_own = true;
-}
-
 /* R14: the clock is read after everything of the batch was received. If the process was paused
  * before that, the lease is seen to be over and nothing of the batch is answered from it; if it is
  * paused after, the answers are those of a moment at which the lease was valid. Reading the clock
@@ -247,7 +224,9 @@ static void batch(struct node *node, struct transport_event *events, uint32_t co
     step_space(node);
     if (!mailbox_is_empty(&node->mailbox))
         mailbox_deliver(&node->mailbox, step_mail, node);
-    step_events(node, events, count);
+    node_resume_gets(node);
+    for (uint32_t i = 0; i < count; i++)
+        node_on_event(node, &events[i]);
     step_links(node);
     struct cn_event tick = {.kind = CN_EVENT_TICK};
     if (cn_core_deadline_us(node->core) <= node->now_us)
@@ -330,12 +309,17 @@ static bool has_own_work(void *context)
     return true;
 }
 
-void node_post(struct node *node, const struct mail *mail)
+void node_visit(struct node *node)
 {
     const struct turn_guest guest = {
         .context = node, .run = run_as_guest, .wake = wake_own, .has_to_leave = has_own_work};
-    mailbox_post(&node->mailbox, mail);
     turn_visit(&node->turn, &guest);
+}
+
+void node_post(struct node *node, const struct mail *mail)
+{
+    mailbox_post(&node->mailbox, mail);
+    node_visit(node);
 }
 
 /* The loop's own thread: for what is due at a time, for connections that ended, and for the end. */
@@ -360,6 +344,5 @@ void node_loop(struct node *node)
         node_rebuild(node);
     if (node->is_halted && !node->wants_again && atomic_load(&node->has_corrupt_table))
         node_look_for_bad_tables(node);
-    get_queue_release(&node->gets);
     turn_close(&node->turn);
 }

@@ -51,7 +51,7 @@ struct inbound {
 struct node_counters {
     uint64_t refused_types;  /* messages that this connection may not send */
     uint64_t refused_rights; /* requests that the certificate does not grant */
-    uint64_t refused_busy;   /* chunk reads beyond the queue */
+    uint64_t refused_busy;   /* reads beyond the bounds of their queue (R125) */
     uint64_t lost_sends;     /* to a peer without a connection, or whose queue is full */
     uint64_t requests[NODE_REQUEST_TYPES]; /* of clients, by type */
     uint64_t copied_in_bytes;              /* of chains that are copied */
@@ -86,8 +86,9 @@ struct node {
     struct mailbox mailbox;
     struct verifier *verifier;
     struct pulse *pulse;
-    const struct disk_meter *disk_meter;
-    struct get_queue gets;
+    struct disk_meter *disk_meter;
+    struct kv_cached cached; /* what GETs read */
+    struct get_queue *gets;
     struct figures *figures;    /* NULL: nobody wants them */
     uint64_t batches_submitted; /* to the writer, and of them reported stored */
     uint64_t batches_stored;
@@ -128,13 +129,19 @@ struct node {
  * is the core's memory and lasts until its next step. */
 void node_step(struct node *node, struct cn_event *event);
 
+/* gets.c: the same for a client's GET, which may have to wait for the disk. */
+void node_step_get(struct node *node, struct cn_event *event);
+/* Goes on with the GETs whose wait is over. */
+void node_resume_gets(struct node *node);
+
 /* effects.c */
+void node_run_effects(struct node *node);
 void node_halt(struct node *node, enum err err, const char *text);
 
 /* inbound.c: one transport event. Releases its message. */
 void node_on_event(struct node *node, struct transport_event *event);
-/* Instead of that, for a request that there is no room for: the client tries again. */
-void node_refuse_busy(struct node *node, struct transport_event *event);
+/* For a read that there is no room or time for: the client tries again. */
+void node_refuse_busy(struct node *node, uint64_t conn, const struct wire_message *request);
 void node_inbound_release(struct node *node);
 
 /* loop.c: until asked to stop or halted. */
@@ -145,7 +152,9 @@ void node_arrived(void *context);
 /* The store's writer has stored something. It runs the loop itself, once and while it has nothing
  * to write: what comes of that is mostly for the writer again. */
 void node_stored(struct node *node);
-/* Any thread that holds no lock: posts the mail, and runs the loop once if no other thread does. */
+/* Any thread that holds no lock: runs the loop once if no other thread does. */
+void node_visit(struct node *node);
+/* The same, after posting the mail. */
 void node_post(struct node *node, const struct mail *mail);
 
 /* start.c: the worker's whole life; see supervisor.h. */

@@ -1,7 +1,7 @@
-/* Heartbeats while the loop is held up. The loop reads rows itself, so a disk that hangs can hold
- * it; then this thread, which never touches the disk, tells the leading master how long it has
- * waited. Without that a node whose disk hangs would look like a dead one, and where one disk is
- * under all nodes all of them would lose their places (R43).
+/* Heartbeats while the loop is held up. The loop reads the records that writes replace, so a disk
+ * that hangs can hold it; then this thread, which never touches the disk, tells the leading master
+ * how long it has waited. Without that a node whose disk hangs would look like a dead one, and
+ * where one disk is under all nodes all of them would lose their places (R43).
  *
  * What it sends is the last heartbeat without its number, and so without a right to a lease: nobody
  * would be there to use it, and a removal would have to wait for it.

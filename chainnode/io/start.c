@@ -171,6 +171,18 @@ static bool pulse_post(void *context, uint64_t conn, const struct wire_message *
     return transport_post(worker->node.transport, conn, message);
 }
 
+static void get_load(void *context, struct kv_load *loads)
+{
+    struct worker *worker = context;
+    kv_load_run(worker->store, loads);
+}
+
+static void get_loaded(void *context)
+{
+    struct worker *worker = context;
+    node_visit(&worker->node);
+}
+
 static void chunk_reply(void *context, uint64_t conn, const struct wire_message *message)
 {
     struct worker *worker = context;
@@ -530,6 +542,7 @@ static void start_threads(struct worker *worker)
         .context = worker,
         .threads = node->settings->readers,
         .queue_max = READS_QUEUED_MAX,
+        .wait_us_max = READ_WAIT_MS * 1000ULL,
     };
     const struct reclaimer_options reclaimer = {
         .reclaim = store_reclaim,
@@ -564,6 +577,9 @@ static void start_threads(struct worker *worker)
     node->writer = store_writer_new(&writer);
     corruption_init(&node->corruption);
     node->reader = chunk_reader_new(&reader);
+    kv_cached_init(&node->cached, worker->store);
+    node->gets = get_queue_new(
+        &(struct get_queue_options){.load = get_load, .loaded = get_loaded, .context = worker});
     const struct work_pool_options works = {.kv = node->kv,
                                             .threads = node->settings->readers,
                                             .done = node_work_done,
@@ -645,6 +661,7 @@ static void stop(struct worker *worker)
     node_figures_close(node->figures);
     pulse_free(node->pulse);
     work_pool_free(node->works);
+    get_queue_free(node->gets);
     chunk_reader_free(node->reader); /* it may ask the verifier */
     verifier_free(verifier);
     kv_read_ahead_free(worker->read_ahead);

@@ -75,6 +75,9 @@ void kv_journal_view_close(struct kv_journal *journal, struct kv_journal_view *v
 /* As kv_get. `view` NULL reads the newest state. */
 enum err kv_journal_get(struct kv_journal *journal, const struct kv_journal_view *view,
                         unsigned family, struct slice key, struct buf **ret_value);
+/* The same of the newest state, without reading a file. False: that gives no answer. */
+bool kv_journal_get_cached(struct kv_journal *journal, unsigned family, struct slice key,
+                           struct buf **ret_value);
 /* The family is short-lived and the layer is active: RocksDB has none of its records. */
 bool kv_journal_keeps(const struct kv_journal *journal, unsigned family);
 

@@ -124,21 +124,46 @@ static bool get_in_memory(struct kv_journal *journal, unsigned family, struct sl
     return is_known;
 }
 
+/* False: RocksDB has the answer. */
+static inline bool get_above_rocksdb(struct kv_journal *journal, unsigned family, struct slice key,
+                                     struct buf **ret_value)
+{
+    if (kv_journal_may_have(journal, family) && get_in_memory(journal, family, key, ret_value))
+        return true;
+    *ret_value = has_policy(journal, family, KV_JOURNAL_READ_SOON) && journal->recent != NULL
+                     ? kv_recent_get(journal->recent, family, key)
+                     : NULL;
+    return *ret_value != NULL;
+}
+
+/* The journal may have begun in between, and taken the record out of RocksDB. */
+static void look_again(struct kv_journal *journal, unsigned family, struct slice key,
+                       struct buf **value)
+{
+    if (*value == NULL && kv_journal_keeps(journal, family))
+        (void)get_in_memory(journal, family, key, value);
+}
+
 enum err kv_journal_get(struct kv_journal *journal, const struct kv_journal_view *view,
                         unsigned family, struct slice key, struct buf **ret_value)
 {
     if (view != NULL)
         return get_in_view(journal, view, family, key, ret_value);
-    if (kv_journal_may_have(journal, family) && get_in_memory(journal, family, key, ret_value))
-        return ERR_OK;
-    *ret_value = has_policy(journal, family, KV_JOURNAL_READ_SOON) && journal->recent != NULL
-                     ? kv_recent_get(journal->recent, family, key)
-                     : NULL;
-    if (*ret_value != NULL)
+    if (get_above_rocksdb(journal, family, key, ret_value))
         return ERR_OK;
     enum err err = kv_rocksdb_get(journal->db, NULL, family, key, ret_value);
-    /* The journal may have begun in between, and taken the record out of RocksDB. */
-    if (err == ERR_OK && *ret_value == NULL && kv_journal_keeps(journal, family))
-        (void)get_in_memory(journal, family, key, ret_value);
+    if (err == ERR_OK)
+        look_again(journal, family, key, ret_value);
     return err;
+}
+
+bool kv_journal_get_cached(struct kv_journal *journal, unsigned family, struct slice key,
+                           struct buf **ret_value)
+{
+    if (get_above_rocksdb(journal, family, key, ret_value))
+        return true;
+    if (!kv_rocksdb_get_cached(journal->db, family, key, ret_value))
+        return false;
+    look_again(journal, family, key, ret_value);
+    return true;
 }

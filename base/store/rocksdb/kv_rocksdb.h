@@ -114,6 +114,12 @@ void kv_rocksdb_unpin(struct kv_rocksdb_pinned *pinned);
 /* The same with a copy, as kv_get. */
 enum err kv_rocksdb_get(struct kv_rocksdb *db, const struct kv_rocksdb_snapshot *snapshot,
                         unsigned family, struct slice key, struct buf **ret_value);
+/* The same of the newest state, without reading a file. False: that gives no answer. */
+bool kv_rocksdb_get_cached(struct kv_rocksdb *db, unsigned family, struct slice key,
+                           struct buf **ret_value);
+/* Whether a cursor finds the first record of [from, to), or none, without reading a file. */
+bool kv_rocksdb_seek_is_cached(struct kv_rocksdb *db, unsigned family, struct slice from,
+                               struct slice to);
 /* Empties the block cache, so that what is read next comes from the disk. */
 void kv_rocksdb_drop_cache(struct kv_rocksdb *db);
 

@@ -9,6 +9,8 @@
 /* The size of a memtable that never fills up. */
 #define KV_ROCKSDB_ENDLESS_BUFFER_BYTES (1ULL << 36)
 
+enum { KV_ROCKSDB_BLOCK_CACHE_TIER = 1 }; /* rocksdb::ReadTier */
+
 /* Nothing changes after the store is open, except the markers, which only closing reads. */
 struct kv_rocksdb {
     rocksdb_t *handle;
@@ -25,6 +27,7 @@ struct kv_rocksdb {
     rocksdb_column_family_handle_t *upgrade_marker; /* the same */
 
     rocksdb_readoptions_t *read_options;
+    rocksdb_readoptions_t *cached_options; /* for reads that touch no file */
     rocksdb_writeoptions_t *synced;
     rocksdb_writeoptions_t *unsynced;
     rocksdb_writeoptions_t *unlogged;

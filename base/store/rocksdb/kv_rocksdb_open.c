@@ -204,6 +204,8 @@ static struct kv_rocksdb *driver_new(const struct kv_rocksdb_options *options)
         db->write_buffer_bytes += write_buffer_bytes(&options->families[i]);
     }
     db->read_options = rocksdb_readoptions_create();
+    db->cached_options = rocksdb_readoptions_create();
+    rocksdb_readoptions_set_read_tier(db->cached_options, KV_ROCKSDB_BLOCK_CACHE_TIER);
     db->synced = rocksdb_writeoptions_create();
     rocksdb_writeoptions_set_sync(db->synced, 1);
     db->unsynced = rocksdb_writeoptions_create();
@@ -310,6 +312,7 @@ void kv_rocksdb_close(struct kv_rocksdb *db)
     if (db->witness_fd >= 0)
         close(db->witness_fd);
     rocksdb_readoptions_destroy(db->read_options);
+    rocksdb_readoptions_destroy(db->cached_options);
     rocksdb_writeoptions_destroy(db->synced);
     rocksdb_writeoptions_destroy(db->unsynced);
     rocksdb_writeoptions_destroy(db->unlogged);

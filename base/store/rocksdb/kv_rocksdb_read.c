@@ -64,6 +64,49 @@ enum err kv_rocksdb_get(struct kv_rocksdb *db, const struct kv_rocksdb_snapshot 
     return err;
 }
 
+/* If the key may be in an SST file that is not open, RocksDB 7.8 reports success and an empty value
+ * (TableCache::Get). So an empty value is no answer. */
+bool kv_rocksdb_get_cached(struct kv_rocksdb *db, unsigned family, struct slice key,
+                           struct buf **ret_value)
+{
+    char *message = NULL;
+    rocksdb_pinnableslice_t *pinned =
+        rocksdb_get_pinned_cf(db->handle, db->cached_options, db->families[family],
+                              (const char *)key.data, key.length, &message);
+    *ret_value = NULL;
+    if (pinned == NULL) {
+        bool is_absent = message == NULL;
+        rocksdb_free(message);
+        return is_absent;
+    }
+    size_t length = 0;
+    const char *bytes = rocksdb_pinnableslice_value(pinned, &length);
+    if (length > 0)
+        *ret_value = buf_copy(slice_of(bytes, length));
+    rocksdb_pinnableslice_destroy(pinned);
+    return length > 0;
+}
+
+bool kv_rocksdb_seek_is_cached(struct kv_rocksdb *db, unsigned family, struct slice from,
+                               struct slice to)
+{
+    char *message = NULL;
+    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
+    rocksdb_readoptions_set_read_tier(options, KV_ROCKSDB_BLOCK_CACHE_TIER);
+    rocksdb_readoptions_set_ignore_range_deletions(options, 1); /* see kv_rocksdb_cursor.h */
+    if (to.length > 0)
+        rocksdb_readoptions_set_iterate_upper_bound(options, (const char *)to.data, to.length);
+    rocksdb_iterator_t *records =
+        rocksdb_create_iterator_cf(db->handle, options, db->families[family]);
+    rocksdb_iter_seek(records, kv_rocksdb_chars(from), from.length);
+    rocksdb_iter_get_error(records, &message);
+    bool is_cached = message == NULL;
+    rocksdb_free(message);
+    rocksdb_iter_destroy(records);
+    rocksdb_readoptions_destroy(options);
+    return is_cached;
+}
+
 enum err kv_rocksdb_get_setting(struct kv_rocksdb *db, const char *name, struct buf **ret_value,
                                 char *ret_text, size_t text_size)
 {

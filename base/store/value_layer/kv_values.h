@@ -86,6 +86,10 @@ enum err kv_values_resolve(struct kv_values_reader *reader, unsigned family, str
  * the view. */
 enum err kv_values_get(struct kv_values *values, const struct kv_journal_view *view,
                        unsigned family, struct slice key, struct buf **ret_value);
+/* The value that a stored record stands for. The caller has been inside the value log since before
+ * it read `row`. Errors as value_log_read or value_log_read_cached, by `patience`. */
+enum err kv_values_follow(struct kv_values *values, unsigned family, struct slice key,
+                          struct buf *row, enum value_patience patience, struct buf **ret_value);
 /* The head of the value that a stored record stands for; it points into `row`. ERR_CORRUPT. */
 enum err kv_values_head(const struct kv_values *values, unsigned family, struct slice row,
                         struct slice *ret_head, struct kv_rest *ret_rest);

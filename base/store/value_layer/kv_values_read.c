@@ -34,36 +34,48 @@ static size_t whole_bytes(const struct kv_values_record *record)
 }
 
 static enum err read_whole(struct kv_values *values, const struct kv_values_record *record,
-                           uint8_t *into)
+                           enum value_patience patience, uint8_t *into)
 {
     if (record->head.length > 0)
         memcpy(into, record->head.data, record->head.length);
-    return record->has_pointer ? value_log_read(values->log, &record->pointer,
-                                                record->log_key_length, into + record->head.length)
-                               : ERR_OK;
+    if (!record->has_pointer)
+        return ERR_OK;
+    into += record->head.length;
+    return patience == VALUE_WAIT
+               ? value_log_read(values->log, &record->pointer, record->log_key_length, into)
+               : value_log_read_cached(values->log, &record->pointer, record->log_key_length,
+                                       patience, into);
+}
+
+enum err kv_values_follow(struct kv_values *values, unsigned family, struct slice key,
+                          struct buf *row, enum value_patience patience, struct buf **ret_value)
+{
+    struct kv_values_record record;
+    *ret_value = NULL;
+    enum err err = kv_values_parse(values, family, key, buf_slice(row), &record);
+    if (err != ERR_OK)
+        return err;
+    if (record.head.length == row->length) {
+        *ret_value = buf_ref(row);
+        return ERR_OK;
+    }
+    struct buf *value = buf_new(whole_bytes(&record));
+    err = read_whole(values, &record, patience, value->data);
+    if (err == ERR_OK)
+        *ret_value = value;
+    else
+        buf_unref(value);
+    return err;
 }
 
 static enum err get_value(struct kv_values *values, const struct kv_journal_view *view,
                           unsigned family, struct slice key, struct buf **ret_value)
 {
     struct buf *row = NULL;
-    struct kv_values_record record;
     *ret_value = NULL;
     enum err err = kv_journal_get(values->journal, view, family, key, &row);
-    if (row == NULL)
-        return err;
-    err = kv_values_parse(values, family, key, buf_slice(row), &record);
-    if (err == ERR_OK && record.head.length == row->length) {
-        *ret_value = row;
-        return ERR_OK;
-    }
-    struct buf *value = buf_new(whole_bytes(&record));
-    if (err == ERR_OK)
-        err = read_whole(values, &record, value->data);
-    if (err == ERR_OK)
-        *ret_value = value;
-    else
-        buf_unref(value);
+    if (row != NULL)
+        err = kv_values_follow(values, family, key, row, VALUE_WAIT, ret_value);
     buf_unref(row);
     return err;
 }
@@ -157,7 +169,7 @@ enum err kv_values_resolve(struct kv_values_reader *reader, unsigned family, str
         reader->value = mem_alloc(length);
         reader->value_capacity = length;
     }
-    err = read_whole(reader->values, &record, reader->value);
+    err = read_whole(reader->values, &record, VALUE_WAIT, reader->value);
     reader->is_value_corrupt = err == ERR_CORRUPT;
     *ret_value = slice_of(reader->value, length);
     return err;

@@ -208,7 +208,18 @@ void value_log_leave(struct value_log *log, struct value_reader *reader);
  * pointer, or is the writing thread. */
 enum err value_log_read(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length, uint8_t *into);
-/* The same for a part of the value, which is not verified, and without the kernel's readahead. */
+
+enum value_patience {
+    VALUE_WAIT, /* for the disk */
+    VALUE_TRY,  /* take it from the page cache; if it is not there, the kernel may start to read */
+    VALUE_LOOK, /* the same, but the disk is left alone */
+};
+
+/* As value_log_read, but never waits for the disk. ERR_NOT_READY: it would have to.
+ * ERR_UNSUPPORTED: that is not known, as its file is not open or the file system does not say. */
+enum err value_log_read_cached(struct value_log *log, const struct value_pointer *pointer,
+                               size_t key_length, enum value_patience patience, uint8_t *into);
+/* As value_log_read for a part of the value, which is not verified, and without readahead. */
 enum err value_log_read_part(struct value_log *log, const struct value_pointer *pointer,
                              size_t key_length, uint32_t offset, uint32_t length, uint8_t *into);
 
@@ -216,7 +227,7 @@ enum err value_log_read_part(struct value_log *log, const struct value_pointer *
 void value_log_prefetch(struct value_log *log, const struct value_pointer *pointer,
                         size_t key_length);
 /* The load on the log's disk. Valid until the log is closed. */
-const struct disk_meter *value_log_meter(const struct value_log *log);
+struct disk_meter *value_log_meter(struct value_log *log);
 
 /* For whoever reads a value from its file without being inside: that may be gone by then. */
 struct value_place {

@@ -2,6 +2,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -180,6 +182,67 @@ enum err value_log_read(struct value_log *log, const struct value_pointer *point
     return err;
 }
 
+/* NULL: the segment's file is not open. */
+static struct segment_file *file_take_open(struct value_log *log, uint64_t id)
+{
+    (void)pthread_mutex_lock(&log->mutex);
+    struct segment_file *place = find_place(log, id);
+    if (place != NULL && place->fd >= 0 && place->segment == id) {
+        place->users++;
+        place->used_at = ++log->file_clock;
+    } else {
+        place = NULL;
+    }
+    (void)pthread_mutex_unlock(&log->mutex);
+    return place;
+}
+
+/* False also if the kernel does not say. */
+static bool lacks_pages(int fd, uint64_t offset, size_t length)
+{
+    unsigned char is_there[256];
+    size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    size_t skipped = offset % page_bytes;
+    size_t pages = (skipped + length + page_bytes - 1) / page_bytes;
+    if (pages > sizeof is_there)
+        pages = sizeof is_there;
+    void *map =
+        mmap(NULL, pages * page_bytes, PROT_READ, MAP_SHARED, fd, (off_t)(offset - skipped));
+    if (map == MAP_FAILED)
+        return false;
+    bool lacks = false;
+    if (mincore(map, pages * page_bytes, is_there) == 0)
+        for (size_t i = 0; i < pages; i++)
+            lacks = lacks || (is_there[i] & 1) == 0;
+    (void)munmap(map, pages * page_bytes);
+    return lacks;
+}
+
+/* Newer kernels start to read what RWF_NOWAIT does not find. Requests that are then refused would
+ * still fill the disk's queue, and a full queue blocks the caller: hence VALUE_LOOK. */
+enum err value_log_read_cached(struct value_log *log, const struct value_pointer *pointer,
+                               size_t key_length, enum value_patience patience, uint8_t *into)
+{
+    PRE(patience != VALUE_WAIT);
+    struct segment_file *file = file_take_open(log, pointer->segment);
+    if (file == NULL)
+        return ERR_UNSUPPORTED;
+    uint64_t offset = pointer->offset + RECORD_HEADER_BYTES + key_length;
+    const struct iovec part = {.iov_base = into, .iov_len = pointer->length};
+    enum err err = ERR_NOT_READY;
+    if (patience == VALUE_TRY || !lacks_pages(file->fd, offset, pointer->length)) {
+        ssize_t got = preadv2(file->fd, &part, 1, (off_t)offset, RWF_NOWAIT);
+        if (got < 0 && errno != EAGAIN)
+            err = ERR_UNSUPPORTED;
+        else if (got == (ssize_t)pointer->length)
+            err = ERR_OK;
+    }
+    file_return(log, file->fd, file);
+    if (err == ERR_OK && checksum_bytes(slice_of(into, pointer->length)) != pointer->checksum)
+        err = ERR_CORRUPT;
+    return err;
+}
+
 bool value_log_place(const struct value_log *log, const struct value_pointer *pointer,
                      size_t key_length, struct value_place *ret_place)
 {
@@ -199,7 +262,7 @@ void value_log_prefetch(struct value_log *log, const struct value_pointer *point
     buf_unref(value);
 }
 
-const struct disk_meter *value_log_meter(const struct value_log *log)
+struct disk_meter *value_log_meter(struct value_log *log)
 {
     return &log->meter;
 }

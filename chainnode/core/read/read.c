@@ -190,6 +190,8 @@ static void answer_damaged(struct cn_core *core, struct cn_chain *chain, uint64_
 static void answer_lost_value(struct cn_core *core, struct cn_chain *chain, uint64_t conn,
                               uint64_t request, struct cn_key key)
 {
+    if (cn_try_is_void(core))
+        return;
     const struct cn_lost_records *lost = &chain->lost;
     bool is_new = lost->found.count < CN_VALUE_GAPS_MAX &&
                   cn_gaps_find(&lost->found, CN_FAMILY_OBJECTS, cn_key_slice(&key)) == NULL;

@@ -25,6 +25,8 @@ void cn_rotten_again(const struct cn_core *core, struct cn_chain *chain)
 
 void cn_rotten(struct cn_core *core, struct cn_chain *chain, bool is_lossy, const char *why)
 {
+    if (cn_try_is_void(core))
+        return;
     chain->proof.is_proven = false;
     bool is_news = !chain->proof.is_rotten || (is_lossy && !chain->proof.is_lossy);
     chain->proof.is_lossy = chain->proof.is_lossy || is_lossy;
@@ -46,6 +48,8 @@ void cn_rotten(struct cn_core *core, struct cn_chain *chain, bool is_lossy, cons
 
 void cn_unreadable(struct cn_core *core, struct cn_chain *chain, bool is_lossy, enum err err)
 {
+    if (cn_try_is_void(core))
+        return;
     if (err != ERR_CORRUPT || !cn_sums_are_asked(core)) {
         cn_disk_failed(core, err);
         return;

@@ -19,8 +19,13 @@ void cn_disk_stored(struct cn_core *core, const struct cn_store *store)
 
 void cn_disk_tell(const struct cn_core *core, struct wire_heartbeat *beat)
 {
-    if (core->stores_count > 0)
-        beat->disk_wait_ms = (core->now_us - core->stores[0].since_us) / 1000;
+    if (core->stores_count > 0) {
+        /* The time behind a batch that has ended since was no stall. */
+        uint64_t since_us = core->stores[0].since_us;
+        if (since_us < core->disk_done_us)
+            since_us = core->disk_done_us;
+        beat->disk_wait_ms = (core->now_us - since_us) / 1000;
+    }
     if (core->disk_done_us == 0)
         return;
     uint64_t idle_us = core->now_us - core->disk_done_us;

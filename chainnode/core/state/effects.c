@@ -153,9 +153,20 @@ void cn_alarm(const struct cn_core *core, const struct cn_chain *chain, const ch
               kind, what);
 }
 
+bool cn_try_is_void(struct cn_core *core)
+{
+    if (core->has_missed == NULL)
+        return false;
+    if (*core->has_missed)
+        return true;
+    core->kv = core->whole_kv;
+    core->has_missed = NULL;
+    return false;
+}
+
 void cn_disk_failed(struct cn_core *core, enum err err)
 {
-    if (core->is_dead)
+    if (core->is_dead || cn_try_is_void(core))
         return;
     if (err == ERR_SHORTAGE) {
         cn_halt(core, err, err_text(err));

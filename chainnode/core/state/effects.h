@@ -22,6 +22,10 @@ void cn_halt(struct cn_core *core, enum err err, const char *text);
 /* A person must hear of it, whether anybody listens to the trace or not. */
 void cn_alarm(const struct cn_core *core, const struct cn_chain *chain, const char *kind,
               const char *what);
+/* R124: call it before acting on the result of a read with more than a reply. True: a GET is being
+ * tried and has missed, so the result means nothing. Otherwise the step reads the store itself from
+ * here on, and can no longer be discarded. */
+bool cn_try_is_void(struct cn_core *core);
 /* The store failed to read: the disk is lost (case 40). */
 void cn_disk_failed(struct cn_core *core, enum err err);
 

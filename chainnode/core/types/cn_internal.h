@@ -170,7 +170,9 @@ struct cn_core {
     struct cn_options options;
     uint8_t *strings; /* copies of address and zone */
     struct kv kv;
-    bool has_io_error; /* a read of `kv` has failed: the node halts at the end of the step */
+    bool has_io_error;      /* a read of `kv` has failed: the node halts at the end of the step */
+    const bool *has_missed; /* not NULL while a GET is tried: `kv` then answers only from memory */
+    struct kv whole_kv;     /* the store itself, meanwhile */
     uint64_t content_seed;
     struct prng prng;
     bool is_dead; /* a HALT was emitted */

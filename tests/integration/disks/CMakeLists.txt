@@ -24,6 +24,7 @@ integration_script(values_dir values_dir.sh 300 long ${bin})
 integration_script(disk_not_mounted disk_not_mounted.sh 300 ${bin})
 if(NOT CATENA_SANITIZE) # it preloads a library
   integration_script(disk_hangs disk_hangs.sh 120 ${bin})
+  integration_script(held_reads held_reads.sh 120 ${bin})
   integration_script(hard_disk hard_disk.sh 400 long ${bin})
 endif()
 integration_script(real_host real_host.sh 120 ${bin})

@@ -11,8 +11,7 @@ static uint64_t now_us;
 /* Five seconds of accesses, one after the other, on a disk that was idle. */
 static void work(uint64_t each_us, uint64_t bytes)
 {
-    meter.paid_us = 0;
-    meter.busy_us = 0;
+    meter = (struct disk_meter){0};
     for (now_us = 100000000; now_us < 105000000; now_us += each_us)
         disk_meter_add(&meter, now_us, now_us + each_us, bytes);
 }
@@ -32,6 +31,8 @@ START_TEST(a_disk_that_seeks_or_streams_is_late_but_not_stalled)
     expect_report(20, 20, false);
     work(100000, 8 << 20);
     expect_report(3000, 400, false);
+    work(100000, 1 << 20);
+    expect_report(3000, 400, false);
 }
 END_TEST
 
@@ -45,7 +46,7 @@ END_TEST
 
 START_TEST(a_disk_that_crawls_is_not_busy)
 {
-    work(100000, 1 << 20);
+    work(500000, 1 << 20);
     expect_report(3000, 3000, true);
 }
 END_TEST
@@ -64,6 +65,42 @@ START_TEST(a_busy_disk_does_not_hide_a_hung_one_for_ever)
 }
 END_TEST
 
+/* So many heartbeats, 100 ms apart, with so many bytes written before each. */
+static void write_for(unsigned beats, uint64_t bytes, bool has_caught_up)
+{
+    for (unsigned i = 0; i < beats; i++) {
+        now_us += 100000;
+        disk_meter_written(&meter, now_us, meter.written_bytes + bytes, has_caught_up);
+    }
+}
+
+START_TEST(a_large_write_gets_the_time_that_a_slow_disk_needs)
+{
+    work(200, 0);
+    write_for(200, 4096, true);
+    expect_report(3000, 3000, true);
+    write_for(1, 12000000, true);
+    write_for(29, 0, false);
+    expect_report(3000, 400, false);
+    write_for(10, 0, false);
+    expect_report(4000, 1000, true);
+}
+END_TEST
+
+START_TEST(a_fast_disk_that_stops_under_load_is_soon_stalled)
+{
+    work(200, 0);
+    write_for(300, 50000000, true);
+    write_for(12, 0, false);
+    uint64_t wait_ms = 1200;
+    uint64_t batch_us = 0;
+    disk_meter_discount(&meter, now_us, &wait_ms, &batch_us);
+    ck_assert_uint_ge(wait_ms, 1000);
+}
+END_TEST
+
 SUITE_MAIN("disk_meter", a_disk_that_seeks_or_streams_is_late_but_not_stalled,
            a_busy_disk_that_stops_is_stalled_a_second_later, a_disk_that_crawls_is_not_busy,
-           reads_from_the_page_cache_excuse_nothing, a_busy_disk_does_not_hide_a_hung_one_for_ever)
+           reads_from_the_page_cache_excuse_nothing, a_busy_disk_does_not_hide_a_hung_one_for_ever,
+           a_large_write_gets_the_time_that_a_slow_disk_needs,
+           a_fast_disk_that_stops_under_load_is_soon_stalled)

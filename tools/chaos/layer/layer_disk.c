@@ -33,6 +33,7 @@ static int (*real_fsync)(int);
 static int (*real_fdatasync)(int);
 static ssize_t (*real_read)(int, void *, size_t);
 static ssize_t (*real_pread)(int, void *, size_t, off_t);
+static ssize_t (*real_preadv2)(int, const struct iovec *, int, off_t, int);
 static ssize_t (*real_write)(int, const void *, size_t);
 static ssize_t (*real_pwrite)(int, const void *, size_t, off_t);
 static ssize_t (*real_pwritev)(int, const struct iovec *, int, off_t);
@@ -43,6 +44,7 @@ __attribute__((constructor)) static void start(void)
     (void)REAL(fdatasync);
     (void)REAL(read);
     (void)REAL(pread);
+    (void)REAL(preadv2);
     (void)REAL(write);
     (void)REAL(pwrite);
     (void)REAL(pwritev);
@@ -169,6 +171,18 @@ LAYER ssize_t pread(int fd, void *bytes, size_t length, off_t offset)
 LAYER ssize_t pread64(int fd, void *bytes, size_t length, off_t offset)
 {
     return pread(fd, bytes, length, offset);
+}
+
+/* Stores call it only to ask the page cache for one range. A disk in trouble has nothing there. */
+LAYER ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
+{
+    if ((flags & RWF_NOWAIT) != 0 && count == 1 &&
+        (is_troubled() || atomic_load(&layer_control->is_unreadable) != 0 ||
+         !hard_disk_is_cached(fd, (uint64_t)offset, parts[0].iov_len))) {
+        errno = EAGAIN;
+        return -1;
+    }
+    return REAL(preadv2)(fd, parts, count, offset, flags);
 }
 
 LAYER ssize_t write(int fd, const void *bytes, size_t length)

@@ -111,14 +111,42 @@ static void set_cached(struct file *file, uint64_t offset, uint64_t end, bool is
         file->is_cached[page] = is_cached;
 }
 
+static bool has_page(const struct file *file, uint64_t page)
+{
+    return page < FILE_PAGES && file->is_cached[page] && layer_control->is_uncached == 0;
+}
+
+bool hard_disk_is_cached(int fd, uint64_t offset, uint64_t bytes)
+{
+    const struct file *file = enter(fd);
+    bool is_cached = true;
+    if (file == NULL)
+        return true;
+    for (uint64_t page = offset / PAGE_BYTES; page * PAGE_BYTES < offset + bytes; page++)
+        is_cached = is_cached && has_page(file, page);
+    (void)pthread_mutex_unlock(&mutex);
+    return is_cached;
+}
+
+static void hold_read(void)
+{
+    const struct timespec period = {.tv_nsec = 2000000};
+    layer_control->held_reads++;
+    while (layer_control->is_holding_reads != 0)
+        (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &period, NULL);
+    layer_control->held_reads--;
+}
+
 void hard_disk_read(int fd, uint64_t offset, uint64_t bytes)
 {
+    if (layer_control->is_holding_reads != 0 && !hard_disk_is_cached(fd, offset, bytes))
+        hold_read();
     struct file *file = enter(fd);
     uint64_t cost = 0;
     if (file == NULL)
         return;
     for (uint64_t page = offset / PAGE_BYTES; page * PAGE_BYTES < offset + bytes; page++)
-        if (page >= FILE_PAGES || !file->is_cached[page] || layer_control->is_uncached != 0)
+        if (!has_page(file, page))
             cost += read_page(file, page * PAGE_BYTES);
     set_cached(file, offset, offset + bytes, true);
     leave(cost / BYTES_PER_US);

@@ -8,11 +8,14 @@
 #ifndef CATENA_TOOLS_CHAOS_LAYER_LAYER_HARD_DISK_H
 #define CATENA_TOOLS_CHAOS_LAYER_LAYER_HARD_DISK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Each returns when the disk would be done. They ignore other files, and keep errno. */
 void hard_disk_read(int fd, uint64_t offset, uint64_t bytes);
 void hard_disk_write(int fd, uint64_t offset, uint64_t bytes);
 void hard_disk_sync(int fd);
+/* Whether a read would need no access to it. */
+bool hard_disk_is_cached(int fd, uint64_t offset, uint64_t bytes);
 
 #endif

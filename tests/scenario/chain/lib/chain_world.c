@@ -10,6 +10,7 @@
 #include "chainnode/core/format/work.h"
 #include "chainnode/core/integrity/verify.h"
 #include "tests/lib/content_check.h"
+#include "tests/scenario/chain/lib/world_misses.h"
 
 static const struct uuid cluster = {.bytes = {1, 2, 3}};
 
@@ -293,7 +294,10 @@ void world_event(struct world *world, uint32_t id, struct cn_event *event)
     event->wall_ms = world->now_us / 1000;
     struct cn_effects effects;
     cn_effects_init(&effects);
-    cn_core_step(node->core, event, &effects);
+    if (event->kind == CN_EVENT_RECEIVE_CLIENT && event->message->type == WIRE_GET)
+        world_step_with_misses(node->core, node->store, &node->kv, event, &effects);
+    else
+        cn_core_step(node->core, event, &effects);
     if (world->judged_every == 0 || world->steps++ % world->judged_every == 0)
         cn_core_check(node->core);
     if (event->kind != CN_EVENT_FLUSH)

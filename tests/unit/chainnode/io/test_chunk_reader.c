@@ -10,7 +10,7 @@
 #include "chainnode/core/cn_core.h"
 #include "chainnode/io/chunk_reader.h"
 
-enum { REPLIES_MAX = 64, CHAIN = 7 };
+enum { REPLIES_MAX = 64, CHAIN = 7, WAIT_US_MAX = 1000 };
 
 /* A store of one family: chunk index -> row. Holds readers at its door when told to. */
 struct fake {
@@ -30,6 +30,13 @@ struct fake {
 static struct fake fake;
 static struct kv kv;
 static struct chunk_reader *reader;
+static _Atomic uint64_t now_us = 1;
+
+uint64_t __wrap_clock_monotonic_us(void);
+uint64_t __wrap_clock_monotonic_us(void)
+{
+    return now_us;
+}
 
 static enum err fake_get(void *context, unsigned family, struct slice key, struct buf **ret_value)
 {
@@ -110,6 +117,7 @@ static void start_with(uint32_t threads, uint32_t queue_max)
         .context = &fake,
         .threads = threads,
         .queue_max = queue_max,
+        .wait_us_max = WAIT_US_MAX,
     };
     reader = chunk_reader_new(&options);
 }
@@ -174,8 +182,10 @@ START_TEST(chunks_for_a_full_connection_wait_and_keep_nobody)
     ck_assert_uint_eq(chunk_reader_stats(reader).served, 2);
     (void)pthread_mutex_lock(&fake.mutex);
     fake.full_conn = 0;
+    now_us += 2 * WAIT_US_MAX;
     (void)pthread_mutex_unlock(&fake.mutex);
     wait_for_replies(6);
+    ck_assert_uint_eq(chunk_reader_stats(reader).served, 6);
     ck_assert_uint_eq(fake.conns[5], 5);
 }
 END_TEST
@@ -264,7 +274,8 @@ START_TEST(a_read_error_is_told_and_counted)
 }
 END_TEST
 
-START_TEST(the_queue_is_bounded)
+/* The only thread is inside the read of request 1, and four more may wait. */
+static void hold_a_read(void)
 {
     chunk_reader_free(reader);
     start_with(1, 4);
@@ -275,14 +286,52 @@ START_TEST(the_queue_is_bounded)
     while (fake.inside == 0)
         (void)pthread_cond_wait(&fake.changed, &fake.mutex);
     (void)pthread_mutex_unlock(&fake.mutex);
-    for (uint64_t i = 2; i <= 5; i++)
-        ck_assert(ask(1, i, CHAIN, 0));
-    ck_assert(!ask(1, 6, CHAIN, 0));
-    ck_assert_uint_eq(chunk_reader_stats(reader).busy, 1);
+}
+
+static void release_reads(void)
+{
     (void)pthread_mutex_lock(&fake.mutex);
     fake.is_held = false;
     (void)pthread_cond_broadcast(&fake.changed);
     (void)pthread_mutex_unlock(&fake.mutex);
+}
+
+START_TEST(a_request_that_has_waited_too_long_is_refused_unread)
+{
+    hold_a_read();
+    ck_assert(ask(1, 2, CHAIN, 0));
+    now_us += WAIT_US_MAX + 1;
+    ck_assert(ask(1, 3, CHAIN, 0));
+    release_reads();
+    wait_for_replies(3);
+    ck_assert_int_eq(fake.replies[1].type, WIRE_REFUSED);
+    ck_assert_uint_eq(fake.replies[1].u.refused.err, ERR_BUSY);
+    ck_assert_int_eq(fake.replies[2].type, WIRE_CHUNK);
+    ck_assert_uint_eq(fake.inside, 2);
+}
+END_TEST
+
+START_TEST(requests_of_a_closed_connection_are_not_read)
+{
+    hold_a_read();
+    for (uint64_t i = 2; i <= 5; i++)
+        ck_assert(ask(2 + i % 2, i, CHAIN, 0));
+    chunk_reader_forget(reader, 2);
+    release_reads();
+    wait_for_replies(3);
+    ck_assert_uint_eq(fake.replies[1].u.chunk.request, 3);
+    ck_assert_uint_eq(fake.replies[2].u.chunk.request, 5);
+}
+END_TEST
+
+START_TEST(the_queue_is_bounded)
+{
+    hold_a_read();
+    for (uint64_t i = 2; i <= 5; i++)
+        ck_assert(ask(1, i, CHAIN, 0));
+    ck_assert(!ask(1, 6, CHAIN, 0));
+    ck_assert_uint_eq(chunk_reader_stats(reader).busy, 1);
+    release_reads();
     wait_for_replies(5);
     for (uint32_t i = 0; i < 5; i++)
         ck_assert_uint_eq(fake.replies[i].u.chunk.request, i + 1);
@@ -303,6 +352,8 @@ int main(void)
     tcase_add_test(tcase, another_chain_has_other_chunks);
     tcase_add_test(tcase, a_read_error_is_told_and_counted);
     tcase_add_test(tcase, the_queue_is_bounded);
+    tcase_add_test(tcase, a_request_that_has_waited_too_long_is_refused_unread);
+    tcase_add_test(tcase, requests_of_a_closed_connection_are_not_read);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
