@@ -127,6 +127,11 @@
 /* A node that knows this level takes small messages on the connection that it dialed (D133). */
 #define FEATURES_RETURN_PATH 10u
 
+/* The setting `default-write-floor` (R130). */
+#define FEATURES_DEFAULT_FLOOR 10u
+/* The masters' log and snapshots record writes that were acknowledged on a single disk (R130). */
+#define FEATURES_SINGLE_WRITES 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -18,6 +18,19 @@
     F(U64, reserve, 0)                                                                             \
     F(BOOL, is_records_disk_low, 0) /* a separate disk for records is short of space */
 
+/* The writes that this process has acknowledged as the only replica of a chain that should have
+ * more (R130). */
+#define WIRE_FIELDS_single_report(F)                                                               \
+    F(U64, writes, 0) F(U64, first_ago_ms, 0) F(U64, last_ago_ms, 0)
+
+/* Such writes in the whole cluster. All but `total` describe the recent ones, or are zero. */
+#define WIRE_FIELDS_single_writes(F)                                                               \
+    F(U64, total, 0)                                                                               \
+    F(U64, recent, 0)                                                                              \
+    F(U64, first_ms, 0) /* since 1970 */                                                           \
+    F(U64, last_ms, 0)                                                                             \
+    F(U32, node, 0) /* that acknowledged the last one */
+
 /* node -> leading master */
 #define WIRE_FIELDS_heartbeat(F)                                                                   \
     F(U32, node, 0)                                                                                \
@@ -65,7 +78,8 @@
     F(ARRAY, unknown_snapshots, map_snapshot, WIRE_SNAPSHOTS_OFFERED_MAX) /* R91 */                \
     F(ARRAY, coding, coding_report, 1)             /* about once a second */                       \
     F(ARRAY, heard, peer_heard, BOUND_PEERS_HEARD) /* since its last heartbeats (R117) */          \
-    F(BOOL, is_loaded, 0) /* one of its connections was behind in the last second (R118) */
+    F(BOOL, is_loaded, 0) /* one of its connections was behind in the last second (R118) */        \
+    F(ARRAY, single, single_report, 1) /* if there were any */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -201,6 +215,8 @@
     F(ARRAY, snapshots, map_snapshot, BOUND_BUCKET_SNAPSHOTS) /* oldest first; with time_ms */     \
     F(ARRAY, schedules, schedule, BOUND_BUCKET_SCHEDULES)                                          \
     F(ARRAY, codings, bucket_coding, WIRE_STATUS_BUCKETS_MAX) /* BUCKET_CODING_* */                \
-    F(ARRAY, coding, coding_status, 1) /* STATUS, if the cluster uses erasure coding */
+    F(ARRAY, coding, coding_status, 1) /* STATUS, if the cluster uses erasure coding */            \
+    F(U32, write_floor, 0)             /* STATUS */                                                \
+    F(ARRAY, single, single_writes, 1) /* STATUS, if there ever were any */
 
 #endif

@@ -545,6 +545,8 @@ static inline bool origin_is_none(struct origin a)
     X(node_space)                                                                                  \
     X(node_profile)                                                                                \
     X(layout)                                                                                      \
+    X(single_report)                                                                               \
+    X(single_writes)                                                                               \
     X(revocation)                                                                                  \
     X(vacancy)                                                                                     \
     X(cursor)                                                                                      \

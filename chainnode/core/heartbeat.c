@@ -6,6 +6,7 @@
 #include "chainnode/core/objects/session_table.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/replica/set_aside_table.h"
+#include "chainnode/core/replica/single_writes.h"
 #include "chainnode/core/replica/snapshot_catalog.h"
 #include "chainnode/core/replica/stored_map.h"
 #include "chainnode/core/reports/chain_report.h"
@@ -164,6 +165,7 @@ static void send_heartbeat(struct cn_core *core)
     cn_quotas_tell(core, &beat);
     cn_cuts_report(core, &beat);
     cn_catalog_report(core, &beat);
+    cn_single_writes_report(core, &beat);
     cn_coding_report_finish(core, &beat);
     cn_send_master(core, WIRE_HEARTBEAT)->u.heartbeat = beat;
     core->is_beat_wanted = core->quotas.has_more;

@@ -140,6 +140,15 @@ enum catena_exposure {
     CATENA_EXPOSURE_ZONE,        /* all are in one of several zones */
     CATENA_EXPOSURE_HOST,        /* all are on one host */
 };
+/* Writes that were acknowledged on a single disk although the cluster has more replicas. They are
+ * recent until there has been none for a day. All but `total` are 0 if none is recent. */
+struct catena_single_disk_writes {
+    uint64_t total; /* since the cluster began */
+    uint64_t recent;
+    uint64_t first_ms; /* the time of the first recent one, since 1970 */
+    uint64_t last_ms;  /* the time of the last one, since 1970 */
+    uint32_t node;     /* the node that acknowledged the last one */
+};
 struct catena_cluster {
     char cluster[37]; /* UUID */
     uint64_t version; /* of the map */
@@ -190,6 +199,9 @@ struct catena_cluster {
     struct catena_coding *coding; /* NULL if erasure coding is not in use, or without a leader */
     uint32_t *drain_slots; /* [drain_count] slots of coding groups that the node still holds */
     struct catena_fragment_scrub *fragment_scrubs; /* [scrub_count] */
+    /* Both are zero if the leader does not answer, or runs an older release. */
+    uint32_t write_floor; /* replicas that a chain needs to accept writes */
+    struct catena_single_disk_writes single_disk_writes;
 };
 CATENA_API enum catena_status catena_cluster_get(struct catena_client *client,
                                                  struct catena_cluster **ret_cluster);

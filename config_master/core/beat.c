@@ -26,6 +26,7 @@
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
 #include "config_master/core/snapshots/snapshots.h"
+#include "config_master/core/status/durability.h"
 #include "config_master/core/status/jobs.h"
 
 enum { SPACE_PERIOD_US = 10000000 };
@@ -119,6 +120,7 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     }
     cm_rescue_told(core, live, beat);
     cm_quotas_told(core, live, beat);
+    cm_durability_heard(core, beat);
     for (uint32_t i = 0; i < beat->links_count; i++)
         cm_links_accuse(core, beat->node, &beat->links[i]);
     cm_detector_judge_node(core, node, false);

@@ -35,6 +35,7 @@
 #include "config_master/core/snapshots/snapshots.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/status/certificates.h"
+#include "config_master/core/status/durability.h"
 #include "config_master/core/status/jobs.h"
 
 enum { CONNS_MAX = 16384, DRIFT_PPM_MAX = 100000 };
@@ -441,6 +442,7 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
     }
     cm_state_free(core->state);
     core->state = state;
+    cm_durability_reset(core);
     cm_quotas_reset(core);
     cm_patience_reset(core, false);
     reset_chains(core);
@@ -478,6 +480,7 @@ static void on_role(struct cm_core *core, const struct cm_event *event)
     cm_coding_reset(core);
     cm_features_reset(core);
     cm_time_reset(core);
+    cm_durability_reset(core);
     cm_stop_reset(core);
     cm_quotas_reset(core);
     cm_map_free(&core->stale_copies);
@@ -536,6 +539,7 @@ static void on_tick(struct cm_core *core)
     cm_stop_tick(core);
     cm_split_tick(core);
     cm_jobs_tick(core);
+    cm_durability_tick(core);
     cm_features_tick(core);
     cm_time_tick(core);
     cm_admin_tick(core);

@@ -157,6 +157,7 @@ void master_figures_told(struct figures *figures, const struct wire_message *mes
         .has_alarms = reply->text.length > 0,
         .has_notices = reply->notices.length > 0,
         .layout = reply->layout,
+        .write_floor = reply->write_floor,
         .moves = reply->moves.under_way + reply->moves.left,
         .moves_left_bytes = reply->moves.bytes_left,
         .old_copies = reply->moves.old_copies,
@@ -167,6 +168,8 @@ void master_figures_told(struct figures *figures, const struct wire_message *mes
         .is_stopped = reply->stop != WIRE_STOP_NONE,
     };
     status->layout.exposures = (struct slice){0};
+    if (reply->single_count > 0)
+        status->single = reply->single[0];
     if (reply->coding_count > 0) {
         status->coding = reply->coding[0];
         status->coding.groups = NULL;

@@ -35,6 +35,8 @@ struct figures_status {
     struct wire_layout layout;        /* without its exposures */
     struct wire_coding_status coding; /* without its groups; zero if coding is not in use */
     uint64_t damaged;
+    struct wire_single_writes single;
+    uint32_t write_floor;
     uint64_t moves;
     uint64_t moves_left_bytes;
     uint64_t old_copies;

@@ -224,6 +224,12 @@ static void print_status(const struct figures_status *status, struct text *out)
     metrics_one(
         out, "catena_cluster_notice", "gauge", status->has_notices,
         "1 if catena status has a notice, such as a node that started on an empty directory.");
+    metrics_one(out, "catena_cluster_write_floor", "gauge", status->write_floor,
+                "Replicas that a chain needs to accept writes.");
+    metrics_one(out, "catena_cluster_single_disk_writes_total", "counter", status->single.total,
+                "Writes acknowledged on a single disk although the cluster has more replicas.");
+    metrics_one(out, "catena_cluster_single_disk_writes_recent", "gauge", status->single.recent,
+                "Writes on a single disk that catena status reports; 0 after a day without any.");
     metrics_one(out, "catena_cluster_copies_damaged", "gauge", status->damaged,
                 "Replicas with corruption that is not repaired yet.");
     metrics_one(out, "catena_cluster_moves", "gauge", status->moves,

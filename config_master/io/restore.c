@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "config_master/core/restore/restore.h"
 #include "config_master/core/state/restore_pause.h"
+#include "config_master/core/state/write_floor.h"
 #include "wire/transport/transport.h"
 
 enum {
@@ -219,7 +220,7 @@ static void tell_result(const struct cm_restore *restore, const struct backup *b
              state->chain_count, state->node_count, state->bucket_count,
              state->key_count - (cm_keys_are_paused(state) ? 1 : 0),
              (unsigned long long)((clock_wall_ms() - backup->made_ms) / 1000), state->replicas,
-             (unsigned)cm_state_setting(state, "write-floor", 1), state->features);
+             cm_write_floor(state, state->replicas), state->features);
     if (cm_restore_is_unchecked(restore))
         log_warning("restore_unchecked",
                     "text=\"some nodes or the lost masters were of an older release: check "

@@ -503,6 +503,13 @@ static bool settings_differ(const struct plan_input *input)
            active->replicas != input->replicas;
 }
 
+/* The chain refuses writes, and would accept them with the floor that is wanted now. */
+static bool floor_gives_way(const struct plan_input *input)
+{
+    uint32_t members = input->active->members_count;
+    return members < input->active->write_floor && members >= input->write_floor;
+}
+
 /* Every member is alive and reaches its neighbours. */
 static void plan_healthy(const struct plan_input *input, struct plan_step *step)
 {
@@ -517,9 +524,9 @@ static void plan_healthy(const struct plan_input *input, struct plan_step *step)
             permute_or_unfreeze(input, step);
         return;
     }
-    if (active->joiner.node != 0)
+    if (active->joiner.node != 0 && !floor_gives_way(input))
         return; /* any other change would be a new epoch and begin the copy again */
-    if (active->members_count > input->replicas) {
+    if (active->joiner.node == 0 && active->members_count > input->replicas) {
         remove_surplus(input, step);
     } else if (settings_differ(input)) {
         step->kind = PLAN_SETTINGS;

@@ -124,6 +124,19 @@ static void write_certificates(struct json *json, const struct catena_cluster *c
     json_end(json);
 }
 
+static void write_durability(struct json *json, const struct catena_cluster *cluster)
+{
+    const struct catena_single_disk_writes *single = &cluster->single_disk_writes;
+    json_number(json, "write_floor", cluster->write_floor);
+    json_object(json, "single_disk_writes");
+    json_number(json, "total", single->total);
+    json_number(json, "recent", single->recent);
+    json_number(json, "first_ms", single->first_ms);
+    json_number(json, "last_ms", single->last_ms);
+    json_number(json, "node", single->node);
+    json_end(json);
+}
+
 void status_document_write(FILE *out, const struct catena_cluster *cluster,
                            const char *plain_clients)
 {
@@ -142,6 +155,7 @@ void status_document_write(FILE *out, const struct catena_cluster *cluster,
     json_number(&json, "usable_bytes", cluster->usable_bytes);
     json_number(&json, "used_bytes", cluster->used_bytes);
     json_number(&json, "chains_advised", cluster->chains_advised);
+    write_durability(&json, cluster);
     json_number(&json, "time_ms", cluster->time_ms);
     json_bool(&json, "tls_only", cluster->tls_only);
     json_text(&json, "plain_text", cluster->plain_text == NULL ? "" : cluster->plain_text);

@@ -1,6 +1,7 @@
 #include "chainnode/core/replica/commit.h"
 
 #include "chainnode/core/replica/refuse.h"
+#include "chainnode/core/replica/single_writes.h"
 #include "chainnode/core/state/absence.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/state.h"
@@ -26,6 +27,8 @@ static void answer_waiters(struct cn_core *core, struct cn_chain *chain, struct 
 {
     struct origin none = {0};
     const struct cn_update *update = &entry->update;
+    if (entry->waiters != NULL && update->outcome == ERR_OK)
+        cn_single_writes_note(core, chain, update->kind);
     while (entry->waiters != NULL) {
         struct cn_waiter *waiter = entry->waiters;
         entry->waiters = waiter->next;

@@ -32,4 +32,11 @@ struct cn_read {
     struct wire_message message; /* copy */
 };
 
+/* See single_writes.h. */
+struct cn_single_writes {
+    uint64_t writes;
+    uint64_t first_us;
+    uint64_t last_us;
+};
+
 #endif

@@ -272,6 +272,7 @@ struct cn_core {
     uint64_t counts_begun;
     uint64_t next_session;      /* the masters have issued only lower ids (R63); 0: unknown */
     uint64_t next_session_beat; /* the heartbeat whose reply said so */
+    struct cn_single_writes single;
     struct cn_quotas quotas;
     struct cn_groups groups;
     struct cn_fragments fragments;

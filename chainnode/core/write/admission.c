@@ -207,6 +207,19 @@ static void refuse_for_space(struct cn_core *core, const struct cn_chain *chain,
     refuse(core, admission, ERR_NO_SPACE, NULL, (const char *)kept.data);
 }
 
+static void refuse_below_floor(struct cn_core *core, const struct cn_chain *chain,
+                               const struct cn_admission *admission)
+{
+    char text[192];
+    text_format(text, sizeof text,
+                "chain %u has %u of %u replicas, and writes need %u: start the missing nodes (see "
+                "catena status), or accept the risk with catena admin set write-floor %u",
+                chain->id, chain->row.members_count, chain->row.replicas, chain->row.write_floor,
+                chain->row.members_count);
+    struct slice kept = cn_arena_keep(core, slice_of(text, strlen(text) + 1));
+    refuse(core, admission, ERR_WRITE_FLOOR, NULL, (const char *)kept.data);
+}
+
 /* Keeping a record writes its inline value again (R89). Such a deletion frees nothing, and many of
  * them would use up the reserve of a full disk before the old values are reclaimed. */
 static bool would_copy_value(struct cn_core *core, struct cn_chain *chain,
@@ -246,6 +259,10 @@ bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
         return true;
     if (err == ERR_NO_SPACE) {
         refuse_for_space(core, chain, admission);
+        return false;
+    }
+    if (err == ERR_WRITE_FLOOR) {
+        refuse_below_floor(core, chain, admission);
         return false;
     }
     if (err == ERR_NOT_READY)

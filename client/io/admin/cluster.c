@@ -238,6 +238,20 @@ static void take_layout(struct box *box, const struct wire_layout *layout)
     box->cluster.chains_advised = layout->chains_advised;
 }
 
+static void take_durability(struct catena_cluster *cluster, const struct wire_admin_reply *reply)
+{
+    cluster->write_floor = reply->write_floor;
+    if (reply->single_count == 0)
+        return;
+    cluster->single_disk_writes = (struct catena_single_disk_writes){
+        .total = reply->single->total,
+        .recent = reply->single->recent,
+        .first_ms = reply->single->first_ms,
+        .last_ms = reply->single->last_ms,
+        .node = reply->single->node,
+    };
+}
+
 /* A follower knows no alarms, and its answer must not pass for good health. */
 static const char *alarms_of(struct box *box, const struct wire_admin_reply *reply)
 {
@@ -271,6 +285,7 @@ static void take_masters(struct wait *wait, const struct call_end *end)
     take_layout(box, &reply->layout);
     take_quotas(box, reply);
     take_coding(box, reply);
+    take_durability(cluster, reply);
     cluster->features = reply->features;
     cluster->features_text = keep_text(box, reply->features_text);
     cluster->tls_only = reply->tls_only;

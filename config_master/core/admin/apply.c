@@ -139,6 +139,7 @@ static void apply_admin(struct cm_apply *apply, const struct cm_item *item)
     case CM_ITEM_SNAPSHOT_ADOPT:
     case CM_ITEM_SNAPSHOTS_EXPIRE:
     case CM_ITEM_GROUP:
+    case CM_ITEM_SINGLE_WRITES:
         IMPOSSIBLE("not an administrative item");
     }
     if (answer.version == 0)
@@ -153,6 +154,13 @@ static void apply_time(struct cm_apply *apply, const struct cm_item *item)
     uint64_t time_ms = apply->state->time_ms;
     if (time_ms != 0 && time_ms == item->u.time.from_ms && item->u.time.to_ms > time_ms)
         apply->state->time_ms = item->u.time.to_ms;
+}
+
+static void apply_single_writes(struct cm_apply *apply, const struct cm_item *item)
+{
+    struct cm_reader reader;
+    cm_reader_init(&reader, item->u.single_writes);
+    cm_single_writes_read(&reader, &apply->state->single);
 }
 
 static void apply_item(struct cm_apply *apply, const struct cm_item *item)
@@ -193,6 +201,9 @@ static void apply_item(struct cm_apply *apply, const struct cm_item *item)
         break;
     case CM_ITEM_GROUP:
         cm_apply_group(apply, item);
+        break;
+    case CM_ITEM_SINGLE_WRITES:
+        apply_single_writes(apply, item);
         break;
     case CM_ITEM_INIT_CHAINS:
     case CM_ITEM_SESSION_OPEN:

@@ -9,6 +9,7 @@
 #include "config_master/core/leader/topology.h"
 #include "config_master/core/state/apply_chains.h"
 #include "config_master/core/state/apply_context.h"
+#include "config_master/core/state/write_floor.h"
 #include "placement/placement.h"
 
 enum { REPORTS_WAIT_US = 5000000 };
@@ -122,11 +123,11 @@ void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
                          BOUND_CHAIN_MEMBERS - 1);
         return;
     }
-    uint64_t floor = cm_state_setting(core->state, "write-floor", 1);
+    uint32_t floor = cm_write_floor(core->state, (uint32_t)request->b);
     if (request->b < floor) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "write-floor is %u: with %u replicas no chain would accept writes",
-                         (unsigned)floor, (unsigned)request->b);
+                         "write-floor is %u: with %u replicas no chain would accept writes", floor,
+                         (unsigned)request->b);
         return;
     }
     if (refuse_old_data(core, request) || wait_for_reports(core, request))
@@ -143,7 +144,7 @@ void cm_op_init_chains(struct cm_core *core, struct cm_request *request)
     item.u.init_chains.nodes_count = nodes_count;
     item.u.init_chains.chain_count = (uint32_t)request->a;
     item.u.init_chains.replicas = (uint32_t)request->b;
-    item.u.init_chains.write_floor = (uint32_t)floor;
+    item.u.init_chains.write_floor = floor;
     item.u.init_chains.members_each = request->b < nodes_count ? (uint32_t)request->b : nodes_count;
     /* First in the log, so that whoever sees the chains can use every feature. */
     cm_features_enable_now(core);

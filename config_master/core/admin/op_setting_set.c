@@ -10,6 +10,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/state/apply_context.h"
 #include "config_master/core/state/trust.h"
+#include "config_master/core/state/write_floor.h"
 
 enum { DELETE_AFTER_MAX_S = 30 * 86400, REPLACE_AFTER_MAX_S = 7 * 86400 };
 /* At a lower rate, resyncs that take turns could wait long enough to count as stuck. */
@@ -26,6 +27,7 @@ static const struct {
 } settings[] = {
     {"replicas", 1, BOUND_CHAIN_MEMBERS - 1, "replicas that each chain should have"},
     {"write-floor", 1, BOUND_CHAIN_MEMBERS - 1, "minimum replicas for writes"},
+    {CM_DEFAULT_FLOOR_SETTING, 1, BOUND_CHAIN_MEMBERS - 1, "the write floor unless one is set"},
     {"rebalance-roles", 0, 1, "whether heads and tails are balanced when the cluster is quiet"},
     {"rebalance", 0, 1, "whether replicas are rebalanced between nodes"},
     {"delete-after", 0, DELETE_AFTER_MAX_S,
@@ -56,6 +58,8 @@ static uint32_t level_of(struct slice name)
         return FEATURES_TRUST;
     if (slice_equal(name, slice_of_text(HOST_NUMBER)))
         return FEATURES_HOSTS;
+    if (slice_equal(name, slice_of_text(CM_DEFAULT_FLOOR_SETTING)))
+        return FEATURES_DEFAULT_FLOOR;
     return slice_equal(name, slice_of_text("rebalance")) ||
                    slice_equal(name, slice_of_text("delete-after"))
                ? FEATURES_MOVES
@@ -128,7 +132,8 @@ void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
     }
     if (!has_reachable_floor(core, cm_request_name(request), request->a)) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
-                         "write-floor would be above replicas: no chain would accept writes");
+                         "write-floor would be above replicas: no chain would accept writes. "
+                         "Lower write-floor first, or raise replicas first");
         return;
     }
     if (slice_equal(cm_request_name(request), slice_of_text(CM_TLS_ONLY_SETTING)) &&

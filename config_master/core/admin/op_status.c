@@ -17,6 +17,7 @@
 #include "config_master/core/status/alarms.h"
 #include "config_master/core/status/coding_status.h"
 #include "config_master/core/status/cut_links.h"
+#include "config_master/core/status/durability.h"
 #include "config_master/core/status/layout.h"
 #include "config_master/core/status/outlook.h"
 
@@ -45,6 +46,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_quotas_status(core, message);
         cm_start_status(core, message);
         cm_layout_status(core, message);
+        cm_durability_status(core, message);
         reply->time_ms = core->state->time_ms;
     }
     struct text alarms;

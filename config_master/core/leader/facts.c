@@ -19,6 +19,7 @@
 #include "config_master/core/leader/swap.h"
 #include "config_master/core/state/membership.h"
 #include "config_master/core/state/node_history.h"
+#include "config_master/core/state/write_floor.h"
 
 static const struct plan_node *facts_find(const struct cm_facts *facts, uint32_t node)
 {
@@ -224,7 +225,7 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
                                   cm_candidates_replace_joiner(core, row)))
         input->cancel_joiner = true;
     input->any_replica = cm_state_setting(core->state, "any-replica", 0) != 0;
-    input->write_floor = (uint32_t)cm_state_setting(core->state, "write-floor", 1);
+    input->write_floor = cm_write_floor_of_chain(core->state, row);
     input->replicas = (uint32_t)cm_state_setting(core->state, "replicas", core->state->replicas);
     input->grace_is_over = grace_is_over(core, number, facts);
 }

@@ -5,6 +5,7 @@
 #include "config_master/core/state/cm_state.h"
 #include "config_master/core/state/summary.h"
 #include "config_master/core/state/trust.h"
+#include "config_master/core/state/write_floor.h"
 
 /* The highest level that a release has whose nodes do not store the level. */
 #define LEVEL_NOT_STORED 5u
@@ -111,11 +112,14 @@ static void apply_map(const struct wire_config *map, struct cm_state *state)
         state->replicas = map->replicas;
         set(state, "replicas", map->replicas);
     }
-    uint64_t floor = cm_state_setting(state, "write-floor", 1);
+    uint32_t known = cm_write_floor(state, state->replicas);
+    uint32_t floor = known;
     for (uint32_t i = 0; i < state->chain_count; i++)
         if (state->chains[i].active.write_floor > floor)
             floor = state->chains[i].active.write_floor;
-    set(state, "write-floor", floor < state->replicas ? floor : state->replicas);
+    floor = floor < state->replicas ? floor : state->replicas;
+    if (floor != known) /* a default stays a default */
+        set(state, "write-floor", floor);
 }
 
 /* A revocation is never taken back, so those of the nodes are added to the backup's. If both

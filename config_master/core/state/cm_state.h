@@ -20,6 +20,7 @@
 #include "base/list.h"
 #include "base/uuid.h"
 #include "config_master/core/state/command.h"
+#include "config_master/core/state/single_writes.h"
 #include "config_master/core/state/trust.h"
 #include "wire/access_key.h"
 #include "wire/admin.h"
@@ -252,6 +253,7 @@ struct cm_state {
     uint64_t time_ms; /* the committed time (R55); 0 unless cm_state_needs_time() */
     struct cm_snapshots snapshots;
     struct cm_groups groups;
+    struct cm_single_writes single;
 };
 
 struct cm_state *cm_state_new(const struct uuid *cluster);

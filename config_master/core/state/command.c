@@ -185,6 +185,17 @@ static void init_chains_write(struct cm_writer *writer, const struct cm_item *it
         cm_write_u8(writer, item->u.init_chains.orderings.data[i]);
 }
 
+static void single_writes_read(struct cm_reader *reader, struct cm_item *item)
+{
+    struct cm_single_writes record;
+    struct cm_reader inner;
+    item->u.single_writes = cm_read_long_bytes(reader, sizeof record);
+    cm_reader_init(&inner, item->u.single_writes);
+    cm_single_writes_read(&inner, &record);
+    if (!cm_reader_is_done(&inner))
+        reader->failed = true;
+}
+
 static void init_chains_read(struct cm_reader *reader, struct cm_item *item)
 {
     uint32_t chains = cm_read_u32(reader);
@@ -349,6 +360,9 @@ static void item_body_write(struct cm_writer *writer, const struct cm_item *item
     case CM_ITEM_BUCKET_HISTORY:
         cm_write_bytes(writer, item->u.bucket_history.name);
         cm_write_u8(writer, item->u.bucket_history.is_kept ? 1 : 0);
+        break;
+    case CM_ITEM_SINGLE_WRITES:
+        cm_write_long_bytes(writer, item->u.single_writes);
         break;
     case CM_ITEM_TIME:
         cm_write_u64(writer, item->u.time.from_ms);
@@ -567,6 +581,9 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
         item->u.bucket_history.name = cm_read_bytes(body, BOUND_BUCKET_NAME_MAX);
         item->u.bucket_history.is_kept = cm_read_bool(body);
         break;
+    case CM_ITEM_SINGLE_WRITES:
+        single_writes_read(body, item);
+        break;
     case CM_ITEM_TIME:
         item->u.time.from_ms = cm_read_u64(body);
         item->u.time.to_ms = cm_read_u64(body);
@@ -605,7 +622,7 @@ static void item_body_read(struct cm_reader *body, struct cm_item *item)
 static bool is_kind(uint8_t kind)
 {
     return (kind >= CM_ITEM_REGISTER_NODE && kind <= CM_ITEM_BUCKET_VERSIONING) ||
-           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_GROUP) ||
+           (kind >= CM_ITEM_CHAIN_RESTART && kind <= CM_ITEM_SINGLE_WRITES) ||
            (kind >= CM_ITEM_CERTIFICATE_REVOKE && kind <= CM_ITEM_TIME);
 }
 

@@ -19,6 +19,7 @@
 #include "base/uuid.h"
 #include "config_master/core/state/codec.h"
 #include "config_master/core/state/group.h"
+#include "config_master/core/state/single_writes.h"
 #include "config_master/plan/chain_plan.h"
 #include "wire/messages.h"
 
@@ -117,6 +118,7 @@ enum cm_item_kind {
     CM_ITEM_SCHEDULE_DELETE = 46,
     CM_ITEM_BUCKET_CODING = 47,
     CM_ITEM_GROUP = 48,
+    CM_ITEM_SINGLE_WRITES = 49,
 };
 
 struct cm_item {
@@ -280,7 +282,8 @@ struct cm_item {
             struct slice name;
             struct wire_coding_policy policy;
         } bucket_coding;
-        struct cm_group group; /* with the version that it replaces */
+        struct cm_group group;      /* with the version that it replaces */
+        struct slice single_writes; /* the whole record, by cm_single_writes_write() */
     } u;
 };
 

@@ -1,5 +1,5 @@
-/* What is kept only for status, alarms and metrics: cm_core.status. None of it is replicated,
- * and leader/ cannot see it, so no decision depends on it. */
+/* What is kept only for status, alarms and metrics: cm_core.status. leader/ cannot see it,
+ * so no decision depends on it. */
 #ifndef CATENA_CONFIG_MASTER_CORE_STATUS_CONTEXT_H
 #define CATENA_CONFIG_MASTER_CORE_STATUS_CONTEXT_H
 
@@ -7,6 +7,7 @@
 
 #include "config_master/core/cm_core.h"
 #include "config_master/core/leader/job_progress.h"
+#include "config_master/core/state/single_writes.h"
 
 enum { CM_REJECTIONS = 32 };
 
@@ -44,6 +45,8 @@ struct cm_jobs {
 
 struct cm_status {
     struct cm_jobs jobs;
+    struct cm_single_writes single; /* the state's record, and what nodes have reported since */
+    uint64_t single_due_us;         /* it is not proposed again before */
     struct cm_rejection rejections[CM_REJECTIONS]; /* the latest; kept across terms */
 };
 

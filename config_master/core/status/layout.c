@@ -7,8 +7,9 @@
 #include "config_master/core/leader/moves.h"
 #include "config_master/core/leader/space.h"
 #include "config_master/core/leader/topology.h"
+#include "config_master/core/status/notices.h"
 
-enum { CHAINS_PER_NODE_MIN = 4, CHAINS_PER_NODE_ADVISED = 10, NOTICES_BYTES_MAX = 512 };
+enum { CHAINS_PER_NODE_MIN = 4, CHAINS_PER_NODE_ADVISED = 10 };
 
 /* Of the nodes that are not drained. */
 struct domains {
@@ -154,15 +155,12 @@ static void warn_of_full_disks(const struct cm_core *core, struct wire_message *
     }
     if (fullest == NULL)
         return;
-    bool is_first = reply->notices.length == 0;
-    reply->notices = cm_message_format(
-        message,
-        "%.*s%s%u node(s) are running out of space; node %u is %u %% full. Puts fail at 100 %%: "
-        "add disks or delete objects.",
-        (int)reply->notices.length, is_first ? "" : (const char *)reply->notices.data,
-        is_first ? "" : " ", reply->layout.nodes_nearly_full, fullest->node, fullest->used_percent);
-    if (reply->notices.length > NOTICES_BYTES_MAX)
-        reply->notices.length = NOTICES_BYTES_MAX;
+    char text[160];
+    text_format(text, sizeof text,
+                "%u node(s) are running out of space; node %u is %u %% full. Puts fail at 100 %%: "
+                "add disks or delete objects.",
+                reply->layout.nodes_nearly_full, fullest->node, fullest->used_percent);
+    cm_notice_add(message, text);
 }
 
 /* Of the live nodes; 0 if one of them has not reported its space. */

@@ -29,6 +29,7 @@ ready a b c
 settled c 3
 write_batch b || die "a PUT failed"
 has_all_objects c
+await c '.write_floor == 2 and .single_disk_writes.total == 0'
 for host in a b c; do
     on "$host" curl -fsS -o /dev/null --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 --user "$CATENA_ROOT_KEY:$CATENA_ROOT_SECRET" \
         --json "{\"access_key\": \"key-$host\"}" http://127.0.0.1:8334/v1/keys || complain "no admin API on $host"

@@ -42,6 +42,7 @@ boot c
 ready a c
 settled b $((disks + 2))
 stop_writing
+await b '.write_floor == 1' # only a new cluster gets another default
 logs b "peers_not_listed.*--peers b,a,c"
 refused 0 "warning: .*--peers b,a,c" env CATENA_SERVER="$work/b/1" "$catena" status
 [ "$2" != named ] || [ "$(grep -c event=process_started "$work/b.log")" = 5 ] || complain "a process was restarted"

@@ -413,6 +413,49 @@ START_TEST(the_write_floor_refuses_admissions_only)
 }
 END_TEST
 
+static bool note_single_writes(struct world *unused, uint32_t node,
+                               const struct wire_heartbeat *beat, void *writes)
+{
+    (void)unused;
+    if (node == 1 && beat->single_count > 0)
+        *(uint64_t *)writes = beat->single->writes;
+    return false;
+}
+
+static void put_and_wait(const char *value)
+{
+    uint64_t put = world_put(world, 0, "key", value);
+    world_advance(world, 300000);
+    assert_outcome(world, put, ERR_OK);
+}
+
+/* R130 */
+START_TEST(writes_that_are_acknowledged_on_one_disk_are_reported)
+{
+    uint64_t writes = 0;
+    world->on_beat = note_single_writes;
+    world->on_beat_context = &writes;
+    put_and_wait("on three");
+    world_crash(world, 3, 0);
+    world_row_push(world, 0, "12", 0);
+    world_advance(world, 300000);
+    put_and_wait("on two");
+    world->nodes[2].are_stores_held = true;
+    uint64_t put = world_put(world, 0, "key", "in flight");
+    world_advance(world, 300000);
+    ck_assert_uint_eq(writes, 0);
+    world_crash(world, 2, 0);
+    world_row_push(world, 0, "1", 0);
+    world_advance(world, 300000);
+    assert_outcome(world, put, ERR_OK);
+    put_and_wait("on one");
+    assert_value(world, world_get(world, 0, "key"), "on one");
+    world_advance(world, 300000);
+    ck_assert_uint_eq(writes, 2);
+    world->on_beat = NULL;
+}
+END_TEST
+
 START_TEST(histories_that_contradict_halt_the_chain)
 {
     world_put(world, 0, "key", "value");
@@ -600,6 +643,7 @@ int main(void)
     tcase_add_loop_test(tests, any_member_starts_the_whole_chain_again, 0, 36);
     tcase_add_test(tests, a_frozen_chain_drains_and_says_so);
     tcase_add_test(tests, the_write_floor_refuses_admissions_only);
+    tcase_add_test(tests, writes_that_are_acknowledged_on_one_disk_are_reported);
     tcase_add_test(tests, histories_that_contradict_halt_the_chain);
     tcase_add_test(tests, a_replica_that_commits_another_history_halts_the_whole_chain);
     tcase_add_test(tests, equal_positions_with_other_digests_halt_the_whole_chain);

@@ -1,5 +1,6 @@
 /* The pure parts of tools/catena/peers, case by case. */
 #include "base/contract.h"
+#include "base/features.h"
 #include "tests/unit/base/suite.h"
 #include "tools/catena/peers/founding.h"
 #include "tools/catena/peers/membership.h"
@@ -290,6 +291,23 @@ START_TEST(replicas_grow_once_and_never_against_the_operator)
 }
 END_TEST
 
+START_TEST(a_write_floor_needs_three_hosts_and_three_replicas)
+{
+    struct growth growth;
+    const struct membership_facts facts = begin_growth(&growth, 0);
+    growth.view.features = FEATURES_DEFAULT_FLOOR;
+    add_disk(&growth, 102, GB);
+    add_disk(&growth, 201, GB);
+    ck_assert(!membership_wants_write_floor(&facts, 3));
+    add_disk(&growth, 301, GB);
+    ck_assert(!membership_wants_write_floor(&facts, 2));
+    ck_assert(membership_wants_write_floor(&facts, 3));
+    ck_assert(membership_wants_write_floor(&facts, 4));
+    growth.view.features--;
+    ck_assert(!membership_wants_write_floor(&facts, 3));
+}
+END_TEST
+
 START_TEST(only_a_cluster_with_a_master_here_suspends_a_single_host)
 {
     begin(HOST_MEMBER, SELF, SILENT, SILENT);
@@ -338,4 +356,5 @@ SUITE_MAIN("peers_decisions", only_a_cluster_with_a_master_here_suspends_a_singl
            a_host_changes_its_name_only_on_evidence, replicas_grow_only_as_far_as_the_data_fits,
            replicas_wait_for_space_but_readiness_does_not,
            a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id,
-           replicas_grow_once_and_never_against_the_operator)
+           replicas_grow_once_and_never_against_the_operator,
+           a_write_floor_needs_three_hosts_and_three_replicas)

@@ -172,6 +172,9 @@ static void print_text(const struct cli *cli, const struct catena_cluster *clust
     bool has_text = cluster->features_text != NULL && cluster->features_text[0] != '\0';
     (void)printf("features level %" PRIu32 "%s%s\n", cluster->features, has_text ? "; " : "",
                  has_text ? cluster->features_text : "");
+    if (cluster->write_floor > 1 && cluster->chain_count > 0)
+        (void)printf("writes   need %" PRIu32 " of %" PRIu32 " replicas (write-floor)\n",
+                     cluster->write_floor, cluster->chains[0].replicas);
     protection_print_time(cluster->time_ms);
     if (cluster->tls_only)
         (void)printf("tls      only: plaintext connections are refused\n");

@@ -227,6 +227,13 @@ bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret
     return true;
 }
 
+bool membership_wants_write_floor(const struct membership_facts *facts, uint32_t replicas)
+{
+    const uint32_t enough = MEMBERSHIP_WRITE_FLOOR + 1; /* to keep writing without one host */
+    return facts->view->features >= FEATURES_DEFAULT_FLOOR && replicas >= enough &&
+           count_live_hosts(facts->view, enough) == enough;
+}
+
 /* Not after a restart or an election, until the nodes that hold the data have reported. Even an
  * empty store has a size. */
 static bool is_space_known(const struct catena_cluster *view)

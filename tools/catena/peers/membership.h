@@ -12,6 +12,7 @@
 enum {
     MEMBERSHIP_MASTERS = 3,
     MEMBERSHIP_REPLICAS = 3,
+    MEMBERSHIP_WRITE_FLOOR = 2, /* of a new cluster with three hosts and three replicas, or more */
     MEMBERSHIP_FILL_PERCENT = 85, /* of the capacity that the data may take with more replicas */
     MEMBERSHIP_CHAINS_PER_NODE = 16,
     MEMBERSHIP_CHAINS_MIN = 64,
@@ -45,6 +46,9 @@ bool membership_is_replaced(const struct membership_facts *facts, const struct c
  * completes "waiting for ...". */
 bool membership_first_chains(const struct membership_facts *facts, uint32_t *ret_chains,
                              uint32_t *ret_replicas, struct text *why);
+/* For a cluster whose chains are about to be created with that replication factor: true if it
+ * should get MEMBERSHIP_WRITE_FLOOR as its default first (R130). */
+bool membership_wants_write_floor(const struct membership_facts *facts, uint32_t replicas);
 /* The replication factor that the cluster has newly grown into; 0: none. It is returned until it is
  * stored as `grown_to`, and never again, so that an operator can lower it afterwards. */
 uint32_t membership_grown_to(const struct membership_facts *facts);

@@ -235,7 +235,11 @@ static void create_chains(struct catena_client *client, const struct membership_
     if (!membership_first_chains(facts, &chains, &replicas, why))
         return;
     text_append(why, "the chains to be created");
-    if (catena_admin_init_chains(client, chains, replicas) == CATENA_OK)
+    /* First, so that no chain ever exists without it. */
+    bool is_prepared =
+        !membership_wants_write_floor(facts, replicas) ||
+        catena_admin_set(client, "default-write-floor", MEMBERSHIP_WRITE_FLOOR) == CATENA_OK;
+    if (is_prepared && catena_admin_init_chains(client, chains, replicas) == CATENA_OK)
         log_info("chains_created", "chains=%u replicas=%u", chains, replicas);
     else
         text_append(why, " (%s)", catena_error_text());

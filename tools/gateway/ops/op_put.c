@@ -72,6 +72,7 @@ static void on_put(void *context, const struct catena_result *result)
 {
     struct s3 *s3 = context;
     s3->early.full_node = result->status == CATENA_NO_SPACE ? s3_full_node(result->error_text) : 0;
+    s3->early.is_below_floor = s3_names_write_floor(result->error_text);
     s3_end_early(s3, result);
 }
 

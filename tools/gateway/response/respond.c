@@ -239,11 +239,28 @@ static void respond_error(struct s3 *s3, const struct s3 *failed, const char *de
     text_release(&text);
 }
 
+bool s3_names_write_floor(const char *error_text)
+{
+    return error_text != NULL && strstr(error_text, " answered WRITE_FLOOR") != NULL;
+}
+
+/* The library retries a write that a head refuses, and names the last refusal when it gives up. */
+static const char *name_write_floor(const struct s3 *s3)
+{
+    bool is_below = s3->early.status == CATENA_TIMEOUT ? s3->early.is_below_floor
+                                                       : s3_names_write_floor(catena_error_text());
+    return is_below ? "Nothing was written, because too few replicas are available (the write "
+                      "floor). Try again later, or ask the operator to check catena status."
+                    : NULL;
+}
+
 void s3_fail(struct s3 *s3, enum s3_error error, const char *detail)
 {
     char full_node[128];
     if (error == S3_InsufficientStorage && detail == NULL)
         detail = name_full_node(s3, full_node, sizeof full_node);
+    if (error == S3_SlowDown && detail == NULL)
+        detail = name_write_floor(s3);
     const struct gw_route *subject = s3->subject != NULL ? s3->subject : &s3->route;
     if (s3->must_have_acl && s3_error_status(error) < 500) { /* strangers learn nothing of it */
         error = S3_AccessDenied;

@@ -18,6 +18,8 @@ void s3_fail_read(struct s3 *s3, enum catena_status status, const struct catena_
 enum s3_error s3_error_of_status(enum catena_status status);
 /* The node whose disk is full according to an error text of the library; 0 if it names none. */
 uint32_t s3_full_node(const char *error_text);
+/* Whether the library's text says that the write floor refused the last attempt. */
+bool s3_names_write_floor(const char *error_text);
 /* Of a change of what is configured for a bucket. */
 void s3_fail_configuration(struct s3 *s3, enum catena_status status);
 /* Of a write: the status says more than the error, when it is not CATENA_OK. */

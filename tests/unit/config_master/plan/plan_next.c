@@ -458,6 +458,23 @@ START_TEST(changed_settings_are_an_epoch_of_their_own)
 }
 END_TEST
 
+/* R130: the resync may take hours, and the operator has asked for writes now. */
+START_TEST(only_a_floor_that_lets_writes_in_interrupts_a_resync)
+{
+    fixture_init(&f, 1, 3);
+    f.active.write_floor = f.input.write_floor = 3;
+    fixture_candidate(&f, 4);
+    ck_assert_int_eq(fixture_plan(&f), PLAN_ADD_JOINER);
+    f.active = f.step.row;
+    f.input.write_floor = 2;
+    ck_assert_int_eq(fixture_plan(&f), PLAN_NONE);
+    f.input.write_floor = 1;
+    ck_assert_int_eq(fixture_plan(&f), PLAN_SETTINGS);
+    ck_assert_uint_eq(f.step.row.write_floor, 1);
+    ck_assert_uint_eq(f.step.row.joiner.node, 4);
+}
+END_TEST
+
 /* R49 */
 START_TEST(a_stop_freezes_the_chain_as_it_is)
 {
@@ -590,6 +607,7 @@ int main(void)
     tcase_add_test(tcase, evicted_member_leaves_after_its_replacement_came);
     tcase_add_test(tcase, fewer_replicas_shorten_the_chain_before_the_tail);
     tcase_add_test(tcase, changed_settings_are_an_epoch_of_their_own);
+    tcase_add_test(tcase, only_a_floor_that_lets_writes_in_interrupts_a_resync);
     tcase_add_test(tcase, a_stop_freezes_the_chain_as_it_is);
     tcase_add_test(tcase, a_stop_ends_a_copy_unless_it_is_complete);
     tcase_add_test(tcase, a_member_that_dies_while_the_chain_drains_leaves);
