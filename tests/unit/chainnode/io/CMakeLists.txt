@@ -7,7 +7,7 @@ target_compile_definitions(test_settings PRIVATE
 catena_unit_test(test_space LIBS catena_node_parts)
 catena_unit_test(test_turn LIBS catena_node_parts)
 catena_unit_test(test_inbound LIBS catena_cn_core catena_store catena_tls catena_wire catena_test_page
-                 SOURCES inbound_reads.c ${CMAKE_SOURCE_DIR}/chainnode/io/inbound.c
+                 SOURCES inbound_peers.c inbound_reads.c ${CMAKE_SOURCE_DIR}/chainnode/io/inbound.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/effects.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/corrupt_restart.c
                          ${CMAKE_SOURCE_DIR}/chainnode/io/families.c
@@ -23,6 +23,7 @@ catena_unit_test(test_masters LIBS catena_daemon catena_wire
 catena_unit_test(test_chunk_reader LIBS catena_node_parts catena_cn_core)
 target_link_options(test_chunk_reader PRIVATE -Wl,--wrap=clock_monotonic_us)
 catena_unit_test(test_get_queue LIBS catena_node_parts)
+catena_unit_test(test_peers LIBS catena_node_io catena_test_lib SOURCES ../../transport/harness.c)
 catena_unit_test(test_rebuild LIBS catena_node_io catena_test_files)
 catena_unit_test(test_verifier LIBS catena_node_io catena_chain_world catena_test_files)
 catena_unit_test(test_supervisor LIBS catena_node_parts catena_transport
