@@ -10,6 +10,16 @@ bool flow_received(struct flow *flow, uint64_t received_bytes, uint64_t now_us)
     return true;
 }
 
+void flow_read(struct flow *flow, bool is_inside_frame, uint64_t now_us)
+{
+    if (flow->streak_us == 0)
+        flow->streak_us = now_us;
+    if (now_us >= flow->streak_us + FLOW_BEHIND_US)
+        flow->backlog_us = now_us;
+    if (!is_inside_frame)
+        flow->streak_us = 0;
+}
+
 bool flow_confirmed(struct flow *flow, uint64_t confirmed_bytes, uint64_t queued_bytes,
                     uint64_t now_us)
 {

@@ -267,8 +267,10 @@ void conn_on_received(void *argument)
     }
     if (conn->state <= CONN_OPEN)
         receive_or_pause(conn);
-    if (conn->state == CONN_OPEN)
+    if (conn->state == CONN_OPEN) {
+        flow_read(&conn->flow, conn->reader.has_prefix, conn->patience.heard_us);
         send_receipt(conn);
+    }
     pthread_mutex_unlock(&conn->lock);
     transport_arrived(conn->transport);
 }

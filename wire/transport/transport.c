@@ -140,7 +140,7 @@ static uint64_t ago_us(struct transport *transport, uint64_t then_us)
 
 struct transport_signs transport_signs(struct transport *transport, uint64_t id)
 {
-    struct transport_signs signs = {UINT64_MAX, UINT64_MAX};
+    struct transport_signs signs = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
     struct conn *conn = find(transport, id);
     if (conn == NULL)
         return signs;
@@ -149,6 +149,7 @@ struct transport_signs transport_signs(struct transport *transport, uint64_t id)
         signs.heard_ago_us =
             conn->patience.is_listening ? ago_us(transport, conn->patience.heard_us) : 0;
         signs.behind_ago_us = ago_us(transport, conn->flow.behind_us);
+        signs.backlog_ago_us = ago_us(transport, conn->flow.backlog_us);
     }
     pthread_mutex_unlock(&conn->lock);
     conn_unref(conn);

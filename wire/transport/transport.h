@@ -121,6 +121,7 @@ struct transport_signs {
     uint64_t
         heard_ago_us; /* a byte arrived; 0 while we do not read, since the peer may be sending */
     uint64_t behind_ago_us; /* it carried our bytes, but more slowly than we queued them (flow.h) */
+    uint64_t backlog_ago_us; /* the same for the peer's bytes */
 };
 /* Signs of life, to tell a slow peer from a dead one. From any thread. */
 struct transport_signs transport_signs(struct transport *transport, uint64_t conn);

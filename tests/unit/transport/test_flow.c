@@ -130,6 +130,20 @@ START_TEST(a_peer_that_confirms_slowly_is_behind)
 }
 END_TEST
 
+START_TEST(a_frame_that_trickles_in_is_a_backlog_and_keepalives_are_none)
+{
+    struct flow flow = {0};
+    uint64_t now_us = 1;
+    for (unsigned i = 0; i < 10; i++, now_us += FLOW_BEHIND_US)
+        flow_read(&flow, false, now_us);
+    flow_read(&flow, true, now_us);
+    ck_assert_uint_eq(flow.backlog_us, 0);
+    flow_read(&flow, true, now_us + FLOW_BEHIND_US);
+    ck_assert_uint_eq(flow.backlog_us, now_us + FLOW_BEHIND_US);
+}
+END_TEST
+
 SUITE_MAIN("flow", a_receipt_needs_both_bytes_and_time, a_connection_is_behind_while_old_bytes_move,
            a_connection_that_keeps_up_is_never_behind, servers_speak_more_often_under_load,
-           half_a_frame_gets_a_receipt, a_peer_that_confirms_slowly_is_behind)
+           half_a_frame_gets_a_receipt, a_peer_that_confirms_slowly_is_behind,
+           a_frame_that_trickles_in_is_a_backlog_and_keepalives_are_none)
