@@ -129,8 +129,9 @@ enum cn_event_kind {
 
 /* Signs of life (R117). UINT64_MAX: never. */
 struct cn_link {
-    uint64_t heard_ago_us;  /* the last byte from the node arrived, on any connection */
-    uint64_t behind_ago_us; /* the connection to it was moving, but what we sent had to queue */
+    uint64_t heard_ago_us;   /* the last byte from the node arrived, on any connection */
+    uint64_t behind_ago_us;  /* the connection to it was moving, but what we sent had to queue */
+    uint64_t backlog_ago_us; /* its bytes were arriving, but had to queue as well */
 };
 
 struct cn_event {

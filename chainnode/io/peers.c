@@ -91,6 +91,7 @@ void peers_look(struct peers *peers, void (*step)(void *context, struct cn_event
                 void *context)
 {
     struct cn_link link = {.heard_ago_us = UINT64_MAX,
+                           .backlog_ago_us = UINT64_MAX,
                            .behind_ago_us = transport_behind_ago_us(peers->transport)};
     step(context, &(struct cn_event){.kind = CN_EVENT_LINK, .link = &link});
     size_t cursor = 0;
@@ -103,6 +104,7 @@ void peers_look(struct peers *peers, void (*step)(void *context, struct cn_event
         link.heard_ago_us = dialed.heard_ago_us < accepted.heard_ago_us ? dialed.heard_ago_us
                                                                         : accepted.heard_ago_us;
         link.behind_ago_us = dialed.behind_ago_us;
+        link.backlog_ago_us = accepted.backlog_ago_us;
         step(context,
              &(struct cn_event){.kind = CN_EVENT_LINK, .node = (uint32_t)node, .link = &link});
     }

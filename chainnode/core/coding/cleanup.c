@@ -90,7 +90,7 @@ static enum err pursue(struct cn_core *core, struct cn_deletion *deletion)
         return ERR_WRONG_EPOCH;
     if (deletion->request.awaited == 0)
         return deletion->is_partial ? ERR_UNREACHABLE : ERR_OK;
-    enum err err = cn_holder_request_poll(core, &deletion->request, DELETE_TRIES);
+    enum err err = cn_holder_request_poll(core, group, &deletion->request, DELETE_TRIES, 0);
     for (uint32_t slot = 0; err == ERR_OK && slot < group->slots_count; slot++) {
         const struct wire_message message = {
             .type = WIRE_FRAGMENT_DELETE,

@@ -3,6 +3,7 @@
 #include "chainnode/core/format/key_list.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
 
@@ -97,15 +98,30 @@ void cn_attempt_trace(const struct cn_core *core, const struct cn_chain *chain,
           (unsigned long long)attempt->group, what);
 }
 
-enum err cn_holder_request_poll(struct cn_core *core, struct cn_holder_request *request,
-                                uint32_t tries_max)
+static bool may_be_queued(const struct cn_core *core, const struct wire_group *group,
+                          const struct cn_holder_request *request)
 {
+    for (uint32_t slot = 0; request->tries > 0 && slot < group->slots_count; slot++)
+        if ((request->awaited & 1U << slot) != 0 &&
+            cn_link_may_hold(core, group->slots[slot].node, request->sent_us))
+            return true;
+    return false;
+}
+
+enum err cn_holder_request_poll(struct cn_core *core, const struct wire_group *group,
+                                struct cn_holder_request *request, uint32_t tries_max,
+                                uint64_t least_us)
+{
+    if (request->due_us <= core->now_us && may_be_queued(core, group, request))
+        request->due_us = core->now_us + CN_LINK_LOOK_US;
     bool is_due = request->due_us <= core->now_us;
     if (is_due && request->tries == tries_max)
         return ERR_TIMEOUT;
-    if (is_due)
-        request->due_us =
-            core->now_us + (core->options.idle_us * RESEND_PERIODS * ++request->tries);
+    if (is_due) {
+        uint64_t wait_us = core->options.idle_us * RESEND_PERIODS * ++request->tries;
+        request->sent_us = core->now_us;
+        request->due_us = core->now_us + (wait_us > least_us ? wait_us : least_us);
+    }
     cn_coder_wake(core, request->due_us);
     return is_due ? ERR_OK : ERR_BUSY;
 }

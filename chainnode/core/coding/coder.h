@@ -69,6 +69,7 @@ struct cn_holder_request {
     uint64_t number;  /* 0: none */
     uint32_t awaited; /* a bit for each slot */
     uint32_t tries;
+    uint64_t sent_us; /* for the last time */
     uint64_t due_us;
 };
 
@@ -132,6 +133,7 @@ struct cn_coder {
     uint64_t flying_bytes;   /* of the stripes in flight */
     uint64_t rate;           /* the setting with which `resume_us` was computed */
     uint64_t resume_us;      /* the throttle lets no stripe begin before */
+    uint64_t put_latency_us; /* moving average: from a stripe's beginning to its confirmation */
     uint64_t position;       /* rises with all progress */
 };
 
@@ -158,9 +160,11 @@ void cn_attempt_kill(struct cn_core *core, struct cn_chain *chain, enum cn_codin
 void cn_attempt_trace(const struct cn_core *core, const struct cn_chain *chain,
                       const struct cn_attempt *attempt, const char *what);
 
-/* ERR_OK: send it now. ERR_BUSY: wait. ERR_TIMEOUT: it was sent `tries_max` times in vain. */
-enum err cn_holder_request_poll(struct cn_core *core, struct cn_holder_request *request,
-                                uint32_t tries_max);
+/* ERR_OK: send it now. ERR_BUSY: wait. ERR_TIMEOUT: it was sent `tries_max` times in vain. An
+ * answer gets at least `least_us`. */
+enum err cn_holder_request_poll(struct cn_core *core, const struct wire_group *group,
+                                struct cn_holder_request *request, uint32_t tries_max,
+                                uint64_t least_us);
 
 /* Whether the walk is under way. It begins at `kind` if its time has come, or if it has not seen
  * the entry `changed_lsn`. */

@@ -9,7 +9,7 @@
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
 
-enum { PUT_TRIES = 8 };
+enum { PUT_TRIES = 8, PUT_WAIT_US_MAX = 4000000 };
 
 bool cn_encode_begin(struct cn_core *core, struct cn_coding_task *task, uint32_t end)
 {
@@ -105,6 +105,8 @@ void cn_encode_confirmed(struct cn_core *core, const struct wire_fragment_done *
     size_t offset = stub.length * (stripe->index - task->attempt.first);
     INVARIANT(offset + stub.length <= task->stubs->length);
     memcpy(task->stubs->data + offset, stub.data, stub.length);
+    struct cn_coder *coder = core->coding.coder;
+    coder->put_latency_us = ((7 * coder->put_latency_us) + core->now_us - stripe->begun_us) / 8;
     cn_run_stripe_done(core, task, stripe);
 }
 
@@ -114,7 +116,10 @@ static bool send_fragments(struct cn_core *core, const struct wire_group *group,
 {
     if (stripe->request.awaited == 0)
         return true;
-    enum err err = cn_holder_request_poll(core, &stripe->request, PUT_TRIES);
+    /* If the holders' disks are saturated, all answers are slow, and copies would only add load. */
+    uint64_t least_us = 2 * core->coding.coder->put_latency_us;
+    enum err err = cn_holder_request_poll(core, group, &stripe->request, PUT_TRIES,
+                                          least_us < PUT_WAIT_US_MAX ? least_us : PUT_WAIT_US_MAX);
     for (uint32_t slot = 0; err == ERR_OK && slot < group->slots_count; slot++)
         if ((stripe->request.awaited & 1U << slot) != 0)
             cn_send_fragment(core, stripe->request.number, group, (uint8_t)slot, &stripe->stub,

@@ -4,6 +4,7 @@
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/link.h"
 
 enum {
     FIRST_WAIT_US_MIN = 500000, /* the wait doubles with each try */
@@ -24,6 +25,7 @@ struct source {
     bool is_guess; /* the map does not name it for the slot, so its silence means nothing */
     enum source_state state;
     uint64_t asked_us; /* for the first time */
+    uint64_t sent_us;  /* for the last time */
     uint64_t due_us;
 };
 
@@ -118,6 +120,7 @@ static void ask(struct cn_core *core, const struct fetch *fetch, struct source *
     if (source->tries == 0)
         source->asked_us = core->now_us;
     source->state = SOURCE_ASKED;
+    source->sent_us = core->now_us;
     source->due_us = core->now_us + (first_wait_us(core) << source->tries++);
     const struct wire_message get = {.type = WIRE_FRAGMENT_GET,
                                      .u.fragment_get = {.request = fetch->request,
@@ -154,6 +157,9 @@ static uint32_t ask_again(struct cn_core *core, struct fetch *fetch)
     uint32_t expected = 0;
     for (unsigned i = 0; i < fetch->sources_count; i++) {
         struct source *source = &fetch->sources[i];
+        if (source->state == SOURCE_ASKED && source->due_us <= core->now_us &&
+            cn_link_may_hold(core, source->node, source->sent_us))
+            source->due_us = core->now_us + CN_LINK_LOOK_US;
         if (source->state == SOURCE_ASKED && source->due_us <= core->now_us) {
             note_late(core, source->node);
             ask(core, fetch, source);
@@ -210,7 +216,9 @@ static struct source *source_of(struct fetch *fetch, uint32_t node, uint8_t slot
 {
     for (unsigned i = 0; i < fetch->sources_count; i++) {
         struct source *source = &fetch->sources[i];
-        if (source->node == node && source->slot == slot && source->state == SOURCE_ASKED)
+        bool was_given_up = source->state == SOURCE_AWAY && source->tries > 0;
+        if (source->node == node && source->slot == slot &&
+            (source->state == SOURCE_ASKED || was_given_up))
             return source;
     }
     return NULL;

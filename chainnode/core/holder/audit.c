@@ -3,6 +3,7 @@
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/holder/changes.h"
 #include "chainnode/core/replica/group_map.h"
+#include "chainnode/core/state/link.h"
 
 enum {
     FIRST_WAIT_US = 25000, /* it doubles with each try, up to TRIES_FOR_ALL times */
@@ -18,6 +19,7 @@ struct sibling {
     uint32_t node;
     uint8_t slot;
     bool has_answered;
+    uint64_t sent_us; /* when it was last asked */
     uint64_t sum;
     struct buf *names; /* owned or NULL */
     size_t offset;     /* of the first name that is not compared yet */
@@ -108,9 +110,13 @@ static void ask(struct cn_core *core, const struct cn_slot *slot)
     if (slot->audited.length != 0)
         message.u.fragment_list.after = slice_of(slot->audited.bytes + CN_SCOPE_SLOT, NAME_BYTES);
     for (unsigned i = 0; i < audit->siblings_count; i++) {
-        message.u.fragment_list.slot = audit->siblings[i].slot;
-        if (!audit->siblings[i].has_answered)
-            cn_send_any(core, audit->siblings[i].node, &message);
+        struct sibling *sibling = &audit->siblings[i];
+        if (sibling->has_answered ||
+            (audit->tries > 0 && cn_link_may_hold(core, sibling->node, sibling->sent_us)))
+            continue;
+        message.u.fragment_list.slot = sibling->slot;
+        sibling->sent_us = core->now_us;
+        cn_send_any(core, sibling->node, &message);
     }
     audit->due_us = core->now_us + ((uint64_t)FIRST_WAIT_US << audit->tries);
     audit->tries += audit->tries <= TRIES_FOR_ALL;

@@ -6,6 +6,7 @@
 #include "chainnode/core/fragment/send.h"
 #include "chainnode/core/replica/group_map.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/link.h"
 
 enum { RESEND_US = 500000, FETCH_POLL_US = 5000 };
 
@@ -22,6 +23,7 @@ struct cn_hand_back {
     uint64_t epoch;
     enum phase phase;
     uint64_t request; /* a new one for each phase */
+    uint64_t sent_us; /* when the names were last asked for; 0: not in this phase */
     uint64_t due_us;
     struct cn_fragment_key checked; /* the fragments up to this one may go; empty: none */
     struct buf *names;              /* the holder's last page; owned or NULL */
@@ -44,7 +46,7 @@ static void enter(struct cn_core *core, struct cn_hand_back *state, enum phase p
 {
     state->phase = phase;
     state->request = cn_request_new(core);
-    state->due_us = 0;
+    state->sent_us = state->due_us = 0;
     cn_holder_wake(core, core->now_us);
 }
 
@@ -69,7 +71,10 @@ static const struct cn_slot *slot_awaiting(struct cn_core *core, enum phase phas
 
 static void ask_names(struct cn_core *core, const struct cn_slot *slot, uint32_t holder)
 {
-    const struct cn_hand_back *state = slot->hand_back;
+    struct cn_hand_back *state = slot->hand_back;
+    if (state->sent_us != 0 && cn_link_may_hold(core, holder, state->sent_us))
+        return;
+    state->sent_us = core->now_us;
     struct wire_message message = {.type = WIRE_FRAGMENT_LIST,
                                    .u.fragment_list = {.request = state->request,
                                                        .group = slot->name.stripe.group,

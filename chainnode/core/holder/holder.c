@@ -39,6 +39,7 @@ void cn_holder_free(struct cn_core *core)
     }
     for (unsigned i = 0; i < BOUND_FRAGMENTS; i++)
         map_release(&holder->by_group[i]);
+    map_release(&holder->reads);
     mem_free(holder);
 }
 

@@ -105,6 +105,12 @@ void cn_recv_fragment_corrupt(struct cn_core *core, const struct cn_fragment_nam
         (void)cn_slot_change(core, slot, CN_SLOT_CORRUPT, &name->stripe);
 }
 
+/* Request numbers are unique for each sender. After a collision the sender only asks again. */
+static uint64_t key_of_read(uint32_t node, uint64_t request, uint8_t slot)
+{
+    return (request * UINT64_C(0x9e3779b97f4a7c15)) ^ (((uint64_t)node << 8) | slot);
+}
+
 static void was_read(struct cn_core *core, const struct cn_work *work)
 {
     uint8_t stub[WIRE_STUB_BYTES_MAX];
@@ -115,7 +121,7 @@ static void was_read(struct cn_core *core, const struct cn_work *work)
     if (work->err == ERR_OK)
         answer.u.fragment.stub = wire_stub_encode(&work->stub, stub);
     cn_send_any(core, work->node, &answer);
-    cn_holder(core)->reads--;
+    (void)map_remove(&cn_holder(core)->reads, key_of_read(work->node, work->token, work->slot));
     const struct cn_fragment_name name = {work->stub.stripe, work->slot};
     if (work->err == ERR_CORRUPT || work->err == ERR_IO)
         cn_recv_fragment_corrupt(core, &name);
@@ -124,9 +130,11 @@ static void was_read(struct cn_core *core, const struct cn_work *work)
 void cn_recv_fragment_get(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_fragment_get *get = &event->message->u.fragment_get;
-    if (cn_holder(core)->reads == READS_MAX)
+    struct cn_holder *holder = cn_holder(core);
+    if (holder->reads.count == READS_MAX)
         return; /* the sender asks again, and asks others */
-    cn_holder(core)->reads++;
+    if (map_put(&holder->reads, key_of_read(event->node, get->request, get->slot), holder) != NULL)
+        return; /* R121: the answer to the earlier copy is still to come */
     struct cn_work *work = cn_work_submit(core, CN_WORK_READ, was_read);
     work->stub.stripe = get->stripe;
     work->slot = get->slot;

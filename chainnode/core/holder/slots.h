@@ -77,7 +77,8 @@ struct cn_task {
     uint8_t fetches;
     uint64_t request; /* of the question that is open; 0: none */
     uint8_t asks;
-    bool is_outdated; /* a fragment of the attempt has arrived since the question left */
+    uint64_t asked_us; /* for the first time */
+    bool is_outdated;  /* a fragment of the attempt has arrived since the question left */
     uint64_t due_us;
 };
 
@@ -97,7 +98,7 @@ struct cn_holder {
     uint32_t rebuilds;
     uint32_t extra_rebuilds; /* how many more than one may fetch while the node has clients */
     uint32_t questions;
-    uint32_t reads;        /* for other nodes, on the driver's threads */
+    struct map reads;      /* for other nodes, on the driver's threads; a set of hashes (serve.c) */
     uint64_t paced_us;     /* `repair-rate` allows the next rebuild then */
     uint64_t next_page_us; /* the next audit of a complete slot may list a page then */
 

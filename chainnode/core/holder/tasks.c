@@ -67,6 +67,13 @@ static bool is_lost(const struct cn_task *task)
 
 static void ask(struct cn_core *core, struct cn_task *task)
 {
+    if (task->asks == 0)
+        task->asked_us = core->now_us;
+    if (task->asks == ASKS_MAX && cn_link_may_hold(core, 0, task->asked_us)) {
+        task->due_us = core->now_us + CN_LINK_LOOK_US;
+        cn_holder_wake(core, task->due_us);
+        return;
+    }
     if (task->asks == ASKS_MAX) {
         postpone(core, task);
         return;

@@ -1,5 +1,6 @@
 #include "chainnode/core/integrity/donor.h"
 
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/map.h"
 
 enum { FIRST_WAIT_US = 100000, TRIES = 5 }; /* the wait doubles with each try */
@@ -43,10 +44,19 @@ bool cn_donor_next(struct cn_core *core, const struct cn_chain *chain, const str
     return donor->node != 0;
 }
 
+bool cn_donor_is_due(const struct cn_core *core, struct cn_donor *donor)
+{
+    if (donor->due_us <= core->now_us && donor->tries > 0 &&
+        cn_link_may_hold(core, donor->node, donor->sent_us))
+        donor->due_us = core->now_us + CN_LINK_LOOK_US;
+    return donor->due_us <= core->now_us;
+}
+
 bool cn_donor_try(const struct cn_core *core, struct cn_donor *donor)
 {
     if (donor->tries == TRIES)
         return false;
+    donor->sent_us = core->now_us;
     donor->due_us = core->now_us + ((uint64_t)FIRST_WAIT_US << donor->tries++);
     return true;
 }

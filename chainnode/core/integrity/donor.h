@@ -8,8 +8,10 @@
 /* Moves on to the next node that is not in `skipped` (which may be NULL). False: all were asked. */
 bool cn_donor_next(struct cn_core *core, const struct cn_chain *chain, const struct map *skipped,
                    struct cn_donor *donor);
+/* Whether the request has to be sent now. If not, donor->due_us is when to look again. */
+bool cn_donor_is_due(const struct cn_core *core, struct cn_donor *donor);
 /* Counts one more sending of the request and sets donor->due_us. False: the node has had three
- * seconds to answer. */
+ * seconds to answer, besides the time in which its link was full. */
 bool cn_donor_try(const struct cn_core *core, struct cn_donor *donor);
 /* Has the driver connect to that node. What is sent before the connection is up is lost, so every
  * request is repeated. */

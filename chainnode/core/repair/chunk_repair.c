@@ -190,7 +190,7 @@ static void pursue(struct cn_core *core, struct cn_fetch *fetch)
         return;
     if (!cn_is_serving(fetch->chain)) {
         end_fetch(fetch, CN_BAD_QUEUED);
-    } else if (fetch->donor.due_us > core->now_us) {
+    } else if (!cn_donor_is_due(core, &fetch->donor)) {
         due_at(core, fetch->donor.due_us);
     } else if (cn_donor_try(core, &fetch->donor)) {
         cn_send_node(core, fetch->donor.node, WIRE_CHUNK_FETCH)->u.chunk_fetch =

@@ -352,7 +352,7 @@ static void pursue(struct cn_core *core, struct cn_record_repair *repair)
 {
     if (repair->is_matched)
         return;
-    if (repair->donor.due_us <= core->now_us) {
+    if (cn_donor_is_due(core, &repair->donor)) {
         if (!cn_donor_try(core, &repair->donor)) {
             repair->was_unanswered = true;
             ask_next(core, repair);

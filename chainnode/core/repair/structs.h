@@ -14,6 +14,7 @@ struct cn_donor {
     uint32_t node;    /* the node that is being asked; 0 before the first */
     bool is_outsider; /* the chain's own nodes have all been asked */
     uint32_t tries;   /* how often the request was sent to this node */
+    uint64_t sent_us; /* when it was last sent */
     uint64_t due_us;  /* when the request is sent again */
 };
 

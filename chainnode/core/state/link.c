@@ -21,6 +21,8 @@ void cn_recv_link(struct cn_core *core, const struct cn_event *event)
         return;
     note(core, &peer->heard_us, event->link->heard_ago_us);
     note(core, &peer->behind_us, event->link->behind_ago_us);
+    note(core, &peer->backlog_us, event->link->backlog_ago_us);
+    note(core, &core->backlog_us, event->link->backlog_ago_us);
 }
 
 uint64_t cn_link_heard_ago_us(const struct cn_core *core, uint32_t node)
@@ -53,4 +55,15 @@ bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_res
         return false;
     *last = (struct cn_resend){.lsn = lsn, .at_us = core->now_us};
     return true;
+}
+
+bool cn_link_may_hold(const struct cn_core *core, uint32_t node, uint64_t sent_us)
+{
+    if (core->now_us >= sent_us + CN_QUEUED_US)
+        return false;
+    if (node == 0)
+        return cn_is_loaded(core) || ago(core, core->backlog_us) < LOADED_US;
+    const struct cn_peer *peer = map_get(&core->peers, node);
+    return peer != NULL &&
+           (ago(core, peer->behind_us) < LOADED_US || ago(core, peer->backlog_us) < LOADED_US);
 }

@@ -24,4 +24,10 @@ bool cn_has_had_clients(const struct cn_core *core);
 bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,
                         uint64_t lsn);
 
+/* Whether a request to that node, or its answer, may still be in the queue of a full link (R121).
+ * It is then neither repeated nor given up, and looked at again after CN_LINK_LOOK_US. Node 0: any
+ * node. Messages between nodes can be dropped, so this ends CN_QUEUED_US after `sent_us`. */
+enum { CN_LINK_LOOK_US = 200000, CN_QUEUED_US = 30000000 };
+bool cn_link_may_hold(const struct cn_core *core, uint32_t node, uint64_t sent_us);
+
 #endif

@@ -87,8 +87,9 @@ struct cn_peer {
     bool is_announced;
     bool is_up;
     bool is_refused;
-    uint64_t heard_us;  /* when its last byte arrived; 0: never */
-    uint64_t behind_us; /* when the connection to it was last moving, but behind; 0: never */
+    uint64_t heard_us;   /* when its last byte arrived; 0: never */
+    uint64_t behind_us;  /* when the connection to it was last moving, but behind; 0: never */
+    uint64_t backlog_us; /* the same for its connection to this node */
 };
 
 struct cn_bucket {

@@ -1,6 +1,7 @@
 #include "chainnode/core/transaction/finish.h"
 
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/link.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/transaction/load.h"
@@ -13,7 +14,8 @@ enum {
     TICK_US = 20000, /* the resolution of all timers of transactions */
     PAUSE_FIRST_US = 100000,
     PAUSE_LAST_US = 200000,
-    ROUNDS_MAX = 4, /* in one FLUSH */
+    PAUSE_LOADED_US = 1600000, /* on full links the pause goes on doubling (R121) */
+    ROUNDS_MAX = 4,            /* in one FLUSH */
 };
 
 void cn_txns_init(struct cn_core *core)
@@ -33,7 +35,9 @@ void cn_txns_free(struct cn_core *core)
 
 static void repeat_later(const struct cn_core *core, struct cn_txn *txn)
 {
-    txn->pause_us = txn->pause_us == 0 ? PAUSE_FIRST_US : PAUSE_LAST_US;
+    uint64_t most_us = cn_is_loaded(core) ? PAUSE_LOADED_US : PAUSE_LAST_US;
+    uint64_t pause_us = txn->pause_us == 0 ? PAUSE_FIRST_US : 2 * txn->pause_us;
+    txn->pause_us = pause_us < most_us ? pause_us : most_us;
     txn->due_us = core->now_us + txn->pause_us;
 }
 

@@ -405,6 +405,30 @@ START_TEST(below_the_level_only_a_replica_whose_chunks_were_read_is_proven)
 }
 END_TEST
 
+static bool counts_and_loses_fetched(struct world *of, const struct world_message *message,
+                                     void *context)
+{
+    *(unsigned *)context += message->message.type == WIRE_CHUNK_FETCHED;
+    return loses_fetched(of, message, NULL);
+}
+
+START_TEST(a_chunk_that_waits_on_a_full_link_is_neither_fetched_again_nor_lost)
+{
+    static unsigned answers;
+    world->filter = counts_and_loses_fetched;
+    world->filter_context = &answers;
+    damage(3, 0, 0);
+    world_advance_backlogged(world, 3, 100000);
+    assert_told(3, 0, ERR_NOT_READY);
+    world_advance_backlogged(world, 3, 20000000);
+    ck_assert_uint_eq(answers, 1);
+    ck_assert_uint_eq(flags(3) & WIRE_REPORT_LOST, 0);
+    world->filter = NULL;
+    world_advance_backlogged(world, 3, 11000000); /* it was dropped after all */
+    assert_intact("123");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -423,6 +447,7 @@ int main(void)
         a_full_node_repairs_when_it_has_space_again,
         more_bad_chunks_than_the_list_holds_are_repaired_in_rounds,
         below_the_level_only_a_replica_whose_chunks_were_read_is_proven,
+        a_chunk_that_waits_on_a_full_link_is_neither_fetched_again_nor_lost,
     };
     return fixture_run("chain_chunk_repair", tests, ARRAY_COUNT(tests), set_up);
 }

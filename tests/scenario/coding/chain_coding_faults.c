@@ -534,6 +534,28 @@ START_TEST(objects_are_listed_while_too_many_holders_are_away)
 }
 END_TEST
 
+static bool counts_fragments(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    *(unsigned *)context += message->message.type == WIRE_FRAGMENT_PUT;
+    return true;
+}
+
+START_TEST(fragments_on_a_full_link_are_sent_once)
+{
+    static unsigned sent;
+    world->filter = counts_fragments;
+    world->filter_context = &sent;
+    world->nodes[6].are_stores_held = true;
+    put_object("a", 1, 1);
+    world_advance_backlogged(world, 1, 20000000);
+    world->nodes[6].are_stores_held = false;
+    come_to_rest();
+    assert_object("a", 1, 1, 2);
+    ck_assert_uint_eq(sent, 3);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -562,6 +584,7 @@ int main(void)
         both_sides_of_a_restart_keep_their_fragments,
         fragments_that_a_set_aside_copy_shares_stay_until_it_is_discarded,
         objects_are_listed_while_too_many_holders_are_away,
+        fragments_on_a_full_link_are_sent_once,
     };
     return fixture_run("chain_coding_faults", tests, ARRAY_COUNT(tests), coding_set_up);
 }

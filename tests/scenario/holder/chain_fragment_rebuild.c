@@ -428,6 +428,35 @@ START_TEST(a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot)
 }
 END_TEST
 
+START_TEST(fetches_on_a_full_link_are_not_repeated)
+{
+    group_begin(1);
+    hold_siblings(true);
+    replace_first_holder();
+    world_advance_backlogged(group.world, GROUP_SPARE, 20000000);
+    ck_assert_uint_eq(group.sent[WIRE_FRAGMENT_GET], 2);
+    hold_siblings(false);
+    group_wait(1);
+    expect_complete(1);
+    group_end();
+}
+END_TEST
+
+START_TEST(a_holder_reads_a_fragment_once_for_all_copies_of_a_request)
+{
+    group_begin(1);
+    hold_siblings(true);
+    replace_first_holder();
+    group_wait(2);
+    ck_assert_uint_gt(group.sent[WIRE_FRAGMENT_GET], GROUP_WIDTH - 1);
+    hold_siblings(false);
+    group_wait(1);
+    expect_complete(1);
+    ck_assert_uint_eq(group.sent[WIRE_FRAGMENT], GROUP_WIDTH - 1);
+    group_end();
+}
+END_TEST
+
 SUITE_MAIN("chain_fragment_rebuild",
            a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot,
            a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it,
@@ -447,4 +476,6 @@ SUITE_MAIN("chain_fragment_rebuild",
            the_group_with_the_least_margin_is_rebuilt_first, a_full_holder_waits_for_space,
            a_holder_that_misses_a_called_off_move_rebuilds_again,
            two_slots_are_rebuilt_together_over_a_bad_network,
-           a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder)
+           a_stripe_that_a_set_aside_copy_may_need_waits_for_the_former_holder,
+           fetches_on_a_full_link_are_not_repeated,
+           a_holder_reads_a_fragment_once_for_all_copies_of_a_request)

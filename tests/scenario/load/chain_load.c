@@ -6,9 +6,9 @@
 
 enum { STEP_US = 50000, SECOND = 1000000, CHAINS = WORLD_CHAINS };
 
-static const struct cn_link nothing = {UINT64_MAX, UINT64_MAX};
-static const struct cn_link heard = {0, UINT64_MAX};
-static const struct cn_link moving = {0, 0};
+static const struct cn_link nothing = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
+static const struct cn_link heard = {0, UINT64_MAX, UINT64_MAX};
+static const struct cn_link moving = {0, 0, UINT64_MAX};
 
 static void tell(struct world *world, uint32_t node, uint32_t peer, const struct cn_link *link)
 {

@@ -774,3 +774,15 @@ bool world_same_rows(const struct world *world, uint32_t chain, uint32_t a, uint
            same_family(world, CN_FAMILY_SESSIONS, chain, a, b) &&
            same_family(world, CN_FAMILY_PENDING, chain, a, b);
 }
+
+void world_advance_backlogged(struct world *world, uint32_t node, uint64_t us)
+{
+    enum { STEP_US = 100000 };
+    const struct cn_link link = {UINT64_MAX, UINT64_MAX, 0};
+    for (uint64_t passed_us = 0; passed_us < us; passed_us += STEP_US) {
+        for (uint32_t peer = 1; peer <= WORLD_NODES; peer++)
+            world_event(world, node,
+                        &(struct cn_event){.kind = CN_EVENT_LINK, .node = peer, .link = &link});
+        world_advance(world, STEP_US);
+    }
+}

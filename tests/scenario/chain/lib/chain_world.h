@@ -218,5 +218,7 @@ size_t world_rows(const struct world *world, uint32_t node, unsigned family, uin
 /* Every node that rests keeps the sum of its rows (R38). world_run() ends with it, until a test
  * breaks a disk and says so. */
 void world_check_sums(struct world *world);
+/* Lets time pass, while `node` sees a backlog on the connections from all other nodes. */
+void world_advance_backlogged(struct world *world, uint32_t node, uint64_t us);
 
 #endif
