@@ -4,6 +4,7 @@
 #include "client/core/state/group.h"
 #include "client/core/state/op.h"
 #include "client/core/state/peer.h"
+#include "client/core/state/scan.h"
 #include "client/core/state/stripe.h"
 #include "client/core/state/upload.h"
 
@@ -56,6 +57,7 @@ static void check_op(const struct cl_core *core, const struct op *op)
     INVARIANT(
         ERGO(op->internal == OP_NOT_INTERNAL, map_get(&core->ops_by_number, op->in.op) == op));
     INVARIANT(op->unsettled <= op->attempts);
+    INVARIANT(ERGO(op->state == OP_WAIT_ANSWER, !list_is_empty(&op->requests)));
     if (op_has_members(op))
         check_group(op);
     if (op->in.kind == CL_OP_CHUNK && op->stripe != NULL)
@@ -70,6 +72,7 @@ static void check_op(const struct cl_core *core, const struct op *op)
         INVARIANT(request->op == op);
         INVARIANT(map_get(&core->requests, request->id) == request);
         INVARIANT(request->peer->is_up);
+        INVARIANT(ERGO(op_asks_list(op), op->scan->parts[request->part].state == SCAN_ASKED));
     }
     /* Nothing waits for ever: every state but READY has a timer or the deadline. */
     INVARIANT(ERGO(op->state != OP_READY, core->deadline_us <= op->in.deadline_us));

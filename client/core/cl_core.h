@@ -15,6 +15,7 @@
  *    the server, and run later.
  *  - A read is never answered from an epoch older than one this client has seen (R19), a listing
  *    covers every chain once or fails (R18).
+ *  - A slow answer is accepted, and does not make the request travel twice to its server (R120).
  *  - What a server is too old to understand is not sent to it: the operation is UNSUPPORTED.
  *
  * Driver contract: call step with a TICK right after cl_core_new and then at every deadline;
@@ -43,18 +44,20 @@ struct cl_core;
 #define CL_PEER_MASTER 0x80000000u
 
 enum { CL_MASTERS_MAX = 24, CL_TEXT_BYTES = 1024, CL_WINDOW_BYTES = 16 << 20 };
+enum { CL_RESEND_US = 60000000 };
 
 struct cl_options {
     const struct slice *masters; /* addresses, copied; at least one */
     uint32_t masters_count;
-    uint32_t ops_max;            /* operations in flight; more end at once with BUSY; 0 = 65,536 */
-    uint64_t attempt_us;         /* first time-out of one copy, doubles up to four times; 0 = 1 s */
-    uint64_t attempt_bulk_us;    /* the same for STAGE and CHUNK; 0 = 3 s */
+    uint32_t ops_max;         /* operations in flight; more end at once with BUSY; 0 = 65,536 */
+    uint64_t attempt_us;      /* an answer is late after this (outcome/late.h); 0 = 1 s */
+    uint64_t attempt_bulk_us; /* the same for STAGE and CHUNK; 0 = 3 s */
+    uint64_t resend_us; /* without progress, a request is sent again; doubles; 0 = CL_RESEND_US */
     uint64_t backoff_min_us;     /* 0 = 2 ms */
     uint64_t backoff_max_us;     /* 0 = 200 ms */
     uint32_t retries_per_second; /* refill of the retry budget; 0 = 500 */
     uint32_t retries_burst;      /* its size; 0 = 2,000 */
-    uint64_t window_bytes;       /* chunks under way to or from one server, at most (flow.h); 0 =
+    uint64_t window_bytes;       /* in each window of one server, at most (flow.h); 0 =
                                     CL_WINDOW_BYTES */
     uint32_t reads_lead; /* reads that a tail has more than others before these get some; 0 = 512 */
     bool knows_sealed;   /* objects that are stored encrypted are read too (base/sealed.h) */
@@ -195,6 +198,13 @@ enum cl_event_kind {
     CL_EVENT_CANCEL, /* op: ends with CANCELLED or OUTCOME_UNKNOWN; unknown numbers are ignored */
 };
 
+/* The connection to this peer was last seen to carry bytes more slowly than one side queued them.
+ */
+struct cl_slow_link {
+    uint32_t peer;
+    uint64_t seen_us;
+};
+
 struct cl_event {
     enum cl_event_kind kind;
     uint64_t now_us; /* monotonic */
@@ -205,6 +215,9 @@ struct cl_event {
     const struct wire_message *message;
     const struct cl_submit *submit;
     uint64_t op;
+    /* Any kind. They matter only for timers, so a driver may leave them out until one is due. */
+    const struct cl_slow_link *slow_links;
+    uint32_t slow_links_count;
 };
 
 struct cl_result {

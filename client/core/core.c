@@ -21,6 +21,8 @@ static void set_defaults(struct cl_options *options)
         options->attempt_us = 1000000;
     if (options->attempt_bulk_us == 0)
         options->attempt_bulk_us = 3000000;
+    if (options->resend_us == 0)
+        options->resend_us = CL_RESEND_US;
     if (options->backoff_min_us == 0)
         options->backoff_min_us = 2000;
     if (options->backoff_max_us == 0)
@@ -101,6 +103,8 @@ void cl_core_step(struct cl_core *core, const struct cl_event *event, struct cl_
         core->now_us = event->now_us;
     core->effects = effects;
     core->message = event->message;
+    for (uint32_t i = 0; i < event->slow_links_count; i++)
+        peer_note_slow_link(core, &event->slow_links[i]);
     switch (event->kind) {
     case CL_EVENT_TICK:
         break;

@@ -4,6 +4,7 @@ void flow_init(struct flow *flow, uint64_t most_bytes)
 {
     *flow = (struct flow){
         .most_bytes = most_bytes,
+        .usual_us = FLOW_USUAL_US,
         .window_bytes = most_bytes < FLOW_FIRST_BYTES ? most_bytes : FLOW_FIRST_BYTES,
         .shortest_us = UINT64_MAX,
         .next_shortest_us = UINT64_MAX,
@@ -28,25 +29,35 @@ static void learn(struct flow *flow, uint64_t now_us, uint64_t took_us)
     flow->next_since_us = now_us;
 }
 
+static void resize(struct flow *flow, uint64_t bytes)
+{
+    if (bytes < FLOW_LEAST_BYTES)
+        bytes = FLOW_LEAST_BYTES;
+    flow->window_bytes = bytes < flow->most_bytes ? bytes : flow->most_bytes;
+}
+
+static void shrink(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t by_bytes)
+{
+    if (sent_us < flow->shrunk_us)
+        return; /* it left before the window shrank: that is not too large yet */
+    resize(flow, flow->window_bytes - by_bytes);
+    flow->shrunk_us = now_us;
+}
+
 void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t bytes,
                    bool is_full)
 {
     uint64_t took_us = now_us - sent_us;
     learn(flow, now_us, took_us);
-    uint64_t limit_us = 2 * flow->shortest_us;
-    if (limit_us < FLOW_USUAL_US)
-        limit_us = FLOW_USUAL_US;
-    if (took_us > limit_us) {
-        if (sent_us < flow->shrunk_us)
-            return; /* it left before the window shrank: that is not too large yet */
-        flow->window_bytes -= flow->window_bytes / 4;
-        flow->shrunk_us = now_us;
-    } else if (is_full) {
-        /* Another step when a whole window was answered in time. */
-        flow->window_bytes += bytes * FLOW_STEP_BYTES / flow->window_bytes;
-    }
-    if (flow->window_bytes < FLOW_LEAST_BYTES)
-        flow->window_bytes = FLOW_LEAST_BYTES;
-    if (flow->window_bytes > flow->most_bytes)
-        flow->window_bytes = flow->most_bytes;
+    if (took_us > FLOW_LONGEST_US)
+        shrink(flow, now_us, sent_us, flow->window_bytes / 2);
+    else if (took_us > flow->usual_us && took_us > 2 * flow->shortest_us)
+        shrink(flow, now_us, sent_us, flow->window_bytes / 4);
+    else if (is_full) /* another step when a whole window was answered in time */
+        resize(flow, flow->window_bytes + bytes * FLOW_STEP_BYTES / flow->window_bytes);
+}
+
+void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us)
+{
+    shrink(flow, now_us, sent_us, flow->window_bytes / 2);
 }

@@ -4,6 +4,10 @@
  * More would not make it faster; they would wait in its line, and every small request behind them.
  * Where a chunk takes long even alone (slow disks, a far server) the limit is twice that time. So
  * the window grows while it is used up and answers come in time, and shrinks when they are late.
+ * On a link that is always full, even the shortest time includes a queue, so FLOW_LONGEST_US is
+ * late in any case.
+ *
+ * Inline values have windows too, but only against overload: theirs aim at FLOW_VALUES_US.
  *
  * Pure: time comes in as a number. */
 #ifndef CATENA_CLIENT_CORE_FLOW_H
@@ -17,11 +21,14 @@ enum {
     FLOW_LEAST_BYTES = 512 * 1024,
     FLOW_STEP_BYTES = 1 << 20,
     FLOW_USUAL_US = 30000,
+    FLOW_VALUES_US = 1000000,
+    FLOW_LONGEST_US = 3000000,
     FLOW_MEMORY_US = 10 * 1000 * 1000, /* so long the shortest time counts, at least */
 };
 
 struct flow {
     uint64_t most_bytes;
+    uint64_t usual_us; /* flow_init() sets FLOW_USUAL_US */
     uint64_t window_bytes;
     uint64_t shortest_us; /* that a chunk took lately; UINT64_MAX: nothing is known */
     uint64_t next_shortest_us;
@@ -36,5 +43,7 @@ bool flow_has_room(const struct flow *flow, uint64_t used, uint64_t bytes);
 /* A chunk of `bytes` that was sent then is answered; is_full: others wait for room. */
 void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t bytes,
                    bool is_full);
+/* The server has refused what was sent then, because it is overloaded. */
+void flow_refused(struct flow *flow, uint64_t now_us, uint64_t sent_us);
 
 #endif

@@ -90,6 +90,7 @@ struct catena_client {
     const struct catena_client *outer; /* whose engine this thread is besides */
     uint64_t sleeps_until_us;          /* the client's own thread */
     struct transport_event *events;
+    uint64_t links_seen_us; /* when the core was last told which links are slow */
     struct wire_hello hello;
     char software[BOUND_NAME_BYTES + 1]; /* of the hello */
     struct known known;                  /* its remark is for everybody, once the client is open */

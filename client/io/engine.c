@@ -27,6 +27,7 @@
 #include "wire/transport/trust.h"
 
 enum { EVENTS_MAX = 64, GATHERED_MAX = 64, CALLS_MAX = 256 };
+enum { LINKS_LOOK_US = 100000, SLOW_LINK_KEPT_US = CL_RESEND_US };
 
 static _Thread_local const struct catena_client *engine_of_this_thread;
 
@@ -129,10 +130,48 @@ static bool run_effects(struct catena_client *client, bool may_call_back)
     return true;
 }
 
+/* Returns 1 if the link to the peer has been slow lately, in either direction, and else 0. */
+static uint32_t look_at_link(struct catena_client *client, uint32_t peer, uint64_t now_us,
+                             struct cl_slow_link *ret_link)
+{
+    uint64_t conn = links_conn(client->links, peer);
+    if (conn == 0)
+        return 0;
+    struct transport_signs signs = transport_signs(client->transport, conn);
+    uint64_t ago_us =
+        signs.behind_ago_us < signs.backlog_ago_us ? signs.behind_ago_us : signs.backlog_ago_us;
+    if (ago_us >= SLOW_LINK_KEPT_US || ago_us >= now_us)
+        return 0;
+    *ret_link = (struct cl_slow_link){.peer = peer, .seen_us = now_us - ago_us};
+    return 1;
+}
+
+/* Before the core's timers are due: what is late on a full link is still on its way (R120). */
+static void step_with_links(struct catena_client *client, struct cl_event event)
+{
+    const struct map *nodes = &cl_core_map(client->core)->nodes;
+    struct cl_slow_link *links = mem_alloc((CL_MASTERS_MAX + nodes->count) * sizeof *links);
+    uint32_t count = 0;
+    for (uint32_t slot = 0; slot < CL_MASTERS_MAX; slot++)
+        count += look_at_link(client, CL_PEER_MASTER | slot, event.now_us, &links[count]);
+    size_t cursor = 0;
+    for (uint64_t node; map_next(nodes, &cursor, &node) != NULL;)
+        count += look_at_link(client, (uint32_t)node, event.now_us, &links[count]);
+    event.slow_links = links;
+    event.slow_links_count = count;
+    client->links_seen_us = event.now_us;
+    cl_core_step(client->core, &event, &client->effects);
+    mem_free(links);
+}
+
 static bool step(struct catena_client *client, struct cl_event *event, bool may_call_back)
 {
     event->now_us = engine_now_us();
-    cl_core_step(client->core, event, &client->effects);
+    if (event->now_us >= client->links_seen_us + LINKS_LOOK_US &&
+        event->now_us >= cl_core_deadline_us(client->core))
+        step_with_links(client, *event);
+    else
+        cl_core_step(client->core, event, &client->effects);
     return run_effects(client, may_call_back);
 }
 

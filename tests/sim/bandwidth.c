@@ -36,6 +36,8 @@ static void note_progress(struct world *world, struct side *from, struct side *t
     if (!from->is_open || !to->is_open || network_is_blocked(world, from->process, to->process))
         return;
     to->heard_us = world->now_us;
+    if (age_us >= BEHIND_US)
+        to->backlog_us = world->now_us;
     if (age_us == 0 || to->process->paused_until_us > world->now_us ||
         network_is_blocked(world, to->process, from->process))
         return;
@@ -126,7 +128,7 @@ void bandwidth_signs(const struct sim_process *node, struct cn_link ret_links[SI
 {
     const struct world *world = node->world;
     for (unsigned id = 0; id <= SIM_NODES_MAX; id++) {
-        ret_links[id] = (struct cn_link){UINT64_MAX, UINT64_MAX};
+        ret_links[id] = (struct cn_link){UINT64_MAX, UINT64_MAX, UINT64_MAX};
         ret_return_paths[id] = 0;
     }
     size_t cursor = 0;
@@ -140,6 +142,7 @@ void bandwidth_signs(const struct sim_process *node, struct cn_link ret_links[SI
         if (peer->kind != SIM_NODE)
             continue;
         take_least(world, &ret_links[peer->id].heard_ago_us, side->heard_us);
+        take_least(world, &ret_links[peer->id].backlog_ago_us, side->backlog_us);
         if (mine == 0)
             take_least(world, &ret_links[peer->id].behind_ago_us, side->behind_us);
         else if (conn->is_accepted && side->heard_us != 0 && conn->id > ret_return_paths[peer->id])
@@ -148,4 +151,24 @@ void bandwidth_signs(const struct sim_process *node, struct cn_link ret_links[SI
     for (unsigned id = 1; id <= SIM_NODES_MAX; id++)
         if (ret_links[id].behind_ago_us >= RETURN_PATH_US)
             ret_return_paths[id] = 0;
+}
+
+uint32_t bandwidth_slow_links(const struct sim_process *client, struct cl_slow_link *ret_links,
+                              uint32_t links_max)
+{
+    const struct world *world = client->world;
+    uint32_t count = 0;
+    size_t cursor = 0;
+    for (const struct conn *conn; (conn = map_next(&world->conns, &cursor, NULL)) != NULL;) {
+        const struct side *side = &conn->sides[0];
+        if (side->process != client || !side->is_open || count == links_max)
+            continue;
+        uint64_t ago_us = UINT64_MAX;
+        take_least(world, &ago_us, side->behind_us);
+        take_least(world, &ago_us, side->backlog_us);
+        if (ago_us < client->local_us)
+            ret_links[count++] =
+                (struct cl_slow_link){client->links[conn->link].peer, client->local_us - ago_us};
+    }
+    return count;
 }

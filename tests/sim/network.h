@@ -3,6 +3,7 @@
 #define CATENA_TESTS_SIM_NETWORK_H
 
 #include "chainnode/core/cn_core.h"
+#include "client/core/cl_core.h"
 #include "tests/sim/sim.h"
 
 enum packet_kind { PACKET_HELLO, PACKET_MESSAGE, PACKET_CLOSE };
@@ -33,6 +34,7 @@ struct side {
     uint64_t retransmit_us;  /* a packet was lost: that queue stands still until then */
     uint64_t heard_us;       /* when this side last received a byte; 0: never */
     uint64_t behind_us;      /* when what this side sends last moved after a long wait; 0: never */
+    uint64_t backlog_us;     /* the same for what it receives */
 };
 
 /* Freed when both sides are closed and nothing is under way. */
@@ -58,5 +60,8 @@ bool bandwidth_queue(struct world *world, struct conn *conn, unsigned to, struct
  * behind, or 0. */
 void bandwidth_signs(const struct sim_process *node, struct cn_link ret_links[SIM_NODES_MAX + 1],
                      uint64_t ret_return_paths[SIM_NODES_MAX + 1]);
+/* What a client's driver tells its core. Returns their number. */
+uint32_t bandwidth_slow_links(const struct sim_process *client, struct cl_slow_link *ret_links,
+                              uint32_t links_max);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/features.h"
 #include "client/core/cl_core.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/network.h"
 #include "tests/sim/sim.h"
 
 struct pending {
@@ -58,7 +59,12 @@ static void step(struct sim_client *client, struct cl_event *event)
     if (client->process->world->failed)
         return;
     event->now_us = client->process->local_us;
-    cl_core_step(client->core, event, &client->effects);
+    struct cl_slow_link links[SIM_NODES_MAX + SIM_MASTERS_MAX];
+    struct cl_event told = *event;
+    told.slow_links = links;
+    if (client->process->world->is_sending && told.now_us >= cl_core_deadline_us(client->core))
+        told.slow_links_count = bandwidth_slow_links(client->process, links, ARRAY_COUNT(links));
+    cl_core_step(client->core, &told, &client->effects);
     const struct sim_options *options = &client->process->world->options;
     if (options->check && client->steps++ % options->check_every == 0)
         cl_core_check(client->core);
@@ -139,7 +145,11 @@ static void client_start(struct sim_process *process)
     struct slice masters[SIM_MASTERS_MAX];
     for (uint32_t i = 0; i < world->options.masters; i++)
         masters[i] = slice_of_text(process_find(world, SIM_MASTER, i + 1)->address);
+    /* Most clients repeat a late request, as those of older releases do: servers have to cope with
+     * that, and bad weather loses messages of connections that stay. */
+    bool is_patient = world->options.overload || process->id % 3 == 0;
     const struct cl_options options = {.masters = masters,
+                                       .resend_us = is_patient ? 0 : 1000000,
                                        .masters_count = world->options.masters,
                                        .reads_lead = 1,
                                        .knows_sealed = true,

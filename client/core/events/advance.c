@@ -86,6 +86,17 @@ static struct peer *reach(struct cl_core *core, struct op *op, uint32_t target)
     return is_understood(core, op, peer) ? peer : NULL;
 }
 
+/* False: the operation waits for an earlier copy or for its turn, or has ended. */
+static bool may_send(struct cl_core *core, struct op *op, struct peer *peer, uint32_t part)
+{
+    if (request_await(core, op, peer, part))
+        return false;
+    enum window_entry entry = window_enter(core, op, peer);
+    if (entry == WINDOW_TOO_LATE)
+        op_fail(core, op, ERR_BUSY);
+    return entry == WINDOW_ENTERED;
+}
+
 static void advance_keyed(struct cl_core *core, struct op *op)
 {
     if (!op->is_routed) {
@@ -112,7 +123,9 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         return;
     }
     struct peer *peer = reach(core, op, target);
-    if (peer == NULL || !window_enter(core, op, peer))
+    uint32_t part =
+        (op->chain << 8) | op->in.txn_step; /* a split or an abort changes the message */
+    if (peer == NULL || !may_send(core, op, peer, part))
         return;
     struct wire_message message = {0};
     if (op->in.kind == CL_OP_PARTS_LIST)
@@ -123,7 +136,7 @@ static void advance_keyed(struct cl_core *core, struct op *op)
         txn_step_fill(core, op, row, &message);
     else
         update_fill(core, op, row, &message);
-    request_send(core, op, peer, row->epoch, 0, &message);
+    request_send(core, op, peer, row->epoch, part, &message);
     if (op->in.kind == CL_OP_STAGE)
         upload_release_next_stage(core, op);
 }
@@ -136,7 +149,7 @@ static void advance_fragment(struct cl_core *core, struct op *op)
         return;
     }
     struct peer *peer = reach(core, op, op->target);
-    if (peer == NULL || !window_enter(core, op, peer))
+    if (peer == NULL || !may_send(core, op, peer, 0))
         return;
     struct wire_message message = {0};
     get_fill_fragment(op, &message);
@@ -161,14 +174,16 @@ static void advance_chunk(struct cl_core *core, struct op *op)
                        op->chain);
         return;
     }
-    if (!window_enter(core, op, peer)) {
+    if (request_await(core, op, peer, op->chain))
+        return;
+    if (window_enter(core, op, peer) != WINDOW_ENTERED) {
         op->asked = asked; /* it was not, and is the one to ask when the turn comes */
         op->tries = tries;
         return;
     }
     struct wire_message message = {0};
     get_fill(core, op, row, &message);
-    request_send(core, op, peer, row->epoch, 0, &message);
+    request_send(core, op, peer, row->epoch, op->chain, &message);
 }
 
 static void advance_changes(struct cl_core *core, struct op *op)
@@ -182,7 +197,7 @@ static void advance_changes(struct cl_core *core, struct op *op)
         return;
     }
     struct peer *peer = reach(core, op, route_target(core, op));
-    if (peer == NULL)
+    if (peer == NULL || !may_send(core, op, peer, 0))
         return;
     struct wire_message message = {0};
     changes_fill(core, op, &message);
@@ -198,7 +213,7 @@ static void advance_admin(struct cl_core *core, struct op *op)
         op_note_reason(op, ERR_UNREACHABLE, "no master is connected");
         return;
     }
-    if (!is_understood(core, op, peer))
+    if (!is_understood(core, op, peer) || !may_send(core, op, peer, 0))
         return;
     struct wire_message message = {0};
     admin_fill(op, &message);

@@ -76,6 +76,7 @@ void connection_down(struct cl_core *core, uint32_t id, enum err err, const char
         timer_note(core, core->now_us); /* another master is asked at once */
     }
     lose_requests(core, peer, err);
+    peer_drop_debts(peer);
     if (core->fetches_count > 0)
         wake_fetches(core, peer);
 }

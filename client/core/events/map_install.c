@@ -247,6 +247,9 @@ void map_receive_config(struct cl_core *core, struct peer *peer, const struct wi
             watch_answered(core, peer, false);
         return;
     }
+    if (config->page == 0 && config->more && config->request != core->pages_request &&
+        watch_keeps_pages(core))
+        return;
     if (config->page == 0) {
         map_drop_pages(core);
         core->pages_request = config->request;
@@ -261,6 +264,7 @@ void map_receive_config(struct cl_core *core, struct peer *peer, const struct wi
         watch_answered(core, peer, false);
         return;
     }
+    core->pages_us = core->now_us;
     if (config->more)
         return;
     install_pages(core);

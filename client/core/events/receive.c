@@ -14,6 +14,7 @@
 #include "client/core/outcome/retry.h"
 #include "client/core/routing/route.h"
 #include "client/core/routing/watch.h"
+#include "client/core/send/request.h"
 #include "client/core/send/window.h"
 #include "client/core/state/group.h"
 #include "client/core/state/peer.h"
@@ -34,12 +35,23 @@ static void receive_chunk(struct cl_core *core, struct request *request,
     }
 }
 
-/* Answers to requests that we do not know (any more) are late copies: ignored. */
-static void receive_answer(struct cl_core *core, const struct peer *peer,
+/* NULL: it answers a request that has been given up, or none. */
+static struct request *take_answer(struct cl_core *core, struct peer *peer, uint64_t id)
+{
+    struct request *request = map_get(&core->requests, id);
+    if (request == NULL || request->peer != peer) {
+        window_settle(core, peer, id);
+        return NULL;
+    }
+    request_answered(core, request);
+    return request;
+}
+
+static void receive_answer(struct cl_core *core, struct peer *peer,
                            const struct wire_message *message)
 {
-    struct request *request = map_get(&core->requests, wire_message_request(message));
-    if (request == NULL || request->peer != peer)
+    struct request *request = take_answer(core, peer, wire_message_request(message));
+    if (request == NULL)
         return;
     struct op *op = request->op;
     bool is_expected = false;
@@ -104,9 +116,11 @@ static void receive_refused(struct cl_core *core, struct peer *peer,
         watch_answered(core, peer, false);
         return;
     }
-    struct request *request = map_get(&core->requests, refused->request);
-    if (request == NULL || request->peer != peer)
+    struct request *request = take_answer(core, peer, refused->request);
+    if (request == NULL)
         return;
+    if (err == ERR_BUSY)
+        window_refused(core, request);
     if (err == ERR_NOT_LEADER || err == ERR_NO_LEADER)
         route_note_leader(core, peer, refused->leader, refused->leader_address);
     if (request->op->internal == OP_INTERNAL_STEP) {

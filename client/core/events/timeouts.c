@@ -6,7 +6,7 @@
 #include "client/core/outcome/bucket_delete.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/group_outcome.h"
-#include "client/core/outcome/retry.h"
+#include "client/core/outcome/late.h"
 #include "client/core/send/window.h"
 #include "client/core/state/backoff.h"
 #include "client/core/state/effects.h"
@@ -45,6 +45,7 @@ static bool lacks_server(const struct cl_core *core, const struct op *op)
 static void reach_deadline(struct cl_core *core, struct op *op)
 {
     enum err err = ERR_TIMEOUT;
+    late_explain(core, op);
     if (op->in.kind == CL_OP_TIMER)
         err = ERR_OK;
     else if (op_has_members(op))
@@ -62,9 +63,20 @@ static void reach_deadline(struct cl_core *core, struct op *op)
     op_fail(core, op, err);
 }
 
+/* A look-up that is begun anew would discard the answer that is on its way. */
+static bool extend_look_up(const struct cl_core *core, struct op *op)
+{
+    const struct request *newest = op_newest_request(op);
+    if ((op->internal != OP_INTERNAL_SESSION && op->internal != OP_INTERNAL_BUCKET) ||
+        newest == NULL || core->now_us >= op->submitted_us + core->options.resend_us)
+        return false;
+    op->in.deadline_us = core->now_us + CL_INTERNAL_US;
+    return true;
+}
+
 static bool extend_deadline(struct cl_core *core, struct op *op)
 {
-    return window_excuses(core, op) ||
+    return window_excuses(core, op) || extend_look_up(core, op) ||
            (op->in.kind == CL_OP_CHUNK && op->stripe != NULL && stripe_extend_deadline(core, op));
 }
 
@@ -81,9 +93,7 @@ static void tick_op(struct cl_core *core, struct op *op)
         backoff_end(core, op);
         break;
     case OP_WAIT_ANSWER:
-        op->next_us = window_copy_us(core, op);
-        if (op->next_us <= core->now_us)
-            retry_timed_out(core, op);
+        late_tick(core, op);
         break;
     case OP_WAIT_FRAGMENTS:
         op_wake(core, op);

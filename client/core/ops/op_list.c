@@ -1,5 +1,6 @@
 #include "client/core/ops/op_list.h"
 
+#include "base/contract.h"
 #include "base/planted.h"
 #include "client/core/ops/list_page.h"
 #include "client/core/outcome/bucket_delete.h"
@@ -39,8 +40,10 @@ bool list_map_changed(struct cl_core *core, struct op *op)
     for (uint32_t i = 0; op->scan != NULL && i < op->scan->parts_count; i++) {
         const struct list_part *part = &op->scan->parts[i];
         bool is_pending = part->state == SCAN_WAITING || part->state == SCAN_ASKED;
-        if (is_pending && part_is_outdated(core, part))
+        if (is_pending && part_is_outdated(core, part)) {
+            request_free_part(core, op, i);
             scan_reopen(op, i);
+        }
     }
     return op->state == OP_WAIT_MAP || op->state == OP_WAIT_PEER || scan_has_open(op);
 }
@@ -91,6 +94,7 @@ static void send_part(struct cl_core *core, struct op *op, uint32_t number)
     if (part->limit == 0)
         part->limit = page_share(op, part);
     scan_move(op->scan, part, SCAN_ASKED);
+    part->is_overdue = false;
     struct wire_message message = {.type = WIRE_LIST};
     message.u.list = (struct wire_list){
         .map_version = op_map_version(core, op),
@@ -117,7 +121,7 @@ static void send_parts(struct cl_core *core, struct op *op, struct obstacle *obs
 {
     for (uint32_t i = 0; i < op->scan->parts_count; i++) {
         const struct list_part *part = &op->scan->parts[i];
-        if (part->state != SCAN_WAITING)
+        if (part->state != SCAN_WAITING && !(part->state == SCAN_ASKED && part->is_overdue))
             continue;
         if (peer_want(core, part->peer))
             send_part(core, op, i);
@@ -228,10 +232,7 @@ void list_receive(struct cl_core *core, struct request *request, const struct wi
     struct op *op = request->op;
     struct list_scan *scan = op->scan;
     uint32_t number = request->part;
-    if (scan == NULL || number >= scan->parts_count || scan->parts[number].state != SCAN_ASKED) {
-        request_free(core, request); /* asked again meanwhile; this answer is not needed */
-        return;
-    }
+    INVARIANT(scan->parts[number].state == SCAN_ASKED);
     struct list_part *part = &scan->parts[number];
     const struct wire_listed *listed = &message->u.listed;
     if (!page_is_sound(op, listed)) {
@@ -247,9 +248,11 @@ void list_receive(struct cl_core *core, struct request *request, const struct wi
     }
     for (uint32_t i = 0; i < listed->chains_count; i++)
         map_note_epoch(core, listed->chains[i].chain, listed->chains[i].epoch);
-    request_free(core, request);
+    request_free_part(core, op, number);
     scan_move(scan, part, SCAN_ANSWERED);
     wire_message_copy(message, &part->reply);
     if (scan->chains_in[SCAN_ANSWERED] == scan->chain_count || PLANTED(R18_INCOMPLETE))
         merge(core, op);
+    else if (op->state == OP_WAIT_ANSWER && list_is_empty(&op->requests))
+        op_wake(core, op); /* the other parts wait for their nodes */
 }

@@ -196,6 +196,8 @@ bool stripe_advance(struct cl_core *core, struct op *op)
         if (deliver(core, op))
             return true;
     uint64_t round_us = core->options.attempt_bulk_us;
+    if (round_us < holder_delay_us(core))
+        round_us = holder_delay_us(core);
     if (core->now_us >= stripe->round_began_us + round_us)
         stripe->is_round_over = true;
     if (stripe->is_round_over && !stripe->is_given)

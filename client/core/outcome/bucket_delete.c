@@ -64,6 +64,7 @@ bool bucket_delete_give_up(struct cl_core *core, struct op *op)
     bool may_be_marked = op->phase == PHASE_LOOK || (op->phase == PHASE_MARK && op->unsettled > 0);
     if (!may_be_marked)
         return false;
+    request_free_all(core, op);
     op->phase = PHASE_REVERT;
     op->verdict = ERR_TIMEOUT;
     op->nonce = prng_next(&core->prng);

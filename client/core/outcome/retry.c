@@ -85,6 +85,8 @@ static enum verdict judge(const struct op *op, enum err err, bool has_newer_row)
         /* A chunk before this one was refused and is on its way again; if that is the first one,
          * the head has not heard of the upload yet. Answers come in the order of the requests, so
          * once the chunks before are staged either of these is final. */
+        if (op->is_behind_gap)
+            return VERDICT_RETRY;
         return op->upload != NULL && op->upload_node.previous != &op->upload->ops ? VERDICT_RETRY
                                                                                   : VERDICT_END;
     default:
@@ -141,6 +143,16 @@ static void renew_session(struct cl_core *core, struct op *op)
 static bool is_newest(const struct op *op, const struct request *request)
 {
     return op->requests.previous == &request->by_op;
+}
+
+static bool has_copy(const struct op *op, uint32_t part)
+{
+    LIST_FOREACH (node, &op->requests) {
+        const struct request *request = CONTAINER_OF(node, struct request, by_op);
+        if (request->part == part && !request->is_overdue)
+            return true;
+    }
+    return false;
 }
 
 static void note_refusal(struct cl_core *core, const struct request *request, enum err err,
@@ -225,6 +237,9 @@ void retry_refused(struct cl_core *core, struct request *request, enum err err, 
         err = ERR_WRONG_EPOCH;
     }
     if (op_asks_list(op)) {
+        if (has_copy(op, part) && judge(op, err, has_newer_row) == VERDICT_RETRY)
+            return;
+        request_free_part(core, op, part);
         scan_reopen(op, part);
         if (op->state == OP_WAIT_ANSWER || judge(op, err, has_newer_row) != VERDICT_RETRY)
             act_on_verdict(core, op, err, has_newer_row);
@@ -268,18 +283,4 @@ void retry_lost(struct cl_core *core, struct request *request, enum err err)
         return;
     (void)reader_failed(core, op, err);
     backoff_begin(core, op, false);
-}
-
-void retry_timed_out(struct cl_core *core, struct op *op)
-{
-    char name[BOUND_ADDRESS_BYTES + 64];
-    op_note_reason(op, ERR_TIMEOUT, "no answer from %s within %llu ms",
-                   peer_describe(core, op->target, name, sizeof name),
-                   (unsigned long long)(backoff_attempt_us(core, op) / 1000u));
-    if (op_asks_list(op))
-        scan_reopen_all(op);
-    if (op_asks_leader(op) && core->leader != NULL && core->leader->id == op->target)
-        core->leader = NULL;
-    (void)reader_failed(core, op, ERR_TIMEOUT);
-    backoff_begin(core, op, true);
 }

@@ -1,5 +1,5 @@
-/* What follows when a request was refused, lost or left unanswered: a retry, a redirection, or the
- * end of its operation. state/backoff.h has the delays. */
+/* What follows when a request was refused or lost: a retry, a redirection, or the end of its
+ * operation. state/backoff.h has the delays, and late.h deals with requests that get no answer. */
 #ifndef CATENA_CLIENT_CORE_OUTCOME_RETRY_H
 #define CATENA_CLIENT_CORE_OUTCOME_RETRY_H
 
@@ -15,7 +15,5 @@ void retry_refused(struct cl_core *core, struct request *request, enum err err, 
                    bool has_newer_row);
 /* The request's connection has closed. Frees the request. */
 void retry_lost(struct cl_core *core, struct request *request, enum err err);
-/* No answer came in time. The requests stay, because a late answer is as good. */
-void retry_timed_out(struct cl_core *core, struct op *op);
 
 #endif

@@ -8,6 +8,7 @@
 #include "placement/placement.h"
 
 enum {
+    CL_ASK_GAP_US = 1000000,
     CL_ASK_US = 250000, /* an operation without a server: nodes are asked for the chain's row */
 };
 
@@ -83,6 +84,15 @@ static void choose_other(struct cl_core *core)
         (void)map_next(&core->map.nodes, &core->ask_cursor, &node);
     }
     core->ask_other = (uint32_t)node;
+}
+
+void ask_now_and_then(struct cl_core *core, uint32_t chain)
+{
+    if (chain >= core->map.chain_count || PLANTED(R52_NOBODY_ASKED) ||
+        core->now_us < core->map.rows[chain].asked_us + CL_ASK_GAP_US)
+        return;
+    choose_other(core);
+    ask_about(core, chain);
 }
 
 void ask_if_alone(struct cl_core *core, const struct op *op)

@@ -14,6 +14,8 @@
 void ask_if_alone(struct cl_core *core, const struct op *op);
 /* Asks the nodes for the chain's configuration now. */
 void ask_about(struct cl_core *core, uint32_t chain);
+/* The same, unless they were asked in the last second. */
+void ask_now_and_then(struct cl_core *core, uint32_t chain);
 void ask_tick(struct cl_core *core);
 
 #endif

@@ -28,14 +28,19 @@ bool holder_is_avoided(const struct cl_core *core, uint32_t node)
     return holder_is_down(core, node) || (peer != NULL && core->now_us < peer->probe_us);
 }
 
-uint64_t holder_late_us(const struct cl_core *core, const struct op *fetch)
+uint64_t holder_delay_us(const struct cl_core *core)
 {
     uint64_t delay_us = HEDGE_FACTOR * core->fetch_average_us;
     if (delay_us < CL_HEDGE_MIN_US)
         delay_us = CL_HEDGE_MIN_US;
     if (delay_us > core->options.attempt_bulk_us)
         delay_us = core->options.attempt_bulk_us;
-    return fetch->submitted_us + delay_us;
+    return delay_us > 2 * core->fetch_average_us ? delay_us : 2 * core->fetch_average_us;
+}
+
+uint64_t holder_late_us(const struct cl_core *core, const struct op *fetch)
+{
+    return fetch->submitted_us + holder_delay_us(core);
 }
 
 void holder_asked(struct cl_core *core, uint32_t node)

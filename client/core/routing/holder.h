@@ -16,6 +16,8 @@ bool holder_is_unreachable(const struct cl_core *core, uint32_t node);
 bool holder_is_down(const struct cl_core *core, uint32_t node);
 /* It should be asked only if the other holders are not enough. */
 bool holder_is_avoided(const struct cl_core *core, uint32_t node);
+/* How long a fetch may take before it is late. */
+uint64_t holder_delay_us(const struct cl_core *core);
 /* The time from which the fetch is late. */
 uint64_t holder_late_us(const struct cl_core *core, const struct op *fetch);
 

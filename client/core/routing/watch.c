@@ -9,6 +9,12 @@ enum {
     CL_FETCH_US = 1000000, /* a first, complete map is asked of another master after this at most */
 };
 
+/* How long a poll may make no progress before it is replaced. */
+static uint64_t poll_us(const struct cl_core *core)
+{
+    return (uint64_t)core->options.watch_ms * 1000u + 2u * CL_FETCH_US;
+}
+
 static void poll_master(struct cl_core *core, struct peer *peer)
 {
     struct cl_effect *effect = effect_push(core, CL_EFFECT_SEND);
@@ -16,30 +22,41 @@ static void poll_master(struct cl_core *core, struct peer *peer)
     effect->message.type = WIRE_WATCH;
     effect->message.u.watch.request = core->next_request;
     effect->message.u.watch.have_version = core->map.is_installed ? core->map.version : 0;
-    effect->message.u.watch.wait_ms = core->options.watch_ms;
+    /* A master without a map ends a first poll with an empty one. So that is replaced earlier. */
+    effect->message.u.watch.wait_ms =
+        core->map.is_installed ? core->options.watch_ms : (uint32_t)(2 * poll_us(core) / 1000u);
+    peer->is_watch_late = false;
     peer->watch_request = core->next_request++;
     peer->watch_sent_us = core->now_us;
     peer->watch_have = effect->message.u.watch.have_version;
 }
 
-/* How long a poll may stay unanswered before it is given up. */
-static uint64_t patience_us(const struct cl_core *core)
+/* When the poll's answer last came nearer, or else when it was sent. */
+static uint64_t progress_us(const struct cl_core *core, const struct peer *peer)
 {
-    if (!core->map.is_installed) {
-        /* A master without a map (removed, or refused after it lost its disk) does not answer: the
-         * next is asked soon, but not so soon that a slow network never gets to the end. */
-        uint32_t doublings = core->fetches_in_vain < 3 ? core->fetches_in_vain : 3;
-        bool is_coming = core->pages_count > 0;
-        return is_coming ? CL_FETCH_US : (uint64_t)CL_FETCH_US >> (3 - doublings);
-    }
-    return (uint64_t)core->options.watch_ms * 1000u + 2u * CL_FETCH_US;
+    uint64_t since_us = peer->watch_sent_us;
+    if (core->pages_request == peer->watch_request && core->pages_us > since_us)
+        since_us = core->pages_us;
+    return peer->slow_link_us > since_us ? peer->slow_link_us : since_us;
+}
+
+/* A master without a map (removed, or refused after it lost its disk) does not answer, so the next
+ * is soon asked as well. */
+static uint64_t late_us(const struct cl_core *core, const struct peer *peer)
+{
+    uint32_t doublings = core->fetches_in_vain < 3 ? core->fetches_in_vain : 3;
+    bool is_coming = core->pages_count > 0;
+    return progress_us(core, peer) +
+           (is_coming ? CL_FETCH_US : (uint64_t)CL_FETCH_US >> (3 - doublings));
 }
 
 static bool is_fetching(const struct cl_core *core)
 {
-    for (uint32_t i = 0; i < core->masters_count; i++)
-        if (core->masters[i]->is_up && core->masters[i]->watch_request != 0)
+    for (uint32_t i = 0; i < core->masters_count; i++) {
+        const struct peer *peer = core->masters[i];
+        if (peer->is_up && peer->watch_request != 0 && !peer->is_watch_late)
             return true;
+    }
     return false;
 }
 
@@ -52,11 +69,20 @@ static void pass_turn(struct cl_core *core, const struct peer *peer)
     core->master_cursor = (peer->id & ~CL_PEER_MASTER) + 1;
 }
 
-static void give_up_overdue(struct cl_core *core, struct peer *peer)
+static void look_at_poll(struct cl_core *core, struct peer *peer)
 {
-    if (peer->watch_request == 0)
-        return;
-    uint64_t until_us = peer->watch_sent_us + patience_us(core);
+    if (!core->map.is_installed && !peer->is_watch_late) {
+        peer->is_watch_late = core->now_us >= late_us(core, peer);
+        if (!peer->is_watch_late) {
+            timer_note(core, late_us(core, peer));
+            return;
+        }
+        core->fetches_in_vain++;
+        pass_turn(core, peer);
+        if (core->map_refusal_by == peer->id)
+            core->map_refusal[0] = '\0'; /* that master no longer refuses */
+    }
+    uint64_t until_us = progress_us(core, peer) + poll_us(core);
     if (core->now_us < until_us) {
         timer_note(core, until_us);
         return;
@@ -65,18 +91,22 @@ static void give_up_overdue(struct cl_core *core, struct peer *peer)
         map_drop_pages(core);
     peer->watch_request = 0;
     peer->watch_next_us = core->now_us + CL_WATCH_GAP_US;
-    core->fetches_in_vain++;
-    pass_turn(core, peer);
-    if (core->map_refusal_by == peer->id)
-        core->map_refusal[0] = '\0'; /* that master no longer refuses */
+}
+
+bool watch_keeps_pages(const struct cl_core *core)
+{
+    for (uint32_t i = 0; core->pages_count > 0 && i < core->masters_count; i++)
+        if (core->masters[i]->watch_request == core->pages_request)
+            return core->now_us < progress_us(core, core->masters[i]) + CL_FETCH_US;
+    return false;
 }
 
 void watch_tick(struct cl_core *core)
 {
     for (uint32_t i = 0; i < core->masters_count; i++) {
         (void)peer_want(core, core->masters[i]);
-        if (core->masters[i]->is_up)
-            give_up_overdue(core, core->masters[i]);
+        if (core->masters[i]->is_up && core->masters[i]->watch_request != 0)
+            look_at_poll(core, core->masters[i]);
     }
     for (uint32_t i = 0; i < core->masters_count; i++) {
         struct peer *peer = core->masters[(core->master_cursor + i) % core->masters_count];
@@ -89,7 +119,7 @@ void watch_tick(struct cl_core *core)
         if (!core->map.is_installed && is_fetching(core))
             continue;
         poll_master(core, peer);
-        timer_note(core, peer->watch_sent_us + patience_us(core));
+        look_at_poll(core, peer);
     }
 }
 

@@ -13,6 +13,7 @@ static struct request *request_new(struct cl_core *core, struct op *op, struct p
     request->id = core->next_request++;
     request->op = op;
     request->peer = peer;
+    request->sent_us = core->now_us;
     list_append(&op->requests, &request->by_op);
     list_append(&peer->requests, &request->by_peer);
     if (reader_is_free(op))
@@ -34,6 +35,49 @@ void request_free_all(struct cl_core *core, struct op *op)
 {
     while (!list_is_empty(&op->requests))
         request_free(core, CONTAINER_OF(op->requests.next, struct request, by_op));
+}
+
+void request_free_part(struct cl_core *core, struct op *op, uint32_t part)
+{
+    LIST_FOREACH_SAFE (node, &op->requests) {
+        struct request *request = CONTAINER_OF(node, struct request, by_op);
+        if (request->part == part)
+            request_free(core, request);
+    }
+}
+
+void request_answered(const struct cl_core *core, struct request *request)
+{
+    struct peer *peer = request->peer;
+    request->is_answered = true;
+    peer->answered_us = core->now_us;
+    if (request->sent_us > peer->answered_sent_us)
+        peer->answered_sent_us = request->sent_us;
+    if (op_is_read(request->op))
+        peer->read_took_us = core->now_us - request->sent_us;
+}
+
+static void await_answer(struct cl_core *core, struct op *op, const struct peer *peer)
+{
+    op->target = peer->id;
+    op->state = OP_WAIT_ANSWER;
+    op->next_us = core->now_us + backoff_attempt_us(core, op);
+    timer_note(core, op->next_us);
+}
+
+bool request_await(struct cl_core *core, struct op *op, const struct peer *peer, uint32_t part)
+{
+    LIST_FOREACH (node, &op->requests) {
+        struct request *request = CONTAINER_OF(node, struct request, by_op);
+        if (request->peer != peer || request->part != part || request->is_overdue)
+            continue;
+        list_remove(&request->by_op);
+        list_append(&op->requests, &request->by_op);
+        op->has_turn = false;
+        await_answer(core, op, peer);
+        return true;
+    }
+    return false;
 }
 
 static void set_request_id(struct wire_message *message, uint64_t id)
@@ -97,9 +141,7 @@ void request_send(struct cl_core *core, struct op *op, struct peer *peer, uint64
     effect->message = *message;
     op->attempts++;
     op->unsettled++;
-    op->target = peer->id;
-    op->state = OP_WAIT_ANSWER;
-    op->next_us = core->now_us + backoff_attempt_us(core, op);
-    timer_note(core, op->next_us);
+    op->is_behind_gap = false;
+    await_answer(core, op, peer);
     core->stats.sent++;
 }

@@ -2,57 +2,187 @@
 
 #include "base/contract.h"
 #include "client/core/routing/route.h"
-#include "client/core/state/backoff.h"
+#include "client/core/state/effects.h"
 #include "client/core/state/peer.h"
+
+enum { PAUSE_MAX_US = 2000000, AVERAGED_VALUES = 4 };
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t sooner(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- shares ---- */
+
+struct share {
+    struct window *window; /* NULL: it takes none */
+    uint64_t bytes;
+};
 
 /* An estimate for a range: a chunk without a block table comes whole. */
 static uint64_t answer_bytes(const struct cl_submit *in)
 {
-    uint64_t blocks = in->range.length + 2 * (uint64_t)WIRE_BLOCK_BYTES;
+    uint64_t blocks = in->range.length + (2 * (uint64_t)WIRE_BLOCK_BYTES);
     return in->range.length != 0 && blocks < in->size ? blocks : in->size;
 }
 
-static uint64_t bytes_of(const struct op *op)
+static struct share share_of_value(const struct op *op, struct window *window, uint64_t bytes)
+{
+    bool counts = bytes >= CL_WINDOWED_VALUE_BYTES && op->internal == OP_NOT_INTERNAL;
+    return counts ? (struct share){window, bytes} : (struct share){0};
+}
+
+static struct share share_of(const struct op *op, struct peer *peer)
 {
     switch ((unsigned)op->in.kind) {
     case CL_OP_STAGE:
-        return buf_slice(op->in.payload).length;
+        return (struct share){&peer->windows[WINDOW_CHUNKS_OUT], buf_slice(op->in.payload).length};
     case CL_OP_CHUNK:
     case CL_OP_FRAGMENT:
-        return answer_bytes(&op->in);
+        return (struct share){&peer->windows[WINDOW_CHUNKS_IN], answer_bytes(&op->in)};
+    case CL_OP_PUT:
+        return share_of_value(op, &peer->windows[WINDOW_VALUES_OUT],
+                              buf_slice(op->in.payload).length);
+    case CL_OP_GET:
+        return share_of_value(op, &peer->windows[WINDOW_VALUES_IN], peer->value_bytes);
     default:
-        return 0;
+        return (struct share){0};
     }
 }
 
-static bool has_room(const struct peer *peer, const struct op *op)
+static bool is_chunk(const struct op *op)
 {
-    return flow_has_room(&peer->flow, peer->window_used, bytes_of(op));
+    return op->in.kind == CL_OP_STAGE || op->in.kind == CL_OP_CHUNK ||
+           op->in.kind == CL_OP_FRAGMENT;
 }
 
-bool window_enter(struct cl_core *core, struct op *op, struct peer *peer)
+/* When the window last moved. Bytes on a slow link count too, but they may be those of other
+ * requests, so not for ever. */
+static uint64_t progress_us(const struct window *window)
 {
-    if (bytes_of(op) == 0)
-        return true;
-    bool may_go = (op->has_turn || list_is_empty(&peer->window_ops)) && has_room(peer, op);
+    uint64_t limit_us = later(window->moved_us, window->begun_us) + CL_SLOW_LINK_US;
+    return later(window->moved_us, sooner(window->peer->slow_link_us, limit_us));
+}
+
+/* ---- requests that were given up ---- */
+
+/* An answer to a read that is not arriving loads no link, and other replicas may have to be read
+ * meanwhile. What was written loads the chain until it is answered. */
+static uint64_t debt_end_us(const struct cl_core *core, const struct window *window,
+                            const struct window_debt *debt)
+{
+    uint64_t end_us = debt->sent_us + core->options.resend_us;
+    if (window->kind == WINDOW_CHUNKS_OUT || window->kind == WINDOW_VALUES_OUT)
+        return end_us;
+    return sooner(end_us,
+                  later(debt->sent_us, progress_us(window)) + core->options.attempt_bulk_us);
+}
+
+static void forgive_debts(struct cl_core *core, struct window *window)
+{
+    LIST_FOREACH_SAFE (node, &window->debts) {
+        struct window_debt *debt = CONTAINER_OF(node, struct window_debt, node);
+        uint64_t end_us = debt_end_us(core, window, debt);
+        if (end_us > core->now_us) {
+            timer_note(core, end_us);
+            return;
+        }
+        peer_drop_debt(window, debt);
+    }
+}
+
+/* ---- turns ---- */
+
+static bool has_room(struct cl_core *core, struct window *window, uint64_t bytes)
+{
+    if (core->now_us < window->paused_until_us) {
+        timer_note(core, window->paused_until_us);
+        return false;
+    }
+    if (!flow_has_room(&window->flow, window->used, bytes))
+        forgive_debts(core, window);
+    return flow_has_room(&window->flow, window->used, bytes);
+}
+
+static void note_overload(const struct cl_core *core, struct op *op, const struct peer *peer)
+{
+    char name[BOUND_ADDRESS_BYTES + 64];
+    op_note_reason(op, ERR_BUSY, "more is queued for %s than it or its link can handle in time",
+                   peer_describe(core, peer->id, name, sizeof name));
+}
+
+/* In a queue that is longer than the timeout, each request would leave just before its deadline,
+ * and the server would work only for callers that have given up. */
+static bool is_too_late(const struct cl_core *core, const struct op *op,
+                        const struct window *window)
+{
+    return !is_chunk(op) && op->unsettled == 0 && !list_is_empty(&window->ops) &&
+           core->now_us + (2 * window->took_us) > op->in.deadline_us &&
+           core->now_us - op->submitted_us > op->patience_us / 4;
+}
+
+enum window_entry window_enter(struct cl_core *core, struct op *op, struct peer *peer)
+{
+    struct share share = share_of(op, peer);
+    struct window *window = share.window;
+    bool has_turn = op->has_turn;
     op->has_turn = false;
-    if (may_go)
-        return true;
+    if (share.bytes == 0)
+        return WINDOW_ENTERED;
+    if (has_turn && is_too_late(core, op, window)) {
+        note_overload(core, op, peer);
+        return WINDOW_TOO_LATE;
+    }
+    if ((has_turn || list_is_empty(&window->ops)) && has_room(core, window, share.bytes))
+        return WINDOW_ENTERED;
     op_wait(op, OP_WAIT_WINDOW);
     op->target = peer->id;
-    op->has_waited = true;
-    list_append(&peer->window_ops, &op->window_node);
-    if (list_is_empty(&peer->window_node))
-        list_append(&core->windows, &peer->window_node);
-    return false;
+    op->has_waited = is_chunk(op);
+    list_append(&window->ops, &op->window_node);
+    if (list_is_empty(&window->node))
+        list_append(&core->windows, &window->node);
+    return WINDOW_WAITS;
 }
+
+/* One of each window: whoever is woken takes its room before the next one is looked at. */
+bool window_wake(struct cl_core *core)
+{
+    bool has_woken = false;
+    LIST_FOREACH_SAFE (node, &core->windows) {
+        struct window *window = CONTAINER_OF(node, struct window, node);
+        struct list_node *first = list_first(&window->ops);
+        if (first == NULL) {
+            list_remove(&window->node);
+            continue;
+        }
+        struct op *op = CONTAINER_OF(first, struct op, window_node);
+        if (!has_room(core, window, share_of(op, window->peer).bytes))
+            continue;
+        op->has_turn = true;
+        op_wake(core, op);
+        has_woken = true;
+    }
+    return has_woken;
+}
+
+/* ---- requests ---- */
 
 void window_take(struct cl_core *core, struct request *request)
 {
     struct op *op = request->op;
-    request->window_bytes = bytes_of(op);
-    request->sent_us = core->now_us;
-    request->peer->window_used += request->window_bytes;
+    struct share share = share_of(op, request->peer);
+    if (share.bytes == 0)
+        return;
+    request->window = share.window;
+    request->window_bytes = share.bytes;
+    if (share.window->used == 0)
+        share.window->begun_us = core->now_us;
+    share.window->used += share.bytes;
     if (op->has_waited) {
         op->in.deadline_us = core->now_us + op->patience_us;
         op->has_waited = false;
@@ -64,97 +194,140 @@ void window_take(struct cl_core *core, struct request *request)
  * for whoever had waited long. What is refused at once gains nothing. */
 static void give_time_back(const struct cl_core *core, struct op *op, const struct request *request)
 {
-    uint64_t moved_us = request->peer->window_moved_us;
+    uint64_t moved_us = request->window->moved_us;
     if (moved_us <= request->sent_us)
         return;
-    uint64_t most_us = core->now_us + op->patience_us;
-    uint64_t until_us = op->in.deadline_us + moved_us - request->sent_us;
-    if (until_us > most_us)
-        until_us = most_us;
-    if (until_us > op->in.deadline_us)
-        op->in.deadline_us = until_us;
+    uint64_t until_us =
+        sooner(op->in.deadline_us + moved_us - request->sent_us, core->now_us + op->patience_us);
+    op->in.deadline_us = later(op->in.deadline_us, until_us);
 }
 
 void window_give(const struct cl_core *core, struct request *request)
 {
-    PRE(request->peer->window_used >= request->window_bytes);
-    request->peer->window_used -= request->window_bytes;
-    if (request->window_bytes > 0)
+    struct window *window = request->window;
+    if (window == NULL)
+        return;
+    PRE(window->used >= request->window_bytes);
+    if (is_chunk(request->op))
         give_time_back(core, request->op, request);
+    if (request->is_answered || !request->peer->is_up) {
+        window->used -= request->window_bytes;
+        return;
+    }
+    struct window_debt *debt = mem_alloc(sizeof *debt);
+    *debt = (struct window_debt){
+        .request = request->id, .bytes = request->window_bytes, .sent_us = request->sent_us};
+    list_append(&window->debts, &debt->node);
+}
+
+static void note_answer(const struct cl_core *core, struct window *window, uint64_t request,
+                        uint64_t sent_us, uint64_t bytes)
+{
+    window->moved_us = core->now_us;
+    window->answered = later(window->answered, request);
+    window->answered_sent_us = later(window->answered_sent_us, sent_us);
+    if (core->message->type == WIRE_CHUNK && core->message->u.chunk.coded_count > 0)
+        return; /* a stub says nothing about how fast the server sends chunks */
+    window->took_us = core->now_us - sent_us;
+    flow_answered(&window->flow, core->now_us, sent_us, bytes, !list_is_empty(&window->ops));
 }
 
 void window_moved(struct cl_core *core, const struct request *request)
 {
     struct peer *peer = request->peer;
-    if (request->window_bytes == 0)
+    if (request->op->in.kind == CL_OP_GET)
+        peer->value_bytes = ((peer->value_bytes * (AVERAGED_VALUES - 1)) +
+                             buf_slice(core->message->payload).length) /
+                            AVERAGED_VALUES;
+    if (request->window != NULL)
+        note_answer(core, request->window, request->id, request->sent_us, request->window_bytes);
+}
+
+/* The payload has crossed the link in vain. A pause as long as that took leaves the link to the
+ * work that the server has admitted. */
+void window_refused(struct cl_core *core, const struct request *request)
+{
+    struct window *window = request->window;
+    if (window == NULL)
         return;
-    peer->window_moved_us = core->now_us;
-    if (request->id > peer->window_answered)
-        peer->window_answered = request->id;
-    if (core->message->type == WIRE_CHUNK && core->message->u.chunk.coded_count > 0)
-        return; /* a stub says nothing about how fast the server sends chunks */
-    flow_answered(&peer->flow, core->now_us, request->sent_us, request->window_bytes,
-                  !list_is_empty(&peer->window_ops));
+    flow_refused(&window->flow, core->now_us, request->sent_us);
+    if (request->op->in.kind == CL_OP_STAGE)
+        window->paused_until_us =
+            core->now_us + sooner(core->now_us - request->sent_us, PAUSE_MAX_US);
 }
 
-/* One of each server: whoever is woken takes its room before the next one is looked at. */
-bool window_wake(struct cl_core *core)
+void window_settle(struct cl_core *core, struct peer *peer, uint64_t request)
 {
-    bool has_woken = false;
-    LIST_FOREACH_SAFE (node, &core->windows) {
-        struct peer *peer = CONTAINER_OF(node, struct peer, window_node);
-        struct list_node *first = list_first(&peer->window_ops);
-        if (first == NULL) {
-            list_remove(&peer->window_node);
-            continue;
+    for (struct window *window = peer->windows; window < peer->windows + WINDOW_KINDS; window++) {
+        LIST_FOREACH (node, &window->debts) {
+            struct window_debt *debt = CONTAINER_OF(node, struct window_debt, node);
+            if (debt->request != request)
+                continue;
+            if (core->message->type != WIRE_REFUSED)
+                note_answer(core, window, request, debt->sent_us, debt->bytes);
+            peer_drop_debt(window, debt);
+            return;
         }
-        struct op *op = CONTAINER_OF(first, struct op, window_node);
-        if (!has_room(peer, op))
-            continue;
-        op->has_turn = true;
-        op_wake(core, op);
-        has_woken = true;
     }
-    return has_woken;
 }
 
-/* The newest copy of a chunk that was sent, if the server has not answered any that left later. */
-static const struct request *copy_in_line(const struct op *op)
+/* ---- deadlines ---- */
+
+/* The commit of an upload takes no share, but waits behind the chunks of other uploads. */
+static bool is_commit(const struct op *op)
 {
-    struct list_node *last = op->state == OP_WAIT_ANSWER ? list_last(&op->requests) : NULL;
-    if (last == NULL)
-        return NULL;
-    const struct request *newest = CONTAINER_OF(last, struct request, by_op);
-    bool is_in_line = newest->window_bytes > 0 && newest->id > newest->peer->window_answered;
-    return is_in_line ? newest : NULL;
+    return op->in.kind == CL_OP_PUT && !id128_is_none(op->in.upload);
 }
 
-uint64_t window_copy_us(const struct cl_core *core, const struct op *op)
+uint64_t window_progress_us(const struct request *request)
 {
-    const struct request *copy = copy_in_line(op);
-    return copy == NULL ? 0 : copy->peer->window_moved_us + backoff_attempt_us(core, op);
+    const struct peer *peer = request->peer;
+    const struct window *window =
+        is_commit(request->op) ? &peer->windows[WINDOW_CHUNKS_OUT] : request->window;
+    uint64_t since_us =
+        later(request->sent_us, sooner(peer->slow_link_us, request->sent_us + CL_SLOW_LINK_US));
+    bool is_in_line = window != NULL && request->id > window->answered;
+    return is_in_line ? later(since_us, window->moved_us) : since_us;
+}
+
+static bool excuses_answer(const struct cl_core *core, struct op *op)
+{
+    const struct request *newest = op_newest_request(op);
+    if (newest == NULL)
+        return false;
+    uint64_t since_us = window_progress_us(newest);
+    if (since_us == newest->sent_us || since_us + op->patience_us <= core->now_us)
+        return false;
+    op->in.deadline_us = since_us + op->patience_us;
+    return true;
+}
+
+static bool excuses_turn(const struct cl_core *core, struct op *op)
+{
+    bool is_behind = op->state == OP_WAIT_ORDER; /* the one before it has a limit */
+    uint32_t target = is_behind ? route_target(core, op) : op->target;
+    struct peer *peer = peer_find(core, target);
+    const struct window *window = peer == NULL ? NULL : share_of(op, peer).window;
+    uint64_t since_us = window == NULL ? 0 : progress_us(window);
+    if (since_us == 0 || since_us + op->patience_us <= core->now_us) {
+        char name[BOUND_ADDRESS_BYTES + 64];
+        op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
+                       peer_describe(core, target, name, sizeof name));
+        return false;
+    }
+    if (!is_chunk(op)) {
+        note_overload(core, op, peer);
+        return false;
+    }
+    op->in.deadline_us = since_us + op->patience_us;
+    op->has_waited = true;
+    return true;
 }
 
 bool window_excuses(struct cl_core *core, struct op *op)
 {
-    const struct request *copy = copy_in_line(op);
-    bool is_behind = op->state == OP_WAIT_ORDER; /* the one before it has a limit */
-    if (op->state != OP_WAIT_WINDOW && !is_behind && copy == NULL)
-        return false;
-    char name[BOUND_ADDRESS_BYTES + 64];
-    uint32_t target = is_behind ? route_target(core, op) : op->target;
-    const struct peer *peer = peer_find(core, target);
-    uint64_t until_us = peer == NULL ? 0 : peer->window_moved_us + op->patience_us;
-    if (until_us <= core->now_us) {
-        /* If most of the time went on earlier attempts, their failure is the reason. */
-        bool is_recent_retry = copy != NULL && op->last_err != ERR_OK &&
-                               core->now_us - copy->sent_us < op->patience_us / 2;
-        if (!is_recent_retry)
-            op_note_reason(op, ERR_TIMEOUT, "%s has not answered within that time",
-                           peer_describe(core, target, name, sizeof name));
-        return false;
-    }
-    op->in.deadline_us = until_us;
-    op->has_waited = copy == NULL;
-    return true;
+    if (op->state == OP_WAIT_WINDOW || op->state == OP_WAIT_ORDER)
+        return excuses_turn(core, op);
+    return op->state == OP_WAIT_ANSWER && (is_chunk(op) || is_commit(op)) &&
+           excuses_answer(core, op);
 }

@@ -13,6 +13,11 @@ enum {
     ATTEMPT_DOUBLINGS = 2,
 };
 
+static uint64_t doubled(uint64_t us, uint32_t times)
+{
+    return us << (times < ATTEMPT_DOUBLINGS ? times : ATTEMPT_DOUBLINGS);
+}
+
 uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op)
 {
     if (op->reader != 0 && core->options.attempt_us > CL_READER_US)
@@ -20,10 +25,13 @@ uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op)
     bool is_bulk =
         op->in.kind == CL_OP_STAGE || op->in.kind == CL_OP_CHUNK || op->in.kind == CL_OP_FRAGMENT;
     uint64_t base = is_bulk ? core->options.attempt_bulk_us : core->options.attempt_us;
-    uint32_t doublings = op->attempts == 0 ? 0 : op->attempts - 1;
-    if (doublings > ATTEMPT_DOUBLINGS)
-        doublings = ATTEMPT_DOUBLINGS;
-    return (base << doublings) + (uint64_t)op_wait_ms(core, op) * 1000u;
+    return doubled(base, op->looks) + (uint64_t)op_wait_ms(core, op) * 1000u;
+}
+
+uint64_t backoff_resend_us(const struct cl_core *core, const struct op *op)
+{
+    uint32_t wait_ms = op->in.wait_ms < BOUND_POLL_MS ? op->in.wait_ms : BOUND_POLL_MS;
+    return doubled(core->options.resend_us, op->resends) + (uint64_t)wait_ms * 1000u;
 }
 
 static void refill(struct cl_core *core)

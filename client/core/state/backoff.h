@@ -9,8 +9,10 @@
 
 #include "client/core/state/op.h"
 
-/* How long the operation waits for an answer before it sends the request again. */
+/* How long the operation waits for an answer before that is late (outcome/late.h). */
 uint64_t backoff_attempt_us(const struct cl_core *core, const struct op *op);
+/* How long its request may make no progress before it is sent again. */
+uint64_t backoff_resend_us(const struct cl_core *core, const struct op *op);
 /* The operation waits before its next attempt, which takes a token of the budget if `costs`. */
 void backoff_begin(struct cl_core *core, struct op *op, bool costs);
 /* The delay is over: wakes the operation, or extends the delay if the budget is empty. */

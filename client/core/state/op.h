@@ -6,11 +6,13 @@
 #ifndef CATENA_CLIENT_CORE_STATE_OP_H
 #define CATENA_CLIENT_CORE_STATE_OP_H
 
+#include "base/contract.h"
 #include "client/core/state/state.h"
 
 enum {
     CL_REASON_BYTES = 256,
-    CL_INTERNAL_US = 10000000, /* a session or bucket look-up is begun anew after this long */
+    CL_INTERNAL_US =
+        10000000, /* a session or bucket look-up is begun anew after this long in vain */
 };
 
 enum op_state {
@@ -20,10 +22,10 @@ enum op_state {
     OP_WAIT_SESSION,   /* a session is being opened */
     OP_WAIT_LANE,      /* the window of outcomes of (session, chain) is full */
     OP_WAIT_ORDER,     /* an earlier chunk of the upload goes first */
-    OP_WAIT_WINDOW,    /* enough chunks are under way to or from target */
+    OP_WAIT_WINDOW,    /* enough bytes are under way to or from target */
     OP_WAIT_PEER,      /* target is not connected; 0 = any master (LIST, CHUNK: any node) */
     OP_WAIT_BACKOFF,   /* until next_us */
-    OP_WAIT_ANSWER,    /* sent; repeated at next_us */
+    OP_WAIT_ANSWER,    /* sent; late at next_us */
     OP_WAIT_CHAINS,    /* for its steps in single chains; a TXN_STEP: for the other steps */
     OP_WAIT_FRAGMENTS, /* CHUNK: for its fetches, until next_us */
     OP_WAIT_TIME,      /* TIMER */
@@ -49,9 +51,12 @@ struct request {
     struct op *op;
     struct peer *peer;
     uint64_t epoch; /* of the row it was routed by */
-    uint32_t part;  /* LIST */
+    uint32_t part;  /* tells the different messages of one operation apart */
+    bool is_answered;
+    bool is_overdue;       /* it may have been dropped, so its server may get another copy */
+    struct window *window; /* that it has a share of, or NULL */
     uint64_t window_bytes;
-    uint64_t sent_us; /* chunks only */
+    uint64_t sent_us;
     struct list_node by_op;
     struct list_node by_peer;
 };
@@ -73,6 +78,8 @@ struct op {
     uint32_t attempts;  /* copies sent, all in all */
     uint32_t unsettled; /* copies whose fate is not known: not surely refused */
     uint32_t failures;  /* in a row, for the backoff */
+    uint32_t looks;     /* how often an answer was found late */
+    uint32_t resends;   /* how often a request was found overdue */
     uint32_t checks;    /* NO_BUCKET */
     uint32_t tries;     /* CHUNK: rounds begun anew; GET: corrupt answers */
     /* CHUNK: bit i is member i of the row of chunk_epoch */
@@ -93,6 +100,7 @@ struct op {
     uint64_t seq; /* 0 = none */
     struct upload *upload;
     struct list_node upload_node;
+    bool is_behind_gap; /* STAGE: an earlier chunk has failed since this one was sent */
     struct list_node window_node;
     bool has_turn;        /* the window was opened for it */
     bool has_waited;      /* for its turn: the time it may take begins when it leaves */
@@ -112,6 +120,13 @@ struct op {
     char last_reason[CL_REASON_BYTES];
     char *text; /* of the failure, once ended */
 };
+
+/* The request whose answer is awaited; NULL: none is in flight. */
+static inline struct request *op_newest_request(const struct op *op)
+{
+    struct list_node *last = list_last(&op->requests);
+    return last == NULL ? NULL : CONTAINER_OF(last, struct request, by_op);
+}
 
 /* It is sent to the head of its chain. */
 static inline bool op_is_update(const struct op *op)

@@ -1,5 +1,6 @@
 #include "client/core/state/peer.h"
 
+#include "base/contract.h"
 #include "base/text.h"
 #include "client/core/state/effects.h"
 
@@ -8,10 +9,18 @@ static struct peer *peer_new(const struct cl_core *core, uint32_t id, struct sli
     struct peer *peer = mem_calloc(1, sizeof *peer);
     peer->id = id;
     memcpy(peer->address, address.data, address.length);
-    flow_init(&peer->flow, core->options.window_bytes);
     list_init(&peer->requests);
-    list_init(&peer->window_ops);
-    list_init(&peer->window_node);
+    for (unsigned kind = 0; kind < WINDOW_KINDS; kind++) {
+        struct window *window = &peer->windows[kind];
+        window->peer = peer;
+        window->kind = (enum window_kind)kind;
+        flow_init(&window->flow, core->options.window_bytes);
+        if (kind == WINDOW_VALUES_OUT || kind == WINDOW_VALUES_IN)
+            window->flow.usual_us = FLOW_VALUES_US;
+        list_init(&window->debts);
+        list_init(&window->ops);
+        list_init(&window->node);
+    }
     return peer;
 }
 
@@ -122,13 +131,36 @@ char *cl_core_masters_text(const struct cl_core *core, char *text, size_t size,
     return text;
 }
 
+void peer_note_slow_link(struct cl_core *core, const struct cl_slow_link *link)
+{
+    struct peer *peer = peer_find(core, link->peer);
+    if (peer != NULL && link->seen_us > peer->slow_link_us)
+        peer->slow_link_us = link->seen_us;
+}
+
+void peer_drop_debt(struct window *window, struct window_debt *debt)
+{
+    window->used -= debt->bytes;
+    list_remove(&debt->node);
+    mem_free(debt);
+}
+
+void peer_drop_debts(struct peer *peer)
+{
+    for (struct window *window = peer->windows; window < peer->windows + WINDOW_KINDS; window++)
+        LIST_FOREACH_SAFE (node, &window->debts)
+            peer_drop_debt(window, CONTAINER_OF(node, struct window_debt, node));
+}
+
 void peer_release_all(struct cl_core *core)
 {
     for (uint32_t i = 0; i < core->masters_count; i++)
         mem_free(core->masters[i]);
     size_t cursor = 0;
     struct peer *peer;
-    while ((peer = map_next(&core->peers, &cursor, NULL)) != NULL)
+    while ((peer = map_next(&core->peers, &cursor, NULL)) != NULL) {
+        peer_drop_debts(peer);
         mem_free(peer);
+    }
     map_release(&core->peers);
 }

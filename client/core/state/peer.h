@@ -6,6 +6,34 @@
 #include "client/core/flow.h"
 #include "client/core/state/state.h"
 
+enum window_kind { WINDOW_CHUNKS_OUT, WINDOW_CHUNKS_IN, WINDOW_VALUES_OUT, WINDOW_VALUES_IN };
+enum { WINDOW_KINDS = WINDOW_VALUES_IN + 1 };
+
+/* The share of a request that was given up, and is not answered yet. */
+struct window_debt {
+    struct list_node node;
+    uint64_t request;
+    uint64_t bytes;
+    uint64_t sent_us;
+};
+
+/* The payloads of one kind that are in flight to or from a server (send/window.h). */
+struct window {
+    struct peer *peer;
+    enum window_kind kind;
+    struct flow flow;          /* how many bytes may be in flight */
+    uint64_t used;             /* bytes in flight, including those of `debts` */
+    uint64_t begun_us;         /* when `used` last rose from 0 */
+    uint64_t moved_us;         /* when the last answer came */
+    uint64_t took_us;          /* how long the last answer took */
+    uint64_t answered;         /* the id of the latest request that was answered */
+    uint64_t answered_sent_us; /* when that request was sent */
+    uint64_t paused_until_us;  /* nothing is sent before */
+    struct list_node debts;    /* struct window_debt, owned */
+    struct list_node ops;      /* struct op.window_node: in the order of their turns */
+    struct list_node node;     /* in core->windows, if any operation waits */
+};
+
 struct peer {
     uint32_t id;
     char address[BOUND_ADDRESS_BYTES + 1];
@@ -14,13 +42,13 @@ struct peer {
     uint32_t features; /* while it is up */
     bool has_failed;   /* at least one attempt since the last success failed */
     char down_text[160];
-    struct list_node requests;    /* struct request.by_peer */
-    struct flow flow;             /* how many bytes of chunks may be under way */
-    uint64_t window_used;         /* that are */
-    uint64_t window_moved_us;     /* the last answer about one */
-    uint64_t window_answered;     /* the latest request that had one */
-    struct list_node window_ops;  /* struct op.window_node: in the order of their turns */
-    struct list_node window_node; /* core->windows, if any op waits */
+    struct list_node requests; /* struct request.by_peer */
+    struct window windows[WINDOW_KINDS];
+    uint64_t value_bytes;      /* moving average, of its answers to GETs */
+    uint64_t answered_us;      /* when it last answered a request */
+    uint64_t answered_sent_us; /* when the latest of the answered requests was sent */
+    uint64_t read_took_us;     /* how long its last answer to a read of a key took */
+    uint64_t slow_link_us;     /* as in struct cl_slow_link; 0: never */
     /* reader.c */
     uint32_t reads_sent; /* lately */
     uint64_t silent_until_us;
@@ -29,6 +57,7 @@ struct peer {
     /* masters only */
     uint64_t watch_request; /* 0 = none outstanding */
     uint64_t watch_sent_us;
+    bool is_watch_late; /* another master may be asked for the first map */
     uint64_t watch_next_us;
     uint64_t watch_have;
 };
@@ -45,6 +74,10 @@ bool peer_want(struct cl_core *core, struct peer *peer);
 void peer_announce(struct cl_core *core, struct peer *peer);
 /* "node 2 (127.0.0.1:7002)". Returns text. */
 char *peer_describe(const struct cl_core *core, uint32_t id, char *text, size_t size);
+void peer_note_slow_link(struct cl_core *core, const struct cl_slow_link *link);
+/* Returns the debt's share to its window, and frees it. */
+void peer_drop_debt(struct window *window, struct window_debt *debt);
+void peer_drop_debts(struct peer *peer);
 void peer_release_all(struct cl_core *core);
 
 #endif

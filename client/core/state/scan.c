@@ -84,14 +84,6 @@ void scan_reopen(struct op *op, uint32_t number)
         scan_move(scan, part, SCAN_OPEN);
 }
 
-void scan_reopen_all(struct op *op)
-{
-    if (op->scan == NULL)
-        return;
-    for (uint32_t i = 0; i < op->scan->parts_count; i++)
-        scan_reopen(op, i);
-}
-
 bool scan_is_open(const struct op *op, uint32_t chain)
 {
     return op->scan->covered[chain] == SCAN_OPEN || op->scan->covered[chain] == SCAN_WAITING;

@@ -20,6 +20,7 @@ struct list_part {
     struct wire_chain_at *chains;
     uint32_t chains_count;
     enum scan_state state;
+    bool is_overdue;           /* SCAN_ASKED: it is sent again, and either answer will do */
     uint32_t limit;            /* entries that the request asks for; 0 until that is decided */
     struct wire_message reply; /* a copy, while the part is SCAN_ANSWERED */
     uint32_t cursor;           /* the merge's next entry in the reply */
@@ -49,7 +50,6 @@ void scan_add_chain(struct list_scan *scan, struct list_part *part, struct wire_
 void scan_move(struct list_scan *scan, struct list_part *part, enum scan_state state);
 /* A part has failed: its chains are open again, unless it has its answer. */
 void scan_reopen(struct op *op, uint32_t number);
-void scan_reopen_all(struct op *op);
 /* The chain has neither answered nor a request in flight. */
 bool scan_is_open(const struct op *op, uint32_t chain);
 bool scan_has_open(const struct op *op);

@@ -30,7 +30,8 @@ struct cl_core {
     uint32_t pages_count;
     uint32_t pages_capacity;
     uint64_t pages_request;
-    uint32_t fetches_in_vain;  /* polls given up */
+    uint64_t pages_us;         /* when the last of them came */
+    uint32_t fetches_in_vain;  /* polls for the first map that became late */
     char map_refusal[512];     /* why a master that was asked has no map, in its words */
     uint32_t map_refusal_by;   /* the peer id of that master */
     uint64_t wanted_version;   /* the map is known to have got at least this new */
@@ -52,7 +53,7 @@ struct cl_core {
     struct map ops_by_number;
     struct list_node ops;
     struct list_node ready;
-    struct list_node windows; /* struct peer.window_node */
+    struct list_node windows; /* struct window.node */
     struct list_node grave;   /* ended; freed when the next step begins */
     uint32_t ops_count;
     uint64_t deadline_us;    /* no timer is due before this */

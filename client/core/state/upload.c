@@ -55,7 +55,8 @@ void upload_leave(struct cl_core *core, struct op *op)
 bool upload_may_stage(const struct op *op, uint32_t target)
 {
     const struct op *before = stage_before(op);
-    return before == NULL || (before->state == OP_WAIT_ANSWER && before->target == target);
+    return before == NULL ||
+           (before->state == OP_WAIT_ANSWER && before->target == target && !before->is_behind_gap);
 }
 
 /* Go back: the head refuses a gap, so what follows a failed chunk is sent after it, in order. */
@@ -63,8 +64,10 @@ void upload_hold_later_stages(struct op *op)
 {
     if (op->upload == NULL)
         return;
-    for (struct op *later = stage_after(op); later != NULL; later = stage_after(later))
+    for (struct op *later = stage_after(op); later != NULL; later = stage_after(later)) {
         op_wait(later, OP_WAIT_ORDER);
+        later->is_behind_gap = true;
+    }
 }
 
 void upload_release_next_stage(struct cl_core *core, struct op *op)

@@ -17,7 +17,8 @@ void upload_enter(struct cl_core *core, struct op *op);
 void upload_leave(struct cl_core *core, struct op *op);
 /* True if no earlier chunk is pending, or the one before was sent to the same node. */
 bool upload_may_stage(const struct op *op, uint32_t target);
-/* A STAGE has failed: those behind it wait for it again. */
+/* A STAGE has failed: those behind it wait for it again. One that is in flight is sent again only
+ * once the head has refused it, too. */
 void upload_hold_later_stages(struct op *op);
 /* A STAGE was sent or has ended: the next one may go. */
 void upload_release_next_stage(struct cl_core *core, struct op *op);

@@ -144,10 +144,11 @@ void bench_receive(struct bench *bench, uint32_t peer, struct wire_message *mess
     bench_step(bench, &event);
 }
 
-struct bench *bench_new_bare(void)
+static struct bench *bare_with(uint64_t resend_us)
 {
     struct bench *bench = calloc(1, sizeof *bench);
-    struct cl_options options = {.masters = master_addresses, .masters_count = 2, .reads_lead = 64};
+    struct cl_options options = {
+        .masters = master_addresses, .masters_count = 2, .reads_lead = 64, .resend_us = resend_us};
     bench->sent = calloc(BENCH_QUEUE, sizeof *bench->sent);
     bench->done = calloc(BENCH_QUEUE, sizeof *bench->done);
     bench->now_us = 1000000;
@@ -156,6 +157,11 @@ struct bench *bench_new_bare(void)
     bench->core = cl_core_new(&options, 1, bench->now_us);
     cl_effects_init(&bench->effects);
     return bench;
+}
+
+struct bench *bench_new_bare(void)
+{
+    return bare_with(0);
 }
 
 static void send_first_map(struct bench *bench)
@@ -195,15 +201,24 @@ static void send_first_map(struct bench *bench)
     bench_receive(bench, watch->peer, &message);
 }
 
-struct bench *bench_new(void)
+static struct bench *with_map(struct bench *bench)
 {
-    struct bench *bench = bench_new_bare();
     bench_tick(bench);
     bench_up(bench, bench_master(0));
     bench_up(bench, bench_master(1));
     send_first_map(bench);
     ck_assert(cl_core_map(bench->core)->is_installed);
     return bench;
+}
+
+struct bench *bench_new(void)
+{
+    return with_map(bench_new_bare());
+}
+
+struct bench *bench_new_impatient(void)
+{
+    return with_map(bare_with(1000000));
 }
 
 void bench_free(struct bench *bench)

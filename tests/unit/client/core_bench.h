@@ -55,6 +55,8 @@ struct bench {
 
 /* A core that knows the map. */
 struct bench *bench_new(void);
+/* The same, but it sends a request again whenever the answer is late, for tests of two copies. */
+struct bench *bench_new_impatient(void);
 /* A core before its first tick. */
 struct bench *bench_new_bare(void);
 void bench_free(struct bench *bench);

@@ -281,7 +281,9 @@ static void finish_update(struct fake_cluster *c, uint64_t conn, uint64_t reques
                          .chain = chain,
                          .token = put == NULL ? (struct id128){0} : put->token,
                          .updated = message.u.updated};
-    if (!fake_take(&c->knobs.mute_puts))
+    if (fake_take(&c->knobs.drop_updated))
+        transport_close(c->transport, conn);
+    else if (!fake_take(&c->knobs.mute_puts))
         fake_reply(c, conn, &message);
 }
 

@@ -134,7 +134,9 @@ bool fake_documents_take(struct fake_cluster *c, uint64_t conn, const struct wir
         out->value = answer->value;
         out->text = slice_of_text(answer->text);
     }
-    if (!fake_take(&c->knobs.mute_admins))
+    if (fake_take(&c->knobs.drop_admins))
+        transport_close(c->transport, conn);
+    else
         fake_reply(c, conn, &reply);
     buf_unref(reply.payload);
     return true;

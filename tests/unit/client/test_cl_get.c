@@ -31,7 +31,7 @@ END_TEST
 START_TEST(many_operations_become_late_in_few_ticks)
 {
     enum { COUNT = 2 * CL_REST_OPS, APART_US = 20, LATE_US = 1000000 };
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     for (uint64_t op = 1; op <= COUNT; op++) {
         bench_get(b, op, "cat");
         b->now_us += APART_US;
@@ -258,9 +258,8 @@ END_TEST
 
 /* Chain 0 becomes the nodes 1 (head) and 2 (tail); only the tail is connected: an object was read
  * from it. */
-static struct bench *bench_of_two(void)
+static struct bench *bench_of_two(struct bench *b)
 {
-    struct bench *b = bench_new();
     struct wire_member members[2];
     struct wire_row row = bench_row(members, 0, BENCH_EPOCH + 1, 0, 2);
     bench_install_row(b, &row, BENCH_EPOCH + 1);
@@ -297,7 +296,7 @@ static void expect_text(const struct bench_done *done, const char *part)
 /* Operation 1 has heard from the tail that its copy is damaged, and goes on. */
 static struct bench *bench_with_damaged_tail(void)
 {
-    struct bench *b = bench_of_two();
+    struct bench *b = bench_of_two(bench_new());
     ask_chunk(b, 1);
     answer_refused(b, expect_chunk_get(b, 2), ERR_CORRUPT, NULL);
     bench_advance(b, 10000);
@@ -344,7 +343,7 @@ END_TEST
 
 START_TEST(a_member_that_refuses_twice_counts_once)
 {
-    struct bench *b = bench_of_two();
+    struct bench *b = bench_of_two(bench_new_impatient());
     ask_chunk(b, 1);
     struct bench_sent *first = expect_chunk_get(b, 2);
     bench_advance(b, 3100000);
@@ -361,7 +360,7 @@ END_TEST
 
 START_TEST(a_late_word_about_damage_counts)
 {
-    struct bench *b = bench_of_two();
+    struct bench *b = bench_of_two(bench_new_impatient());
     ask_chunk(b, 1);
     struct bench_sent *first = expect_chunk_get(b, 2);
     b->nodes_stay_down = false;
@@ -378,13 +377,13 @@ END_TEST
 
 START_TEST(a_silent_member_is_left_as_soon_as_another_one_is_connected)
 {
-    struct bench *b = bench_of_two();
+    struct bench *b = bench_of_two(bench_new());
     ask_chunk(b, 1);
     (void)expect_chunk_get(b, 2);
     bench_advance(b, 3100000);
-    (void)expect_chunk_get(b, 2); /* again, for want of another */
+    expect_nothing_sent(b, WIRE_CHUNK_GET);
     bench_up(b, 1);
-    answer_good(b, expect_chunk_get(b, 1), 1); /* the second copy is not waited for */
+    answer_good(b, expect_chunk_get(b, 1), 1); /* no timer is waited for */
     bench_free(b);
 }
 END_TEST
@@ -428,7 +427,7 @@ END_TEST
 
 START_TEST(an_unanswered_chunk_leaves_a_member_that_the_map_drops)
 {
-    struct bench *b = bench_of_two();
+    struct bench *b = bench_of_two(bench_new());
     struct wire_member members[1];
     b->nodes_stay_down = false;
     ask_chunk(b, 1);

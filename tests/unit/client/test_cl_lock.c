@@ -27,7 +27,7 @@ static void expect_one_for_each_chain(struct bench *b, struct bench_sent *steps[
 
 START_TEST(a_claim_is_repeated_with_its_number_and_answered_with_a_token)
 {
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     submit_step(b, WIRE_LOCK_CLAIM, 0);
     ck_assert_uint_eq(expect_sent(b, WIRE_LOCK)->message.u.lock.seq, 1);
     bench_advance(b, 1100000);
@@ -52,7 +52,7 @@ END_TEST
 
 START_TEST(a_waiting_renewal_is_no_silence_and_holds_no_update_up)
 {
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     submit_step(b, WIRE_LOCK_RENEW, 10000);
     struct bench_sent *poll = expect_sent(b, WIRE_LOCK);
     ck_assert(poll->message.u.lock.session == 0 && poll->message.u.lock.wait_ms == 10000);

@@ -44,9 +44,7 @@ START_TEST(one_master_is_asked_for_the_first_map)
 }
 END_TEST
 
-/* Three masters refuse or ignore every poll. Returns the set of those that are asked after the
- * first.
- */
+/* Three masters refuse or ignore every poll. Returns the set of those that are asked. */
 static unsigned masters_asked(bool they_refuse)
 {
     const struct slice masters[] = {slice_of_text("10.0.0.1:1"), slice_of_text("10.0.0.2:1"),
@@ -59,7 +57,6 @@ static unsigned masters_asked(bool they_refuse)
     bench_tick(b);
     for (uint32_t slot = 0; slot < 3; slot++)
         bench_up(b, bench_master(slot));
-    (void)expect_sent(b, WIRE_WATCH);
     unsigned asked = 0;
     for (unsigned step = 0; step < 25; step++) {
         bench_advance(b, 100000);

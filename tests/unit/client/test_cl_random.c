@@ -275,7 +275,9 @@ static void compact(struct bench *b)
 
 static void walk(uint64_t seed)
 {
-    struct walk w = {.b = bench_new(), .next_op = 1, .version = BENCH_EPOCH};
+    struct walk w = {.b = seed % 2 == 0 ? bench_new() : bench_new_impatient(),
+                     .next_op = 1,
+                     .version = BENCH_EPOCH};
     uint8_t *ended = mem_calloc(STEPS + 2, 1);
     uint64_t ended_count = 0;
     prng_init(&w.prng, seed);

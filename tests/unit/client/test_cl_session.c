@@ -131,7 +131,7 @@ END_TEST
 
 START_TEST(an_expired_session_with_another_copy_about_is_unknown)
 {
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     bench_put(b, 1, "cat");
     (void)expect_sent(b, WIRE_PUT);
     bench_advance(b, 1500000);

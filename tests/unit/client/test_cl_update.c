@@ -25,7 +25,7 @@ END_TEST
 
 START_TEST(every_retry_carries_the_same_session_and_number)
 {
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     bench_put(b, 1, "cat");
     struct bench_sent *first = expect_sent(b, WIRE_PUT);
     answer_refused(b, first, ERR_BUSY, NULL);
@@ -52,7 +52,7 @@ END_TEST
 
 START_TEST(an_answer_to_an_older_copy_is_the_answer)
 {
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     bench_put(b, 1, "cat");
     struct bench_sent *first = expect_sent(b, WIRE_PUT);
     bench_advance(b, 1500000);
@@ -125,7 +125,7 @@ END_TEST
 
 START_TEST(a_definite_refusal_after_a_lost_copy_is_unknown)
 {
-    struct bench *b = bench_new();
+    struct bench *b = bench_new_impatient();
     bench_put(b, 1, "cat");
     (void)expect_sent(b, WIRE_PUT);
     bench_advance(b, 1500000);

@@ -308,16 +308,18 @@ START_TEST(no_more_than_requests_max_are_in_flight)
     struct tally tally;
     tally_init(&tally);
     ck_assert_int_eq(catena_put(client, "photos", "k", 1, "v", 1, NULL, NULL), CATENA_OK);
+    struct catena_op_options brief = CATENA_OP_OPTIONS_INIT;
+    brief.timeout_ms = 1000;
     atomic_store(&knobs->slow_gets, 2);
     for (int i = 0; i < 2; i++)
-        ck_assert_int_eq(catena_get_async(client, "photos", "k", 1, NULL, count, &tally),
+        ck_assert_int_eq(catena_get_async(client, "photos", "k", 1, &brief, count, &tally),
                          CATENA_OK);
     ck_assert_int_eq(catena_get_async(client, "photos", "k", 1, NULL, count, &tally), CATENA_BUSY);
     ck_assert(strstr(catena_error_text(), "2 operations") != NULL);
-    /* A blocking one waits for its turn (the gets are repeated and answered after a second). */
+    /* A blocking one waits for its turn (the gets time out after a second). */
     ck_assert_int_eq(catena_stat(client, "photos", "k", 1, NULL, NULL), CATENA_OK);
     await(&tally, 2);
-    ck_assert_uint_eq(tally.ok, 2);
+    ck_assert_uint_eq(tally.ok, 0);
     catena_close(client);
 }
 END_TEST

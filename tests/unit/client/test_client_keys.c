@@ -128,16 +128,16 @@ END_TEST
 START_TEST(a_lost_answer_does_not_undo_or_repeat_a_change)
 {
     struct catena_access_key key;
-    atomic_store(&knobs->mute_admins, 1);
+    atomic_store(&knobs->drop_admins, 1);
     create("AKIA1", "secret-number-one"); /* the second copy finds the first's success */
-    atomic_store(&knobs->mute_admins, 1);
+    atomic_store(&knobs->drop_admins, 1);
     ck_assert_int_eq(catena_access_key_rotate(client, "AKIA1", true, &key), CATENA_OK);
     struct catena_access_keys keys = get(true, 0);
     ck_assert_str_eq(keys.items[0].secret, key.secret);
     ck_assert_str_eq(keys.items[0].old_secret, "secret-number-one");
     catena_access_keys_release(&keys);
     catena_access_key_release(&key);
-    atomic_store(&knobs->mute_admins, 1);
+    atomic_store(&knobs->drop_admins, 1);
     ck_assert_int_eq(catena_access_key_revoke(client, "AKIA1"), CATENA_OK);
 }
 END_TEST
@@ -248,7 +248,7 @@ END_TEST
 START_TEST(a_lost_answer_to_a_change_is_no_lost_race)
 {
     uint64_t version = 0;
-    atomic_store(&knobs->mute_admins, 1);
+    atomic_store(&knobs->drop_admins, 1);
     ck_assert_int_eq(catena_bucket_config_put(client, "photos", "one", 3, 0, &version), CATENA_OK);
     ck_assert_uint_gt(version, 0);
 }

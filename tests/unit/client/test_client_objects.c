@@ -261,7 +261,7 @@ START_TEST(an_unanswered_put_is_found_again_by_its_number)
 {
     struct catena_op_options options = CATENA_OP_OPTIONS_INIT;
     options.condition = CATENA_IF_ABSENT;
-    atomic_store(&knobs->mute_puts, 1);
+    atomic_store(&knobs->drop_updated, 1);
     ck_assert_int_eq(catena_put(client, "photos", "cat", 3, "meow", 4, &options, NULL),
                      CATENA_OK); /* not a false conflict with itself */
 }

@@ -78,6 +78,16 @@ START_TEST(what_was_short_once_is_forgotten)
 }
 END_TEST
 
+/* A full link: every time that is measured includes the queue. */
+START_TEST(a_standing_queue_does_not_grow)
+{
+    struct server server = {.now_us = SECOND};
+    flow_init(&server.flow, MOST);
+    (void)serve(&server, 600ull * SECOND, 2500000, 0);
+    ck_assert_uint_le(server.length, 2);
+}
+END_TEST
+
 START_TEST(two_chunks_may_always_leave)
 {
     struct flow flow;
@@ -90,4 +100,4 @@ END_TEST
 
 SUITE_MAIN("cl_flow", a_slow_server_has_a_short_line, a_fast_server_gets_more,
            a_server_far_away_is_kept_busy, what_was_short_once_is_forgotten,
-           two_chunks_may_always_leave)
+           a_standing_queue_does_not_grow, two_chunks_may_always_leave)
