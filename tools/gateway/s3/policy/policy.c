@@ -18,13 +18,15 @@ static bool covers_resource(struct gw_policy_element resources,
 {
     const cJSON *item = NULL;
     bool is_named = false;
+    struct text scratch;
+    text_init(&scratch);
     while (!is_named && (item = gw_policy_next(resources.values, item)) != NULL) {
-        struct text scratch;
-        text_init(&scratch);
         const char *pattern = gw_statement_resource(item, question, &scratch);
         is_named = pattern != NULL && gw_policy_subject_matches(name, pattern);
-        text_release(&scratch);
+        if (scratch.length > 0)
+            text_clear(&scratch);
     }
+    text_release(&scratch);
     return is_named != resources.is_negated;
 }
 

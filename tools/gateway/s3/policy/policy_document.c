@@ -67,7 +67,7 @@ const char *gw_policy_resource(const char *value)
     static const char prefix[] = "arn:aws:s3:::";
     if (strcmp(value, "*") == 0)
         return value;
-    return gw_starts_with(value, prefix) ? value + sizeof prefix - 1 : NULL;
+    return strncmp(value, prefix, sizeof prefix - 1) == 0 ? value + sizeof prefix - 1 : NULL;
 }
 
 bool gw_policy_action_matches(const char *value, const char *action)

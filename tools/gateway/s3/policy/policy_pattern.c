@@ -144,7 +144,7 @@ static struct slice tail_for(struct slice text, size_t elements)
 
 /* The elements before the first star have one place. Also if they differ, the text is advanced by
  * what was compared. */
-static bool skip_beginning(const char **pattern, struct slice *text, bool ignores_case)
+static inline bool skip_beginning(const char **pattern, struct slice *text, bool ignores_case)
 {
     const char *element = *pattern;
     size_t at = 0;

@@ -85,7 +85,7 @@ static bool append_value(const struct variable *variable, const struct gw_policy
 const char *gw_policy_expand(const char *value, const struct gw_policy_question *question,
                              bool is_pattern, struct text *scratch)
 {
-    const char *at = strstr(value, "${");
+    const char *at = strchr(value, '$') == NULL ? NULL : strstr(value, "${"); /* mostly none */
     if (at == NULL)
         return value;
     for (; at != NULL; at = strstr(value, "${")) {
