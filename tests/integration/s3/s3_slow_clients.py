@@ -81,7 +81,7 @@ def a_closing_connection_delivers_its_response(url):
 
 def a_download_that_stops_is_cut(url):
     _, response = get(url, "large")
-    time.sleep(SLOW_SECONDS + 1)
+    time.sleep(SLOW_SECONDS + 2)
     return response.status == 200 and read_rest(response) < SIZES["large"]
 
 

@@ -74,7 +74,8 @@ static void wait_until(struct http_connection *connection, uint64_t us)
 
 uint64_t http_connection_idle_us(const struct http_connection *connection)
 {
-    return (uint64_t)connection->loop->server->options.idle_seconds * 1000000;
+    return gw_pace_idle_us(connection->loop->server->options.idle_seconds,
+                           connection->pause_seconds);
 }
 
 static bool close_now(struct http_connection *connection)

@@ -119,10 +119,11 @@ struct http_connection {
     uint64_t deadline_us;
     struct http_traffic traffic; /* at the last sample */
     struct gw_stall stall;
-    uint64_t turned_us; /* when the present state without an exchange began */
-    uint64_t address;   /* a hash; of a network where addresses are free */
-    uint64_t sender;    /* a hash, by http_set_sender; of the last request */
-    uint8_t *pending;   /* read and not used, while nobody advances it; NULL if none */
+    uint32_t pause_seconds; /* the longest after which the client took more of this response */
+    uint64_t turned_us;     /* when the present state without an exchange began */
+    uint64_t address;       /* a hash; of a network where addresses are free */
+    uint64_t sender;        /* a hash, by http_set_sender; of the last request */
+    uint8_t *pending;       /* read and not used, while nobody advances it; NULL if none */
     size_t pending_length;
     size_t scanned; /* of a head that is not complete */
     struct http_exchange *exchange;

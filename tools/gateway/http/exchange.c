@@ -36,7 +36,8 @@ struct http_exchange *http_exchange_new(struct http_connection *connection, cons
     exchange->refusal = http_head_parse(exchange->head_bytes, length, &exchange->head);
     atomic_fetch_add(&exchange->server->active, 1);
     connection->exchange = exchange;
-    connection->stall.since_us = 0;
+    connection->stall = (struct gw_stall){0};
+    connection->pause_seconds = 0;
     http_exchange_identify(exchange);
     return exchange;
 }

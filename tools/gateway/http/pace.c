@@ -23,6 +23,14 @@ bool gw_pace_is_trickle(const struct gw_pace *pace, uint64_t now_us, uint64_t by
     return own_us > GW_PACE_GRACE_US && bytes < own_us / 1000000 * GW_PACE_BYTES_PER_SECOND;
 }
 
+/* The steps of a receiver's window vary. With Linux's default buffer, a reader at the minimum rate
+ * pauses for 56 s and then for 128 s, which is longer than the default idle timeout. */
+uint64_t gw_pace_idle_us(uint32_t idle_seconds, uint32_t pause_seconds)
+{
+    uint64_t more = 2 * (uint64_t)pause_seconds;
+    return (idle_seconds + (more < idle_seconds ? more : idle_seconds)) * 1000000;
+}
+
 /* A receiver opens its TCP window in steps, so a steady reader shows as pauses and bursts. A burst
  * pays for the next pause, but only for one like the last: a fast client that stops has no credit.
  */

@@ -21,6 +21,9 @@ void gw_pace_leave(struct gw_pace *pace, uint64_t now_us);
 void gw_pace_return(struct gw_pace *pace, uint64_t now_us);
 /* `bytes`: moved since the beginning. */
 bool gw_pace_is_trickle(const struct gw_pace *pace, uint64_t now_us, uint64_t bytes);
+/* How long a client may make no progress. pause_seconds: the longest pause after which it took more
+ * of the response. */
+uint64_t gw_pace_idle_us(uint32_t idle_seconds, uint32_t pause_seconds);
 
 /* Whether a client stalls, so that it may be dropped when slots run out. All zero at first. */
 enum { GW_STALL_BYTES_PER_SECOND = 8 * 1024 };

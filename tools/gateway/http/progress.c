@@ -48,6 +48,9 @@ void http_connection_sample(struct http_connection *connection)
         return;
     }
     connection->traffic = http_wire_traffic(&connection->wire);
+    if (before.is_delivering && connection->traffic.delivered > before.delivered &&
+        connection->stall.quiet > connection->pause_seconds)
+        connection->pause_seconds = connection->stall.quiet;
     if (connection->state == HTTP_STATE_BODY) {
         sample_transfer(connection, connection->traffic.received - before.received);
     } else if (connection->state == HTTP_STATE_SEND) {

@@ -58,7 +58,15 @@ START_TEST(a_fast_client_that_stops_and_a_slow_one_stall)
 }
 END_TEST
 
-SUITE_MAIN("pace", a_client_that_trickles_is_found_after_a_minute,
-           what_it_waited_for_us_is_not_its_own,
+START_TEST(only_a_reader_that_resumes_gets_more_than_the_idle_timeout)
+{
+    ck_assert_uint_eq(gw_pace_idle_us(120, 0), 120ULL * SECOND);
+    ck_assert_uint_gt(gw_pace_idle_us(120, 55), 128ULL * SECOND);
+    ck_assert_uint_eq(gw_pace_idle_us(120, 200), 240ULL * SECOND);
+}
+END_TEST
+
+SUITE_MAIN("pace", only_a_reader_that_resumes_gets_more_than_the_idle_timeout,
+           a_client_that_trickles_is_found_after_a_minute, what_it_waited_for_us_is_not_its_own,
            a_steady_reader_keeps_up_between_the_steps_of_its_window,
            a_fast_client_that_stops_and_a_slow_one_stall)
