@@ -132,6 +132,13 @@
 /* The masters' log and snapshots record writes that were acknowledged on a single disk (R130). */
 #define FEATURES_SINGLE_WRITES 10u
 
+/* Heads ask for the committed time when they need it, so the masters store it rarely (R128). */
+#define FEATURES_TIME_ON_DEMAND 10u
+
+/* A master says which access keys and buckets have changed (R129). Its build counts, not the
+ * cluster's level. */
+#define FEATURES_TABLE_CHANGES 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

@@ -79,7 +79,8 @@
     F(ARRAY, coding, coding_report, 1)             /* about once a second */                       \
     F(ARRAY, heard, peer_heard, BOUND_PEERS_HEARD) /* since its last heartbeats (R117) */          \
     F(BOOL, is_loaded, 0) /* one of its connections was behind in the last second (R118) */        \
-    F(ARRAY, single, single_report, 1) /* if there were any */
+    F(ARRAY, single, single_report, 1) /* if there were any */                                     \
+    F(BOOL, wants_time, 0) /* a request waits for the committed time to advance (R128) */
 
 #define WIRE_FIELDS_beat_reply(F)                                                                  \
     F(U64, beat, 0)                                                                                \
@@ -112,7 +113,8 @@
     F(U64, summary_index, 0)              /* log index at which the summary was true */            \
     F(U64, repair_rate, 0)                /* with a lease: the setting `repair-rate` (D84) */      \
     F(U64, coding_rate, 0)                /* with a lease: the setting `coding-rate` */            \
-    F(U64, rescued_version, 0) /* every node was `is_rescued` under this map or a later one */
+    F(U64, rescued_version, 0) /* every node was `is_rescued` under this map or a later one */     \
+    F(U64, running_ms, 0)      /* the leader would commit this time if it were asked (R128) */
 
 /* leading master -> node (push), any master -> client (watch reply). A delta from from_version.
  * node -> master that is being restored: the map on its disk; version 0: it has none. */
@@ -207,7 +209,7 @@
     F(ARRAY, revocations, revocation, BOUND_REVOCATIONS) /* CERTIFICATE_LIST */                    \
     F(BOOL, tls_only, 0)      /* STATUS: plain connections are refused */                          \
     F(BYTES, plain_text, 512) /* STATUS: who takes plain connections from other hosts */           \
-    F(U64, time_ms, 0)        /* STATUS: the committed time (R55) */                               \
+    F(U64, time_ms, 0)        /* STATUS: the running time (R128) */                                \
     F(ARRAY, certificate_uses, certificate_use, 2 * BOUND_NODES) /* STATUS */                      \
     F(ARRAY, spaces, node_space, BOUND_NODES)                    /* STATUS */                      \
     F(BYTES, notices, 512)    /* STATUS: sentences that do not affect health */                    \
@@ -217,6 +219,9 @@
     F(ARRAY, codings, bucket_coding, WIRE_STATUS_BUCKETS_MAX) /* BUCKET_CODING_* */                \
     F(ARRAY, coding, coding_status, 1) /* STATUS, if the cluster uses erasure coding */            \
     F(U32, write_floor, 0)             /* STATUS */                                                \
-    F(ARRAY, single, single_writes, 1) /* STATUS, if there ever were any */
+    F(ARRAY, single, single_writes, 1) /* STATUS, if there ever were any */                        \
+    F(U64, change_index, 0)            /* *_CHANGES: the position to ask with next, ... */         \
+    F(U64, change_stamp, 0)            /* ... whose stamp is never 0 */                            \
+    F(BOOL, is_listing, 0)             /* *_CHANGES: this is a page of the whole table */
 
 #endif

@@ -98,6 +98,9 @@ void cn_recv_beat_reply(struct cn_core *core, const struct wire_beat_reply *repl
         take_lease(core, reply, PLANTED(R30_FROM_RECEIPT) ? core->now_us : sent_us);
     if (reply->lease && sent_us >= core->clock_us) {
         core->time_ms = reply->time_ms;
+        core->running_ms = reply->running_ms > reply->time_ms ? reply->running_ms : reply->time_ms;
+        if (reply->time_ms == 0 || reply->time_ms >= core->awaited_ms)
+            core->awaited_ms = 0;
         core->clock_ms = reply->clock_ms;
         core->clock_us = sent_us;
     }
@@ -149,6 +152,7 @@ static void send_heartbeat(struct cn_core *core)
         .full_report = is_full,
         .echo = core->challenge,
         .is_full = core->is_full,
+        .wants_time = core->awaited_ms != 0,
         .features = FEATURES_KNOWN,
         .founding = core->founding_stored,
         .stored_map = cn_stored_map_reported(core),

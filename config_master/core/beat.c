@@ -154,6 +154,8 @@ static void accept(struct cm_core *core, struct cm_conn *conn, const struct wire
     /* Last: these emit, which invalidates `message`. */
     cm_op_quota_heard(core);
     cm_snapshots_heard(core, beat);
+    if (beat->wants_time)
+        cm_time_commit(core);
 }
 
 void cm_beat(struct cm_core *core, struct cm_conn *conn, const struct wire_heartbeat *beat)

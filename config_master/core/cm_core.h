@@ -144,6 +144,8 @@ uint64_t cm_core_deadline_us(const struct cm_core *core);
 void cm_core_check(const struct cm_core *core);
 /* For status, tests and the simulator's oracles: the replicated state, read-only. */
 const struct cm_state *cm_core_state(const struct cm_core *core);
+/* For the simulator's oracles: the running time (R128); of a follower, the committed time. */
+uint64_t cm_core_running_ms(const struct cm_core *core);
 /* For metrics: the totals without the list of groups. False unless this master leads a cluster that
  * uses erasure coding. */
 bool cm_core_coding(struct cm_core *core, struct wire_coding_status *ret_status);

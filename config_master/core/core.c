@@ -357,6 +357,8 @@ static void on_setting(void *context)
     if (core->is_leader)
         TRACE(&core->options.trace, "setting-changed replicas=%u", core->state->replicas);
     cm_stop_changed(core);
+    if (cm_stop_state(core->state) != WIRE_STOP_NONE)
+        cm_time_commit(core); /* the masters are about to lose their memory */
     cm_swap_disturbed(core);
     cm_moves_changed(core);
     cm_replan_all(core);
@@ -424,6 +426,7 @@ static void on_apply(struct cm_core *core, const struct cm_event *event)
                    "the log is corrupt");
         return;
     }
+    cm_time_applied(core);
     if (core->state->version != before)
         cm_publish_changed(core);
 }
@@ -443,6 +446,7 @@ static void on_restore(struct cm_core *core, const struct cm_event *event)
     cm_state_free(core->state);
     core->state = state;
     cm_durability_reset(core);
+    cm_time_applied(core);
     cm_quotas_reset(core);
     cm_patience_reset(core, false);
     reset_chains(core);

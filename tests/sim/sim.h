@@ -162,6 +162,7 @@ struct world {
     bool may_have_erased;  /* those updates: a disk was wiped, or the level was too low for R62 */
 
     uint64_t committed_ms;          /* the latest committed time that any master had (R55) */
+    uint64_t running_ms;            /* the same of the running time (R128) */
     bool was_ahead[SIM_CLIENT + 1]; /* the wall clock of some process of that kind */
 };
 

@@ -11,7 +11,7 @@
 #include "wire/version_id.h"
 
 enum { DAY_MS = 86400000 };
-/* The committed time advances once a second. A head waits for it if it lags by no more than this,
+/* The running time advances once a second. A head waits for it if it lags by no more than this,
  * and if the masters have answered lately. */
 enum { LAG_MS_MAX = 2000, HEARD_WITHIN_US = 1000000 };
 
@@ -34,7 +34,7 @@ static const char *problem_of(const struct cn_core *core, const struct wire_put 
         return "only a put or a completion names the protection of its version";
     if (mode == WIRE_PROTECT_MODES || (mode == 0) != (put->retain_ms == 0))
         return "a retention has one mode and a date";
-    if (mode != 0 && put->retain_ms <= core->time_ms && !is_import(put))
+    if (mode != 0 && put->retain_ms <= core->running_ms && !is_import(put))
         return "the date of the retention has passed, by the cluster's time (catena status)";
     return NULL;
 }
@@ -67,7 +67,7 @@ bool cn_retention_admits(struct cn_core *core, struct cn_admission *admission, b
  * over too early. */
 static uint64_t default_begins_ms(const struct cn_core *core)
 {
-    uint64_t heard_ms = core->clock_ms > core->time_ms ? core->clock_ms : core->time_ms;
+    uint64_t heard_ms = core->clock_ms > core->running_ms ? core->clock_ms : core->running_ms;
     return heard_ms + (core->now_us - core->clock_us) / 1000;
 }
 
@@ -131,13 +131,25 @@ static enum err check(struct cn_core *core, const struct cn_chain *chain,
     return flags != 0 ? ERR_PROTECTED : err;
 }
 
-/* The date has passed by the masters' clocks, and the committed time is about to reach it. */
+/* The date has passed by the running time, or by the masters' clocks and the running time is about
+ * to reach it. Only a commit of the time is missing (R128). */
 static bool is_about_to_end(const struct cn_core *core, uint64_t retain_ms)
 {
     uint64_t silent_us = core->now_us - core->clock_us;
-    bool is_advancing = silent_us <= HEARD_WITHIN_US && core->clock_ms >= core->time_ms;
-    return is_advancing && retain_ms <= core->clock_ms + silent_us / 1000 &&
-           retain_ms <= core->time_ms + LAG_MS_MAX;
+    if (retain_ms <= core->time_ms || silent_us > HEARD_WITHIN_US)
+        return false;
+    return retain_ms <= core->running_ms ||
+           (core->clock_ms >= core->running_ms && retain_ms <= core->clock_ms + silent_us / 1000 &&
+            retain_ms <= core->running_ms + LAG_MS_MAX);
+}
+
+/* A request that is allowed waits too once the running time has passed the date: a re-wrap would
+ * keep the old wrap of a version that `catena status` shows as unlocked (R74). */
+static bool waits_for_time(const struct cn_core *core, enum err err, struct cn_protection why)
+{
+    bool depends = err == ERR_OK ? why.retain_ms <= core->running_ms
+                                 : err == ERR_PROTECTED && (why.flags & WIRE_PROTECT_HOLD) == 0;
+    return depends && is_about_to_end(core, why.retain_ms);
 }
 
 bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
@@ -150,8 +162,11 @@ bool cn_retention_judge(struct cn_core *core, const struct cn_chain *chain,
         update->outcome == ERR_OK && !PLANTED(R73_LOCKED_NULL_REPLACED))
         update->version_id = WIRE_ID_NULL;
     enum err err = PLANTED(R54_REMOVED_THOUGH_KEPT) ? ERR_OK : check(core, chain, update, &why);
-    if (err == ERR_PROTECTED && (why.flags & WIRE_PROTECT_HOLD) == 0 && admission->conn != 0 &&
-        is_about_to_end(core, why.retain_ms)) {
+    if (admission->conn != 0 && waits_for_time(core, err, why)) {
+        if (why.retain_ms > core->awaited_ms) {
+            core->awaited_ms = why.retain_ms;
+            core->is_beat_wanted = true;
+        }
         cn_refuse(core, admission->conn, admission->request, ERR_NOT_READY, NULL,
                   "the retention ends as soon as the masters have committed the current time");
         return false;

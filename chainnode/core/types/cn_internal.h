@@ -224,6 +224,8 @@ struct cn_core {
     uint32_t updated_chain; /* the chain whose update was last decided or applied */
 
     uint64_t time_ms;       /* committed (R55); 0: not heard */
+    uint64_t running_ms;    /* the leader would commit this time, at least time_ms (R128) */
+    uint64_t awaited_ms;    /* a request waits for the committed time to reach this date */
     uint64_t clock_ms;      /* of the masters, */
     uint64_t clock_us;      /* when the heartbeat left whose answer told both */
     uint32_t claims_count;  /* with a lease here */

@@ -47,7 +47,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_start_status(core, message);
         cm_layout_status(core, message);
         cm_durability_status(core, message);
-        reply->time_ms = core->state->time_ms;
+        reply->time_ms = core->time.running_ms;
     }
     struct text alarms;
     text_init(&alarms);

@@ -1,12 +1,14 @@
 #include "config_master/core/leader/committed_time.h"
 
+#include "base/features.h"
 #include "base/planted.h"
 #include "base/text.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/state/bucket_snapshots.h"
 
-enum { PERIOD_US = 1000000, FAR_MS = 900000 };
+enum { PERIOD_US = 1000000, FAR_MS = 900000, TIME_UNSTORED_MS = 60000 };
 
 static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
 {
@@ -27,29 +29,83 @@ static bool clocks_disagree(const struct cm_core *core)
     return core->time.clocks.high_ms - core->time.clocks.low_ms > FAR_MS;
 }
 
-/* What passed before this leader is not counted: a former one may have counted it. */
+static void restart(struct cm_core *core)
+{
+    core->time.running_ms = core->state->time_ms;
+    core->time.counted_us = core->now_us;
+    core->time.inherited_ms = 0;
+    core->time.proposed_ms = 0;
+}
+
+/* The last entry was proposed before this master applied it, so no leader has committed what has
+ * passed since. */
 void cm_time_reset(struct cm_core *core)
 {
-    core->time.counted_us = core->now_us;
-    core->time.proposal = 0;
+    struct cm_time_book *book = &core->time;
+    restart(core);
+    book->inherited_ms = clamp((core->now_us - book->applied_us) / 1000, 0, TIME_UNSTORED_MS);
+    book->proposal = 0;
+}
+
+void cm_time_applied(struct cm_core *core)
+{
+    struct cm_time_book *book = &core->time;
+    if (core->state->time_ms == book->applied_ms)
+        return;
+    book->applied_ms = core->state->time_ms;
+    book->applied_us = core->now_us;
+    if (book->applied_ms == 0 || book->applied_ms != book->proposed_ms)
+        restart(core);
+}
+
+void cm_time_commit(struct cm_core *core)
+{
+    struct cm_time_book *book = &core->time;
+    if (!core->is_leader || book->proposal != 0 || book->running_ms <= core->state->time_ms)
+        return;
+    struct cm_item item = {.kind = CM_ITEM_TIME};
+    item.u.time.from_ms = core->state->time_ms;
+    item.u.time.to_ms = book->proposed_ms = book->running_ms;
+    book->proposal = cm_propose_item(core, &item);
+}
+
+static bool ends_a_snapshot_lock(const struct cm_core *core)
+{
+    const struct cm_snapshots *all = &core->state->snapshots;
+    for (uint32_t i = 0; all->lock_count > 0 && i < all->count; i++)
+        if (cm_snapshot_is_locked(core->state, all->by_id[i]) &&
+            all->by_id[i]->locked_until_ms <= core->time.running_ms)
+            return true;
+    return false;
+}
+
+/* Only as far as the clocks pull: the former leader may have paused the time. */
+static void count_inherited(struct cm_core *core)
+{
+    struct cm_time_book *book = &core->time;
+    uint64_t from_ms = book->running_ms;
+    if (book->clocks.low_ms == 0)
+        return;
+    book->running_ms = clamp(book->clocks.low_ms, from_ms, from_ms + book->inherited_ms);
+    book->inherited_ms = 0;
 }
 
 void cm_time_tick(struct cm_core *core)
 {
     struct cm_time_book *book = &core->time;
-    uint64_t from_ms = core->state->time_ms;
-    if (from_ms == 0)
-        book->counted_us = core->now_us;
-    if (book->proposal != 0 || core->now_us < book->counted_us + PERIOD_US)
+    if (core->state->time_ms == 0)
         return;
+    count_inherited(core);
+    if (core->now_us < book->counted_us + PERIOD_US)
+        return;
+    uint64_t from_ms = book->running_ms;
     uint64_t passed_ms = (core->now_us - book->counted_us) / 1000;
     book->counted_us += passed_ms * 1000;
     uint64_t most_ms = PLANTED(R55_TIME_JUMPS) ? UINT64_MAX : from_ms + 2 * passed_ms;
-    struct cm_item item = {.kind = CM_ITEM_TIME};
-    item.u.time.from_ms = from_ms;
-    item.u.time.to_ms = clamp(median_near(core, from_ms + passed_ms), from_ms, most_ms);
-    if (item.u.time.to_ms > from_ms)
-        book->proposal = cm_propose_item(core, &item);
+    book->running_ms = clamp(median_near(core, from_ms + passed_ms), from_ms, most_ms);
+    if (core->state->features < FEATURES_TIME_ON_DEMAND ||
+        book->running_ms >= core->state->time_ms + TIME_UNSTORED_MS || ends_a_snapshot_lock(core))
+        cm_time_commit(core);
 }
 
 void cm_time_proposed(struct cm_core *core, uint64_t id)
@@ -61,15 +117,20 @@ void cm_time_proposed(struct cm_core *core, uint64_t id)
 uint64_t cm_time_for_lock(struct cm_core *core)
 {
     if (core->state->time_ms != 0)
-        return core->state->time_ms;
-    core->time.counted_us = core->now_us;
+        return core->time.running_ms;
     return clocks_disagree(core) ? 0 : core->time.clocks.low_ms;
 }
 
 void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply)
 {
     reply->time_ms = core->state->time_ms;
-    reply->clock_ms = reply->time_ms == 0 ? 0 : median_near(core, reply->time_ms);
+    reply->running_ms = core->time.running_ms;
+    reply->clock_ms = reply->time_ms == 0 ? 0 : median_near(core, reply->running_ms);
+}
+
+uint64_t cm_core_running_ms(const struct cm_core *core)
+{
+    return core->time.running_ms;
 }
 
 static void print_span(uint64_t span_ms, struct text *text)
@@ -85,7 +146,7 @@ static void print_span(uint64_t span_ms, struct text *text)
 
 void cm_time_print(const struct cm_core *core, struct text *text)
 {
-    uint64_t time_ms = core->state->time_ms;
+    uint64_t time_ms = core->time.running_ms;
     uint64_t clock_ms = median_near(core, time_ms);
     if (time_ms == 0)
         return;

@@ -3,7 +3,10 @@
  *
  * The leader advances it by what has passed on its clock of leases, which nobody sets. The masters'
  * wall clocks only decide whether it runs at up to twice that pace or stands still: so it catches
- * up after a stop, and a clock that is set a year ahead frees nothing today. */
+ * up after a stop, and a clock that is set a year ahead frees nothing today.
+ *
+ * It does that in memory, as the running time, and commits the running time when something depends
+ * on it, and otherwise once a minute (R128). */
 #ifndef CATENA_CONFIG_MASTER_CORE_COMMITTED_TIME_H
 #define CATENA_CONFIG_MASTER_CORE_COMMITTED_TIME_H
 
@@ -13,10 +16,15 @@
 
 #define CM_NO_TIME "a lock needs the time, and the clocks of the masters disagree; set them"
 
+/* This master has become the leader, or has ceased to be. */
 void cm_time_reset(struct cm_core *core);
+/* On every master, after its state has changed. */
+void cm_time_applied(struct cm_core *core);
+/* Proposes the running time, unless it is committed or a proposal is in flight. */
+void cm_time_commit(struct cm_core *core);
 void cm_time_tick(struct cm_core *core);
 void cm_time_proposed(struct cm_core *core, uint64_t id);
-/* The committed time, or where it would begin now; 0: the masters' clocks are unknown or disagree.
+/* The running time, or where it would begin now; 0: the masters' clocks are unknown or disagree.
  */
 uint64_t cm_time_for_lock(struct cm_core *core);
 void cm_time_tell(const struct cm_core *core, struct wire_beat_reply *reply);

@@ -128,7 +128,12 @@ struct cm_split_book {
 /* How the committed time is advanced (R55, committed_time.c). */
 struct cm_time_book {
     struct cm_clocks clocks; /* of the step under way */
-    uint64_t counted_us;     /* what has passed up to then is in the log */
+    uint64_t applied_ms;     /* the committed time as this master has applied it */
+    uint64_t applied_us;     /* when this master applied it */
+    uint64_t running_ms;     /* the leader may commit this time; never below the committed one */
+    uint64_t counted_us;     /* what has passed up to then is in running_ms */
+    uint64_t inherited_ms;   /* passed between applied_us and the election, and not counted yet */
+    uint64_t proposed_ms;    /* of this leader's last proposal */
     uint64_t proposal;       /* id, 0: none */
 };
 

@@ -82,6 +82,28 @@ START_TEST(a_removal_just_after_the_date_waits_for_the_committed_time)
 }
 END_TEST
 
+START_TEST(a_head_asks_for_the_time_only_while_a_request_waits_for_it)
+{
+    enum { LATER_MS = 50000 };
+    struct wire_put request = {.protection = COMPLIANCE, .retain_ms = DAY_MS};
+    struct origin kept = expect(send_put("b", slice_of_text("value"), request), ERR_OK);
+    struct origin id = put("a", COMPLIANCE);
+    world->running_ms = LATER_MS;
+    world_advance(world, 200000);
+    expect(remove_version("b", kept, false), ERR_PROTECTED);
+    request.retain_ms = LATER_MS;
+    assert_refused(world, send_put("c", slice_of_text("value"), request), ERR_INVALID);
+    world_advance(world, 200000);
+    ck_assert_uint_eq(world->time_ms, NOW_MS);
+    assert_refused(world, remove_version("a", id, false), ERR_NOT_READY);
+    world_advance(world, 200000);
+    expect(remove_version("a", id, false), ERR_OK);
+    world->running_ms = 2 * LATER_MS;
+    world_advance(world, 200000);
+    ck_assert_uint_eq(world->time_ms, LATER_MS);
+}
+END_TEST
+
 START_TEST(a_version_stays_until_the_committed_time_reaches_its_date)
 {
     struct origin id = put("a", COMPLIANCE);
@@ -322,6 +344,7 @@ int main(void)
         a_head_calls_a_bucket_vacant_only_without_versions,
         protection_survives_a_copy_and_a_power_cut,
         a_split_moves_protected_versions,
+        a_head_asks_for_the_time_only_while_a_request_waits_for_it,
         the_map_on_the_disk_has_the_lock_for_masters_that_are_restored,
         an_id_with_the_bit_of_a_marker_sees_a_hold_that_is_under_way,
         a_version_without_metadata_gets_tags_and_no_etag,

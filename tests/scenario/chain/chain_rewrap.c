@@ -104,6 +104,18 @@ START_TEST(only_a_locked_version_keeps_its_old_wraps)
 }
 END_TEST
 
+START_TEST(a_rewrap_after_the_date_waits_for_the_committed_time)
+{
+    struct origin id = put(COMPLIANCE);
+    world->running_ms = UNTIL_MS;
+    world_advance(world, 200000);
+    assert_refused(world, rewrap(id, 'b'), ERR_NOT_READY);
+    world_advance(world, 200000);
+    expect(rewrap(id, 'b'), ERR_OK);
+    ck_assert(has(id, "b", 0));
+}
+END_TEST
+
 START_TEST(new_metadata_neither_drops_nor_adds_wraps)
 {
     struct origin id = put(COMPLIANCE);
@@ -177,6 +189,7 @@ int main(void)
         a_wrap_never_lands_on_another_value,
         full_metadata_is_an_error_and_loses_no_wrap,
         a_rewrap_waits_for_its_feature_level,
+        a_rewrap_after_the_date_waits_for_the_committed_time,
     };
     return fixture_run("chain_rewrap", tests, ARRAY_COUNT(tests), set_up);
 }

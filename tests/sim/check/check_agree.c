@@ -99,11 +99,11 @@ void agreement_node(struct sim_process *process)
     }
 }
 
-static void note_time(struct world *world, uint64_t time_ms)
+static void note_time(struct world *world, uint64_t time_ms, uint64_t *latest_ms)
 {
-    if (time_ms <= world->committed_ms)
+    if (time_ms <= *latest_ms)
         return;
-    world->committed_ms = time_ms;
+    *latest_ms = time_ms;
     uint64_t most_ms = world->now_us / 1000 * (world->was_ahead[SIM_MASTER] ? 2 : 1);
     if (time_ms > SIM_WALL_MS + most_ms + most_ms * 2 * SIM_DRIFT_PPM / 1000000)
         world_fail(world, "the committed time is %llu ms ahead",
@@ -149,7 +149,8 @@ void agreement_master(struct sim_process *process)
     struct world *world = process->world;
     const struct server *server = sim_master_server(process);
     const struct cm_state *state = cm_core_state(server_core(server));
-    note_time(world, state->time_ms);
+    note_time(world, state->time_ms, &world->committed_ms);
+    note_time(world, cm_core_running_ms(server_core(server)), &world->running_ms);
     note_identifiers(world, state);
     if (state->chain_count > world->chain_count)
         world->chain_count = state->chain_count;

@@ -122,7 +122,7 @@ static void ask_retention(struct version *version, struct cl_submit *submit)
 {
     submit->protection |= version->mode;
     submit->retain_ms =
-        topic_world()->committed_ms + topic_draw(1, topic_once_in(4) ? DAY_MS : BRIEF_MS);
+        topic_world()->running_ms + topic_draw(1, topic_once_in(4) ? DAY_MS : BRIEF_MS);
     if (submit->retain_ms > version->asked_ms)
         version->asked_ms = submit->retain_ms;
 }
@@ -358,7 +358,7 @@ static void last_read(void *self, const struct cl_effect *effect)
         return;
     if (effect->result.err != ERR_OK) {
         actor_pause(self, 200000, read_last);
-    } else if (!version->may_be_held && version->asked_ms <= topic_world()->committed_ms &&
+    } else if (!version->may_be_held && version->asked_ms <= topic_world()->running_ms &&
                strcmp(version->bucket, TOPIC_BUCKET) == 0) {
         struct cl_submit removal = about(self, version, CL_OP_DELETE);
         actor_insist(self, &removal, answered);

@@ -32,7 +32,7 @@ static bool is_lock_ending(const struct cm_core *core, const struct cm_snapshot 
 {
     return snapshot != NULL && cm_snapshot_is_locked(core->state, snapshot) &&
            snapshot->locked_until_ms <= core->time.clocks.low_ms &&
-           snapshot->locked_until_ms <= core->state->time_ms + TIME_LAG_MS;
+           snapshot->locked_until_ms <= core->time.running_ms + TIME_LAG_MS;
 }
 
 /* NULL, or why the client should try again soon. Final refusals come from the log instead, so
@@ -83,6 +83,8 @@ void cm_op_snapshot_change(struct cm_core *core, struct cm_request *request)
         .created_ms = clock_ms != 0 ? clock_ms : request->wall_ms,
         .locked_until_ms = request->a,
     };
+    if (request->a != 0)
+        cm_time_commit(core); /* the date is compared with it when the item is applied */
     const char *reason = reason_to_wait(core, &item);
     if (reason != NULL)
         cm_request_reply(core, request, ERR_BUSY, 0, 0, "%s", reason);

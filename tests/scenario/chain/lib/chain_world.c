@@ -216,6 +216,8 @@ static void heartbeat(struct world *world, struct world_node *node,
     }
     if (world->on_beat != NULL && world->on_beat(world, node->id, beat, world->on_beat_context))
         return;
+    if (beat->wants_time && world->running_ms > world->time_ms)
+        world->time_ms = world->running_ms;
     struct wire_message reply = {.type = WIRE_BEAT_REPLY};
     reply.u.beat_reply = (struct wire_beat_reply){
         .beat = beat->beat,
@@ -226,6 +228,7 @@ static void heartbeat(struct world *world, struct world_node *node,
         .features = world->features,
         .time_ms = world->time_ms,
         .clock_ms = world->clock_ms,
+        .running_ms = world->running_ms,
         .repair_rate = world->repair_rate,
         .challenge = world->challenge,
         .coding_rate = world->coding_rate,

@@ -107,6 +107,7 @@ struct world {
     uint64_t history;   /* R56 */
     uint64_t time_ms;   /* committed; it stands until the test moves it (R55) */
     uint64_t clock_ms;
+    uint64_t running_ms;                       /* committed when a heartbeat asks for it (R128) */
     const struct wire_map_snapshot *snapshots; /* the test owns them */
     uint32_t snapshots_count;
     struct wire_snapshot_gap snapshot_gap; /* all zero: there is none (R91) */

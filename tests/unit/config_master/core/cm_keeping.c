@@ -121,6 +121,25 @@ static bool is_on_time(void)
     return time_ms() <= clock_ms && clock_ms <= time_ms() + LAG_MS;
 }
 
+static uint64_t committed_ms(void)
+{
+    return cm_core_state(world.core)->time_ms;
+}
+
+static void want_time(const struct world_node *node, struct wire_heartbeat *beat)
+{
+    (void)node;
+    beat->wants_time = true;
+}
+
+static void ask_for_time(void)
+{
+    world.on_beat = want_time;
+    world_beat(&world, head());
+    world.on_beat = NULL;
+    world_beat(&world, head());
+}
+
 /* ---- object lock ---- */
 
 START_TEST(object_lock_needs_versioning_and_keeps_it_on)
@@ -230,8 +249,75 @@ START_TEST(time_is_told_to_nodes_and_changes_no_map)
     ck_assert(cm_core_state(world.core)->version == version && world.configs == configs);
     ck_assert(is_on_time() && !status_says("retention"));
     world_beat(&world, head());
+    ask_for_time();
     ck_assert_uint_eq(head()->time_ms, time_ms());
     ck_assert_uint_eq(head()->clock_ms, TODAY_MS + world.now_us / 1000);
+}
+END_TEST
+
+START_TEST(an_idle_cluster_commits_the_time_once_a_minute)
+{
+    lock();
+    uint64_t index = world.index;
+    world_run(&world, 59 * SECOND_US);
+    ck_assert_uint_eq(world.index, index);
+    world_run(&world, 65 * SECOND_US);
+    ck_assert_uint_eq(world.index, index + 2);
+    ck_assert(is_on_time());
+    ck_assert_uint_eq(head()->time_ms, committed_ms());
+    ck_assert_uint_lt(committed_ms(), time_ms());
+}
+END_TEST
+
+START_TEST(heads_that_ask_get_at_most_one_commit_a_second)
+{
+    lock();
+    world_run(&world, 20 * SECOND_US);
+    uint64_t index = world.index;
+    world.on_beat = want_time;
+    world_run(&world, 5 * SECOND_US);
+    ck_assert_uint_ge(world.index, index + 5);
+    ck_assert_uint_le(world.index, index + 6);
+    ask_for_time();
+    ck_assert_uint_eq(committed_ms(), time_ms());
+}
+END_TEST
+
+START_TEST(nodes_that_cannot_ask_get_a_commit_each_second)
+{
+    teardown();
+    begin(FEATURES_TIME_ON_DEMAND - 1);
+    lock();
+    world_run(&world, 5 * SECOND_US);
+    ck_assert(is_on_time());
+    ck_assert_uint_eq(committed_ms(), time_ms());
+}
+END_TEST
+
+START_TEST(a_planned_stop_commits_the_time)
+{
+    lock();
+    world_run(&world, 20 * SECOND_US);
+    uint64_t before_ms = time_ms();
+    world_admin(&world, conn, WIRE_ADMIN_SETTING_SET, WIRE_STOP_DRAINING, 0, CM_STOP_SETTING, 0);
+    ck_assert_int_eq(world_reply_err(&world), ERR_OK);
+    ck_assert_uint_eq(committed_ms(), before_ms);
+}
+END_TEST
+
+/* The clocks are right, far ahead, and behind. */
+START_TEST(a_new_leader_adds_no_more_than_has_passed_since_the_last_commit)
+{
+    const uint64_t clocks_ms[] = {TODAY_MS, TODAY_MS + 400 * DAY_MS, TODAY_MS - DAY_MS};
+    lock();
+    uint64_t before_ms = committed_ms();
+    world_run(&world, 40 * SECOND_US);
+    world_lose_leader(&world);
+    set_clocks(clocks_ms[_i], clocks_ms[_i]);
+    world_become_leader(&world);
+    world_run(&world, SECOND_US / 2);
+    ck_assert_uint_eq(committed_ms(), before_ms);
+    ck_assert_uint_eq((time_ms() - before_ms) / 1000, _i == 2 ? 0 : 40);
 }
 END_TEST
 
@@ -277,6 +363,7 @@ START_TEST(clocks_that_are_unheard_or_disagree_neither_begin_nor_pull_it)
     lock();
     world.clocks = unsure[_i];
     ck_assert_uint_eq(pace(), 1);
+    ask_for_time();
     ck_assert_uint_eq(head()->clock_ms, head()->time_ms);
     ck_assert_int_eq(status_says("clocks differ by 401 days"), _i == 1);
 }
@@ -364,7 +451,7 @@ START_TEST(a_snapshot_has_all_of_it_and_the_former_form_without)
     ck_assert(bucket->has_object_lock && bucket->retention.days == 30);
     ck_assert_uint_eq(bucket->retention.mode, WIRE_PROTECT_COMPLIANCE);
     ck_assert_uint_eq(bucket->history, told()->history);
-    ck_assert_uint_eq(restored->time_ms, time_ms());
+    ck_assert_uint_eq(restored->time_ms, committed_ms());
     cm_state_free(restored);
     buf_unref(bytes);
 }
@@ -391,6 +478,12 @@ int main(void)
     tcase_add_test(tcase, a_head_without_the_marked_map_proves_nothing);
     tcase_add_test(tcase, a_bucket_is_not_deleted_while_a_head_has_a_lock_of_it);
     tcase_add_test(tcase, time_is_told_to_nodes_and_changes_no_map);
+    tcase_add_test(tcase, an_idle_cluster_commits_the_time_once_a_minute);
+    tcase_add_test(tcase, heads_that_ask_get_at_most_one_commit_a_second);
+    tcase_add_test(tcase, nodes_that_cannot_ask_get_a_commit_each_second);
+    tcase_add_test(tcase, a_planned_stop_commits_the_time);
+    tcase_add_loop_test(tcase, a_new_leader_adds_no_more_than_has_passed_since_the_last_commit, 0,
+                        3);
     tcase_add_test(tcase, status_names_a_server_whose_clock_is_wrong);
     tcase_add_test(tcase, wrong_clocks_double_the_pace_or_stop_it);
     tcase_add_loop_test(tcase, clocks_that_are_unheard_or_disagree_neither_begin_nor_pull_it, 0, 2);
