@@ -80,8 +80,19 @@ enum wire_admin_op {
     WIRE_ADMIN_BUCKET_CODING_GET = 44,
     /* name = start after -> codings of the buckets that have had a policy, truncated */
     WIRE_ADMIN_BUCKET_CODING_LIST = 45,
+    /* R129. a, b = change_index and change_stamp of an earlier reply -> what has changed since,
+     * truncated; linearizable. If that position is unknown: is_listing, and the entries after name.
+     * value = version of the keys; payload = records, of which that of a revoked key has no secret
+     */
+    WIRE_ADMIN_KEY_CHANGES = 46,
+    /* The same -> buckets, deleted ones as GONE; payload = for each of them u64 version, u32
+     * length, configuration */
+    WIRE_ADMIN_BUCKET_CHANGES = 47,
 };
 
+/* As b of KEY_LIST or QUOTA_LIST: one entry is enough. Older masters send a page. */
+#define WIRE_LIST_ONE UINT64_MAX
+#define WIRE_BUCKET_CHANGE_HEAD_BYTES 12u
 #define WIRE_QUOTA_KEEP UINT64_MAX
 #define WIRE_WEIGHT_DEFAULT 100u
 #define WIRE_WEIGHT_MAX 1000000u

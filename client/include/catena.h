@@ -232,6 +232,10 @@ CATENA_API enum catena_status catena_bucket_list(struct catena_client *client,
                                                  struct catena_bucket **ret_buckets,
                                                  size_t *ret_count);
 
+/* One entry of that list, or CATENA_NO_BUCKET. Linearizable. */
+CATENA_API enum catena_status catena_bucket_get(struct catena_client *client, const char *bucket,
+                                                struct catena_bucket *ret_bucket);
+
 /* How many objects a bucket has and how large their values are together, without a listing. Nodes
  * count since their cluster has feature level 3: CATENA_UNSUPPORTED where one does not yet. */
 CATENA_API enum catena_status catena_bucket_usage(struct catena_client *client, const char *bucket,

@@ -116,10 +116,51 @@ struct catena_key_table {
 CATENA_API enum catena_status catena_key_table_get(struct catena_client *client, bool with_secrets,
                                                    uint64_t have_version,
                                                    struct catena_key_table *ret_table);
+/* A table without secrets that has only this key, or none if there is no such key. */
+CATENA_API enum catena_status catena_key_table_get_one(struct catena_client *client, const char *id,
+                                                       struct catena_key_table *ret_table);
 /* NULL: there is no such key. */
 CATENA_API const struct catena_key_entry *
 catena_key_table_find(const struct catena_key_table *table, const char *id);
 CATENA_API void catena_key_table_release(struct catena_key_table *table);
+
+/* For gateways, which keep a copy of the masters' keys and buckets. Each call returns what has
+ * changed since `since`, and the position for the next call. It returns the whole table instead if
+ * `since` is all zero, or if the masters no longer know it. An entry may appear twice, and the
+ * later one counts. Afterwards every entry of the copy is at least as new as the start of the call.
+ * CATENA_UNSUPPORTED: the master runs a release before 0.6.0. */
+struct catena_table_position {
+    uint64_t index;
+    uint64_t stamp;
+};
+struct catena_key_changes {
+    struct catena_table_position position;
+    bool is_whole; /* keys that are not in the table do not exist */
+    /* With secrets and attributes, and in no order. A revoked key has no secret. Release it with
+     * catena_key_table_release(). */
+    struct catena_key_table table;
+};
+CATENA_API enum catena_status catena_key_changes_get(struct catena_client *client,
+                                                     struct catena_table_position since,
+                                                     struct catena_key_changes *ret_changes);
+struct catena_bucket_change {
+    struct catena_bucket bucket;
+    bool is_gone;
+    bool is_deleting; /* catena_bucket_list() leaves it out */
+    void *document;   /* as from catena_bucket_config_get() */
+    size_t length;
+    uint64_t version;
+};
+struct catena_bucket_changes {
+    struct catena_table_position position;
+    bool is_whole; /* the items are all buckets, by name */
+    struct catena_bucket_change *items;
+    size_t count;
+};
+CATENA_API enum catena_status catena_bucket_changes_get(struct catena_client *client,
+                                                        struct catena_table_position since,
+                                                        struct catena_bucket_changes *ret_changes);
+CATENA_API void catena_bucket_changes_release(struct catena_bucket_changes *changes);
 
 struct catena_key_use {
     char id[129];
@@ -154,6 +195,10 @@ CATENA_API enum catena_status catena_quota_set(struct catena_client *client, boo
 CATENA_API enum catena_status catena_quotas_get(struct catena_client *client, bool is_key,
                                                 struct catena_quota **ret_quotas,
                                                 size_t *ret_count);
+
+/* That of one bucket or access key; all zero if it has none. */
+CATENA_API enum catena_status catena_quota_get(struct catena_client *client, bool is_key,
+                                               const char *name, struct catena_quota *ret_quota);
 
 /* A certificate that counts no more before it ends. */
 struct catena_revoked {

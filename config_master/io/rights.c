@@ -31,6 +31,8 @@ static unsigned who_may_ask(const struct wire_admin *admin)
     case WIRE_ADMIN_SNAPSHOT_LIST:
         return USERS;
     case WIRE_ADMIN_KEY_LIST:
+    case WIRE_ADMIN_KEY_CHANGES:
+    case WIRE_ADMIN_BUCKET_CHANGES:
     case WIRE_ADMIN_KEY_USED:
     case WIRE_ADMIN_CERTIFICATE_LIST:
     case WIRE_ADMIN_BUCKET_CONFIG_PUT:

@@ -250,7 +250,8 @@ static bool start_notifier(struct daemon *daemon)
     struct gateway *gateway = &daemon->gateway;
     if (daemon->options.notify_targets[0] == '\0')
         return true;
-    gateway->notifier = gw_notifier_new(gateway->client, gateway->targets, gateway->config.region);
+    gateway->notifier = gw_notifier_new(gateway->client, gateway->buckets, gateway->targets,
+                                        gateway->config.region);
     return gateway->notifier != NULL;
 }
 
@@ -344,7 +345,6 @@ static void init_gateway(struct daemon *daemon)
     gateway->requests.most = options->requests;
     gateway->uploads.most = uploads < options->requests ? (uint32_t)uploads : options->requests;
     pthread_mutex_init(&gateway->keys_mutex, NULL);
-    pthread_mutex_init(&gateway->cache.mutex, NULL);
     gateway->targets = gw_targets_new();
     gateway->metrics = gw_metrics_new();
     gateway->md5_pool = md5_pool_new(md5_vectors_best(), options->memory / MD5_PART);
@@ -422,8 +422,10 @@ static bool start(struct daemon *daemon, struct text *error)
         !open_audit(daemon, error) || !open_api(daemon, error) || !open_cluster(daemon, error) ||
         !open_identity(daemon, error))
         return false;
+    daemon->gateway.buckets = gw_bucket_table_new(daemon->gateway.client);
     daemon->gateway.overview = gw_overview_new(&daemon->gateway);
-    daemon->gateway.usage = gw_bucket_usage_new(daemon->gateway.client, options->usage_interval_us);
+    daemon->gateway.usage = gw_bucket_usage_new(daemon->gateway.client, daemon->gateway.buckets,
+                                                options->usage_interval_us);
     daemon->gateway.key_uses = gw_key_uses_start(&daemon->gateway);
     daemon->keys_refresh = gw_keys_refresh_start(&daemon->gateway);
     daemon->pool = gw_pool_new(options->workers);
@@ -619,7 +621,7 @@ static void stop(struct daemon *daemon)
     gw_audit_close(gateway->audit);
     tls_free(gateway->identity);
     gw_bucket_configs_free(gateway->bucket_configs);
-    free(gateway->cache.buckets);
+    gw_bucket_table_free(gateway->buckets);
 }
 
 /* --check-options: what can be checked without a cluster, a port or a write. */

@@ -27,16 +27,35 @@ static bool does_policy_name(const struct gw_bucket_config *config, const char *
     return search.is_found;
 }
 
+static enum catena_status list_masters(void *client, struct catena_bucket **ret_buckets,
+                                       size_t *ret_count)
+{
+    return catena_bucket_list(client, ret_buckets, ret_count);
+}
+
+static enum catena_status fetch_masters(void *client, const char *bucket,
+                                        struct gw_bucket_config **ret_config)
+{
+    return gw_bucket_config_fetch(client, bucket, ret_config);
+}
+
 void policy_search_new_key(struct catena_client *client, const char *id,
                            void (*warn)(void *context, const char *text), void *context)
+{
+    const struct policy_source masters = {list_masters, fetch_masters, client};
+    policy_search_in(&masters, id, warn, context);
+}
+
+void policy_search_in(const struct policy_source *source, const char *id,
+                      void (*warn)(void *context, const char *text), void *context)
 {
     char text[1024];
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
-    enum catena_status status = catena_bucket_list(client, &buckets, &count);
+    enum catena_status status = source->list(source->context, &buckets, &count);
     for (size_t i = 0; status == CATENA_OK && i < count; i++) {
         struct gw_bucket_config *config = NULL;
-        status = gw_bucket_config_fetch(client, buckets[i].name, &config);
+        status = source->fetch(source->context, buckets[i].name, &config);
         if (status == CATENA_OK && does_policy_name(config, id))
             warn(context,
                  text_format(

@@ -9,4 +9,18 @@
 void policy_search_new_key(struct catena_client *client, const char *id,
                            void (*warn)(void *context, const char *text), void *context);
 
+struct gw_bucket_config;
+
+/* Stands in for catena_bucket_list() and gw_bucket_config_fetch(). */
+struct policy_source {
+    enum catena_status (*list)(void *context, struct catena_bucket **ret_buckets,
+                               size_t *ret_count);
+    enum catena_status (*fetch)(void *context, const char *bucket,
+                                struct gw_bucket_config **ret_config);
+    void *context;
+};
+/* The same search, for a caller that has a copy of the buckets. */
+void policy_search_in(const struct policy_source *source, const char *id,
+                      void (*warn)(void *context, const char *text), void *context);
+
 #endif

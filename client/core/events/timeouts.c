@@ -18,7 +18,8 @@ static bool admin_changes_nothing(uint32_t admin_op)
            admin_op == WIRE_ADMIN_KEY_LIST || admin_op == WIRE_ADMIN_BUCKET_CONFIG_GET ||
            admin_op == WIRE_ADMIN_QUOTA_LIST || admin_op == WIRE_ADMIN_CERTIFICATE_LIST ||
            admin_op == WIRE_ADMIN_BACKUP || admin_op == WIRE_ADMIN_SNAPSHOT_LIST ||
-           admin_op == WIRE_ADMIN_BUCKET_CODING_GET || admin_op == WIRE_ADMIN_BUCKET_CODING_LIST;
+           admin_op == WIRE_ADMIN_BUCKET_CODING_GET || admin_op == WIRE_ADMIN_BUCKET_CODING_LIST ||
+           admin_op == WIRE_ADMIN_KEY_CHANGES || admin_op == WIRE_ADMIN_BUCKET_CHANGES;
 }
 
 /* May it have happened although we do not know? */

@@ -76,6 +76,8 @@ static const char *const admin_verbs[] = {
     [WIRE_ADMIN_BUCKET_CODING_SET] = "change the erasure coding of",
     [WIRE_ADMIN_BUCKET_CODING_GET] = "check the erasure coding of",
     [WIRE_ADMIN_BUCKET_CODING_LIST] = "list buckets with erasure coding",
+    [WIRE_ADMIN_KEY_CHANGES] = "list changed access keys",
+    [WIRE_ADMIN_BUCKET_CHANGES] = "list changed buckets",
 };
 
 static const char *const step_verbs[] = {

@@ -209,5 +209,7 @@ uint32_t submit_features(const struct cl_submit *in)
         return FEATURES_HISTORY;
     if (admin_op >= WIRE_ADMIN_BUCKET_CODING_SET && admin_op <= WIRE_ADMIN_BUCKET_CODING_LIST)
         return FEATURES_CODING;
+    if (admin_op == WIRE_ADMIN_KEY_CHANGES || admin_op == WIRE_ADMIN_BUCKET_CHANGES)
+        return FEATURES_TABLE_CHANGES;
     return 0;
 }

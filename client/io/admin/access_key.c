@@ -10,6 +10,7 @@
 #include "client/io/client.h"
 #include "client/io/engine.h"
 #include "client/io/status.h"
+#include "client/io/tables.h"
 #include "client/io/target.h"
 #include "wire/access_key.h"
 
@@ -393,11 +394,11 @@ static struct catena_key_entry *keys_extend(struct catena_key_table *keys)
     return &keys->items[keys->count++];
 }
 
-static bool take_records(struct slice bytes, struct catena_key_table *keys)
+static bool take_records(struct slice bytes, size_t count_max, struct catena_key_table *keys)
 {
     struct wire_access_key record;
     while (bytes.length > 0) {
-        if (keys->count == CATENA_ACCESS_KEYS_MAX || !wire_access_key_take(&bytes, &record) ||
+        if (keys->count == count_max || !wire_access_key_take(&bytes, &record) ||
             record.id.length == 0)
             return false;
         entry_fill(&record, keys_extend(keys));
@@ -406,16 +407,13 @@ static bool take_records(struct slice bytes, struct catena_key_table *keys)
 }
 
 static enum catena_status read_page(struct catena_client *client, const char *view,
-                                    bool with_secrets, uint64_t have_version,
+                                    bool with_secrets, uint64_t have_version, struct slice after,
                                     struct catena_key_table *keys, struct page *page)
 {
-    char after[sizeof keys->items->key.id] = "";
-    if (keys->count > 0)
-        memcpy(after, keys->items[keys->count - 1].key.id, sizeof after);
     struct buf *payload = NULL;
     const struct admin_call call = {
         .submit = {.admin_op = WIRE_ADMIN_KEY_LIST,
-                   .bucket = slice_of_text(after),
+                   .bucket = after,
                    .text = slice_of_text(view),
                    .a = with_secrets ? 1 : 0,
                    .b = have_version},
@@ -425,7 +423,7 @@ static enum catena_status read_page(struct catena_client *client, const char *vi
     };
     enum catena_status status = admin_call(client, call);
     buf_keep_secret(payload);
-    if (status == CATENA_OK && !take_records(buf_slice(payload), keys))
+    if (status == CATENA_OK && !take_records(buf_slice(payload), CATENA_ACCESS_KEYS_MAX, keys))
         status = fail_text(CATENA_INTERNAL, "a master's list of access keys is malformed");
     buf_unref(payload);
     return status;
@@ -443,7 +441,11 @@ static enum catena_status read_table(struct catena_client *client, const char *v
     while (status == CATENA_OK && !is_whole) {
         struct page page = {0};
         bool is_first = keys.count == 0;
-        status = read_page(client, view, with_secrets, is_first ? have_version : 0, &keys, &page);
+        char after[sizeof keys.items->key.id] = "";
+        if (!is_first)
+            memcpy(after, keys.items[keys.count - 1].key.id, sizeof after);
+        status = read_page(client, view, with_secrets, is_first ? have_version : 0,
+                           slice_of_text(after), &keys, &page);
         if (status != CATENA_OK)
             break;
         if (is_first) {
@@ -470,6 +472,63 @@ enum catena_status catena_key_table_get(struct catena_client *client, bool with_
     if (client == NULL || ret_table == NULL)
         return fail_text(CATENA_INVALID, "client and ret_table must not be NULL");
     return read_table(client, WIRE_KEY_LIST_ATTRIBUTES, with_secrets, have_version, ret_table);
+}
+
+enum catena_status catena_key_table_get_one(struct catena_client *client, const char *id,
+                                            struct catena_key_table *ret_table)
+{
+    if (client == NULL || id == NULL || ret_table == NULL)
+        return fail_text(CATENA_INVALID, "client, id and ret_table must not be NULL");
+    char before[TABLE_NAME_SIZE];
+    struct catena_key_table keys = {0};
+    struct page page = {0};
+    enum catena_status status = succeed();
+    if (wire_access_key_id_is_valid(slice_of_text(id)))
+        status = read_page(client, WIRE_KEY_LIST_ATTRIBUTES, false, WIRE_LIST_ONE,
+                           table_name_before(id, before), &keys, &page);
+    if (status == CATENA_OK)
+        *ret_table = (struct catena_key_table){.version = page.version};
+    if (status == CATENA_OK && keys.count > 0 && strcmp(keys.items[0].key.id, id) == 0) {
+        *keys_extend(ret_table) = keys.items[0];
+        keys.items[0] = (struct catena_key_entry){0}; /* moved */
+    }
+    catena_key_table_release(&keys);
+    return status;
+}
+
+static bool take_changes(void *context, const struct wire_admin_reply *reply, struct slice payload,
+                         char last[TABLE_NAME_SIZE])
+{
+    struct catena_key_table *keys = context;
+    keys->version = reply->value;
+    if (!take_records(payload, SIZE_MAX, keys))
+        return false;
+    if (keys->count > 0)
+        memcpy(last, keys->items[keys->count - 1].key.id, sizeof keys->items->key.id);
+    return true;
+}
+
+static void clear_changes(void *context)
+{
+    catena_key_table_release(context);
+}
+
+enum catena_status catena_key_changes_get(struct catena_client *client,
+                                          struct catena_table_position since,
+                                          struct catena_key_changes *ret_changes)
+{
+    if (client == NULL || ret_changes == NULL)
+        return fail_text(CATENA_INVALID, "client and ret_changes must not be NULL");
+    struct catena_key_changes changes = {.position = since};
+    const struct table_reader reader = {.admin_op = WIRE_ADMIN_KEY_CHANGES,
+                                        .take = take_changes,
+                                        .clear = clear_changes,
+                                        .context = &changes.table};
+    enum catena_status status =
+        table_read_changes(client, &reader, &changes.position, &changes.is_whole);
+    if (status == CATENA_OK)
+        *ret_changes = changes;
+    return status;
 }
 
 static int compare_id(const void *id, const void *entry)

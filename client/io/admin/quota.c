@@ -8,6 +8,7 @@
 #include "client/io/admin_call.h"
 #include "client/io/client.h"
 #include "client/io/status.h"
+#include "client/io/tables.h"
 #include "wire/access_key.h"
 
 _Static_assert(CATENA_QUOTA_KEEP == WIRE_QUOTA_KEEP, "the header says what the masters take");
@@ -113,4 +114,30 @@ enum catena_status catena_quotas_get(struct catena_client *client, bool is_key,
     *ret_quotas = page.items;
     *ret_count = page.count;
     return succeed();
+}
+
+enum catena_status catena_quota_get(struct catena_client *client, bool is_key, const char *name,
+                                    struct catena_quota *ret_quota)
+{
+    enum catena_status status = check_name(client, is_key, name);
+    if (status != CATENA_OK)
+        return status;
+    if (ret_quota == NULL)
+        return fail_text(CATENA_INVALID, "ret_quota must not be NULL");
+    char before[TABLE_NAME_SIZE];
+    struct page page = {0};
+    const struct admin_call call = {
+        .submit = {.admin_op = WIRE_ADMIN_QUOTA_LIST,
+                   .bucket = table_name_before(name, before),
+                   .text = kind_of(is_key),
+                   .b = WIRE_LIST_ONE},
+        .take = take_page,
+        .context = &page,
+    };
+    status = admin_call(client, call);
+    bool is_found = page.count > 0 && strcmp(page.items[0].name, name) == 0;
+    if (status == CATENA_OK)
+        *ret_quota = is_found ? page.items[0] : (struct catena_quota){0};
+    free(page.items);
+    return status;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bucket_name.h"
 #include "base/contract.h"
 #include "client/io/admin_call.h"
 #include "client/io/client.h"
@@ -130,6 +131,25 @@ enum catena_status catena_bucket_history_get(struct catena_client *client, const
 }
 
 /* ---- the list of buckets ---- */
+
+enum catena_status catena_bucket_get(struct catena_client *client, const char *bucket,
+                                     struct catena_bucket *ret_bucket)
+{
+    if (bucket == NULL || ret_bucket == NULL)
+        return fail_text(CATENA_INVALID, "bucket and ret_bucket must not be NULL");
+    if (!bucket_name_is_possible(slice_of_text(bucket)))
+        return fail_text(CATENA_NO_BUCKET, "no bucket can have that name");
+    struct wire_bucket_info info;
+    struct cl_submit submit = {.admin_op = WIRE_ADMIN_BUCKET_GET};
+    enum catena_status status = bucket_ask(client, bucket, submit, &info);
+    if (status != CATENA_OK)
+        return status;
+    if (info.state != WIRE_BUCKET_ACTIVE)
+        return fail_text(CATENA_NO_BUCKET, "%s: the bucket is being deleted", bucket);
+    *ret_bucket = (struct catena_bucket){.created_ms = info.created_ms};
+    memcpy(ret_bucket->name, bucket, strlen(bucket) + 1);
+    return status;
+}
 
 struct names {
     struct catena_bucket *buckets;

@@ -19,6 +19,7 @@
 #include "config_master/core/admin/op_certificates.h"
 #include "config_master/core/admin/op_chain_forget.h"
 #include "config_master/core/admin/op_chains_split.h"
+#include "config_master/core/admin/op_changes.h"
 #include "config_master/core/admin/op_init_chains.h"
 #include "config_master/core/admin/op_key_change.h"
 #include "config_master/core/admin/op_key_list.h"
@@ -162,6 +163,8 @@ static void request_start(struct cm_core *core, struct cm_request *request)
     case WIRE_ADMIN_BUCKET_CODING_GET:
     case WIRE_ADMIN_BUCKET_CODING_LIST:
     case WIRE_ADMIN_SNAPSHOT_LIST:
+    case WIRE_ADMIN_KEY_CHANGES:
+    case WIRE_ADMIN_BUCKET_CHANGES:
         cm_request_read(core, request);
         break;
     case WIRE_ADMIN_SCHEDULE_SET:
@@ -228,7 +231,7 @@ static bool answered_before(struct cm_core *core, struct cm_request *request)
 static bool is_known(uint32_t op)
 {
     return (op >= WIRE_ADMIN_INIT_CHAINS && op <= WIRE_ADMIN_BUCKET_VERSIONING) ||
-           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_BUCKET_CODING_LIST);
+           (op >= WIRE_ADMIN_CERTIFICATE_REVOKE && op <= WIRE_ADMIN_BUCKET_CHANGES);
 }
 
 void cm_admin_start(struct cm_core *core, uint64_t conn, const struct wire_message *message)
@@ -296,6 +299,10 @@ void cm_admin_read_ready(struct cm_core *core, uint64_t id, enum err err)
         cm_op_bucket_get_ready(core, request);
     } else if (request->op == WIRE_ADMIN_KEY_LIST) {
         cm_op_key_list_ready(core, request);
+    } else if (request->op == WIRE_ADMIN_KEY_CHANGES) {
+        cm_op_key_changes_ready(core, request);
+    } else if (request->op == WIRE_ADMIN_BUCKET_CHANGES) {
+        cm_op_bucket_changes_ready(core, request);
     } else if (request->op == WIRE_ADMIN_CERTIFICATE_LIST) {
         cm_op_certificate_list_ready(core, request);
     } else if (request->op == WIRE_ADMIN_BUCKET_CONFIG_GET) {

@@ -36,6 +36,16 @@ static bool show(const struct cm_key *key, struct view view, struct wire_access_
     return true;
 }
 
+bool cm_refuse_paused_keys(struct cm_core *core, struct cm_request *request)
+{
+    if (!cm_keys_are_paused(core->state))
+        return false;
+    cm_request_reply(core, request, ERR_ACCESS, 0, 0,
+                     "the access keys are paused since the restore of the masters; review them "
+                     "with `catena admin restore-confirm`");
+    return true;
+}
+
 void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request)
 {
     const struct cm_state *state = core->state;
@@ -44,12 +54,8 @@ void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request)
         .with_attributes =
             slice_equal(cm_request_text(request), slice_of_text(WIRE_KEY_LIST_ATTRIBUTES)),
     };
-    if (view.with_secrets && cm_keys_are_paused(state)) {
-        cm_request_reply(core, request, ERR_ACCESS, 0, 0,
-                         "the access keys are paused since the restore of the masters; review them "
-                         "with `catena admin restore-confirm`");
+    if (view.with_secrets && cm_refuse_paused_keys(core, request))
         return;
-    }
     uint32_t from = cm_state_key_after(state, cm_request_name(request));
     if (request->b == state->keys_version)
         from = state->key_count; /* the caller knows them */
@@ -59,7 +65,7 @@ void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request)
     /* Withheld keys take no room: the caller continues after the last key that it got. */
     for (; to < state->key_count; to++) {
         size_t size = show(&state->keys[to], view, &shown) ? wire_access_key_size(&shown) : 0;
-        if (bytes + size > CM_KEYS_PAGE_BYTES)
+        if (bytes + size > CM_KEYS_PAGE_BYTES || (bytes > 0 && request->b == WIRE_LIST_ONE))
             break;
         bytes += size;
     }

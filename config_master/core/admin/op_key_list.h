@@ -8,5 +8,7 @@
 
 void cm_op_key_list(struct cm_core *core, struct cm_request *request);
 void cm_op_key_list_ready(struct cm_core *core, struct cm_request *request);
+/* True if no secret may be sent since a restore: the request is answered then. */
+bool cm_refuse_paused_keys(struct cm_core *core, struct cm_request *request);
 
 #endif

@@ -94,10 +94,11 @@ void cm_op_quota_list(struct cm_core *core, struct cm_request *request)
     struct slice name = cm_request_name(request);
     if (name.length > 0)
         memcpy(after, name.data, name.length);
+    uint32_t most = request->b == WIRE_LIST_ONE ? 1 : BOUND_USAGES;
     struct wire_message *message = cm_request_answer(core, request); /* the request is gone */
-    struct wire_quota *quotas = cm_message_alloc(message, BOUND_USAGES * sizeof *quotas);
+    struct wire_quota *quotas = cm_message_alloc(message, most * sizeof *quotas);
     message->u.admin_reply.quotas = quotas;
     message->u.admin_reply.quotas_count =
-        cm_quotas_list(core, is_key, slice_of(after, name.length), 0, quotas, BOUND_USAGES);
-    message->u.admin_reply.truncated = message->u.admin_reply.quotas_count == BOUND_USAGES;
+        cm_quotas_list(core, is_key, slice_of(after, name.length), 0, quotas, most);
+    message->u.admin_reply.truncated = message->u.admin_reply.quotas_count == most;
 }

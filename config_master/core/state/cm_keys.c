@@ -60,7 +60,8 @@ static void open_place(struct cm_state *state, uint32_t position)
     state->key_count++;
 }
 
-bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key, uint64_t index)
+/* NULL: the table is full. */
+static const struct cm_key *store(struct cm_state *state, const struct wire_access_key *key)
 {
     PRE(key->id.length > 0 && key->secret.length > 0);
     uint32_t position = key_position(state, key->id, false);
@@ -68,7 +69,7 @@ bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key,
     uint32_t length = (uint32_t)wire_access_key_size(key);
     uint64_t bytes = state->keys_bytes - (old == NULL ? 0 : old->length) + length;
     if (bytes > BOUND_ACCESS_KEYS_BYTES || (old == NULL && state->key_count == BOUND_ACCESS_KEYS))
-        return false;
+        return NULL;
     /* Made before the old one goes: the slices may point into it. */
     struct cm_key made = {.record = mem_alloc(length), .length = length};
     if (old != NULL)
@@ -80,8 +81,17 @@ bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key,
         cm_key_release(&state->keys[position]);
     state->keys[position] = made;
     state->keys_bytes = bytes;
-    state->keys_version = index;
     state->quotas_changes++; /* who knows its id has it from the old record */
+    return &state->keys[position];
+}
+
+bool cm_state_put_key(struct cm_state *state, const struct wire_access_key *key, uint64_t index)
+{
+    const struct cm_key *stored = store(state, key);
+    if (stored == NULL)
+        return false;
+    state->keys_version = index;
+    cm_change_log_add(&state->key_log, cm_key_id(stored), index);
     return true;
 }
 
@@ -96,7 +106,7 @@ void cm_state_note_key_use(struct cm_state *state, const struct wire_access_key 
         record.attributes.last_used_ms >= use->attributes.last_used_ms)
         return;
     record.attributes.last_used_ms = use->attributes.last_used_ms;
-    (void)cm_state_put_key(state, &record, state->keys_version); /* fails only in a full table */
+    (void)store(state, &record); /* fails only in a full table */
 }
 
 void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint64_t index)
@@ -107,6 +117,7 @@ void cm_state_remove_key(struct cm_state *state, const struct cm_key *key, uint6
     state->keys_bytes -= place->length;
     state->keys_version = index;
     state->quotas_changes++;
+    cm_change_log_add(&state->key_log, cm_key_id(place), index);
     cm_key_release(place);
     state->key_count--;
     memmove(place, place + 1, (state->key_count - position) * sizeof *place);

@@ -13,6 +13,8 @@ struct cm_state *cm_state_new(const struct uuid *cluster)
     list_init(&state->node_changes);
     list_init(&state->bucket_changes);
     list_init(&state->decided_chains);
+    cm_change_log_reset(&state->key_log, 0);
+    cm_change_log_reset(&state->bucket_log, 0);
     cm_state_clear_snapshots(state);
     return state;
 }
@@ -46,6 +48,8 @@ void cm_state_free(struct cm_state *state)
     mem_free(state->buckets);
     mem_free(state->groups.items);
     cm_state_release_keys(state);
+    cm_change_log_reset(&state->key_log, 0);
+    cm_change_log_reset(&state->bucket_log, 0);
     mem_free(state->chains);
     mem_free(state);
 }
@@ -220,6 +224,7 @@ struct cm_bucket *cm_state_add_bucket(struct cm_state *state, struct slice name)
 
 void cm_state_touch_bucket(struct cm_state *state, struct cm_bucket *bucket, uint64_t index)
 {
+    cm_change_log_add(&state->bucket_log, slice_of_text(bucket->name), index);
     bucket->version = index;
     state->version = index;
     list_remove(&bucket->change);
@@ -230,6 +235,7 @@ void cm_state_remove_bucket(struct cm_state *state, struct cm_bucket *bucket, ui
 {
     PRE(bucket->snapshot_count == 0);
     struct cm_tombstone *tombstone = tombstone_add(state, index);
+    cm_change_log_add(&state->bucket_log, slice_of_text(bucket->name), index);
     tombstone->bucket = bucket->id;
     memcpy(tombstone->name, bucket->name, sizeof tombstone->name);
     uint32_t position = bucket_position(state, slice_of_text(bucket->name), false);
@@ -270,6 +276,7 @@ bool cm_state_set_bucket_config(struct cm_state *state, struct cm_bucket *bucket
         memcpy(bucket->config, config.data, config.length);
     bucket->config_length = (uint32_t)config.length;
     bucket->config_version = index;
+    cm_change_log_add(&state->bucket_log, slice_of_text(bucket->name), index);
     state->configs_bytes = bytes;
     state->quotas_changes++;
     return true;

@@ -19,6 +19,7 @@
 #include "base/bounds.h"
 #include "base/list.h"
 #include "base/uuid.h"
+#include "config_master/core/state/change_log.h"
 #include "config_master/core/state/command.h"
 #include "config_master/core/state/single_writes.h"
 #include "config_master/core/state/trust.h"
@@ -254,6 +255,8 @@ struct cm_state {
     struct cm_snapshots snapshots;
     struct cm_groups groups;
     struct cm_single_writes single;
+    struct cm_change_log key_log;    /* not in snapshots */
+    struct cm_change_log bucket_log; /* not in snapshots */
 };
 
 struct cm_state *cm_state_new(const struct uuid *cluster);

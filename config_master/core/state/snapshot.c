@@ -734,6 +734,8 @@ enum err cm_state_restore(struct slice bytes, const struct uuid *cluster, uint64
     if (!uuid_equal(&stored, cluster))
         return ERR_WRONG_CLUSTER;
     struct cm_state *state = cm_state_new(cluster);
+    cm_change_log_reset(&state->key_log, index);
+    cm_change_log_reset(&state->bucket_log, index);
     read_sections(&reader, state, format);
     if (!cm_reader_is_done(&reader) || state->applied > index || cm_state_problem(state) != NULL) {
         cm_state_free(state);

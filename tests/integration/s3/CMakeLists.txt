@@ -32,6 +32,7 @@ integration_script(s3_rekey s3_rekey.sh 300 ${bin})
 integration_script(admin_keys admin_keys.sh 300 long ${bin})
 integration_script(key_policies key_policies.sh 300 ${bin} 0c545c7) # the last release without them
 set_tests_properties(key_policies PROPERTIES FIXTURES_REQUIRED released_0c545c7)
+integration_script(gateway_tables gateway_tables.sh 300 ${bin})
 integration_script(s3_access s3_access.sh 200 ${bin})
 integration_script(s3_policy_context s3_policy_context.sh 200 ${bin})
 integration_script(s3_policy_level s3_policy_level.sh 200 long ${bin})

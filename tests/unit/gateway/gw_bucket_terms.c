@@ -2,6 +2,7 @@
 #include <poll.h>
 #include <stdatomic.h>
 
+#include "base/buf.h"
 #include "base/system/clock.h"
 #include "tests/unit/base/suite.h"
 #include "tools/gateway/state/gateway.h"
@@ -45,6 +46,51 @@ enum catena_status gw_bucket_config_edit(struct catena_client *client, const cha
     return CATENA_OK;
 }
 
+static _Atomic enum catena_status changes_status = CATENA_UNSUPPORTED;
+static atomic_uint asked_changes;
+static atomic_uint version_there = 1;
+static void (*while_asked)(void); /* once, between the answer and its arrival */
+
+/* The position is the version of the only bucket. */
+enum catena_status catena_bucket_changes_get(struct catena_client *client,
+                                             struct catena_table_position since,
+                                             struct catena_bucket_changes *ret_changes)
+{
+    (void)client;
+    enum catena_status status = changes_status;
+    uint64_t version = version_there;
+    atomic_fetch_add(&asked_changes, 1);
+    if (status != CATENA_OK)
+        return status;
+    *ret_changes = (struct catena_bucket_changes){.position = {version, 1},
+                                                  .is_whole = since.stamp == 0,
+                                                  .items = mem_alloc(sizeof *ret_changes->items),
+                                                  .count = since.index != version};
+    ret_changes->items[0] =
+        (struct catena_bucket_change){.bucket.name = "there", .version = version};
+    void (*action)(void) = while_asked;
+    if (action != NULL) {
+        while_asked = NULL;
+        action();
+    }
+    return CATENA_OK;
+}
+
+void catena_bucket_changes_release(struct catena_bucket_changes *changes)
+{
+    free(changes->items);
+}
+
+enum catena_status catena_bucket_list(struct catena_client *client,
+                                      struct catena_bucket **ret_buckets, size_t *ret_count)
+{
+    (void)client;
+    *ret_buckets = mem_alloc(sizeof **ret_buckets);
+    **ret_buckets = (struct catena_bucket){.name = "there"};
+    *ret_count = 1;
+    return CATENA_OK;
+}
+
 bool gw_masters_answer(struct gateway *gateway)
 {
     (void)gateway;
@@ -57,6 +103,7 @@ START_TEST(buckets_in_use_are_asked_for_again_if_they_exist)
     static struct gateway gateway;
     struct gw_bucket_terms *terms = NULL;
     gateway.bucket_configs = gw_bucket_configs_new();
+    gateway.buckets = gw_bucket_table_new(NULL);
     ck_assert_int_eq(gw_bucket_terms_load(&gateway, "missing", &terms), CATENA_NO_BUCKET);
     ck_assert_int_eq(gw_bucket_terms_load(&gateway, "there", &terms), CATENA_OK);
     ck_assert_ptr_null(terms);
@@ -68,6 +115,89 @@ START_TEST(buckets_in_use_are_asked_for_again_if_they_exist)
     ck_assert_uint_ge(atomic_load(&asked_there), 3);
     ck_assert_uint_eq(atomic_load(&asked_missing), 1);
     gw_bucket_configs_free(gateway.bucket_configs);
+    gw_bucket_table_free(gateway.buckets);
+}
+END_TEST
+
+/* Until a pass that began after this call has ended. */
+static void await_pass(void)
+{
+    unsigned wanted = atomic_load(&asked_changes) + 2;
+    uint64_t until_us = clock_monotonic_us() + 30000000;
+    while (atomic_load(&asked_changes) < wanted && clock_monotonic_us() < until_us)
+        (void)poll(NULL, 0, 10);
+    ck_assert_uint_ge(atomic_load(&asked_changes), wanted);
+}
+
+static uint64_t version_loaded(struct gateway *gateway, uint64_t max_age_us)
+{
+    struct gw_bucket_config *config = NULL;
+    ck_assert_int_eq(gw_bucket_config_load(gateway, "there", max_age_us, &config), CATENA_OK);
+    uint64_t version = gw_bucket_config_version(config);
+    gw_bucket_config_drop(config);
+    return version;
+}
+
+START_TEST(an_answer_about_changes_renews_buckets_and_silence_does_not)
+{
+    static struct gateway gateway;
+    unsigned before = atomic_load(&asked_there);
+    gateway.bucket_configs = gw_bucket_configs_new();
+    gateway.buckets = gw_bucket_table_new(NULL);
+    ck_assert_uint_eq(version_loaded(&gateway, UINT64_MAX), 1);
+    changes_status = CATENA_OK;
+    version_there = 2;
+    ck_assert(gw_bucket_configs_start(&gateway));
+    await_pass();
+    changes_status = CATENA_TIMEOUT;
+    ck_assert_uint_eq(version_loaded(&gateway, UINT64_MAX), 2);
+    ck_assert_uint_eq(atomic_load(&asked_there), before + 1);
+    uint64_t silent_since_us = clock_monotonic_us();
+    await_pass();
+    gw_bucket_configs_stop(&gateway);
+    (void)version_loaded(&gateway, clock_monotonic_us() - silent_since_us);
+    ck_assert_uint_eq(atomic_load(&asked_there), before + 2);
+    gw_bucket_configs_free(gateway.bucket_configs);
+    gw_bucket_table_free(gateway.buckets);
+}
+END_TEST
+
+static struct gw_bucket_table *shared_table;
+
+static void overtake(void)
+{
+    version_there++;
+    ck_assert_int_eq(gw_bucket_table_follow(shared_table), CATENA_OK);
+}
+
+START_TEST(a_late_answer_does_not_undo_a_newer_one)
+{
+    shared_table = gw_bucket_table_new(NULL);
+    changes_status = CATENA_OK;
+    while_asked = overtake;
+    ck_assert_int_eq(gw_bucket_table_follow(shared_table), CATENA_OK);
+    struct gw_bucket_config *config = gw_bucket_table_peek(shared_table, "there", NULL);
+    ck_assert_uint_eq(gw_bucket_config_version(config), version_there);
+    gw_bucket_config_drop(config);
+    gw_bucket_table_free(shared_table);
+}
+END_TEST
+
+START_TEST(with_older_masters_the_table_has_names_and_no_stale_configurations)
+{
+    struct gw_bucket_table *table = gw_bucket_table_new(NULL);
+    changes_status = CATENA_OK;
+    ck_assert_int_eq(gw_bucket_table_sync(table), CATENA_OK);
+    changes_status = CATENA_UNSUPPORTED;
+    ck_assert_int_eq(gw_bucket_table_sync(table), CATENA_OK);
+    ck_assert(gw_bucket_table_has(table, "there", UINT64_MAX));
+    ck_assert_ptr_null(gw_bucket_table_peek(table, "there", NULL));
+    changes_status = CATENA_OK;
+    ck_assert_int_eq(gw_bucket_table_sync(table), CATENA_OK);
+    struct gw_bucket_config *config = gw_bucket_table_peek(table, "there", NULL);
+    ck_assert_ptr_nonnull(config);
+    gw_bucket_config_drop(config);
+    gw_bucket_table_free(table);
 }
 END_TEST
 
@@ -131,4 +261,7 @@ END_TEST
 
 SUITE_MAIN("gw_bucket_terms", buckets_in_use_are_asked_for_again_if_they_exist,
            the_least_recently_used_are_forgotten_when_all_take_too_much,
-           a_full_cache_remembers_each_new_name)
+           a_full_cache_remembers_each_new_name,
+           an_answer_about_changes_renews_buckets_and_silence_does_not,
+           a_late_answer_does_not_undo_a_newer_one,
+           with_older_masters_the_table_has_names_and_no_stale_configurations)

@@ -100,7 +100,7 @@ enum cli_exit admin_key_policy_run(struct cli *cli, const struct admin_key_optio
     enum cli_exit exit = cli_open(cli);
     if (exit != CLI_OK)
         return exit;
-    enum catena_status status = catena_key_table_get(cli->client, false, 0, &table);
+    enum catena_status status = catena_key_table_get_one(cli->client, id, &table);
     if (status != CATENA_OK)
         return cli_status_error(cli, status, NULL, "admin key policy");
     const struct catena_key_entry *entry = catena_key_table_find(&table, id);

@@ -31,8 +31,6 @@ void gw_admin_begin(struct http_exchange *exchange)
  * way out. */
 static void respond_ready(struct http_exchange *exchange, struct gateway *gateway)
 {
-    struct catena_bucket *buckets = NULL;
-    size_t count = 0;
     if (atomic_load(&gateway->is_draining)) {
         http_respond(exchange, 503, "draining\n", 9);
     } else if (gateway->config.is_audit_required && gw_audit_trouble(gateway->audit) != 0) {
@@ -41,13 +39,12 @@ static void respond_ready(struct http_exchange *exchange, struct gateway *gatewa
     } else if (!gw_keys_are_current(gateway)) {
         const char *text = "the access keys are not known\n";
         http_respond(exchange, 503, text, strlen(text));
-    } else if (catena_bucket_list(gateway->client, &buckets, &count) != CATENA_OK) {
+    } else if (gw_bucket_table_sync(gateway->buckets) != CATENA_OK) {
         const char *text = "the cluster does not answer\n";
         http_respond(exchange, 503, text, strlen(text));
     } else {
         http_respond(exchange, 200, "ready\n", 6);
     }
-    free(buckets);
 }
 
 void gw_admin_add_headers(struct http_exchange *exchange, const char *type)

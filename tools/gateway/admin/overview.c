@@ -69,7 +69,7 @@ enum catena_status gw_overview_write_buckets(struct gateway *gateway, FILE *out)
     struct catena_client *client = gateway->client;
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
-    enum catena_status listed = catena_bucket_list(client, &buckets, &count);
+    enum catena_status listed = gw_bucket_table_list(gateway->buckets, &buckets, &count);
     if (listed != CATENA_OK)
         return listed;
     struct json json;

@@ -106,14 +106,7 @@ static void warn_about_quota(struct api_call *call, const struct catena_quota *q
 static struct catena_quota fetch_quota(struct api_call *call, bool is_key)
 {
     struct catena_quota found = {0};
-    struct catena_quota *quotas = NULL;
-    size_t count = 0;
-    if (catena_quotas_get(call->client, is_key, &quotas, &count) != CATENA_OK)
-        return found;
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(quotas[i].name, call->name) == 0)
-            found = quotas[i];
-    free(quotas);
+    (void)catena_quota_get(call->client, is_key, call->name, &found);
     return found;
 }
 

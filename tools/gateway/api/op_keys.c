@@ -15,7 +15,7 @@
 static const struct catena_key_entry *find_key(struct api_call *call, const char *id,
                                                struct catena_key_table *table)
 {
-    if (!api_check(call, catena_key_table_get(call->client, false, 0, table)))
+    if (!api_check(call, catena_key_table_get_one(call->client, id, table)))
         return NULL;
     const struct catena_key_entry *entry = catena_key_table_find(table, id);
     if (entry == NULL)
@@ -183,6 +183,18 @@ static void warn(void *call, const char *text)
     api_warn(call, "%s", text);
 }
 
+static enum catena_status list_buckets(void *table, struct catena_bucket **ret_buckets,
+                                       size_t *ret_count)
+{
+    return gw_bucket_table_list(table, ret_buckets, ret_count);
+}
+
+static enum catena_status fetch_config(void *table, const char *bucket,
+                                       struct gw_bucket_config **ret_config)
+{
+    return gw_bucket_table_config(table, bucket, ret_config);
+}
+
 static void create_key(struct api_call *call)
 {
     const char *id = api_string(call->body, "access_key");
@@ -196,7 +208,8 @@ static void create_key(struct api_call *call)
     if (!api_check(call, status))
         return;
     respond_secret(call, &key);
-    policy_search_new_key(call->client, id, warn, call);
+    const struct policy_source buckets = {list_buckets, fetch_config, call->gateway->buckets};
+    policy_search_in(&buckets, id, warn, call);
     if (change.grant_count > 0 && change.attributes.policy != NULL)
         gw_advice_check_grants(call->client, id, warn, call);
 }

@@ -2,77 +2,47 @@
  * where the operation itself checks again. */
 #include "tools/gateway/auth/buckets.h"
 
-#include <stdlib.h>
-
-#include "base/system/clock.h"
 #include "tools/gateway/response/respond.h"
-
-static int compare_bucket(const void *name, const void *bucket)
-{
-    return strcmp(name, ((const struct catena_bucket *)bucket)->name);
-}
-
-bool gw_buckets_contain(const struct catena_bucket *buckets, size_t count, const char *name)
-{
-    return count > 0 && bsearch(name, buckets, count, sizeof *buckets, compare_bucket) != NULL;
-}
 
 enum catena_status gateway_bucket_exists(struct gateway *gateway, const char *bucket,
                                          uint64_t max_age_us, bool *ret_exists)
 {
-    struct gw_bucket_cache *cache = &gateway->cache;
-    uint64_t now = clock_monotonic_us();
-    pthread_mutex_lock(&cache->mutex);
-    bool is_known = cache->fetched_us != 0 && now - cache->fetched_us <= max_age_us &&
-                    gw_buckets_contain(cache->buckets, cache->count, bucket);
-    pthread_mutex_unlock(&cache->mutex);
+    struct catena_bucket found;
     *ret_exists = true;
-    if (is_known)
+    if (max_age_us > 0 && gw_bucket_table_has(gateway->buckets, bucket, max_age_us))
         return CATENA_OK;
-    struct catena_bucket *buckets = NULL;
-    size_t count = 0;
-    enum catena_status status = catena_bucket_list(gateway->client, &buckets, &count);
-    if (status != CATENA_OK)
-        return status;
-    *ret_exists = gw_buckets_contain(buckets, count, bucket);
-    pthread_mutex_lock(&cache->mutex);
-    struct catena_bucket *old = cache->buckets;
-    cache->buckets = buckets;
-    cache->count = count;
-    cache->fetched_us = now; /* when it was asked, not when it was answered */
-    pthread_mutex_unlock(&cache->mutex);
-    free(old);
-    return CATENA_OK;
+    enum catena_status status = catena_bucket_get(gateway->client, bucket, &found);
+    *ret_exists = status != CATENA_NO_BUCKET;
+    return status == CATENA_NO_BUCKET ? CATENA_OK : status;
 }
 
+struct expansion {
+    struct gw_snapshot *snapshot;
+    uint64_t created_ms; /* of the bucket that was found; UINT64_MAX: none */
+};
+
 /* The oldest bucket wins, so that nobody can take an alias over by finding a collision. */
-static bool expand_from_cache(struct gw_bucket_cache *cache, uint64_t max_age_us,
-                              struct gw_snapshot *snapshot)
+static void try_bucket(void *context, const struct catena_bucket *bucket)
 {
-    uint64_t created_ms = UINT64_MAX;
-    pthread_mutex_lock(&cache->mutex);
-    size_t count = clock_monotonic_us() - cache->fetched_us <= max_age_us ? cache->count : 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct catena_bucket *bucket = &cache->buckets[i];
-        struct gw_snapshot candidate;
-        gw_snapshot_init(bucket->name, snapshot->name, &candidate);
-        if (strcmp(candidate.alias, snapshot->alias) == 0 && bucket->created_ms < created_ms) {
-            *snapshot = candidate;
-            created_ms = bucket->created_ms;
-        }
+    struct expansion *expansion = context;
+    struct gw_snapshot candidate;
+    gw_snapshot_init(bucket->name, expansion->snapshot->name, &candidate);
+    if (strcmp(candidate.alias, expansion->snapshot->alias) == 0 &&
+        bucket->created_ms < expansion->created_ms) {
+        *expansion->snapshot = candidate;
+        expansion->created_ms = bucket->created_ms;
     }
-    pthread_mutex_unlock(&cache->mutex);
-    return created_ms != UINT64_MAX;
 }
 
 enum catena_status gateway_expand_digest(struct gateway *gateway, struct gw_snapshot *snapshot)
 {
-    bool exists = false;
-    if (expand_from_cache(&gateway->cache, GW_BUCKET_TERMS_AGE_US, snapshot))
+    struct expansion expansion = {.snapshot = snapshot, .created_ms = UINT64_MAX};
+    gw_bucket_table_visit(gateway->buckets, GW_BUCKET_TERMS_AGE_US, try_bucket, &expansion);
+    if (expansion.created_ms != UINT64_MAX)
         return CATENA_OK;
-    enum catena_status status = gateway_bucket_exists(gateway, snapshot->bucket, 0, &exists);
-    if (status == CATENA_OK) /* that has refreshed the cache */
-        (void)expand_from_cache(&gateway->cache, UINT64_MAX, snapshot);
+    enum catena_status status = gw_bucket_table_sync(gateway->buckets);
+    if (status == CATENA_OK)
+        gw_bucket_table_visit(gateway->buckets, UINT64_MAX, try_bucket, &expansion);
     return status;
 }
 

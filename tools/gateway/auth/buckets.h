@@ -9,8 +9,6 @@ enum catena_status gateway_bucket_exists(struct gateway *gateway, const char *bu
                                          uint64_t max_age_us, bool *ret_exists);
 /* Replaces the digest in snapshot->bucket by the bucket that has it, if there is one. */
 enum catena_status gateway_expand_digest(struct gateway *gateway, struct gw_snapshot *snapshot);
-/* Whether the name is in a result of catena_bucket_list(). */
-bool gw_buckets_contain(const struct catena_bucket *buckets, size_t count, const char *name);
 /* True if bucket and, for an object's sub-resource, object are there; otherwise the request is
  * answered. */
 bool s3_require_subject(struct s3 *s3);

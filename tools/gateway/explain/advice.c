@@ -9,7 +9,7 @@
 static const struct catena_key_entry *fetch_key(struct catena_client *client, const char *id,
                                                 struct catena_key_table *table)
 {
-    if (catena_key_table_get(client, false, 0, table) != CATENA_OK)
+    if (catena_key_table_get_one(client, id, table) != CATENA_OK)
         return NULL;
     return catena_key_table_find(table, id);
 }

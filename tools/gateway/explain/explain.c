@@ -262,7 +262,8 @@ enum catena_status gw_explain(struct catena_client *client,
     text_init(&out->statement);
     const char *problem = read_request(request, &inquiry);
     enum catena_status status =
-        problem != NULL ? CATENA_INVALID : catena_key_table_get(client, false, 0, &inquiry.keys);
+        problem != NULL ? CATENA_INVALID
+                        : catena_key_table_get_one(client, request->access_key, &inquiry.keys);
     inquiry.entry = catena_key_table_find(&inquiry.keys, request->access_key);
     if (status == CATENA_OK && inquiry.entry == NULL) {
         status = CATENA_NO_ACCESS_KEY;

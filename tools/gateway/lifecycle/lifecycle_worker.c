@@ -291,17 +291,32 @@ static void forget_deleted(struct gw_lifecycle_worker *worker, const struct cate
     pthread_mutex_unlock(&worker->mutex);
 }
 
+/* False: it has no rules and no stored progress, and no former rules are remembered. */
+static bool may_have_work(struct gw_lifecycle_worker *worker, const char *bucket)
+{
+    struct gw_bucket_config *config = gw_bucket_table_peek(worker->gateway->buckets, bucket, NULL);
+    bool may = config == NULL ||
+               gw_bucket_config_section(config, GW_SECTION_LIFECYCLE).data != NULL ||
+               gw_bucket_config_section(config, GW_SECTION_LIFECYCLE_SCAN).data != NULL;
+    gw_bucket_config_drop(config);
+    pthread_mutex_lock(&worker->mutex);
+    may = may || find(worker, bucket) != NULL;
+    pthread_mutex_unlock(&worker->mutex);
+    return may;
+}
+
 static void pass(struct gw_lifecycle_worker *worker)
 {
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
-    if (catena_bucket_list(worker->gateway->client, &buckets, &count) != CATENA_OK) {
+    if (gw_bucket_table_list(worker->gateway->buckets, &buckets, &count) != CATENA_OK) {
         atomic_fetch_add(&worker->context.failures, 1);
         return;
     }
     forget_deleted(worker, buckets, count);
     for (size_t i = 0; i < count && !is_ending(worker); i++)
-        pass_over_bucket(worker, buckets[i].name);
+        if (may_have_work(worker, buckets[i].name))
+            pass_over_bucket(worker, buckets[i].name);
     free(buckets);
     atomic_fetch_add(&worker->passes, 1);
 }

@@ -36,7 +36,8 @@ struct shift {
     char *stored;  /* the position that the masters have */
     char *reached; /* behind all that is delivered; NULL: the stored one */
     uint64_t stored_ms;
-    uint64_t delivered; /* messages */
+    uint64_t config_version; /* of the configuration that the rules are from */
+    uint64_t delivered;      /* messages */
     struct parcel parcel;
 };
 
@@ -104,6 +105,7 @@ static enum catena_status take_config(struct shift *shift, const struct gw_bucke
         region = slice_of_text(courier->region);
     (void)text_format(shift->region, sizeof shift->region, "%.*s", (int)region.length,
                       (const char *)region.data);
+    shift->config_version = gw_bucket_config_version(config);
     gw_notification_release(&shift->rules);
     return subscriptions_rules(config, &shift->rules) ? CATENA_OK : CATENA_UNSUPPORTED;
 }
@@ -115,6 +117,19 @@ static enum catena_status refresh(struct shift *shift)
         gw_bucket_config_fetch(shift->courier->client, shift->courier->bucket, &config);
     if (status == CATENA_OK)
         status = take_config(shift, config);
+    gw_bucket_config_drop(config);
+    return status;
+}
+
+/* The same, but the masters are not asked if the table of buckets shows no change. */
+static enum catena_status refresh_if_changed(struct shift *shift)
+{
+    const struct courier *courier = shift->courier;
+    struct gw_bucket_config *config = gw_bucket_table_peek(courier->buckets, courier->bucket, NULL);
+    bool is_same =
+        config != NULL && gw_bucket_config_version(config) == shift->config_version &&
+        gw_bucket_table_has(courier->buckets, courier->bucket, POSITION_EVERY_MS * UINT64_C(1000));
+    enum catena_status status = is_same ? take_config(shift, config) : refresh(shift);
     gw_bucket_config_drop(config);
     return status;
 }
@@ -247,7 +262,8 @@ static enum catena_status step(struct shift *shift)
     if (status != CATENA_OK || now_ms() - shift->stored_ms < POSITION_EVERY_MS)
         return status;
     status = store_position(shift);
-    return status == CATENA_OK ? refresh(shift) : status; /* a quiet bucket may lose its rules */
+    /* A quiet bucket may lose its rules. */
+    return status == CATENA_OK ? refresh_if_changed(shift) : status;
 }
 
 static enum catena_status follow(struct shift *shift)

@@ -10,6 +10,7 @@
 #include "client/include/catena.h"
 #include "tools/gateway/notify/targets.h"
 #include "tools/gateway/s3/host.h"
+#include "tools/gateway/state/bucket_table.h"
 
 enum courier_figure {
     COURIER_DELIVERED, /* messages */
@@ -22,6 +23,7 @@ enum courier_figure {
 struct courier {
     /* Set before the thread starts. */
     struct catena_client *client;
+    struct gw_bucket_table *buckets;
     struct gw_targets *targets;
     const char *region;
     char bucket[GW_BUCKET_SIZE];

@@ -13,7 +13,7 @@
 
 enum {
     TICK_US = 250 * 1000,
-    BUCKETS_PER_TICK = 25, /* each is a question to the masters */
+    QUESTIONS_PER_TICK = 25, /* for configurations that the table of buckets lacks */
     PASS_EVERY_US = 10 * 1000 * 1000,
 };
 
@@ -35,6 +35,7 @@ struct tally {
 
 struct gw_notifier {
     struct catena_client *client;
+    struct gw_bucket_table *buckets;
     struct gw_targets *targets;
     const char *region;
     struct gw_ticker *ticker;
@@ -83,6 +84,7 @@ static const char *ensure_courier(struct gw_notifier *notifier, const char *buck
         return "this gateway has reached its limit of bucket and target pairs";
     struct courier *courier = gw_zalloc(sizeof *courier);
     courier->client = notifier->client;
+    courier->buckets = notifier->buckets;
     courier->targets = notifier->targets;
     courier->figures = tally_of(notifier, target)->figures;
     courier->region = notifier->region;
@@ -145,11 +147,13 @@ void gw_notifier_note(struct gw_notifier *notifier, const char *bucket,
 }
 
 /* False: the masters do not answer. */
-static bool look_at(struct gw_notifier *notifier, const char *bucket)
+static bool look_at(struct gw_notifier *notifier, const char *bucket, unsigned *questions)
 {
-    struct gw_bucket_config *config = NULL;
+    struct gw_bucket_config *config = gw_bucket_table_peek(notifier->buckets, bucket, NULL);
     struct gw_notification rules;
-    enum catena_status status = gw_bucket_config_fetch(notifier->client, bucket, &config);
+    *questions += config == NULL;
+    enum catena_status status =
+        config != NULL ? CATENA_OK : gw_bucket_config_fetch(notifier->client, bucket, &config);
     if (status != CATENA_OK)
         return status == CATENA_NO_BUCKET || status == CATENA_CORRUPT;
     notifier->pass.unserved +=
@@ -171,24 +175,26 @@ static void tick(void *context)
     pthread_mutex_unlock(&notifier->mutex);
     if (pass->next == pass->count && clock_monotonic_us() >= pass->due_us) {
         struct pass fresh = {.due_us = clock_monotonic_us() + PASS_EVERY_US};
-        if (catena_bucket_list(notifier->client, &fresh.buckets, &fresh.count) != CATENA_OK)
+        if (gw_bucket_table_list(notifier->buckets, &fresh.buckets, &fresh.count) != CATENA_OK)
             return;
         free(pass->buckets);
         *pass = fresh;
     }
-    for (unsigned i = 0; i < BUCKETS_PER_TICK && pass->next < pass->count; i++) {
-        if (!look_at(notifier, pass->buckets[pass->next++].name))
+    unsigned questions = 0;
+    while (questions < QUESTIONS_PER_TICK && pass->next < pass->count) {
+        if (!look_at(notifier, pass->buckets[pass->next++].name, &questions))
             break;
     }
     if (pass->next == pass->count)
         atomic_store(&notifier->unserved, pass->unserved);
 }
 
-struct gw_notifier *gw_notifier_new(struct catena_client *client, struct gw_targets *targets,
-                                    const char *region)
+struct gw_notifier *gw_notifier_new(struct catena_client *client, struct gw_bucket_table *buckets,
+                                    struct gw_targets *targets, const char *region)
 {
     struct gw_notifier *notifier = gw_zalloc(sizeof *notifier);
     notifier->client = client;
+    notifier->buckets = buckets;
     notifier->targets = targets;
     notifier->region = region;
     pthread_mutex_init(&notifier->mutex, NULL);

@@ -6,14 +6,15 @@
 
 #include "tools/gateway/notify/targets.h"
 #include "tools/gateway/s3/notification.h"
+#include "tools/gateway/state/bucket_table.h"
 
 enum { GW_COURIERS_MAX = 256 }; /* each is a thread, and up to six descriptors */
 
 struct gw_notifier;
 
 /* The arguments outlive it. NULL: it cannot be started. */
-struct gw_notifier *gw_notifier_new(struct catena_client *client, struct gw_targets *targets,
-                                    const char *region);
+struct gw_notifier *gw_notifier_new(struct catena_client *client, struct gw_bucket_table *buckets,
+                                    struct gw_targets *targets, const char *region);
 /* Whether there are couriers enough for these rules. */
 bool gw_notifier_has_room(struct gw_notifier *notifier, const char *bucket,
                           const struct gw_notification *rules);

@@ -59,7 +59,7 @@ static bool find_listed_region(struct s3 *s3, const char *bucket, struct text *r
     text_clear(region);
     if (!is_region_asked(&s3->query))
         return true;
-    if (gw_bucket_config_load(s3->gateway, bucket, GW_BUCKET_CONFIG_AGE_US, &config) == CATENA_OK)
+    if (gw_bucket_table_config(s3->gateway->buckets, bucket, &config) == CATENA_OK)
         append_region(s3, config, region);
     else
         text_append(region, "%s", s3->gateway->config.region);
@@ -124,7 +124,7 @@ void op_list_buckets(struct s3 *s3)
     }
     struct catena_bucket *buckets = NULL;
     size_t count = 0;
-    enum catena_status status = catena_bucket_list(s3->gateway->client, &buckets, &count);
+    enum catena_status status = gw_bucket_table_list(s3->gateway->buckets, &buckets, &count);
     if (status != CATENA_OK) {
         s3_fail_status(s3, status);
         return;

@@ -68,10 +68,7 @@ enum { UNKNOWN_NAMES_MAX = 8, NAME_BYTES_MAX = 128 };
 
 struct unknown_keys {
     struct gateway *gateway;
-    /* The gateway's table may lack a key that was created a moment ago, so the masters are asked
-     * before a name is reported. */
-    struct catena_access_keys latest;
-    bool has_asked;
+    bool has_failed;   /* the masters did not answer */
     struct text names; /* the first UNKNOWN_NAMES_MAX, each between blanks */
     unsigned count;
 };
@@ -85,14 +82,15 @@ static bool does_key_exist(struct unknown_keys *unknown, const char *name)
         exists = gw_keys_find(table->keys, name) != NULL;
         gateway_keys_drop(table);
     }
-    if (!exists && !unknown->has_asked) {
-        unknown->has_asked = true;
-        if (catena_access_keys_get(unknown->gateway->client, false, 0, &unknown->latest) !=
-            CATENA_OK)
-            unknown->latest = (struct catena_access_keys){0};
+    /* The gateway's table may lack a key that was created a moment ago, so the masters are asked
+     * before a name is reported. */
+    struct catena_key_table latest = {0};
+    if (!exists && !unknown->has_failed) {
+        unknown->has_failed =
+            catena_key_table_get_one(unknown->gateway->client, name, &latest) != CATENA_OK;
+        exists = latest.count > 0;
     }
-    for (size_t i = 0; !exists && i < unknown->latest.count; i++)
-        exists = strcmp(unknown->latest.items[i].id, name) == 0;
+    catena_key_table_release(&latest);
     return exists;
 }
 
@@ -100,13 +98,14 @@ static void note_name(void *context, const char *name)
 {
     struct unknown_keys *unknown = context;
     struct text quoted;
-    if (unknown->count == UNKNOWN_NAMES_MAX || does_key_exist(unknown, name))
+    if (unknown->count == UNKNOWN_NAMES_MAX)
         return;
     text_init(&quoted);
     text_append(&quoted, " ");
     gw_log_quote(&quoted, name, NAME_BYTES_MAX);
     text_append(&quoted, " ");
-    if (strstr(text_cstr(&unknown->names), text_cstr(&quoted)) == NULL)
+    if (strstr(text_cstr(&unknown->names), text_cstr(&quoted)) == NULL &&
+        !does_key_exist(unknown, name))
         text_append(&unknown->names, "%s", text_cstr(&quoted) + (unknown->count++ > 0));
     text_release(&quoted);
 }
@@ -135,7 +134,6 @@ static void warn_of_unknown_keys(struct s3 *s3, struct slice document)
                     text_cstr(&warning));
         gw_log_write(slice_of(line.data, line.length));
     }
-    catena_access_keys_release(&unknown.latest);
     text_release(&unknown.names);
     text_release(&warning);
     text_release(&line);

@@ -1,27 +1,22 @@
 /* ListSnapshots, CreateSnapshot and DeleteSnapshot, which are extensions of S3. */
 #include <stdlib.h>
 
-#include "tools/gateway/auth/buckets.h"
 #include "tools/gateway/auth/snapshots.h"
 #include "tools/gateway/response/respond.h"
 #include "tools/gateway/s3/xml.h"
 #include "tools/gateway/state/op.h"
 #include "tools/gateway/text/dates.h"
 
-struct bucket_list {
-    struct catena_bucket *items;
-    size_t count;
-};
-
+/* The caller has synchronized the table of buckets. */
 static void append_snapshot(const struct s3 *s3, const struct catena_snapshot *snapshot,
-                            const struct bucket_list *buckets, struct text *out)
+                            struct text *out)
 {
     char time[GW_TIME_SIZE];
     struct gw_snapshot names;
     gw_snapshot_init(s3->route.bucket, snapshot->name, &names);
     gw_xml_element(out, "Name", snapshot->name);
     /* A client that was given this name would back up the wrong data. */
-    if (!gw_buckets_contain(buckets->items, buckets->count, names.alias))
+    if (!gw_bucket_table_has(s3->gateway->buckets, names.alias, UINT64_MAX))
         gw_xml_element(out, "Alias", names.alias);
     gw_xml_element(out, "CreationDate", gw_iso_time_format(snapshot->created_ms, time));
     if (snapshot->is_locked)
@@ -29,15 +24,14 @@ static void append_snapshot(const struct s3 *s3, const struct catena_snapshot *s
     gw_xml_element(out, "Scheduled", snapshot->is_scheduled ? "true" : "false");
 }
 
-static void respond_list(struct s3 *s3, const struct catena_snapshot *snapshots, size_t count,
-                         const struct bucket_list *buckets)
+static void respond_list(struct s3 *s3, const struct catena_snapshot *snapshots, size_t count)
 {
     struct text out = {0};
     gw_xml_open_root(&out, "ListSnapshotsResult");
     gw_xml_element(&out, "Bucket", s3->route.bucket);
     for (size_t i = 0; i < count; i++) {
         gw_xml_open(&out, "Snapshot");
-        append_snapshot(s3, &snapshots[i], buckets, &out);
+        append_snapshot(s3, &snapshots[i], &out);
         gw_xml_close(&out, "Snapshot");
     }
     gw_xml_close(&out, "ListSnapshotsResult");
@@ -47,7 +41,6 @@ static void respond_list(struct s3 *s3, const struct catena_snapshot *snapshots,
 void op_list_snapshots(struct s3 *s3)
 {
     struct catena_client *client = s3->gateway->client;
-    struct bucket_list buckets = {0};
     struct catena_snapshot *snapshots = NULL;
     size_t count = 0;
     if (s3->key == NULL) { /* a policy may allow "s3:List*" to everyone */
@@ -56,13 +49,12 @@ void op_list_snapshots(struct s3 *s3)
     }
     enum catena_status status = catena_snapshot_list(client, s3->route.bucket, &snapshots, &count);
     if (status == CATENA_OK)
-        status = catena_bucket_list(client, &buckets.items, &buckets.count);
+        status = gw_bucket_table_sync(s3->gateway->buckets);
     if (status == CATENA_OK)
-        respond_list(s3, snapshots, count, &buckets);
+        respond_list(s3, snapshots, count);
     else
         s3_fail_status(s3, status);
     free(snapshots);
-    free(buckets.items);
 }
 
 /* NULL: the request is answered. */
@@ -91,24 +83,22 @@ static void fail_creation(struct s3 *s3, enum catena_status status)
 void op_create_snapshot(struct s3 *s3)
 {
     struct catena_client *client = s3->gateway->client;
-    struct bucket_list buckets = {0};
     struct catena_snapshot snapshot;
     const char *name = require_name(s3);
     if (name == NULL)
         return;
-    enum catena_status status = catena_bucket_list(client, &buckets.items, &buckets.count);
+    enum catena_status status = gw_bucket_table_sync(s3->gateway->buckets);
     if (status == CATENA_OK)
         status = catena_snapshot_create(client, s3->route.bucket, name, 0, &snapshot);
     if (status == CATENA_OK) {
         struct text out = {0};
         gw_xml_open_root(&out, "Snapshot");
-        append_snapshot(s3, &snapshot, &buckets, &out);
+        append_snapshot(s3, &snapshot, &out);
         gw_xml_close(&out, "Snapshot");
         s3_respond_xml(s3, &out);
     } else {
         fail_creation(s3, status);
     }
-    free(buckets.items);
 }
 
 void op_delete_snapshot(struct s3 *s3)

@@ -46,8 +46,8 @@ bool gw_bucket_terms_recall(struct gateway *gateway, const char *bucket,
 enum catena_status gw_bucket_terms_load(struct gateway *gateway, const char *bucket,
                                         struct gw_bucket_terms **ret_terms);
 
-/* What this gateway remembers of recently used buckets. Once a second it is asked for again, so
- * that their requests need not wait for the masters. */
+/* What this gateway remembers of recently used buckets. Once a second it is renewed from
+ * bucket_table.h, so that their requests need not wait for the masters. */
 struct gw_bucket_configs;
 struct gw_bucket_configs *gw_bucket_configs_new(void);
 /* False: no thread. */

@@ -291,7 +291,7 @@ enum catena_status gw_bucket_terms_load(struct gateway *gateway, const char *buc
     return status;
 }
 
-/* ---- buckets in use are asked for again ---- */
+/* ---- buckets in use are renewed ---- */
 
 /* The name of the next bucket that is in use, from *position on. Others are forgotten. One that
  * doesn't exist is not asked for again: strangers can name as many as they like. */
@@ -316,16 +316,49 @@ static bool next_in_use(struct gw_bucket_configs *configs, size_t *position,
     return is_found;
 }
 
+/* True if the slot needs no other answer: it has this configuration, which is now known to be as
+ * new as asked_us, or it has the answer to a later question. */
+static bool confirm(struct gw_bucket_configs *configs, const char *bucket, uint64_t asked_us,
+                    const struct gw_bucket_config *config)
+{
+    pthread_mutex_lock(&configs->mutex);
+    struct slot *slot = find(configs, bucket);
+    if (slot != NULL && slot->config == config && slot->asked_us < asked_us)
+        slot->asked_us = asked_us;
+    bool is_confirmed = slot == NULL || slot->asked_us >= asked_us;
+    pthread_mutex_unlock(&configs->mutex);
+    return is_confirmed;
+}
+
+/* False: the table does not have its configuration. */
+static bool renew_from_table(struct gateway *gateway, const char *bucket)
+{
+    uint64_t asked_us = 0;
+    struct gw_bucket_config *config = gw_bucket_table_peek(gateway->buckets, bucket, &asked_us);
+    if (config == NULL)
+        return false;
+    if (!confirm(gateway->bucket_configs, bucket, asked_us, config))
+        remember(gateway->bucket_configs, bucket, asked_us, config);
+    gw_bucket_config_drop(config);
+    return true;
+}
+
+/* One question for all buckets (R129); older masters are asked for each. Without an answer nothing
+ * is renewed, so it ages. */
 static void refresh(void *context)
 {
     struct gateway *gateway = context;
     char bucket[GW_BUCKET_SIZE];
     size_t position = 0;
-    enum catena_status status = CATENA_OK;
+    enum catena_status status = gw_bucket_table_follow(gateway->buckets);
+    bool has_table = status == CATENA_OK;
+    if (status == CATENA_UNSUPPORTED)
+        status = CATENA_OK;
     while ((status == CATENA_OK || status == CATENA_NO_BUCKET) &&
            next_in_use(gateway->bucket_configs, &position, bucket)) {
         struct gw_bucket_config *config = NULL;
-        status = ask(gateway, bucket, &config);
+        if (!has_table || !renew_from_table(gateway, bucket))
+            status = ask(gateway, bucket, &config);
         gw_bucket_config_drop(config);
     }
 }

@@ -31,6 +31,7 @@ struct pass {
 
 struct gw_bucket_usage {
     struct catena_client *client;
+    struct gw_bucket_table *buckets;
     uint64_t interval_us;
     struct gw_ticker *ticker;
     struct pass pass;      /* the ticker's */
@@ -87,11 +88,12 @@ static bool all_chains_serve(struct catena_client *client)
     return health.has_leader && health.chains_down == 0;
 }
 
-static bool pass_begin(struct pass *pass, struct catena_client *client)
+static bool pass_begin(struct pass *pass, struct catena_client *client,
+                       struct gw_bucket_table *buckets)
 {
     pass->begun_ms = clock_wall_ms();
     if (!all_chains_serve(client) ||
-        catena_bucket_list(client, &pass->buckets, &pass->count) != CATENA_OK)
+        gw_bucket_table_list(buckets, &pass->buckets, &pass->count) != CATENA_OK)
         return false;
     pass->amounts = gw_zalloc((pass->count + 1) * sizeof *pass->amounts);
     if (catena_quotas_get(client, false, &pass->quotas, &pass->quota_count) != CATENA_OK)
@@ -136,7 +138,7 @@ static void tick(void *context)
     pthread_mutex_unlock(&usage->mutex);
     if (!is_due)
         return;
-    bool is_good = (pass->begun_ms != 0 || pass_begin(pass, usage->client)) &&
+    bool is_good = (pass->begun_ms != 0 || pass_begin(pass, usage->client, usage->buckets)) &&
                    pass_advance(pass, usage->client);
     if (is_good && !pass_is_complete(pass))
         return;
@@ -152,10 +154,12 @@ static void tick(void *context)
     pass_release(pass);
 }
 
-struct gw_bucket_usage *gw_bucket_usage_new(struct catena_client *client, uint64_t interval_us)
+struct gw_bucket_usage *gw_bucket_usage_new(struct catena_client *client,
+                                            struct gw_bucket_table *buckets, uint64_t interval_us)
 {
     struct gw_bucket_usage *usage = gw_zalloc(sizeof *usage);
     usage->client = client;
+    usage->buckets = buckets;
     usage->interval_us = interval_us;
     pthread_mutex_init(&usage->mutex, NULL);
     if (interval_us == 0)

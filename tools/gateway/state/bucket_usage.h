@@ -8,11 +8,13 @@
 
 #include "base/text.h"
 #include "client/include/catena.h"
+#include "tools/gateway/state/bucket_table.h"
 
 struct gw_bucket_usage;
 
 /* An interval of 0 disables the metrics. NULL: the thread cannot be started. */
-struct gw_bucket_usage *gw_bucket_usage_new(struct catena_client *client, uint64_t interval_us);
+struct gw_bucket_usage *gw_bucket_usage_new(struct catena_client *client,
+                                            struct gw_bucket_table *buckets, uint64_t interval_us);
 /* Any thread. */
 void gw_bucket_usage_print(struct gw_bucket_usage *usage, struct text *out);
 /* NULL is allowed. */

@@ -15,6 +15,7 @@
 #include "tools/gateway/s3/route.h"
 #include "tools/gateway/s3/sigv2.h"
 #include "tools/gateway/state/bucket_config.h"
+#include "tools/gateway/state/bucket_table.h"
 #include "tools/gateway/state/keys.h"
 #include "tools/gateway/state/metrics.h"
 #include "tools/gateway/state/signing_keys.h"
@@ -69,13 +70,6 @@ struct gw_key_table {
     struct gw_signing_keys *signing_keys; /* of its secrets */
 };
 
-struct gw_bucket_cache {
-    pthread_mutex_t mutex;
-    struct catena_bucket *buckets;
-    size_t count;
-    uint64_t fetched_us;
-};
-
 struct compound;
 struct gw_audit;
 struct gw_lifecycle_worker;
@@ -103,7 +97,7 @@ struct gateway {
     struct key_ring *ring; /* to encrypt with; NULL: none. With keys_mutex */
     atomic_bool may_seal;  /* the cluster keeps encrypted objects from programs of before */
     atomic_uint_fast64_t keys_asked_us; /* when the masters last said that they are current */
-    struct gw_bucket_cache cache;
+    struct gw_bucket_table *buckets;
     struct gw_bucket_configs *bucket_configs;
     struct gw_bucket_usage *usage;
     struct gw_lifecycle_worker *lifecycle;

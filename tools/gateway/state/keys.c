@@ -27,7 +27,7 @@ struct grant {
     enum gw_right right;
 };
 
-/* What successive tables share while a key of the masters and its policy stay the same. */
+/* What successive forms of a key of the masters share while its policy stays the same. */
 struct shared {
     atomic_uint references;
     _Atomic uint64_t report_due_us;
@@ -36,6 +36,7 @@ struct shared {
 };
 
 struct gw_key {
+    atomic_uint references;   /* by the tables that have it */
     uint8_t hash[HASH_BYTES]; /* of the name, keyed: the order of the table */
     char *name;
     char *secret;
@@ -50,7 +51,7 @@ struct gw_key {
 };
 
 struct gw_keys {
-    struct gw_key *keys;
+    struct gw_key **keys;
     size_t count;
     uint8_t hash_key[HASH_BYTES];
 };
@@ -71,20 +72,34 @@ static void shared_unref(struct shared *shared)
     free(shared);
 }
 
+static struct gw_key *key_new(const char *name)
+{
+    struct gw_key *key = gw_zalloc(sizeof *key);
+    atomic_init(&key->references, 1);
+    key->name = gw_copy(name);
+    return key;
+}
+
+static void key_unref(struct gw_key *key)
+{
+    if (atomic_fetch_sub(&key->references, 1) > 1)
+        return;
+    free(key->name);
+    free_secret(key->secret);
+    free_secret(key->old_secret);
+    for (size_t j = 0; j < key->grant_count; j++)
+        free(key->grants[j].pattern);
+    free(key->grants);
+    shared_unref(key->shared);
+    free(key);
+}
+
 void gw_keys_free(struct gw_keys *keys)
 {
     if (keys == NULL)
         return;
-    for (size_t i = 0; i < keys->count; i++) {
-        struct gw_key *key = &keys->keys[i];
-        free(key->name);
-        free_secret(key->secret);
-        free_secret(key->old_secret);
-        for (size_t j = 0; j < key->grant_count; j++)
-            free(key->grants[j].pattern);
-        free(key->grants);
-        shared_unref(key->shared);
-    }
+    for (size_t i = 0; i < keys->count; i++)
+        key_unref(keys->keys[i]);
     free(keys->keys);
     free(keys);
 }
@@ -139,15 +154,14 @@ static const char *parse_line(char *line, struct gw_keys *keys)
     if (strlen(name) > NAME_MAX_BYTES || secret.length < SECRET_MIN || secret.length > SECRET_MAX)
         return "an access key has at most 128 characters, a secret 8 to 128";
     for (size_t i = 0; i < keys->count; i++) {
-        if (strcmp(keys->keys[i].name, name) == 0)
+        if (strcmp(keys->keys[i]->name, name) == 0)
             return "the access key appears twice";
     }
-    keys->keys = realloc(keys->keys, (keys->count + 1) * sizeof *keys->keys);
+    keys->keys = realloc(keys->keys, (keys->count + 1) * sizeof(struct gw_key *));
     if (keys->keys == NULL)
         abort();
-    struct gw_key *key = &keys->keys[keys->count++];
-    *key =
-        (struct gw_key){.name = gw_copy(name), .secret = gw_copy_bytes(secret.data, secret.length)};
+    struct gw_key *key = keys->keys[keys->count++] = key_new(name);
+    key->secret = gw_copy_bytes(secret.data, secret.length);
     /* Before 0.4.0 the quotes were part of the secret, and clients may still sign with them. */
     if (secret.length != strlen(written))
         key->old_secret = gw_copy(written);
@@ -167,7 +181,23 @@ static void hash_name(const struct gw_keys *keys, const char *name, uint8_t *has
 
 static int compare_keys(const void *a, const void *b)
 {
-    return memcmp(((const struct gw_key *)a)->hash, ((const struct gw_key *)b)->hash, HASH_BYTES);
+    return memcmp((*(struct gw_key *const *)a)->hash, (*(struct gw_key *const *)b)->hash,
+                  HASH_BYTES);
+}
+
+/* The position of the first key whose hash is not below. */
+static size_t position_of(const struct gw_keys *keys, const uint8_t *hash)
+{
+    size_t low = 0;
+    size_t high = keys->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (memcmp(keys->keys[middle]->hash, hash, HASH_BYTES) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
 }
 
 /* All keys are there: puts them in the order in which they are found. */
@@ -176,9 +206,9 @@ static void seal(struct gw_keys *keys)
     if (getrandom(keys->hash_key, sizeof keys->hash_key, 0) != (ssize_t)sizeof keys->hash_key)
         abort(); /* never: 32 bytes are given whole once the system has begun */
     for (size_t i = 0; i < keys->count; i++)
-        hash_name(keys, keys->keys[i].name, keys->keys[i].hash);
+        hash_name(keys, keys->keys[i]->name, keys->keys[i]->hash);
     if (keys->count > 1)
-        qsort(keys->keys, keys->count, sizeof *keys->keys, compare_keys);
+        qsort(keys->keys, keys->count, sizeof(struct gw_key *), compare_keys);
 }
 
 bool gw_keys_parse(struct slice content, struct gw_keys **ret_keys, struct text *error)
@@ -235,29 +265,73 @@ static void take_attributes(struct gw_key *key, const struct catena_key_attribut
     key->is_unreadable = attributes->policy != NULL && key->shared->policy == NULL;
 }
 
+static struct gw_key *key_of_masters(const struct catena_key_entry *entry,
+                                     const struct gw_keys *previous)
+{
+    const struct catena_access_key *from = &entry->key;
+    struct gw_key *key = key_new(from->id);
+    key->created_ms = from->created_ms;
+    take_attributes(key, entry->attributes, previous);
+    key->secret = gw_copy(from->secret);
+    key->old_secret = from->old_secret[0] == '\0' ? NULL : gw_copy(from->old_secret);
+    key->grants = gw_zalloc((from->grant_count + 1) * sizeof *key->grants);
+    for (size_t j = 0; j < from->grant_count; j++)
+        key->grants[key->grant_count++] =
+            (struct grant){.pattern = gw_copy(from->grants[j].bucket),
+                           .right = (enum gw_right)from->grants[j].right};
+    return key;
+}
+
 struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table,
                                    const struct gw_keys *previous)
 {
     struct gw_keys *keys = gw_zalloc(sizeof *keys);
-    keys->keys = gw_zalloc((table->count + 1) * sizeof *keys->keys);
+    keys->keys = gw_zalloc((table->count + 1) * sizeof(struct gw_key *));
     for (size_t i = 0; i < table->count; i++) {
-        const struct catena_access_key *from = &table->items[i].key;
-        if (from->secret[0] == '\0')
-            continue; /* listed without: nobody can sign with it */
-        struct gw_key *key = &keys->keys[keys->count++];
-        key->name = gw_copy(from->id);
-        key->created_ms = from->created_ms;
-        take_attributes(key, table->items[i].attributes, previous);
-        key->secret = gw_copy(from->secret);
-        key->old_secret = from->old_secret[0] == '\0' ? NULL : gw_copy(from->old_secret);
-        key->grants = gw_zalloc((from->grant_count + 1) * sizeof *key->grants);
-        for (size_t j = 0; j < from->grant_count; j++)
-            key->grants[key->grant_count++] =
-                (struct grant){.pattern = gw_copy(from->grants[j].bucket),
-                               .right = (enum gw_right)from->grants[j].right};
+        if (table->items[i].key.secret[0] != '\0') /* else nobody can sign with it */
+            keys->keys[keys->count++] = key_of_masters(&table->items[i], previous);
     }
     seal(keys);
     return keys;
+}
+
+/* The table has room for one more. */
+static void change_key(struct gw_keys *keys, const struct catena_key_entry *entry,
+                       const struct gw_keys *previous)
+{
+    uint8_t hash[HASH_BYTES];
+    hash_name(keys, entry->key.id, hash);
+    size_t at = position_of(keys, hash);
+    struct gw_key **place = &keys->keys[at];
+    if (at < keys->count && strcmp((*place)->name, entry->key.id) == 0) {
+        key_unref(*place);
+        memmove(place, place + 1, (--keys->count - at) * sizeof(struct gw_key *));
+    }
+    if (entry->key.secret[0] == '\0')
+        return;
+    memmove(place + 1, place, (keys->count++ - at) * sizeof(struct gw_key *));
+    *place = key_of_masters(entry, previous);
+    memcpy((*place)->hash, hash, HASH_BYTES);
+}
+
+struct gw_keys *gw_keys_changed(const struct gw_keys *previous,
+                                const struct catena_key_table *changes)
+{
+    struct gw_keys *keys = gw_zalloc(sizeof *keys);
+    *keys = *previous;
+    keys->keys = gw_zalloc((previous->count + changes->count + 1) * sizeof(struct gw_key *));
+    for (size_t i = 0; i < previous->count; i++) {
+        keys->keys[i] = previous->keys[i];
+        atomic_fetch_add(&keys->keys[i]->references, 1);
+    }
+    for (size_t i = 0; i < changes->count; i++)
+        change_key(keys, &changes->items[i], previous);
+    return keys;
+}
+
+size_t gw_keys_count(const struct gw_keys *keys)
+{
+    return keys->count;
 }
 
 static bool read_all(int fd, struct stat *status, char **ret_content, size_t *ret_length)
@@ -315,13 +389,14 @@ bool gw_keys_load(const char *path, struct gw_keys **ret_keys, struct text *erro
 
 const struct gw_key *gw_keys_find(const struct gw_keys *keys, const char *access_key)
 {
-    struct gw_key wanted;
+    uint8_t hash[HASH_BYTES];
     if (access_key == NULL || keys->count == 0)
         return NULL;
-    hash_name(keys, access_key, wanted.hash);
-    const struct gw_key *found =
-        bsearch(&wanted, keys->keys, keys->count, sizeof *keys->keys, compare_keys);
-    return found != NULL && gw_secret_equal(found->name, access_key) ? found : NULL;
+    hash_name(keys, access_key, hash);
+    size_t at = position_of(keys, hash);
+    if (at == keys->count || memcmp(keys->keys[at]->hash, hash, HASH_BYTES) != 0)
+        return NULL;
+    return gw_secret_equal(keys->keys[at]->name, access_key) ? keys->keys[at] : NULL;
 }
 
 const char *gw_key_name(const struct gw_key *key)

@@ -28,6 +28,11 @@ bool gw_keys_parse(struct slice content, struct gw_keys **ret_keys, struct text 
  * shared with it; the two may be freed in any order, by any thread. */
 struct gw_keys *gw_keys_of_masters(const struct catena_key_table *table,
                                    const struct gw_keys *previous);
+/* `previous`, which is of the masters, with changes from catena_key_changes_get(). The two share
+ * all other keys. */
+struct gw_keys *gw_keys_changed(const struct gw_keys *previous,
+                                const struct catena_key_table *changes);
+size_t gw_keys_count(const struct gw_keys *keys);
 void gw_keys_free(struct gw_keys *keys);
 
 /* NULL if unknown. The search goes by a keyed hash whose key nobody knows, and the name is compared

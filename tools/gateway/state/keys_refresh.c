@@ -14,7 +14,8 @@ enum { REFRESH_EVERY_US = 1000000, SILENCE_US = 2000000 };
 struct gw_keys_refresh {
     struct gateway *gateway;
     uint64_t version; /* of the table that is in force */
-    bool has_failed;  /* since it was last current: said once */
+    struct catena_table_position position;
+    bool has_failed; /* since it was last current: said once */
     struct gw_ticker *ticker;
 };
 
@@ -31,17 +32,21 @@ static void say(const char *level, const char *event, const struct text *detail)
     text_release(&line);
 }
 
-static void install(struct gw_keys_refresh *refresh, const struct catena_key_table *table)
+static void install(struct gw_keys_refresh *refresh, const struct catena_key_changes *changes)
 {
+    const struct catena_key_table *table = &changes->table;
     struct text detail;
     text_init(&detail);
     struct gw_key_table *previous = gateway_keys_take(refresh->gateway, GW_KEYS_OF_MASTERS);
-    gateway_keys_replace(refresh->gateway, GW_KEYS_OF_MASTERS,
-                         gw_keys_of_masters(table, previous->keys));
+    struct gw_keys *keys = changes->is_whole ? gw_keys_of_masters(table, previous->keys)
+                                             : gw_keys_changed(previous->keys, table);
+    text_append(&detail, "version=%llu keys=%zu", (unsigned long long)table->version,
+                gw_keys_count(keys));
+    gateway_keys_replace(refresh->gateway, GW_KEYS_OF_MASTERS, keys);
     gateway_keys_drop(previous);
+    if (table->version != refresh->version)
+        say("info", "keys_changed", &detail);
     refresh->version = table->version;
-    text_append(&detail, "version=%llu keys=%zu", (unsigned long long)table->version, table->count);
-    say("info", "keys_changed", &detail);
     text_release(&detail);
 }
 
@@ -59,19 +64,32 @@ static void note_failure(struct gw_keys_refresh *refresh)
     text_release(&detail);
 }
 
+/* Older masters send all keys or, if none has changed, nothing. */
+static enum catena_status fetch(struct gw_keys_refresh *refresh, struct catena_key_changes *changes)
+{
+    struct catena_client *client = refresh->gateway->client;
+    enum catena_status status = catena_key_changes_get(client, refresh->position, changes);
+    if (status != CATENA_UNSUPPORTED)
+        return status;
+    status = catena_key_table_get(client, true, refresh->version, &changes->table);
+    changes->is_whole = changes->table.version != refresh->version;
+    return status;
+}
+
 static void ask(void *context)
 {
     struct gw_keys_refresh *refresh = context;
     struct gateway *gateway = refresh->gateway;
-    struct catena_key_table table = {0};
+    struct catena_key_changes changes = {0};
     uint64_t asked_us = clock_monotonic_us(); /* the answer is at least as new as the question */
-    if (catena_key_table_get(gateway->client, true, refresh->version, &table) != CATENA_OK) {
+    if (fetch(refresh, &changes) != CATENA_OK) {
         note_failure(refresh);
         return;
     }
-    if (table.version != refresh->version)
-        install(refresh, &table);
-    catena_key_table_release(&table);
+    if (changes.is_whole || changes.table.count > 0)
+        install(refresh, &changes);
+    refresh->position = changes.position;
+    catena_key_table_release(&changes.table);
     refresh->has_failed = false;
     atomic_store(&gateway->keys_asked_us, asked_us);
 }

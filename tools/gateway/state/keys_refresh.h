@@ -1,5 +1,5 @@
-/* Keeps the gateway's key table as the masters have it: a thread asks them once a second whether
- * anything has changed, so that a key that is created, rotated or revoked counts within two
+/* Keeps the gateway's key table as the masters have it: a thread asks them once a second what
+ * has changed, so that a key that is created, rotated or revoked counts within two
  * seconds. While they do not answer the last table stays, up to config.keys_max_age_us after it was
  * last known to be current; then requests with keys of the masters get 503. */
 #ifndef CATENA_TOOLS_GATEWAY_KEYS_REFRESH_H

@@ -599,18 +599,11 @@ static void limit_to(uint64_t limit, uint64_t used, uint64_t *total, uint64_t *l
 /* Not every certificate may read the quotas; the cluster's space is the answer then. */
 static void apply_quota(struct store *store, struct store_space *space)
 {
-    struct catena_quota *quotas = NULL;
-    size_t count = 0;
-    if (catena_quotas_get(store->client, false, &quotas, &count) != CATENA_OK)
+    struct catena_quota quota;
+    if (catena_quota_get(store->client, false, store->bucket, &quota) != CATENA_OK)
         return;
-    for (size_t i = 0; i < count; i++) {
-        const struct catena_quota *quota = &quotas[i];
-        if (strcmp(quota->name, store->bucket) != 0)
-            continue;
-        limit_to(quota->bytes, quota->used_bytes, &space->total_bytes, &space->free_bytes);
-        limit_to(quota->objects, quota->used_objects, &space->total_objects, &space->free_objects);
-    }
-    free(quotas);
+    limit_to(quota.bytes, quota.used_bytes, &space->total_bytes, &space->free_bytes);
+    limit_to(quota.objects, quota.used_objects, &space->total_objects, &space->free_objects);
 }
 
 int store_space(struct store *store, struct store_space *ret_space)

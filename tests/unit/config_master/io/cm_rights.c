@@ -8,7 +8,7 @@
 #include "tests/unit/config_master/server/masters.h"
 #include "wire/admin.h"
 
-enum { OP_COUNT = WIRE_ADMIN_BUCKET_CODING_LIST + 2 }; /* and one that does not exist yet */
+enum { OP_COUNT = WIRE_ADMIN_BUCKET_CHANGES + 2 }; /* and one that does not exist yet */
 
 /* Columns: authority master node gateway operator client. */
 static const char *const table[OP_COUNT] = {
@@ -56,7 +56,9 @@ static const char *const table[OP_COUNT] = {
     [WIRE_ADMIN_BUCKET_CODING_SET] = "....o.",
     [WIRE_ADMIN_BUCKET_CODING_GET] = "....o.",
     [WIRE_ADMIN_BUCKET_CODING_LIST] = "....o.",
-    [WIRE_ADMIN_BUCKET_CODING_LIST + 1] = "....o.",
+    [WIRE_ADMIN_KEY_CHANGES] = "...go.",
+    [WIRE_ADMIN_BUCKET_CHANGES] = "...go.",
+    [WIRE_ADMIN_BUCKET_CHANGES + 1] = "....o.",
 };
 
 static void expect(const struct wire_message *message, const char *row, const char *what)
@@ -260,6 +262,8 @@ START_TEST(page_says_who_asks_what_of_a_master)
         NAME(BUCKET_CODING_SET),
         NAME(BUCKET_CODING_GET),
         NAME(BUCKET_CODING_LIST),
+        NAME(KEY_CHANGES),
+        NAME(BUCKET_CHANGES),
 #undef NAME
     };
     struct text text;

@@ -92,6 +92,35 @@ START_TEST(a_new_table_parses_and_reports_only_the_keys_that_changed)
 }
 END_TEST
 
+START_TEST(changes_make_a_new_table_that_shares_the_other_keys)
+{
+    struct catena_key_entry entries[] = {
+        {{.id = "same", .secret = "some-secret"}, &plain, 0},
+        {{.id = "rotated", .secret = "some-secret"}, &plain, 0},
+        {{.id = "revoked", .secret = "some-secret"}, &plain, 0},
+    };
+    struct catena_key_entry changes[] = {
+        {{.id = "rotated", .secret = "second-secret"}, &plain, 0},
+        {{.id = "revoked"}, &plain, 0},
+        {{.id = "never-seen"}, &plain, 0},
+        {{.id = "created", .secret = "some-secret"}, &plain, 0},
+        {{.id = "rotated", .secret = "third-secret"}, &plain, 0},
+    };
+    struct gw_keys *before = gw_keys_of_masters(&(struct catena_key_table){entries, 3, 1}, NULL);
+    struct gw_keys *after = gw_keys_changed(before, &(struct catena_key_table){changes, 5, 2});
+    ck_assert_ptr_eq(gw_keys_find(after, "same"), gw_keys_find(before, "same"));
+    ck_assert_str_eq(gw_key_secret(gw_keys_find(before, "rotated"), 0), "some-secret");
+    ck_assert_ptr_nonnull(gw_keys_find(before, "revoked"));
+    gw_keys_free(before);
+    ck_assert_uint_eq(gw_keys_count(after), 3);
+    ck_assert_str_eq(gw_key_secret(gw_keys_find(after, "same"), 0), "some-secret");
+    ck_assert_str_eq(gw_key_secret(gw_keys_find(after, "rotated"), 0), "third-secret");
+    ck_assert_ptr_nonnull(gw_keys_find(after, "created"));
+    ck_assert_ptr_null(gw_keys_find(after, "revoked"));
+    gw_keys_free(after);
+}
+END_TEST
+
 START_TEST(owning_every_bucket_is_not_the_admin_right)
 {
     struct gw_keys *keys = NULL;
@@ -217,5 +246,6 @@ SUITE_MAIN("gw_keys", a_quoted_secret_is_valid_with_and_without_its_quotes, righ
            a_key_is_refused_once_expired_or_with_an_unreadable_policy,
            a_use_is_reported_once_in_each_period,
            a_new_table_parses_and_reports_only_the_keys_that_changed,
+           changes_make_a_new_table_that_shares_the_other_keys,
            owning_every_bucket_is_not_the_admin_right,
            bad_lines_are_refused_without_showing_a_secret, a_file_that_others_can_read_is_refused)
