@@ -308,7 +308,10 @@ static inline bool origin_is_none(struct origin a)
     F(BOOL, want_lock, 0)      /* not the object, but the claims to its lock (wire/claims.h) */    \
     F(U64, snapshot, 0)        /* not 0: as the snapshot with this id shows it (R90) */            \
     F(BOOL, want_absence, 0)   /* NO_KEY comes with `absence` (R84) */                             \
-    F(BOOL, knows_stubs, 0)    /* the reader can read coded chunks (R103) */
+    F(BOOL, knows_stubs, 0)    /* the reader can read coded chunks (R103) */                       \
+    F(U8, parts_by, 0)         /* these three select parts of a manifest (wire/excerpt.h) */       \
+    F(U64, parts_first, 0)                                                                         \
+    F(U64, parts_length, 0)
 
 #define WIRE_FIELDS_object(F)                                                                      \
     F(U64, request, 0)                                                                             \
@@ -326,7 +329,10 @@ static inline bool origin_is_none(struct origin a)
     F(ID128, multi, 0)    /* the multipart upload that it came from */                             \
     F(ORIGIN, id, 0)      /* in a bucket with versions: of this one (wire/version_id.h) */         \
     F(U8, protection, 0)  /* WIRE_PROTECT_* */                                                     \
-    F(U64, retain_ms, 0)
+    F(U64, retain_ms, 0)                                                                           \
+    F(U64, excerpt_checksum, 0) /* not 0: the payload is an excerpt of the manifest (R126) */      \
+    F(U64, excerpt_offset, 0)                                                                      \
+    F(U64, excerpt_content_offset, 0)
 
 /* client -> any member: an immutable chunk named by an object reply. Needs no lease. */
 #define WIRE_FIELDS_chunk_get(F)                                                                   \

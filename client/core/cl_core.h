@@ -36,6 +36,7 @@
 #include "base/trace.h"
 #include "client/core/cl_map.h"
 #include "wire/chunk_blocks.h"
+#include "wire/excerpt.h"
 #include "wire/messages.h"
 
 struct cl_core;
@@ -133,6 +134,7 @@ struct cl_submit {
     uint32_t chunk_bytes;
     uint32_t index;
     struct wire_chunk_range range; /* CHUNK: the payload has at least these bytes; length 0: all */
+    struct wire_selection selection; /* GET: the parts of a manifest that are wanted; zero: all */
     uint32_t chain;
     enum wire_put_step step;
     struct id128 multi;
@@ -251,7 +253,9 @@ struct cl_result {
     uint8_t protection; /* GET, STAT: of the version; PROTECTED: what forbids the update */
     uint64_t retain_ms;
     uint64_t offset;                    /* APPEND: where the record begins; `size` is where it ends.
-                                           CHUNK: where the payload begins in the chunk */
+                                           CHUNK: where the payload begins in the chunk.
+                                           GET: where the selected parts begin in the object */
+    uint64_t content_offset;            /* GET: the same in plaintext bytes (wire/excerpt.h) */
     struct origin token;                /* CLAIM, RENEW; none: the claim waits */
     const struct wire_changed *changed; /* CHANGES: checked against what was asked */
     const struct wire_admin_reply *admin; /* ADMIN, BUCKET_CREATE: the answer; else NULL. A payload

@@ -91,6 +91,26 @@ CATENA_API enum catena_status catena_version_parts(struct catena_client *client,
                                                    struct catena_parts *ret_parts,
                                                    struct catena_info *ret_info);
 
+/* Selects consecutive parts of an object: those that hold the bytes [first, first + length) of its
+ * content, which is the plaintext if it is encrypted. With `by_number`: at most `length` of the
+ * parts that are numbered `first` or higher. */
+struct catena_part_selection {
+    bool by_number;
+    uint64_t first;
+    uint64_t length;
+};
+/* Where the first selected part begins. The two differ only in an encrypted object. */
+struct catena_part_offset {
+    uint64_t stored;
+    uint64_t content;
+};
+/* As catena_version_parts(), but only the selected parts are fetched. ret_offset may be NULL. */
+CATENA_API enum catena_status
+catena_select_parts(struct catena_client *client, const char *bucket, const void *key,
+                    size_t key_length, struct catena_part_selection selection,
+                    const struct catena_op_options *options, struct catena_parts *ret_parts,
+                    struct catena_part_offset *ret_offset, struct catena_info *ret_info);
+
 #ifdef __cplusplus
 }
 #endif

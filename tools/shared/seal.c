@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/contract.h"
+#include "base/sealed.h"
 
 enum { BOUND_BYTES = 9 /* what is authenticated with each chunk */ };
 
@@ -69,13 +70,13 @@ uint64_t seal_stored_bytes(uint64_t plain)
     return plain + chunks_of(plain) * SEAL_EXTRA_BYTES;
 }
 
+_Static_assert((int)SEAL_CHUNK_BYTES == SEALED_BLOCK_BYTES &&
+                   (int)SEAL_EXTRA_BYTES == SEALED_BLOCK_EXTRA_BYTES,
+               "nodes find parts by their plaintext offsets");
+
 bool seal_plain_bytes(uint64_t stored, uint64_t *ret_plain)
 {
-    uint64_t chunks = stored / (SEAL_CHUNK_BYTES + SEAL_EXTRA_BYTES) +
-                      (stored % (SEAL_CHUNK_BYTES + SEAL_EXTRA_BYTES) != 0);
-    if (stored < chunks * SEAL_EXTRA_BYTES || chunks == 0)
-        return false;
-    uint64_t plain = stored - chunks * SEAL_EXTRA_BYTES;
+    uint64_t plain = sealed_content_bytes(stored);
     if (seal_stored_bytes(plain) != stored)
         return false;
     *ret_plain = plain;

@@ -8,6 +8,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
+#include "chainnode/core/read/excerpt_answer.h"
 #include "chainnode/core/read/read_version.h"
 #include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/read/stub_answer.h"
@@ -110,6 +111,7 @@ static void answer_version(struct cn_core *core, const struct cn_chain *chain, u
     object->id = is_plain ? id_of_before(core, get) : cn_version_id(version);
     if ((version->kind & CN_VERSION_MARKER) != 0)
         object->id = wire_id_with_marker(object->id);
+    cn_answer_excerpt(get, object);
 }
 
 static void answer_absent(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
@@ -158,6 +160,7 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
     object->protection = shown->protection;
     object->retain_ms = shown->retain_ms;
     object->id = cn_update_has_version(update) ? cn_read_shown_id(entry) : id_of_before(core, get);
+    cn_answer_excerpt(get, object);
 }
 
 /* R42: a member whose rows are rotten, and which nobody can replace, shows what it can read. That
@@ -266,6 +269,7 @@ static void answer_from_row(struct cn_core *core, struct cn_chain *chain, uint64
         object->id = id_of_before(core, get);
     else
         object->id = (row.kind & CN_VERSION_NULL) != 0 ? WIRE_ID_NULL : row.made;
+    cn_answer_excerpt(get, object);
     buf_unref(stored);
 }
 

@@ -2,12 +2,12 @@
 
 #include "base/hash.h"
 #include "base/planted.h"
+#include "client/core/ops/object_value.h"
 #include "client/core/outcome/finish.h"
 #include "client/core/outcome/retry.h"
 #include "client/core/routing/holder.h"
 #include "client/core/state/map.h"
 #include "client/core/state/stripe.h"
-#include "wire/manifest.h"
 #include "wire/version_id.h"
 
 enum {
@@ -45,6 +45,9 @@ void get_fill(struct cl_core *core, struct op *op, const struct cl_row *row,
         .knows_appended = true,
         .knows_stubs = true,
         .want_lock = op->in.want_lock,
+        .parts_by = op->in.selection.by,
+        .parts_first = op->in.selection.first,
+        .parts_length = op->in.selection.length,
         .id = !origin_is_none(op->in.id) ? op->in.id
               : op->in.tell_marker       ? WIRE_ID_NEWEST
                                          : (struct origin){0},
@@ -71,19 +74,6 @@ static bool object_is_sound(const struct op *op, const struct wire_message *mess
         return false;
     uint64_t count = object->size / object->chunk_bytes + (object->size % object->chunk_bytes != 0);
     return count == object->chunk_count && count <= BOUND_CHUNKS;
-}
-
-/* S12: what the writer computed is what the reader checks. Of an assembled value this is the list
- * of its parts; each part has a checksum of its own, which whoever reads it checks. */
-static bool value_is_intact(const struct op *op, const struct wire_message *message)
-{
-    const struct wire_object *object = &message->u.object;
-    if (op->in.kind == CL_OP_STAT || !id128_is_none(object->upload))
-        return true;
-    struct slice payload = buf_slice(message->payload);
-    return checksum_bytes(payload) == object->checksum &&
-           (object->part_count == 0 ||
-            wire_manifest_check(payload, object->part_count, object->size) == ERR_OK);
 }
 
 static void refuse_answer(struct cl_core *core, struct request *request, enum err err,
@@ -122,12 +112,6 @@ void get_receive_object(struct cl_core *core, struct request *request,
         op_end(core, op, &marker, NULL);
         return;
     }
-    if (!value_is_intact(op, message)) {
-        bool is_last = ++op->tries >= CL_CORRUPT_TRIES;
-        refuse_answer(core, request, is_last ? ERR_CORRUPT : ERR_IO,
-                      "the value does not match its checksum");
-        return;
-    }
     struct cl_result result = {
         .err = ERR_OK,
         .version = object->version,
@@ -144,7 +128,15 @@ void get_receive_object(struct cl_core *core, struct request *request,
         .protection = object->protection,
         .retain_ms = object->retain_ms,
     };
-    op_end(core, op, &result, message->payload);
+    struct buf *payload = NULL;
+    if (!object_value_take(&op->in, message, &result, &payload)) {
+        bool is_last = ++op->tries >= CL_CORRUPT_TRIES;
+        refuse_answer(core, request, is_last ? ERR_CORRUPT : ERR_IO,
+                      "the value does not match its checksum");
+        return;
+    }
+    op_end(core, op, &result, payload);
+    buf_unref(payload);
 }
 
 /* R67: a node may answer any request with the whole chunk, and one for a range with its blocks. */

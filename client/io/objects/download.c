@@ -1,7 +1,7 @@
 /* A value on its way out: chunks are asked ahead within a window, verified by the core, and handed
  * over in order.
  *
- * The value is a row of *pieces*: the parts of an assembled value, else one. The chunks of all
+ * The range lies in a row of *pieces*: parts of an assembled value, else one. The chunks of all
  * pieces have one numbering, in which the window moves. The last piece may have no chunks: an
  * inline value, or the tail of an object that records were appended to (R58).
  *
@@ -153,17 +153,17 @@ static uint32_t chunks_of(const struct piece *piece)
     return (uint32_t)((piece->size - 1) / piece->chunk_bytes + 1);
 }
 
-/* The core has checked the manifest, and with it the tail. */
+/* The core has checked the parts, and with them the tail. They hold all of the range (R126). */
 static void take_manifest(struct download *download, const struct cl_result *object,
                           struct buf *payload)
 {
-    uint32_t part_count = object->part_count;
     struct slice bytes = buf_slice(payload);
+    size_t part_count = bytes.length / WIRE_PART_FIXED_BYTES; /* at most */
     struct wire_manifest manifest = wire_manifest_of(bytes);
     struct wire_part part;
-    uint64_t begin = 0;
+    uint64_t begin = object->offset;
     uint64_t chunks = 0;
-    download->pieces = mem_calloc(part_count, sizeof *download->pieces);
+    download->pieces = mem_calloc(part_count + 1, sizeof *download->pieces);
     while (wire_manifest_next(&manifest, &part) == ERR_OK) {
         if (part.size == 0)
             continue;
@@ -183,7 +183,7 @@ static void take_manifest(struct download *download, const struct cl_result *obj
         begin += part.size;
         chunks += part.chunk_count;
     }
-    PRE(begin == download->size);
+    PRE(begin <= download->size);
 }
 
 static void take_object(struct download *download, const struct cl_result *object,
@@ -256,6 +256,8 @@ enum catena_status download_open(struct catena_client *client, struct target *ta
     struct wait wait;
     wait_init(&wait, client);
     target_prepare(&wait, target, CL_OP_GET);
+    if (offset > 0 || length < UINT64_MAX)
+        wait.call.submit.selection = (struct wire_selection){WIRE_PARTS_BY_BYTES, offset, length};
     (void)wait_run(&wait);
     enum catena_status status = wait_status(&wait);
     if (status == CATENA_OK) {

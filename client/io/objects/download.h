@@ -6,7 +6,7 @@
 
 struct download;
 /* After a GET: [offset, offset + length) of it. `payload` is what came with the answer: the inline
- * value, or the manifest of an assembled one. */
+ * value, or the parts that hold the range. */
 struct download *download_new(struct catena_client *client, const struct target *target,
                               const struct cl_result *object, struct buf *payload, uint64_t offset,
                               uint64_t length);

@@ -124,6 +124,17 @@ enum catena_status catena_version_parts(struct catena_client *client, const char
                                         struct catena_parts *ret_parts,
                                         struct catena_info *ret_info)
 {
+    const struct catena_part_selection all = {.by_number = true, .length = CATENA_PARTS_MAX};
+    return catena_select_parts(client, bucket, key, key_length, all, options, ret_parts, NULL,
+                               ret_info);
+}
+
+enum catena_status
+catena_select_parts(struct catena_client *client, const char *bucket, const void *key,
+                    size_t key_length, struct catena_part_selection selection,
+                    const struct catena_op_options *options, struct catena_parts *ret_parts,
+                    struct catena_part_offset *ret_offset, struct catena_info *ret_info)
+{
     struct target target;
     struct wait wait;
     if (ret_info != NULL)
@@ -137,8 +148,15 @@ enum catena_status catena_version_parts(struct catena_client *client, const char
         return status;
     wait_init(&wait, client);
     target_prepare(&wait, &target, CL_OP_GET);
+    wait.call.submit.selection = (struct wire_selection){
+        .by = selection.by_number ? WIRE_PARTS_BY_NUMBER : WIRE_PARTS_BY_CONTENT,
+        .first = selection.first,
+        .length = selection.length,
+    };
     if (wait_run(&wait) == ERR_OK && wait.result.part_count != 0)
         take_manifest(buf_slice(wait.payload), ret_parts);
+    if (ret_offset != NULL)
+        *ret_offset = (struct catena_part_offset){wait.result.offset, wait.result.content_offset};
     wait_give_info(&wait, ret_info);
     status = wait_status(&wait);
     wait_release(&wait);

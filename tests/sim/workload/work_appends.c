@@ -41,6 +41,10 @@ struct writer {
     /* Of a read. */
     bool is_last;
     struct origin at_least; /* acknowledged before it began */
+    /* Of the read of a range that follows it (R126). */
+    uint8_t *whole;
+    struct wire_selection range;
+    uint64_t found_offset;
 };
 
 static struct {
@@ -221,12 +225,52 @@ static void see_records(struct deed *read, struct slice object)
     note_seen(read, object.length, behind);
 }
 
+static void range_fetched(void *self, enum err err, struct slice bytes)
+{
+    struct writer *writer = self;
+    uint64_t begin = writer->found_offset;
+    if (err == ERR_OK && (begin > writer->range.first ||
+                          begin + bytes.length < writer->range.first + writer->range.length ||
+                          !slice_equal(bytes, slice_of(writer->whole + begin, bytes.length))))
+        fail(writer->deed, "finds other bytes in a range of the same version");
+    actor_rest(self, act);
+}
+
+static void range_found(void *self, const struct cl_effect *effect)
+{
+    struct writer *writer = self;
+    writer->found_offset = effect->result.offset;
+    if (effect->result.err == ERR_OK &&
+        origin_compare(effect->result.version, writer->deed->version) == 0)
+        fetch(self, effect, range_fetched);
+    else
+        actor_rest(self, act);
+}
+
+static void read_range(struct writer *writer, struct slice whole)
+{
+    mem_free(writer->whole);
+    writer->whole = memcpy(mem_alloc(whole.length), whole.data, whole.length);
+    uint64_t first = topic_draw(0, whole.length - 1);
+    writer->range =
+        (struct wire_selection){WIRE_PARTS_BY_BYTES, first, topic_draw(1, whole.length - first)};
+    const struct cl_submit get = {
+        .kind = CL_OP_GET, .key = topic_key(writer->deed->key), .selection = writer->range};
+    actor_submit(&writer->fetcher.actor, &get, range_found);
+}
+
 static void fetched(void *self, enum err err, struct slice bytes)
 {
     struct writer *writer = self;
     if (err == ERR_OK) /* otherwise the object may have been replaced meanwhile */
         see_records(writer->deed, bytes);
-    end_read(writer, err);
+    if (err != ERR_OK || writer->is_last || bytes.length == 0) {
+        end_read(writer, err);
+        return;
+    }
+    writer->deed->outcome = ERR_OK;
+    writer->deed->returned_us = topic_world()->now_us;
+    read_range(writer, bytes);
 }
 
 static void object_read(void *self, const struct cl_effect *effect)
@@ -336,6 +380,8 @@ static void check(void)
 
 static void release(void)
 {
+    for (unsigned i = 0; i < WRITERS && all.writers[i] != NULL; i++)
+        mem_free(all.writers[i]->whole);
     map_release(&all.by_number);
     memset(&all, 0, sizeof all);
 }

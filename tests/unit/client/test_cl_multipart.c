@@ -555,6 +555,90 @@ START_TEST(a_damaged_manifest_is_not_returned)
 }
 END_TEST
 
+static const struct wire_selection second_part = {WIRE_PARTS_BY_BYTES, 1200, 10};
+
+/* Three parts of 1000 bytes. */
+static struct buf *three_parts(void)
+{
+    struct buf *manifest = buf_new((size_t)3 * WIRE_PART_FIXED_BYTES);
+    struct wire_part part = {.chunk_count = 1, .chunk_bytes = 1000, .size = 1000};
+    for (size_t i = 0; i < 3; i++) {
+        part.upload.low = ++part.number;
+        (void)wire_part_encode(&part, manifest->data + (i * WIRE_PART_FIXED_BYTES));
+    }
+    return manifest;
+}
+
+/* `offset` 0: with the whole manifest, as an older node answers. */
+static void answer_selected(struct bench *b, struct buf *manifest, uint64_t offset, uint64_t flip)
+{
+    const struct bench_sent *get = expect_sent(b, WIRE_GET);
+    ck_assert_uint_eq(get->message.u.get.parts_first, second_part.first);
+    struct wire_message message = {.type = WIRE_OBJECT};
+    message.u.object = (struct wire_object){.request = get->message.u.get.request,
+                                            .chain = get->message.u.get.chain,
+                                            .epoch = BENCH_EPOCH,
+                                            .version = {.epoch = 1, .lsn = 1},
+                                            .size = 3000,
+                                            .checksum = sum_of(manifest),
+                                            .part_count = 3,
+                                            .multi = {MULTI_HIGH, MULTI_LOW}};
+    message.payload = offset == 0 ? buf_ref(manifest)
+                                  : buf_view(manifest, offset / 1000 * WIRE_PART_FIXED_BYTES,
+                                             WIRE_PART_FIXED_BYTES);
+    if (offset != 0) {
+        const struct wire_excerpt excerpt = {buf_slice(message.payload), offset, offset};
+        message.u.object.excerpt_checksum = wire_excerpt_checksum(&excerpt, sum_of(manifest));
+        message.u.object.excerpt_offset = offset ^ flip;
+        message.u.object.excerpt_content_offset = offset;
+    }
+    bench_receive(b, get->peer, &message);
+    buf_unref(message.payload);
+}
+
+static void submit_selected(struct bench *b, uint64_t op)
+{
+    bench_submit(b, (struct cl_submit){.kind = CL_OP_GET,
+                                       .op = op,
+                                       .key = slice_of_text("film"),
+                                       .selection = second_part});
+}
+
+START_TEST(old_and_new_nodes_give_the_same_selected_parts)
+{
+    struct bench *b = bench_new();
+    struct buf *manifest = three_parts();
+    for (uint64_t op = 1; op <= 2; op++) {
+        submit_selected(b, op);
+        answer_selected(b, manifest, (op - 1) * 1000, 0);
+        const struct bench_done *done = expect_done(b, op, ERR_OK);
+        ck_assert_uint_eq(done->result.offset, 1000);
+        ck_assert(
+            slice_equal(buf_slice(done->payload),
+                        slice_of(manifest->data + WIRE_PART_FIXED_BYTES, WIRE_PART_FIXED_BYTES)));
+    }
+    buf_unref(manifest);
+    bench_free(b);
+}
+END_TEST
+
+START_TEST(an_excerpt_that_is_corrupt_or_misses_the_range_is_not_returned)
+{
+    struct bench *b = bench_new();
+    struct buf *manifest = three_parts();
+    for (uint64_t op = 1; op <= 2; op++) {
+        submit_selected(b, op);
+        for (int i = 0; i < 3; i++) {
+            answer_selected(b, manifest, op * 1000, op == 1 ? 1 : 0);
+            bench_advance(b, 100000);
+        }
+        (void)expect_done(b, op, ERR_CORRUPT);
+    }
+    buf_unref(manifest);
+    bench_free(b);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -578,6 +662,8 @@ int main(void)
         an_assembled_object_comes_with_the_list_of_its_parts,
         a_manifest_that_does_not_add_up_is_not_returned,
         a_damaged_manifest_is_not_returned,
+        old_and_new_nodes_give_the_same_selected_parts,
+        an_excerpt_that_is_corrupt_or_misses_the_range_is_not_returned,
     };
     return bench_run("cl_multipart", tests, ARRAY_COUNT(tests));
 }

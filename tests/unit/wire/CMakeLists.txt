@@ -1,5 +1,6 @@
 catena_unit_test(test_access_key LIBS catena_wire)
 catena_unit_test(test_chunk_blocks LIBS catena_wire)
+catena_unit_test(test_excerpt LIBS catena_wire)
 catena_unit_test(test_manifest LIBS catena_wire)
 catena_unit_test(test_message LIBS catena_test_lib catena_wire)
 catena_unit_test(test_codec LIBS catena_test_lib catena_wire_codec)

@@ -98,7 +98,7 @@ START_TEST(print_is_one_readable_line)
         text_cstr(&text),
         "GET request=5 chain=3 epoch=0 map_version=0 bucket=0 "
         "key=\"a\\x22\\x0a\" want_value=yes knows_sealed=no id=0.0 knows_appended=no want_lock=no "
-        "snapshot=0 want_absence=no knows_stubs=no");
+        "snapshot=0 want_absence=no knows_stubs=no parts_by=0 parts_first=0 parts_length=0");
     text_release(&text);
 }
 END_TEST

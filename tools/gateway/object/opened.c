@@ -21,30 +21,52 @@ bool s3_is_sealed(const struct catena_info *info)
     return meta_is_sealed(slice_of(info->meta, info->meta_length));
 }
 
+/* Consecutive segments of an object that hold the wanted range. */
+struct layout {
+    struct seal_run *runs;
+    size_t count;
+    struct catena_part_offset begin;
+};
+
+/* Whether they reach the end of the range, and end where the object does if they are its last. */
+static bool layout_fits(const struct layout *layout, const struct catena_info *info,
+                        const struct sealed *sealed, struct seal_range wanted)
+{
+    struct catena_part_offset end = layout->begin;
+    for (size_t i = 0; i < layout->count; i++) {
+        end.content += layout->runs[i].bytes;
+        end.stored += seal_stored_bytes(layout->runs[i].bytes);
+    }
+    return wanted.length == 0 ||
+           (layout->begin.content <= wanted.offset &&
+            wanted.offset + wanted.length <= end.content &&
+            (end.stored == info->size ? end.content == sealed->size : end.content <= sealed->size));
+}
+
 /* How the parts lie, where the metadata does not tell: they have too many different sizes. */
-static enum s3_error runs_of_parts(struct s3 *s3, const struct gw_route *route,
-                                   const struct catena_info *info, struct seal_run **ret_runs,
-                                   size_t *ret_count)
+static enum s3_error layout_of_parts(struct s3 *s3, const struct gw_route *route,
+                                     const struct catena_info *info, struct seal_range wanted,
+                                     struct layout *layout)
 {
     struct catena_parts parts = {0};
     struct catena_info found = {0};
     struct catena_op_options options = s3_options_of(info);
+    struct catena_part_selection selection = {.first = wanted.offset, .length = wanted.length};
     enum catena_status status =
-        catena_version_parts(s3->gateway->client, gw_route_view(route), route->key,
-                             route->key_length, &options, &parts, &found);
+        catena_select_parts(s3->gateway->client, gw_route_view(route), route->key,
+                            route->key_length, selection, &options, &parts, &layout->begin, &found);
     bool is_same =
         found.version.epoch == info->version.epoch && found.version.lsn == info->version.lsn;
     enum s3_error error = status == CATENA_NO_KEY || (status == CATENA_OK && !is_same)
                               ? S3_SlowDown
                               : s3_error_of_status(status);
-    struct seal_run *runs = gw_zalloc((parts.count + 1) * sizeof *runs);
+    layout->runs = gw_zalloc((parts.count + 1) * sizeof *layout->runs);
+    layout->count = parts.count;
     for (size_t i = 0; i < parts.count && error == S3_OK; i++) {
-        runs[i].count = 1;
-        if (!seal_plain_bytes(parts.items[i].size, &runs[i].bytes))
+        layout->runs[i].count = 1;
+        if (!seal_plain_bytes(parts.items[i].size, &layout->runs[i].bytes))
             error = S3_InternalError;
     }
-    *ret_runs = runs;
-    *ret_count = parts.count;
     catena_parts_release(&parts);
     catena_info_release(&found);
     return error;
@@ -56,23 +78,24 @@ static enum s3_error open_with(struct s3 *s3, const struct gw_route *route,
                                struct opened **ret_opened, struct seal_range *ret_stored,
                                const char **ret_detail)
 {
-    struct seal_run *found = NULL;
-    const struct seal_run *runs = sealed->runs;
-    size_t count = sealed->run_count;
-    enum s3_error error = S3_OK;
-    if (count == 0) {
-        error = runs_of_parts(s3, route, info, &found, &count);
-        runs = found;
-    }
-    if (error == S3_OK && !seal_runs_fit(runs, count, sealed->size, info->size)) {
+    struct layout found = {0};
+    bool has_runs = sealed->run_count > 0;
+    enum s3_error error = has_runs ? S3_OK : layout_of_parts(s3, route, info, wanted, &found);
+    if (error == S3_OK &&
+        !(has_runs ? seal_runs_fit(sealed->runs, sealed->run_count, sealed->size, info->size)
+                   : layout_fits(&found, info, sealed, wanted))) {
         *ret_detail = "The object is not as long as its metadata says: it is damaged.";
         error = S3_InternalError;
     }
     if (error == S3_OK) {
+        wanted.offset -= found.begin.content;
         *ret_opened = gw_zalloc(sizeof **ret_opened);
-        (*ret_opened)->reader = seal_reader_new(key, runs, count, wanted, ret_stored);
+        (*ret_opened)->reader =
+            seal_reader_new(key, has_runs ? sealed->runs : found.runs,
+                            has_runs ? sealed->run_count : found.count, wanted, ret_stored);
+        ret_stored->offset += found.begin.stored;
     }
-    free(found);
+    free(found.runs);
     return error;
 }
 

@@ -100,23 +100,19 @@ static void append_part(struct text *out, const struct catena_part *found)
     gw_xml_close(out, "Part");
 }
 
+/* `parts` are those after the marker: a page, and one more if there is another page. */
 static void append_parts(struct text *out, const struct attributes *attributes,
-                         const struct catena_parts *parts)
+                         const struct catena_info *info, const struct catena_parts *parts)
 {
-    size_t first = 0;
-    while (first < parts->count && parts->items[first].number <= attributes->part_marker)
-        first++;
-    size_t end = first;
-    while (end < parts->count && end - first < attributes->part_limit)
-        end++;
-    uint64_t next = end > first ? parts->items[end - 1].number : attributes->part_marker;
+    size_t end = parts->count < attributes->part_limit ? parts->count : attributes->part_limit;
+    uint64_t next = end > 0 ? parts->items[end - 1].number : attributes->part_marker;
     gw_xml_open(out, "ObjectParts");
-    gw_xml_element_u64(out, "PartsCount", parts->count);
+    gw_xml_element_u64(out, "PartsCount", info->part_count);
     gw_xml_element_u64(out, "PartNumberMarker", attributes->part_marker);
     gw_xml_element_u64(out, "NextPartNumberMarker", next);
     gw_xml_element_u64(out, "MaxParts", attributes->part_limit);
     gw_xml_element(out, "IsTruncated", end < parts->count ? "true" : "false");
-    for (size_t i = first; i < end; i++)
+    for (size_t i = 0; i < end; i++)
         append_part(out, &parts->items[i]);
     gw_xml_close(out, "ObjectParts");
 }
@@ -148,7 +144,7 @@ static void respond_attributes(struct s3 *s3, const struct attributes *attribute
         gw_xml_close(&out, "Checksum");
     }
     if (attributes->are_wanted[ATTRIBUTE_PARTS] && s3_has_parts(info))
-        append_parts(&out, attributes, parts);
+        append_parts(&out, attributes, info, parts);
     if (attributes->are_wanted[ATTRIBUTE_CLASS])
         gw_xml_element(&out, "StorageClass", meta.storage_class);
     if (attributes->are_wanted[ATTRIBUTE_SIZE])
@@ -173,10 +169,13 @@ void op_get_attributes(struct s3 *s3)
     struct catena_parts parts = {0};
     struct catena_info info = {0};
     struct catena_op_options options = s3_read_options(s3);
+    struct catena_part_selection page = {.by_number = true,
+                                         .first = attributes.part_marker + 1,
+                                         .length = attributes.part_limit + 1};
     enum catena_status status =
         attributes.are_wanted[ATTRIBUTE_PARTS]
-            ? catena_version_parts(s3->gateway->client, gw_route_view(route), route->key,
-                                   route->key_length, &options, &parts, &info)
+            ? catena_select_parts(s3->gateway->client, gw_route_view(route), route->key,
+                                  route->key_length, page, &options, &parts, NULL, &info)
             : catena_stat(s3->gateway->client, gw_route_view(route), route->key, route->key_length,
                           &options, &info);
     if (status != CATENA_OK)

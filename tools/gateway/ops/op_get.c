@@ -19,7 +19,7 @@
 #include "tools/gateway/text/dates.h"
 #include "tools/gateway/text/encode.h"
 
-enum { MOVED_TRIES = 10 };
+enum { MOVED_TRIES = 10, SHORT_READ_BYTES = 64 << 20 };
 
 /* What part of the object is wanted. */
 struct wanted {
@@ -56,28 +56,27 @@ static bool find_part(struct s3 *s3, struct wanted *wanted, struct catena_info *
 {
     struct catena_parts parts = {0};
     struct catena_op_options options = s3_read_options(s3);
+    struct catena_part_selection one = {.by_number = true, .first = wanted->part, .length = 1};
+    struct catena_part_offset offset;
     enum catena_status status =
-        catena_version_parts(s3->gateway->client, gw_route_view(&s3->route), s3->route.key,
-                             s3->route.key_length, &options, &parts, info);
+        catena_select_parts(s3->gateway->client, gw_route_view(&s3->route), s3->route.key,
+                            s3->route.key_length, one, &options, &parts, &offset, info);
     if (status != CATENA_OK) {
         s3_fail_read(s3, status, info);
         catena_info_release(info);
         return false;
     }
-    uint64_t offset = 0;
     wanted->range = (struct gw_range){.length = s3_size(info)};
-    wanted->is_found = false;
-    size_t count = s3_has_parts(info) ? parts.count : 0;
-    for (size_t i = 0; i < count && !wanted->is_found; i++) {
-        const struct catena_part *part = &parts.items[i];
+    wanted->is_found =
+        s3_has_parts(info) && parts.count == 1 && parts.items[0].number == wanted->part;
+    if (wanted->is_found) {
+        const struct catena_part *part = &parts.items[0];
         gw_part_decode(slice_of(part->meta, part->meta_length), part->checksum, part->version.epoch,
                        part->version.lsn, &wanted->found);
-        uint64_t size = gw_part_size(&wanted->found, part->size);
-        wanted->is_found = part->number == wanted->part;
-        wanted->range = (struct gw_range){.offset = offset, .length = size};
-        offset += size;
+        wanted->range = (struct gw_range){.offset = offset.content,
+                                          .length = gw_part_size(&wanted->found, part->size)};
     }
-    bool is_there = wanted->is_found || (count == 0 && wanted->part == 1);
+    bool is_there = wanted->is_found || (!s3_has_parts(info) && wanted->part == 1);
     catena_parts_release(&parts);
     if (!is_there) {
         enum s3_error error = s3_judge_info(s3, info);
@@ -310,6 +309,31 @@ static bool is_same_version(const struct catena_info *a, const struct catena_inf
     return a->version.epoch == b->version.epoch && a->version.lsn == b->version.lsn;
 }
 
+/* Opening a stream fetches the list of all parts in its range, which a 304 or 412 does not need. So
+ * the conditions of a long read are checked first. A short one saves that round trip. */
+static bool checks_first(const struct s3 *s3, uint64_t length)
+{
+    if (length <= SHORT_READ_BYTES)
+        return false;
+    struct gw_read_conditions conditions = gw_read_conditions_of(s3->request, false);
+    return conditions.if_match != NULL || conditions.if_none_match != NULL ||
+           conditions.if_modified_since != NULL || conditions.if_unmodified_since != NULL;
+}
+
+/* True: a condition does not hold, and the request is answered. */
+static bool ends_by_condition(struct s3 *s3, const struct wanted *wanted,
+                              const struct catena_info *info)
+{
+    struct gw_meta meta;
+    struct gw_read_conditions conditions = gw_read_conditions_of(s3->request, false);
+    s3_decode_meta(info, &meta);
+    bool holds = gw_read_conditions_check(&conditions, meta.etag, info->mtime_ms) == S3_OK;
+    gw_meta_release(&meta);
+    uint64_t offset = 0;
+    uint64_t length = 0;
+    return !holds && decide(s3, wanted, info, &offset, &length) == 0;
+}
+
 /* Looks at the object, if that decides what is read of it. A suffix range needs the size, a part
  * its place, If-Range the ETag. False: the request is answered. */
 static bool look(struct s3 *s3, struct wanted *wanted, struct catena_info *seen, bool *ret_looked)
@@ -319,18 +343,19 @@ static bool look(struct s3 *s3, struct wanted *wanted, struct catena_info *seen,
     *ret_looked = wanted->part != 0 || wanted->range.is_suffix || has_condition;
     if (wanted->part != 0)
         return find_part(s3, wanted, seen);
-    if (!*ret_looked)
+    if (!*ret_looked && (s3->early.was_checked || !checks_first(s3, wanted->range.length)))
         return true;
     struct catena_op_options options = s3_read_options(s3);
     enum catena_status status = catena_stat(s3->gateway->client, gw_route_view(route), route->key,
                                             route->key_length, &options, seen);
-    if (status != CATENA_OK) {
-        s3_fail_read(s3, status, seen);
-        catena_info_release(seen);
-    } else {
+    if (status == CATENA_OK)
         apply_if_range(s3, wanted, seen);
-    }
-    return status == CATENA_OK;
+    else
+        s3_fail_read(s3, status, seen);
+    if (status == CATENA_OK && !ends_by_condition(s3, wanted, seen))
+        return true;
+    catena_info_release(seen);
+    return false;
 }
 
 /* The version that was looked at is then read, or the whole is tried again. False: the request is
@@ -447,9 +472,11 @@ bool op_get_start(struct s3 *s3)
 {
     const struct gw_route *route = &s3->route;
     struct catena_op_options options = s3_read_options(s3);
-    return gw_header(s3->request, "range") == NULL &&
-           gw_query_get(&s3->query, "partNumber") == NULL &&
-           catena_get_stream_open_async(s3->gateway->client, gw_route_view(route), route->key,
+    if (gw_header(s3->request, "range") != NULL || gw_query_get(&s3->query, "partNumber") != NULL)
+        return false;
+    if (checks_first(s3, UINT64_MAX))
+        return op_head_start(s3);
+    return catena_get_stream_open_async(s3->gateway->client, gw_route_view(route), route->key,
                                         route->key_length, &options, on_opened, s3) == CATENA_OK;
 }
 
@@ -495,8 +522,24 @@ static void respond_value(struct s3 *s3)
     s3->value = NULL;
 }
 
+/* After the stat of a conditional get. False: the conditions hold, and a worker opens the object.
+ */
+static bool resume_checked(struct s3 *s3)
+{
+    const struct wanted whole = {.range = {.length = UINT64_MAX}};
+    if (ends_by_condition(s3, &whole, &s3->early.info))
+        return true;
+    s3->early.has_ended = false;
+    s3->early.was_checked = true;
+    if (s3->early.info.size > BOUND_INLINE_BYTES)
+        http_be_bulk(s3->exchange);
+    return false;
+}
+
 bool op_get_resume(struct s3 *s3)
 {
+    if (s3->early.status == CATENA_OK && checks_first(s3, UINT64_MAX))
+        return resume_checked(s3);
     if (s3->early.status != CATENA_OK)
         s3_fail_read(s3, s3->early.status, &s3->early.info);
     else if (s3->download == NULL)

@@ -160,6 +160,7 @@ struct body_rules {
 /* What the client library said to a request that waits for it without a worker. */
 struct early {
     bool has_ended;
+    bool was_checked; /* a stat has shown that the conditions of this get hold */
     enum catena_status status;
     struct catena_info info; /* with its metadata */
     uint32_t full_node;      /* with CATENA_NO_SPACE: as s3_full_node */
