@@ -139,6 +139,9 @@
  * cluster's level. */
 #define FEATURES_TABLE_CHANGES 10u
 
+/* An append sends and logs only the end of its manifest (R127, D143). */
+#define FEATURES_SHARED_PREFIX 10u
+
 /* What this build can do. */
 #define FEATURES_KNOWN 10u
 

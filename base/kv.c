@@ -93,6 +93,12 @@ void kv_batch_name_heir(struct kv_batch *batch, unsigned family, struct slice ke
     op->heir_key = arena_copy(batch, key).data;
 }
 
+void kv_batch_note_growing(struct kv_batch *batch)
+{
+    PRE(batch->count > 0 && batch->ops[batch->count - 1].payload != NULL);
+    batch->ops[batch->count - 1].is_growing = true;
+}
+
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key)
 {
     append(batch, KV_OP_DELETE, family, key, slice_of(NULL, 0), NULL);

@@ -191,6 +191,7 @@ struct kv_op {
     struct slice value;  /* points into the batch's arena: the first part of the value */
     struct buf *payload; /* owned reference or NULL: the second part of the value, not copied */
     bool is_new;         /* of a put: see kv_batch_put_new */
+    bool is_growing;     /* of a put: see kv_batch_note_growing */
     bool is_cold;        /* for drivers: nobody is expected to read the value here soon */
     bool is_long_lived;  /* for drivers: keep the value apart from those that may die young */
     uint8_t heir_family; /* these two: see kv_batch_name_heir */
@@ -219,6 +220,9 @@ void kv_batch_put_new(struct kv_batch *batch, unsigned family, struct slice key,
 /* A hint about the put that was added last: its record will be deleted, and the same batch will
  * then put the same payload under this key. A store may use that to write the payload only once. */
 void kv_batch_name_heir(struct kv_batch *batch, unsigned family, struct slice key);
+/* A hint about the put that was added last: its payload probably begins like that of a recent put
+ * with this hint. A store may log only the bytes that differ, in a format of feature level 10. */
+void kv_batch_note_growing(struct kv_batch *batch);
 void kv_batch_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_single_delete(struct kv_batch *batch, unsigned family, struct slice key);
 void kv_batch_delete_range(struct kv_batch *batch, unsigned family, struct slice from,

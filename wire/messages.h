@@ -461,7 +461,8 @@ static inline bool origin_is_none(struct origin a)
     F(U64, session_owner, 0) /* not 0: the session belongs to this client from now on (R63) */     \
     F(BYTES, source_id, BOUND_SOURCE_ID_BYTES) /* of the version that it carries (R73) */          \
     F(ORIGIN, cut, 0)                          /* the newest cut of the bucket (R89) */            \
-    F(ORIGIN, born, 0)                         /* of the chunks that its value takes over (R89) */
+    F(ORIGIN, born, 0)                         /* of the chunks that its value takes over (R89) */ \
+    F(U32, shared_bytes, 0) /* the payload lacks so many leading bytes of the key's last (R127) */
 
 /* base/content_sum.h */
 #define WIRE_CONTENT_SUM(F) F(U64, sum_rows, 0) F(U64, sum_high, 0) F(U64, sum_low, 0)

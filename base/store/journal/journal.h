@@ -91,6 +91,8 @@ enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice ro
                        uint64_t *ret_place);
 /* ERR_NO_SPACE, ERR_DISK_LOST. */
 enum err journal_append(struct journal *journal, struct slice body, uint64_t *ret_place);
+/* Where journal_append will put the next body. */
+uint64_t journal_next_place(const struct journal *journal);
 /* Says after the last record, once, that it was on stable storage: until then damage to it looks as
  * if a crash had torn it. Not synced itself. Errors as journal_append. */
 enum err journal_mark(struct journal *journal);

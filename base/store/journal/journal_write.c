@@ -165,6 +165,11 @@ enum err journal_append(struct journal *journal, struct slice body, uint64_t *re
     return append(journal, JOURNAL_GROUP, body, ret_place);
 }
 
+uint64_t journal_next_place(const struct journal *journal)
+{
+    return journal_aligned(journal->end) + JOURNAL_HEADER_BYTES;
+}
+
 enum err journal_mark(struct journal *journal)
 {
     uint64_t place = 0;

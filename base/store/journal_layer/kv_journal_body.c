@@ -3,7 +3,12 @@
 #include "base/bytes.h"
 #include "base/contract.h"
 
-enum { OP_BYTES = 14, COPY_BYTES = 20, BODY_BYTES_KEPT = 8 << 20 };
+enum {
+    OP_BYTES = 14,
+    COPY_BYTES = 20,
+    KIND_SPLICED_PUT = 0x80 | KV_OP_PUT,
+    BODY_BYTES_KEPT = 8 << 20
+};
 
 /* ---- writing ---- */
 
@@ -35,21 +40,44 @@ void kv_journal_body_begin(struct kv_journal_body *body, size_t operations)
     bytes_put_u32(extend(body, 4), (uint32_t)operations);
 }
 
-uint64_t kv_journal_body_add(struct kv_journal_body *body, enum kv_op_kind kind, unsigned family,
-                             struct slice key, struct slice value, struct slice payload)
+/* All of an operation but its payload. Returns where in the body that follows. */
+static uint64_t begin_op(struct kv_journal_body *body, unsigned kind, unsigned family,
+                         struct slice key, struct slice value, size_t payload_bytes)
 {
-    PRE(key.length <= UINT32_MAX && value.length <= UINT32_MAX && payload.length <= UINT32_MAX);
+    PRE(key.length <= UINT32_MAX && value.length <= UINT32_MAX && payload_bytes <= UINT32_MAX);
     uint8_t *at = extend(body, OP_BYTES);
     at[0] = (uint8_t)kind;
     at[1] = (uint8_t)family;
     bytes_put_u32(at + 2, (uint32_t)key.length);
     bytes_put_u32(at + 6, (uint32_t)value.length);
-    bytes_put_u32(at + 10, (uint32_t)payload.length);
+    bytes_put_u32(at + 10, (uint32_t)payload_bytes);
     append(body, key);
     append(body, value);
-    uint64_t place = body->length;
+    return body->length;
+}
+
+uint64_t kv_journal_body_add(struct kv_journal_body *body, enum kv_op_kind kind, unsigned family,
+                             struct slice key, struct slice value, struct slice payload)
+{
+    uint64_t place = begin_op(body, kind, family, key, value, payload.length);
     append(body, payload);
     return place;
+}
+
+uint64_t kv_journal_body_next_place(const struct kv_journal_body *body, const struct kv_op *op)
+{
+    return body->length + OP_BYTES + op->key.length + op->value.length;
+}
+
+uint64_t kv_journal_body_add_splice(struct kv_journal_body *body, const struct kv_op *op,
+                                    const struct kv_splice *splice)
+{
+    PRE(op->kind == KV_OP_PUT);
+    uint64_t place = begin_op(body, KIND_SPLICED_PUT, op->family, op->key, op->value,
+                              KV_SPLICE_HEADER_BYTES + splice->own.length);
+    kv_splice_encode_header(splice, extend(body, KV_SPLICE_HEADER_BYTES));
+    append(body, splice->own);
+    return place | KV_PLACE_SPLICE;
 }
 
 void kv_journal_body_end(struct kv_journal_body *body, struct slice batch,
@@ -93,6 +121,20 @@ struct kv_journal_reader kv_journal_reader_of(struct slice body, struct slice se
     return reader;
 }
 
+/* `splice` lies in the segment. NULL: it is malformed. */
+static struct buf *payload_of_splice(struct slice segment, struct slice splice)
+{
+    uint64_t offset = (uint64_t)(splice.data - segment.data);
+    size_t length = 0;
+    if (!kv_splice_length(segment, offset, &length))
+        return NULL;
+    struct buf *payload = buf_new(length);
+    if (kv_place_read(segment, offset | KV_PLACE_SPLICE, length, payload->data))
+        return payload;
+    buf_unref(payload);
+    return NULL;
+}
+
 bool kv_journal_reader_next(struct kv_journal_reader *reader, struct kv_journal_op *ret_op)
 {
     if (reader->operations == 0 || reader->is_broken)
@@ -100,7 +142,8 @@ bool kv_journal_reader_next(struct kv_journal_reader *reader, struct kv_journal_
     reader->operations--;
     const uint8_t *at = take(&reader->rest, OP_BYTES);
     reader->is_broken = true;
-    if (at == NULL || at[0] > KV_OP_DELETE_RANGE || at[1] >= KV_FAMILIES_MAX)
+    if (at == NULL || (at[0] > KV_OP_DELETE_RANGE && at[0] != KIND_SPLICED_PUT) ||
+        at[1] >= KV_FAMILIES_MAX)
         return false;
     struct slice parts[3];
     for (unsigned i = 0; i < 3; i++) {
@@ -110,12 +153,17 @@ bool kv_journal_reader_next(struct kv_journal_reader *reader, struct kv_journal_
             return false;
         parts[i] = slice_of(bytes, length);
     }
+    bool is_spliced = at[0] == KIND_SPLICED_PUT;
+    struct buf *spliced = is_spliced ? payload_of_splice(reader->segment, parts[2]) : NULL;
+    if (is_spliced && spliced == NULL)
+        return false;
     reader->is_broken = false;
-    *ret_op = (struct kv_journal_op){.kind = (enum kv_op_kind)at[0],
+    *ret_op = (struct kv_journal_op){.kind = is_spliced ? KV_OP_PUT : (enum kv_op_kind)at[0],
                                      .family = at[1],
                                      .key = parts[0],
                                      .value = parts[1],
-                                     .payload = parts[2]};
+                                     .payload = is_spliced ? buf_slice(spliced) : parts[2],
+                                     .spliced = spliced};
     return true;
 }
 
@@ -127,14 +175,12 @@ static bool put_together(struct kv_journal_reader *reader, const uint8_t *copies
         uint64_t at = bytes_get_u64(copies);
         uint32_t length = bytes_get_u32(copies + 8);
         uint64_t place = bytes_get_u64(copies + 12);
-        if (at < done || at > batch->length || length > batch->length - at ||
-            place > reader->segment.length || length > reader->segment.length - place)
+        if (at < done || at > batch->length || length > batch->length - at)
             return false;
         const uint8_t *literal = take(&reader->rest, at - done);
-        if (literal == NULL)
+        if (literal == NULL || !kv_place_read(reader->segment, place, length, batch->data + at))
             return false;
         memcpy(batch->data + done, literal, at - done);
-        memcpy(batch->data + at, reader->segment.data + place, length);
         done = at + length;
     }
     if (reader->rest.length != batch->length - done)

@@ -6,11 +6,13 @@
  *   the batch as RocksDB has it, without those payloads
  *
  * So the value of an update is written once: its pending row has it, and the row of the object
- * that follows says where. */
+ * that follows says where. A put whose kind has the bit 0x80 has a splice in place of its payload
+ * (kv_journal_splice.h). */
 #ifndef CATENA_BASE_STORE_KV_JOURNAL_BODY_H
 #define CATENA_BASE_STORE_KV_JOURNAL_BODY_H
 
 #include "base/kv.h"
+#include "base/store/journal_layer/kv_journal_splice.h"
 
 /* A payload that the batch has and that lies in the segment already. */
 struct kv_journal_copy {
@@ -29,6 +31,11 @@ void kv_journal_body_begin(struct kv_journal_body *body, size_t operations);
 /* Returns where in the body the payload lies. */
 uint64_t kv_journal_body_add(struct kv_journal_body *body, enum kv_op_kind kind, unsigned family,
                              struct slice key, struct slice value, struct slice payload);
+/* Where in the body the payload or the splice of this operation will lie if it is added next. */
+uint64_t kv_journal_body_next_place(const struct kv_journal_body *body, const struct kv_op *op);
+/* Adds a put. Returns where in the body the splice lies, with KV_PLACE_SPLICE. */
+uint64_t kv_journal_body_add_splice(struct kv_journal_body *body, const struct kv_op *op,
+                                    const struct kv_splice *splice);
 void kv_journal_body_end(struct kv_journal_body *body, struct slice batch,
                          const struct kv_journal_copy *copies, size_t count);
 
@@ -38,6 +45,7 @@ struct kv_journal_op {
     struct slice key;
     struct slice value; /* KV_OP_DELETE_RANGE: the end */
     struct slice payload;
+    struct buf *spliced; /* NULL, or the buffer that holds `payload`: the caller's reference */
 };
 
 struct kv_journal_reader {

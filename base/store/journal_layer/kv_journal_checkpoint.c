@@ -26,6 +26,7 @@ uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
 enum err kv_journal_begin_segment(struct kv_journal *journal, uint64_t oldest)
 {
     PRE(kv_held_bytes(journal->held) == 0);
+    kv_bases_clear(journal->bases);
     struct kv_rows_list *list = kv_rows_list_all(journal->rows);
     uint64_t *places = mem_calloc(list->count + 1, sizeof *places);
     kv_journal_body_begin(&journal->body, list->count);

@@ -35,6 +35,7 @@ struct kv_journal {
     uint64_t checkpoint_at; /* a checkpoint is due when the log has written so many bytes */
     uint64_t needed;        /* the oldest segment with records that no SST file has */
     struct kv_journal_body body;
+    struct kv_bases *bases;
     struct kv_rocksdb_op *ops; /* of the batch that is being applied; reused, as is `passed` */
     size_t op_capacity;
     struct kv_rocksdb_batch passed; /* the part of that batch that RocksDB gets */

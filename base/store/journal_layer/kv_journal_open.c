@@ -38,6 +38,7 @@ struct kv_journal *kv_journal_new(const struct kv_journal_options *options,
     journal->is_read_only = db_options->read_only;
     journal->rows = kv_rows_new();
     journal->held = kv_held_new();
+    journal->bases = kv_bases_new();
     uint64_t bytes = recent_bytes(journal, db_options);
     if (bytes > 0)
         journal->recent = kv_recent_new(bytes);
@@ -59,6 +60,7 @@ void kv_journal_free(struct kv_journal *journal)
     journal_free(journal->log);
     kv_rows_free(journal->rows);
     kv_held_free(journal->held);
+    kv_bases_free(journal->bases);
     kv_recent_free(journal->recent);
     kv_rocksdb_batch_release(&journal->batch);
     kv_rocksdb_batch_release(&journal->passed);

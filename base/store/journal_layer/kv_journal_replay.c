@@ -61,10 +61,13 @@ static enum err visit(void *context, const struct journal_record *record)
     struct kv_journal_reader reader = kv_journal_reader_of(record->body, record->segment);
     struct kv_journal_op op;
     while (kv_journal_reader_next(&reader, &op)) {
-        if (op.family >= kv_rocksdb_family_count(replay->journal->db) ||
-            !has_policy(replay->journal, op.family, KV_JOURNAL_SHORT_LIVED))
+        bool is_kept = op.family < kv_rocksdb_family_count(replay->journal->db) &&
+                       has_policy(replay->journal, op.family, KV_JOURNAL_SHORT_LIVED);
+        if (is_kept)
+            apply_op(replay->journal->rows, &op);
+        buf_unref(op.spliced);
+        if (!is_kept)
             return ERR_CORRUPT;
-        apply_op(replay->journal->rows, &op);
     }
     struct buf *batch = NULL;
     enum err err = kv_journal_reader_batch(&reader, &batch);

@@ -100,6 +100,20 @@ void kv_journal_discard(struct kv_journal *journal)
 
 /* ---- committing ---- */
 
+/* Returns the place of its payload, counted from the beginning of the body. */
+static uint64_t encode_op(struct kv_journal *journal, const struct kv_op *op)
+{
+    struct kv_journal_body *body = &journal->body;
+    struct kv_splice splice;
+    if (op->is_growing &&
+        kv_bases_splice(journal->bases, op->payload,
+                        journal_next_place(journal->log) + kv_journal_body_next_place(body, op),
+                        &splice))
+        return kv_journal_body_add_splice(body, op, &splice);
+    return kv_journal_body_add(body, op->kind, op->family, op->key, op->value,
+                               buf_slice(op->payload));
+}
+
 /* Takes the group into the body of a record. Rows that it puts are returned, for apply. */
 static struct kv_row **encode(struct kv_journal *journal, struct slice batch, size_t added_count,
                               size_t copy_count)
@@ -108,8 +122,7 @@ static struct kv_row **encode(struct kv_journal *journal, struct slice batch, si
     kv_journal_body_begin(&journal->body, added_count);
     for (size_t i = 0; i < added_count; i++) {
         const struct kv_op *op = journal->added[i];
-        uint64_t place = kv_journal_body_add(&journal->body, op->kind, op->family, op->key,
-                                             op->value, buf_slice(op->payload));
+        uint64_t place = encode_op(journal, op);
         if (op->kind != KV_OP_PUT)
             continue;
         rows[i] = kv_row_new(op->family, op->key, op->value, op->payload);

@@ -1,5 +1,6 @@
 #include "chainnode/core/replica/positions.h"
 
+#include "chainnode/core/replica/shared_prefix.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/map.h"
@@ -42,7 +43,7 @@ static void cn_forward_one(struct cn_core *core, struct cn_chain *chain, uint32_
     message->u.forward.epoch = chain->epoch; /* the message's epoch; the origin stays (R2) */
     if (PLANTED(R2_STAMPED_AGAIN))
         message->u.forward.origin.epoch = chain->epoch;
-    message->payload = buf_ref(entry->payload);
+    cn_shared_prefix_send(entry, node != chain->row.joiner.node, message);
 }
 
 void cn_forward_pump(struct cn_core *core, struct cn_chain *chain)

@@ -1,8 +1,10 @@
 #include "chainnode/core/replication/recv_forward.h"
 
+#include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/retention.h"
 #include "chainnode/core/replica/halt.h"
 #include "chainnode/core/replica/positions.h"
+#include "chainnode/core/replica/shared_prefix.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
@@ -16,8 +18,11 @@ static struct cn_entry *entry_of(const struct wire_message *message)
         flat->origin.epoch < flat->previous.epoch)
         return NULL;
     struct cn_entry *entry = cn_entry_decode(flat, message->payload);
+    entry->shared_bytes = flat->shared_bytes;
     if (cn_update_is_sound(&entry->update) &&
-        cn_update_fits_payload(&entry->update, buf_slice(entry->payload)))
+        (entry->shared_bytes > 0
+             ? entry->update.answer.kind == CN_ANSWER_APPEND_OFFSET
+             : cn_update_fits_payload(&entry->update, buf_slice(entry->payload))))
         return entry;
     cn_entry_free(entry);
     return NULL;
@@ -32,8 +37,25 @@ static bool is_known_otherwise(const struct cn_chain *chain, struct origin origi
     return origin.lsn == chain->trimmed.lsn && origin_compare(chain->trimmed, origin) != 0;
 }
 
+/* R127, for the entry that is next in the log. False: the key's record here does not supply the
+ * bytes that the payload lacks. */
+static bool complete_payload(struct cn_core *core, const struct cn_chain *chain,
+                             struct cn_entry *entry)
+{
+    if (entry->shared_bytes == 0)
+        return true;
+    const struct cn_update *update = &entry->update;
+    struct cn_object_state before;
+    bool is_complete =
+        cn_object_state(core, chain, update->bucket, update->key, UINT64_MAX, &before) == ERR_OK &&
+        cn_shared_prefix_restore(entry, buf_slice(before.payload)) &&
+        cn_update_fits_payload(update, buf_slice(entry->payload));
+    cn_object_state_release(&before);
+    return is_complete;
+}
+
 /* Whether the entry continues the log here. If not, the chain may have asked again, or halted. */
-static bool may_append(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry)
+static bool may_append(struct cn_core *core, struct cn_chain *chain, struct cn_entry *entry)
 {
     const struct cn_update *update = &entry->update;
     if (update->origin.lsn <= chain->applied.lsn) {
@@ -49,7 +71,8 @@ static bool may_append(struct cn_core *core, struct cn_chain *chain, const struc
         cn_chain_halt(core, chain, "the predecessor's log differs");
         return false;
     }
-    if (!cn_update_is_intact(update, buf_slice(entry->payload))) {
+    if (!complete_payload(core, chain, entry) ||
+        !cn_update_is_intact(update, buf_slice(entry->payload))) {
         core->dropped++;
         TRACE(&core->options.trace, "chain %u epoch %llu: %llu.%llu arrives damaged", chain->id,
               (unsigned long long)chain->epoch, (unsigned long long)update->origin.epoch,

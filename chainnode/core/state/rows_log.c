@@ -324,6 +324,8 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
         entry->refs.value != NULL || f->kind == WIRE_ENTRY_DECODED ? entry->payload : NULL);
     if (has_heir(&entry->update, entry->refs.value))
         name_heir(batch, &entry->update);
+    if (entry->shared_bytes > 0)
+        kv_batch_note_growing(batch);
     if (value != usual)
         mem_free(value);
 }

@@ -55,14 +55,16 @@ struct cn_entry {
     /* Owned, and usually NULL: the flat form, if it has fields that `update` has no place for. Only
      * cn_entry_encode reads it. */
     struct wire_forward *verbatim;
-    struct cn_digest_input digest_input;    /* made once, while the flat form is at hand */
-    struct buf *payload;                    /* inline value or chunk */
-    uint32_t bytes;                         /* counted against the bounds */
-    uint64_t digest;                        /* of the history up to here; set when committed */
-    struct cn_waiter *waiters;              /* owned */
+    struct cn_digest_input digest_input; /* made once, while the flat form is at hand */
+    struct buf *payload;                 /* inline value or chunk */
+    uint32_t bytes;                      /* counted against the bounds */
+    uint32_t shared_bytes;     /* the payload begins with so many of its key's last one (R127) */
+    uint64_t digest;           /* of the history up to here; set when committed */
+    struct cn_waiter *waiters; /* owned */
     struct cn_entry *older[CN_INDEX_COUNT]; /* next in the index with the same hash */
     uint64_t hash[CN_INDEX_COUNT];
     bool is_indexed[CN_INDEX_COUNT];
+    bool was_forwarded;
     struct cn_entry *next_dead;
     struct cn_amount adds; /* at the head that took it, if a quota concerns the bucket (R51) */
     uint64_t ordered_us;   /* when this node ordered it as the head */

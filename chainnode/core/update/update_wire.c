@@ -324,6 +324,7 @@ bool cn_update_encodes_to(const struct cn_update *update, const struct wire_forw
     struct wire_forward again;
     cn_update_encode(update, &again);
     again.epoch = flat->epoch;
+    again.shared_bytes = flat->shared_bytes;
 #define AND_SAME(type, name, bound) &&SAME_##type(again.name, flat->name)
     return true WIRE_FIELDS_forward(AND_SAME);
 #undef AND_SAME

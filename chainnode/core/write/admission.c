@@ -287,7 +287,9 @@ static struct cn_entry *entry_of(const struct cn_admission *admission)
         return cn_entry_new_note(&admission->update, NULL);
     if (admission->has_no_effect)
         return cn_entry_new_note(&admission->update, admission->payload);
-    return cn_entry_new(&admission->update, admission->payload);
+    struct cn_entry *entry = cn_entry_new(&admission->update, admission->payload);
+    entry->shared_bytes = admission->shared_bytes;
+    return entry;
 }
 
 bool cn_admit_value(struct cn_core *core, struct cn_chain *chain,

@@ -5,6 +5,7 @@
 #include "base/meta_records.h"
 #include "base/sealed.h"
 #include "chainnode/core/objects/object.h"
+#include "chainnode/core/replica/shared_prefix.h"
 #include "chainnode/core/state/effects.h"
 
 enum {
@@ -163,6 +164,8 @@ enum err cn_decide_append(struct cn_core *core, const struct cn_chain *chain,
     if (value.count > BOUND_PARTS)
         return ERR_TOO_LARGE;
     *ret_manifest = manifest_of(&value);
+    admission->shared_bytes =
+        cn_shared_prefix_of(core, buf_slice(newest->payload), buf_slice(*ret_manifest));
     struct slice meta = record.meta;
     if (meta.length == 0)
         meta = meta_after_append(newest->meta, cn_arena_alloc(core, newest->meta.length));

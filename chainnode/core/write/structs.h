@@ -28,6 +28,7 @@ struct cn_admission {
     uint64_t mtime_ms;                  /* 0: now */
     struct buf *payload;                /* borrowed */
     const struct wire_message *message; /* that it came with, NULL: it cannot wait */
+    uint32_t shared_bytes;              /* as in struct cn_entry */
     struct cn_amount adds;
     struct cn_amount earlier_adds; /* what earlier parts of its transaction add to the bucket */
     uint8_t new_version;    /* WIRE_VERSION_*; 0, or the entry makes one that gets its id from it */

@@ -9,6 +9,8 @@ integration_script(admin_api admin_api.sh 200 ${bin} contract)
 integration_script(admin_api_faults admin_api.sh 400 long ${bin} faults)
 integration_script(direct_reads direct_reads.sh 120 ${bin})
 integration_script(ranged_reads ranged_reads.sh 300 ${bin})
+integration_script(part_lists part_lists.sh 300 ${bin} ${helpers})
+integration_program(many_parts many_parts.c LIBS catena_tools_shared catena_static)
 integration_script(page page.sh 300 ${bin})
 integration_script(console console.sh 1500 long ${bin})
 

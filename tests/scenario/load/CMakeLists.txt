@@ -1,1 +1,2 @@
 catena_unit_test(chain_load LIBS catena_chain_world)
+catena_unit_test(chain_part_lists LIBS catena_chain_fixture)

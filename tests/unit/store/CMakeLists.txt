@@ -46,6 +46,7 @@ catena_unit_test(test_kv_journal_checkpoint LIBS catena_store catena_test_files)
 target_link_options(test_kv_journal_checkpoint PRIVATE -Wl,--wrap=kv_rocksdb_is_flushing)
 catena_unit_test(test_kv_journal_held LIBS catena_store catena_test_files)
 catena_unit_test(test_kv_journal_body LIBS catena_store)
+catena_unit_test(journal/test_kv_journal_splice LIBS catena_store catena_test_files)
 
 # The same tests on stores with a journal.
 if(CATENA_TESTS)

@@ -338,7 +338,8 @@ END_TEST
 
 static bool is_about_the_message(const struct wire_field *field)
 {
-    return field->offset == offsetof(struct wire_forward, epoch);
+    return field->offset == offsetof(struct wire_forward, epoch) ||
+           field->offset == offsetof(struct wire_forward, shared_bytes);
 }
 
 /* Fails for a new field of the flat form until a sample, and so the conversion, has it. */
