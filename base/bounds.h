@@ -100,6 +100,9 @@
 #define BOUND_NODE_PENDING_BYTES 134217728u /* per node, over all its chains */
 #define BOUND_WRITE_WAIT_MS 5000u /* if commits take longer, a head admits fewer bytes (R119) */
 #define BOUND_WRITE_WINDOW_MIN 4194304u /* it always admits this many */
+#define BOUND_LISTINGS 1024u            /* per node; a connection gets at most half */
+#define BOUND_SCANS 16u                 /* that run for them; likewise */
+#define BOUND_SCAN_WAIT_MS 1000u        /* a listing waits this long for its scan to begin */
 #define BOUND_PARKED_READS 4096u        /* per node */
 #define BOUND_SESSIONS_PER_CHAIN 1024u
 #define BOUND_SESSIONS_AHEAD 1024u /* ids accepted beyond the last one known to be issued (R63) */

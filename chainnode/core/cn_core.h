@@ -75,6 +75,7 @@ struct cn_options {
     uint32_t run_chunks;        /* coded by one attempt (R98); 0 = CN_RUN_CHUNKS_MAX */
     uint64_t key_log_bytes_max; /* per node (R65); 0 = CN_KEY_LOG_BYTES */
     uint32_t stripes_listed_max; /* in one page (R105); 0 = WIRE_STRIPES_LISTED_MAX */
+    uint32_t scan_work;          /* records in one slice of a scan (R122); 0 = the default */
     bool has_met_corruption;     /* the process restarted because of a corrupt record */
     bool has_lost_values; /* the store has found files missing, and does not know of which chains */
     /* Lets the driver load the values of a resync into memory before the core reads them. */

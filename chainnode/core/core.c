@@ -90,7 +90,9 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&core->active);
     list_init(&core->dirty);
     list_init(&core->lists);
+    list_init(&core->scans);
     list_init(&core->polls);
+    list_init(&core->polls_unloaded);
     list_init(&core->purges);
     list_init(&core->coding.held_purges);
     core->coding.due_us = UINT64_MAX;

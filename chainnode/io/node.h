@@ -83,6 +83,7 @@ struct node {
     struct store_writer *writer;
     struct chunk_reader *reader;
     struct work_pool *works;
+    struct work_pool *scans; /* for CN_WORK_SCAN */
     struct mailbox mailbox;
     struct verifier *verifier;
     struct pulse *pulse;

@@ -39,6 +39,7 @@
 
 enum {
     TEXT_BYTES = 512,
+    SCAN_THREADS = 4,
     QUEUE_BYTES_MAX = 64 << 20,
     FILES_KEPT = 16384, /* for tables, values and connections to other processes */
     ADDRESS_WAIT_US = 30000000,
@@ -580,11 +581,18 @@ static void start_threads(struct worker *worker)
     kv_cached_init(&node->cached, worker->store);
     node->gets = get_queue_new(
         &(struct get_queue_options){.load = get_load, .loaded = get_loaded, .context = worker});
-    const struct work_pool_options works = {.kv = node->kv,
+    const struct work_pool_options works = {.name = "coding",
+                                            .kv = node->kv,
                                             .threads = node->settings->readers,
                                             .done = node_work_done,
                                             .context = node};
     node->works = work_pool_new(&works);
+    const struct work_pool_options scans = {.name = "scan",
+                                            .kv = node->kv,
+                                            .threads = SCAN_THREADS,
+                                            .done = node_work_done,
+                                            .context = node};
+    node->scans = work_pool_new(&scans);
     node->verifier = verifier_new(&verifier);
     const struct pulse_options pulse = {.period_us = node->settings->heartbeat_us,
                                         .disk_meter = node->disk_meter,
@@ -662,6 +670,7 @@ static void stop(struct worker *worker)
     pulse_free(node->pulse);
     work_pool_free(node->works);
     get_queue_free(node->gets);
+    work_pool_free(node->scans);
     chunk_reader_free(node->reader); /* it may ask the verifier */
     verifier_free(verifier);
     kv_read_ahead_free(worker->read_ahead);
@@ -685,6 +694,7 @@ static void stop(struct worker *worker)
     if (node->transport != NULL)
         transport_free(node->transport);
     node_inbound_release(node);
+    mailbox_release(&node->mailbox); /* its scans may have iterators */
     kv_store_close(worker->store);
     directory_lock_free(worker->values_lock);
     identity_close(node->identity);
@@ -736,7 +746,6 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     *ret_again = node->is_renumbered && !atomic_load(&node->stop_asked);
     daemon_stop_end(&worker->stop);
     log_info("stopped", "status=%d", status);
-    mailbox_release(&node->mailbox);
     turn_release(&node->turn);
     mem_free(worker);
     return status;

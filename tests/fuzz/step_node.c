@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/scan_works.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/unit/faults/kv_failing.h"
 #include "wire/manifest.h"
@@ -33,6 +34,7 @@ struct node {
     struct cn_effects effects;
     struct store stores[STORES_MAX];
     uint32_t stores_count;
+    struct list_node scans; /* works; empty between steps */
     uint64_t now_us;
     uint64_t incarnation;
     uint64_t map_version;
@@ -72,6 +74,7 @@ static bool start(struct node *node)
                                  .history_keep_ms = 400,
                                  .history_bytes_max = 1000,
                                  .trace = fuzz_trace()};
+    list_init(&node->scans);
     node->map_version = 0;
     node->is_halted = false;
     node->last_token = 0;
@@ -140,6 +143,8 @@ static void take_effects(struct node *node)
             text_append_escaped(&text, effect->address);
             break;
         case CN_EFFECT_WORK:
+            scan_works_take(&node->scans, effect);
+            break;
         case CN_EFFECT_VERIFY:
         case CN_EFFECT_LEAVE_BEHIND:
             break;
@@ -159,6 +164,13 @@ static void step(struct node *node, struct cn_event *event)
     event->wall_ms = node->now_us / 1000;
     cn_core_step(node->core, event, &node->effects);
     take_effects(node);
+    struct cn_work *work;
+    while ((work = scan_works_run(&node->scans, kv_failing_interface(&node->reading))) != NULL) {
+        struct cn_event worked = {.kind = CN_EVENT_WORKED, .now_us = node->now_us, .work = work};
+        cn_core_step(node->core, &worked, &node->effects);
+        take_effects(node);
+        cn_work_free(work);
+    }
     PRE(node->is_halted || !node->reading.has_failed); /* no read error is passed over */
     if (!node->is_halted)
         cn_core_check(node->core);

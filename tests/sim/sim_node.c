@@ -393,6 +393,7 @@ static void node_start(struct sim_process *process)
         .key_log_bytes_max = world->options.seed % 4 == 0 ? 4000 : 0, /* so that logs overflow */
         .run_chunks = (uint32_t)(world->options.seed / 2 % 4),
         .stripes_listed_max = world->options.seed % 2 == 0 ? 5 : 0,
+        .scan_work = world->options.seed % 3 == 0 ? 0 : 20, /* so that scans take several slices */
         .has_met_corruption = node->has_met_corruption,
         .trace = process->trace,
         .on_resync = {.call = ledger_resync, .context = world},

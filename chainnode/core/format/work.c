@@ -140,6 +140,9 @@ void cn_work_run(struct cn_work *work, const struct kv *kv)
     case CN_WORK_READ:
         work->err = cn_fragment_read(kv, &name, &work->stub, &work->bytes);
         break;
+    case CN_WORK_SCAN:
+        work->scan.run(work->scan.context, kv);
+        break;
     }
 }
 
@@ -147,6 +150,8 @@ void cn_work_free(struct cn_work *work)
 {
     if (work == NULL)
         return;
+    if (work->kind == CN_WORK_SCAN)
+        work->scan.release(work->scan.context);
     release(work->fragments);
     buf_unref(work->bytes);
     mem_free(work);

@@ -1,4 +1,4 @@
-/* Work that the core hands to another thread: reading, encoding and decoding stripes.
+/* Work that the core hands to another thread: reading, encoding and decoding stripes, and scans.
  *
  * The driver takes the work from a CN_EFFECT_WORK, calls cn_work_run on any thread, steps the core
  * with CN_EVENT_WORKED, and frees it. Works may end in any order. The core bounds their number. */
@@ -21,6 +21,16 @@ enum cn_work_kind {
     CN_WORK_REBUILD,
     /* Reads the fragment of stub.stripe in `slot`, as cn_fragment_read does. */
     CN_WORK_READ,
+    /* Runs one slice of `scan`. A client waits for it, so it must not queue behind the others. */
+    CN_WORK_SCAN,
+};
+
+struct cn_work_scan {
+    void *context;
+    void (*run)(void *context, const struct kv *kv);
+    /* Called by cn_work_free, which must not run concurrently with a step of the core. It may close
+     * iterators, so the store has to be open. */
+    void (*release)(void *context);
 };
 
 struct cn_work {
@@ -30,6 +40,7 @@ struct cn_work {
     struct wire_stub stub;
     struct buf *fragments[BOUND_FRAGMENTS]; /* by number; owned or NULL */
     struct buf *bytes;                      /* owned or NULL */
+    struct cn_work_scan scan;
     enum err err;
 
     /* The core's own. `done` handles CN_EVENT_WORKED, and takes references to what it keeps. */

@@ -20,6 +20,7 @@ struct cn_count {
     bool is_read;
     bool is_changed;
     bool is_zero_confirmed; /* a scan found no record at a time when the count was zero */
+    uint64_t probe_id;      /* of the probes that were begun since its last change, or 0 */
     struct cn_count *next;  /* of the changed ones */
 };
 
@@ -51,6 +52,7 @@ static void add(struct cn_counts *counts, uint64_t bucket, uint64_t rows, uint64
     struct cn_count *count = cached(counts, bucket);
     count->rows += rows;
     count->bytes += bytes;
+    count->probe_id = 0;
     if (count->is_changed)
         return;
     count->is_changed = true;
@@ -182,87 +184,87 @@ void cn_counts_forget(struct cn_chain *chain)
         empty_cache(chain, chain->counts.id);
 }
 
-enum err cn_counts_get(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                       struct cn_count_row *ret_row)
+enum err cn_counts_read(const struct kv *kv, uint32_t chain, uint64_t id, uint64_t bucket,
+                        struct cn_count_row *ret_row)
 {
-    struct cn_key key = cn_key_count(chain->id, bucket);
+    struct cn_key key = cn_key_count(chain, bucket);
     struct buf *value;
     *ret_row = (struct cn_count_row){0};
-    enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    enum err err = kv_get(kv, CN_FAMILY_META, cn_key_slice(&key), &value);
     if (err != ERR_OK || value == NULL)
         return err;
     struct cn_count_row row;
     bool is_sound = cn_count_row_decode(buf_slice(value), &row);
     buf_unref(value);
-    if (is_sound && row.counts == chain->counts.id)
+    if (is_sound && row.counts == id)
         *ret_row = row;
     return is_sound ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err cn_counts_get(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                       struct cn_count_row *ret_row)
+{
+    return cn_counts_read(&core->kv, chain->id, chain->counts.id, bucket, ret_row);
+}
+
+bool cn_counts_peek(const struct cn_chain *chain, uint64_t bucket, struct cn_count_row *ret_row)
+{
+    const struct cn_count *count = map_get(&chain->counts.buckets, bucket);
+    *ret_row = (struct cn_count_row){0};
+    if (count == NULL || !count->is_read)
+        return count == NULL && chain->counts.is_complete;
+    *ret_row = count->row;
+    ret_row->rows += count->rows;
+    ret_row->bytes += count->bytes;
+    return true;
 }
 
 enum err cn_counts_newest(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct cn_count_row *ret_row)
 {
-    const struct cn_count *count = map_get(&chain->counts.buckets, bucket);
-    *ret_row = (struct cn_count_row){0};
-    if (count == NULL && chain->counts.is_complete)
-        return ERR_OK;
-    if (count == NULL || !count->is_read)
-        return cn_counts_get(core, chain, bucket, ret_row);
-    *ret_row = count->row;
-    ret_row->rows += count->rows;
-    ret_row->bytes += count->bytes;
-    return ERR_OK;
+    return cn_counts_peek(chain, bucket, ret_row) ? ERR_OK
+                                                  : cn_counts_get(core, chain, bucket, ret_row);
 }
 
-/* Keeps the bucket's count in memory, so that only the first listing reads it from the store. */
-static enum err load(const struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
-                     struct cn_count **ret_count)
+bool cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                           struct cn_count_probe *ret_probe)
 {
+    PRE(chain->counts.id != 0);
+    if (chain->counts.is_complete && map_get(&chain->counts.buckets, bucket) == NULL)
+        return true;
     if (chain->stores_in_flight == 0)
         cn_counts_forget(chain);
     struct cn_count *count = cached(&chain->counts, bucket);
-    enum err err = count->is_read ? ERR_OK : cn_counts_get(core, chain, bucket, &count->row);
-    count->is_read = err == ERR_OK;
-    *ret_count = count;
-    return err;
-}
-
-/* A count of zero is stored as no record at all, so a lost record looks the same. The caller's own
- * scan reports a store that cannot be read. */
-static bool confirm_zero(struct cn_core *core, struct cn_chain *chain, struct cn_count *count)
-{
-    if (count->row.lsn > chain->settled.lsn)
-        return false; /* the store may still show the last object that was deleted */
-    struct cn_key from = cn_key_object(chain->id, count->bucket, slice_of(NULL, 0));
-    struct cn_key to = cn_key_object(chain->id, count->bucket + 1, slice_of(NULL, 0));
-    struct kv_scan records =
-        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
-    bool has_record = kv_scan_next(&records);
-    if (kv_scan_end(&records) != ERR_OK)
+    if (count->is_read && count->row.rows + count->rows != 0)
         return false;
-    if (has_record) {
-        TRACE(&core->options.trace, "chain %u: bucket %llu has records, but its count is zero",
-              chain->id, (unsigned long long)count->bucket);
-        cn_counts_lose(core, chain);
-        return false;
-    }
-    count->is_zero_confirmed = true;
-    return true;
-}
-
-enum err cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
-                               bool *ret_is_empty)
-{
-    PRE(chain->counts.id != 0);
-    *ret_is_empty = chain->counts.is_complete && map_get(&chain->counts.buckets, bucket) == NULL;
-    if (*ret_is_empty)
-        return ERR_OK;
-    struct cn_count *count;
-    enum err err = load(core, chain, bucket, &count);
-    if (err != ERR_OK || count->row.rows + count->rows != 0)
-        return err;
     /* Complete counts were kept in memory from the start, so no stored record went into them. */
-    *ret_is_empty = chain->counts.is_complete || count->is_zero_confirmed ||
-                    PLANTED(R46_ZERO_NOT_CONFIRMED) || confirm_zero(core, chain, count);
-    return ERR_OK;
+    if (count->is_read &&
+        (chain->counts.is_complete || count->is_zero_confirmed || PLANTED(R46_ZERO_NOT_CONFIRMED)))
+        return true;
+    if (count->is_changed || count->row.lsn > chain->settled.lsn)
+        return false; /* the store may still show the last object that was deleted */
+    if (count->probe_id == 0)
+        count->probe_id = ++core->probes_begun;
+    ret_probe->id = count->probe_id;
+    return false;
+}
+
+void cn_counts_learn(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                     const struct cn_count_probe *probe)
+{
+    if (probe->result == CN_PROBE_UNANSWERED)
+        return;
+    struct cn_count *count = map_get(&chain->counts.buckets, bucket);
+    if (count == NULL || count->probe_id != probe->id)
+        return;
+    if (!count->is_read)
+        count->row = probe->row;
+    count->is_read = true;
+    if (probe->result == CN_PROBE_ZERO_CONFIRMED)
+        count->is_zero_confirmed = true;
+    if (probe->result != CN_PROBE_ZERO_REFUTED)
+        return;
+    TRACE(&core->options.trace, "chain %u: bucket %llu has records, but its count is zero",
+          chain->id, (unsigned long long)bucket);
+    cn_counts_lose(core, chain);
 }

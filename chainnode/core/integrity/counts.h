@@ -28,11 +28,33 @@ enum err cn_counts_get(const struct cn_core *core, const struct cn_chain *chain,
 /* The same with what is in batches under way: as of apply_emitted. */
 enum err cn_counts_newest(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
                           struct cn_count_row *ret_row);
-/* Whether the chain is known to have no record of the bucket, as of apply_emitted. False proves
- * nothing. Only if the chain has counts. The first call for a bucket may read its count and open
- * one scan; later ones answer from memory. If that scan contradicts the count, the chain loses its
- * counts. An error: the count cannot be read. */
-enum err cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
-                               bool *ret_is_empty);
+/* The same if memory has it; otherwise false, and the store has the newest count. */
+bool cn_counts_peek(const struct cn_chain *chain, uint64_t bucket, struct cn_count_row *ret_row);
+/* As cn_counts_get, for any thread. `id` is that of the chain's counts. */
+enum err cn_counts_read(const struct kv *kv, uint32_t chain, uint64_t id, uint64_t bucket,
+                        struct cn_count_row *ret_row);
+
+/* A question to the store that another thread answers: what is a bucket's count, and if it is zero,
+ * are there really no records? */
+struct cn_count_probe {
+    uint64_t id; /* 0: there is no question */
+    enum cn_probe_result {
+        CN_PROBE_UNANSWERED,
+        CN_PROBE_COUNT_READ,
+        CN_PROBE_ZERO_CONFIRMED,
+        CN_PROBE_ZERO_REFUTED,
+    } result;
+    struct cn_count_row row;
+};
+
+/* Whether memory proves that the chain has no record of the bucket, as of apply_emitted. False
+ * proves nothing; if the store may prove it, *ret_probe gets an id. Only if the chain has counts.
+ */
+bool cn_counts_prove_empty(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                           struct cn_count_probe *ret_probe);
+/* Keeps the probe's answer in memory, unless the count has changed since the question. If a zero
+ * was refuted, the chain loses its counts. */
+void cn_counts_learn(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
+                     const struct cn_count_probe *probe);
 
 #endif

@@ -239,6 +239,30 @@ enum err cn_change_get(struct cn_core *core, const struct cn_chain *chain, uint6
     return err;
 }
 
+/* NULL: it is absent, or cannot be read. */
+static struct buf *load_row(const struct kv *kv, uint32_t chain, struct place place)
+{
+    struct cn_key key = cn_key_object(chain, place.bucket, slice_of(place.name, sizeof place.name));
+    struct buf *row = NULL;
+    return cn_object_head_get(kv, cn_key_slice(&key), &row) == ERR_OK ? row : NULL;
+}
+
+uint32_t cn_history_load(const struct kv *kv, uint32_t chain, uint64_t bucket, uint64_t number,
+                         uint32_t count_max)
+{
+    struct buf *row = load_row(kv, chain, ledger_place(bucket));
+    struct cn_object_state ledger;
+    if (row == NULL || !cn_object_state_of_row(row, &ledger))
+        return 0;
+    struct slice value = buf_slice(ledger.payload);
+    uint64_t end = value.length == LEDGER_BYTES && number != 0 ? bytes_get_u64(value.data + 8) : 0;
+    cn_object_state_release(&ledger);
+    uint32_t count = 0;
+    for (; number < end && count < count_max; number++, count++)
+        buf_unref(load_row(kv, chain, change_place(bucket, number)));
+    return count;
+}
+
 /* ---- at the head ---- */
 
 void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_update *update,

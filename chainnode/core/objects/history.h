@@ -32,4 +32,9 @@ void cn_history_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_up
 void cn_history_apply(struct cn_core *core, struct cn_chain *chain, const struct cn_update *update,
                       struct kv_batch *batch);
 
+/* Reads a feed's ledger and up to `count_max` of its changes from `number` on (0: none), only to
+ * bring them into the store's cache. Returns how many changes it has read. For any thread. */
+uint32_t cn_history_load(const struct kv *kv, uint32_t chain, uint64_t bucket, uint64_t number,
+                         uint32_t count_max);
+
 #endif

@@ -1,9 +1,6 @@
 #include "chainnode/core/read/list.h"
 
-#include "chainnode/core/format/rows_version.h"
-#include "chainnode/core/integrity/counts.h"
-#include "chainnode/core/read/list_merge.h"
-#include "chainnode/core/read/list_parts.h"
+#include "chainnode/core/read/list_queue.h"
 #include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/read_wait.h"
@@ -14,35 +11,14 @@
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 
-/* A listing waits until what was committed at its arrival is settled in every chain (D2). */
-struct cn_list {
-    struct list_node node;
-    uint64_t conn;
-    uint64_t since_us;
-    struct wire_message message; /* LIST or PARTS_LIST */
-    const struct wire_chain_at *chains;
-    uint32_t chains_count;
-    struct wire_chain_at one; /* the chain of a PARTS_LIST */
-    uint64_t *targets;        /* lsn for each chain */
-    uint32_t settled_count;   /* the first so many chains have reached their targets */
-    struct buf *resume;       /* owned or NULL: where the scan of a snapshot goes on */
-};
+/* Chains and items that one step may spend on planning scans, and again on answers. */
+enum { STEP_WORK = 2048 };
 
-static void list_free(struct cn_core *core, struct cn_list *list)
-{
-    list_remove(&list->node);
-    core->parked_count--;
-    wire_message_release(&list->message);
-    mem_free(list->targets);
-    buf_unref(list->resume);
-    mem_free(list);
-}
+#define OVERLOAD_TEXT "this node has too many listings to scan; try again later"
 
 void cn_lists_free(struct cn_core *core)
 {
-    LIST_FOREACH_SAFE (node, &core->lists) {
-        list_free(core, CONTAINER_OF(node, struct cn_list, node));
-    }
+    cn_list_queue_release(core);
 }
 
 void cn_lists_forget_conn(struct cn_core *core, uint64_t conn)
@@ -50,7 +26,7 @@ void cn_lists_forget_conn(struct cn_core *core, uint64_t conn)
     LIST_FOREACH_SAFE (node, &core->lists) {
         struct cn_list *list = CONTAINER_OF(node, struct cn_list, node);
         if (list->conn == conn)
-            list_free(core, list);
+            cn_list_free(core, list);
     }
 }
 
@@ -113,104 +89,71 @@ static bool must_wait(const struct cn_core *core, struct cn_list *list)
     return false;
 }
 
-static bool read_count(struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
-                       struct cn_count_row *ret_row)
+/* Refuses and frees the listing if this node may not read its chains any more (R16, R18). */
+static bool is_refused(struct cn_core *core, struct cn_list *list)
 {
-    enum err err = cn_counts_newest(core, chain, bucket, ret_row);
-    if (err != ERR_OK &&
-        err != ERR_CORRUPT) /* damage is found by the listing that the client makes instead */
-        cn_disk_failed(core, err);
-    return err == ERR_OK;
-}
-
-/* What the bucket has in all chains of the list; no: a chain has not counted, or cannot say. */
-static bool find_usage(struct cn_core *core, const struct cn_list *list, struct wire_listed *listed)
-{
-    for (uint32_t i = 0; i < list->chains_count; i++) {
-        const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        struct cn_count_row row;
-        if (chain->content.sum.rows == 0 && !chain->content.is_relative)
-            continue; /* it counts from its first row on */
-        if (chain->counts.id == 0 || chain->row.splits > chain->pruned ||
-            !read_count(core, chain, list->message.u.list.bucket, &row))
-            return false;
-        listed->objects += row.rows;
-        listed->bytes += row.bytes;
-        uint64_t bucket = list->message.u.list.bucket;
-        if (!read_count(core, chain, cn_kept_bucket(bucket), &row))
-            return false;
-        listed->kept_records += row.rows;
-        listed->kept_bytes += row.bytes;
-        if (cn_bucket_versioning(core, bucket) == WIRE_VERSIONING_OFF)
-            continue;
-        if (!read_count(core, chain, bucket | CN_SHADOW_BIT, &row))
-            return false;
-        listed->bytes += row.bytes; /* the newest versions are there too, and counted there alone */
-    }
-    return true;
-}
-
-static void answer_list(struct cn_core *core, const struct cn_list *list,
-                        const struct cn_list_page *page)
-{
-    size_t bytes = list->chains_count * sizeof *list->chains;
-    struct wire_chain_at *chains = cn_arena_alloc(core, bytes);
-    memcpy(chains, list->chains, bytes);
-    struct wire_listed listed = {
-        .request = list->message.u.list.request,
-        .chains = chains,
-        .chains_count = list->chains_count,
-        .items = page->items,
-        .items_count = page->count,
-        .truncated = page->is_truncated,
-    };
-    listed.has_usage = list->message.u.list.want_usage && list->message.u.list.snapshot == 0 &&
-                       find_usage(core, list, &listed);
-    if (!core->is_dead)
-        cn_reply(core, list->conn, WIRE_LISTED)->u.listed = listed;
-}
-
-static uint32_t limit_of(uint32_t wanted)
-{
-    return wanted == 0 || wanted > BOUND_LIST_ITEMS ? BOUND_LIST_ITEMS : wanted;
-}
-
-/* Scans first, then looks whether this node might: the pause may have been in between (R18).
- * False: the scan goes on in the next step. */
-static bool answer(struct cn_core *core, struct cn_list *list)
-{
-    bool is_parts = list->message.type == WIRE_PARTS_LIST;
-    bool is_snapshot = !is_parts && list->message.u.list.snapshot != 0;
-    struct cn_list_page page = {0};
-    struct wire_parts_listed parts = {0};
-    enum err found;
-    if (is_parts) {
-        found = cn_parts_scan(core, &list->message.u.parts_list,
-                              limit_of(list->message.u.parts_list.limit), &parts);
-    } else {
-        page.limit = limit_of(list->message.u.list.limit);
-        page.items = cn_arena_alloc(core, page.limit * sizeof *page.items);
-        found = is_snapshot ? cn_list_snapshot(core, &list->message.u.list, &list->resume, &page)
-                            : cn_list_scan(core, &list->message.u.list, &page);
-    }
-    if (core->is_dead)
-        return true;
-    if (found == ERR_OK && page.is_truncated && page.count == 0) {
-        core->is_reading = true;
-        return false;
-    }
     struct cn_chain *missing = NULL;
     enum err err = authority(core, list, &missing);
-    if (err != ERR_OK && !PLANTED(R18_NOT_CHECKED_AGAIN))
-        refuse(core, list, err, missing);
-    else if (found != ERR_OK)
-        cn_refuse(core, list->conn, wire_message_request(&list->message), found, NULL,
-                  is_snapshot ? cn_snapshot_error_text(found) : NULL);
-    else if (is_parts)
-        cn_reply(core, list->conn, WIRE_PARTS_LISTED)->u.parts_listed = parts;
-    else
-        answer_list(core, list, &page);
+    if (err == ERR_OK || PLANTED(R18_NOT_CHECKED_AGAIN))
+        return false;
+    refuse(core, list, err, missing);
+    cn_list_free(core, list);
     return true;
+}
+
+static void *arena_copy(struct cn_core *core, const void *items, size_t bytes)
+{
+    return bytes == 0 ? NULL : memcpy(cn_arena_alloc(core, bytes), items, bytes);
+}
+
+/* Replies are copies: the task may be freed before their effects have run. */
+static void answer_list(struct cn_core *core, const struct cn_list *list)
+{
+    struct wire_listed listed = list->task->listed;
+    struct wire_list_item *items =
+        arena_copy(core, list->task->items, listed.items_count * sizeof *items);
+    for (uint32_t i = 0; i < listed.items_count; i++) {
+        items[i].key = cn_arena_keep(core, items[i].key);
+        if (items[i].meta.length > 0)
+            items[i].meta = cn_arena_keep(core, items[i].meta);
+        if (items[i].source_id.length > 0)
+            items[i].source_id = cn_arena_keep(core, items[i].source_id);
+    }
+    listed.request = list->message.u.list.request;
+    listed.items = items;
+    listed.chains = arena_copy(core, list->chains, list->chains_count * sizeof *list->chains);
+    listed.chains_count = list->chains_count;
+    cn_reply(core, list->conn, WIRE_LISTED)->u.listed = listed;
+}
+
+static void answer_parts(struct cn_core *core, const struct cn_list *list)
+{
+    struct wire_parts_listed listed = list->task->parts;
+    struct wire_part_item *items =
+        arena_copy(core, list->task->part_items, listed.parts_count * sizeof *items);
+    for (uint32_t i = 0; i < listed.parts_count; i++)
+        items[i].meta = cn_arena_keep(core, items[i].meta);
+    listed.meta = cn_arena_keep(core, listed.meta);
+    listed.parts = items;
+    cn_reply(core, list->conn, WIRE_PARTS_LISTED)->u.parts_listed = listed;
+}
+
+/* The scan is over. Only now is it known that this node was allowed to make it (R18). */
+static void answer(struct cn_core *core, struct cn_list *list)
+{
+    if (is_refused(core, list))
+        return;
+    bool is_parts = list->message.type == WIRE_PARTS_LIST;
+    bool is_snapshot = !is_parts && list->message.u.list.snapshot != 0;
+    enum err err = list->task->err;
+    if (err != ERR_OK)
+        cn_refuse(core, list->conn, wire_message_request(&list->message), err, NULL,
+                  is_snapshot ? cn_snapshot_error_text(err) : NULL);
+    else if (is_parts)
+        answer_parts(core, list);
+    else
+        answer_list(core, list);
+    cn_list_free(core, list);
 }
 
 /* For a listing that must wait. An intent lasts for as long as its home is unreachable. */
@@ -225,29 +168,66 @@ static bool gives_up(struct cn_core *core, const struct cn_list *list)
     return true;
 }
 
-/* True if the list is finished. */
-static bool try_list(struct cn_core *core, struct cn_list *list)
+static void look_at(struct cn_core *core, struct cn_list *list)
 {
-    if (must_wait(core, list))
-        return gives_up(core, list);
-    struct cn_chain *missing = NULL;
-    enum err err = authority(core, list, &missing);
-    if (err != ERR_OK && !PLANTED(R18_NOT_CHECKED_AGAIN)) {
-        refuse(core, list, err, missing);
-        return true;
+    if (list->state == CN_LIST_SETTLING && must_wait(core, list)) {
+        if (gives_up(core, list))
+            cn_list_free(core, list);
+        return;
     }
-    return answer(core, list);
+    if ((list->state == CN_LIST_SETTLING || !cn_lease_is_valid(core)) && is_refused(core, list))
+        return;
+    if (list->state == CN_LIST_SETTLING) {
+        cn_list_queue_add(core, list);
+    } else if (list->state == CN_LIST_QUEUED &&
+               core->now_us - list->since_us >= BOUND_SCAN_WAIT_MS * 1000ULL) {
+        cn_refuse(core, list->conn, wire_message_request(&list->message), ERR_BUSY, NULL,
+                  OVERLOAD_TEXT);
+        cn_list_free(core, list);
+    }
+}
+
+/* False: the step has used up its budget, and the next one follows at once. */
+static bool has_budget(struct cn_core *core, uint32_t work)
+{
+    core->is_reading = core->is_reading || work >= STEP_WORK;
+    return work < STEP_WORK && !core->is_dead;
+}
+
+static void start_scans(struct cn_core *core)
+{
+    uint32_t work = 0;
+    struct cn_list *list;
+    while ((list = cn_list_queue_next(core)) != NULL && has_budget(core, work)) {
+        work += list->chains_count;
+        if (!is_refused(core, list))
+            cn_list_queue_start(core, list);
+    }
+}
+
+static void answer_finished(struct cn_core *core)
+{
+    uint32_t work = 0;
+    LIST_FOREACH_SAFE (node, &core->lists) {
+        struct cn_list *list = CONTAINER_OF(node, struct cn_list, node);
+        if (list->state != CN_LIST_SERVED || !list->task->is_finished)
+            continue;
+        if (!has_budget(core, work))
+            return;
+        work += list->chains_count + list->task->listed.items_count + list->task->parts.parts_count;
+        answer(core, list);
+    }
 }
 
 void cn_lists_retry(struct cn_core *core)
 {
+    if (list_is_empty(&core->lists) || core->is_dead)
+        return;
     LIST_FOREACH_SAFE (node, &core->lists) {
-        struct cn_list *list = CONTAINER_OF(node, struct cn_list, node);
-        if (core->is_dead)
-            return;
-        if (try_list(core, list))
-            list_free(core, list);
+        look_at(core, CONTAINER_OF(node, struct cn_list, node));
     }
+    start_scans(core);
+    answer_finished(core);
 }
 
 static enum err check_list(const struct wire_list *list)
@@ -294,8 +274,6 @@ static enum err check(const struct cn_core *core, const struct cn_list *list,
         is_parts ? check_parts_list(&message->u.parts_list) : check_list(&message->u.list);
     if (err != ERR_OK)
         return err;
-    if (core->parked_count > BOUND_PARKED_READS) /* itself included */
-        return ERR_BUSY;
     err = is_parts ? cn_bucket_state(core, message->u.parts_list.bucket,
                                      message->u.parts_list.map_version)
                    : cn_bucket_state(core, message->u.list.bucket, message->u.list.map_version);
@@ -305,35 +283,21 @@ static enum err check(const struct cn_core *core, const struct cn_list *list,
     return err == ERR_OK ? knows_splits(core, list, ret_missing) : err;
 }
 
-static void find_chains(struct cn_list *list)
-{
-    if (list->message.type == WIRE_PARTS_LIST) {
-        list->one = (struct wire_chain_at){.chain = list->message.u.parts_list.chain,
-                                           .epoch = list->message.u.parts_list.epoch};
-        list->chains = &list->one;
-        list->chains_count = 1;
-    } else {
-        list->chains = list->message.u.list.chains;
-        list->chains_count = list->message.u.list.chains_count;
-    }
-}
-
 void cn_recv_list(struct cn_core *core, const struct cn_event *event)
 {
-    struct cn_list *list = mem_calloc(1, sizeof *list);
-    list_append(&core->lists, &list->node);
-    core->parked_count++;
-    list->conn = event->conn;
-    list->since_us = core->now_us;
-    wire_message_copy(event->message, &list->message);
-    find_chains(list);
+    if (!cn_list_queue_has_room(core, event->conn)) {
+        cn_refuse(core, event->conn, wire_message_request(event->message), ERR_BUSY, NULL,
+                  OVERLOAD_TEXT);
+        return;
+    }
+    struct cn_list *list = cn_list_new(core, event);
     struct cn_chain *missing = NULL;
     enum err err = check(core, list, &missing);
     if (err != ERR_OK) {
         if (err == ERR_NOT_READY)
             core->is_beat_wanted = true;
         refuse(core, list, err, missing);
-        list_free(core, list);
+        cn_list_free(core, list);
         return;
     }
     list->targets = mem_alloc(list->chains_count * sizeof *list->targets);

@@ -1,5 +1,6 @@
-/* LIST and PARTS_LIST: wait until what was committed at their arrival is in the rows (D2), scan,
- * and only then check role and lease of every chain once more (R18). Complete, or refused. */
+/* LIST and PARTS_LIST: wait until what was committed at their arrival is in the rows (D2), have
+ * another thread scan them (R122), and only then check role and lease of every chain once more
+ * (R18). Complete, or refused. */
 #ifndef CATENA_CHAINNODE_CORE_LIST_H
 #define CATENA_CHAINNODE_CORE_LIST_H
 

@@ -3,14 +3,9 @@
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
-#include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/read/list_versions.h"
-#include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/read/snapshot_view.h"
-#include "chainnode/core/replica/rotten.h"
-#include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
-#include "chainnode/core/state/state.h"
 #include "wire/version_id.h"
 
 enum {
@@ -20,8 +15,13 @@ enum {
     REPLY_BYTES = 1024,  /* of everything else */
 };
 
+/* A seek costs about as much as SEEK_WORK steps to the next record. Keys are spread over the
+ * chains, so a chain often has only one or two of a group: then stepping over them is cheaper. The
+ * credit falls where that fails, and rises again slowly. */
+enum { SEEK_WORK = 4, CREDIT_MAX = 32, CREDIT_LOST = 8 };
+
 struct source {
-    uint32_t chain;
+    struct cn_list_chain *chain;
     struct kv_iterator *rows;
     struct slice name;
     struct slice value;
@@ -29,25 +29,27 @@ struct source {
     struct cn_version_walk *versions; /* owned; LIST of versions, instead of `rows` */
     struct id128 id;                  /* of the upload or version: its place among those of a key */
     uint8_t version_kind;
-    enum err err;                /* of a row */
-    bool is_all;                 /* every object of the bucket is walked over */
-    uint64_t found;              /* rows of objects, */
-    uint64_t others;             /* and of versions */
-    struct cn_count_row counted; /* before the walk */
-    struct cn_count_row counted_others;
+    enum err err;                  /* of a row */
+    bool is_all;                   /* every object of the bucket is walked over */
+    uint64_t found[2];             /* rows of objects and of versions, by enum cn_list_range */
+    struct cn_count_row before[2]; /* their counts before the iterators were opened */
+    struct cn_count_row after[2];  /* and afterwards, if the merge rereads counts */
 };
 
-struct merge {
-    struct cn_core *core;
+struct cn_merge {
+    struct cn_list_task *task;
     const struct wire_list *list;
+    const struct kv *store;
     const struct kv *kv;           /* the store, or the view */
-    struct cn_snapshot_view *view; /* NULL unless a snapshot is listed */
-    struct source *heap;           /* least name first */
+    struct cn_snapshot_view *view; /* owned; NULL unless a snapshot is listed */
+    bool rereads_counts;
+    struct source **heap; /* least name first */
     uint32_t count;
     size_t bytes_left;             /* of the reply */
     uint8_t skip[BOUND_KEY_BYTES]; /* names below are folded already */
     size_t skip_length;
-    enum err err;
+    int credit;    /* above 0: groups are stepped over */
+    uint32_t work; /* of the current step */
 };
 
 /* The least bytes above everything that starts with `prefix`; 0 = there are none. */
@@ -63,37 +65,49 @@ static size_t after_prefix(struct slice prefix, uint8_t *out)
     return length;
 }
 
-static void sift_down(struct merge *merge, uint32_t at)
+static void sift_down(struct cn_merge *merge, uint32_t at)
 {
     for (;;) {
         uint32_t least = at;
         for (uint32_t child = 2 * at + 1; child <= 2 * at + 2 && child < merge->count; child++)
-            if (slice_compare(merge->heap[child].name, merge->heap[least].name) < 0)
+            if (slice_compare(merge->heap[child]->name, merge->heap[least]->name) < 0)
                 least = child;
         if (least == at)
             return;
-        struct source other = merge->heap[at];
+        struct source *other = merge->heap[at];
         merge->heap[at] = merge->heap[least];
         merge->heap[least] = other;
         at = least;
     }
 }
 
-static struct cn_key key_of_name(const struct merge *merge, uint32_t chain, struct slice name)
+static void push(struct cn_merge *merge, struct source *source)
+{
+    uint32_t at = merge->count++;
+    for (; at > 0 && slice_compare(source->name, merge->heap[(at - 1) / 2]->name) < 0;
+         at = (at - 1) / 2)
+        merge->heap[at] = merge->heap[(at - 1) / 2];
+    merge->heap[at] = source;
+}
+
+static struct cn_key key_of_name(const struct cn_merge *merge, uint32_t chain, struct slice name)
 {
     return merge->list->uploads ? cn_key_multi_name(chain, merge->list->bucket, name)
                                 : cn_key_object(chain, merge->list->bucket, name);
 }
 
 /* Rows of keys that another chain has since a split are on their way out (R50). */
-static bool is_here(const struct merge *merge, const struct source *source)
+static bool is_here(const struct cn_merge *merge, const struct source *source)
 {
-    const struct cn_chain *chain = cn_chain_get(merge->core, source->chain);
-    return cn_has_key(merge->core, chain, merge->list->bucket, source->name);
+    const struct cn_list_chain *chain = source->chain;
+    uint32_t founded = merge->task->chains_founded;
+    return chain->splits == 0 ||
+           (founded != 0 && cn_record_chain(merge->list->bucket, source->name, founded,
+                                            chain->splits) == chain->id);
 }
 
 /* The next row of an upload: over the parts of the one before. */
-static bool next_upload(struct merge *merge, struct source *source)
+static bool next_upload(struct cn_merge *merge, struct source *source)
 {
     struct cn_multi_key *upload = source->upload;
     struct slice key;
@@ -107,25 +121,25 @@ static bool next_upload(struct merge *merge, struct source *source)
         if (upload->number == 0 && is_here(merge, source))
             return true;
         struct cn_key next =
-            cn_key_part(source->chain, upload->bucket, upload->name, upload->id, UINT32_MAX);
+            cn_key_part(source->chain->id, upload->bucket, upload->name, upload->id, UINT32_MAX);
         merge->kv->ops->iterator_seek(source->rows, cn_key_slice(&next));
     }
     return false;
 }
 
-static bool next_object(struct merge *merge, struct source *source)
+static bool next_object(struct cn_merge *merge, struct source *source)
 {
     struct slice key;
     while (merge->kv->ops->iterator_next(source->rows, &key, &source->value)) {
         source->name = slice_of(key.data + NAME_OFFSET, key.length - NAME_OFFSET);
-        source->found++;
+        source->found[CN_LIST_OBJECTS]++;
         if (is_here(merge, source))
             return true;
     }
     return false;
 }
 
-static bool next_version(struct merge *merge, struct source *source)
+static bool next_version(struct cn_merge *merge, struct source *source)
 {
     struct cn_listed_version version;
     bool is_found;
@@ -134,7 +148,8 @@ static bool next_version(struct merge *merge, struct source *source)
         if (is_found)
             source->name = version.name;
     } while (is_found && !is_here(merge, source));
-    cn_version_walk_found(source->versions, &source->found, &source->others);
+    cn_version_walk_found(source->versions, &source->found[CN_LIST_OBJECTS],
+                          &source->found[CN_LIST_VERSIONS]);
     if (!is_found)
         return false;
     source->value = version.row;
@@ -143,86 +158,104 @@ static bool next_version(struct merge *merge, struct source *source)
     return true;
 }
 
-static bool next_row(struct merge *merge, struct source *source)
+static bool next_row(struct cn_merge *merge, struct source *source)
 {
     if (merge->list->versions)
         return next_version(merge, source);
     return merge->list->uploads ? next_upload(merge, source) : next_object(merge, source);
 }
 
-/* R46: fewer objects than were counted. If their number has changed during the walk, nobody can say
- * what it should have found, and the client asks again. */
-static enum err compare_count(const struct merge *merge, const struct source *source,
-                              uint64_t bucket, uint64_t found, const struct cn_count_row *counted)
+static enum cn_list_range ranges_end(const struct cn_merge *merge)
 {
-    if (!source->is_all || found >= counted->rows || PLANTED(R46_COUNT_IGNORED))
-        return ERR_OK;
-    struct cn_count_row now;
-    enum err err =
-        cn_counts_get(merge->core, cn_chain_get(merge->core, source->chain), bucket, &now);
-    if (err != ERR_OK || found >= now.rows)
-        return err;
-    return now.lsn == counted->lsn ? ERR_CORRUPT : ERR_BUSY;
+    return merge->list->versions ? CN_LIST_KEPT : CN_LIST_VERSIONS;
 }
 
-static enum err compare_counts(const struct merge *merge, const struct source *source)
+/* R46: fewer objects than were counted. If their number has changed around the opening of the
+ * iterator, nobody can say what it should have found. */
+static enum err compare_count(const struct cn_merge *merge, struct source *source,
+                              enum cn_list_range range)
 {
-    uint64_t bucket = merge->list->bucket;
-    enum err err = compare_count(merge, source, bucket, source->found, &source->counted);
-    if (err != ERR_OK || !merge->list->versions)
+    uint64_t found = source->found[range];
+    struct cn_count_row *after = &source->after[range];
+    if (!source->is_all || found >= source->before[range].rows || PLANTED(R46_COUNT_IGNORED))
+        return ERR_OK;
+    enum err err = merge->rereads_counts
+                       ? ERR_OK
+                       : cn_list_count_read(merge->store, source->chain, range, after);
+    if (err != ERR_OK || found >= after->rows)
         return err;
-    return compare_count(merge, source, bucket | CN_SHADOW_BIT, source->others,
-                         &source->counted_others);
+    return after->lsn == source->before[range].lsn ? ERR_CORRUPT : ERR_BUSY;
 }
 
 /* The source's next row; false at its end. */
-static bool advance(struct merge *merge, struct source *source)
+static bool advance(struct cn_merge *merge, struct source *source)
 {
+    merge->work++;
     if (next_row(merge, source))
         return true;
     enum err err = source->rows == NULL ? ERR_OK : kv_iterator_err(merge->kv, source->rows);
     if (err == ERR_OK)
         err = source->err;
-    if (err == ERR_OK)
-        err = compare_counts(merge, source);
-    if (err != ERR_OK)
-        merge->err = err;
+    for (enum cn_list_range range = 0; range < ranges_end(merge) && err == ERR_OK; range++)
+        err = compare_count(merge, source, range);
     if (err != ERR_OK && err != ERR_BUSY)
-        cn_unreadable(merge->core, cn_chain_get(merge->core, source->chain), true, err);
+        cn_list_task_damaged(merge->task, source->chain, err);
+    else if (merge->task->err == ERR_OK)
+        merge->task->err = err;
     return false;
 }
 
-static void close_source(struct merge *merge, struct source *source)
+static void free_source(struct cn_merge *merge, struct source *source)
 {
     if (source->rows != NULL)
         merge->kv->ops->iterator_free(source->rows);
     cn_version_walk_free(source->versions);
     mem_free(source->upload);
+    mem_free(source);
 }
 
-static void advance_top(struct merge *merge)
+/* The top source has moved, or has ended. */
+static void reorder(struct cn_merge *merge, bool has_row)
 {
-    struct source *top = &merge->heap[0];
-    if (!advance(merge, top)) {
-        close_source(merge, top);
-        *top = merge->heap[--merge->count];
+    if (!has_row) {
+        free_source(merge, merge->heap[0]);
+        merge->heap[0] = merge->heap[--merge->count];
     }
     sift_down(merge, 0);
 }
 
-/* Jumps over a folded group in the top source. */
-static void skip_top(struct merge *merge)
+static bool is_folded(const struct cn_merge *merge, const struct source *source)
 {
-    struct source *top = &merge->heap[0];
-    struct slice name = slice_of(merge->skip, merge->skip_length);
+    return slice_compare(source->name, slice_of(merge->skip, merge->skip_length)) < 0;
+}
+
+/* Moves the top source behind a folded group. In a snapshot, a step can pass many hidden records.
+ */
+static void skip_top(struct cn_merge *merge)
+{
+    struct source *top = merge->heap[0];
     top->is_all = false;
+    bool tries_steps = merge->credit > 0 && merge->view == NULL;
+    if (merge->credit < CREDIT_MAX)
+        merge->credit++;
+    for (unsigned i = 0; tries_steps && i < SEEK_WORK; i++) {
+        bool has_row = advance(merge, top);
+        if (!has_row || !is_folded(merge, top)) {
+            reorder(merge, has_row);
+            return;
+        }
+    }
+    if (tries_steps)
+        merge->credit -= CREDIT_LOST;
+    struct slice name = slice_of(merge->skip, merge->skip_length);
     if (merge->list->versions) {
         cn_version_walk_seek(top->versions, name);
     } else {
-        struct cn_key key = key_of_name(merge, top->chain, name);
+        struct cn_key key = key_of_name(merge, top->chain->id, name);
         merge->kv->ops->iterator_seek(top->rows, cn_key_slice(&key));
     }
-    advance_top(merge);
+    merge->work += SEEK_WORK;
+    reorder(merge, advance(merge, top));
 }
 
 static bool is_after_id(const struct wire_list *list)
@@ -231,7 +264,7 @@ static bool is_after_id(const struct wire_list *list)
 }
 
 /* Where the rows begin: at the prefix or at what they are to follow. */
-static struct cn_key first_key(const struct merge *merge, uint32_t chain)
+static struct cn_key first_key(const struct cn_merge *merge, uint32_t chain)
 {
     const struct wire_list *list = merge->list;
     if (slice_compare(list->start_after, list->prefix) <= 0)
@@ -241,84 +274,30 @@ static struct cn_key first_key(const struct merge *merge, uint32_t chain)
     return key_of_name(merge, chain, list->start_after);
 }
 
-static void fail_counts(struct merge *merge, struct cn_chain *chain, enum err err)
+/* The counts that belong to what the store shows. */
+static void read_counts(struct cn_merge *merge, struct source *source, struct cn_count_row *rows)
 {
-    merge->err = err;
-    cn_counts_lose(merge->core, chain);
-    cn_unreadable(merge->core, chain, true, err);
+    struct cn_list_chain *chain = source->chain;
+    for (enum cn_list_range range = 0; range < ranges_end(merge) && source->is_all; range++) {
+        const struct cn_list_count *count = &chain->counts[range];
+        enum err err = ERR_OK;
+        if (!merge->rereads_counts && count->is_known && chain->is_stored)
+            rows[range] = count->row;
+        else
+            err = cn_list_count_read(merge->store, chain, range, &rows[range]);
+        if (err != ERR_OK) {
+            source->is_all = false;
+            chain->is_count_unreadable = true;
+            cn_list_task_damaged(merge->task, chain, err);
+        }
+    }
 }
 
-/* The replica checksum, and so the counts, may stand in for a scan of the records. A provisional
- * checksum comes from one scan, which may have ended early. */
-static bool is_sum_trusted(const struct cn_chain *chain)
-{
-    bool is_doubted = chain->content.is_relative || chain->content.is_provisional ||
-                      chain->proof.is_disputed || chain->proof.is_rotten;
-    return !is_doubted || PLANTED(R46_DOUBTED_SUM_TRUSTED);
-}
-
-static bool has_no_records(struct merge *merge, struct cn_chain *chain, uint64_t bucket)
-{
-    if (chain->counts.id == 0)
-        return PLANTED(R46_UNCOUNTED_SKIPPED);
-    bool is_empty = false;
-    enum err err = cn_counts_prove_empty(merge->core, chain, bucket, &is_empty);
-    if (err != ERR_OK)
-        fail_counts(merge, chain, err);
-    return is_empty;
-}
-
-/* R46: the chain has nothing for this listing. Checksum and counts are as of apply_emitted, which
- * is committed and includes all that the listing has waited for. Counts cover objects and,
- * separately, versions with their delete markers. Only the checksum covers uploads. */
-static bool may_skip(struct merge *merge, struct cn_chain *chain)
-{
-    const struct wire_list *list = merge->list;
-    if (!is_sum_trusted(chain))
-        return false;
-    if (chain->content.sum.rows == 0)
-        return true;
-    if (list->uploads && !PLANTED(R46_UPLOADS_SKIPPED))
-        return false;
-    if (list->snapshot != 0 && !has_no_records(merge, chain, cn_kept_bucket(list->bucket)))
-        return false;
-    if (!has_no_records(merge, chain, list->bucket))
-        return false;
-    return !list->versions || PLANTED(R46_VERSIONS_SKIPPED) ||
-           has_no_records(merge, chain, list->bucket | CN_SHADOW_BIT);
-}
-
-/* The count that belongs to what the store shows. Memory has it unless a batch is in flight. */
-static enum err stored_count(const struct merge *merge, const struct cn_chain *chain,
-                             uint64_t bucket, struct cn_count_row *ret_row)
-{
-    return chain->apply_emitted == chain->settled.lsn
-               ? cn_counts_newest(merge->core, chain, bucket, ret_row)
-               : cn_counts_get(merge->core, chain, bucket, ret_row);
-}
-
-/* A walk over all objects of a bucket can be compared with their number. */
-static void read_count(struct merge *merge, struct cn_chain *chain, struct source *source)
-{
-    const struct wire_list *list = merge->list;
-    source->is_all = !list->uploads && list->snapshot == 0 && list->prefix.length == 0 &&
-                     list->start_after.length == 0 && chain->counts.id != 0;
-    if (!source->is_all)
-        return;
-    enum err err = stored_count(merge, chain, list->bucket, &source->counted);
-    if (err == ERR_OK && list->versions)
-        err = stored_count(merge, chain, list->bucket | CN_SHADOW_BIT, &source->counted_others);
-    if (err == ERR_OK)
-        return;
-    source->is_all = false;
-    fail_counts(merge, chain, err);
-}
-
-static void open_rows(struct merge *merge, struct source *source, const uint8_t *end,
+static void open_rows(struct cn_merge *merge, struct source *source, const uint8_t *end,
                       size_t end_length)
 {
     const struct wire_list *list = merge->list;
-    uint32_t chain = source->chain;
+    uint32_t chain = source->chain->id;
     if (list->versions) {
         source->versions = cn_version_walk_new(merge->kv, chain, list, slice_of(end, end_length));
         return;
@@ -337,17 +316,26 @@ static void open_rows(struct merge *merge, struct source *source, const uint8_t 
         source->upload = mem_alloc(sizeof *source->upload);
 }
 
-static void open_source(struct merge *merge, struct cn_chain *chain)
+void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain, struct origin cut)
 {
+    const struct wire_list *list = merge->list;
     uint8_t end[BOUND_KEY_BYTES];
-    size_t end_length = after_prefix(merge->list->prefix, end);
-    struct source source = {.chain = chain->id};
-    read_count(merge, chain, &source);
-    open_rows(merge, &source, end, end_length);
-    if (advance(merge, &source))
-        merge->heap[merge->count++] = source;
+    size_t end_length = after_prefix(list->prefix, end);
+    struct source *source = mem_calloc(1, sizeof *source);
+    source->chain = chain;
+    /* A walk over all objects of a bucket can be compared with their number. */
+    source->is_all = !list->uploads && list->snapshot == 0 && list->prefix.length == 0 &&
+                     list->start_after.length == 0 && chain->counts_id != 0;
+    if (merge->view != NULL)
+        merge->view->cut = cut;
+    read_counts(merge, source, source->before);
+    open_rows(merge, source, end, end_length);
+    if (merge->rereads_counts)
+        read_counts(merge, source, source->after);
+    if (advance(merge, source))
+        push(merge, source);
     else
-        close_source(merge, &source);
+        free_source(merge, source);
 }
 
 /* The length of the group that a name is folded into, or 0. */
@@ -362,7 +350,7 @@ static size_t group_length(const struct wire_list *list, struct slice name)
 }
 
 /* What the item tells of its row; names and metadata still point there. */
-static bool read_row(const struct merge *merge, const struct source *source,
+static bool read_row(const struct cn_merge *merge, const struct source *source,
                      struct wire_list_item *item)
 {
     *item = (struct wire_list_item){.key = source->name, .multi = source->id};
@@ -392,22 +380,23 @@ static bool read_row(const struct merge *merge, const struct source *source,
 }
 
 /* Was the top source's row asked for? */
-static bool is_wanted(const struct merge *merge, struct slice shown, bool is_group)
+static bool is_wanted(const struct cn_merge *merge, struct slice shown, bool is_group)
 {
     const struct wire_list *list = merge->list;
     int order = slice_compare(shown, list->start_after);
     if (order != 0 || is_group || !is_after_id(list))
         return order > 0;
-    return id128_compare(merge->heap[0].id, list->after_id) > 0;
+    return id128_compare(merge->heap[0]->id, list->after_id) > 0;
 }
 
 /* Takes the least name: an item, a group, or something to leave out. False: no room for one more,
  * by number or by bytes: a reply has to fit one message. */
-static bool take_top(struct merge *merge, struct wire_list_item *items, uint32_t limit,
-                     uint32_t *count)
+static bool take_top(struct cn_merge *merge)
 {
-    const struct source *top = &merge->heap[0];
-    if (slice_compare(top->name, slice_of(merge->skip, merge->skip_length)) < 0) {
+    struct cn_list_task *task = merge->task;
+    uint32_t *count = &task->listed.items_count;
+    struct source *top = merge->heap[0];
+    if (is_folded(merge, top)) {
         skip_top(merge);
         return true;
     }
@@ -416,95 +405,80 @@ static bool take_top(struct merge *merge, struct wire_list_item *items, uint32_t
     if (is_wanted(merge, shown, group > 0)) {
         struct wire_list_item item = {.key = shown};
         if (group == 0 && !read_row(merge, top, &item)) {
-            merge->err = ERR_CORRUPT;
-            cn_unreadable(merge->core, cn_chain_get(merge->core, top->chain), true, merge->err);
+            cn_list_task_damaged(task, top->chain, ERR_CORRUPT);
             return true;
         }
         size_t bytes = ITEM_BYTES + item.key.length + item.meta.length + item.source_id.length;
-        if (*count == limit || (bytes > merge->bytes_left && *count > 0))
+        if (*count == task->limit || (bytes > merge->bytes_left && *count > 0))
             return false;
         merge->bytes_left -= bytes < merge->bytes_left ? bytes : merge->bytes_left;
-        item.key = cn_arena_keep(merge->core, item.key);
-        item.meta = cn_arena_keep(merge->core, item.meta);
-        if (item.source_id.length > 0)
-            item.source_id = cn_arena_keep(merge->core, item.source_id);
-        items[(*count)++] = item;
+        item.key = cn_list_task_keep(task, item.key);
+        item.meta = cn_list_task_keep(task, item.meta);
+        item.source_id = cn_list_task_keep(task, item.source_id);
+        task->items[(*count)++] = item;
     }
     if (group > 0)
         merge->skip_length = after_prefix(shown, merge->skip);
     if (group > 0 && merge->skip_length > 0)
         skip_top(merge);
     else
-        advance_top(merge);
+        reorder(merge, advance(merge, top));
     return true;
 }
 
-/* False: the chain cannot show all of the snapshot (R90). */
-static bool find_cut(struct merge *merge, struct cn_chain *chain)
+static bool has_next(const struct cn_merge *merge)
 {
-    const struct wire_list *list = merge->list;
-    struct cn_snapshot_place place = {0};
-    enum err err = cn_snapshot_find(merge->core, chain, list->bucket, list->snapshot,
-                                    list->map_version, &place);
-    if (place.broken_epoch != 0)
-        err = ERR_CORRUPT;
-    if (err != ERR_OK)
-        merge->err = err;
-    merge->view->cut = place.cut;
-    return err == ERR_OK;
-}
-
-static bool has_next(const struct merge *merge)
-{
-    if (merge->count == 0 || merge->err != ERR_OK)
+    if (merge->count == 0 || merge->task->err != ERR_OK || merge->task->listed.truncated)
         return false;
     return merge->view == NULL || merge->view->stopped_at.length == 0 ||
-           slice_compare(merge->heap[0].name, cn_name_slice(&merge->view->stopped_at)) < 0;
+           slice_compare(merge->heap[0]->name, cn_name_slice(&merge->view->stopped_at)) < 0;
 }
 
-static void fill(struct merge *merge, struct cn_list_page *page)
+uint32_t cn_merge_step(struct cn_merge *merge)
 {
-    const struct wire_list *list = merge->list;
-    merge->heap = mem_alloc(list->chains_count * sizeof *merge->heap);
-    size_t used = REPLY_BYTES + (size_t)list->chains_count * CHAIN_AT_BYTES;
+    if (!has_next(merge))
+        return 0;
+    merge->work = 0;
+    merge->task->listed.truncated = !take_top(merge);
+    return merge->work > 0 ? merge->work : 1;
+}
+
+struct slice cn_merge_stopped_at(const struct cn_merge *merge)
+{
+    if (merge->view == NULL || merge->view->stopped_at.length == 0)
+        return slice_of(NULL, 0);
+    struct slice stopped_at = cn_name_slice(&merge->view->stopped_at);
+    struct slice folded = slice_of(merge->skip, merge->skip_length);
+    return slice_compare(folded, stopped_at) > 0 ? folded : stopped_at;
+}
+
+struct cn_merge *cn_merge_new(struct cn_list_task *task, const struct kv *kv, struct slice first,
+                              bool rereads_counts)
+{
+    struct cn_merge *merge = mem_calloc(1, sizeof *merge);
+    merge->task = task;
+    merge->list = &task->message.u.list;
+    merge->store = merge->kv = kv;
+    merge->rereads_counts = rereads_counts;
+    merge->credit = CREDIT_LOST;
+    merge->heap = mem_calloc(task->chains_count, sizeof(struct source *));
+    size_t used = REPLY_BYTES + (size_t)task->chains_count * CHAIN_AT_BYTES;
     merge->bytes_left = used < BOUND_FRAME_HEADER_BYTES ? BOUND_FRAME_HEADER_BYTES - used : 0;
-    for (uint32_t i = 0; i < list->chains_count; i++) {
-        struct cn_chain *chain = cn_chain_get(merge->core, list->chains[i].chain);
-        if (merge->view != NULL && !find_cut(merge, chain))
-            break;
-        if (!may_skip(merge, chain))
-            open_source(merge, chain);
+    if (merge->list->snapshot != 0) {
+        merge->view = mem_alloc(sizeof *merge->view);
+        cn_snapshot_view_init(merge->view, kv, first, task->chains_count);
+        merge->kv = &merge->view->kv;
     }
-    for (uint32_t at = merge->count; at-- > 0;)
-        sift_down(merge, at);
-    while (has_next(merge) && !page->is_truncated)
-        page->is_truncated = !take_top(merge, page->items, page->limit, &page->count);
+    return merge;
+}
+
+void cn_merge_free(struct cn_merge *merge)
+{
+    if (merge == NULL)
+        return;
     while (merge->count > 0)
-        close_source(merge, &merge->heap[--merge->count]);
+        free_source(merge, merge->heap[--merge->count]);
     mem_free(merge->heap);
-}
-
-enum err cn_list_scan(struct cn_core *core, const struct wire_list *list, struct cn_list_page *page)
-{
-    struct merge merge = {.core = core, .list = list, .kv = &core->kv};
-    fill(&merge, page);
-    return merge.err;
-}
-
-enum err cn_list_snapshot(struct cn_core *core, const struct wire_list *list, struct buf **resume,
-                          struct cn_list_page *page)
-{
-    struct cn_snapshot_view view;
-    cn_snapshot_view_init(&view, &core->kv, buf_slice(*resume), list->chains_count);
-    struct merge merge = {.core = core, .list = list, .kv = &view.kv, .view = &view};
-    fill(&merge, page);
-    if (view.stopped_at.length > 0) {
-        struct slice stopped_at = cn_name_slice(&view.stopped_at);
-        struct slice folded = slice_of(merge.skip, merge.skip_length);
-        buf_unref(*resume);
-        *resume = buf_copy(slice_compare(folded, stopped_at) > 0 ? folded : stopped_at);
-        page->is_truncated = true;
-    }
-    bool is_all = !page->is_truncated && list->prefix.length == 0 && list->start_after.length == 0;
-    return merge.err == ERR_OK && is_all ? cn_snapshot_check_counts(core, list) : merge.err;
+    mem_free(merge->view);
+    mem_free(merge);
 }

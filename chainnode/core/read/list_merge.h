@@ -1,24 +1,27 @@
 /* The ordered merge of the object rows of several chains, of their multipart uploads, or of all
  * versions, with prefix and delimiter. All uploads and versions of a key are in one chain, in the
- * order of their ids. A chain that is known to have nothing to list is not scanned (R46). */
+ * order of their ids. It fills the task's page, and leaves its errors in the task. */
 #ifndef CATENA_CHAINNODE_CORE_LIST_MERGE_H
 #define CATENA_CHAINNODE_CORE_LIST_MERGE_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/read/list_task.h"
 
-/* The caller sets the first two fields, and clears the others. */
-struct cn_list_page {
-    struct wire_list_item *items;
-    uint32_t limit;
-    uint32_t count;
-    bool is_truncated;
-};
+struct cn_merge;
 
-enum err cn_list_scan(struct cn_core *core, const struct wire_list *list,
-                      struct cn_list_page *page);
-/* The same for a snapshot. A page that is truncated and empty is no answer yet: call it again in a
- * later step. *resume keeps the place in between; it starts as NULL, and the caller releases it. */
-enum err cn_list_snapshot(struct cn_core *core, const struct wire_list *list, struct buf **resume,
-                          struct cn_list_page *page);
+/* A snapshot is listed from the name `first` on. `kv` and `first` outlive the merge.
+ *
+ * A chain that shows fewer records than it has counted, while that count changes, fails the task
+ * with ERR_BUSY (R46). `rereads_counts` makes that rare: counts are then read from the store
+ * directly before and after the chain's iterators are opened. */
+struct cn_merge *cn_merge_new(struct cn_list_task *task, const struct kv *kv, struct slice first,
+                              bool rereads_counts);
+/* NULL is allowed. */
+void cn_merge_free(struct cn_merge *merge);
+/* Opens a chain's iterators, before the first step. `cut` is the snapshot's, if one is listed. */
+void cn_merge_add(struct cn_merge *merge, struct cn_list_chain *chain, struct origin cut);
+/* Takes or passes the least name, and returns what that has cost, in records. 0: it has ended. */
+uint32_t cn_merge_step(struct cn_merge *merge);
+/* Not empty: the view of a snapshot ended early, and another merge can go on from this name. */
+struct slice cn_merge_stopped_at(const struct cn_merge *merge);
 
 #endif

@@ -1,11 +1,10 @@
-/* The parts of one multipart upload, by number. */
+/* A page of the parts of a multipart upload, in the order of their numbers (D18). */
 #ifndef CATENA_CHAINNODE_CORE_LIST_PARTS_H
 #define CATENA_CHAINNODE_CORE_LIST_PARTS_H
 
-#include "chainnode/core/types/cn_internal.h"
+#include "chainnode/core/read/list_task.h"
 
-/* UPLOAD_GONE: there is no such upload. */
-enum err cn_parts_scan(struct cn_core *core, const struct wire_parts_list *list, uint32_t limit,
-                       struct wire_parts_listed *ret_listed);
+/* Fills the task's `parts`, or sets its error. */
+void cn_parts_scan(struct cn_list_task *task, const struct kv *kv);
 
 #endif

@@ -15,6 +15,7 @@ enum {
     READ_MAX = 2048, /* changes looked at for one answer: a prefix may match none of millions */
     KEYS_BYTES_MAX = 262144, /* of one answer: with the cursors it fits a frame */
     STEP_WORK = 2048,
+    LOADS_MAX = 2, /* in flight: listings share their threads */
 };
 
 struct poll {
@@ -26,6 +27,19 @@ struct poll {
     uint64_t *read_below;        /* for each: no entry before this one has anything to tell */
     uint64_t *arrival_lsns;      /* for each, while it waits for intents; otherwise NULL */
     uint64_t give_up_us;         /* when that wait ends */
+    uint32_t first_cursor;       /* not always the same: a busy chain would fill every answer */
+    struct list_node unloaded;   /* in polls_unloaded, until its load begins */
+    struct load *load;           /* in flight, or NULL */
+    bool is_loaded;
+};
+
+/* The first look at a request reads records that may be old. So another thread reads them first,
+ * and the core finds them in the cache (R122). Later looks read only what was just written. */
+struct load {
+    struct poll *poll; /* NULL: it has ended meanwhile. The other thread does not use it */
+    struct wire_message message; /* copy */
+    uint32_t first_cursor;
+    bool has_io_error;
 };
 
 struct answer {
@@ -40,6 +54,9 @@ struct answer {
 static void poll_free(struct cn_core *core, struct poll *poll)
 {
     list_remove(&poll->node);
+    list_remove(&poll->unloaded);
+    if (poll->load != NULL)
+        poll->load->poll = NULL;
     core->polls_count--;
     wire_message_release(&poll->message);
     mem_free(poll->cursors);
@@ -133,10 +150,8 @@ static enum err read_chain(struct cn_core *core, const struct cn_chain *chain,
 static enum err read_chains(struct cn_core *core, struct poll *poll, struct answer *answer)
 {
     const struct wire_changes *request = &poll->message.u.changes;
-    /* Not always the same chain first: a busy one would fill every answer. */
-    uint64_t start = prng_below(&core->prng, request->cursors_count);
     for (uint32_t step = 0; step < request->cursors_count; step++) {
-        uint64_t i = (start + step) % request->cursors_count;
+        uint32_t i = (poll->first_cursor + step) % request->cursors_count;
         struct cn_chain *chain = cn_chain_get(core, poll->cursors[i].chain);
         if (chain->changed_lsn < poll->read_below[i])
             continue;
@@ -201,15 +216,20 @@ static void note_arrival(const struct cn_core *core, struct poll *poll)
     }
 }
 
+static uint32_t limit_of(const struct wire_changes *request)
+{
+    return request->limit != 0 && request->limit < BOUND_LIST_ITEMS ? request->limit
+                                                                    : BOUND_LIST_ITEMS;
+}
+
 /* Answers and frees it, or notes when it needs the next look. Returns how many chains and changes
  * it has looked at. */
 static uint32_t try_poll(struct cn_core *core, struct poll *poll)
 {
     const struct wire_changes *request = &poll->message.u.changes;
-    bool has_limit = request->limit != 0 && request->limit < BOUND_LIST_ITEMS;
-    struct answer answer = {.limit = has_limit ? request->limit : BOUND_LIST_ITEMS};
+    struct answer answer = {.limit = limit_of(request)};
     struct cn_chain *chain = NULL;
-    bool is_undecided = false;
+    bool is_undecided = !poll->is_loaded;
     enum err err = check_bucket(core, request);
     if (err == ERR_OK)
         err = check_chains(core, request, &chain, &is_undecided);
@@ -239,9 +259,61 @@ static uint32_t try_poll(struct cn_core *core, struct poll *poll)
     return work;
 }
 
+static void run_load(void *context, const struct kv *store)
+{
+    struct load *load = context;
+    const struct wire_changes *request = &load->message.u.changes;
+    struct kv kv = {
+        .ops = store->ops, .context = store->context, .has_io_error = &load->has_io_error};
+    uint32_t left = request->prefix.length == 0 ? limit_of(request) : READ_MAX;
+    for (uint32_t step = 0; step < request->cursors_count; step++) {
+        const struct wire_cursor *cursor =
+            &request->cursors[(load->first_cursor + step) % request->cursors_count];
+        left -= cn_history_load(&kv, cursor->chain, request->bucket, cursor->next, left);
+    }
+}
+
+static void free_load(void *context)
+{
+    struct load *load = context;
+    if (load->poll != NULL)
+        load->poll->load = NULL;
+    wire_message_release(&load->message);
+    mem_free(load);
+}
+
+static void load_done(struct cn_core *core, const struct cn_work *work)
+{
+    struct load *load = work->scan.context;
+    core->polls_loading--;
+    if (load->has_io_error) {
+        cn_disk_failed(core, ERR_IO);
+    } else if (load->poll != NULL) {
+        load->poll->is_loaded = true;
+        (void)try_poll(core, load->poll);
+    }
+}
+
+static void start_loads(struct cn_core *core)
+{
+    while (core->polls_loading < LOADS_MAX && !list_is_empty(&core->polls_unloaded) &&
+           !core->is_dead) {
+        struct poll *poll = CONTAINER_OF(list_first(&core->polls_unloaded), struct poll, unloaded);
+        list_remove(&poll->unloaded);
+        poll->load = mem_calloc(1, sizeof *poll->load);
+        poll->load->poll = poll;
+        poll->load->first_cursor = poll->first_cursor;
+        wire_message_copy(&poll->message, &poll->load->message);
+        core->polls_loading++;
+        cn_work_submit(core, CN_WORK_SCAN, load_done)->scan =
+            (struct cn_work_scan){.context = poll->load, .run = run_load, .release = free_load};
+    }
+}
+
 /* In turn, and only some in one step: thousands of watchers must not hold up the node's chains. */
 void cn_polls_retry(struct cn_core *core)
 {
+    start_loads(core);
     if (core->polls_due_us <= core->now_us) {
         core->polls_due_us = UINT64_MAX;
         core->polls_left = core->polls_count;
@@ -293,6 +365,8 @@ void cn_recv_changes(struct cn_core *core, const struct cn_event *event)
     poll->until_us = core->now_us + wait_ms * 1000;
     if (core->txns.is_active && !PLANTED(R81_WATCH_PASSES))
         note_arrival(core, poll);
+    poll->first_cursor = (uint32_t)prng_below(&core->prng, request->cursors_count);
+    list_append(&core->polls_unloaded, &poll->unloaded);
     list_append(&core->polls, &poll->node);
     core->polls_count++;
     (void)try_poll(core, poll);

@@ -3,7 +3,6 @@
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_version.h"
-#include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/cuts.h"
 #include "chainnode/core/objects/object.h"
@@ -13,9 +12,7 @@
 #include "chainnode/core/state/state.h"
 #include "wire/version_id.h"
 
-enum { CHECKED_RECORDS_MAX = 8192 }; /* records that are counted for one listing */
-
-static uint64_t broken_epoch_of(const struct cn_chain *chain, struct origin cut)
+uint64_t cn_snapshot_broken_epoch(const struct cn_chain *chain, struct origin cut)
 {
     for (uint32_t i = 0; i < chain->row.restarts_count; i++) {
         const struct wire_restart *restart = &chain->row.restarts[i];
@@ -44,7 +41,7 @@ enum err cn_snapshot_find(struct cn_core *core, struct cn_chain *chain, uint64_t
     }
     if (origin_is_none(cut)) /* lost by a restart, or the head knows of the deletion already */
         return chain->row.restarts_count > 0 ? ERR_CORRUPT : ERR_NO_BUCKET;
-    *ret_place = (struct cn_snapshot_place){cut, broken_epoch_of(chain, cut)};
+    *ret_place = (struct cn_snapshot_place){cut, cn_snapshot_broken_epoch(chain, cut)};
     bool is_stored = origin_compare(cut, chain->settled) <= 0 || PLANTED(R90_READ_BEFORE_STORED);
     return is_stored || ret_place->broken_epoch != 0 ? ERR_OK : ERR_NOT_READY;
 }
@@ -136,43 +133,4 @@ enum err cn_snapshot_get(struct cn_core *core, const struct cn_chain *chain,
             cn_object_state_release(ret_state);
     }
     return err == ERR_OK && !ret_state->exists && place->broken_epoch != 0 ? ERR_NOT_FOUND : err;
-}
-
-static enum err check_count(const struct cn_core *core, const struct cn_chain *chain,
-                            uint64_t range, uint64_t *budget)
-{
-    struct cn_count_row counted;
-    enum err err = cn_counts_newest(core, chain, range, &counted);
-    if (err != ERR_OK || counted.rows == 0 || counted.rows > *budget ||
-        counted.lsn > chain->settled.lsn)
-        return err;
-    *budget -= counted.rows;
-    struct cn_key from = cn_key_object(chain->id, range, slice_of(NULL, 0));
-    struct cn_key to = cn_key_object(chain->id, range + 1, slice_of(NULL, 0));
-    struct kv_scan records =
-        kv_scan_heads(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to));
-    while (counted.rows > 0 && kv_scan_next(&records))
-        counted.rows--;
-    err = kv_scan_end(&records);
-    return err == ERR_OK && counted.rows > 0 ? ERR_CORRUPT : err;
-}
-
-enum err cn_snapshot_check_counts(struct cn_core *core, const struct wire_list *list)
-{
-    uint64_t budget = CHECKED_RECORDS_MAX;
-    for (uint32_t i = 0; i < list->chains_count; i++) {
-        struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        if (chain->counts.id == 0)
-            continue;
-        enum err err = check_count(core, chain, list->bucket, &budget);
-        if (err == ERR_OK)
-            err = check_count(core, chain, cn_kept_bucket(list->bucket), &budget);
-        if (err == ERR_OK && list->versions)
-            err = check_count(core, chain, list->bucket | CN_SHADOW_BIT, &budget);
-        if (err != ERR_OK) {
-            cn_unreadable(core, chain, true, err);
-            return err;
-        }
-    }
-    return ERR_OK;
 }

@@ -11,6 +11,8 @@ struct cn_snapshot_place {
     uint64_t broken_epoch; /* not 0: the chain was then restarted from an incomplete replica */
 };
 
+/* The epoch of the first restart from an incomplete replica after `cut`, or 0. */
+uint64_t cn_snapshot_broken_epoch(const struct cn_chain *chain, struct origin cut);
 /* Errors are for the client, and cn_snapshot_error_text explains them. */
 enum err cn_snapshot_find(struct cn_core *core, struct cn_chain *chain, uint64_t bucket,
                           uint64_t snapshot, uint64_t map_version,
@@ -24,9 +26,5 @@ const char *cn_snapshot_error_text(enum err err);
 enum err cn_snapshot_get(struct cn_core *core, const struct cn_chain *chain,
                          const struct wire_get *get, const struct cn_snapshot_place *place,
                          struct cn_object_state *ret_state, struct cn_key *ret_key);
-
-/* After a listing of a whole snapshot: ERR_CORRUPT if a chain has fewer records than it has counted
- * (R46). Chains with too many records for one step are left to the scrub. */
-enum err cn_snapshot_check_counts(struct cn_core *core, const struct wire_list *list);
 
 #endif

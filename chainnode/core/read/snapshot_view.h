@@ -2,7 +2,7 @@
  * that listings work on a snapshot as they do on the bucket. It has only iterators, over the heads
  * of records; each merges the current records of its range with the kept ones.
  *
- * A snapshot may show none of a million consecutive keys, and a step of the core has to stay short.
+ * A snapshot may show none of a million consecutive keys, and a slice of a scan has to stay short.
  * So an iterator ends early once it has skipped its share of keys. Then the view is complete only
  * below the name `stopped_at`, and another view can go on from there. */
 #ifndef CATENA_CHAINNODE_CORE_READ_SNAPSHOT_VIEW_H

@@ -231,10 +231,14 @@ struct cn_core {
     uint32_t claims_count;  /* with a lease here */
     struct list_node polls; /* requests for changes that wait */
     uint32_t polls_count;
-    uint32_t polls_left;   /* so many at the front still wait for their look */
-    uint64_t polls_due_us; /* none of them needs a look before */
+    uint32_t polls_left;             /* so many at the front still wait for their look */
+    struct list_node polls_unloaded; /* those whose records no thread has begun to load */
+    uint32_t polls_loading;          /* loads in flight */
+    uint64_t polls_due_us;           /* none of them needs a look before */
 
-    struct list_node lists;
+    struct list_node lists; /* all listings, oldest first (read/list_queue.h) */
+    struct list_node scans; /* the running scans that serve them */
+    uint64_t probes_begun;  /* the last id of a probe of a count (integrity/counts.h) */
     uint32_t parked_count;
     struct list_node purges; /* in the order they fall due */
     struct cn_old_copy old_copy;

@@ -30,8 +30,9 @@ static struct cn_work *take(struct work_pool *pool)
 
 static void *run(void *argument)
 {
-    (void)pthread_setname_np(pthread_self(), "coding");
     struct work_pool *pool = argument;
+    if (pool->options.name != NULL)
+        (void)pthread_setname_np(pthread_self(), pool->options.name);
     for (struct cn_work *work; (work = take(pool)) != NULL;) {
         cn_work_run(work, pool->options.kv);
         pool->options.done(pool->options.context, work);

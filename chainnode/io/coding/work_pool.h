@@ -8,6 +8,7 @@
 struct work_pool;
 
 struct work_pool_options {
+    const char *name; /* of its threads; NULL: they inherit one */
     const struct kv *kv;
     uint32_t threads;
     /* Takes a work that has run. It is called on the pool's threads, without a lock. */

@@ -38,6 +38,12 @@ static uint64_t from(uint64_t next)
     return ask(0, next, (struct wire_changes){0});
 }
 
+static void assert_refused_after_load(uint64_t request, enum err err)
+{
+    world_complete_works(world);
+    assert_refused(world, request, err);
+}
+
 static struct wire_changed changed(uint64_t request)
 {
     return expect_reply(request, WIRE_CHANGED)->u.changed;
@@ -87,7 +93,7 @@ START_TEST(each_change_is_told_and_nothing_else)
     uint64_t page = ask(0, 2, (struct wire_changes){.limit = 2});
     ck_assert_str_eq(told(page), "Aa3 Sa3 ->4");
     ck_assert(changed(page).truncated);
-    assert_refused(world, from(7), ERR_HISTORY_GONE);
+    assert_refused_after_load(from(7), ERR_HISTORY_GONE);
 }
 END_TEST
 
@@ -201,7 +207,7 @@ START_TEST(old_changes_go_and_who_missed_them_is_told)
     expect(world_put(world, 0, "new", "1"), ERR_OK);
     ck_assert_uint_eq(changed(from(1)).items_count, 301);
     world_advance(world, WORLD_HISTORY_MS * 600);
-    assert_refused(world, from(300), ERR_HISTORY_GONE);
+    assert_refused_after_load(from(300), ERR_HISTORY_GONE);
     ck_assert_str_eq(told(from(301)), "Pnew1 ->302");
     assert_whole();
 }
@@ -211,7 +217,7 @@ START_TEST(a_history_is_cut_to_its_bytes)
 {
     put_keys(0, 1000); /* 143 bytes each */
     world_advance(world, WORLD_HISTORY_MS * 300);
-    assert_refused(world, from(290), ERR_HISTORY_GONE);
+    assert_refused_after_load(from(290), ERR_HISTORY_GONE);
     ck_assert_uint_eq(changed(from(301)).items_count, 700);
 }
 END_TEST
@@ -289,7 +295,7 @@ START_TEST(a_change_that_is_lost_is_an_error_and_does_not_keep_the_others)
     ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
     kv_batch_free(batch);
     world->are_disks_broken = true;
-    assert_refused(world, from(1), ERR_CORRUPT);
+    assert_refused_after_load(from(1), ERR_CORRUPT);
     world_advance(world, WORLD_HISTORY_MS * 1300);
     ck_assert_uint_eq(world_rows(world, 1, CN_FAMILY_OBJECTS, 0), 4 + 1); /* objects, the ledger */
 }
@@ -308,7 +314,7 @@ START_TEST(a_change_that_waits_for_its_repair_is_not_dropped)
     ck_assert_int_eq(kv_memory_apply(world->nodes[1].store, batch), ERR_OK);
     kv_batch_free(batch);
     world->are_disks_broken = true;
-    assert_refused(world, from(1), ERR_CORRUPT);
+    assert_refused_after_load(from(1), ERR_CORRUPT);
     reconfigure("1"); /* a new head looks for old changes at once */
     world_restart(world, 2);
     push_map();
@@ -331,9 +337,29 @@ START_TEST(many_watchers_are_answered_over_several_steps)
 }
 END_TEST
 
+/* R122 */
+START_TEST(the_loop_reads_changes_only_after_another_thread_has_loaded_them)
+{
+    struct world_node *tail = &world->nodes[world_tail(world, 0)];
+    put_keys(0, 30);
+    world_run(world);
+    tail->are_works_held = true;
+    uint64_t before = kv_memory_gets(tail->store);
+    uint64_t request = 0;
+    for (unsigned i = 0; i < 10; i++)
+        request = from(1);
+    world_run(world);
+    ck_assert_uint_eq(kv_memory_gets(tail->store), before);
+    tail->are_works_held = false;
+    ck_assert_uint_eq(changed(request).items_count, 30);
+    ck_assert_uint_eq(kv_memory_gets(tail->store) - before, 10ULL * 2 * 31); /* with the ledger */
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
+        the_loop_reads_changes_only_after_another_thread_has_loaded_them,
         each_change_is_told_and_nothing_else,
         a_change_describes_its_own_version_after_an_overwrite,
         details_are_recorded_only_from_their_feature_level_on,

@@ -225,6 +225,8 @@ static void nodes_step(void)
         bool is_stalled = world->now_us < h->stall_us[node];
         if (h->is_calm || (!is_stalled && once_in(h->weather.store_in)))
             world_complete_store(world, node);
+        while (!list_is_empty(&world->nodes[node].works) && below(4) != 0)
+            (void)world_complete_work(world, node);
         struct cn_event event = {.kind = CN_EVENT_FLUSH};
         if (world->nodes[node].is_flush_due && once_in(h->weather.flush_in)) {
             world->nodes[node].is_flush_due = false;

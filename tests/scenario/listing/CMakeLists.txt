@@ -1,4 +1,5 @@
 catena_unit_test(listing_skip LIBS catena_chain_fixture)
+catena_unit_test(listing_queue LIBS catena_chain_fixture)
 add_library(catena_listing_cluster STATIC cluster.c)
 target_link_libraries(catena_listing_cluster PUBLIC catena_client_core catena_cn_core catena_wire_codec catena_test_lib)
 catena_unit_test(listing_pages LIBS catena_listing_cluster)

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/work.h"
 #include "placement/placement.h"
 #include "tests/lib/kv_memory.h"
 #include "wire/codec/codec.h"
@@ -25,6 +26,7 @@ struct delivery {
     uint32_t node; /* 0: the client */
     struct cn_event for_node;
     struct cl_event for_client;
+    struct cn_work *work;        /* owned or NULL: it is run, and then its end is the event */
     struct wire_message message; /* WIRE_NONE: the event has none */
 };
 
@@ -156,7 +158,7 @@ static void answer_heartbeat(struct cluster *cluster, uint32_t node,
 
 /* ---- the nodes ---- */
 
-static void run_node_effect(struct cluster *cluster, uint32_t node, const struct cn_effect *effect)
+static void run_node_effect(struct cluster *cluster, uint32_t node, struct cn_effect *effect)
 {
     const struct wire_message *message = &effect->message;
     if (effect->kind == CN_EFFECT_STORE) {
@@ -165,6 +167,9 @@ static void run_node_effect(struct cluster *cluster, uint32_t node, const struct
         kv_memory_sync(cluster->nodes[node].store);
         struct cn_event stored = {.kind = CN_EVENT_STORED, .token = effect->token};
         (void)enqueue(cluster, (struct delivery){.node = node, .for_node = stored}, NULL);
+    } else if (effect->kind == CN_EFFECT_WORK) {
+        (void)enqueue(cluster, (struct delivery){.node = node, .work = effect->work}, NULL);
+        effect->work = NULL;
     } else if (effect->kind == CN_EFFECT_SEND_MASTER && message->type == WIRE_HEARTBEAT) {
         answer_heartbeat(cluster, node, &message->u.heartbeat);
     } else if (effect->kind == CN_EFFECT_REPLY && message->type == WIRE_LISTED) {
@@ -179,20 +184,29 @@ static void run_node_effect(struct cluster *cluster, uint32_t node, const struct
     INVARIANT(effect->kind != CN_EFFECT_HALT);
 }
 
-static void step_node(struct cluster *cluster, uint32_t id, struct cn_event event)
+static void step_node(struct cluster *cluster, uint32_t id, struct cn_event event,
+                      struct cn_work *work)
 {
     const struct node *node = &cluster->nodes[id];
     uint64_t scans = kv_memory_scans(node->store);
     uint64_t lookups = kv_memory_gets(node->store);
+    uint64_t seeks = kv_memory_seeks(node->store);
+    if (work != NULL) {
+        struct kv kv = kv_memory_interface(node->store);
+        cn_work_run(work, &kv);
+        event = (struct cn_event){.kind = CN_EVENT_WORKED, .work = work};
+    }
     struct cn_effects effects;
     cn_effects_init(&effects);
     event.now_us = cluster->now_us;
     cn_core_step(node->core, &event, &effects);
     cluster->page.cost.scans += kv_memory_scans(node->store) - scans;
+    cluster->page.cost.seeks += kv_memory_seeks(node->store) - seeks;
     cluster->page.cost.lookups += kv_memory_gets(node->store) - lookups;
     for (uint32_t i = 0; i < effects.count; i++)
         run_node_effect(cluster, id, &effects.items[i]);
     cn_effects_release(&effects);
+    cn_work_free(work);
 }
 
 static void start_node(struct cluster *cluster, uint32_t id)
@@ -279,8 +293,8 @@ static void run(struct cluster *cluster)
         if (delivery.node == 0) {
             step_client(cluster, delivery.for_client);
         } else {
-            step_node(cluster, delivery.node, delivery.for_node);
-            step_node(cluster, delivery.node, (struct cn_event){.kind = CN_EVENT_FLUSH});
+            step_node(cluster, delivery.node, delivery.for_node, delivery.work);
+            step_node(cluster, delivery.node, (struct cn_event){.kind = CN_EVENT_FLUSH}, NULL);
         }
         wire_message_release(&delivery.message);
     }

@@ -18,6 +18,7 @@ struct cluster_cost {
     uint64_t entries_sent;
     uint64_t bytes;   /* of the requests and the replies */
     uint64_t scans;   /* iterators opened on the nodes' stores */
+    uint64_t seeks;   /* of those iterators */
     uint64_t lookups; /* point lookups in them */
 };
 

@@ -149,7 +149,38 @@ START_TEST(pages_are_full_and_exact_however_entries_are_spread)
 }
 END_TEST
 
-SUITE_MAIN("listing_pages", a_node_is_asked_for_its_share_of_objects,
+static const struct cluster_page *list_folders(struct cluster *cluster, unsigned folders,
+                                               unsigned objects)
+{
+    char key[CLUSTER_KEY_BYTES];
+    for (unsigned i = 0; i < folders * objects; i++)
+        cluster_put(cluster, text_format(key, sizeof key, "%05u/%u", i % folders, i / folders));
+    const struct cluster_page *page =
+        cluster_list(cluster, (struct cl_submit){.delimiter = slice_of_text("/")});
+    ck_assert_uint_eq(page->count, folders);
+    for (unsigned i = 0; i < folders; i++)
+        ck_assert_str_eq(page->keys[i], text_format(key, sizeof key, "%05u/", i));
+    return page;
+}
+
+START_TEST(small_folders_are_passed_without_seeks)
+{
+    struct cluster *cluster = cluster_new(1, CHAINS, WIRE_VERSIONING_OFF);
+    ck_assert_uint_le(list_folders(cluster, 50, 20)->cost.seeks, 10);
+    cluster_free(cluster);
+}
+END_TEST
+
+START_TEST(large_folders_take_one_seek_in_each_chain)
+{
+    struct cluster *cluster = cluster_new(1, 2, WIRE_VERSIONING_OFF);
+    ck_assert_uint_eq(list_folders(cluster, 20, 50)->cost.seeks, 40);
+    cluster_free(cluster);
+}
+END_TEST
+
+SUITE_MAIN("listing_pages", small_folders_are_passed_without_seeks,
+           large_folders_take_one_seek_in_each_chain, a_node_is_asked_for_its_share_of_objects,
            a_node_is_asked_for_its_share_of_versions, a_node_is_asked_for_its_share_of_uploads,
            only_the_node_of_a_key_with_many_versions_is_asked_again,
            common_prefixes_fill_a_page_in_two_rounds,

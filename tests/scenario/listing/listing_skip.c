@@ -23,14 +23,13 @@ static struct kv_memory *tail_store(void)
     return world->nodes[tail()].store;
 }
 
-/* The tail answers in the FLUSH, unless the listing has to wait. */
 static uint64_t ask(struct wire_list list)
 {
     list.chain_count = world->chains;
     scans = kv_memory_scans(tail_store());
     lookups = kv_memory_gets(tail_store());
     uint64_t request = world_list_by(world, tail(), list);
-    world_flush(world);
+    world_complete_works(world);
     scans = kv_memory_scans(tail_store()) - scans;
     lookups = kv_memory_gets(tail_store()) - lookups;
     return request;

@@ -234,8 +234,10 @@ START_TEST(a_listing_passes_many_newer_keys_in_several_steps)
     struct wire_list list = {.snapshot = id, .prefix = slice_of_text("dir/")};
     uint64_t request = world_list_by(world, 1, list);
     world_flush(world);
+    ck_assert(world_complete_work(world, 1));
+    world_flush(world);
     assert_no_reply(world, request);
-    ck_assert_uint_eq(cn_core_deadline_us(world->nodes[1].core), world->now_us);
+    ck_assert(world_complete_work(world, 1));
     ck_assert_str_eq(show_by(list), "dir/z=2");
     ck_assert_str_eq(show(id), "a=1 dir/z=2 z=3");
     list = (struct wire_list){.snapshot = id, .delimiter = slice_of_text("/"), .limit = 1};

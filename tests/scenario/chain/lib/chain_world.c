@@ -47,6 +47,7 @@ static void node_options(struct world_node *node, struct cn_options *options)
         .history_bytes_max = WORLD_HISTORY_BYTES,
         .key_log_bytes_max = node->world->key_log_bytes_max,
         .stripes_listed_max = WORLD_STRIPES_LISTED,
+        .scan_work = node->world->scan_work,
         .trace = {.emit = tell, .context = node},
         .alarm = {.emit = hear, .context = node},
     };
@@ -454,22 +455,34 @@ static bool complete_stores(struct world *world)
     return has_moved;
 }
 
+bool world_complete_work(struct world *world, uint32_t id)
+{
+    struct world_node *node = &world->nodes[id];
+    if (list_is_empty(&node->works) || node->are_works_held || node->is_paused)
+        return false;
+    struct cn_work *work = CONTAINER_OF(list_first(&node->works), struct cn_work, link);
+    list_remove(&work->link);
+    cn_work_run(work, &node->kv);
+    struct cn_event event = {.kind = CN_EVENT_WORKED, .work = work};
+    world_event(world, id, &event);
+    cn_work_free(work);
+    return true;
+}
+
 static bool complete_works(struct world *world)
 {
     bool has_moved = false;
-    for (uint32_t id = 1; id <= WORLD_NODES; id++) {
-        struct world_node *node = &world->nodes[id];
-        while (!list_is_empty(&node->works) && !node->are_works_held && !node->is_paused) {
-            struct cn_work *work = CONTAINER_OF(list_first(&node->works), struct cn_work, link);
-            list_remove(&work->link);
-            cn_work_run(work, &node->kv);
-            struct cn_event event = {.kind = CN_EVENT_WORKED, .work = work};
-            world_event(world, id, &event);
-            cn_work_free(work);
+    for (uint32_t id = 1; id <= WORLD_NODES; id++)
+        while (world_complete_work(world, id))
             has_moved = true;
-        }
-    }
     return has_moved;
+}
+
+void world_complete_works(struct world *world)
+{
+    world_flush(world);
+    (void)complete_works(world);
+    world_flush(world);
 }
 
 /* A joiner that has left before it had applied the entries up to the end of its resync. It can lack
@@ -551,6 +564,13 @@ void world_crash(struct world *world, uint32_t id, size_t keep)
     struct world_node *node = &world->nodes[id];
     cn_core_free(node->core);
     node->core = NULL;
+    LIST_FOREACH_SAFE (link, &node->works) {
+        struct cn_work *work = CONTAINER_OF(link, struct cn_work, link);
+        if (work->kind != CN_WORK_SCAN)
+            continue;
+        list_remove(link);
+        cn_work_free(work);
+    }
     drop_late(node);
     node->tokens_count = 0;
     node->is_paused = false;

@@ -124,6 +124,7 @@ struct world {
     uint64_t challenge;
     uint64_t rescued_version;   /* R100 */
     uint32_t features;          /* that the master has switched on: all */
+    uint32_t scan_work;         /* of the nodes that start from now on (struct cn_options) */
     uint64_t key_log_bytes_max; /* for nodes that start from now on; 0: the default */
     bool are_resyncs_full;      /* as if no key log reached back far enough (R65) */
     bool gives_up_old; /* the master needs no copy of a chain that its node has left (R44) */
@@ -186,6 +187,11 @@ void world_complete_store(struct world *world, uint32_t node);
 /* The node reads and verifies everything that it has of the chain. */
 void world_scrub(struct world *world, uint32_t node, uint32_t chain);
 void world_flush(struct world *world);
+/* Runs the oldest work of a node, such as one slice of a scan. False: there is none, or it is held.
+ */
+bool world_complete_work(struct world *world, uint32_t node);
+/* Runs all works, with a flush before and after. */
+void world_complete_works(struct world *world);
 size_t world_count_messages(const struct world *world, enum wire_type type);
 void world_event(struct world *world, uint32_t node, struct cn_event *event);
 void world_lose_messages(struct world *world); /* all that are under way */
