@@ -199,8 +199,9 @@ const char *kv_store_values_disk(const struct kv_store *store, uint64_t *ret_res
 /* As kv_store_set_reclaim_share, for that file system. */
 void kv_store_set_values_share(struct kv_store *store, unsigned share);
 /* Compacts the key ranges of `reclaimed` families that hold that much garbage, as far as there is
- * space to do so; beyond that, it deletes the SST files in which nothing is live. Slow; from one
- * thread at a time, which may be another than the writing one. */
+ * space to do so; beyond that, it deletes the SST files in which nothing is live. It also compacts
+ * the ranges in which iterators keep walking over tombstones (D139). Slow; from one thread at a
+ * time, which may be another than the writing one. */
 void kv_store_reclaim(struct kv_store *store);
 /* Keeps the ballast file at its size, and calls kv_store_reclaim when that is due. For a thread
  * of its own, a few times a second. A store that nobody tends has no ballast. */

@@ -87,6 +87,7 @@ void kv_store_set_values_share(struct kv_store *store, unsigned share)
 void kv_store_reclaim(struct kv_store *store)
 {
     kv_reclaim_pass(store->reclaim);
+    kv_reclaim_purge(store->reclaim);
 }
 
 void kv_store_tend(struct kv_store *store)
@@ -96,6 +97,8 @@ void kv_store_tend(struct kv_store *store)
         kv_values_tend(store->values);
     if (kv_reclaim_is_pass_due(store->reclaim))
         kv_reclaim_pass(store->reclaim);
+    if (kv_reclaim_is_purge_due(store->reclaim))
+        kv_reclaim_purge(store->reclaim);
 }
 
 void kv_store_stop_tending(struct kv_store *store)

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/store/journal_layer/kv_walk.h"
 #include "base/store/kv_store_internal.h"
+#include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/value_layer/kv_values.h"
 #include "base/store/value_layer/kv_values_row.h"
 #include "base/store/value_log/disk_meter.h"
@@ -15,6 +16,8 @@ struct kv_iterator {
     struct kv_walk walk;
     struct buf *from;
     struct buf *to;
+    struct kv_reclaim *reclaim; /* is told of the tombstones that it walks over; may be NULL */
+    uint64_t purges;            /* kv_reclaim_purges when it was opened */
 
     bool has_reader; /* the records point to values, and those are read */
     struct kv_values_reader reader;
@@ -114,6 +117,9 @@ static struct kv_iterator *iterate(struct kv_store *store, const struct kv_journ
     if (iterator->has_reader)
         kv_values_reader_open(&iterator->reader, store->values);
     iterator->values = store->values;
+    /* Views are for scrubs and copies, which pass each key once, and must cause no writes. */
+    iterator->reclaim = view == NULL ? store->reclaim : NULL;
+    iterator->purges = kv_reclaim_purges(store->reclaim);
     iterator->from = buf_copy(from);
     iterator->to = buf_copy(to);
     kv_walk_begin(&iterator->walk, store->journal, view, family, from, buf_slice(iterator->to),
@@ -209,10 +215,22 @@ static uint64_t store_ops_corrupt_block(struct kv_iterator *iterator)
     return checksum_bytes(slice_of_text(place == NULL ? text : place));
 }
 
+static void report_tombstones(struct kv_iterator *iterator)
+{
+    struct kv_rocksdb_cursor *cursor = &iterator->walk.cursor;
+    if (iterator->reclaim == NULL || !kv_walked_is_dense(cursor->tombstones, cursor->moves))
+        return;
+    struct slice last = kv_rocksdb_cursor_has_record(cursor) ? kv_rocksdb_cursor_key(cursor)
+                                                             : buf_slice(iterator->to);
+    kv_reclaim_note_walk(iterator->reclaim, iterator->walk.family, buf_slice(iterator->from), last,
+                         cursor->tombstones, iterator->purges);
+}
+
 static void store_ops_iterator_free(struct kv_iterator *iterator)
 {
     if (iterator == NULL)
         return;
+    report_tombstones(iterator);
     kv_walk_end(&iterator->walk);
     if (iterator->has_reader)
         kv_values_reader_close(&iterator->reader);

@@ -16,7 +16,8 @@ enum {
     PERIOD_US = 30000000, /* between passes, at most */
     SETTLED_US = 2000000, /* without a deletion: with ample space, a pass waits for that */
     LISTING_PAUSE_TIMES = 20,
-    YIELD_US = 200000, /* well below the time after which a replica counts as hung */
+    PURGE_PAUSE_TIMES = 10, /* purges take at most about a tenth of the time */
+    YIELD_US = 200000,      /* well below the time after which a replica counts as hung */
     YIELD_POLL_NS = 2000000,
 };
 
@@ -28,8 +29,9 @@ struct kv_reclaim {
 
     struct kv_garbage staged[KV_FAMILIES_MAX]; /* of the write in progress; the writing thread's */
 
-    pthread_mutex_t mutex; /* of `noted` */
+    pthread_mutex_t mutex; /* of `noted` and `walked` */
     struct kv_garbage noted[KV_FAMILIES_MAX];
+    struct kv_walked walked[KV_FAMILIES_MAX];
 
     /* The tending thread's. */
     struct kv_garbage known[KV_FAMILIES_MAX];
@@ -37,7 +39,11 @@ struct kv_reclaim {
     unsigned passed_share; /* in force when the last pass began */
     uint64_t passed_us;
     uint64_t rest_us; /* at least so long between passes */
+    uint64_t next_purge_us;
+    uint64_t purged_snapshot[KV_FAMILIES_MAX]; /* the oldest one during the last purge, or 0 */
 
+    atomic_bool has_walks; /* some were noted since the last purge began */
+    atomic_uint_fast64_t purges;
     atomic_uint share;
     atomic_bool has_news;          /* something was noted since the last pass began */
     atomic_uint_fast64_t noted_us; /* when something was noted last */
@@ -68,6 +74,7 @@ void kv_reclaim_free(struct kv_reclaim *reclaim)
         kv_garbage_release(&reclaim->staged[i]);
         kv_garbage_release(&reclaim->noted[i]);
         kv_garbage_release(&reclaim->known[i]);
+        kv_walked_release(&reclaim->walked[i]);
     }
     (void)pthread_mutex_destroy(&reclaim->mutex);
     mem_free(reclaim);
@@ -238,11 +245,11 @@ static bool flush(struct pass *pass)
 }
 
 /* False: it failed, as when another program took the space meanwhile. */
-static bool compact(struct pass *pass, const struct kv_table *table)
+static bool compact(struct pass *pass, struct slice first, struct slice last)
 {
     struct kv_reclaim *reclaim = pass->reclaim;
     uint64_t errors = kv_rocksdb_background_errors(reclaim->db);
-    kv_journal_compact(reclaim->journal, pass->family, table->first, table->last,
+    kv_journal_compact(reclaim->journal, pass->family, first, last,
                        KV_ROCKSDB_COMPACT_CONCURRENTLY);
     return kv_rocksdb_background_errors(reclaim->db) == errors;
 }
@@ -274,7 +281,7 @@ static void reclaim_range(struct pass *pass, const struct kv_table *table, struc
         pass->is_over = !claim_compaction(pass);
         if (pass->is_over)
             return;
-        if (!compact(pass, table)) {
+        if (!compact(pass, table->first, table->last)) {
             /* RocksDB accepts the next one when it has seen enough free space, so claim again
              * soon. It sleeps a second after each failure. */
             atomic_store(&reclaim->has_news, true);
@@ -406,6 +413,117 @@ bool kv_reclaim_is_pass_due(const struct kv_reclaim *reclaim)
         return has_news || is_late || kv_reclaim_share(reclaim) > reclaim->passed_share;
     bool has_settled = has_news && now_us - noted_us >= SETTLED_US;
     return (has_settled || is_late) && !kv_rocksdb_is_busy(reclaim->db);
+}
+
+/* ---- tombstones that are walked over ---- */
+
+uint64_t kv_reclaim_purges(const struct kv_reclaim *reclaim)
+{
+    return atomic_load(&reclaim->purges);
+}
+
+void kv_reclaim_note_walk(struct kv_reclaim *reclaim, unsigned family, struct slice first,
+                          struct slice last, uint64_t tombstones, uint64_t purges)
+{
+    if (!reclaim->options.is_reclaimed[family] || reclaim->options.never_compacts)
+        return;
+    (void)pthread_mutex_lock(&reclaim->mutex);
+    if (purges == kv_reclaim_purges(reclaim))
+        kv_walked_add(&reclaim->walked[family], first, last, tombstones);
+    (void)pthread_mutex_unlock(&reclaim->mutex);
+    atomic_store(&reclaim->has_walks, true);
+}
+
+static bool has_tombstones(const struct pass *pass, const struct kv_purge *range)
+{
+    struct kv_walk walk;
+    struct slice key;
+    struct slice row;
+    kv_walk_open(&walk, pass->reclaim->journal, pass->family, buf_slice(range->first),
+                 buf_slice(range->last));
+    while (walk.cursor.tombstones < KV_WALKED_TOMBSTONES_MIN && kv_walk_next(&walk, &key, &row)) {
+    }
+    bool has_some = walk.cursor.tombstones >= KV_WALKED_TOMBSTONES_MIN;
+    return kv_walk_close(&walk, ERR_IO, NULL, 0) == ERR_OK && has_some;
+}
+
+static bool compact_range(struct pass *pass, const struct kv_purge *range)
+{
+    if (!claim_compaction(pass) || !compact(pass, buf_slice(range->first), buf_slice(range->last)))
+        return false;
+    kv_headroom_tend(pass->reclaim->headroom);
+    return true;
+}
+
+/* Reads the range first, as a pass does. RocksDB may move a file of level 0 down as it is, if no
+ * deeper file is in its way: then only a second compaction drops its tombstones. */
+static bool purge_range(struct pass *pass, const struct kv_purge *range)
+{
+    struct kv_reclaim *reclaim = pass->reclaim;
+    if (live_bytes(reclaim, pass->family, buf_slice(range->read_from), buf_slice(range->read_to),
+                   UINT64_MAX - 1) == UINT64_MAX ||
+        (!pass->is_flushed && !flush(pass)))
+        return false;
+    return compact_range(pass, range) &&
+           (range->has_deep_files || !has_tombstones(pass, range) || compact_range(pass, range));
+}
+
+/* No compaction drops a tombstone that is newer than a snapshot, so one attempt is enough while the
+ * same snapshot is the oldest. */
+static void purge_family(struct kv_reclaim *reclaim, unsigned family)
+{
+    struct kv_walked *walked = &reclaim->walked[family];
+    (void)pthread_mutex_lock(&reclaim->mutex);
+    bool may_pay = kv_walked_may_pay(walked);
+    (void)pthread_mutex_unlock(&reclaim->mutex);
+    uint64_t snapshot =
+        may_pay ? kv_rocksdb_property(reclaim->db, 0, "rocksdb.oldest-snapshot-sequence") : 0;
+    if (!may_pay || (snapshot != 0 && snapshot == reclaim->purged_snapshot[family]))
+        return;
+    struct kv_tables all;
+    kv_tables_list(reclaim->db, &all);
+    struct kv_tables tables = kv_tables_of(&all, family);
+    uint64_t memory = kv_rocksdb_property(reclaim->db, family, "rocksdb.cur-size-all-mem-tables");
+    struct kv_walked taken;
+    (void)pthread_mutex_lock(&reclaim->mutex);
+    taken = *walked;
+    *walked = (struct kv_walked){0};
+    (void)pthread_mutex_unlock(&reclaim->mutex);
+    struct kv_purges plan = kv_walked_plan(&taken, &tables, memory);
+    kv_tables_release(&all);
+
+    struct pass pass = {.reclaim = reclaim, .family = family};
+    bool goes_on = true;
+    for (size_t i = 0; i < plan.count && goes_on; i++)
+        goes_on = purge_range(&pass, &plan.items[i]);
+
+    (void)pthread_mutex_lock(&reclaim->mutex);
+    if (plan.count > 0) { /* what was noted meanwhile may be gone */
+        reclaim->purged_snapshot[family] = snapshot;
+        (void)atomic_fetch_add(&reclaim->purges, 1);
+        kv_walked_release(walked);
+    }
+    kv_walked_move(&taken, walked);
+    *walked = taken;
+    (void)pthread_mutex_unlock(&reclaim->mutex);
+    kv_purges_release(&plan);
+}
+
+void kv_reclaim_purge(struct kv_reclaim *reclaim)
+{
+    uint64_t start_us = clock_monotonic_us();
+    atomic_store(&reclaim->has_walks, false);
+    for (unsigned i = 0; i < kv_rocksdb_family_count(reclaim->db); i++)
+        purge_family(reclaim, i);
+    uint64_t end_us = clock_monotonic_us();
+    reclaim->next_purge_us = end_us + (end_us - start_us) * PURGE_PAUSE_TIMES;
+}
+
+bool kv_reclaim_is_purge_due(const struct kv_reclaim *reclaim)
+{
+    return atomic_load(&reclaim->has_walks) && clock_monotonic_us() >= reclaim->next_purge_us &&
+           !atomic_load(&reclaim->is_stopping) && !is_short_of_space(reclaim) &&
+           !kv_rocksdb_is_busy(reclaim->db);
 }
 
 void kv_reclaim_stop(struct kv_reclaim *reclaim)

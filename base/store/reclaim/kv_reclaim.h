@@ -6,11 +6,15 @@
  * which a large enough share is garbage. It reads the range first: that finds out whether the note
  * is still true, and meets a corrupt block before a compaction does, which would stop the store.
  *
- * Where no compaction can run, the files in which nothing is live are deleted. */
+ * Where no compaction can run, the files in which nothing is live are deleted.
+ *
+ * Tombstones also cost time, however little space they take. A *purge* compacts the key ranges in
+ * which iterators keep walking over them (kv_walked.h, D139). */
 #ifndef CATENA_BASE_STORE_KV_RECLAIM_H
 #define CATENA_BASE_STORE_KV_RECLAIM_H
 
 #include "base/store/journal_layer/kv_journal.h"
+#include "base/store/reclaim/kv_walked.h"
 
 struct kv_reclaim;
 
@@ -33,6 +37,12 @@ void kv_reclaim_set_share(struct kv_reclaim *reclaim, unsigned share);
 unsigned kv_reclaim_share(const struct kv_reclaim *reclaim);
 /* A pass that is in progress returns soon, and later ones compact nothing. */
 void kv_reclaim_stop(struct kv_reclaim *reclaim);
+/* Grows with each purge. */
+uint64_t kv_reclaim_purges(const struct kv_reclaim *reclaim);
+/* As kv_walked_add. `purges` is from before the iterator was opened: what it saw before a purge is
+ * ignored. */
+void kv_reclaim_note_walk(struct kv_reclaim *reclaim, unsigned family, struct slice first,
+                          struct slice last, uint64_t tombstones, uint64_t purges);
 
 /* ---- the writing thread ---- */
 
@@ -51,5 +61,8 @@ void kv_reclaim_yield(struct kv_reclaim *reclaim);
 bool kv_reclaim_is_pass_due(const struct kv_reclaim *reclaim);
 /* As kv_store_reclaim. */
 void kv_reclaim_pass(struct kv_reclaim *reclaim);
+bool kv_reclaim_is_purge_due(const struct kv_reclaim *reclaim);
+/* Compacts the walked ranges that are worth it. */
+void kv_reclaim_purge(struct kv_reclaim *reclaim);
 
 #endif

@@ -1,7 +1,50 @@
 #include "base/store/rocksdb/kv_rocksdb_cursor.h"
 
+#include <pthread.h>
+
+#include "base/contract.h"
 #include "base/store/rocksdb/kv_rocksdb_err.h"
 #include "base/store/rocksdb/kv_rocksdb_internal.h"
+
+/* RocksDB counts skipped tombstones for each thread (perf_context.h), and a cursor may change
+ * threads between moves. The handle of those counters lives as long as its thread. */
+static _Thread_local rocksdb_perfcontext_t *thread_counters;
+static pthread_key_t counters_key;
+static pthread_once_t counters_once = PTHREAD_ONCE_INIT;
+
+static void free_counters(void *counters)
+{
+    rocksdb_perfcontext_destroy(counters);
+    thread_counters = NULL;
+}
+
+static void create_counters_key(void)
+{
+    int failed = pthread_key_create(&counters_key, free_counters);
+    PRE(failed == 0);
+}
+
+static uint64_t thread_tombstones(void)
+{
+    if (thread_counters == NULL) {
+        (void)pthread_once(&counters_once, create_counters_key);
+        thread_counters = rocksdb_perfcontext_create();
+        (void)pthread_setspecific(counters_key, thread_counters);
+    }
+    return rocksdb_perfcontext_metric(thread_counters, rocksdb_internal_delete_skipped_count);
+}
+
+static uint64_t begin_move(void)
+{
+    rocksdb_set_perf_level(rocksdb_enable_count); /* a write turns the thread's counters off */
+    return thread_tombstones();
+}
+
+static void count_move(struct kv_rocksdb_cursor *cursor, uint64_t tombstones_before)
+{
+    cursor->moves++;
+    cursor->tombstones += thread_tombstones() - tombstones_before;
+}
 
 void kv_rocksdb_set_has_range_tombstones(struct kv_rocksdb *db, unsigned family, bool has_some)
 {
@@ -62,15 +105,20 @@ static void seek(rocksdb_iterator_t *records, struct slice key)
 
 void kv_rocksdb_cursor_seek(struct kv_rocksdb_cursor *cursor, struct slice key)
 {
+    uint64_t before = begin_move();
     seek(cursor->records, key);
+    count_move(cursor, before);
     if (cursor->follower != NULL)
         seek(cursor->follower, key);
 }
 
 void kv_rocksdb_cursor_next(struct kv_rocksdb_cursor *cursor)
 {
-    if (rocksdb_iter_valid(cursor->records))
-        rocksdb_iter_next(cursor->records);
+    if (!rocksdb_iter_valid(cursor->records))
+        return;
+    uint64_t before = begin_move();
+    rocksdb_iter_next(cursor->records);
+    count_move(cursor, before);
 }
 
 static struct slice key_at(const rocksdb_iterator_t *records)

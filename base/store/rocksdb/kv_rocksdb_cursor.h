@@ -18,6 +18,8 @@ struct kv_rocksdb_cursor {
     struct rocksdb_iterator_t *follower; /* NULL: the family has no range tombstones */
     struct rocksdb_readoptions_t *follower_options;
     struct kv_rocksdb_snapshot own_snapshot; /* keeps the two alike, if the caller gave none */
+    uint64_t moves;                          /* seeks and steps */
+    uint64_t tombstones;                     /* that RocksDB has walked over in those */
 };
 
 /* Over the keys below `to`; an empty slice is no bound. `snapshot` NULL reads the newest state.
