@@ -10,6 +10,7 @@ layer=$bin/../lib/catena/chaos-layer.so
 [ -e "$layer" ] || die "no $layer"
 
 hold() { printf '%b' "\\00$1" | dd of="$work/disk" bs=1 seek=100 conv=notrunc status=none; }
+bypass_page_cache() { printf '%b' "\\00$1" | dd of="$work/disk" bs=1 seek=96 conv=notrunc status=none; }
 are_held() { [ "$(od -An -tu4 -j104 -N4 "$work/disk")" -eq "$1" ]; }
 reads_back() { "$catena" get --timeout "$2" "$1" - | cmp - "$work/value"; }
 is_refused() { ! "$catena" get --timeout 2 "$1" - 2>"$work/stderr" && grep -i 'too many' "$work/stderr"; }
@@ -25,10 +26,11 @@ start_node 1
 until_true 30 "the feature level is on" "$catena" admin set repair-rate 0
 healthy
 head -c 20000 /dev/urandom >"$work/value"
-for bucket in near far; do "$catena" mb "$bucket" >/dev/null || die "mb"; done
+for bucket in near far wide; do "$catena" mb "$bucket" >/dev/null || die "mb"; done
 for key in near/cached near/cold-{1..8}; do "$catena" put "$work/value" "$key" >/dev/null || die "put"; done
 # The middle one of these records is in a block that nothing else reads.
 "$bin/catena-bench" --bucket far --only put --once --size 100 --keys 1000 &>/dev/null || die "small puts"
+"$bin/catena-bench" --bucket wide --only put --once --size 100 --keys 1000 &>/dev/null || die "small puts"
 
 stop node-1
 head -c 128 /dev/zero >"$work/disk"
@@ -36,6 +38,19 @@ CATENA_CHAOS_DISK=$work/disk CATENA_CHAOS_HARD_DISK=$(realpath "$work")/node-1/s
 healthy
 reads_back near/cached 30 || die "the first get"
 "$catena" put "$work/value" near/new-1 >/dev/null || die "the first put"
+
+# A listing that waits for the disk holds up nothing (R122).
+bypass_page_cache 1
+hold 1
+"$catena" ls --timeout 60 wide >"$work/listed" &
+lister=$!
+until_true 10 "the read of a listing is held" are_held 1
+"$catena" stat --timeout 10 near/cached >/dev/null || die "a cached stat waits for a listing"
+"$catena" put --timeout 10 "$work/value" near/new-3 >/dev/null || die "a put waits for a listing"
+hold 0
+bypass_page_cache 0
+wait "$lister" || complain "the listing has failed"
+[ "$(grep -c bench-100- "$work/listed")" -eq 1000 ] || complain "the listing is incomplete"
 
 hold 1
 in_background reads_back near/cold-1 60
