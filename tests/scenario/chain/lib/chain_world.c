@@ -455,36 +455,6 @@ static bool complete_stores(struct world *world)
     return has_moved;
 }
 
-bool world_complete_work(struct world *world, uint32_t id)
-{
-    struct world_node *node = &world->nodes[id];
-    if (list_is_empty(&node->works) || node->are_works_held || node->is_paused)
-        return false;
-    struct cn_work *work = CONTAINER_OF(list_first(&node->works), struct cn_work, link);
-    list_remove(&work->link);
-    cn_work_run(work, &node->kv);
-    struct cn_event event = {.kind = CN_EVENT_WORKED, .work = work};
-    world_event(world, id, &event);
-    cn_work_free(work);
-    return true;
-}
-
-static bool complete_works(struct world *world)
-{
-    bool has_moved = false;
-    for (uint32_t id = 1; id <= WORLD_NODES; id++)
-        while (world_complete_work(world, id))
-            has_moved = true;
-    return has_moved;
-}
-
-void world_complete_works(struct world *world)
-{
-    world_flush(world);
-    (void)complete_works(world);
-    world_flush(world);
-}
-
 /* A joiner that has left before it had applied the entries up to the end of its resync. It can lack
  * the chunks of an object that one of those entries deletes, because the source had purged them. */
 static bool is_abandoned_joiner(const struct world_node *node, uint32_t chain)
@@ -525,7 +495,7 @@ void world_run(struct world *world)
             has_moved = world_step_message(world) || has_moved;
         world_flush(world);
         has_moved = complete_stores(world) || has_moved;
-        has_moved = complete_works(world) || has_moved;
+        has_moved = world_run_works(world) || has_moved;
         world_flush(world);
         if (!has_moved && !world_step_message(world)) {
             world_check_sums(world);

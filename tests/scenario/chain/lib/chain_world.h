@@ -189,8 +189,10 @@ void world_scrub(struct world *world, uint32_t node, uint32_t chain);
 void world_flush(struct world *world);
 /* Runs the oldest work of a node, such as one slice of a scan. False: there is none, or it is held.
  */
-bool world_complete_work(struct world *world, uint32_t node);
-/* Runs all works, with a flush before and after. */
+bool world_complete_work(struct world *world, uint32_t id);
+/* Runs all works of all nodes. False: there was none. */
+bool world_run_works(struct world *world);
+/* The same with a flush before and after. */
 void world_complete_works(struct world *world);
 size_t world_count_messages(const struct world *world, enum wire_type type);
 void world_event(struct world *world, uint32_t node, struct cn_event *event);
