@@ -178,7 +178,7 @@ static inline bool origin_is_none(struct origin a)
                            its hello; 0: no promise. Set by the transport */                       \
     F(BYTES, address, BOUND_ADDRESS_BYTES) /* masters: where others reach this one, if it is sure  \
                                             */                                                     \
-    F(U64, received_bytes, 0)              /* a repeated hello: a receipt (wire/transport/flow.h) */
+    F(U64, received_bytes, 0) /* a repeated hello: a receipt (wire/transport/receipts.h) */
 
 /* A negative answer to any request, and (request 0) the last word before a connection is closed. */
 #define WIRE_FIELDS_refused(F)                                                                     \

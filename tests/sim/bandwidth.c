@@ -15,7 +15,7 @@ enum {
     LOSS_ONE_IN = 100,       /* of the messages that a host sends while its link is full */
     RETRANSMIT_US = 200000,  /* Linux's least timeout */
     LOST_AGAIN_ONE_IN = 10,  /* then the wait is three times as long */
-    BEHIND_US = 200000,      /* as in wire/transport/flow.h */
+    BEHIND_US = 200000,      /* as in wire/transport/receipts.h */
     RETURN_PATH_US = 5000000 /* as in chainnode/io/peers.c */
 };
 

@@ -85,7 +85,7 @@ void conn_queue_hello(struct conn *conn)
     pthread_mutex_lock(&conn->transport->lock);
     wire_message_copy(&conn->transport->hello, &hello);
     pthread_mutex_unlock(&conn->transport->lock);
-    hello.u.hello.received_bytes = conn->flow.told_bytes;
+    hello.u.hello.received_bytes = conn->receipts.told_bytes;
     (void)conn_queue(conn, &hello);
     wire_message_release(&hello);
 }

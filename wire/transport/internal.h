@@ -27,11 +27,11 @@
 
 #include "base/map.h"
 #include "base/tls/channel.h"
-#include "wire/transport/flow.h"
 #include "wire/transport/frame.h"
 #include "wire/transport/inbox.h"
 #include "wire/transport/names.h"
 #include "wire/transport/patience.h"
+#include "wire/transport/receipts.h"
 #include "wire/transport/thread.h"
 #include "wire/transport/transport.h"
 
@@ -81,7 +81,7 @@ struct conn {
     pthread_mutex_t lock; /* all below */
     enum conn_state state;
     struct patience patience;
-    struct flow flow;
+    struct receipts receipts;
     struct frame_writer writer;
     struct channel *channel; /* NULL: plain */
     size_t encrypted_bytes;  /* of the writer, that are on their way through the channel */
@@ -167,7 +167,7 @@ struct transport {
     struct names *names;
     struct keeper keeper;
     atomic_uint_least64_t lost_us;   /* patience_lost_us(), summed up */
-    atomic_uint_least64_t behind_us; /* the latest flow.behind_us of any connection */
+    atomic_uint_least64_t behind_us; /* the latest receipts.behind_us of any connection */
     struct conn *dirty;              /* the owner's alone */
 
     pthread_mutex_t lock; /* all below */

@@ -180,7 +180,7 @@ static void add_message(struct conn *conn, const struct wire_message *message, s
 static void take_receipt(struct conn *conn, const struct wire_hello *hello)
 {
     uint64_t now_us = transport_now_us(conn->transport);
-    if (flow_confirmed(&conn->flow, hello->received_bytes, conn->writer.total_bytes, now_us))
+    if (receipts_take(&conn->receipts, hello->received_bytes, conn->writer.total_bytes, now_us))
         atomic_store(&conn->transport->behind_us, now_us);
 }
 
@@ -189,7 +189,7 @@ static void take_receipt(struct conn *conn, const struct wire_hello *hello)
 static void send_receipt(struct conn *conn)
 {
     if (conn->patience.peer_quiet_ms == 0 ||
-        !flow_received(&conn->flow, conn->reader.total_bytes, conn->patience.heard_us))
+        !receipts_are_due(&conn->receipts, conn->reader.total_bytes, conn->patience.heard_us))
         return;
     conn_queue_hello(conn);
     conn_send(conn);
@@ -268,7 +268,7 @@ void conn_on_received(void *argument)
     if (conn->state <= CONN_OPEN)
         receive_or_pause(conn);
     if (conn->state == CONN_OPEN) {
-        flow_read(&conn->flow, conn->reader.has_prefix, conn->patience.heard_us);
+        receipts_note_read(&conn->receipts, conn->reader.has_prefix, conn->patience.heard_us);
         send_receipt(conn);
     }
     pthread_mutex_unlock(&conn->lock);

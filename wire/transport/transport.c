@@ -148,8 +148,8 @@ struct transport_signs transport_signs(struct transport *transport, uint64_t id)
     if (conn->state == CONN_OPEN) {
         signs.heard_ago_us =
             conn->patience.is_listening ? ago_us(transport, conn->patience.heard_us) : 0;
-        signs.behind_ago_us = ago_us(transport, conn->flow.behind_us);
-        signs.backlog_ago_us = ago_us(transport, conn->flow.backlog_us);
+        signs.behind_ago_us = ago_us(transport, conn->receipts.behind_us);
+        signs.backlog_ago_us = ago_us(transport, conn->receipts.backlog_us);
     }
     pthread_mutex_unlock(&conn->lock);
     conn_unref(conn);

@@ -120,7 +120,7 @@ bool transport_is_full(struct transport *transport, uint64_t conn);
 struct transport_signs {
     uint64_t
         heard_ago_us; /* a byte arrived; 0 while we do not read, since the peer may be sending */
-    uint64_t behind_ago_us; /* it carried our bytes, but more slowly than we queued them (flow.h) */
+    uint64_t behind_ago_us;  /* it carried our bytes, but more slowly than we queued them */
     uint64_t backlog_ago_us; /* the same for the peer's bytes */
 };
 /* Signs of life, to tell a slow peer from a dead one. From any thread. */

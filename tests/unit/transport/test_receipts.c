@@ -7,40 +7,41 @@
 #include "harness.h"
 #include "tests/unit/base/suite.h"
 #include "wire/codec/codec.h"
-#include "wire/transport/flow.h"
 #include "wire/transport/patience.h"
+#include "wire/transport/receipts.h"
 
 enum { START = 500000000, MIB = 1 << 20 };
 
 START_TEST(a_receipt_needs_both_bytes_and_time)
 {
-    struct flow flow = {0};
-    ck_assert(!flow_received(&flow, FLOW_RECEIPT_BYTES - 1, START));
-    ck_assert(flow_received(&flow, FLOW_RECEIPT_BYTES, START));
-    ck_assert(!flow_received(&flow, MIB, START + FLOW_RECEIPT_US - 1));
-    ck_assert(flow_received(&flow, MIB, START + FLOW_RECEIPT_US));
-    ck_assert(!flow_received(&flow, MIB + 200, 2ULL * START)); /* receipts of the peer */
+    struct receipts receipts = {0};
+    ck_assert(!receipts_are_due(&receipts, RECEIPTS_EVERY_BYTES - 1, START));
+    ck_assert(receipts_are_due(&receipts, RECEIPTS_EVERY_BYTES, START));
+    ck_assert(!receipts_are_due(&receipts, MIB, START + RECEIPTS_EVERY_US - 1));
+    ck_assert(receipts_are_due(&receipts, MIB, START + RECEIPTS_EVERY_US));
+    ck_assert(!receipts_are_due(&receipts, MIB + 200, 2ULL * START)); /* receipts of the peer */
 }
 END_TEST
 
 START_TEST(a_connection_is_behind_while_old_bytes_move)
 {
-    struct flow flow = {0};
-    ck_assert(!flow_confirmed(&flow, 10000, MIB, START));
-    ck_assert(!flow_confirmed(&flow, 20000, MIB, START + FLOW_BEHIND_US - 1));
-    ck_assert(flow_confirmed(&flow, 30000, MIB, START + FLOW_BEHIND_US));
+    struct receipts receipts = {0};
+    ck_assert(!receipts_take(&receipts, 10000, MIB, START));
+    ck_assert(!receipts_take(&receipts, 20000, MIB, START + RECEIPTS_BEHIND_US - 1));
+    ck_assert(receipts_take(&receipts, 30000, MIB, START + RECEIPTS_BEHIND_US));
     /* A keepalive repeats the count: the peer lives, but nothing moves. */
-    ck_assert(!flow_confirmed(&flow, 30000, MIB, START + 5 * FLOW_BEHIND_US));
-    ck_assert_uint_eq(flow.behind_us, START + FLOW_BEHIND_US);
-    ck_assert(!flow_confirmed(&flow, MIB, MIB, START + 6 * FLOW_BEHIND_US));
+    ck_assert(!receipts_take(&receipts, 30000, MIB, START + 5 * RECEIPTS_BEHIND_US));
+    ck_assert_uint_eq(receipts.behind_us, START + RECEIPTS_BEHIND_US);
+    ck_assert(!receipts_take(&receipts, MIB, MIB, START + 6 * RECEIPTS_BEHIND_US));
 }
 END_TEST
 
 START_TEST(a_connection_that_keeps_up_is_never_behind)
 {
-    struct flow flow = {0};
+    struct receipts receipts = {0};
     for (uint64_t i = 1; i < 100; i++)
-        ck_assert(!flow_confirmed(&flow, i * MIB, (i + 1) * MIB, START + i * 3 * FLOW_BEHIND_US));
+        ck_assert(
+            !receipts_take(&receipts, i * MIB, (i + 1) * MIB, START + i * 3 * RECEIPTS_BEHIND_US));
 }
 END_TEST
 
@@ -84,7 +85,7 @@ static void close_raw(struct raw_peer *peer)
 
 START_TEST(half_a_frame_gets_a_receipt)
 {
-    static uint8_t frame[4 * FLOW_RECEIPT_BYTES];
+    static uint8_t frame[4 * RECEIPTS_EVERY_BYTES];
     struct raw_peer peer = connect_raw();
     size_t header_bytes = 0;
     ck_assert_int_eq(
@@ -101,7 +102,7 @@ START_TEST(half_a_frame_gets_a_receipt)
         received_bytes = receipt.u.hello.received_bytes;
         wire_message_release(&receipt);
     }
-    ck_assert_uint_ge(received_bytes, FLOW_RECEIPT_BYTES);
+    ck_assert_uint_ge(received_bytes, RECEIPTS_EVERY_BYTES);
     ck_assert_uint_le(received_bytes, sizeof frame + 1000);
     ck_assert_uint_ne(transport_signs(peer.transport, peer.conn).heard_ago_us, UINT64_MAX);
     close_raw(&peer);
@@ -132,18 +133,19 @@ END_TEST
 
 START_TEST(a_frame_that_trickles_in_is_a_backlog_and_keepalives_are_none)
 {
-    struct flow flow = {0};
+    struct receipts receipts = {0};
     uint64_t now_us = 1;
-    for (unsigned i = 0; i < 10; i++, now_us += FLOW_BEHIND_US)
-        flow_read(&flow, false, now_us);
-    flow_read(&flow, true, now_us);
-    ck_assert_uint_eq(flow.backlog_us, 0);
-    flow_read(&flow, true, now_us + FLOW_BEHIND_US);
-    ck_assert_uint_eq(flow.backlog_us, now_us + FLOW_BEHIND_US);
+    for (unsigned i = 0; i < 10; i++, now_us += RECEIPTS_BEHIND_US)
+        receipts_note_read(&receipts, false, now_us);
+    receipts_note_read(&receipts, true, now_us);
+    ck_assert_uint_eq(receipts.backlog_us, 0);
+    receipts_note_read(&receipts, true, now_us + RECEIPTS_BEHIND_US);
+    ck_assert_uint_eq(receipts.backlog_us, now_us + RECEIPTS_BEHIND_US);
 }
 END_TEST
 
-SUITE_MAIN("flow", a_receipt_needs_both_bytes_and_time, a_connection_is_behind_while_old_bytes_move,
-           a_connection_that_keeps_up_is_never_behind, servers_speak_more_often_under_load,
-           half_a_frame_gets_a_receipt, a_peer_that_confirms_slowly_is_behind,
+SUITE_MAIN("receipts", a_receipt_needs_both_bytes_and_time,
+           a_connection_is_behind_while_old_bytes_move, a_connection_that_keeps_up_is_never_behind,
+           servers_speak_more_often_under_load, half_a_frame_gets_a_receipt,
+           a_peer_that_confirms_slowly_is_behind,
            a_frame_that_trickles_in_is_a_backlog_and_keepalives_are_none)

@@ -3,25 +3,25 @@
  * A sender cannot tell from its socket how far its bytes have come, because the kernel buffers
  * megabytes. So while bytes arrive, also in the middle of a frame, the receiver sends *receipts*:
  * its hello, with the number of bytes that it has received. A connection is *behind* when a receipt
- * shows progress, but does not cover what was queued FLOW_BEHIND_US earlier. A dead connection is
- * never behind, since no receipt arrives. Releases before 0.6.0 send none and ignore ours.
+ * shows progress, but does not cover what was queued RECEIPTS_BEHIND_US earlier. A dead connection
+ * is never behind, since no receipt arrives. Releases before 0.6.0 send none and ignore ours.
  *
- * The receiver sees the same queue as a *backlog*: for FLOW_BEHIND_US, every read has ended in the
- * middle of a frame. */
-#ifndef CATENA_WIRE_TRANSPORT_FLOW_H
-#define CATENA_WIRE_TRANSPORT_FLOW_H
+ * The receiver sees the same queue as a *backlog*: for RECEIPTS_BEHIND_US, every read has ended in
+ * the middle of a frame. */
+#ifndef CATENA_WIRE_TRANSPORT_RECEIPTS_H
+#define CATENA_WIRE_TRANSPORT_RECEIPTS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 enum {
-    FLOW_RECEIPT_US = 100000,  /* the shortest time between two receipts */
-    FLOW_RECEIPT_BYTES = 8192, /* a receipt covers at least this much, so it causes no other */
-    FLOW_BEHIND_US = 200000,
+    RECEIPTS_EVERY_US = 100000,  /* the shortest time between two receipts */
+    RECEIPTS_EVERY_BYTES = 8192, /* a receipt covers at least this much, so it causes no other */
+    RECEIPTS_BEHIND_US = 200000,
 };
 
 /* Byte counts are those of frames since the connection began, before encryption. */
-struct flow {
+struct receipts {
     uint64_t told_bytes;      /* what our latest receipt said */
     uint64_t told_us;         /* when that receipt was sent */
     uint64_t confirmed_bytes; /* what the peer's latest receipt said */
@@ -33,11 +33,11 @@ struct flow {
 };
 
 /* The connection has received that much in all. True: send a receipt for it now. */
-bool flow_received(struct flow *flow, uint64_t received_bytes, uint64_t now_us);
+bool receipts_are_due(struct receipts *receipts, uint64_t received_bytes, uint64_t now_us);
 /* A read has ended, inside a frame or between two. */
-void flow_read(struct flow *flow, bool is_inside_frame, uint64_t now_us);
+void receipts_note_read(struct receipts *receipts, bool is_inside_frame, uint64_t now_us);
 /* A receipt has arrived, and `queued_bytes` were queued in all. True: the connection is behind. */
-bool flow_confirmed(struct flow *flow, uint64_t confirmed_bytes, uint64_t queued_bytes,
-                    uint64_t now_us);
+bool receipts_take(struct receipts *receipts, uint64_t confirmed_bytes, uint64_t queued_bytes,
+                   uint64_t now_us);
 
 #endif
