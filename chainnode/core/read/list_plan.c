@@ -51,6 +51,9 @@ static enum cn_list_action choose_action(struct cn_core *core, struct cn_chain *
             return CN_LIST_SCAN;
         action = CN_LIST_PROBE;
     }
+    /* Before a probe runs, the records may be deleted and kept: only a later probe sees that. */
+    if (action == CN_LIST_PROBE && list->snapshot != 0 && plan->counts[CN_LIST_KEPT].probe.id == 0)
+        return CN_LIST_SCAN;
     return action;
 }
 

@@ -91,6 +91,30 @@ START_TEST(versions_that_are_deleted_by_id_stay_in_the_snapshot)
 }
 END_TEST
 
+/* After a restart no count is known. The first listing confirms that nothing is current or kept. */
+START_TEST(a_version_that_is_kept_while_a_listing_waits_is_listed)
+{
+    world->versioning = WIRE_VERSIONING_ON;
+    push_map();
+    struct origin ids[] = {expect(send_put("k", slice_of_text("1"), (struct wire_put){0}), ERR_OK),
+                           expect(send_delete("k", (struct wire_delete){0}), ERR_OK)};
+    uint64_t id = take_snapshot();
+    world_crash(world, 2, SIZE_MAX);
+    world_restart(world, 2);
+    reconfigure("12");
+    ck_assert_str_eq(show(id), "");
+    world->nodes[2].are_works_held = true;
+    uint64_t request = send_list((struct wire_list){.versions = true, .snapshot = id});
+    world_run(world);
+    for (size_t i = 0; i < ARRAY_COUNT(ids); i++)
+        expect(send_delete("k",
+                           (struct wire_delete){.condition = WIRE_CONDITION_THAT, .match = ids[i]}),
+               ERR_OK);
+    world->nodes[2].are_works_held = false;
+    ck_assert_uint_eq(expect_reply(request, WIRE_LISTED)->u.listed.items_count, 2);
+}
+END_TEST
+
 /* The value is also the source id. Returns the version that the next import has to name. */
 static struct origin import(const char *value, struct origin after, bool is_null)
 {
@@ -289,6 +313,7 @@ int main(void)
         each_snapshot_shows_its_own_state,
         shared_chunks_stay_as_long_as_any_snapshot_shows_them,
         versions_that_are_deleted_by_id_stay_in_the_snapshot,
+        a_version_that_is_kept_while_a_listing_waits_is_listed,
         an_import_changes_no_snapshot_despite_its_older_time,
         a_snapshot_keeps_the_old_wraps_and_shares_the_chunks,
         a_read_costs_a_few_look_ups_with_a_hundred_snapshots,
