@@ -500,7 +500,8 @@ static bool take_changes(void *context, const struct wire_admin_reply *reply, st
                          char last[TABLE_NAME_SIZE])
 {
     struct catena_key_table *keys = context;
-    keys->version = reply->value;
+    if (!reply->is_listing || keys->count == 0) /* a listing is only as new as its first page */
+        keys->version = reply->value;
     if (!take_records(payload, SIZE_MAX, keys))
         return false;
     if (keys->count > 0)

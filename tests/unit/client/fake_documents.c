@@ -113,12 +113,15 @@ bool fake_documents_take(struct fake_cluster *c, uint64_t conn, const struct wir
     struct cm_item item;
     bool is_config =
         admin->op == WIRE_ADMIN_BUCKET_CONFIG_GET || admin->op == WIRE_ADMIN_BUCKET_CONFIG_PUT;
-    if (admin->op < WIRE_ADMIN_KEY_CREATE || admin->op > WIRE_ADMIN_BUCKET_CONFIG_PUT)
+    bool is_changes = admin->op == WIRE_ADMIN_KEY_CHANGES; /* it knows no position, so it lists */
+    if (!is_changes &&
+        (admin->op < WIRE_ADMIN_KEY_CREATE || admin->op > WIRE_ADMIN_BUCKET_CONFIG_PUT))
         return false;
     out->request = admin->request;
     out->version = c->version;
     struct cm_bucket *bucket = is_config && has_bucket ? bucket_of(c, admin->name) : NULL;
-    if (admin->op == WIRE_ADMIN_KEY_LIST) {
+    if (admin->op == WIRE_ADMIN_KEY_LIST || is_changes) {
+        out->is_listing = is_changes;
         list_keys(c, admin, &reply);
     } else if (is_config && bucket == NULL) {
         out->err = ERR_NO_BUCKET;

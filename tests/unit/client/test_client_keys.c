@@ -192,6 +192,24 @@ START_TEST(a_long_table_comes_in_pages_of_one_version)
 }
 END_TEST
 
+/* A gateway that falls back to an older master asks for what is newer than this version. */
+START_TEST(a_listing_of_changes_is_as_old_as_its_first_page)
+{
+    create("KEY-1", "secret-number-one");
+    create("KEY-2", "secret-number-two");
+    atomic_store(&knobs->keys_per_page, 1);
+    atomic_store(&knobs->torn_lists, 1);
+    struct catena_key_changes changes;
+    ck_assert_int_eq(catena_key_changes_get(client, (struct catena_table_position){0}, &changes),
+                     CATENA_OK);
+    ck_assert(changes.is_whole && changes.table.count == 2); /* with the revoked KEY-1 */
+    struct catena_access_keys newer = get(true, changes.table.version);
+    ck_assert_uint_eq(newer.count, 1);
+    catena_access_keys_release(&newer);
+    catena_key_table_release(&changes.table);
+}
+END_TEST
+
 /* ---- configurations ---- */
 
 START_TEST(a_document_is_replaced_only_by_who_has_read_it)
@@ -267,6 +285,7 @@ int main(void)
     tcase_add_test(tcase, grants_are_changed_one_by_one);
     tcase_add_test(tcase, nothing_comes_when_nothing_has_changed);
     tcase_add_test(tcase, a_long_table_comes_in_pages_of_one_version);
+    tcase_add_test(tcase, a_listing_of_changes_is_as_old_as_its_first_page);
     tcase_add_test(tcase, a_document_is_replaced_only_by_who_has_read_it);
     tcase_add_test(tcase, the_largest_document_goes_there_and_back);
     tcase_add_test(tcase, a_lost_answer_to_a_change_is_no_lost_race);
