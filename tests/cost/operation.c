@@ -99,6 +99,7 @@ static void trip_init(struct trip *trip)
 {
     trip->world = world_new(3, 1);
     trip->world->are_disks_broken = true; /* nobody judges the sums after each step */
+    trip->world->are_reads_cached = true;
     trip->world->judged_every = UINT32_MAX;
     trip->world->filter = on_forwarded;
     trip->world->filter_context = trip;

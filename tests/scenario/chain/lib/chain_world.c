@@ -298,7 +298,8 @@ void world_event(struct world *world, uint32_t id, struct cn_event *event)
     event->wall_ms = world->now_us / 1000;
     struct cn_effects effects;
     cn_effects_init(&effects);
-    if (event->kind == CN_EVENT_RECEIVE_CLIENT && event->message->type == WIRE_GET)
+    if (event->kind == CN_EVENT_RECEIVE_CLIENT && event->message->type == WIRE_GET &&
+        !world->are_reads_cached)
         world_step_with_misses(node->core, node->store, &node->kv, event, &effects);
     else
         cn_core_step(node->core, event, &effects);

@@ -153,6 +153,7 @@ struct world {
     bool is_telling;
     struct prng prng;
     bool are_disks_broken; /* by the test: sums are not those of the rows */
+    bool are_reads_cached; /* otherwise each read of a GET misses once (world_misses.h) */
     bool is_shuffled;      /* messages move in random order, some twice */
     uint32_t loss_in;      /* one in so many is lost, 0 = none */
     uint64_t delivered;
