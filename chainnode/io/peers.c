@@ -6,12 +6,15 @@
 
 /* Messages can overtake each other when their path changes, so it should change rarely. */
 enum { RETURN_PATH_KEPT_US = 5000000 };
+enum { SHARE_BYTES = 8 << 20, HEADER_BYTES = 256 };
 
 struct peer {
     uint64_t incarnation;   /* at the other end of the dialed connection; 0: it is no node */
     uint64_t accepted_conn; /* the one that it last sent on; 0: none */
     bool has_return_path;   /* its release reads what comes back on that connection */
     bool is_behind;         /* the dialed connection was behind lately */
+    uint64_t share_bytes;   /* what other messages have added to its full queue */
+    uint64_t share_until;   /* that count starts over when the connection has sent so many bytes */
 };
 
 struct peers {
@@ -48,6 +51,7 @@ void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *h
         (void)map_put(&peers->by_node, node, peer);
     }
     peer->incarnation = hello->role == WIRE_ROLE_NODE && hello->id == node ? hello->incarnation : 0;
+    peer->share_until = 0;
 }
 
 void peers_received(struct peers *peers, uint32_t node, uint64_t conn, uint32_t features)
@@ -64,19 +68,40 @@ void peers_forget(struct peers *peers, uint32_t node)
     mem_free(map_remove(&peers->by_node, node));
 }
 
+/* Entries can keep a queue full for as long as clients write. Resyncs, repairs and coding still
+ * get SHARE_BYTES in each pass through it, and repeat what is dropped beyond that. */
+static bool takes_share(struct peers *peers, struct peer *peer, uint64_t conn,
+                        const struct wire_message *message)
+{
+    struct transport_queue queue = transport_queue(peers->transport, conn);
+    if (queue.sent_bytes >= peer->share_until) {
+        peer->share_until = queue.queued_bytes;
+        peer->share_bytes = 0;
+    }
+    if (peer->share_bytes >= SHARE_BYTES)
+        return false;
+    peer->share_bytes += HEADER_BYTES + buf_slice(message->payload).length;
+    return true;
+}
+
 bool peers_send(struct peers *peers, uint32_t node, const struct wire_message *message)
 {
     /* The windows of the chains bound these, and an entry's value is in memory anyway. If one were
      * dropped, all that follow it would cross the link twice. */
     if (message->type == WIRE_FORWARD || message->type == WIRE_MARK)
         return links_send(peers->links, node, message);
-    const struct peer *peer =
-        cn_may_overtake(message->type) ? map_get(&peers->by_node, node) : NULL;
-    if (peer != NULL && peer->is_behind && peer->has_return_path &&
-        !transport_is_full(peers->transport, peer->accepted_conn) &&
-        transport_send(peers->transport, peer->accepted_conn, message))
-        return true;
-    return links_offer(peers->links, node, message);
+    struct peer *peer = map_get(&peers->by_node, node);
+    if (peer == NULL)
+        return false;
+    if (cn_may_overtake(message->type))
+        return (peer->is_behind && peer->has_return_path &&
+                !transport_is_full(peers->transport, peer->accepted_conn) &&
+                transport_send(peers->transport, peer->accepted_conn, message)) ||
+               links_send(peers->links, node, message);
+    uint64_t conn = links_conn(peers->links, node);
+    return (!transport_is_full(peers->transport, conn) ||
+            takes_share(peers, peer, conn, message)) &&
+           links_send(peers->links, node, message);
 }
 
 uint64_t peers_returned(const struct peers *peers, uint32_t node, uint64_t conn,

@@ -129,6 +129,19 @@ bool transport_is_full(struct transport *transport, uint64_t id)
     return is_full;
 }
 
+struct transport_queue transport_queue(struct transport *transport, uint64_t id)
+{
+    struct conn *conn = find(transport, id);
+    if (conn == NULL)
+        return (struct transport_queue){0};
+    pthread_mutex_lock(&conn->lock);
+    struct transport_queue queue = {.queued_bytes = conn->writer.total_bytes,
+                                    .sent_bytes = conn->writer.total_bytes - conn->writer.bytes};
+    pthread_mutex_unlock(&conn->lock);
+    conn_unref(conn);
+    return queue;
+}
+
 /* The transport's clock is set back after a pause, so a time that was noted may lie ahead. */
 static uint64_t ago_us(struct transport *transport, uint64_t then_us)
 {

@@ -116,6 +116,13 @@ bool transport_post(struct transport *transport, uint64_t conn, const struct wir
  * any thread. Whoever has much to send (values, chunks, copies) looks here first and leaves it at
  * its source meanwhile. */
 bool transport_is_full(struct transport *transport, uint64_t conn);
+/* The bytes that were queued on a connection since it began, and those of them that have left; both
+ * 0 if there is no such connection. From any thread. */
+struct transport_queue {
+    uint64_t queued_bytes;
+    uint64_t sent_bytes;
+};
+struct transport_queue transport_queue(struct transport *transport, uint64_t conn);
 /* How long ago something happened on a connection; UINT64_MAX: never, or there is no such one. */
 struct transport_signs {
     uint64_t

@@ -125,7 +125,6 @@ START_TEST(an_ack_passes_the_queue_and_a_mark_stays_in_it)
     begin(FEATURES_KNOWN);
     fall_behind();
     ck_assert(send_type(WIRE_MARK));
-    ck_assert(!send_type(WIRE_SYNC_ITEMS)); /* its sender repeats it */
     ck_assert(send_type(WIRE_ACK));
     expect_after_hello(rig.accepted_fd, WIRE_ACK);
     end();
@@ -136,7 +135,24 @@ START_TEST(an_older_release_gets_nothing_on_the_return_path)
 {
     begin(FEATURES_RETURN_PATH - 1);
     fall_behind();
-    ck_assert(!send_type(WIRE_ACK));
+    uint64_t before = transport_queue(rig.transport, rig.accepted_conn).queued_bytes;
+    ck_assert(send_type(WIRE_ACK));
+    ck_assert_uint_eq(transport_queue(rig.transport, rig.accepted_conn).queued_bytes, before);
+    end();
+}
+END_TEST
+
+START_TEST(a_resync_gets_a_bounded_share_of_a_full_queue)
+{
+    begin(FEATURES_KNOWN);
+    fall_behind();
+    struct wire_message range = {.type = WIRE_SYNC_ITEMS, .payload = buf_new(BOUND_CHUNK_BYTES)};
+    memset(range.payload->data, 0, BOUND_CHUNK_BYTES);
+    unsigned taken = 0;
+    for (unsigned i = 0; i < 20; i++)
+        taken += peers_send(rig.peers, PEER, &range);
+    buf_unref(range.payload);
+    ck_assert_uint_eq(taken, 8);
     end();
 }
 END_TEST
@@ -157,5 +173,6 @@ END_TEST
 
 SUITE_MAIN("peers", without_a_queue_an_ack_takes_the_dialed_connection,
            an_ack_passes_the_queue_and_a_mark_stays_in_it,
+           a_resync_gets_a_bounded_share_of_a_full_queue,
            an_older_release_gets_nothing_on_the_return_path,
            only_small_messages_of_the_dialed_node_are_taken_back)
