@@ -96,6 +96,7 @@ static void report_disk(struct node *node, struct wire_heartbeat *beat)
     uint64_t read_ms = (chunk_us > get_us ? chunk_us : get_us) / 1000;
     if (read_ms > beat->disk_wait_ms)
         beat->disk_wait_ms = read_ms;
+    cpu_wait_look(&node->cpu_wait, node->disk_meter, now_us, beat->disk_wait_ms);
     disk_meter_discount(node->disk_meter, now_us, &beat->disk_wait_ms, &beat->disk_us);
 }
 

@@ -18,6 +18,7 @@
 #include "chainnode/io/coding/mailbox.h"
 #include "chainnode/io/coding/work_pool.h"
 #include "chainnode/io/corruption.h"
+#include "chainnode/io/cpu_wait.h"
 #include "chainnode/io/get_queue.h"
 #include "chainnode/io/masters.h"
 #include "chainnode/io/peers.h"
@@ -87,6 +88,7 @@ struct node {
     struct mailbox mailbox;
     struct verifier *verifier;
     struct pulse *pulse;
+    struct cpu_wait cpu_wait;
     struct disk_meter *disk_meter;
     struct kv_cached cached; /* what GETs read */
     struct get_queue *gets;

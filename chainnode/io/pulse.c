@@ -6,6 +6,7 @@
 #include "base/contract.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
+#include "chainnode/io/cpu_wait.h"
 
 struct pulse {
     struct pulse_options options;
@@ -16,6 +17,7 @@ struct pulse {
     uint64_t since_us; /* the loop works since then; 0: it waits */
     uint64_t conn;
     struct wire_message last;
+    struct cpu_wait cpu_wait;
 };
 
 /* With the mutex: nothing that it does waits for a disk or a network. */
@@ -27,6 +29,7 @@ static void beat(struct pulse *pulse)
         return;
     struct wire_heartbeat *last = &pulse->last.u.heartbeat;
     last->disk_wait_ms = (now_us - pulse->since_us) / 1000;
+    cpu_wait_look(&pulse->cpu_wait, pulse->options.disk_meter, now_us, last->disk_wait_ms);
     disk_meter_discount(pulse->options.disk_meter, now_us, &last->disk_wait_ms, &last->disk_us);
     (void)pulse->options.post(pulse->options.context, pulse->conn, &pulse->last);
 }

@@ -19,7 +19,7 @@ struct pulse;
 
 struct pulse_options {
     uint64_t period_us; /* of heartbeats; the loop is held up when it is late for two */
-    const struct disk_meter *disk_meter;
+    struct disk_meter *disk_meter;
     /* On the pulse's own thread. The message stays the pulse's. */
     bool (*post)(void *context, uint64_t conn, const struct wire_message *message);
     void *context;

@@ -60,6 +60,11 @@ void disk_meter_written(struct disk_meter *meter, uint64_t now_us, uint64_t tota
                                       : smaller(atomic_load(&meter->owed_us), now_us));
 }
 
+void disk_meter_excuse(struct disk_meter *meter, uint64_t now_us)
+{
+    atomic_store(&meter->busy_us, now_us);
+}
+
 void disk_meter_discount(const struct disk_meter *meter, uint64_t now_us, uint64_t *wait_ms,
                          uint64_t *batch_us)
 {

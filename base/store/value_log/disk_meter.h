@@ -36,6 +36,9 @@ void disk_meter_add(struct disk_meter *meter, uint64_t begun_us, uint64_t ended_
 void disk_meter_written(struct disk_meter *meter, uint64_t now_us, uint64_t total_bytes,
                         bool has_caught_up);
 
+/* Something other than the disk explains why work is late now. */
+void disk_meter_excuse(struct disk_meter *meter, uint64_t now_us);
+
 /* Reduces what a heartbeat says about the disk (R43) by the part that its load explains: the wait
  * of the oldest outstanding access, and the recent latency of writes. */
 void disk_meter_discount(const struct disk_meter *meter, uint64_t now_us, uint64_t *wait_ms,
