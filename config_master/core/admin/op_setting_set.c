@@ -133,7 +133,7 @@ void cm_op_setting_set(struct cm_core *core, struct cm_request *request)
     if (!has_reachable_floor(core, cm_request_name(request), request->a)) {
         cm_request_reply(core, request, ERR_INVALID, 0, 0,
                          "write-floor would be above replicas: no chain would accept writes. "
-                         "Lower write-floor first, or raise replicas first");
+                         "Keep write-floor at or below replicas; `catena status` shows both");
         return;
     }
     if (slice_equal(cm_request_name(request), slice_of_text(CM_TLS_ONLY_SETTING)) &&

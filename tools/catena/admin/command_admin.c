@@ -445,11 +445,17 @@ static enum cli_exit run_set(struct cli *cli)
                          "admin set %s: \"%s\" is not a valid value; use bytes per second, such as "
                          "50MiB, or 0 for the default",
                          cli->operands[1], cli->operands[2]);
+    bool is_floor = strcmp(cli->operands[1], "write-floor") == 0;
     if (!is_size && !parse_setting(cli->operands[2], &value))
-        return cli_error(cli, CLI_USAGE,
-                         "admin set %s: \"%s\" is not a valid value; use on, off or a number "
-                         "without a unit (times are in seconds)",
-                         cli->operands[1], cli->operands[2]);
+        return cli_error(cli, CLI_USAGE, "admin set %s: \"%s\" is not a valid value; use %s",
+                         cli->operands[1], cli->operands[2],
+                         is_floor || strcmp(cli->operands[1], "replicas") == 0
+                             ? "a number of replicas, such as 2"
+                             : "on, off or a number without a unit (times are in seconds)");
+    if (is_floor && strcmp(cli->operands[2], "on") == 0)
+        cli_warn(cli,
+                 "write-floor is a number of replicas, and \"on\" means 1: a write may then be "
+                 "acknowledged on a single disk");
     enum cli_exit exit = cli_open(cli);
     if (exit == CLI_OK && value == 1 && strcmp(cli->operands[1], "tls-only") == 0 &&
         cli->values[ADMIN_YES] == NULL)
