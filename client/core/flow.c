@@ -13,7 +13,7 @@ void flow_init(struct flow *flow, uint64_t most_bytes)
 
 bool flow_has_room(const struct flow *flow, uint64_t used, uint64_t bytes)
 {
-    return used <= bytes || used + bytes <= flow->window_bytes;
+    return used <= (flow->is_overloaded ? 0 : bytes) || used + bytes <= flow->window_bytes;
 }
 
 static void learn(struct flow *flow, uint64_t now_us, uint64_t took_us)
@@ -49,7 +49,8 @@ void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_
 {
     uint64_t took_us = now_us - sent_us;
     learn(flow, now_us, took_us);
-    if (took_us > FLOW_LONGEST_US)
+    flow->is_overloaded = took_us > FLOW_LONGEST_US;
+    if (flow->is_overloaded)
         shrink(flow, now_us, sent_us, flow->window_bytes / 2);
     else if (took_us > flow->usual_us && took_us > 2 * flow->shortest_us)
         shrink(flow, now_us, sent_us, flow->window_bytes / 4);

@@ -34,11 +34,12 @@ struct flow {
     uint64_t next_shortest_us;
     uint64_t next_since_us;
     uint64_t shrunk_us;
+    bool is_overloaded; /* the last answer took more than FLOW_LONGEST_US */
 };
 
 void flow_init(struct flow *flow, uint64_t most_bytes);
-/* One more chunk of `bytes` may leave, with `used` under way. Two always may: one is on its way
- * while the other is written. */
+/* One more chunk of `bytes` may leave, with `used` under way. Two may, so that one is on its way
+ * while the other is written, unless the server is overloaded: then all clients' chunks add up. */
 bool flow_has_room(const struct flow *flow, uint64_t used, uint64_t bytes);
 /* A chunk of `bytes` that was sent then is answered; is_full: others wait for room. */
 void flow_answered(struct flow *flow, uint64_t now_us, uint64_t sent_us, uint64_t bytes,

@@ -6,6 +6,7 @@
 #include "client/core/state/peer.h"
 
 enum { PAUSE_MAX_US = 2000000, AVERAGED_VALUES = 4 };
+enum { SLOW_CHUNK_US = 1000000, FAIR_TURN_EVERY = 4 };
 
 static uint64_t later(uint64_t a, uint64_t b)
 {
@@ -149,21 +150,37 @@ enum window_entry window_enter(struct cl_core *core, struct op *op, struct peer 
     return WINDOW_WAITS;
 }
 
+/* If uploads took equal turns on a full link, all would end together, after their clients have
+ * given up. So the one that has come furthest goes first, except in every fourth turn. */
+static struct op *next_in_turn(const struct window *window)
+{
+    struct op *next = CONTAINER_OF(list_first(&window->ops), struct op, window_node);
+    if (window->kind != WINDOW_CHUNKS_OUT || window->took_us < SLOW_CHUNK_US ||
+        window->turns % FAIR_TURN_EVERY == FAIR_TURN_EVERY - 1)
+        return next;
+    LIST_FOREACH (node, &window->ops) {
+        struct op *op = CONTAINER_OF(node, struct op, window_node);
+        if (op->in.index > next->in.index)
+            next = op;
+    }
+    return next;
+}
+
 /* One of each window: whoever is woken takes its room before the next one is looked at. */
 bool window_wake(struct cl_core *core)
 {
     bool has_woken = false;
     LIST_FOREACH_SAFE (node, &core->windows) {
         struct window *window = CONTAINER_OF(node, struct window, node);
-        struct list_node *first = list_first(&window->ops);
-        if (first == NULL) {
+        if (list_is_empty(&window->ops)) {
             list_remove(&window->node);
             continue;
         }
-        struct op *op = CONTAINER_OF(first, struct op, window_node);
+        struct op *op = next_in_turn(window);
         if (!has_room(core, window, share_of(op, window->peer).bytes))
             continue;
         op->has_turn = true;
+        window->turns++;
         op_wake(core, op);
         has_woken = true;
     }
@@ -324,10 +341,22 @@ static bool excuses_turn(const struct cl_core *core, struct op *op)
     return true;
 }
 
+/* The link to a head can be fast, as on the same host, while that head's link to its successor is
+ * full. This client's other links are the only sign of that. */
+static bool excuses_upload(const struct cl_core *core, struct op *op)
+{
+    uint64_t since_us = sooner(core->slow_link_us, op->submitted_us + CL_SLOW_LINK_US);
+    if ((op->in.kind != CL_OP_STAGE && !is_commit(op)) || since_us == 0 ||
+        since_us + op->patience_us <= core->now_us)
+        return false;
+    op->in.deadline_us = since_us + op->patience_us;
+    return true;
+}
+
 bool window_excuses(struct cl_core *core, struct op *op)
 {
     if (op->state == OP_WAIT_WINDOW || op->state == OP_WAIT_ORDER)
-        return excuses_turn(core, op);
+        return excuses_turn(core, op) || excuses_upload(core, op);
     return op->state == OP_WAIT_ANSWER && (is_chunk(op) || is_commit(op)) &&
-           excuses_answer(core, op);
+           (excuses_answer(core, op) || excuses_upload(core, op));
 }

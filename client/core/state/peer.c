@@ -134,6 +134,8 @@ char *cl_core_masters_text(const struct cl_core *core, char *text, size_t size,
 void peer_note_slow_link(struct cl_core *core, const struct cl_slow_link *link)
 {
     struct peer *peer = peer_find(core, link->peer);
+    if (link->seen_us > core->slow_link_us)
+        core->slow_link_us = link->seen_us;
     if (peer != NULL && link->seen_us > peer->slow_link_us)
         peer->slow_link_us = link->seen_us;
 }

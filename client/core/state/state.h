@@ -53,6 +53,7 @@ struct cl_core {
     struct map ops_by_number;
     struct list_node ops;
     struct list_node ready;
+    uint64_t slow_link_us;    /* the latest of any peer */
     struct list_node windows; /* struct window.node */
     struct list_node grave;   /* ended; freed when the next step begins */
     uint32_t ops_count;

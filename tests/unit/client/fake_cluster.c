@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/contract.h"
+#include "base/features.h"
 #include "base/hash.h"
 #include "base/text.h"
 

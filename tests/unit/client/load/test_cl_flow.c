@@ -88,6 +88,17 @@ START_TEST(a_standing_queue_does_not_grow)
 }
 END_TEST
 
+START_TEST(an_overloaded_server_gets_one_chunk_at_a_time)
+{
+    struct server server = {.now_us = SECOND};
+    flow_init(&server.flow, MOST);
+    (void)serve(&server, 100ull * SECOND, 4000000, 0);
+    ck_assert(flow_has_room(&server.flow, 0, CHUNK) && !flow_has_room(&server.flow, CHUNK, CHUNK));
+    (void)serve(&server, SECOND, 1000, 0);
+    ck_assert(flow_has_room(&server.flow, CHUNK, CHUNK));
+}
+END_TEST
+
 START_TEST(two_chunks_may_always_leave)
 {
     struct flow flow;
@@ -100,4 +111,5 @@ END_TEST
 
 SUITE_MAIN("cl_flow", a_slow_server_has_a_short_line, a_fast_server_gets_more,
            a_server_far_away_is_kept_busy, what_was_short_once_is_forgotten,
-           a_standing_queue_does_not_grow, two_chunks_may_always_leave)
+           a_standing_queue_does_not_grow, an_overloaded_server_gets_one_chunk_at_a_time,
+           two_chunks_may_always_leave)

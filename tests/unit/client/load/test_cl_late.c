@@ -212,6 +212,23 @@ START_TEST(chunks_on_a_slow_link_are_neither_repeated_nor_given_up)
 }
 END_TEST
 
+/* The head is on this host, and its link to the next replica is as full as this client's. */
+START_TEST(a_chunk_waits_while_the_links_to_other_nodes_are_full)
+{
+    struct bench *b = bench_new();
+    stage(b, 1, 0);
+    struct bench_sent *sent = expect_sent(b, WIRE_STAGE);
+    for (unsigned second = 0; second < 30; second++) {
+        const struct cl_slow_link link = {(sent->peer % 3) + 1, b->now_us};
+        bench_step(b, &(struct cl_event){.slow_links = &link, .slow_links_count = 1});
+        bench_advance(b, SECOND);
+    }
+    answer(b, sent);
+    (void)expect_done(b, 100, ERR_OK);
+    bench_free(b);
+}
+END_TEST
+
 START_TEST(a_slow_link_is_no_excuse_for_ever)
 {
     struct bench *b = bench_new();
@@ -333,7 +350,7 @@ SUITE_MAIN("cl_late", no_server_gets_a_request_twice_and_the_first_answer_counts
            a_slow_master_gives_a_session, a_slow_master_gives_the_first_map,
            a_silent_head_makes_a_client_without_masters_ask_the_nodes,
            chunks_on_a_slow_link_are_neither_repeated_nor_given_up,
-           a_slow_link_is_no_excuse_for_ever,
+           a_chunk_waits_while_the_links_to_other_nodes_are_full, a_slow_link_is_no_excuse_for_ever,
            a_chunk_is_hedged_only_once_much_later_ones_overtake_it,
            a_chunk_that_was_given_up_keeps_its_share_until_it_is_answered,
            a_share_whose_answer_never_comes_is_returned_at_last,

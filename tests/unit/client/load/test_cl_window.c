@@ -66,6 +66,29 @@ START_TEST(transfers_take_turns_by_chunks)
 }
 END_TEST
 
+/* Each chunk takes two seconds. With equal turns, no upload would end before the 41st chunk. */
+START_TEST(on_a_full_link_uploads_end_one_after_the_other)
+{
+    enum { UPLOADS = 8, CHUNKS = 6 };
+    struct bench *b = bench_new();
+    for (uint32_t index = 0; index < CHUNKS; index++)
+        for (uint32_t upload = 1; upload <= UPLOADS; upload++)
+            stage(b, upload, index);
+    uint32_t ended = 0;
+    uint64_t served = 0;
+    for (uint32_t i = 0; i < UPLOADS * CHUNKS / 2; i++) {
+        struct bench_sent *sent = expect_sent(b, WIRE_STAGE);
+        ended += sent->message.u.stage.index == CHUNKS - 1;
+        served |= UINT64_C(1) << upload_of(sent);
+        bench_advance(b, 2ULL * SECOND);
+        answer_updated(b, sent, ERR_OK);
+    }
+    ck_assert_uint_ge(ended, 2);
+    ck_assert_int_gt(__builtin_popcountll(served), WINDOW); /* the others are not starved */
+    bench_free(b);
+}
+END_TEST
+
 /* Thirty seconds for all, though each may take ten: the server is busy, not gone. */
 START_TEST(a_chunk_is_not_late_while_others_go_before_it)
 {
@@ -179,7 +202,8 @@ START_TEST(a_lost_connection_leaves_nobody_waiting)
 END_TEST
 
 SUITE_MAIN("cl_window", what_is_beyond_the_window_waits_and_small_requests_pass_by,
-           transfers_take_turns_by_chunks, a_chunk_is_not_late_while_others_go_before_it,
-           the_line_takes_none_of_a_chunks_time, a_chain_that_is_never_ready_is_told_in_time,
+           on_a_full_link_uploads_end_one_after_the_other, transfers_take_turns_by_chunks,
+           a_chunk_is_not_late_while_others_go_before_it, the_line_takes_none_of_a_chunks_time,
+           a_chain_that_is_never_ready_is_told_in_time,
            a_retry_in_flight_at_the_deadline_does_not_hide_the_refusals,
            a_silent_server_is_told_in_the_usual_time, a_lost_connection_leaves_nobody_waiting)
