@@ -55,8 +55,10 @@ wait "$lister" || complain "the listing has failed"
 hold 1
 in_background reads_back near/cold-1 60
 until_true 10 "the read of a value is held" are_held 1
+bypass_page_cache 1 # the start has read the records' files
 in_background "$catena" stat --timeout 60 far/bench-100-00000500
 until_true 10 "the read of a record is held too" are_held 2
+bypass_page_cache 0
 reads_back near/cached 10 || die "a cached get waits for the disk"
 "$catena" put --timeout 10 "$work/value" near/new-2 >/dev/null || die "a put waits for the reads"
 reads_back near/new-2 10 || die "the get of a new object waits for the disk"
