@@ -543,14 +543,26 @@ bool fake_cluster_await(struct fake_cluster *c, atomic_uint *knob, unsigned boun
     return atomic_load(knob) < bound;
 }
 
+/* It plays the master and both nodes, so it has no id. */
+static struct wire_hello hello_at(uint32_t features)
+{
+    return (struct wire_hello){.wire_version = WIRE_VERSION,
+                               .cluster = {.bytes = {7, 7, 7}},
+                               .role = WIRE_ROLE_NODE,
+                               .features = features};
+}
+
+void fake_cluster_upgrade(struct fake_cluster *c)
+{
+    const struct wire_hello hello = hello_at(FEATURES_KNOWN);
+    transport_set_hello(c->transport, &hello);
+}
+
 struct fake_cluster *fake_cluster_new(void)
 {
     struct fake_cluster *c = mem_calloc(1, sizeof *c);
     struct transport_options options = {
-        .hello = {.wire_version = WIRE_VERSION,
-                  .cluster = {.bytes = {7, 7, 7}},
-                  .role = WIRE_ROLE_NODE,
-                  .id = 0}, /* it plays the master and both nodes */
+        .hello = hello_at(FEATURES_NONE),
         .connections_max = 64,
         .queue_bytes_max = 256u * 1024 * 1024,
         .frame_payload_bytes_max = BOUND_FRAME_PAYLOAD_BYTES,

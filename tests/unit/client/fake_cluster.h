@@ -31,6 +31,8 @@ struct fake_knobs {
 struct fake_cluster;
 struct fake_cluster *fake_cluster_new(void);
 void fake_cluster_free(struct fake_cluster *cluster);
+/* Later connections meet the newest release instead of the first. */
+void fake_cluster_upgrade(struct fake_cluster *cluster);
 const char *fake_cluster_address(const struct fake_cluster *cluster);
 struct fake_knobs *fake_cluster_knobs(struct fake_cluster *cluster);
 /* Waits until the knob is below `bound`; false after ten seconds. */

@@ -197,6 +197,11 @@ START_TEST(a_listing_of_changes_is_as_old_as_its_first_page)
 {
     create("KEY-1", "secret-number-one");
     create("KEY-2", "secret-number-two");
+    fake_cluster_upgrade(cluster);
+    catena_close(client);
+    struct catena_options options = CATENA_OPTIONS_INIT;
+    options.masters = fake_cluster_address(cluster);
+    ck_assert_int_eq(catena_open(&options, &client), CATENA_OK);
     atomic_store(&knobs->keys_per_page, 1);
     atomic_store(&knobs->torn_lists, 1);
     struct catena_key_changes changes;
