@@ -184,6 +184,8 @@ void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer)
 static void adapt_to_clients(struct cn_core *core, const struct cn_task *task)
 {
     struct cn_holder *holder = cn_holder(core);
+    if (task->fetch->err == ERR_OK)
+        cn_link_note_transfer(core, core->now_us - task->fetch_us);
     if (core->now_us - task->fetch_us > SLOW_FETCH_US)
         holder->extra_rebuilds /= 2;
     else if (holder->extra_rebuilds < REBUILT_STRIPES_MAX)
@@ -344,6 +346,8 @@ static struct cn_slot *most_urgent(struct cn_core *core)
 static bool yields_to_clients(struct cn_core *core)
 {
     const struct cn_holder *holder = cn_holder(core);
+    if (!cn_holder_is_due(core, core->rest_until_us))
+        return true;
     if (!cn_has_had_clients(core) || holder->rebuilds <= holder->extra_rebuilds)
         return false;
     uint32_t fetching = 0;

@@ -9,6 +9,7 @@ enum {
     CLIENTS_ACTIVE_US = 20000, /* after a request, the node counts as serving clients this long */
     READ_AHEAD_POLL_US = 1000,
     LOADED_BYTES = 3 * BOUND_CHUNK_BYTES / 2, /* no range is added to this much in flight */
+    TIMED_BYTES = 65536, /* a smaller range takes as long as the queue ahead of it */
     TURN_POLL_US = 20000,
     TURN_POLLS_MISSED = 3,
     TURN_US = 5000000, /* on a full link, an acknowledgement can take this long */
@@ -54,8 +55,10 @@ static uint64_t bytes_in_flight(const struct cn_source *source)
  * without an answer holds up the others for long. */
 static bool must_yield(const struct cn_core *core, const struct cn_source *source)
 {
-    if (!cn_is_loaded(core) || !cn_has_had_clients(core))
+    if (!cn_links_are_contended(core))
         return false;
+    if (core->now_us < core->rest_until_us)
+        return true;
     uint64_t bytes = 0;
     LIST_FOREACH (node, &core->active) {
         const struct cn_source *other = &CONTAINER_OF(node, struct cn_chain, active)->source;
@@ -67,6 +70,12 @@ static bool must_yield(const struct cn_core *core, const struct cn_source *sourc
             return true;
     }
     return bytes >= LOADED_BYTES;
+}
+
+void cn_pace_acked(struct cn_core *core, const struct cn_chain *chain)
+{
+    if (bytes_in_flight(&chain->source) >= TIMED_BYTES)
+        cn_link_note_transfer(core, core->now_us - chain->source.range_us);
 }
 
 bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain)

@@ -6,7 +6,7 @@
  * - While the node serves clients, a chain has one range in flight instead of a full window, so
  *   that a request queues behind little resync data.
  * - While it serves clients and its links are full, all its resyncs together, catch-ups included,
- *   add no range once 1.5 MiB are in flight (R118).
+ *   add no range once 1.5 MiB are in flight, and rest between ranges (R118).
  * - A range for an empty joiner waits until the driver has read its values ahead. */
 #ifndef CATENA_CHAINNODE_CORE_SYNC_PACE_H
 #define CATENA_CHAINNODE_CORE_SYNC_PACE_H
@@ -24,6 +24,8 @@ static inline void cn_pace_note_client(struct cn_core *core)
 
 /* The chain waits for its turn, or for the acknowledgement of a range. */
 bool cn_pace_holds(const struct cn_core *core, const struct cn_chain *chain);
+/* The joiner has acknowledged a range; before the source's state is changed. */
+void cn_pace_acked(struct cn_core *core, const struct cn_chain *chain);
 /* True: the links are full, and the chain is touched when it should ask again. */
 bool cn_pace_yields(struct cn_core *core, struct cn_chain *chain);
 /* Whether the range that starts at `from` may be read now. If not, the chain is touched when it

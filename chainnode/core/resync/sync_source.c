@@ -608,6 +608,7 @@ void cn_recv_sync_ack(struct cn_core *core, const struct cn_event *event)
     if (ack->differs != 0)
         send_difference(core, chain, ack->differs, buf_slice(event->message->payload));
     if (ack->number > source->acked_number) {
+        cn_pace_acked(core, chain);
         source->acked_number = ack->number;
         source->range_us = core->now_us;
     }

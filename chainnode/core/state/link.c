@@ -1,6 +1,7 @@
 #include "chainnode/core/state/link.h"
 
 enum { LOADED_US = 1000000, RESEND_QUEUED_US = 5000000, CLIENTS_US = 5000000 };
+enum { SLOW_TRANSFER_US = 50000, NARROW_US = 5000000, REST_FACTOR = 2, REST_US_MAX = 2000000 };
 
 static void note(const struct cn_core *core, uint64_t *at_us, uint64_t ago_us)
 {
@@ -45,6 +46,23 @@ bool cn_is_loaded(const struct cn_core *core)
 bool cn_has_had_clients(const struct cn_core *core)
 {
     return ago(core, core->pace.client_us) < CLIENTS_US;
+}
+
+bool cn_links_are_contended(const struct cn_core *core)
+{
+    return cn_has_had_clients(core) &&
+           (cn_is_loaded(core) || ago(core, core->backlog_us) < LOADED_US ||
+            ago(core, core->narrow_us) < NARROW_US);
+}
+
+void cn_link_note_transfer(struct cn_core *core, uint64_t took_us)
+{
+    if (took_us < SLOW_TRANSFER_US || !cn_links_are_contended(core))
+        return;
+    uint64_t rest_us = REST_FACTOR * took_us < REST_US_MAX ? REST_FACTOR * took_us : REST_US_MAX;
+    core->narrow_us = core->now_us;
+    if (core->now_us + rest_us > core->rest_until_us)
+        core->rest_until_us = core->now_us + rest_us;
 }
 
 bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,

@@ -19,6 +19,13 @@ bool cn_is_loaded(const struct cn_core *core);
  * apart. */
 bool cn_has_had_clients(const struct cn_core *core);
 
+/* R118. A range of a resync, or a stripe of a rebuild, took that long. If the links are the limit
+ * and the node has clients, this sets core->rest_until_us, so that the links are idle in between.
+ */
+void cn_link_note_transfer(struct cn_core *core, uint64_t took_us);
+/* The node has clients, and its links are full or would be without those rests. */
+bool cn_links_are_contended(const struct cn_core *core);
+
 /* A neighbour asks again for the entries after `lsn`. False: they were sent again already, and may
  * still be queued. Each message that is ahead of them in the queue makes the neighbour ask. */
 bool cn_link_may_resend(const struct cn_core *core, uint32_t node, struct cn_resend *last,

@@ -189,8 +189,10 @@ struct cn_core {
     uint64_t bytes;                  /* of all entries in memory */
 
     struct cn_write_window write_window;
-    uint64_t behind_us;  /* when any connection was last behind (state/link.h); 0: never */
-    uint64_t backlog_us; /* the latest cn_peer.backlog_us */
+    uint64_t behind_us;     /* when any connection was last behind (state/link.h); 0: never */
+    uint64_t backlog_us;    /* the latest cn_peer.backlog_us */
+    uint64_t narrow_us;     /* when a background transfer last found the links slow; 0: never */
+    uint64_t rest_until_us; /* no background transfer starts before */
     struct map peers;
     bool are_peers_stale;
     struct map buckets;

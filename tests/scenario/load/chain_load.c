@@ -211,6 +211,35 @@ START_TEST(resyncs_yield_to_clients_on_full_links_and_still_finish)
 }
 END_TEST
 
+/* The first ranges take 300 ms, and the link is full meanwhile. */
+START_TEST(a_resync_rests_after_a_slow_range_while_there_are_clients)
+{
+    static char value[60001];
+    char key[16];
+    uint64_t bytes = 0;
+    struct world *world = world_new(2, 1);
+    memset(value, 'v', sizeof value - 1);
+    world_row_push(world, 0, "1", 0);
+    for (unsigned i = 0; i < 40; i++) {
+        world_run(world);
+        world_put(world, 0, text_format(key, sizeof key, "key-%u", i), value);
+    }
+    world_advance(world, 300000);
+    world->filter = count_ranges;
+    world->filter_context = &bytes;
+    world_row_push(world, 0, "1", 2);
+    world_advance(world, 300000);
+    tell(world, 1, 0, &moving);
+    world->filter = NULL;
+    world->nodes[2].are_stores_held = false;
+    world_advance(world, 300000);
+    ck_assert(bytes > 0 && !world->rows[0].is_synced);
+    world_advance(world, SECOND);
+    ck_assert(world->rows[0].is_synced);
+    world_free(world);
+}
+END_TEST
+
 /* How many chunks node 1 admits while nothing commits; they then commit after `wait_us`. */
 static unsigned admitted_chunks(struct world *world, uint64_t upload, uint64_t wait_us)
 {
@@ -248,6 +277,7 @@ END_TEST
 
 SUITE_MAIN("chain_load", a_neighbour_that_is_not_heard_is_reported_soon,
            a_neighbour_that_is_heard_gets_seconds, a_queue_that_moves_is_waited_for_until_it_stops,
+           a_resync_rests_after_a_slow_range_while_there_are_clients,
            no_queue_excuses_a_chain_for_ever, a_predecessor_whose_bytes_arrive_is_not_reported,
            an_entry_is_not_added_to_a_long_queue_again_and_again,
            a_head_admits_what_commits_in_time, heartbeats_name_who_is_heard_and_report_load,
