@@ -8,6 +8,7 @@ enum {
     CLIENTS_ACTIVE_US = 200000, /* after a request, the node counts as serving clients this long */
     PAUSE_FACTOR = 5, /* it then pauses this many times as long as a full chunk has taken */
     PAUSE_US_MAX = 500000,
+    SLOW_STRIPE_US = 100000,
     LOADED_PAUSE_US_MAX = 5000000, /* while links are full (R118) */
     BURST_US = 100000,             /* with a set rate, this much unused time can be made up for */
 };
@@ -16,7 +17,17 @@ static bool yields_to_clients(const struct cn_core *core)
 {
     return core->groups.coding_rate == 0 &&
            (core->now_us < core->pace.client_us + CLIENTS_ACTIVE_US ||
-            (cn_is_loaded(core) && cn_has_had_clients(core)));
+            cn_links_are_contended(core));
+}
+
+/* Clients of a slow link pause for longer than CLIENTS_ACTIVE_US, and one full window of stripes
+ * would then block that link for many seconds. */
+static bool sends_one_stripe(const struct cn_core *core)
+{
+    const struct cn_coder *coder = core->coding.coder;
+    bool is_known_fast = coder->put_latency_us != 0 && coder->put_latency_us < SLOW_STRIPE_US;
+    return yields_to_clients(core) ||
+           (core->groups.coding_rate == 0 && cn_has_had_clients(core) && !is_known_fast);
 }
 
 static uint64_t stripe_bytes(const struct cn_coding_task *task)
@@ -36,7 +47,7 @@ static bool take_allowance(struct cn_core *core, uint64_t bytes)
         return false;
     }
     if (coder->encodings >= CN_CODING_TASKS_MAX * CN_TASK_STRIPES_MAX ||
-        (yields_to_clients(core) && coder->flying_bytes >= BOUND_CHUNK_BYTES / 2))
+        (sends_one_stripe(core) && coder->flying_bytes >= BOUND_CHUNK_BYTES / 2))
         return false;
     if (coder->resume_us + BURST_US < core->now_us)
         coder->resume_us = core->now_us - BURST_US;
