@@ -97,6 +97,7 @@ struct cn_holder {
     struct list_node tasks;
     uint32_t rebuilds;
     uint32_t extra_rebuilds; /* how many more than one may fetch while the node has clients */
+    uint64_t fetched_us;     /* when the last fetch for a rebuild ended; 0: never */
     uint32_t questions;
     struct map reads;      /* for other nodes, on the driver's threads; a set of hashes (serve.c) */
     uint64_t paced_us;     /* `repair-rate` allows the next rebuild then */

@@ -11,6 +11,8 @@
 enum {
     REBUILT_STRIPES_MAX = 16,
     SLOW_FETCH_US = 200000,
+    CAUTIOUS_STRIPES = 4,
+    PACE_KNOWN_US = 30000000,
     QUESTIONS_MAX = 64,
     ASKS_MAX = 3,
     ANSWER_US = 200000, /* doubles with each ask */
@@ -184,6 +186,7 @@ void cn_recv_fate(struct cn_core *core, const struct wire_fate *answer)
 static void adapt_to_clients(struct cn_core *core, const struct cn_task *task)
 {
     struct cn_holder *holder = cn_holder(core);
+    holder->fetched_us = core->now_us;
     if (task->fetch->err == ERR_OK)
         cn_link_note_transfer(core, core->now_us - task->fetch_us);
     if (core->now_us - task->fetch_us > SLOW_FETCH_US)
@@ -342,20 +345,34 @@ static struct cn_slot *most_urgent(struct cn_core *core)
     return best;
 }
 
+/* Without clients too, a full window on a slow link would make the first one wait many seconds. */
+static uint32_t fetches_max(struct cn_core *core)
+{
+    const struct cn_holder *holder = cn_holder(core);
+    uint32_t window = holder->extra_rebuilds + 1;
+    if (cn_has_had_clients(core))
+        return window;
+    bool is_known = holder->fetched_us != 0 && core->now_us < holder->fetched_us + PACE_KNOWN_US;
+    if (is_known && !cn_link_may_hold(core, 0, core->now_us))
+        return REBUILT_STRIPES_MAX;
+    return is_known && window > CAUTIOUS_STRIPES ? window : CAUTIOUS_STRIPES;
+}
+
 /* Rebuilds that wait to try again use no link, and must not hold up the others. */
 static bool yields_to_clients(struct cn_core *core)
 {
     const struct cn_holder *holder = cn_holder(core);
     if (!cn_holder_is_due(core, core->rest_until_us))
         return true;
-    if (!cn_has_had_clients(core) || holder->rebuilds <= holder->extra_rebuilds)
+    uint32_t most = fetches_max(core);
+    if (holder->rebuilds < most)
         return false;
     uint32_t fetching = 0;
     LIST_FOREACH (link, &holder->tasks) {
         const struct cn_task *task = CONTAINER_OF(link, struct cn_task, link);
         fetching += task->is_rebuild && task->fetch != NULL && !task->fetch->is_done;
     }
-    return fetching > holder->extra_rebuilds;
+    return fetching >= most;
 }
 
 /* A throttled node keeps about a second's worth in flight, so that it shows steady progress. */

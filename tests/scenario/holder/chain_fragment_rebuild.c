@@ -136,6 +136,20 @@ static void hold_siblings(bool is_held)
         group.world->nodes[node].are_works_held = is_held;
 }
 
+START_TEST(a_rebuild_begins_with_few_stripes)
+{
+    group_begin(GROUP_STRIPES);
+    hold_siblings(true);
+    replace_first_holder();
+    world_advance(group.world, 300000);
+    ck_assert_uint_eq(group.sent[WIRE_FRAGMENT_GET], 8); /* two fragments of each */
+    hold_siblings(false);
+    group_wait(1);
+    expect_complete(GROUP_STRIPES);
+    group_end();
+}
+END_TEST
+
 /* R118: each fetch takes 300 ms. */
 START_TEST(a_slow_rebuild_yields_to_clients_and_speeds_up_with_its_links)
 {
@@ -466,7 +480,7 @@ SUITE_MAIN("chain_fragment_rebuild",
            a_move_copies_and_the_former_holder_waits_for_the_masters,
            a_move_decodes_what_the_former_holder_has_lost, one_list_is_not_enough,
            a_stripe_that_the_old_epoch_still_stores_is_not_missed,
-           a_silent_sibling_delays_only_the_first_fetches,
+           a_rebuild_begins_with_few_stripes, a_silent_sibling_delays_only_the_first_fetches,
            a_slow_rebuild_yields_to_clients_and_speeds_up_with_its_links,
            siblings_that_are_all_slow_are_not_asked_twice_for_long,
            a_half_sent_stripe_holds_up_the_slot_only_while_it_may_be_needed,
