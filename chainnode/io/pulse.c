@@ -6,7 +6,7 @@
 #include "base/contract.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
-#include "chainnode/io/cpu_wait.h"
+#include "chainnode/io/load/cpu_wait.h"
 
 struct pulse {
     struct pulse_options options;

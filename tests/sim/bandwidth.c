@@ -16,7 +16,7 @@ enum {
     RETRANSMIT_US = 200000,  /* Linux's least timeout */
     LOST_AGAIN_ONE_IN = 10,  /* then the wait is three times as long */
     BEHIND_US = 200000,      /* as in wire/transport/receipts.h */
-    RETURN_PATH_US = 5000000 /* as in chainnode/io/peers.c */
+    RETURN_PATH_US = 5000000 /* as in chainnode/io/load/peers.c */
 };
 
 static struct packet *first_queued(const struct side *side)

@@ -60,7 +60,7 @@ struct sim_node {
     struct workers workers;
     struct map accepted;                      /* conn -> struct accepted */
     uint64_t links_due_us;                    /* when the core is told of its links again */
-    uint64_t return_paths[SIM_NODES_MAX + 1]; /* as in chainnode/io/peers.h */
+    uint64_t return_paths[SIM_NODES_MAX + 1]; /* as in chainnode/io/load/peers.h */
     /* Which master leads, as chainnode/io/masters.c sees it. */
     uint32_t leader; /* master id, 0 = unknown */
     uint64_t confirmed_until_us;

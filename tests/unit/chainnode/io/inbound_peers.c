@@ -1,5 +1,5 @@
 /* Doubles for test_inbound.c: no peer has a return path. test_peers.c tests the real ones. */
-#include "chainnode/io/peers.h"
+#include "chainnode/io/load/peers.h"
 
 void peers_dialed(struct peers *peers, uint32_t node, const struct wire_hello *hello)
 {

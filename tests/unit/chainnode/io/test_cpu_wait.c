@@ -2,7 +2,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "chainnode/io/cpu_wait.h"
+#include "chainnode/io/load/cpu_wait.h"
 #include "tests/unit/base/suite.h"
 
 enum { START_US = 100000000, STEP_US = 100000, STEPS = 30 };

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "base/features.h"
-#include "chainnode/io/peers.h"
+#include "chainnode/io/load/peers.h"
 #include "tests/unit/base/suite.h"
 #include "tests/unit/transport/harness.h"
 

@@ -1,4 +1,4 @@
-#include "chainnode/io/peers.h"
+#include "chainnode/io/load/peers.h"
 
 #include "base/buf.h"
 #include "base/features.h"

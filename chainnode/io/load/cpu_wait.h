@@ -2,8 +2,8 @@
  * thread that waits for a disk sleeps, and one that lacks CPU time stays runnable.
  *
  * Any thread; a zeroed struct is ready. */
-#ifndef CATENA_CHAINNODE_IO_CPU_WAIT_H
-#define CATENA_CHAINNODE_IO_CPU_WAIT_H
+#ifndef CATENA_CHAINNODE_IO_LOAD_CPU_WAIT_H
+#define CATENA_CHAINNODE_IO_LOAD_CPU_WAIT_H
 
 #include "base/store/value_log/disk_meter.h"
 

@@ -1,4 +1,4 @@
-#include "chainnode/io/cpu_wait.h"
+#include "chainnode/io/load/cpu_wait.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -5,8 +5,8 @@
  * acknowledgements and other small messages take the *return path* instead: the otherwise empty
  * direction of the connection that the peer dialed. Only the thread that has the turn calls this.
  */
-#ifndef CATENA_CHAINNODE_IO_PEERS_H
-#define CATENA_CHAINNODE_IO_PEERS_H
+#ifndef CATENA_CHAINNODE_IO_LOAD_PEERS_H
+#define CATENA_CHAINNODE_IO_LOAD_PEERS_H
 
 #include "chainnode/core/cn_core.h"
 #include "wire/transport/links.h"
