@@ -18,7 +18,8 @@
 #include "tools/chaos/layer/layer.h"
 #include "tools/chaos/layer/layer_hard_disk.h"
 
-enum { FILES_MAX = 65536, FIRST_FILE = 3, HANG_SLICE_US = 2000 };
+/* A thread that waits for a real disk sleeps, so one that hangs here looks up only rarely. */
+enum { FILES_MAX = 65536, FIRST_FILE = 3, HANG_SLICE_US = 20000 };
 
 /* By descriptor: how far this file was written. Two threads may write one file; the larger wins. */
 static struct {
@@ -80,7 +81,8 @@ static bool is_troubled(void)
 static void before_read(int fd)
 {
     struct stat info;
-    if (is_troubled() && is_file(fd, &info))
+    /* A file without bytes is read without the disk. Those of /proc look like that too. */
+    if (is_troubled() && is_file(fd, &info) && info.st_size > 0)
         wait_for_disk();
 }
 

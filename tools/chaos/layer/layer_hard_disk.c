@@ -130,7 +130,7 @@ bool hard_disk_is_cached(int fd, uint64_t offset, uint64_t bytes)
 
 static void hold_read(void)
 {
-    const struct timespec period = {.tv_nsec = 2000000};
+    const struct timespec period = {.tv_nsec = 20000000};
     layer_control->held_reads++;
     while (layer_control->is_holding_reads != 0)
         (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &period, NULL);
