@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 
-enum { LONG_WAIT_MS = 250, LOOK_GAP_US = 50000, LOOK_KEPT_US = 500000 };
+enum { LONG_WAIT_MS = 250, LOOK_GAP_US = 50000, LOOK_KEPT_US = 500000, STALL_MS = 1000 };
 
 /* proc(5): "tid (name) state ...", and the name has at most 15 bytes of any kind. */
 static bool is_runnable(int directory, const char *thread)
@@ -51,9 +51,15 @@ void cpu_wait_look(struct cpu_wait *wait, struct disk_meter *meter, uint64_t now
     if (wait_ms < LONG_WAIT_MS || now_us < looked_us + LOOK_GAP_US)
         return;
     atomic_store(&wait->looked_us, now_us);
+    /* The caller may have been starved too, and then has no recent look to compare with. */
+    bool has_watched = now_us < looked_us + LOOK_KEPT_US;
+    if (has_watched && wait_ms >= STALL_MS &&
+        now_us >= atomic_load(&wait->excused_us) + (STALL_MS * UINT64_C(1000)))
+        return;
     uint64_t runnable = other_runnable_threads();
     uint64_t before = atomic_exchange(&wait->runnable, runnable);
-    /* The caller may have been starved too, and then has no recent look to compare with. */
-    if ((now_us < looked_us + LOOK_KEPT_US ? runnable & before : runnable) != 0)
-        disk_meter_excuse(meter, now_us);
+    if ((has_watched ? runnable & before : runnable) == 0)
+        return;
+    atomic_store(&wait->excused_us, now_us);
+    disk_meter_excuse(meter, now_us);
 }

@@ -9,11 +9,13 @@
 
 struct cpu_wait {
     _Atomic uint64_t looked_us;
+    _Atomic uint64_t excused_us;
     _Atomic uint64_t runnable; /* at that look: a bit for each thread, by its id modulo 64 */
 };
 
 /* Before disk_meter_discount(). If the wait is long, and another thread of this process has stayed
- * runnable since the last look, the meter counts this moment as busy. */
+ * runnable since the last look, the meter counts this moment as busy. A wait that has lasted a
+ * second without that stays a stall. */
 void cpu_wait_look(struct cpu_wait *wait, struct disk_meter *meter, uint64_t now_us,
                    uint64_t wait_ms);
 

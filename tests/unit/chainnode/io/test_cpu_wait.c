@@ -50,5 +50,21 @@ START_TEST(a_wait_while_a_thread_wants_the_cpu_is_none)
 }
 END_TEST
 
-SUITE_MAIN("cpu_wait", a_wait_while_all_threads_sleep_is_a_stall,
-           a_wait_while_a_thread_wants_the_cpu_is_none)
+START_TEST(a_stall_stays_one_when_a_thread_gets_busy)
+{
+    struct cpu_wait wait = {0};
+    struct disk_meter meter = {0};
+    pthread_t thread = pthread_self();
+    for (uint64_t step = 1; step <= STEPS; step++) {
+        if (step == STEPS / 2)
+            ck_assert_int_eq(pthread_create(&thread, NULL, spin, NULL), 0);
+        cpu_wait_look(&wait, &meter, START_US + (step * STEP_US), step * STEP_US / 1000);
+    }
+    atomic_store(&must_stop, true);
+    ck_assert_int_eq(pthread_join(thread, NULL), 0);
+    ck_assert_uint_eq(atomic_load(&meter.busy_us), 0);
+}
+END_TEST
+
+SUITE_MAIN("cpu_wait", a_stall_stays_one_when_a_thread_gets_busy,
+           a_wait_while_all_threads_sleep_is_a_stall, a_wait_while_a_thread_wants_the_cpu_is_none)
