@@ -97,7 +97,7 @@ enum err kv_store_open(const struct kv_store_options *options, struct kv_store *
                        char *ret_text, size_t text_size);
 /* Iterators and slices are gone before. Flushes nothing: what was not synced may be lost. */
 void kv_store_close(struct kv_store *store);
-/* Valid until closed. A get error that is not corruption is ERR_IO. */
+/* Valid until closed. Reads fail as base/system/disk_read.h says. */
 struct kv kv_store_interface(struct kv_store *store);
 
 /* Where the value of a key lies in the value log. False: elsewhere, nowhere, or a get will say what

@@ -205,13 +205,14 @@ static enum err store_ops_iterator_err(struct kv_iterator *iterator)
     return kv_walk_err(&iterator->walk, ERR_IO, NULL, 0);
 }
 
-/* RocksDB's message ends with " in FILE offset N size N". What comes before has the checksum of the
- * bytes that were read, which a failing disk may change each time. */
+/* RocksDB's message names the file and the place. That of a wrong checksum ends with " in FILE
+ * offset N size N": what comes before depends on the bytes that were read, which a failing disk may
+ * change each time. */
 static uint64_t store_ops_corrupt_block(struct kv_iterator *iterator)
 {
     char text[4608] = "";
     (void)kv_walk_err(&iterator->walk, ERR_IO, text, sizeof text);
-    const char *place = strstr(text, " in ");
+    const char *place = strstr(text, "checksum mismatch") == NULL ? NULL : strstr(text, " in ");
     return checksum_bytes(slice_of_text(place == NULL ? text : place));
 }
 

@@ -24,7 +24,8 @@
  *
  * Files are used again, so what lies behind the last record is of an older segment, or torn by a
  * crash. It is damage if a whole record of the same segment lies there that was written after the
- * missing one had been on stable storage: then the journal is refused, never cut short.
+ * missing one had been on stable storage: then the journal is refused, never cut short. So it is if
+ * the place of the next record cannot be read. Bad blocks behind that place do not matter.
  *
  * One thread at a time. A failed write or sync is latched: what the disk holds after it is not
  * known. */
@@ -52,6 +53,7 @@ struct journal_system {
 struct journal_end {
     uint64_t segment;
     uint64_t sequence;
+    bool has_bad_blocks; /* in the unused ends of its files, which are then not used again */
 };
 
 struct journal_record {
@@ -96,6 +98,9 @@ uint64_t journal_next_place(const struct journal *journal);
 /* Says after the last record, once, that it was on stable storage: until then damage to it looks as
  * if a crash had torn it. Not synced itself. Errors as journal_append. */
 enum err journal_mark(struct journal *journal);
+/* Before a stop: lets the next start know that no record follows, even if the unused end of the
+ * file cannot be read then. Records may still be appended. */
+void journal_trim(struct journal *journal);
 /* All that was appended is on stable storage. */
 enum err journal_sync(struct journal *journal);
 

@@ -10,13 +10,14 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/store/journal/journal_format.h"
-#include "base/system/file.h"
+#include "base/system/disk_read.h"
 #include "base/text.h"
 
 struct reading {
     const char *directory;
     journal_visit *visit;
     void *context;
+    uint64_t newest;   /* segment */
     uint64_t sequence; /* of the last record */
     char *text;
     size_t text_size;
@@ -37,37 +38,52 @@ __attribute__((format(printf, 3, 4))) static enum err tell(const struct reading 
     return err;
 }
 
-static enum err read_whole(int fd, struct buf **ret_bytes)
+/* The file of a segment. Blocks that cannot be read hold zeros. */
+struct contents {
+    struct buf *bytes;
+    bool *is_bad; /* for each block */
+};
+
+static void contents_release(struct contents *contents)
+{
+    buf_unref(contents->bytes);
+    mem_free(contents->is_bad);
+}
+
+static bool has_bad_block(const struct contents *contents, uint64_t offset, uint64_t length)
+{
+    for (uint64_t at = offset - offset % DISK_BLOCK_BYTES;
+         at < offset + length && at < contents->bytes->length; at += DISK_BLOCK_BYTES)
+        if (contents->is_bad[at / DISK_BLOCK_BYTES])
+            return true;
+    return false;
+}
+
+static enum err read_whole(int fd, const char *directory, struct contents *ret_contents)
 {
     struct stat status;
     if (fstat(fd, &status) != 0)
-        return err_of_errno(errno);
-    struct buf *bytes = buf_new((size_t)status.st_size);
-    size_t done = 0;
-    while (done < bytes->length) {
-        ssize_t got = pread(fd, bytes->data + done, bytes->length - done, (off_t)done);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got <= 0) {
-            buf_unref(bytes);
-            return ERR_IO;
-        }
-        done += (size_t)got;
-    }
-    *ret_bytes = bytes;
-    return ERR_OK;
+        return disk_read_err(directory, errno);
+    size_t length = (size_t)status.st_size;
+    ret_contents->bytes = buf_new(length);
+    ret_contents->is_bad = mem_calloc(length / DISK_BLOCK_BYTES + 1, sizeof(bool));
+    return disk_read_around(fd, directory, 0, ret_contents->bytes->data, length,
+                            ret_contents->is_bad);
 }
 
+/* The caller releases the contents, also after an error. */
 static enum err read_segment(const struct reading *reading, uint64_t segment,
-                             struct buf **ret_bytes)
+                             struct contents *ret_contents)
 {
     char path[JOURNAL_PATH_BYTES];
+    *ret_contents = (struct contents){0};
     int fd = open(journal_path(reading->directory, segment, path), O_RDONLY | O_CLOEXEC);
-    enum err err = fd < 0 ? err_of_errno(errno) : read_whole(fd, ret_bytes);
+    if (fd < 0 && errno == ENOENT)
+        return tell(reading, ERR_CORRUPT, "segment %llu is missing", (unsigned long long)segment);
+    enum err err = fd < 0 ? disk_read_err(reading->directory, errno)
+                          : read_whole(fd, reading->directory, ret_contents);
     if (fd >= 0)
         close(fd);
-    if (err == ERR_NOT_FOUND)
-        return tell(reading, ERR_CORRUPT, "segment %llu is missing", (unsigned long long)segment);
     return err == ERR_OK ? err
                          : tell(reading, err, "segment %llu cannot be read: %s",
                                 (unsigned long long)segment, err_text(err));
@@ -103,8 +119,22 @@ static bool is_cut_short(struct slice bytes, uint64_t segment, size_t offset, ui
     return false;
 }
 
-static enum err visit_segment(struct reading *reading, uint64_t segment, struct slice bytes)
+/* No intact record begins at the offset. True: one may be there, in part on a bad block. Records
+ * follow each other without a gap, so bad blocks farther on have never held one. */
+static bool may_hide_record(const struct contents *contents, uint64_t segment, size_t offset)
 {
+    struct slice bytes = buf_slice(contents->bytes);
+    struct journal_header header;
+    if (header_at(bytes, segment, offset, &header))
+        return has_bad_block(contents, offset, JOURNAL_HEADER_BYTES + header.length);
+    return has_bad_block(contents, offset, JOURNAL_HEADER_BYTES) &&
+           (has_bad_block(contents, offset, 1) || bytes.data[offset] == 'C');
+}
+
+static enum err visit_segment(struct reading *reading, uint64_t segment,
+                              const struct contents *contents)
+{
+    struct slice bytes = buf_slice(contents->bytes);
     size_t offset = 0;
     struct journal_header header;
     while (record_at(bytes, segment, offset, &header) && header.kind != JOURNAL_SEAL &&
@@ -132,18 +162,24 @@ static enum err visit_segment(struct reading *reading, uint64_t segment, struct 
         reading->sequence = header.sequence;
         offset = journal_aligned(end);
     }
-    /* A segment gets its name when its first record is on stable storage. */
-    if (offset == 0 || is_cut_short(bytes, segment, offset, reading->sequence + 1))
+    /* A segment gets its name when its first record is on stable storage. If it has a successor,
+     * that one's first record shows whether any are missing. */
+    if (offset == 0 || is_cut_short(bytes, segment, offset, reading->sequence + 1) ||
+        (segment == reading->newest && may_hide_record(contents, segment, offset)))
         return tell(reading, ERR_CORRUPT, "segment %llu is damaged at byte %llu",
                     (unsigned long long)segment, (unsigned long long)offset);
     return ERR_OK;
 }
 
-static enum err settle_file(const char *path, const struct journal_system *system)
+static enum err settle_file(const char *directory, uint64_t segment,
+                            const struct journal_system *system)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return errno == ENOENT ? ERR_OK : err_of_errno(errno);
+    char path[JOURNAL_PATH_BYTES];
+    int fd = open(journal_path(directory, segment, path), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        enum err err = disk_read_err(directory, errno);
+        return err == ERR_CORRUPT ? ERR_OK : err; /* journal_read reports it, if it is needed */
+    }
     enum err err = system->fdatasync(fd) == 0 ? ERR_OK : ERR_DISK_LOST;
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* it is read from the disk again */
     close(fd);
@@ -153,15 +189,13 @@ static enum err settle_file(const char *path, const struct journal_system *syste
 enum err journal_settle(const char *directory, const struct journal_system *system)
 {
     const struct journal_system kernel = {.pwritev = pwritev, .fdatasync = fdatasync};
-    char path[JOURNAL_PATH_BYTES];
     uint64_t *segments = NULL;
     size_t count = 0;
     enum err err = journal_list(directory, &segments, &count);
     if (err != ERR_OK)
         return err == ERR_NOT_FOUND ? ERR_OK : err; /* who reads it tells */
     for (size_t i = 0; i < count && err == ERR_OK; i++)
-        err = settle_file(journal_path(directory, segments[i], path),
-                          system != NULL ? system : &kernel);
+        err = settle_file(directory, segments[i], system != NULL ? system : &kernel);
     mem_free(segments);
     return err;
 }
@@ -176,37 +210,24 @@ static bool is_sealed(struct slice bytes, uint64_t segment)
     return false;
 }
 
-/* Before any record is visited: the tables may be ahead of the segments that are left. */
-static enum err check_newest(const struct reading *reading, uint64_t newest)
+/* The newest segment says where to begin. Its seal is looked for before any record is visited: the
+ * tables may be ahead of the segments that are left. */
+static enum err find_oldest(const struct reading *reading, uint64_t *ret_oldest)
 {
-    struct buf *bytes = NULL;
-    enum err err = read_segment(reading, newest, &bytes);
-    if (err == ERR_OK && is_sealed(buf_slice(bytes), newest))
+    uint64_t newest = reading->newest;
+    struct contents contents;
+    struct journal_header header = {0};
+    enum err err = read_segment(reading, newest, &contents);
+    if (err == ERR_OK && is_sealed(buf_slice(contents.bytes), newest))
         err = tell(reading, ERR_CORRUPT, "segment %llu is missing", (unsigned long long)newest + 1);
-    buf_unref(bytes);
-    return err;
-}
-
-/* The newest one says where to begin. */
-static enum err find_oldest(const struct reading *reading, uint64_t newest, uint64_t *ret_oldest)
-{
-    char path[JOURNAL_PATH_BYTES];
-    uint8_t bytes[JOURNAL_HEADER_BYTES];
-    struct journal_header header;
-    int fd = open(journal_path(reading->directory, newest, path), O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return tell(reading, err_of_errno(errno), "segment %llu cannot be read: %s",
-                    (unsigned long long)newest, err_text(err_of_errno(errno)));
-    ssize_t got = pread(fd, bytes, sizeof bytes, 0);
-    close(fd);
-    if (got < 0)
-        return tell(reading, ERR_IO, "segment %llu cannot be read", (unsigned long long)newest);
-    if (!header_at(slice_of(bytes, (size_t)got), newest, 0, &header) ||
-        header.kind != JOURNAL_BEGIN || header.oldest == 0 || header.oldest > newest)
-        return tell(reading, ERR_CORRUPT, "segment %llu is damaged at its beginning",
-                    (unsigned long long)newest);
+    if (err == ERR_OK &&
+        (!header_at(buf_slice(contents.bytes), newest, 0, &header) ||
+         header.kind != JOURNAL_BEGIN || header.oldest == 0 || header.oldest > newest))
+        err = tell(reading, ERR_CORRUPT, "segment %llu is damaged at its beginning",
+                   (unsigned long long)newest);
+    contents_release(&contents);
     *ret_oldest = header.oldest;
-    return ERR_OK;
+    return err;
 }
 
 enum err journal_read(const char *directory, journal_visit *visit, void *context,
@@ -224,20 +245,23 @@ enum err journal_read(const char *directory, journal_visit *visit, void *context
         return tell(&reading, err, "%s", err_text(err));
     if (count == 0)
         return tell(&reading, ERR_CORRUPT, "it is missing");
-    uint64_t newest = segments[count - 1];
+    reading.newest = segments[count - 1];
     mem_free(segments);
     uint64_t oldest = 0;
-    err = check_newest(&reading, newest);
-    if (err == ERR_OK)
-        err = find_oldest(&reading, newest, &oldest);
-    for (uint64_t segment = oldest; err == ERR_OK && segment <= newest; segment++) {
-        struct buf *bytes = NULL;
-        err = read_segment(&reading, segment, &bytes);
-        if (err == ERR_OK)
-            err = visit_segment(&reading, segment, buf_slice(bytes));
-        buf_unref(bytes);
+    bool has_bad_blocks = false;
+    err = find_oldest(&reading, &oldest);
+    for (uint64_t segment = oldest; err == ERR_OK && segment <= reading.newest; segment++) {
+        struct contents contents;
+        err = read_segment(&reading, segment, &contents);
+        if (err == ERR_OK) {
+            has_bad_blocks = has_bad_blocks || has_bad_block(&contents, 0, contents.bytes->length);
+            err = visit_segment(&reading, segment, &contents);
+        }
+        contents_release(&contents);
     }
     if (err == ERR_OK)
-        *ret_end = (struct journal_end){.segment = newest, .sequence = reading.sequence};
+        *ret_end = (struct journal_end){.segment = reading.newest,
+                                        .sequence = reading.sequence,
+                                        .has_bad_blocks = has_bad_blocks};
     return err;
 }

@@ -24,6 +24,7 @@ struct journal {
     struct journal_system system;
     uint64_t segment; /* the newest one */
     uint64_t oldest;  /* that may have a file */
+    uint64_t unfit;   /* the files of the segments up to this one are not used again */
     uint64_t sequence;
     uint64_t synced;
     uint64_t end; /* behind the last record */
@@ -54,6 +55,7 @@ struct journal *journal_new(const char *directory, uint64_t segment_bytes,
                           ? *system
                           : (struct journal_system){.pwritev = pwritev, .fdatasync = fdatasync};
     journal->segment = end->segment;
+    journal->unfit = end->has_bad_blocks ? end->segment : 0;
     journal->sequence = journal->synced = end->sequence;
     journal->fd = -1;
     return journal;
@@ -179,6 +181,14 @@ enum err journal_mark(struct journal *journal)
     return append(journal, JOURNAL_MARK, slice_of(NULL, 0), &place);
 }
 
+/* Otherwise the next record would begin in the block of the last one, and that shows it. */
+void journal_trim(struct journal *journal)
+{
+    uint64_t next = journal_aligned(journal->end);
+    if (journal->latched == ERR_OK && next % PAGE_BYTES == 0)
+        (void)!ftruncate(journal->fd, (off_t)next);
+}
+
 enum err journal_sync(struct journal *journal)
 {
     if (journal->latched != ERR_OK)
@@ -222,7 +232,7 @@ static void drop_older(struct journal *journal, uint64_t oldest)
     (void)journal_spare_path(journal->directory, spare);
     for (; journal->oldest < oldest; journal->oldest++) {
         (void)journal_path(journal->directory, journal->oldest, path);
-        if (!has_spare && rename(path, spare) == 0)
+        if (!has_spare && journal->oldest > journal->unfit && rename(path, spare) == 0)
             has_spare = true;
         else
             (void)unlink(path);

@@ -133,6 +133,7 @@ static enum err full_checkpoint(struct kv_journal *journal, char *ret_text, size
         journal->needed = journal_segment(journal->log);
         err = next_segment(journal, 0, ret_text, text_size);
     }
+    journal_trim(journal->log);
     (void)pthread_mutex_unlock(&journal->writing);
     return err;
 }

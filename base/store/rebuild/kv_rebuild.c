@@ -74,8 +74,9 @@ static void destroy(const char *path)
 
 bool kv_rebuild_may_help(const char *error_text)
 {
-    bool names_table =
-        strstr(error_text, "checksum mismatch") != NULL && strstr(error_text, ".sst") != NULL;
+    bool names_table = (strstr(error_text, "checksum mismatch") != NULL ||
+                        strstr(error_text, "While pread") != NULL) &&
+                       strstr(error_text, ".sst") != NULL;
     /* After a failed compaction RocksDB refuses all writes, also those of the journal's replay. */
     return names_table || strstr(error_text, "cannot be applied") != NULL;
 }

@@ -5,6 +5,7 @@
 #include "base/contract.h"
 #include "base/store/rocksdb/kv_rocksdb_err.h"
 #include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/system/disk_read.h"
 
 /* RocksDB counts skipped tombstones for each thread (perf_context.h), and a cursor may change
  * threads between moves. The handle of those counters lives as long as its thread. */
@@ -68,7 +69,7 @@ void kv_rocksdb_cursor_open(struct kv_rocksdb_cursor *cursor, struct kv_rocksdb 
                             const struct kv_rocksdb_snapshot *snapshot, unsigned family,
                             struct slice to, bool fill_cache)
 {
-    *cursor = (struct kv_rocksdb_cursor){.db = db};
+    *cursor = (struct kv_rocksdb_cursor){.db = db, .family = family};
     bool has_tombstones = db->has_range_tombstones[family];
     if (has_tombstones && snapshot == NULL)
         cursor->own_snapshot = kv_rocksdb_snapshot_take(db);
@@ -103,13 +104,31 @@ static void seek(rocksdb_iterator_t *records, struct slice key)
         rocksdb_iter_seek_to_first(records);
 }
 
+/* An iterator keeps the error of a file that it could not open, so only a new one tries again. */
+static void renew(const struct kv_rocksdb_cursor *cursor, rocksdb_iterator_t **records,
+                  const rocksdb_readoptions_t *options, struct slice key)
+{
+    rocksdb_iter_destroy(*records);
+    *records = rocksdb_create_iterator_cf(cursor->db->handle, options,
+                                          cursor->db->families[cursor->family]);
+    seek(*records, key);
+}
+
 void kv_rocksdb_cursor_seek(struct kv_rocksdb_cursor *cursor, struct slice key)
 {
+    bool is_first = cursor->moves == 0; /* later, a new iterator might see a newer state */
     uint64_t before = begin_move();
     seek(cursor->records, key);
     count_move(cursor, before);
     if (cursor->follower != NULL)
         seek(cursor->follower, key);
+    unsigned attempt = 0;
+    while (is_first && kv_rocksdb_cursor_err(cursor, ERR_IO, NULL, 0) == ERR_SHORTAGE &&
+           disk_read_wait(&attempt)) {
+        renew(cursor, &cursor->records, cursor->options, key);
+        if (cursor->follower != NULL)
+            renew(cursor, &cursor->follower, cursor->follower_options, key);
+    }
 }
 
 void kv_rocksdb_cursor_next(struct kv_rocksdb_cursor *cursor)

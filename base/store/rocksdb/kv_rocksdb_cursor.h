@@ -13,6 +13,7 @@
 
 struct kv_rocksdb_cursor {
     struct kv_rocksdb *db;
+    unsigned family;
     struct rocksdb_iterator_t *records;
     struct rocksdb_readoptions_t *options;
     struct rocksdb_iterator_t *follower; /* NULL: the family has no range tombstones */
@@ -28,7 +29,8 @@ void kv_rocksdb_cursor_open(struct kv_rocksdb_cursor *cursor, struct kv_rocksdb 
                             const struct kv_rocksdb_snapshot *snapshot, unsigned family,
                             struct slice to, bool fill_cache);
 void kv_rocksdb_cursor_close(struct kv_rocksdb_cursor *cursor);
-/* Goes to the first record whose key is not below `key`. */
+/* Goes to the first record whose key is not below `key`. The first seek waits some seconds for a
+ * descriptor. */
 void kv_rocksdb_cursor_seek(struct kv_rocksdb_cursor *cursor, struct slice key);
 /* Goes to the next record; does nothing at the end. */
 void kv_rocksdb_cursor_next(struct kv_rocksdb_cursor *cursor);

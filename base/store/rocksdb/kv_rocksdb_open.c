@@ -254,8 +254,7 @@ static enum err open_database(struct kv_rocksdb *db, const struct kv_rocksdb_opt
     for (unsigned i = 0; i < count; i++)
         rocksdb_options_destroy(options[i]);
     if (message != NULL)
-        return kv_rocksdb_take_err(message, kv_rocksdb_err_of_opening(message), ret_text,
-                                   text_size);
+        return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
     db->settings = handles[0];
     for (unsigned i = 1; i <= given->family_count; i++) {
         db->families[i - 1] = handles[i];

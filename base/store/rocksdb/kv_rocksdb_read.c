@@ -4,6 +4,7 @@
 #include "base/contract.h"
 #include "base/store/rocksdb/kv_rocksdb_err.h"
 #include "base/store/rocksdb/kv_rocksdb_internal.h"
+#include "base/system/disk_read.h"
 #include "base/text.h"
 
 /* ---- snapshots ---- */
@@ -31,8 +32,9 @@ void kv_rocksdb_snapshot_release(struct kv_rocksdb *db, struct kv_rocksdb_snapsh
 
 /* ---- single records ---- */
 
-enum err kv_rocksdb_pin(struct kv_rocksdb *db, const struct kv_rocksdb_snapshot *snapshot,
-                        unsigned family, struct slice key, struct kv_rocksdb_pinned *ret_pinned)
+static inline enum err try_pin(struct kv_rocksdb *db, const struct kv_rocksdb_snapshot *snapshot,
+                               unsigned family, struct slice key,
+                               struct kv_rocksdb_pinned *ret_pinned)
 {
     char *message = NULL;
     const rocksdb_readoptions_t *options =
@@ -45,6 +47,18 @@ enum err kv_rocksdb_pin(struct kv_rocksdb *db, const struct kv_rocksdb_snapshot 
                             : rocksdb_pinnableslice_value(ret_pinned->handle, &length);
     ret_pinned->value = slice_of(bytes, length);
     return message == NULL ? ERR_OK : kv_rocksdb_take_err(message, ERR_IO, NULL, 0);
+}
+
+/* RocksDB opens SST files when a read needs them. */
+enum err kv_rocksdb_pin(struct kv_rocksdb *db, const struct kv_rocksdb_snapshot *snapshot,
+                        unsigned family, struct slice key, struct kv_rocksdb_pinned *ret_pinned)
+{
+    unsigned attempt = 0;
+    enum err err = ERR_OK;
+    do {
+        err = try_pin(db, snapshot, family, key, ret_pinned);
+    } while (err == ERR_SHORTAGE && disk_read_wait(&attempt));
+    return err;
 }
 
 void kv_rocksdb_unpin(struct kv_rocksdb_pinned *pinned)

@@ -184,8 +184,10 @@ static enum err seal(struct value_log *log, struct stream *stream)
 
 static enum err make_room(struct value_log *log, struct stream *stream, uint64_t record_bytes)
 {
+    /* Repairs must not go to the file that has vanished. */
     if (stream->segment != NULL && stream->segment->bytes > 0 &&
-        stream->segment->bytes + record_bytes > log->segment_bytes) {
+        (stream->segment->bytes + record_bytes > log->segment_bytes ||
+         stream->segment->id == log->unopened_id)) {
         enum err err = seal(log, stream);
         if (err != ERR_OK)
             return err;

@@ -1,14 +1,12 @@
 /* Opening files when the process has no descriptor left: a passing shortage, no broken disk. */
 #include <errno.h>
 #include <fcntl.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
+#include "base/system/disk_read.h"
 #include "base/system/file.h"
-
-enum { WAIT_NS = 10000000, WAITS_MAX = 500 }; /* 5 s */
 
 static struct segment_file *find_unused(struct value_log *log)
 {
@@ -48,13 +46,6 @@ int files_open(struct value_log *log, const char *path, int flags)
     }
 }
 
-bool files_wait(unsigned *attempt)
-{
-    const struct timespec period = {.tv_nsec = WAIT_NS};
-    (void)nanosleep(&period, NULL);
-    return ++*attempt < WAITS_MAX;
-}
-
 int files_open_patiently(struct value_log *log, const char *path, int flags)
 {
     for (unsigned attempt = 0;;) {
@@ -62,7 +53,7 @@ int files_open_patiently(struct value_log *log, const char *path, int flags)
         int fd = files_open(log, path, flags);
         int why = errno;
         (void)pthread_mutex_unlock(&log->mutex);
-        if (fd >= 0 || err_of_errno(why) != ERR_SHORTAGE || !files_wait(&attempt)) {
+        if (fd >= 0 || err_of_errno(why) != ERR_SHORTAGE || !disk_read_wait(&attempt)) {
             errno = why;
             return fd;
         }

@@ -133,6 +133,7 @@ struct value_log {
     struct segment_file *files;
     unsigned file_count;
     uint64_t file_clock;
+    _Atomic uint64_t unopened_id; /* the last segment whose file was gone or corrupt for a reader */
 
     struct disk_meter meter;
 };
@@ -189,8 +190,6 @@ int files_open_patiently(struct value_log *log, const char *path, int flags);
 void files_keep_spare(struct value_log *log);
 /* Closes the file of a segment that is about to be unlinked. */
 void files_forget(struct value_log *log, uint64_t id);
-/* After ERR_SHORTAGE: sleeps a little; false: that was long enough. *attempt begins at 0. */
-bool files_wait(unsigned *attempt);
 
 /* ---- value_log_read.c ---- */
 

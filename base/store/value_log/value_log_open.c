@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
+#include "base/system/disk_read.h"
 #include "base/system/file.h"
 #include "base/system/host.h"
 #include "base/text.h"
@@ -91,8 +92,9 @@ static enum err find_segments(struct value_log *log)
     DIR *directory = opendir(log->directory);
     if (directory == NULL)
         return err_of_errno(errno);
+    enum err err = ERR_OK;
     errno = 0;
-    for (struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+    for (struct dirent *entry; err == ERR_OK && (entry = readdir(directory)) != NULL; errno = 0) {
         uint64_t id = 0;
         if (!segment_number(entry->d_name, &id))
             continue;
@@ -100,10 +102,15 @@ static enum err find_segments(struct value_log *log)
         struct stat status;
         if (fstatat(dirfd(directory), entry->d_name, &status, 0) == 0)
             segment->bytes = (uint64_t)status.st_size;
+        else
+            err = disk_read_err(log->directory, errno);
+        if (err == ERR_CORRUPT)
+            err = ERR_OK; /* it counts as empty, so its values are reported as lost */
         if (id >= log->next_id)
             log->next_id = id + 1;
     }
-    enum err err = errno == 0 ? ERR_OK : ERR_IO;
+    if (err == ERR_OK && errno != 0)
+        err = ERR_IO;
     closedir(directory);
     return err;
 }

@@ -10,7 +10,7 @@
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/clock.h"
-#include "base/system/file.h"
+#include "base/system/disk_read.h"
 
 /* ---- readers ---- */
 
@@ -56,12 +56,6 @@ static int open_segment(struct value_log *log, uint64_t id)
     return files_open(log, segment_path(log, id, path), O_RDONLY);
 }
 
-static enum err err_of_open(int number)
-{
-    enum err err = err_of_errno(number);
-    return err == ERR_NOT_FOUND ? ERR_CORRUPT : (err == ERR_SHORTAGE ? err : ERR_IO);
-}
-
 /* With the mutex held. The file if it is open, else the place that was unused for longest, else
  * NULL: every place is in use. */
 static struct segment_file *find_place(struct value_log *log, uint64_t id)
@@ -81,7 +75,7 @@ static struct segment_file *find_place(struct value_log *log, uint64_t id)
 static enum err file_take(struct value_log *log, uint64_t id, int *ret_fd,
                           struct segment_file **ret_place)
 {
-    enum err err = ERR_OK;
+    int number = 0;
     (void)pthread_mutex_lock(&log->mutex);
     struct segment_file *place = find_place(log, id);
     int fd = place != NULL && place->fd >= 0 && place->segment == id ? place->fd : -1;
@@ -90,7 +84,7 @@ static enum err file_take(struct value_log *log, uint64_t id, int *ret_fd,
         place = find_place(log, id); /* opening may have closed some */
     }
     if (fd < 0) {
-        err = err_of_open(errno);
+        number = errno;
     } else if (place != NULL) {
         if (place->fd != fd && place->fd >= 0)
             close(place->fd);
@@ -102,6 +96,9 @@ static enum err file_take(struct value_log *log, uint64_t id, int *ret_fd,
     (void)pthread_mutex_unlock(&log->mutex);
     *ret_fd = fd;
     *ret_place = place;
+    enum err err = fd >= 0 ? ERR_OK : disk_read_err(log->directory, number);
+    if (err == ERR_CORRUPT)
+        log->unopened_id = id;
     return err;
 }
 
@@ -116,23 +113,6 @@ static void file_return(struct value_log *log, int fd, struct segment_file *plac
     (void)pthread_mutex_unlock(&log->mutex);
 }
 
-static enum err read_all(int fd, uint64_t offset, uint8_t *into, size_t length)
-{
-    while (length > 0) {
-        ssize_t got = pread(fd, into, length, (off_t)offset);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0) /* a bad sector, or a checksum of the file system: this one value is lost */
-            return errno == EIO || errno == EBADMSG || errno == EUCLEAN ? ERR_CORRUPT : ERR_IO;
-        if (got == 0)
-            return ERR_CORRUPT;
-        into += got;
-        offset += (uint64_t)got;
-        length -= (size_t)got;
-    }
-    return ERR_OK;
-}
-
 static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, uint8_t *into,
                           size_t length, bool may_read_ahead)
 {
@@ -142,7 +122,7 @@ static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, u
     enum err err = ERR_OK;
     do {
         err = file_take(log, id, &fd, &place);
-    } while (err == ERR_SHORTAGE && files_wait(&attempt));
+    } while (err == ERR_SHORTAGE && disk_read_wait(&attempt));
     if (err != ERR_OK)
         return err;
     /* This loads exactly these pages, so the read has no cache miss that would start readahead.
@@ -150,7 +130,7 @@ static enum err read_file(struct value_log *log, uint64_t id, uint64_t offset, u
     if (!may_read_ahead)
         (void)posix_fadvise(fd, (off_t)offset, (off_t)length, POSIX_FADV_WILLNEED);
     uint64_t begun_us = clock_monotonic_us();
-    err = read_all(fd, offset, into, length);
+    err = disk_read(fd, log->directory, offset, into, length);
     if (err == ERR_OK)
         disk_meter_add(&log->meter, begun_us, clock_monotonic_us(), length);
     file_return(log, fd, place);

@@ -159,7 +159,8 @@ START_TEST(an_opening_that_fails_loses_nothing)
     ck_assert_int_eq(put_records(PENDING, 0, 5), ERR_OK);
     store_close();
     for (size_t i = 0; i < ARRAY_COUNT(calls); i++) {
-        fail_call(calls[i][0], calls[i][1], EIO);
+        /* After EIO a read is tried again. */
+        fail_call(calls[i][0], calls[i][1], strcmp(calls[i][0], "pread") == 0 ? ENXIO : EIO);
         enum err err = store_open();
         ck_assert(stop_failing() && (err == ERR_IO || err == ERR_DISK_LOST));
         ck_assert_ptr_nonnull(strstr(text, options.directory));

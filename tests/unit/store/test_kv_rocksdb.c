@@ -466,7 +466,6 @@ START_TEST(messages_are_translated)
         ERR_NO_SPACE);
     ck_assert_int_eq(kv_rocksdb_err("IO error: Input/output error: While fsync", ERR_DISK_LOST),
                      ERR_DISK_LOST);
-    ck_assert_int_eq(kv_rocksdb_err("IO error: Input/output error: While pread", ERR_IO), ERR_IO);
     ck_assert_int_eq(kv_rocksdb_err("IO error: While open a file for random read: 000012.sst: Too "
                                     "many open files",
                                     ERR_IO),

@@ -1,0 +1,138 @@
+#include "base/system/disk_read.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/system/file.h"
+
+enum { PROBED_FILES_MIN = 3, PROBED_FILES_MAX = 8 };
+enum { FOLIO_BYTES_MAX = 2 << 20 };
+enum { WAIT_NS = 10000000, WAITS_MAX = 500 };
+
+/* ---- one block, or the disk ---- */
+
+/* The block layer reports a medium error as ENODATA and a failed integrity check as EILSEQ. ext4
+ * and XFS report bad metadata as EBADMSG or EUCLEAN, and ZFS a bad checksum as EBADE. */
+static bool is_damage(int number)
+{
+    return number == EIO || number == ENODATA || number == EILSEQ || number == EBADMSG ||
+           number == EUCLEAN || number == EBADE;
+}
+
+enum probe { PROBE_SKIPPED, PROBE_READ, PROBE_FAILED };
+
+/* Reads the first block of a file, past the page cache where the file system allows it. */
+static enum probe probe_file(int directory, const char *name)
+{
+    _Alignas(DISK_BLOCK_BYTES) uint8_t block[DISK_BLOCK_BYTES];
+    struct stat status;
+    if (fstatat(directory, name, &status, 0) != 0)
+        return is_damage(errno) ? PROBE_FAILED : PROBE_SKIPPED;
+    /* Closing a lock file, which is empty, would release the process's lock on it. */
+    if (!S_ISREG(status.st_mode) || status.st_size == 0)
+        return PROBE_SKIPPED;
+    int fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_DIRECT);
+    if (fd < 0 && errno == EINVAL)
+        fd = openat(directory, name, O_RDONLY | O_CLOEXEC);
+    bool is_read = fd >= 0 && pread(fd, block, sizeof block, 0) >= 0;
+    enum probe probe = is_read ? PROBE_READ : is_damage(errno) ? PROBE_FAILED : PROBE_SKIPPED;
+    if (fd >= 0)
+        close(fd);
+    return probe;
+}
+
+/* With too few files to tell, the disk counts as working: if it is not, a write will fail. */
+static enum err probe_disk(const char *directory)
+{
+    DIR *names = opendir(directory);
+    if (names == NULL)
+        return errno == ENOENT ? ERR_CORRUPT : err_of_errno(errno);
+    unsigned failures = 0;
+    enum probe probe = PROBE_SKIPPED;
+    while (probe != PROBE_READ && failures < PROBED_FILES_MAX) {
+        errno = 0;
+        const struct dirent *entry = readdir(names);
+        if (entry == NULL) {
+            failures = errno == 0 ? failures : PROBED_FILES_MAX;
+            break;
+        }
+        probe = probe_file(dirfd(names), entry->d_name);
+        failures += probe == PROBE_FAILED ? 1 : 0;
+    }
+    (void)closedir(names);
+    return probe != PROBE_READ && failures >= PROBED_FILES_MIN ? ERR_IO : ERR_CORRUPT;
+}
+
+enum err disk_read_err(const char *directory, int number)
+{
+    if (number == ENOENT)
+        return ERR_CORRUPT;
+    enum err err = is_damage(number) ? probe_disk(directory) : err_of_errno(number);
+    bool is_known =
+        err == ERR_SHORTAGE || err == ERR_ACCESS || (err == ERR_CORRUPT && is_damage(number));
+    return is_known ? err : ERR_IO;
+}
+
+/* ---- reading ---- */
+
+void disk_read_forget(int fd, uint64_t offset, size_t length)
+{
+    uint64_t begin = offset - offset % FOLIO_BYTES_MAX;
+    (void)posix_fadvise(fd, (off_t)begin, (off_t)(offset - begin + length + FOLIO_BYTES_MAX),
+                        POSIX_FADV_DONTNEED);
+}
+
+enum err disk_read(int fd, const char *directory, uint64_t offset, void *into, size_t length)
+{
+    bool has_failed = false;
+    for (size_t done = 0; done < length;) {
+        ssize_t got = pread(fd, (uint8_t *)into + done, length - done, (off_t)(offset + done));
+        if (got == 0)
+            return ERR_CORRUPT;
+        if (got > 0) {
+            done += (size_t)got;
+        } else if (errno != EINTR) {
+            enum err err = disk_read_err(directory, errno);
+            if (err != ERR_CORRUPT || has_failed)
+                return err;
+            has_failed = true;
+            /* This loads just these pages, each in a folio of its own. */
+            disk_read_forget(fd, offset + done, length - done);
+            (void)posix_fadvise(fd, (off_t)(offset + done), (off_t)(length - done),
+                                POSIX_FADV_WILLNEED);
+        }
+    }
+    return ERR_OK;
+}
+
+enum err disk_read_around(int fd, const char *directory, uint64_t offset, void *into, size_t length,
+                          bool *ret_is_bad)
+{
+    enum err whole_err = disk_read(fd, directory, offset, into, length);
+    for (size_t done = 0; done < length; done += DISK_BLOCK_BYTES) {
+        uint8_t *block = (uint8_t *)into + done;
+        size_t bytes = length - done < DISK_BLOCK_BYTES ? length - done : DISK_BLOCK_BYTES;
+        enum err err = whole_err == ERR_CORRUPT
+                           ? disk_read(fd, directory, offset + done, block, bytes)
+                           : whole_err;
+        if (err == ERR_CORRUPT)
+            memset(block, 0, bytes);
+        else if (err != ERR_OK)
+            return err;
+        if (ret_is_bad != NULL)
+            ret_is_bad[done / DISK_BLOCK_BYTES] = err == ERR_CORRUPT;
+    }
+    return ERR_OK;
+}
+
+bool disk_read_wait(unsigned *attempt)
+{
+    const struct timespec period = {.tv_nsec = WAIT_NS};
+    (void)nanosleep(&period, NULL);
+    return ++*attempt < WAITS_MAX;
+}
