@@ -3,10 +3,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/daemon/args.h"
+#include "base/daemon/log.h"
 #include "base/system/directory_entry.h"
 #include "base/system/directory_lock.h"
 #include "base/system/file.h"
@@ -31,6 +33,25 @@ static bool is_own_leftover(const char *name)
         if (strcmp(name, own[i]) == 0)
             return true;
     return false;
+}
+
+static enum err refuse_lost(const char *directory, const char *what, char *ret_text,
+                            size_t text_size)
+{
+    text_format(ret_text, text_size,
+                "%.150s/identity is %s and has no intact copy. Do not empty this directory: it may "
+                "hold the only copy of some data. Move it aside, replace it like a failed disk, "
+                "and keep it until catena status --check passes",
+                directory, what);
+    return ERR_CORRUPT;
+}
+
+static bool has_store(const char *directory)
+{
+    char *path = path_of(directory, "store/LOCK");
+    bool is_there = access(path, F_OK) == 0;
+    mem_free(path);
+    return is_there;
 }
 
 /* A directory without identity must be empty: it may be somebody's home. */
@@ -104,9 +125,10 @@ static bool field_line(struct fields *fields, char *line)
     return true; /* a later version's field */
 }
 
-/* found = 0 when the content makes no sense. */
-static void fields_parse(struct fields *fields, struct slice content)
+/* Another role or format is not corruption: fields_check refuses it. */
+static bool fields_parse(void *context, struct slice content)
 {
+    struct fields *fields = context;
     char copy[FILE_BYTES_MAX + 1];
     *fields = (struct fields){0};
     PRE(content.length < sizeof copy);
@@ -115,11 +137,26 @@ static void fields_parse(struct fields *fields, struct slice content)
     char *save = NULL;
     for (char *line = strtok_r(copy, "\n", &save); line != NULL;
          line = strtok_r(NULL, "\n", &save)) {
-        if (line[0] != '#' && !field_line(fields, line)) {
-            fields->found = 0;
-            return;
-        }
+        if (line[0] != '#' && !field_line(fields, line))
+            return false;
     }
+    return fields->found == 63u && !uuid_is_zero(&fields->cluster);
+}
+
+static enum err fields_load(const char *directory, struct fields *ret_fields,
+                            enum small_file_source *ret_source)
+{
+    char *path = path_of(directory, "identity");
+    *ret_fields = (struct fields){0};
+    enum err err = small_file_load(path, FILE_BYTES_MAX, fields_parse, ret_fields, ret_source);
+    mem_free(path);
+    return err;
+}
+
+uint32_t identity_peek_id(const char *directory)
+{
+    struct fields fields;
+    return fields_load(directory, &fields, NULL) == ERR_OK ? (uint32_t)fields.id : 0;
 }
 
 static enum err fields_check(const struct identity *identity, const struct fields *fields,
@@ -128,19 +165,12 @@ static enum err fields_check(const struct identity *identity, const struct field
     const char *directory = identity->directory;
     char found[UUID_TEXT_SIZE];
     char wanted[UUID_TEXT_SIZE];
-    if (strcmp(fields->role, identity->role) != 0 && (fields->found & 2u) != 0) {
+    if (strcmp(fields->role, identity->role) != 0) {
         text_format(ret_text, text_size,
                     "the directory %s belongs to a %s of a Catena cluster, not to a %s; give "
                     "another one",
                     directory, fields->role, identity->role);
         return ERR_NOT_OURS;
-    }
-    if (fields->found != 63u || uuid_is_zero(&fields->cluster)) {
-        text_format(ret_text, text_size,
-                    "%s/identity is corrupt; if the data is in doubt, start with an empty "
-                    "directory and let the cluster resync it",
-                    directory);
-        return ERR_CORRUPT;
     }
     if (fields->format != FORMAT) {
         text_format(ret_text, text_size,
@@ -171,10 +201,14 @@ static enum err fields_check(const struct identity *identity, const struct field
 static enum err identity_read(struct identity *identity, const struct uuid *asked, bool is_locked,
                               char *ret_text, size_t text_size)
 {
-    struct buf *contents = NULL;
-    char *path = path_of(identity->directory, "identity");
-    enum err err = file_read(path, FILE_BYTES_MAX, &contents);
-    mem_free(path);
+    struct fields fields;
+    enum err err = fields_load(identity->directory, &fields, &identity->source);
+    if (err == ERR_CORRUPT && fields.role[0] != '\0' && strcmp(fields.role, identity->role) != 0)
+        return fields_check(identity, &fields, asked, ret_text, text_size);
+    if (err == ERR_CORRUPT)
+        return refuse_lost(identity->directory, "corrupt", ret_text, text_size);
+    if (err == ERR_NOT_FOUND && has_store(identity->directory))
+        return refuse_lost(identity->directory, "missing", ret_text, text_size);
     if (err == ERR_NOT_FOUND) {
         identity->cluster = *asked;
         return check_empty(identity->directory, ret_text, text_size);
@@ -184,11 +218,10 @@ static enum err identity_read(struct identity *identity, const struct uuid *aske
                     err_text(err));
         return err;
     }
-    struct fields fields;
-    fields_parse(&fields, buf_slice(contents));
-    buf_unref(contents);
     if (!is_locked)
         return ERR_OK;
+    if (identity->source == SMALL_FILE_COPY)
+        log_warning("identity_recovered", "dir=%s", identity->directory);
     err = fields_check(identity, &fields, asked, ret_text, text_size);
     identity->cluster = fields.cluster;
     identity->disk = fields.disk;
@@ -261,8 +294,9 @@ static enum err identity_write(const struct identity *identity, uint64_t incarna
                 identity->role, FORMAT, identity->role, identity->id,
                 uuid_format(&identity->cluster, cluster), uuid_format(&identity->disk, disk),
                 (unsigned long long)incarnation);
+    small_file_add_checksum(&text);
     char *path = path_of(identity->directory, "identity");
-    enum err err = file_write(path, slice_of_text(text_cstr(&text)));
+    enum err err = small_file_store(path, slice_of_text(text_cstr(&text)), SMALL_FILE_TWICE);
     mem_free(path);
     text_release(&text);
     if (err != ERR_OK)
@@ -296,6 +330,8 @@ void identity_close(struct identity *identity)
 {
     if (identity == NULL)
         return;
+    if (identity->lock != NULL)
+        small_files_forget();
     directory_lock_free(identity->lock);
     mem_free(identity->directory);
     mem_free(identity);

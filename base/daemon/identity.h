@@ -1,6 +1,6 @@
 /* Whose directory this is: role, id, cluster, disk and incarnation.
  *
- * DIR/identity is a small text file, replaced as a whole and fsynced with its directory. A
+ * DIR/identity is a small text file with a checksum and a second copy (small_file.h, R138). A
  * directory belongs to one role, one id and one cluster for ever; anything else is refused with
  * ERR_NOT_OURS and a sentence that says what was found and what to do. DIR/catena.lock keeps a
  * second process out (ERR_DUPLICATE_ID); the lock ends with the process, whatever kills it.
@@ -21,6 +21,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/daemon/small_file.h"
 #include "base/err.h"
 #include "base/uuid.h"
 
@@ -34,6 +35,8 @@ struct identity {
     struct uuid cluster;  /* zero: not known yet */
     struct uuid disk;     /* zero before the first identity_start */
     uint64_t incarnation; /* of the former start until identity_start */
+    /* Where identity_open found it. SMALL_FILE_UNCHECKED: an older release made the last start. */
+    enum small_file_source source;
 };
 
 /* role: "node" or "master". Creates the directory if it is missing, locks it and reads the
@@ -42,6 +45,8 @@ struct identity {
 enum err identity_open(const char *directory, const char *role, uint32_t id,
                        const struct uuid *cluster, struct identity **ret_identity, char *ret_text,
                        size_t text_size);
+/* The id that a directory belongs to, without locking it; 0: it has no intact identity. */
+uint32_t identity_peek_id(const char *directory);
 /* The cluster that the masters named. Legal only while it is unknown. */
 void identity_adopt(struct identity *identity, const struct uuid *cluster);
 /* Takes the next incarnation and makes it durable. The cluster must be known. */
@@ -51,7 +56,7 @@ enum err identity_start(struct identity *identity, uint64_t wall_ms, char *ret_t
  * its own. Legal after identity_start. */
 enum err identity_skip_past(const struct identity *identity, uint64_t incarnation, char *ret_text,
                             size_t text_size);
-/* Releases the lock. NULL is allowed. */
+/* Releases the lock, and forgets the small files of the process. NULL is allowed. */
 void identity_close(struct identity *identity);
 
 #endif

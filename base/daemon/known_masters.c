@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/daemon/small_file.h"
 #include "base/system/file.h"
 #include "base/text.h"
 
@@ -99,7 +100,7 @@ enum err known_masters_write(const char *path, const struct known_masters *known
     text_init(&text);
     text_append(&text, "%s%s%s%s\n", head, uuid_format(&known->cluster, cluster), middle,
                 known->list);
-    enum err err = file_write(path, slice_of(text.data, text.length));
+    enum err err = small_file_store(path, slice_of(text.data, text.length), SMALL_FILE_ONCE);
     text_release(&text);
     return err;
 }

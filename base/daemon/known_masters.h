@@ -30,7 +30,7 @@ bool known_masters_equal(const struct known_masters *a, const struct known_maste
 
 /* ERR_NOT_FOUND; ERR_CORRUPT: it is something else; ERR_IO. */
 enum err known_masters_read(const char *path, struct known_masters *ret_known);
-/* Replaces the file durably; waits for the disk. The errors of file_write. */
+/* As small_file_store. */
 enum err known_masters_write(const char *path, const struct known_masters *known);
 
 #endif

@@ -81,6 +81,15 @@ enum err file_read(const char *path, size_t bytes_max, struct buf **ret_contents
     return err;
 }
 
+void file_drop_cache(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    close(fd);
+}
+
 /* ---- writing ---- */
 
 static enum err write_all(int fd, struct slice bytes)

@@ -10,6 +10,8 @@
 
 /* The whole file. ERR_NOT_FOUND; ERR_TOO_LARGE beyond bytes_max; ERR_IO. */
 enum err file_read(const char *path, size_t bytes_max, struct buf **ret_contents);
+/* Makes the next read of what is synced come from the device. */
+void file_drop_cache(const char *path);
 /* Replaces the file atomically and durably: written beside it, fsynced, renamed, directory
  * fsynced. Only its owner may read it. ERR_NO_SPACE, ERR_ACCESS, ERR_IO. */
 enum err file_write(const char *path, struct slice contents);

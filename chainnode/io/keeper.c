@@ -32,6 +32,7 @@ void keeper_read(const char *directory, const struct uuid *cluster, struct known
     char theirs[UUID_TEXT_SIZE];
     enum err err = known_masters_read(path, ret_known);
     if (err == ERR_OK && uuid_equal(&ret_known->cluster, cluster)) {
+        (void)known_masters_write(path, ret_known); /* so that scrubs verify it */
         mem_free(path);
         return;
     }

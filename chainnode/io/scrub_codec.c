@@ -1,10 +1,12 @@
 /* The scrub's state as lines of text: a name and a number, or "damage" with four numbers and a
- * text. Names that are not known belong to a later version and are passed over. */
+ * text; then a checksum and "end". Names that are not known belong to a later version and are
+ * passed over. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/contract.h"
 #include "base/daemon/args.h"
+#include "base/daemon/small_file.h"
 #include "chainnode/io/scrub.h"
 
 enum { LINE_BYTES_MAX = BOUND_DAMAGE_BYTES + 128, NUMBERS = 15 };
@@ -54,6 +56,7 @@ void scrub_encode(const struct scrub *scrub, struct text *text)
     for (uint32_t i = 0; i < scrub->sweep.suspect_count; i++)
         text_append(text, "suspect %" PRIu64 " %" PRIu64 "\n", scrub->sweep.suspects[i].segment,
                     scrub->sweep.suspects[i].offset);
+    small_file_add_checksum(text);
     text_append(text, "end\n");
 }
 
@@ -131,8 +134,18 @@ static bool decode_line(struct scrub *scrub, struct number numbers[NUMBERS], cha
     return true;
 }
 
+static bool fails_checksum(struct slice text)
+{
+    if (text.length <= strlen("end\n"))
+        return false;
+    text.length -= strlen("end\n");
+    return small_file_check(&text) == ERR_CORRUPT;
+}
+
 bool scrub_decode(struct scrub *scrub, struct slice text)
 {
+    if (fails_checksum(text))
+        return false;
     struct scrub read = *scrub;
     struct number numbers[NUMBERS];
     numbers_of(scrub, numbers);

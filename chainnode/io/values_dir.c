@@ -10,12 +10,13 @@
 
 #include "base/contract.h"
 #include "base/daemon/log.h"
+#include "base/daemon/small_file.h"
 #include "base/system/directory_lock.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/io/families.h"
 
-enum { LINE_BYTES = 128, LABEL_BYTES = LINE_BYTES + PATH_MAX };
+enum { LINE_BYTES = 128, LABEL_BYTES = 2 * LINE_BYTES + PATH_MAX };
 
 /* What one of the two files says. */
 struct label {
@@ -93,18 +94,24 @@ static bool has_records(const struct layout *layout)
 
 /* ---- labels ---- */
 
+static bool copy_label(void *text, struct slice contents)
+{
+    text_format(text, LABEL_BYTES, "%.*s", (int)contents.length, (const char *)contents.data);
+    return true;
+}
+
+/* A label without an intact copy is there, but not ours. */
 static enum err read_label(const struct layout *layout, const char *directory, const char *name,
                            struct label *ret_label)
 {
     char path[PATH_MAX];
-    char text[LABEL_BYTES];
-    struct buf *contents = NULL;
-    enum err err = file_read(join(directory, name, path), sizeof text - 1, &contents);
-    *ret_label = (struct label){.is_there = err == ERR_OK};
+    char text[LABEL_BYTES] = "";
+    enum err err =
+        small_file_load(join(directory, name, path), sizeof text - 1, copy_label, text, NULL);
+    *ret_label = (struct label){.is_there = err != ERR_NOT_FOUND};
     if (err != ERR_OK)
-        return err == ERR_NOT_FOUND ? ERR_OK : explain(layout, err, "read", path);
-    text_format(text, sizeof text, "%.*s", (int)contents->length, (const char *)contents->data);
-    buf_unref(contents);
+        return err == ERR_NOT_FOUND || err == ERR_CORRUPT ? ERR_OK
+                                                          : explain(layout, err, "read", path);
     ret_label->is_ours = strncmp(text, layout->owner, strlen(layout->owner)) == 0;
     if (ret_label->is_ours)
         ret_label->starts = strtoull(text + strlen(layout->owner), NULL, 10);
@@ -117,11 +124,17 @@ static enum err read_label(const struct layout *layout, const char *directory, c
 static enum err write_label(const struct layout *layout, const char *directory, const char *name)
 {
     char path[PATH_MAX];
-    char text[LABEL_BYTES];
-    text_format(text, sizeof text, "%s%llu\n%s\n", layout->owner,
-                (unsigned long long)layout->own.starts, layout->values_dir);
-    enum err err = families_write_file(layout->identity->directory, join(directory, name, path),
-                                       slice_of_text(text));
+    struct text text;
+    text_init(&text);
+    text_append(&text, "%s%llu\n%s\n", layout->owner, (unsigned long long)layout->own.starts,
+                layout->values_dir);
+    small_file_add_checksum(&text);
+    struct slice contents = slice_of(text.data, text.length);
+    enum err err =
+        families_write_file(layout->identity->directory, join(directory, name, path), contents);
+    if (err == ERR_OK && directory != layout->inside) /* that one is about to move */
+        err = small_file_store(path, contents, SMALL_FILE_TWICE);
+    text_release(&text);
     return explain(layout, err, "write", path);
 }
 
@@ -183,7 +196,8 @@ static enum err adopt(struct layout *layout)
         return REFUSE(
             layout,
             "the values of this node are not in %.150s: mount their disk, or correct --values-dir. "
-            "If that disk is lost, start with an empty directory in place of %.150s",
+            "If that disk is lost, move %.150s aside and start with a new directory; keep the old "
+            "one until catena status --check passes",
             layout->values_dir, layout->identity->directory);
     enum err err = explain(layout, directory_make(layout->outside), "create", layout->outside);
     return err == ERR_OK ? write_label(layout, layout->outside, "owner") : err;
@@ -200,17 +214,20 @@ static enum err check_owner(const struct layout *layout, const struct label *lab
             "--values-dir. If one of the files is corrupt, copy the other over it",
             layout->outside, directory);
     if (!label->is_ours)
-        return REFUSE(layout,
-                      "%.130s belongs to another node or data directory than %.130s (see its file "
-                      "\"owner\"). Check that both disks are mounted. If the data directory was "
-                      "replaced, these values are of no use: remove them",
-                      layout->outside, directory);
+        return REFUSE(
+            layout,
+            "%.130s belongs to another node or data directory than %.130s (see its file "
+            "\"owner\"). Check that both disks are mounted. If the data directory was "
+            "replaced, move these values aside, and keep them until catena status --check passes",
+            layout->outside, directory);
     if (label->starts > layout->own.starts ||
         (!has_records(layout) && has_segments(layout->outside)))
-        return REFUSE(layout,
-                      "%.150s is an older or incomplete copy of the data directory that last used "
-                      "%.150s. Start with the current one, or with two empty directories",
-                      directory, layout->outside);
+        return REFUSE(
+            layout,
+            "%.150s is an older or incomplete copy of the data directory that last used "
+            "%.150s. Start with the current one, or move both aside and keep them until catena "
+            "status --check passes",
+            directory, layout->outside);
     if (has_segments(layout->inside) && !is_same_directory(layout->inside, layout->outside))
         return refuse_both(layout);
     return ERR_OK;
@@ -219,7 +236,7 @@ static enum err check_owner(const struct layout *layout, const struct label *lab
 /* In place of another link, or of a directory without segments. */
 static enum err make_link(const struct layout *layout)
 {
-    static const char *const leftovers[] = {"owner", "ballast", "catena.lock"};
+    static const char *const leftovers[] = {"owner", "owner.copy", "ballast", "catena.lock"};
     char path[PATH_MAX];
     if (is_same_directory(layout->inside, layout->outside))
         return ERR_OK;
@@ -296,8 +313,7 @@ static enum err open_inside(struct layout *layout)
             layout->identity->directory, layout->own.values_dir);
     if (has_segments(layout->outside))
         return refuse_both(layout);
-    (void)unlink(
-        join(layout->identity->directory, "values-dir", path)); /* or the next start does */
+    small_file_remove(join(layout->identity->directory, "values-dir", path));
     return ERR_OK;
 }
 

@@ -381,9 +381,9 @@ case_bad_directories() {
     refused 1 'belongs to cluster' catena server a b
     cp -a a copy
     refused 1 'both hold node' catena server a copy
-    truncate -s 20 copy/volume
+    truncate -s 20 copy/volume{,.copy}
     refused 1 'volume is corrupt' catena server copy
-    rm copy/volume
+    rm copy/volume{,.copy}
     refused 1 'no file .volume' catena server copy
     serve a && check_files && stop server
 }
@@ -406,7 +406,7 @@ case_disks_change() {
     say "back"
     serve a b c && await replicated && check_files && stop server
     say "broken"
-    echo garbage >c/node/identity
+    echo garbage | tee c/node/identity >c/node/identity.copy
     serve a b c && check_files && stop server
     say "replaced"
     wipe c

@@ -107,7 +107,7 @@ cp "$node2_dir/identity" "$work/copy/identity"
 refused 1 'belongs to node 2' "$bin/catena-node" --id 9 --dir "$work/copy" --masters "$CATENA_MASTERS"
 refused 1 'belongs to cluster' "$bin/catena-node" --id 2 --dir "$work/copy" --masters "$CATENA_MASTERS" \
     --cluster 11111111-1111-1111-1111-111111111111
-sed 's/^cluster=.*/cluster=11111111-1111-1111-1111-111111111111/' "$node2_dir/identity" >"$work/copy/identity"
+sed '/^# checksum/d; s/^cluster=.*/cluster=11111111-1111-1111-1111-111111111111/' "$node2_dir/identity" >"$work/copy/identity"
 refused 1 'cluster' "$bin/catena-node" --id 2 --dir "$work/copy" --masters "$CATENA_MASTERS"
 
 cp "$node2_dir/identity" "$work/copy/identity"

@@ -46,6 +46,10 @@ rm -r "$dir/store/values"
 does_not_start "start with --values-dir .*disk" 1 "$dir"
 cp -a "$dir" "$work/older"
 serves --values-dir "$disk"
+stop node-1
+rm "$dir/values-dir" # each label has a copy
+sed -i 's/starts=/starts=9/' "$disk/values/owner"
+serves --values-dir "$disk"
 until_true 10 "the disk has metrics" shows "catena_node_values_disk_size_bytes $((256 << 20))"
 until_true 10 "the start has scanned nothing" shows 'catena_node_start_scanned_records 0'
 until_true 20 "the masters know the disk" status_is ".nodes[0].space_total == $((256 << 20))"
@@ -60,7 +64,7 @@ does_not_start "start with --values-dir .*disk" 1 "$dir"
 does_not_start 'belongs to another' 2 "$work/node-2" --values-dir "$disk"
 does_not_start 'belongs to another' 1 "$work/unmounted" --values-dir "$disk"
 for _ in 1 2; do does_not_start 'older or incomplete' 1 "$work/older" --values-dir "$disk"; done
-: >"$disk/values/owner"
+truncate -s 0 "$disk"/values/owner{,.copy}
 does_not_start 'copy the other over it' 1 "$dir" --values-dir "$disk"
 cp "$dir/values-dir" "$disk/values/owner"
 mv "$dir/store" "$work/store"

@@ -75,7 +75,7 @@ cmp "$work/x/1/host/state" "$work/state-before" || complain "the directory was c
 
 say "a corrupt state file is replaced from the other hosts"
 shut_down b
-echo damage >>"$work/b/1/host/state"
+echo damage | tee -a "$work/b/1/host/state" >>"$work/b/1/host/state.copy"
 boot b
 ready b
 settled b 4

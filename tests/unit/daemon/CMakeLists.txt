@@ -6,5 +6,6 @@ catena_unit_test(test_identity LIBS catena_daemon SOURCES ../chainnode/io/temp_d
 catena_unit_test(test_known_masters LIBS catena_daemon SOURCES ../chainnode/io/temp_dir.c)
 catena_unit_test(test_log LIBS catena_daemon)
 catena_unit_test(test_metrics LIBS catena_daemon)
+catena_unit_test(test_small_file LIBS catena_daemon SOURCES ../chainnode/io/temp_dir.c)
 catena_unit_test(test_tls_only LIBS catena_daemon SOURCES ../tls/certificates.c)
 catena_unit_test(test_quotes LIBS catena_daemon)

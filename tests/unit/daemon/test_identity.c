@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/daemon/identity.h"
+#include "base/system/file.h"
 #include "tests/unit/chainnode/io/temp_dir.h"
 
 static char root[64];
@@ -190,6 +191,44 @@ START_TEST(a_damaged_identity_is_refused)
 }
 END_TEST
 
+/* R138, R4. */
+START_TEST(no_flipped_bit_changes_the_identity_or_lowers_the_incarnation)
+{
+    char path[200];
+    struct buf *file = NULL;
+    (void)snprintf(path, sizeof path, "%s/identity", directory);
+    struct identity *identity = open_good(3, &cluster_a);
+    ck_assert_int_eq(identity_start(identity, 987654321, text, sizeof text), ERR_OK);
+    const struct uuid disk = identity->disk;
+    identity_close(identity);
+    ck_assert_int_eq(file_read(path, 4096, &file), ERR_OK);
+    for (size_t at = 0; at < file->length; at++) {
+        int fd = open(path, O_WRONLY);
+        file->data[at] ^= 1;
+        ck_assert_int_eq(write(fd, file->data, file->length), (ssize_t)file->length);
+        file->data[at] ^= 1;
+        (void)close(fd);
+        identity = open_good(3, &cluster_a);
+        ck_assert(uuid_equal(&identity->disk, &disk));
+        ck_assert_uint_eq(identity->incarnation, 987654321);
+        identity_close(identity);
+    }
+    buf_unref(file);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_uint_gt(start_once(3, &any, 5), 987654321);
+}
+END_TEST
+
+START_TEST(a_store_without_identity_is_not_a_new_directory)
+{
+    char path[200];
+    (void)snprintf(path, sizeof path, "%s/store", directory);
+    ck_assert_int_eq(directory_make(path), ERR_OK);
+    write_file("store/LOCK", "");
+    assert_refused(3, &any, ERR_CORRUPT, "Do not empty");
+}
+END_TEST
+
 START_TEST(a_later_format_is_refused)
 {
     ck_assert_int_eq(mkdir(directory, 0755), 0);
@@ -241,6 +280,7 @@ int main(void)
 {
     Suite *suite = suite_create("identity");
     TCase *tcase = tcase_create("identity");
+    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, incarnation_grows_with_each_start_and_the_rest_stays);
     tcase_add_test(tcase, an_older_copy_is_nobody_who_was_before);
@@ -252,6 +292,8 @@ int main(void)
     tcase_add_test(tcase, a_foreign_directory_is_refused_and_left_alone);
     tcase_add_test(tcase, a_start_that_died_early_leaves_a_usable_directory);
     tcase_add_test(tcase, a_damaged_identity_is_refused);
+    tcase_add_test(tcase, no_flipped_bit_changes_the_identity_or_lowers_the_incarnation);
+    tcase_add_test(tcase, a_store_without_identity_is_not_a_new_directory);
     tcase_add_test(tcase, a_later_format_is_refused);
     tcase_add_test(tcase, a_second_process_is_kept_out_until_the_first_is_dead);
     tcase_add_test(tcase, a_file_in_place_of_the_directory_is_an_error);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/system/clock.h"
+#include "base/system/file.h"
 #include "base/tls/issue.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/unit/base/suite.h"
@@ -74,6 +75,10 @@ START_TEST(the_newest_intact_copy_counts_and_repairs_the_others)
         ck_assert_int_eq(truncate(path_of(damaged, "state"), 40), 0);
     }
     ck_assert_int_eq(unlink(path_of(1, "state")), 0);
+    ck_assert(host_state_load(&options, &state, &why));
+    ck_assert_uint_eq(state.last_master_id, 202);
+    for (size_t disk = 0; disk < 2; disk++)
+        ck_assert_int_eq(unlink(path_of(disk, "state.copy")), 0);
     options.cluster = MEMBER.cluster;
     options.disks[1].node_id = 203;
     ck_assert(host_state_load(&options, &state, &why));
@@ -152,7 +157,27 @@ START_TEST(certificates_are_renewed_long_before_they_expire)
 }
 END_TEST
 
-SUITE_MAIN("peers_files", a_damaged_or_truncated_state_is_never_accepted,
+START_TEST(a_certificate_with_a_changed_letter_is_issued_again)
+{
+    struct certificate *authority = new_authority();
+    begin();
+    ck_assert_int_eq(renew(authority, 201, 0), HOST_RENEWAL_DONE);
+    for (size_t at = 40; at < 1000; at += 60) {
+        struct buf *file = NULL;
+        ck_assert_int_eq(file_read(path_of(0, "node.pem"), HOST_TEXT_SIZE, &file), ERR_OK);
+        ck_assert_uint_gt(file->length, at);
+        file->data[at] ^= 1;
+        ck_assert_int_eq(file_write(path_of(0, "node.pem"), buf_slice(file)), ERR_OK);
+        buf_unref(file);
+        ck_assert_int_eq(renew(authority, 201, 0), HOST_RENEWAL_DONE);
+    }
+    certificate_free(authority);
+    end();
+}
+END_TEST
+
+SUITE_MAIN("peers_files", a_certificate_with_a_changed_letter_is_issued_again,
+           a_damaged_or_truncated_state_is_never_accepted,
            the_newest_intact_copy_counts_and_repairs_the_others,
            directories_of_two_hosts_are_refused, an_unchanged_state_needs_no_writable_disk,
            certificates_are_renewed_long_before_they_expire)

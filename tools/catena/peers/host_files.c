@@ -1,25 +1,25 @@
 #include "tools/catena/peers/host_files.h"
 
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/daemon/identity.h"
 #include "base/daemon/log.h"
+#include "base/daemon/small_file.h"
 #include "base/system/file.h"
 #include "base/tls/issue.h"
 
-enum { DAY_S = 86400, IDENTITY_BYTES_MAX = 1024 };
+enum { DAY_S = 86400 };
 
 static const char *state_path(const char *directory, char out[PATH_MAX])
 {
     return text_format(out, PATH_MAX, "%s/host/state", directory);
 }
 
-static enum err write_host_file(const char *directory, const char *path, const struct text *text)
+static enum err make_host_directory(const char *directory)
 {
-    char parent[PATH_MAX];
-    enum err err = directory_make(text_format(parent, sizeof parent, "%s/host", directory));
-    return err != ERR_OK ? err : file_write(path, slice_of_text(text_cstr(text)));
+    char path[PATH_MAX];
+    return directory_make(text_format(path, sizeof path, "%s/host", directory));
 }
 
 static void log_state_error(const char *event, const char *path, enum err err)
@@ -29,16 +29,19 @@ static void log_state_error(const char *event, const char *path, enum err err)
                 err_name(err));
 }
 
+static bool parse_state(void *ret_state, struct slice contents)
+{
+    return host_state_decode(contents, ret_state);
+}
+
 static enum err read_state(const char *directory, struct host_state *ret_state)
 {
     char path[PATH_MAX];
-    struct buf *bytes = NULL;
+    char copy[PATH_MAX];
     /* Kubernetes makes every file of a volume accessible to the pod's group. */
     (void)chmod(state_path(directory, path), 0600);
-    enum err err = file_read(path, HOST_TEXT_SIZE, &bytes);
-    if (err == ERR_TOO_LARGE || (err == ERR_OK && !host_state_decode(buf_slice(bytes), ret_state)))
-        err = ERR_CORRUPT;
-    buf_unref(bytes);
+    (void)chmod(text_format(copy, sizeof copy, "%s" SMALL_FILE_COPY_SUFFIX, path), 0600);
+    enum err err = small_file_load(path, HOST_TEXT_SIZE, parse_state, ret_state, NULL);
     if (err != ERR_OK && err != ERR_NOT_FOUND)
         log_state_error("host_state_unreadable", path, err);
     return err;
@@ -62,7 +65,7 @@ bool host_state_load(const struct peers_options *options, struct host_state *ret
         if (is_foreign || (first != NULL && copy.number != ret_state->number)) {
             text_append(why,
                         "%s and %s belong to different %s: leave out the one that is not this "
-                        "host's, or replace it with an empty directory",
+                        "host's",
                         first, disk->directory, is_foreign ? "clusters" : "hosts of the cluster");
             return false;
         }
@@ -103,9 +106,10 @@ bool host_state_store(const struct peers_options *options, struct host_state *st
     }
     for (size_t i = 0; i < options->disk_count; i++) {
         const char *directory = options->disks[i].directory;
-        if (has_copy(directory, &encoded))
-            continue;
-        err = write_host_file(directory, state_path(directory, path), &encoded);
+        (void)state_path(directory, path);
+        err = make_host_directory(directory);
+        if (err == ERR_OK)
+            err = small_file_store(path, slice_of_text(text_cstr(&encoded)), SMALL_FILE_TWICE);
         if (err == ERR_OK)
             is_stored = true;
         else if (is_stored || i + 1 < options->disk_count)
@@ -119,17 +123,8 @@ bool host_state_store(const struct peers_options *options, struct host_state *st
 
 uint32_t host_master_id(const char *home)
 {
-    static const char key[] = "\nid=";
     char path[PATH_MAX];
-    char lines[IDENTITY_BYTES_MAX + 1] = "";
-    struct buf *bytes = NULL;
-    text_format(path, sizeof path, "%s/master/identity", home);
-    if (file_read(path, IDENTITY_BYTES_MAX, &bytes) != ERR_OK)
-        return 0;
-    memcpy(lines, bytes->data, bytes->length);
-    buf_unref(bytes);
-    const char *line = strstr(lines, key);
-    return line == NULL ? 0 : (uint32_t)strtoul(line + strlen(key), NULL, 10);
+    return identity_peek_id(text_format(path, sizeof path, "%s/master", home));
 }
 
 bool host_master_is_initialized(const char *home)
@@ -144,6 +139,18 @@ const char *host_certificate_path(const char *directory, enum certificate_role r
     return text_format(out, PATH_MAX, "%s/host/%s.pem", directory, certificate_role_name(role));
 }
 
+/* OpenSSL accepts some flipped bits, in a private key for one. */
+static bool fails_checksum(const char *path)
+{
+    struct buf *file = NULL;
+    (void)file_read(path, HOST_TEXT_SIZE, &file);
+    buf_keep_secret(file);
+    struct slice contents = buf_slice(file);
+    bool fails = small_file_check(&contents) == ERR_CORRUPT;
+    buf_unref(file);
+    return fails;
+}
+
 /* For how long the file remains valid for that holder; 0: it is not. */
 static int64_t seconds_left(const struct certificate *authority, const char *path,
                             const struct certificate_name *holder, int64_t now_s)
@@ -154,7 +161,7 @@ static int64_t seconds_left(const struct certificate *authority, const char *pat
     text_init(&ignored);
     struct certificate *found = certificate_read(path, &ignored);
     bool is_valid =
-        found != NULL &&
+        found != NULL && !fails_checksum(path) &&
         certificate_judge(authority, found->own, false, now_s, &name, reason, sizeof reason) &&
         name.role == holder->role && name.number == holder->number;
     int64_t left_s = is_valid ? found->ends_s - now_s : 0;
@@ -182,7 +189,10 @@ enum host_renewal host_certificate_renew(const struct certificate *authority, co
     text_init(&pem);
     bool is_issued = issue_certificate(authority, &holder, slice_of_text(""), now_s,
                                        (int64_t)HOST_CERTIFICATE_DAYS * DAY_S, &pem, why);
-    enum err err = is_issued ? write_host_file(directory, path, &pem) : ERR_OK;
+    small_file_add_checksum(&pem);
+    enum err err = is_issued ? make_host_directory(directory) : ERR_OK;
+    if (is_issued && err == ERR_OK)
+        err = file_write(path, slice_of(pem.data, pem.length));
     text_release(&pem);
     if (is_issued && err == ERR_OK)
         return HOST_RENEWAL_DONE;

@@ -1,4 +1,5 @@
-/* The files under DIR/host/: a copy of the host's state in every directory, and certificates. */
+/* The files under DIR/host/: two copies of the host's state in every directory, and certificates.
+ */
 #ifndef CATENA_TOOLS_CATENA_HOST_FILES_H
 #define CATENA_TOOLS_CATENA_HOST_FILES_H
 

@@ -19,6 +19,7 @@ static uint64_t stored_index(const char *path)
 {
     struct buf *file = NULL;
     struct backup backup;
+    file_drop_cache(path);
     if (file_read(path, INT_MAX, &file) != ERR_OK)
         return 0;
     buf_keep_secret(file);

@@ -4,6 +4,7 @@
 
 #include "base/daemon/args.h"
 #include "base/daemon/log.h"
+#include "base/daemon/small_file.h"
 #include "base/system/clock.h"
 #include "base/system/condition.h"
 #include "tools/catena/admin/stop.h"
@@ -27,6 +28,7 @@ enum {
     BACKUP_EVERY_MS = 60000,
     BACKUP_WITHOUT_MASTER_MS = 3600000, /* so that a large cluster does not load its leader */
     BACKUP_RETRY_MS = 5000,
+    VERIFY_FILES_EVERY_MS = 600000,
 };
 
 struct control {
@@ -59,6 +61,7 @@ struct control {
     uint64_t waiting_since_ms;
     struct text logged_wait;
     uint64_t backup_due_ms;
+    uint64_t files_verified_ms;
 };
 
 static void set_text(struct text *text, const char *value)
@@ -182,6 +185,14 @@ static void back_up_master(struct control *control)
     if (is_stored)
         server->backup_ms = clock_wall_ms();
     server_unlock(server);
+}
+
+static void verify_files(struct control *control)
+{
+    if (clock_ms() < control->files_verified_ms + VERIFY_FILES_EVERY_MS)
+        return;
+    (void)small_files_verify();
+    control->files_verified_ms = clock_ms();
 }
 
 /* Ends waits of the masters that only an operator could end otherwise. */
@@ -417,7 +428,8 @@ static void pause_between_rounds(const struct control *control)
 void *control_run(void *context)
 {
     struct server *server = context;
-    struct control control = {.server = server, .changed_ms = clock_ms()};
+    struct control control = {
+        .server = server, .changed_ms = clock_ms(), .files_verified_ms = clock_ms()};
     struct text why;
     text_init(&why);
     text_init(&control.logged_wait);
@@ -433,6 +445,7 @@ void *control_run(void *context)
             publish_ready(&control);
         else
             publish_waiting(&control, why.length > 0 ? text_cstr(&why) : "the cluster");
+        verify_files(&control);
         pause_between_rounds(&control);
     }
     shut_down(&control);

@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "base/daemon/log.h"
+#include "base/daemon/small_file.h"
+#include "base/hash.h"
 #include "base/system/directory_entry.h"
 #include "base/system/directory_lock.h"
 #include "base/system/file.h"
@@ -37,20 +39,31 @@ static const char *quoted(const struct volume *volume, char text[QUOTED_SIZE])
 
 bool volume_has_master(const struct volume *volume)
 {
-    return contains(volume->directory, "master/identity");
+    return contains(volume->directory, "master/identity") ||
+           contains(volume->directory, "master/identity" SMALL_FILE_COPY_SUFFIX);
 }
 
 /* ---- the volume file ---- */
+
+/* Of the members in which a flipped bit can give another valid value. */
+static uint32_t record_checksum(const struct volume_record *record)
+{
+    char cluster[UUID_TEXT_SIZE];
+    char text[RECORD_SIZE];
+    text_format(text, sizeof text, "%s %u %u %u", uuid_format(&record->cluster, cluster),
+                record->node, record->home_node, record->generation);
+    return (uint32_t)checksum_bytes(slice_of_text(text));
+}
 
 static const char *format_record(const struct volume_record *record, char text[RECORD_SIZE])
 {
     char cluster[UUID_TEXT_SIZE];
     return text_format(text, RECORD_SIZE,
                        "{\"format\": %d, \"cluster\": \"%s\", \"node\": %u, \"home_node\": %u, "
-                       "\"generation\": %u, \"served\": %s}\n",
+                       "\"generation\": %u, \"served\": %s, \"checksum\": %u}\n",
                        RECORD_FORMAT, uuid_format(&record->cluster, cluster), record->node,
-                       record->home_node, record->generation,
-                       record->has_served ? "true" : "false");
+                       record->home_node, record->generation, record->has_served ? "true" : "false",
+                       record_checksum(record));
 }
 
 static bool parse_number(const cJSON *object, const char *key, uint32_t *ret_number)
@@ -61,8 +74,10 @@ static bool parse_number(const cJSON *object, const char *key, uint32_t *ret_num
     return is_valid;
 }
 
-static bool parse_record(struct slice contents, struct volume_record *record)
+static bool parse_record(void *context, struct slice contents)
 {
+    struct volume_record *record = context;
+    uint32_t checksum = 0;
     char *text = cli_format("%.*s", (int)contents.length, (const char *)contents.data);
     cJSON *object = json_parse(text);
     const char *cluster = json_member_text(object, "cluster");
@@ -73,6 +88,9 @@ static bool parse_record(struct slice contents, struct volume_record *record)
                     parse_number(object, "home_node", &record->home_node) &&
                     parse_number(object, "generation", &record->generation) &&
                     cJSON_IsBool(json_member(object, "served"));
+    if (is_valid && json_member(object, "checksum") != NULL) /* older releases write none */
+        is_valid =
+            parse_number(object, "checksum", &checksum) && checksum == record_checksum(record);
     record->has_served = cJSON_IsTrue(json_member(object, "served"));
     cJSON_Delete(object);
     free(text);
@@ -82,18 +100,15 @@ static bool parse_record(struct slice contents, struct volume_record *record)
 static bool read_record(struct volume *volume, struct text *error)
 {
     char path[PATH_MAX];
-    struct buf *contents = NULL;
-    enum err err = file_read(path_in(volume->directory, "volume", path), RECORD_SIZE, &contents);
-    if (err == ERR_NOT_FOUND)
-        return true;
-    if (err != ERR_OK)
-        return fail_because(error, "cannot read %s as user %u: %s", path, geteuid(), err_text(err));
-    bool is_valid = parse_record(buf_slice(contents), &volume->record);
-    buf_unref(contents);
-    return is_valid || fail_because(error,
-                                    "%s is corrupt, or from a newer release: repair it (see "
-                                    "docs/server.md), or start without this directory",
-                                    path);
+    enum err err = small_file_load(path_in(volume->directory, "volume", path), RECORD_SIZE,
+                                   parse_record, &volume->record, NULL);
+    if (err == ERR_CORRUPT)
+        return fail_because(error,
+                            "%s is corrupt and has no intact copy, or is from a newer release: "
+                            "repair it (see docs/server.md), or start without this directory",
+                            path);
+    return err == ERR_OK || err == ERR_NOT_FOUND ||
+           fail_because(error, "cannot read %s as user %u: %s", path, geteuid(), err_text(err));
 }
 
 /* ---- one directory ---- */
@@ -155,7 +170,9 @@ static bool resolve(struct volume *volume, const char *directory, struct text *e
 static bool lock_and_read(struct volume *volume, struct text *error)
 {
     char text[PATH_MAX + 256] = "the path of a directory is too long";
-    if (!contains(volume->directory, "volume") && !check_is_empty(volume->directory, error))
+    if (!contains(volume->directory, "volume") &&
+        !contains(volume->directory, "volume" SMALL_FILE_COPY_SUFFIX) &&
+        !check_is_empty(volume->directory, error))
         return false;
     if (directory_lock_take(volume->directory, &volume->lock, text, sizeof text) != ERR_OK)
         return fail_because(error, "%s", text);
@@ -297,10 +314,13 @@ static bool store_record(struct volume *volume, const struct volume_record *reco
     char text[RECORD_SIZE];
     char stored[RECORD_SIZE];
     char path[PATH_MAX];
-    if (strcmp(format_record(record, text), format_record(&volume->record, stored)) == 0)
+    bool is_same = strcmp(format_record(record, text), format_record(&volume->record, stored)) == 0;
+    if (is_same && volume->is_verified)
         return true;
-    enum err err = file_write(path_in(volume->directory, "volume", path), slice_of_text(text));
-    if (err != ERR_OK && is_required)
+    volume->is_verified = true;
+    enum err err = small_file_store(path_in(volume->directory, "volume", path), slice_of_text(text),
+                                    SMALL_FILE_TWICE);
+    if (err != ERR_OK && is_required && !is_same)
         return fail_because(error, "cannot write %s: %s; repair the volume, or start without it",
                             path, err_text(err));
     if (err != ERR_OK && !volume->is_outdated)
@@ -343,6 +363,7 @@ bool volumes_store(struct volumes *volumes, const struct peers_plan *plan, struc
 
 void volumes_close(struct volumes *volumes)
 {
+    small_files_forget();
     for (size_t i = 0; i < volumes->count; i++) {
         directory_lock_free(volumes->items[i].lock);
         free(volumes->items[i].directory);

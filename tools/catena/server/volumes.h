@@ -1,7 +1,8 @@
 /* The data directories of a host.
  *
  * DIR/volume names the directory's cluster and node, so its path and its position on the command
- * line do not matter. The file is durable before any process starts in the directory.
+ * line do not matter. The file is durable before any process starts in the directory. It has a
+ * checksum and a second copy (R138).
  *
  * One directory, the home, also holds the master. Every volume file names the home, with a
  * generation that grows whenever another directory takes over. So a former home that returns does
@@ -24,6 +25,7 @@ struct volume {
     char *directory; /* absolute, without symbolic links */
     struct directory_lock *lock;
     struct volume_record record; /* as stored; zero: the directory is new */
+    bool is_verified;            /* both copies were compared with the record since the start */
     bool is_outdated;            /* the last write of the record failed */
 };
 

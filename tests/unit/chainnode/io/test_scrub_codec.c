@@ -58,5 +58,17 @@ START_TEST(lines_of_a_later_release_are_passed_over)
 }
 END_TEST
 
-SUITE_MAIN("scrub_codec", a_file_with_a_bad_line_changes_nothing,
+START_TEST(a_changed_digit_is_noticed)
+{
+    struct text lines;
+    text_init(&lines);
+    begin();
+    scrub_encode(&scrub, &lines);
+    strstr(lines.data, "last-ended-ms ")[strlen("last-ended-ms ")] ^= 1;
+    ck_assert(!scrub_decode(&scrub, slice_of(lines.data, lines.length)));
+    text_release(&lines);
+}
+END_TEST
+
+SUITE_MAIN("scrub_codec", a_changed_digit_is_noticed, a_file_with_a_bad_line_changes_nothing,
            more_damage_than_the_scrub_can_hold_is_refused, lines_of_a_later_release_are_passed_over)
