@@ -2,6 +2,8 @@
 #ifndef CATENA_BASE_STORE_KV_STORE_INTERNAL_H
 #define CATENA_BASE_STORE_KV_STORE_INTERNAL_H
 
+#include <pthread.h>
+
 #include "base/store/kv_store.h"
 
 /* From the bottom up: each uses only those before it. */
@@ -12,6 +14,9 @@ struct kv_store {
     struct kv_reclaim *reclaim;
     struct kv_values *values; /* NULL: no family has external values, or they are not read */
     unsigned family_count;
+    /* The thread that holds it is the writing thread of the layers: the owner's, or for a moment
+     * that of the self-check. Taken before any mutex of a layer. */
+    pthread_mutex_t writing;
 };
 
 /* R68: the read of a record has succeeded, and may have been work for the disk. */

@@ -12,12 +12,19 @@ _Static_assert((int)KV_STORE_RECLAIM_SHARE == (int)KV_RECLAIM_SHARE_DEFAULT, "on
 
 enum err kv_store_begin_journal(struct kv_store *store, char *ret_text, size_t text_size)
 {
-    return kv_journal_begin(store->journal, ret_text, text_size);
+    (void)pthread_mutex_lock(&store->writing);
+    enum err err = kv_journal_begin(store->journal, ret_text, text_size);
+    (void)pthread_mutex_unlock(&store->writing);
+    return err;
 }
 
 enum err kv_store_upgrade(struct kv_store *store, char *ret_text, size_t text_size)
 {
-    return store->values == NULL ? ERR_OK : kv_values_upgrade(store->values, ret_text, text_size);
+    (void)pthread_mutex_lock(&store->writing);
+    enum err err =
+        store->values == NULL ? ERR_OK : kv_values_upgrade(store->values, ret_text, text_size);
+    (void)pthread_mutex_unlock(&store->writing);
+    return err;
 }
 
 bool kv_store_is_upgraded(const struct kv_store *store)
@@ -25,8 +32,8 @@ bool kv_store_is_upgraded(const struct kv_store *store)
     return store->values != NULL && kv_values_is_upgraded(store->values);
 }
 
-enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
-                          char *ret_text, size_t text_size)
+static enum err collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more, char *ret_text,
+                        size_t text_size)
 {
     enum err err = kv_journal_idle(store->journal, ret_more, ret_text, text_size);
     if (err != ERR_OK || store->values == NULL)
@@ -44,13 +51,26 @@ enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_
                : err;
 }
 
+enum err kv_store_collect(struct kv_store *store, uint64_t bytes_max, bool *ret_more,
+                          char *ret_text, size_t text_size)
+{
+    (void)pthread_mutex_lock(&store->writing);
+    enum err err = collect(store, bytes_max, ret_more, ret_text, text_size);
+    (void)pthread_mutex_unlock(&store->writing);
+    return err;
+}
+
 enum err kv_store_flush(struct kv_store *store, char *ret_text, size_t text_size)
 {
     uint64_t appended = 0;
+    (void)pthread_mutex_lock(&store->writing);
     enum err err = store->values == NULL
                        ? ERR_OK
                        : kv_values_move(store->values, true, &appended, ret_text, text_size);
-    return err == ERR_OK ? kv_journal_flush(store->journal, ret_text, text_size) : err;
+    if (err == ERR_OK)
+        err = kv_journal_flush(store->journal, ret_text, text_size);
+    (void)pthread_mutex_unlock(&store->writing);
+    return err;
 }
 
 /* ---- disk space and the cache ---- */

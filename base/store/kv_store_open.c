@@ -137,6 +137,8 @@ enum err kv_store_open(const struct kv_store_options *options, struct kv_store *
     PRE(options->family_count > 0 && options->family_count <= KV_FAMILIES_MAX);
     struct kv_store *store = mem_calloc(1, sizeof *store);
     store->family_count = options->family_count;
+    int failed = pthread_mutex_init(&store->writing, NULL);
+    PRE(failed == 0);
     enum err err =
         options->create ? make_directory(options->directory, ret_text, text_size) : ERR_OK;
     if (err == ERR_OK)
@@ -163,5 +165,6 @@ void kv_store_close(struct kv_store *store)
     kv_journal_free(store->journal);
     kv_headroom_free(store->headroom);
     kv_rocksdb_close(store->db);
+    (void)pthread_mutex_destroy(&store->writing);
     mem_free(store);
 }

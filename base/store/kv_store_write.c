@@ -82,8 +82,8 @@ static enum err stage_with_retries(struct kv_store *store, const struct kv_batch
     }
 }
 
-enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
-                             size_t count, bool sync, char *ret_text, size_t text_size)
+static enum err write_group(struct kv_store *store, const struct kv_batch *const *batches,
+                            size_t count, bool sync, char *ret_text, size_t text_size)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i < count; i++)
@@ -107,6 +107,15 @@ enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *cons
         err = kv_journal_checkpoint_if_due(store->journal, ret_text, text_size);
     if (err == ERR_OK && store->values != NULL)
         err = kv_values_collect_after(store->values, appended, ret_text, text_size);
+    return err;
+}
+
+enum err kv_store_write_many(struct kv_store *store, const struct kv_batch *const *batches,
+                             size_t count, bool sync, char *ret_text, size_t text_size)
+{
+    (void)pthread_mutex_lock(&store->writing);
+    enum err err = write_group(store, batches, count, sync, ret_text, text_size);
+    (void)pthread_mutex_unlock(&store->writing);
     return err;
 }
 

@@ -104,6 +104,11 @@ void journal_trim(struct journal *journal);
 /* All that was appended is on stable storage. */
 enum err journal_sync(struct journal *journal);
 
+/* The next segment gets a new file, not one that was used before. */
+void journal_drop_spare(struct journal *journal);
+
+/* Of the last record. */
+uint64_t journal_sequence(const struct journal *journal);
 uint64_t journal_segment(const struct journal *journal);
 /* Written since the start, headers included. */
 uint64_t journal_written_bytes(const struct journal *journal);

@@ -348,6 +348,17 @@ enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice ro
     return err;
 }
 
+void journal_drop_spare(struct journal *journal)
+{
+    char path[JOURNAL_PATH_BYTES];
+    (void)unlink(journal_spare_path(journal->directory, path));
+}
+
+uint64_t journal_sequence(const struct journal *journal)
+{
+    return journal->sequence;
+}
+
 uint64_t journal_segment(const struct journal *journal)
 {
     return journal->segment;

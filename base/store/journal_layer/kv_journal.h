@@ -115,4 +115,12 @@ void kv_journal_unguard(struct kv_journal *journal);
 void kv_journal_compact(struct kv_journal *journal, unsigned family, struct slice first,
                         struct slice last, enum kv_rocksdb_compaction kind);
 
+/* ---- the self-check; for any thread ---- */
+
+/* Reads the journal from the device, and adds the size of its records to *bytes. ERR_CORRUPT: a
+ * start would not find all that was written, or a file has a bad block. Else as journal_read. */
+enum err kv_journal_verify(struct kv_journal *journal, uint64_t *bytes);
+/* As journal_drop_spare. The layer is active. */
+void kv_journal_drop_spare(struct kv_journal *journal);
+
 #endif

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/store/rocksdb/kv_format.h"
 #include "base/system/file.h"
 #include "base/text.h"
 
@@ -149,18 +150,6 @@ enum err kv_clone_make(const char *from, const char *to)
 
 /* ---- the manifest ---- */
 
-static uint32_t masked_crc32c(const uint8_t *bytes, size_t length)
-{
-    uint32_t crc = UINT32_MAX;
-    for (size_t i = 0; i < length; i++) {
-        crc ^= bytes[i];
-        for (unsigned bit = 0; bit < 8; bit++)
-            crc = (crc >> 1) ^ ((crc & 1) != 0 ? UINT32_C(0x82f63b78) : 0);
-    }
-    crc = ~crc;
-    return ((crc >> 15) | (crc << 17)) + UINT32_C(0xa282ead8);
-}
-
 static size_t put_varint(uint8_t *out, uint64_t value)
 {
     size_t length = 0;
@@ -206,7 +195,7 @@ static enum err write_fragment(int fd, off_t *at, enum fragment type, const uint
 {
     uint8_t bytes[HEADER_BYTES + RECORD_BYTES_MAX] = {[4] = (uint8_t)length, [6] = (uint8_t)type};
     memcpy(bytes + HEADER_BYTES, data, length);
-    uint32_t crc = masked_crc32c(bytes + HEADER_BYTES - 1, length + 1);
+    uint32_t crc = kv_format_crc(slice_of(bytes + HEADER_BYTES - 1, length + 1));
     for (unsigned i = 0; i < 4; i++)
         bytes[i] = (uint8_t)(crc >> 8 * i);
     enum err err = write_at(fd, bytes, HEADER_BYTES + length, *at);

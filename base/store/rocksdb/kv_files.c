@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -14,8 +15,7 @@ struct files {
     bool has_log;
 };
 
-/* A number between the two. */
-static bool is_named(const char *name, const char *before, const char *after)
+bool kv_files_is_named(const char *name, const char *before, const char *after)
 {
     size_t length = strlen(before);
     size_t digits = strncmp(name, before, length) == 0 ? strspn(name + length, "0123456789") : 0;
@@ -29,9 +29,29 @@ static enum err look(const char *directory, struct files *files)
         return err_of_errno(errno);
     errno = 0;
     for (struct dirent *entry; (entry = readdir(names)) != NULL; errno = 0) {
-        files->has_options |= is_named(entry->d_name, "OPTIONS-", "");
+        files->has_options |= kv_files_is_named(entry->d_name, "OPTIONS-", "");
         files->has_current |= strcmp(entry->d_name, "CURRENT") == 0;
-        files->has_log |= is_named(entry->d_name, "", ".log");
+        files->has_log |= kv_files_is_named(entry->d_name, "", ".log");
+    }
+    enum err err = errno == 0 ? ERR_OK : ERR_IO;
+    (void)closedir(names);
+    return err;
+}
+
+enum err kv_files_list(const char *directory, const char *before, const char *after,
+                       uint64_t **ret_numbers, size_t *ret_count)
+{
+    *ret_numbers = NULL;
+    *ret_count = 0;
+    DIR *names = opendir(directory);
+    if (names == NULL)
+        return err_of_errno(errno);
+    errno = 0;
+    for (struct dirent *entry; (entry = readdir(names)) != NULL; errno = 0) {
+        if (!kv_files_is_named(entry->d_name, before, after))
+            continue;
+        *ret_numbers = mem_realloc(*ret_numbers, (*ret_count + 1) * sizeof **ret_numbers);
+        (*ret_numbers)[(*ret_count)++] = strtoull(entry->d_name + strlen(before), NULL, 10);
     }
     enum err err = errno == 0 ? ERR_OK : ERR_IO;
     (void)closedir(names);
@@ -46,7 +66,7 @@ uint64_t kv_files_table_bytes(const char *directory)
     uint64_t bytes = 0;
     struct stat status;
     for (struct dirent *entry; (entry = readdir(names)) != NULL;)
-        if (is_named(entry->d_name, "", ".sst") &&
+        if (kv_files_is_named(entry->d_name, "", ".sst") &&
             fstatat(dirfd(names), entry->d_name, &status, 0) == 0)
             bytes += (uint64_t)status.st_size;
     (void)closedir(names);

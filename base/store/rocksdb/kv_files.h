@@ -14,6 +14,11 @@ enum err kv_files_check(const char *directory, bool *ret_has_lost_wal, char *ret
                         size_t text_size);
 /* Returns ERR_CORRUPT, with the message for a missing write-ahead log. */
 enum err kv_files_lost_wal(char *ret_text, size_t text_size);
+/* Whether the name is a number between `before` and `after`. */
+bool kv_files_is_named(const char *name, const char *before, const char *after);
+/* The numbers of such files, in no order. The caller frees them, also after an error. */
+enum err kv_files_list(const char *directory, const char *before, const char *after,
+                       uint64_t **ret_numbers, size_t *ret_count);
 /* The size of all SST files in the directory; 0 if it cannot be read. */
 uint64_t kv_files_table_bytes(const char *directory);
 

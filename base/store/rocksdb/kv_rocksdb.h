@@ -124,7 +124,8 @@ bool kv_rocksdb_seek_is_cached(struct kv_rocksdb *db, unsigned family, struct sl
 void kv_rocksdb_drop_cache(struct kv_rocksdb *db);
 
 /* Settings are small records outside of all families, such as the version of a format. A get is as
- * kv_get; a put is on stable storage when it returns. */
+ * kv_get; a put is on stable storage when it returns. Cursors, flushes and compactions take them as
+ * the family with the number family_count. */
 enum err kv_rocksdb_get_setting(struct kv_rocksdb *db, const char *name, struct buf **ret_value,
                                 char *ret_text, size_t text_size);
 enum err kv_rocksdb_put_setting(struct kv_rocksdb *db, const char *name, const char *value,
@@ -183,5 +184,17 @@ void kv_rocksdb_compact(struct kv_rocksdb *db, unsigned family, struct slice fir
                         struct slice last, enum kv_rocksdb_compaction kind);
 /* A kv_rocksdb_compact that is in progress returns soon, and later ones do nothing. */
 void kv_rocksdb_stop_manual_compactions(struct kv_rocksdb *db);
+
+/* ---- writing files again; errors as kv_rocksdb_batch_write ---- */
+
+/* Appends a record without effect to the manifest, and writes a new file of options. */
+enum err kv_rocksdb_touch_manifest(struct kv_rocksdb *db);
+/* The same for the write-ahead log, so that the next flush of all families begins a new one. While
+ * no other thread writes. */
+enum err kv_rocksdb_touch_wal(struct kv_rocksdb *db);
+/* Replaces the manifest and CURRENT, without reading them. While no other thread writes. */
+enum err kv_rocksdb_renew_manifest(struct kv_rocksdb *db);
+/* The free space that this needs. */
+uint64_t kv_rocksdb_renewal_bytes(const struct kv_rocksdb *db);
 
 #endif

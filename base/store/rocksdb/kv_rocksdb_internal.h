@@ -17,11 +17,11 @@ struct kv_rocksdb {
     char *directory;
 
     unsigned family_count;
-    rocksdb_column_family_handle_t *families[KV_FAMILIES_MAX];
+    rocksdb_column_family_handle_t *families[KV_FAMILIES_MAX + 1]; /* then the settings */
     char *family_names[KV_FAMILIES_MAX];
     uint32_t family_ids[KV_FAMILIES_MAX];
     bool has_single_deletes[KV_FAMILIES_MAX];
-    bool has_range_tombstones[KV_FAMILIES_MAX];
+    bool has_range_tombstones[KV_FAMILIES_MAX + 1];
     rocksdb_column_family_handle_t *settings;       /* RocksDB's default family */
     rocksdb_column_family_handle_t *marker;         /* NULL: there is none */
     rocksdb_column_family_handle_t *upgrade_marker; /* the same */
@@ -34,6 +34,7 @@ struct kv_rocksdb {
     rocksdb_cache_t *cache;
     size_t cache_bytes;
     uint64_t write_buffer_bytes;
+    uint64_t manifest_bytes_max;
 
     int witness_fd;    /* -1: no witness is kept */
     bool has_lost_wal; /* the write-ahead log was missing when the database was opened */

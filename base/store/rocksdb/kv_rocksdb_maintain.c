@@ -69,7 +69,7 @@ bool kv_rocksdb_pause_compactions(struct kv_rocksdb *db, unsigned family, bool i
 void kv_rocksdb_compact(struct kv_rocksdb *db, unsigned family, struct slice first,
                         struct slice last, enum kv_rocksdb_compaction kind)
 {
-    PRE(family < db->family_count);
+    PRE(family <= db->family_count);
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     switch (kind) {
     case KV_ROCKSDB_COMPACT_UPPER_LEVELS:

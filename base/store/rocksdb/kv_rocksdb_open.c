@@ -213,6 +213,7 @@ static struct kv_rocksdb *driver_new(const struct kv_rocksdb_options *options)
     rocksdb_writeoptions_disable_WAL(db->unlogged, 1);
     db->cache_bytes = options->cache_bytes;
     db->cache = rocksdb_cache_create_lru(db->cache_bytes);
+    db->manifest_bytes_max = options->sizes.manifest_bytes_max;
     db->witness_fd = -1;
     return db;
 }
@@ -255,7 +256,7 @@ static enum err open_database(struct kv_rocksdb *db, const struct kv_rocksdb_opt
         rocksdb_options_destroy(options[i]);
     if (message != NULL)
         return kv_rocksdb_take_err(message, ERR_DISK_LOST, ret_text, text_size);
-    db->settings = handles[0];
+    db->settings = db->families[given->family_count] = handles[0];
     for (unsigned i = 1; i <= given->family_count; i++) {
         db->families[i - 1] = handles[i];
         db->family_ids[i - 1] = rocksdb_column_family_handle_get_id(handles[i]);

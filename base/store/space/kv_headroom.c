@@ -20,7 +20,10 @@ enum {
     COMPACTIONS_PER_DISK = 80,
     COMPACTION_BYTES_MIN = 12 * TABLE_BYTES_MIN, /* a level is ten times the one above */
     COMPACTION_BYTES_MAX = 25 * TABLE_BYTES_MAX,
-    MANIFEST_TABLES = 16,
+    /* Smaller than RocksDB's: a damaged manifest is replaced by filling it up (D153). */
+    MANIFESTS_PER_DISK = 1 << 17,
+    MANIFEST_BYTES_MIN = 1 << 20,
+    MANIFEST_BYTES_MAX = 32 << 20,
     WAL_TABLES = 8,
     MANIFEST_STEP_BYTES = 64 << 10,
     TABLE_OVERHEAD_BYTES = 8 << 10, /* a file's footer, and the rest of its last disk block */
@@ -113,7 +116,8 @@ static uint64_t free_bytes(const struct kv_headroom *headroom)
 
 /* ---- opening ---- */
 
-static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint64_t wal_bytes_max)
+static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint64_t disk_bytes,
+                                        uint64_t wal_bytes_max)
 {
     uint64_t table_bytes = headroom->table_bytes;
     return (struct kv_rocksdb_sizes){
@@ -121,7 +125,8 @@ static struct kv_rocksdb_sizes sizes_of(const struct kv_headroom *headroom, uint
         .base_level_bytes = smaller(BASE_LEVEL_TABLES * table_bytes, BASE_LEVEL_BYTES_MAX),
         .compaction_bytes_max = headroom->compaction_bytes_max,
         .wal_bytes_max = smaller(wal_bytes_max, WAL_TABLES * table_bytes),
-        .manifest_bytes_max = MANIFEST_TABLES * table_bytes,
+        .manifest_bytes_max = larger(MANIFEST_BYTES_MIN,
+                                     smaller(disk_bytes / MANIFESTS_PER_DISK, MANIFEST_BYTES_MAX)),
         .manifest_preallocation_bytes = MANIFEST_STEP_BYTES,
     };
 }
@@ -141,7 +146,7 @@ struct kv_headroom *kv_headroom_new(struct kv_rocksdb_options *options, uint64_t
     headroom->margin_bytes =
         larger(MARGIN_BYTES_MIN, smaller(total / MARGINS_PER_DISK, MARGIN_BYTES_MAX));
     headroom->ballast_bytes = kv_ballast_bytes(directory);
-    options->sizes = sizes_of(headroom, wal_bytes_max);
+    options->sizes = sizes_of(headroom, total, wal_bytes_max);
     /* RocksDB starts compactions before its files can be listed. Not always paused, because
      * resuming costs several syncs for each family. */
     uint64_t largest_bytes = 2ull * COMPACTION_BYTES_MAX;

@@ -155,6 +155,13 @@ uint64_t value_log_segment_bytes(const struct value_log *log);
 struct value_log_stats value_log_stats(const struct value_log *log);
 uint64_t value_log_live_bytes(const struct value_log *log);
 
+/* ---- restoring (writing thread, between writes) ---- */
+
+/* The file of a segment is gone from the directory, but the log still has it open. */
+bool value_log_has_vanished_file(struct value_log *log);
+/* Writes those files again. */
+enum err value_log_restore_files(struct value_log *log);
+
 /* ---- collecting (writing thread) ---- */
 
 struct value_log_record {

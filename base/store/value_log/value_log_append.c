@@ -174,7 +174,7 @@ enum err value_log_sync(struct value_log *log)
     return err;
 }
 
-static enum err seal(struct value_log *log, struct stream *stream)
+enum err stream_seal(struct value_log *log, struct stream *stream)
 {
     enum err err = sync_stream(log, stream);
     if (err == ERR_OK)
@@ -188,7 +188,7 @@ static enum err make_room(struct value_log *log, struct stream *stream, uint64_t
     if (stream->segment != NULL && stream->segment->bytes > 0 &&
         (stream->segment->bytes + record_bytes > log->segment_bytes ||
          stream->segment->id == log->unopened_id)) {
-        enum err err = seal(log, stream);
+        enum err err = stream_seal(log, stream);
         if (err != ERR_OK)
             return err;
     }
@@ -343,7 +343,7 @@ enum err value_log_seal_sparse(struct value_log *log, unsigned share, uint64_t b
             continue;
         uint64_t garbage = segment->bytes - segment->live_bytes;
         if (garbage >= bytes_min && garbage * share >= segment->bytes)
-            err = seal(log, &log->streams[i]);
+            err = stream_seal(log, &log->streams[i]);
     }
     if (err == ERR_OK)
         value_log_counted(log);

@@ -162,6 +162,11 @@ void segment_settle(struct value_log *log, struct segment *segment);
 /* Removes file and entry. */
 void segment_unlink(struct value_log *log, struct segment *segment);
 
+/* ---- value_log_append.c ---- */
+
+/* Syncs and closes the stream's segment; the next append begins another. */
+enum err stream_seal(struct value_log *log, struct stream *stream);
+
 /* ---- value_log_walk.c ---- */
 
 /* Keeps the walk's memory, which is `window` and the caller's to free. */
