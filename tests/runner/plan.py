@@ -94,6 +94,11 @@ def soak(number):
     return Part(48, "catena-chaos with single faults, pairs and events; random operations on mounts", [step])
 
 
+def disk_sweep(minutes, summary, tests):
+    """Tests of tests/integration/disks/sweep. Each runs several cells at a time."""
+    return Part(minutes, f"the disk fault sweep: {summary}", [Step(f"disk faults {summary}", "release", f"-R ^disk_sweep_({tests})$", alone)])
+
+
 def planted(number, *others):
     step = Step(f"planted bugs {number}", "planted", f"-R ^({'|'.join([f'planted_all_{number}', *others])})$", alone)
     return Part(35, "the random suites hunt a third of the planted bugs", [step])
@@ -104,6 +109,11 @@ PARTS = {
     "peers": integration(10, "hosts that form, join and grow a cluster, in network namespaces", ["peers"], half_wait),
     "overload": integration(30, "full links, disks and CPUs under every kind of load", ["overload"], alone),
     "faults": integration(15, "full and corrupt disks; the checks of catena-chaos", ["chaos", "disks"], half_wait),
+    "disks-1": disk_sweep(30, "on one of three hosts, before a start", "one_start"),
+    "disks-2": disk_sweep(45, "on one of three hosts, while it runs", "one_running"),
+    "disks-3": disk_sweep(35, "on all three hosts, before a start", "all_start"),
+    "disks-4": disk_sweep(50, "on all three hosts, while they run", "all_running"),
+    "disks-5": disk_sweep(50, "on the only host; samples on btrfs and XFS", "only_start|only_running|btrfs|xfs"),
     "s3": integration(35, "all S3 clients; the gateway under load and while nodes are killed", ["s3"], few_wait),
     "mount": integration(35, "real programs, failures and random trees on mounts", ["mount"], few_wait),
     "containers": integration(30, "the container image, the Compose files and the Helm chart", ["containers"], alone, "containers"),

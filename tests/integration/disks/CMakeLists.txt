@@ -28,3 +28,5 @@ if(NOT CATENA_SANITIZE) # it preloads a library
   integration_script(hard_disk hard_disk.sh 400 long ${bin})
 endif()
 integration_script(real_host real_host.sh 120 ${bin})
+
+add_subdirectory(sweep)

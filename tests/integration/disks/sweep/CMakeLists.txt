@@ -1,0 +1,17 @@
+# The disk fault sweep (README.md). Its cells are too many for a sanitizer's tree.
+pkg_check_modules(FUSE IMPORTED_TARGET fuse3>=3.12)
+if(NOT FUSE_FOUND OR CATENA_SANITIZE)
+  return()
+endif()
+integration_program(bad_disk bad_disk.c LIBS PkgConfig::FUSE)
+
+set(programs ${bin} --bad-disk ${helpers}/bad_disk)
+integration_script(disk_sweep_sample sweep.py 600 ${programs} --sample 6)
+foreach(placement one all only)
+  foreach(moment running start)
+    integration_script(disk_sweep_${placement}_${moment} sweep.py 3400 long ${programs} --only /${placement}/${moment})
+  endforeach()
+endforeach()
+foreach(file_system btrfs xfs)
+  integration_script(disk_sweep_${file_system} sweep.py 1700 long ${programs} --file-system ${file_system} --sample 150)
+endforeach()

@@ -1,0 +1,138 @@
+"""One or three hosts of `catena server`, and the commands that an operator runs on them."""
+
+import os
+import subprocess
+import time
+
+import network
+from content import PLAIN, ROOT_KEY, ROOT_SECRET, S3, VERSIONED
+from system import Failure, insist, require
+
+SETTINGS = {
+    "CATENA_ROOT_KEY": ROOT_KEY, "CATENA_ROOT_SECRET": ROOT_SECRET, "CATENA_CHAINS": "2",
+    "CATENA_ADMIN_LISTEN": "off", "CATENA_HEALTH_LISTEN": "off", "CATENA_STOP_TIMEOUT": "10s",
+    "CATENA_MASTER_OPTIONS": "readmit-min=100ms readmit-max=1s",
+    "CATENA_NODE_OPTIONS": "purge-grace=1s scrub-rate=0",
+}
+
+
+class Host:
+    def __init__(self, number, count, disk, logs):
+        self.number = number
+        self.address, self.prefix = network.connect(number, count, disk.directory.parent)
+        self.disk = disk
+        self.directory = disk.directory / "data"
+        self.log = logs / f"host-{number}.log"
+        self.log_start = 0
+        self.server = None
+        self.restarts = 0
+        self.restart_at = 0
+
+    def recent_log(self):
+        """Since the last planned start."""
+        return self.log.read_bytes()[self.log_start:].decode(errors="replace")
+
+    def last_complaint(self):
+        lines = self.recent_log().splitlines()
+        errors = [line for line in lines if "level=" not in line or "level=error" in line and "event=process_" not in line]
+        return (errors or lines or [""])[-1].split("Z ", 1)[-1]
+
+
+class Cluster:
+    def __init__(self, programs, disks, logs, patience):
+        self.catena = programs / "catena"
+        self.hosts = [Host(number, len(disks), disk, logs) for number, disk in enumerate(disks, 1)]
+        self.transcript = (logs / "commands.log").open("a", buffering=1)
+        self.patience = patience
+        self.is_new = False
+        self.s3 = S3(f"{self.hosts[0].address}:8333")
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("CATENA_")}
+
+    def say(self, text):
+        now = time.time()
+        print(f"{time.strftime('%H:%M:%S', time.gmtime(now))}.{int(now % 1 * 1000):03} {text}", file=self.transcript)
+
+    def launch(self, host):
+        settings = dict(SETTINGS)
+        if self.is_new:  # later starts must not hide the loss of a bucket by making it again
+            settings["CATENA_BUCKETS"] = f"{PLAIN},{VERSIONED}:versioning"
+        else:
+            settings["CATENA_GATEWAY_OPTIONS"] = "timeout=2s workers=16 usage-interval=0 access-log=false"
+        if len(self.hosts) > 1:
+            settings |= {"CATENA_PEERS": ",".join(peer.address for peer in self.hosts), "CATENA_ADVERTISE": host.address,
+                         "CATENA_HOST": f"host-{host.number}", "CATENA_CLUSTER_SECRET": "the-secret-of-this-test"}
+        with host.log.open("a") as log:
+            host.server = subprocess.Popen([*host.prefix, self.catena, "server", host.directory], env=self.environment | settings,
+                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        host.restart_at = time.monotonic() + 2 ** host.restarts
+
+    def start(self):
+        self.say("start")
+        for host in self.hosts:
+            host.log_start = host.log.stat().st_size if host.log.exists() else 0
+            host.restarts = 0
+            self.launch(host)
+
+    def restart_ended(self):
+        """As a service manager does."""
+        for host in self.hosts:
+            if host.server.poll() is not None and time.monotonic() > host.restart_at:
+                host.restarts += 1
+                self.launch(host)
+
+    def stop(self):
+        """A planned shutdown."""
+        self.say("stop")
+        if len(self.hosts) > 1:
+            insist(lambda: self.must("admin", "stop"), self.patience)
+        for host in self.hosts:
+            host.server.terminate()
+        for host in self.hosts:
+            try:
+                host.server.wait(self.patience + 10)
+            except subprocess.TimeoutExpired as error:
+                raise Failure("a server does not stop", host.last_complaint()) from error
+
+    def kill(self):
+        """A server's daemons end with it."""
+        for host in self.hosts:
+            if host.server:
+                host.server.kill()
+                host.server.wait()
+
+    def spawn(self, *arguments, host=None):
+        """Commands go to the last host, whose files are intact unless all hosts are damaged."""
+        host = host or self.hosts[-1]
+        return subprocess.Popen([*host.prefix, self.catena, *map(str, arguments)], stdin=subprocess.DEVNULL,
+                                env=self.environment | {"CATENA_SERVER": str(host.directory)},
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+
+    def finish(self, process):
+        """Returns the exit status and the output."""
+        try:
+            output = process.communicate(timeout=self.patience + 10)[0]
+        except subprocess.TimeoutExpired:
+            process.kill()
+            output = process.communicate()[0]
+        self.say(f"catena {' '.join(process.args[process.args.index(self.catena) + 1:])} -> {process.returncode}\n{output}".rstrip())
+        return process.returncode, output
+
+    def command(self, *arguments, host=None):
+        return self.finish(self.spawn(*arguments, "--timeout", "3", host=host))
+
+    def must(self, *arguments):
+        status, output = self.command(*arguments)
+        require(status == 0, f"catena {' '.join(arguments[:2])} fails", output)
+        return output
+
+    def require_health(self, check):
+        for host in self.hosts:
+            status, output = self.command("health", check, host=host)
+            require(status == 0, f"a host is not {check}", f"host {host.number}: {output} {host.last_complaint()}")
+
+    def await_health(self):
+        def is_healthy():
+            require(all("event=server_ready" in host.recent_log() for host in self.hosts), "the undamaged cluster does not start")
+            self.must("status", "--check")
+
+        insist(is_healthy, 60)

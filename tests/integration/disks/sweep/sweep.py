@@ -1,0 +1,176 @@
+#!/usr/bin/env -S python3 -B
+"""Damages every kind of file of a host in every way, one at a time, and checks what the cluster makes of it (README.md)."""
+
+import argparse
+import hashlib
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from pathlib import Path
+
+import report
+from cells import MOMENTS, PLACEMENTS, Cell
+from disks import MKFS
+
+HERE = Path(__file__).resolve().parent
+# When the first process of the namespaces ends, the kernel ends all others, and frees the mounts and loop devices.
+UNSHARE = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+TASK_SECONDS = 600
+
+
+def parse():
+    def absolute(text):
+        return Path(text).absolute()
+
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs", type=absolute, help="directory of catena and its daemons")
+    parser.add_argument("--bad-disk", type=absolute, help="the program bad_disk; default: in PROGRAMS/../tests")
+    parser.add_argument("--file-system", choices=MKFS, default="ext4")
+    parser.add_argument("--only", type=re.compile, default="", metavar="REGEX", help="run the cells whose name contains a match")
+    parser.add_argument("--sample", type=int, metavar="N", help="run N of them, spread over the kinds of files and the placements")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--list", action="store_true", help="only print the names of the cells")
+    parser.add_argument("--work", type=absolute, metavar="DIR", help="keep images, results and logs here, and resume from them")
+    parser.add_argument("--again", choices=("failed", "all"), help="also run these cells that have a result, and keep their logs")
+    parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)), metavar="N", help="cells at a time")
+    parser.add_argument("--patience", type=float, default=40, metavar="SECONDS", help="how long a cluster may take to heal")
+    options = parser.parse_args()
+    options.bad_disk = options.bad_disk or options.programs.parent / "tests/bad_disk"
+    for program in (options.programs / "catena", options.bad_disk):
+        if not os.access(program, os.X_OK):
+            parser.error(f"{program} is not a program; build it, or name its place")
+    return options
+
+
+def what_is_missing(file_system):
+    if os.geteuid() != 0 or subprocess.run([*UNSHARE, "true"], capture_output=True, check=False).returncode != 0:
+        return "namespaces are not allowed here"
+    if not os.access("/dev/fuse", os.W_OK) or subprocess.run(["losetup", "--find"], capture_output=True, check=False).returncode != 0:
+        return "there is no FUSE or no loop device"
+    if not shutil.which(f"mkfs.{file_system}"):
+        return f"mkfs.{file_system} is not installed"
+    if file_system not in Path("/proc/filesystems").read_text().split():
+        return f"the kernel has not loaded {file_system}"
+    return None
+
+
+def sample(names, count, seed):
+    """Takes from each kind and placement in turn. A cell's chance hardly depends on which other cells exist."""
+    taken, ranked = Counter(), []
+    for name in sorted(names, key=lambda name: hashlib.sha1(f"{seed} {name}".encode()).digest()):
+        cell = Cell.named(name)
+        taken[cell.kind, cell.placement] += 1
+        ranked.append((taken[cell.kind, cell.placement], len(ranked), name))
+    return [name for _, _, name in sorted(ranked)[:count]]
+
+
+class Sweep:
+    def __init__(self, options, work):
+        self.options = options
+        self.work = work
+        self.results_file = work / f"{options.file_system}.results"
+        self.pool = ThreadPoolExecutor(options.jobs)
+        self.processes = set()
+        (work / "live").mkdir(parents=True, exist_ok=True)
+
+    def logs(self, name):
+        return self.work / "logs" / self.options.file_system / name.replace("/", "_")
+
+    def run_task(self, name, **fields):
+        options, logs = self.options, self.logs(name)
+        shutil.rmtree(logs, ignore_errors=True)
+        logs.mkdir(parents=True)
+        fields |= {"work": self.work, "logs": logs, "programs": options.programs, "bad_disk": options.bad_disk,
+                   "file_system": options.file_system, "patience": options.patience}
+        start = time.monotonic()
+        with (logs / "harness.log").open("w") as errors:
+            process = subprocess.Popen([*UNSHARE, sys.executable, "-B", HERE / "task.py", json.dumps(fields, default=str)],
+                                       env=os.environ | {"PYTHONPATH": str(HERE.parents[1] / "lib")}, stdout=subprocess.PIPE,
+                                       stderr=errors)
+        self.processes.add(process)
+        try:
+            result = json.loads(process.communicate(timeout=TASK_SECONDS)[0])
+        except (subprocess.TimeoutExpired, ValueError):
+            process.kill()
+            process.wait()
+            result = {"cluster": ["harness: no result", (logs / "harness.log").read_text()[-300:]]}
+        self.processes.remove(process)
+        if report.has_passed(result) and not options.again:
+            shutil.rmtree(logs)
+        return result | {"cell": name, "seconds": round(time.monotonic() - start, 1)}
+
+    def prepare(self, hosts):
+        """Returns what can happen to a host at each moment."""
+        survey = self.work / f"{self.options.file_system}-{hosts}" / "survey.json"
+        if not survey.exists():
+            result = self.run_task(f"prepare-{hosts}", hosts=hosts)
+            if result["cluster"]:
+                sys.exit(f"cannot prepare {hosts} hosts: {': '.join(result['cluster'])}; see {self.logs(result['cell'])}")
+            survey.write_text(json.dumps(result))
+        return json.loads(survey.read_text())
+
+    def cells(self):
+        sizes = sorted(set(PLACEMENTS.values()))
+        surveys = dict(zip(sizes, self.pool.map(self.prepare, sizes), strict=True))
+        names = [f"{damage}/{placement}/{moment}" for placement, hosts in PLACEMENTS.items() for moment in MOMENTS
+                 for damage in surveys[hosts][moment]]
+        return sample(filter(self.options.only.search, names), self.options.sample, self.options.seed)
+
+    def run(self, names):
+        lines = self.results_file.read_text().splitlines() if self.results_file.exists() else []
+        results = {result["cell"]: result for result in map(json.loads, lines)}
+        again = self.options.again
+        due = [name for name in names if name not in results or again == "all" or again and not report.has_passed(results[name])]
+        tasks = [self.pool.submit(self.run_task, name, cell=name, hosts=PLACEMENTS[Cell.named(name).placement]) for name in due]
+        for task in as_completed(tasks):
+            result = task.result()
+            results[result["cell"]] = result
+            with self.results_file.open("a") as file:
+                print(json.dumps(result), file=file)
+            print(report.line(result), flush=True)
+        return [results[name] for name in names]
+
+    def close(self):
+        self.pool.shutdown(wait=False, cancel_futures=True)
+        for process in list(self.processes):
+            process.kill()
+        self.pool.shutdown()
+
+
+def main():
+    options = parse()
+    if reason := what_is_missing(options.file_system):
+        print(f"SKIPPED: {reason}")
+        return 77
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda number, _: sys.exit(128 + number))
+    sweep = Sweep(options, options.work or Path(tempfile.mkdtemp(prefix="catena-disk-sweep-")))
+    try:
+        names = sweep.cells()
+        if options.list or not names:
+            print("\n".join(sorted(names)) or "no cell is chosen; --list names the cells")
+            return 0 if names else 2
+        results = sweep.run(names)
+        failed = sum(not report.has_passed(result) for result in results)
+        print(f"\n{report.table(results)}\n{len(results)} cells on {options.file_system}, {failed} failed")
+        return 1 if failed else 0
+    finally:
+        sweep.close()
+        if any(sweep.work.glob("logs/*/*")):
+            print(f"logs: {sweep.work / 'logs'}", file=sys.stderr)
+            for image in [] if options.work else sweep.work.glob("*/*.image"):
+                image.unlink()
+        elif not options.work:
+            shutil.rmtree(sweep.work)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

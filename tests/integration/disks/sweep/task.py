@@ -1,0 +1,133 @@
+"""Runs in namespaces that sweep.py makes: prepares the images of a cluster, or runs one cell on copies of them.
+
+The argument is a task in JSON. So is the result, on standard output.
+"""
+
+import json
+import os
+import sys
+from pathlib import Path
+
+import damage
+import disks
+import salvage
+from cells import Cell
+from cluster import Cluster
+from content import PLAIN, Content
+from oracle import Oracle, Wrong
+from system import Failure, daemons_run, insist, require, run
+
+
+class Task:
+    def __init__(self, fields):
+        self.fields = fields
+        self.work = Path(fields["work"])
+        self.live = self.work / "live"  # the same path in every cell, but a mount of its own
+        run("mount", "-t", "tmpfs", "cell", self.live)
+        self.prepared = self.work / f"{fields['file_system']}-{fields['hosts']}"
+        self.disks = [disks.Disk(fields["file_system"], self.prepared / f"{number}.image", self.live / str(number))
+                      for number in range(1, fields["hosts"] + 1)]
+        self.cluster = Cluster(Path(fields["programs"]), self.disks, Path(fields["logs"]), fields["patience"])
+        self.content = Content()
+        self.result = {}
+
+    def prepare(self):
+        """A start moves the WAL into tables. So two rounds end up in tables of their own, and the third in the WAL."""
+        cluster = self.cluster
+        self.prepared.mkdir(exist_ok=True)
+        for disk in self.disks:
+            disk.format()
+            disk.mount()
+        cluster.is_new = True
+        for round_number in range(3):
+            cluster.start()
+            cluster.await_health()
+            self.content.write_round(cluster.s3, 60)
+            if round_number == 0:
+                cluster.must("snapshot", "create", PLAIN, "then")
+                self.content.note_snapshot()
+            cluster.await_health()
+            cluster.stop()
+        self.content.save(self.prepared / "content.json")
+        self.result["start"] = damage.survey(cluster.hosts[0].directory)
+        for disk in self.disks:
+            disk.unmount()
+        cluster.is_new = False
+        self.mount_copies()
+        self.run_for_a_while()
+        self.result["running"] = damage.survey(cluster.hosts[0].directory)
+
+    def mount_copies(self):
+        self.content.load(self.prepared / "content.json")
+        disks.copy_images(self.fields["bad_disk"], self.disks, self.live / "images")
+        for disk in self.disks:
+            disk.mount()
+
+    def run_for_a_while(self):
+        self.cluster.start()
+        self.cluster.await_health()
+        self.content.write_round(self.cluster.s3, 60)
+        for disk in self.disks:
+            disk.sync()
+
+    def salvage(self, first_damage, oracle):
+        for disk in self.disks:
+            disk.forget_cache()
+        destroyed = oracle.at_risk if oracle.commands or oracle.is_redundant else first_damage.held
+        try:
+            salvage.check(self.cluster, self.content, destroyed, self.live / "salvaged")
+            self.result["salvage"] = None
+        except Failure as failure:
+            self.result["salvage"] = [failure.reason, failure.detail]
+
+    def run_cell(self):
+        cell, cluster = Cell.named(self.fields["cell"]), self.cluster
+        self.mount_copies()
+        is_alone = cell.placement == "only"
+        if is_alone and cell.fault == "eio":
+            self.disks[0].read_single_pages()
+        if cell.moment == "running":
+            self.run_for_a_while()
+        chosen = damage.choose(cell, cluster.hosts, self.content)
+        for one in chosen:
+            cluster.say(f"{one}, which could hold {sorted(one.held)}")
+            one.inflict()
+        self.result["damage"] = list(map(str, chosen))
+        oracle = Oracle(cluster, self.content, chosen[0].at_risk if is_alone else set())
+        try:
+            if cell.moment == "running":
+                oracle.settle(reads_first=False)
+                cluster.stop()
+            self.salvage(chosen[0], oracle)
+            for disk in self.disks:
+                disk.forget_cache()
+            cluster.start()
+            oracle.settle(reads_first=True)
+            oracle.require_writable()
+        finally:
+            if "salvage" not in self.result:  # the cluster has failed while it ran
+                cluster.kill()
+                insist(lambda: require(not daemons_run(), "daemons outlive their server"), 30)
+                self.salvage(chosen[0], oracle)
+            self.result |= {"commands": list(oracle.commands.values()), "lost": len(oracle.lost), "bound": len(oracle.at_risk)}
+
+
+def main():
+    run("ip", "link", "set", "lo", "up")
+    task = Task(json.loads(sys.argv[1]))
+    try:
+        task.run_cell() if "cell" in task.fields else task.prepare()
+        task.result["cluster"] = None
+    except (Failure, Wrong) as error:
+        failure = error.failure if isinstance(error, Wrong) else error
+        task.result["cluster"] = [failure.reason, failure.detail]
+    print(json.dumps(task.result), flush=True)
+    task.cluster.kill()
+    for disk in task.disks:
+        if os.path.ismount(disk.directory):
+            run("umount", "--lazy", disk.directory)
+    os._exit(0)  # the end of the namespaces ends every other process
+
+
+if __name__ == "__main__":
+    main()
