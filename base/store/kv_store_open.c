@@ -89,6 +89,7 @@ static enum err open_values(struct kv_store *store, const struct kv_store_option
     struct kv_values_options values = {
         .segment_bytes = options->segment_bytes,
         .system = options->system,
+        .read_only_log = options->read_values,
         .db = store->db,
         .headroom = store->headroom,
         .journal = store->journal,
@@ -122,7 +123,7 @@ static enum err open_layers(struct kv_store *store, const struct kv_store_option
     open_reclaim(store, options);
     bool is_for_service = !options->read_only && !options->is_clone;
     err = kv_ranges_open(store, is_for_service, ret_text, text_size);
-    if (err == ERR_OK && is_for_service)
+    if (err == ERR_OK && (is_for_service || options->read_values != NULL))
         err = open_values(store, options, ret_text, text_size);
     if (err == ERR_OK && options->journal && !options->read_only)
         err = kv_journal_begin(store->journal, ret_text, text_size);

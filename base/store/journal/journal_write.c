@@ -208,8 +208,9 @@ enum err journal_sync(struct journal *journal)
 static int open_spare(const struct journal *journal, const char *path)
 {
     struct stat status;
-    /* With another name it is still a segment of another store (kv_clone.h). */
-    if (stat(path, &status) == 0 && status.st_nlink > 1 && unlink(path) != 0)
+    /* With another name it is still a segment of another store (kv_assembly.h). */
+    if (lstat(path, &status) == 0 && (status.st_nlink > 1 || S_ISLNK(status.st_mode)) &&
+        unlink(path) != 0)
         return -1;
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0 || fstat(fd, &status) != 0 || (uint64_t)status.st_size >= journal->segment_bytes)

@@ -26,6 +26,9 @@ struct kv_journal;
 
 /* ---- opening ---- */
 
+/* Marks a store that has a journal. RocksDB quotes the name when it refuses an older release. */
+#define KV_JOURNAL_MARKER "a journal, which only a newer release knows"
+
 /* Where an active layer keeps the records of a family; see kv_store_family. */
 enum kv_journal_policy {
     KV_JOURNAL_PLAIN,          /* in RocksDB */

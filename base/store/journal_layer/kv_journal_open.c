@@ -8,9 +8,6 @@
 #include "base/system/host.h"
 #include "base/text.h"
 
-/* Marks a store that has a journal. RocksDB quotes the name when it refuses an older release. */
-#define MARKER "a journal, which only a newer release knows"
-
 enum {
     RECENT_SHARE = 4,           /* of the cache */
     RECENT_BYTES_MAX = 1 << 30, /* one allocation, which the kernel must not refuse */
@@ -43,9 +40,9 @@ struct kv_journal *kv_journal_new(const struct kv_journal_options *options,
     if (bytes > 0)
         journal->recent = kv_recent_new(bytes);
     db_options->cache_bytes -= bytes;
-    journal->is_on_disk = kv_rocksdb_has_marker(db_options->directory, MARKER);
+    journal->is_on_disk = kv_rocksdb_has_marker(db_options->directory, KV_JOURNAL_MARKER);
     if (journal->is_on_disk) {
-        db_options->marker = MARKER;
+        db_options->marker = KV_JOURNAL_MARKER;
         db_options->flushes_on_request = true;
         /* It stays empty. The value layer notices if it was lost before it had been emptied. */
         db_options->may_lack_wal = true;
@@ -192,7 +189,7 @@ static enum err begin(struct kv_journal *journal, const char *directory, char *r
      * not known: nothing more may be written, so that the journal's records are the newest either
      * way. */
     if (err == ERR_OK)
-        return kv_rocksdb_add_marker(journal->db, MARKER, ret_text, text_size);
+        return kv_rocksdb_add_marker(journal->db, KV_JOURNAL_MARKER, ret_text, text_size);
     if (ret_text != NULL)
         text_format(ret_text, text_size, "cannot create a WAL in %.200s: %s", directory,
                     err_text(err));

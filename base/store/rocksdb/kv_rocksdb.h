@@ -73,6 +73,7 @@ enum err kv_rocksdb_add_marker(struct kv_rocksdb *db, const char *name, char *re
                                size_t text_size);
 /* For a database that is not open. False also if that cannot be read: opening it reports why. */
 bool kv_rocksdb_has_marker(const char *directory, const char *name);
+#define KV_ROCKSDB_UPGRADE_MARKER "feature level 7, which only a newer release knows"
 /* Adds the marker of feature level 7, unless it is there. kv_rocksdb_open finds this one itself. */
 enum err kv_rocksdb_mark_upgraded(struct kv_rocksdb *db, char *ret_text, size_t text_size);
 

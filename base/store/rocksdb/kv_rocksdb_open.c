@@ -10,8 +10,6 @@
 #include "base/store/rocksdb/kv_witness.h"
 #include "base/text.h"
 
-#define UPGRADE_MARKER "feature level 7, which only a newer release knows"
-
 enum {
     WRITE_BUFFER_BYTES_DEFAULT = 16 << 20,
     OPEN_FILES_DEFAULT = 512,
@@ -236,9 +234,9 @@ static enum err open_database(struct kv_rocksdb *db, const struct kv_rocksdb_opt
         names[i] = family->name;
         options[i] = family_options(db, given, family);
     }
-    bool is_upgraded = kv_rocksdb_has_marker(given->directory, UPGRADE_MARKER);
+    bool is_upgraded = kv_rocksdb_has_marker(given->directory, KV_ROCKSDB_UPGRADE_MARKER);
     if (is_upgraded) {
-        names[count] = UPGRADE_MARKER;
+        names[count] = KV_ROCKSDB_UPGRADE_MARKER;
         options[count++] = family_options(db, given, &marker);
     }
     rocksdb_options_t *database = database_options(given);
@@ -362,7 +360,7 @@ enum err kv_rocksdb_mark_upgraded(struct kv_rocksdb *db, char *ret_text, size_t 
 {
     if (db->upgrade_marker != NULL)
         return ERR_OK;
-    return add_marker(db, UPGRADE_MARKER, &db->upgrade_marker, ret_text, text_size);
+    return add_marker(db, KV_ROCKSDB_UPGRADE_MARKER, &db->upgrade_marker, ret_text, text_size);
 }
 
 bool kv_rocksdb_has_marker(const char *directory, const char *name)

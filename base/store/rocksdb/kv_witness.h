@@ -23,6 +23,8 @@
  * file cannot be opened. */
 enum err kv_witness_open(const char *directory, uint64_t found, int *ret_fd, char *ret_text,
                          size_t text_size);
+/* What the file says, without changing anything; 0 if it says nothing. */
+uint64_t kv_witness_read(const char *directory);
 /* Everything up to this sequence number is on stable storage. */
 void kv_witness_record(int fd, uint64_t sequence);
 

@@ -32,6 +32,7 @@ struct kv_values_options {
     bool has_heirs[KV_FAMILIES_MAX];
     uint64_t segment_bytes;                /* as in value_log_options */
     const struct value_log_system *system; /* as in value_log_options */
+    const char *read_only_log;             /* not NULL: its directory; nothing is ever written */
     bool has_counts_family;
     unsigned counts_family; /* see kv_store_family.holds_counts */
 
@@ -56,6 +57,10 @@ uint64_t kv_values_scanned_records(const struct kv_values *values);
 /* As kv_store_upgrade and kv_store_is_upgraded. */
 enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text_size);
 bool kv_values_is_upgraded(const struct kv_values *values);
+/* Writes the setting of an external family's format again, and the marker that goes with it, where
+ * damage has taken one. `may_be_upgraded` decides if both are lost. Errors as for writing. */
+enum err kv_values_restore_format(struct kv_rocksdb *db, unsigned family, bool is_marked,
+                                  bool may_be_upgraded, char *ret_text, size_t text_size);
 
 /* The family has external_min_bytes. In these three, `values` may be NULL: the answer is no. */
 bool kv_values_has(const struct kv_values *values, unsigned family);

@@ -102,3 +102,22 @@ enum err kv_values_upgrade(struct kv_values *values, char *ret_text, size_t text
         kv_values_counts_begin(&values->counts);
     return err;
 }
+
+enum err kv_values_restore_format(struct kv_rocksdb *db, unsigned family, bool is_marked,
+                                  bool may_be_upgraded, char *ret_text, size_t text_size)
+{
+    char key[128];
+    text_format(key, sizeof key, "external/%s", kv_rocksdb_family_name(db, family));
+    struct buf *format = NULL;
+    enum err err = kv_rocksdb_get_setting(db, key, &format, ret_text, text_size);
+    bool is_lost = format == NULL;
+    bool says_upgraded = slice_equal(buf_slice(format), slice_of_text(FORMAT_UPGRADED));
+    bool is_upgraded = is_marked || says_upgraded || (is_lost && may_be_upgraded);
+    buf_unref(format);
+    if (err == ERR_OK && is_upgraded)
+        err = kv_rocksdb_mark_upgraded(db, ret_text, text_size);
+    if (err == ERR_OK && (is_lost || is_upgraded != says_upgraded))
+        err = kv_rocksdb_put_setting(db, key, is_upgraded ? FORMAT_UPGRADED : FORMAT_POINTERS,
+                                     ret_text, text_size);
+    return err;
+}

@@ -51,14 +51,15 @@ static enum err open_log(struct kv_values *values, const struct kv_values_option
                          char *ret_text, size_t text_size)
 {
     char path[PATH_MAX];
+    text_format(path, sizeof path, "%s/values", kv_rocksdb_directory(values->db));
     const struct value_log_options log = {
-        .directory = text_format(path, sizeof path, "%s/values", kv_rocksdb_directory(values->db)),
+        .directory = options->read_only_log != NULL ? options->read_only_log : path,
         .segment_bytes = options->segment_bytes,
         .is_buffered = true,
         .system = options->system,
     };
     enum err err = value_log_open(&log, &values->log, ret_text, text_size);
-    if (err != ERR_OK)
+    if (err != ERR_OK || options->read_only_log != NULL)
         return err;
     values->counts = (struct kv_values_counts){.log = values->log,
                                                .journal = values->journal,
@@ -80,7 +81,9 @@ enum err kv_values_open(const struct kv_values_options *options, struct kv_value
     bool has_external = false;
     *ret_values = NULL;
     bool is_upgraded = false;
-    enum err err = kv_values_check_formats(options, &is_upgraded, ret_text, text_size);
+    enum err err = options->read_only_log != NULL
+                       ? ERR_OK
+                       : kv_values_check_formats(options, &is_upgraded, ret_text, text_size);
     if (err != ERR_OK)
         return err;
     for (unsigned i = 0; i < kv_rocksdb_family_count(options->db); i++)

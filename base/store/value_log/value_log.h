@@ -170,6 +170,12 @@ struct value_log_record {
     struct slice key; /* valid until the next record is asked for */
 };
 
+/* Of a log that was just opened: every record, by segment and offset, up to an error of `visit`. A
+ * corrupt header ends its segment. Values are not read. Other errors as value_log_read. */
+enum err value_log_visit(struct value_log *log,
+                         enum err (*visit)(void *context, const struct value_log_record *record),
+                         void *context);
+
 /* The finest share of garbage that the log tells from none. */
 enum { VALUE_LOG_SHARE_MAX = 256 };
 

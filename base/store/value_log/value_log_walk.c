@@ -1,5 +1,7 @@
 /* Reading a segment's records in order: small ones many at a time, of large ones only the header.
  */
+#include <stdlib.h>
+
 #include "base/buf.h"
 #include "base/store/value_log/value_log_internal.h"
 
@@ -100,4 +102,36 @@ enum err segment_walk_read(struct value_log *log, struct segment_walk *walk,
                    checksum_bytes(*ret_value) == pointer->checksum
                ? ERR_OK
                : ERR_CORRUPT;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a;
+    uint64_t right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}
+
+enum err value_log_visit(struct value_log *log,
+                         enum err (*visit)(void *context, const struct value_log_record *record),
+                         void *context)
+{
+    uint64_t *ids = mem_calloc(log->segments.count + 1, sizeof *ids);
+    size_t count = 0;
+    for (size_t cursor = 0; map_next(&log->segments, &cursor, &ids[count]) != NULL;)
+        count++;
+    qsort(ids, count, sizeof *ids, compare_ids);
+    struct segment_walk walk = {0};
+    enum err err = ERR_OK;
+    for (size_t i = 0; i < count && err == ERR_OK; i++) {
+        struct value_log_record record;
+        enum err walk_err = ERR_OK;
+        segment_walk_begin(&walk, map_get(&log->segments, ids[i]), 0);
+        while (err == ERR_OK && (walk_err = segment_walk_next(log, &walk, &record)) == ERR_OK)
+            err = visit(context, &record);
+        if (err == ERR_OK && walk_err != ERR_NOT_FOUND && walk_err != ERR_CORRUPT)
+            err = walk_err;
+    }
+    mem_free(walk.window);
+    mem_free(ids);
+    return err;
 }

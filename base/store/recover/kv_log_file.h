@@ -1,0 +1,22 @@
+/* The format of RocksDB's manifest and of its own WAL (db/log_format.h). Only for this folder.
+ *
+ *   the file is cut into blocks of 32 KiB, and a record into fragments that stay within a block
+ *   fragment  masked CRC-32C of type and data u32, length u16, type u8, data */
+#ifndef CATENA_BASE_STORE_KV_LOG_FILE_H
+#define CATENA_BASE_STORE_KV_LOG_FILE_H
+
+#include "base/store/recover/kv_coding.h"
+
+enum kv_log_state {
+    KV_LOG_INTACT,
+    KV_LOG_CUT_SHORT, /* it ends within a record, or in zeros; a power cut can do that too */
+    KV_LOG_CORRUPT,
+};
+
+/* Visits every intact record in order, also those behind damage. */
+enum kv_log_state kv_log_file_read(struct slice file,
+                                   void (*visit)(void *context, struct slice record),
+                                   void *context);
+void kv_log_file_append(struct text *file, struct slice record);
+
+#endif
