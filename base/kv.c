@@ -2,6 +2,7 @@
 
 #include "base/contract.h"
 #include "base/hash.h"
+#include "base/planted.h"
 
 /* Most batches are small: of the masters' log, of an idle chain. What an allocator hands out
  * quickly is at most a kilobyte; the blocks after the first are for those that are not small. */
@@ -115,6 +116,16 @@ void kv_batch_delete_range(struct kv_batch *batch, unsigned family, struct slice
     append(batch, KV_OP_DELETE_RANGE, family, from, to, NULL);
 }
 
+enum err kv_note_failure(const struct kv *kv, enum err err)
+{
+    if (err == ERR_CORRUPT || err == ERR_NOT_READY)
+        return PLANTED(R131_UNREADABLE_IS_ABSENT) && err == ERR_CORRUPT ? ERR_OK : err;
+    if (kv->failure != NULL && *kv->failure == ERR_OK &&
+        (err == ERR_IO || !PLANTED(R132_SHORTAGE_NOT_NOTED)))
+        *kv->failure = err;
+    return err == ERR_ACCESS ? ERR_IO : err; /* a client would take it for its own lack of rights */
+}
+
 struct kv_scan kv_scan_begin(const struct kv *kv, unsigned family, struct slice from,
                              struct slice to)
 {
@@ -130,7 +141,7 @@ struct kv_scan kv_scan_heads(const struct kv *kv, unsigned family, struct slice 
 bool kv_scan_next(struct kv_scan *scan)
 {
     return scan->err == ERR_OK &&
-           scan->kv->ops->iterator_next(scan->iterator, &scan->key, &scan->value);
+           kv_iterator_next(scan->kv, scan->iterator, &scan->key, &scan->value);
 }
 
 size_t kv_scan_length(const struct kv_scan *scan)
@@ -155,4 +166,9 @@ enum err kv_scan_end(struct kv_scan *scan)
         scan->err = kv_iterator_err(scan->kv, scan->iterator);
     scan->kv->ops->iterator_free(scan->iterator);
     return scan->err;
+}
+
+void kv_scan_abandon(struct kv_scan *scan)
+{
+    scan->kv->ops->iterator_free(scan->iterator);
 }

@@ -6,6 +6,11 @@
  * exactly once and in order. After a crash the surviving state is some prefix of the emitted
  * batches that includes every batch up to the last one reported done with `sync`.
  *
+ * A read has three outcomes (R132). It answers. Or it returns ERR_CORRUPT: these records cannot be
+ * read, and the caller decides what that means. Or it *fails*, which says nothing about any record:
+ * that is also noted in `failure`, whose owner drops whatever was concluded meanwhile. So callers
+ * use the functions below, never the operations that read, and never discard a result.
+ *
  * Reads see a prefix of the emitted batches: at least those reported done, perhaps more. Two
  * implementations: RocksDB (base/store/kv_store.h) and memory (tests/lib/kv_memory.h);
  * both pass tests/lib/kv_conformance. */
@@ -37,8 +42,8 @@ struct kv_rest {
 typedef size_t kv_head_bytes_fn(struct slice key, struct slice start, size_t length);
 
 struct kv_ops {
-    /* ERR_OK and one reference in *ret_value (NULL there = absent); ERR_CORRUPT or ERR_IO
-     * otherwise. */
+    /* ERR_OK and one reference in *ret_value (NULL there = absent); ERR_CORRUPT; ERR_NOT_READY
+     * from a store that must not wait; any other error is a failure. */
     enum err (*get)(void *context, unsigned family, struct slice key, struct buf **ret_value);
     /* An iterator over [from, to) of a family, at a consistent snapshot. Empty `to` = no end. */
     struct kv_iterator *(*iterate)(void *context, unsigned family, struct slice from,
@@ -72,19 +77,31 @@ struct kv_ops {
 struct kv {
     const struct kv_ops *ops;
     void *context;
-    bool *has_io_error; /* if not NULL, every read below that returns ERR_IO sets it */
+    enum err *failure; /* if not NULL, the first read below that fails stores its error there */
 };
+
+/* For the functions below. Returns the error that their callers see. */
+enum err kv_note_failure(const struct kv *kv, enum err err);
 
 static inline enum err kv_note_err(const struct kv *kv, enum err err)
 {
-    if (err == ERR_IO && kv->has_io_error != NULL)
-        *kv->has_io_error = true;
-    return err;
+    return err == ERR_OK ? ERR_OK : kv_note_failure(kv, err);
 }
 
 static inline enum err kv_iterator_err(const struct kv *kv, struct kv_iterator *iterator)
 {
     return kv_note_err(kv, kv->ops->iterator_err(iterator));
+}
+
+/* False at the end, and after an error: kv_iterator_err tells which. */
+static inline bool kv_iterator_next(const struct kv *kv, struct kv_iterator *iterator,
+                                    struct slice *ret_key, struct slice *ret_value)
+{
+    if (kv->ops->iterator_next(iterator, ret_key, ret_value))
+        return true;
+    if (kv->failure != NULL)
+        (void)kv_iterator_err(kv, iterator);
+    return false;
 }
 
 /* *ret_value is NULL when the key is not there, and after an error. */
@@ -169,6 +186,8 @@ uint64_t kv_scan_checksum(const struct kv_scan *scan);
 void kv_scan_seek(struct kv_scan *scan, struct slice key);
 /* What the caller found, else what the store says: rows may be missing because of an error. */
 enum err kv_scan_end(struct kv_scan *scan);
+/* Instead of kv_scan_end, for a caller to whom it does not matter if corruption hid records. */
+void kv_scan_abandon(struct kv_scan *scan);
 
 /* A range is deleted with the rest of its batch, as one. Only where a store keeps large values
  * outside of its rows, and the range has more rows than this, some of them may be gone before: a

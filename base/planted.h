@@ -308,6 +308,8 @@
     X(R113_RETIRED_IN_USE, "R113", "master", "a coding group that still has fragments is retired") \
     X(R114_GROUPS_FROM_BACKUP, "R114", "master", "restored masters take the coding groups from the backup") \
     X(R114_UNKNOWN_IS_RETIRED, "R114", "chain", "a coding group that the map lacks counts as retired") \
+    X(R131_UNREADABLE_IS_ABSENT, "R131", "chain", "the records of a block that cannot be read count as absent") \
+    X(R132_SHORTAGE_NOT_NOTED, "R132", "chain", "a step goes on after a read has failed for lack of descriptors") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -12,7 +12,7 @@
 
 enum { PROBED_FILES_MIN = 3, PROBED_FILES_MAX = 8 };
 enum { FOLIO_BYTES_MAX = 2 << 20 };
-enum { WAIT_NS = 10000000, WAITS_MAX = 500 };
+enum { DESCRIPTOR_WAIT_MS = 5000, PERIOD_MS = 10 };
 
 /* ---- one block, or the disk ---- */
 
@@ -132,7 +132,7 @@ enum err disk_read_around(int fd, const char *directory, uint64_t offset, void *
 
 bool disk_read_wait(unsigned *attempt)
 {
-    const struct timespec period = {.tv_nsec = WAIT_NS};
+    const struct timespec period = {.tv_nsec = PERIOD_MS * 1000000L};
     (void)nanosleep(&period, NULL);
-    return ++*attempt < WAITS_MAX;
+    return ++*attempt < DESCRIPTOR_WAIT_MS / PERIOD_MS;
 }

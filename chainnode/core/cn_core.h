@@ -240,7 +240,7 @@ void cn_chunk_key(uint32_t chain, struct id128 upload, uint32_t index, uint8_t *
 
 /* Tells the map on the disk (R47) as CONFIG messages, page after page; one of version 0 if there is
  * none. Each lives until `tell` returns. Any thread may ask. */
-enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
+enum err cn_core_tell_map(const struct kv *store, const struct uuid *cluster,
                           void (*tell)(void *context, const struct wire_message *page),
                           void *context);
 

@@ -84,7 +84,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     if (core->options.key_log_bytes_max == 0)
         core->options.key_log_bytes_max = CN_KEY_LOG_BYTES;
     core->kv = *kv;
-    core->kv.has_io_error = &core->has_io_error;
+    core->kv.failure = &core->read_failure;
     core->content_seed = content_sum_seed(&options->cluster);
     prng_init(&core->prng, seed);
     list_init(&core->active);
@@ -122,6 +122,8 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
         err = cn_lost_records_load(core);
     if (err == ERR_OK)
         err = cn_holder_load(core);
+    if (core->read_failure != ERR_OK)
+        err = core->read_failure;
     if (err != ERR_OK) {
         cn_core_free(core);
         return err;
@@ -419,10 +421,10 @@ void cn_core_step(struct cn_core *core, const struct cn_event *event, struct cn_
     }
     if (core->are_peers_stale && !core->is_dead)
         cn_peers_refresh(core);
-    if (core->has_io_error && !core->is_dead) {
+    if (core->read_failure != ERR_OK && !core->is_dead) {
         /* The step may have taken an unreadable record for an absent one. */
         cn_effects_truncate(effects, first_effect);
-        cn_disk_failed(core, ERR_IO);
+        cn_disk_failed(core, core->read_failure);
     }
 }
 

@@ -27,21 +27,37 @@ void cn_release_value(struct cn_core *core, const struct cn_update *update,
         cn_disk_failed(core, ERR_CORRUPT);
 }
 
-bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upload)
+/* ERR_OK: there is one. ERR_NOT_FOUND: there is none. */
+static enum err find_purge(const struct cn_core *core, uint32_t chain, struct id128 upload)
 {
     struct cn_key key = cn_key_upload(chain, upload);
     struct buf *record;
-    (void)kv_get(&core->kv, CN_FAMILY_PURGE, cn_key_slice(&key), &record);
+    enum err err = kv_get(&core->kv, CN_FAMILY_PURGE, cn_key_slice(&key), &record);
+    bool is_absent = err == ERR_OK && record == NULL;
     buf_unref(record);
-    return record != NULL;
+    return is_absent ? ERR_NOT_FOUND : err;
+}
+
+bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upload)
+{
+    return find_purge(core, chain, upload) == ERR_OK;
+}
+
+bool cn_may_be_released(const struct cn_core *core, uint32_t chain, struct id128 upload)
+{
+    return find_purge(core, chain, upload) != ERR_NOT_FOUND;
 }
 
 void cn_release_follow_attempt(struct cn_core *core, struct slice key, uint32_t to,
                                struct kv_batch *batch)
 {
     struct cn_attempt attempt;
-    if (!cn_attempt_key_decode(key, &attempt) ||
-        !cn_is_released(core, bytes_get_u32(key.data), attempt.upload))
+    if (!cn_attempt_key_decode(key, &attempt))
+        return;
+    enum err err = find_purge(core, bytes_get_u32(key.data), attempt.upload);
+    if (err != ERR_OK && err != ERR_NOT_FOUND)
+        cn_disk_failed(core, err);
+    if (err != ERR_OK)
         return;
     cn_purge_row_put(batch, to, attempt.upload, 0);
     cn_purge_add(core, to, attempt.upload, 0);

@@ -19,6 +19,8 @@ void cn_release_value(struct cn_core *core, const struct cn_update *update,
 
 /* Whether the store has a PURGE record for the upload. Its chunks then need no repair. */
 bool cn_is_released(const struct cn_core *core, uint32_t chain, struct id128 upload);
+/* The same, and also true if that record cannot be read. */
+bool cn_may_be_released(const struct cn_core *core, uint32_t chain, struct id128 upload);
 /* A split copies the record `key` of OBJECTS to the chain `to`. If it is an attempt on a released
  * upload, that chain gets the PURGE record too, or it would keep the fragments forever (R99). */
 void cn_release_follow_attempt(struct cn_core *core, struct slice key, uint32_t to,

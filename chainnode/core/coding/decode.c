@@ -62,7 +62,7 @@ static enum err store_chunk(struct cn_core *core, struct cn_coding_task *task,
     const struct cn_chunk_name name = {task->chain->id, id.upload, id.index};
     if (stripe->fetch->err != ERR_OK && !take_own_bytes(core, name, stripe->fetch))
         return stripe->fetch->err;
-    if (cn_is_released(core, task->chain->id, id.upload))
+    if (cn_may_be_released(core, task->chain->id, id.upload))
         return ERR_UPLOAD_GONE;
     struct slice bytes = buf_slice(stripe->fetch->bytes);
     uint8_t table[WIRE_BLOCK_TABLE_BYTES_MAX];

@@ -134,7 +134,7 @@ static enum err complete(struct cn_core *core, struct cn_coding_task *task)
     struct cn_chain *chain = task->chain;
     const struct cn_chunk_name first = {chain->id, task->attempt.upload, task->attempt.first};
     struct wire_stub stub;
-    if (cn_is_released(core, chain->id, first.upload) ||
+    if (cn_may_be_released(core, chain->id, first.upload) ||
         cn_chunk_form_of(&core->kv, first, &stub) == CN_CHUNK_ABSENT)
         return ERR_UPLOAD_GONE;
     const struct cn_coding_value value = {.key = task->value.key, .items = buf_slice(task->stubs)};

@@ -49,7 +49,8 @@ static enum wire_fate_kind fate_without_record(const struct cn_core *core,
 {
     enum err err = cn_stubs_name_attempt(&core->kv, chain->id, stripe);
     if (err == ERR_OK)
-        return cn_is_released(core, chain->id, stripe->upload) ? WIRE_FATE_PENDING : WIRE_FATE_LIVE;
+        return cn_may_be_released(core, chain->id, stripe->upload) ? WIRE_FATE_PENDING
+                                                                   : WIRE_FATE_LIVE;
     if (err != ERR_NOT_FOUND || chain->proof.is_rotten)
         return WIRE_FATE_PENDING;
     if (cn_is_restarted_since(chain, stripe->attempt))

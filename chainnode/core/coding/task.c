@@ -133,7 +133,7 @@ static bool is_published(struct cn_core *core, const struct cn_chain *chain, str
     struct cn_upload_state state;
     bool is_closed = cn_upload_state(core, chain, upload, &state) == ERR_OK && !state.is_open;
     cn_upload_state_release(&state);
-    return is_closed && !cn_is_released(core, chain->id, upload);
+    return is_closed && !cn_may_be_released(core, chain->id, upload);
 }
 
 /* Begins a run, or shortens the span. */

@@ -16,7 +16,7 @@ static enum err walk(const struct kv *kv, uint32_t from, uint32_t most, uint32_t
     struct slice key;
     struct slice value;
     *ret_count = 0;
-    while (*ret_count < most && kv->ops->iterator_next(rows, &key, &value)) {
+    while (*ret_count < most && kv_iterator_next(kv, rows, &key, &value)) {
         if (key.length != first.length)
             continue;
         *ret_chain = bytes_get_u32(key.data + key.length - 4);

@@ -108,7 +108,7 @@ enum err cn_fragment_next(const struct kv *kv, const struct cn_fragment_name *af
     struct slice key;
     struct slice value;
     bool is_found =
-        kv->ops->iterator_next(keys, &key, &value) || kv_iterator_pass_damaged(kv, keys, &key);
+        kv_iterator_next(kv, keys, &key, &value) || kv_iterator_pass_damaged(kv, keys, &key);
     if (is_found)
         *ret_name = cn_fragment_name_of(key);
     enum err err = is_found ? ERR_OK : kv_iterator_err(kv, keys);

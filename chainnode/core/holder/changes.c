@@ -195,7 +195,7 @@ static void delete_attempt(struct cn_core *core, struct kv_batch *batch, struct 
     struct kv_scan scan = cn_slot_scan(core, name, CN_SCOPE_ATTEMPT, (struct cn_fragment_key){0});
     while (cn_slot_scan_next(&scan))
         count(slot, scan.key, kv_scan_length(&scan), -1);
-    (void)kv_scan_end(&scan); /* only the sum depends on it */
+    kv_scan_abandon(&scan); /* only the sum depends on it */
     delete_range(batch, CN_FRAGMENTS, name, CN_SCOPE_ATTEMPT);
     unmark(core, batch, &slot->unconfirmed, name);
     if (slot->wanted.count == 0)
@@ -208,7 +208,7 @@ static void delete_attempt(struct cn_core *core, struct kv_batch *batch, struct 
         struct cn_fragment_name wanted = cn_fragment_name_of(scan.key);
         unmark(core, batch, &slot->wanted, &wanted);
     }
-    (void)kv_scan_end(&scan); /* a mark that stays leads here again */
+    kv_scan_abandon(&scan); /* a mark that stays leads here again */
 }
 
 bool cn_slot_may_drop(const struct cn_core *core, const struct cn_slot *slot)

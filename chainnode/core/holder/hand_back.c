@@ -1,5 +1,6 @@
 #include "chainnode/core/holder/hand_back.h"
 
+#include "base/kv_gap.h"
 #include "chainnode/core/format/work.h"
 #include "chainnode/core/fragment/fate_ask.h"
 #include "chainnode/core/fragment/fetch.h"
@@ -135,14 +136,39 @@ static enum phase find_lacking(const struct cn_core *core, struct cn_hand_back *
     return PHASE_DONE;
 }
 
+/* A corrupt block is not the end of the slot: only copies may lie behind it. */
+static enum err find_lacking_past_gaps(const struct cn_core *core, const struct cn_slot *slot,
+                                       enum phase *ret_next)
+{
+    struct cn_hand_back *state = slot->hand_back;
+    const struct cn_fragment_key first = cn_fragment_key(CN_FRAGMENTS, &slot->name, CN_SCOPE_SLOT);
+    const struct cn_fragment_key end =
+        cn_fragment_key_end(CN_FRAGMENTS, &slot->name, CN_SCOPE_SLOT);
+    const struct slice to = cn_fragment_key_slice(&end);
+    struct kv_gap_key from;
+    kv_gap_key_after(cn_fragment_key_slice(&first), &from);
+    struct kv_scan own = cn_slot_scan(core, &slot->name, CN_SCOPE_SLOT, state->checked);
+    for (unsigned gaps = 0;; gaps++) {
+        *ret_next = find_lacking(core, state, &own);
+        enum err err = kv_scan_end(&own);
+        if (err != ERR_CORRUPT || gaps == KV_GAP_BLOCKS_MAX)
+            return err;
+        struct kv_gap_key failed = from;
+        if (slice_compare(cn_fragment_key_slice(&state->checked), kv_gap_key_slice(&from)) >= 0)
+            kv_gap_key_after(cn_fragment_key_slice(&state->checked), &failed);
+        err = kv_gap_end(&core->kv, CN_FAMILY_CHUNKS, kv_gap_key_slice(&failed), to, &from);
+        if (err != ERR_OK)
+            return err;
+        own = kv_scan_heads(&core->kv, CN_FAMILY_CHUNKS, kv_gap_key_slice(&from), to);
+    }
+}
+
 static void compare(struct cn_core *core, const struct cn_slot *slot)
 {
     struct cn_hand_back *state = slot->hand_back;
     const struct wire_stripe previous = state->stripe;
-    struct kv_scan own = cn_slot_scan(core, &slot->name, CN_SCOPE_SLOT, state->checked);
-    enum phase next = find_lacking(core, state, &own);
-    enum err err = kv_scan_end(&own);
-    if (err != ERR_OK && err != ERR_CORRUPT)
+    enum phase next = PHASE_DONE;
+    if (find_lacking_past_gaps(core, slot, &next) != ERR_OK)
         return;
     enter(core, state, next);
     if (next == PHASE_ASK && wire_stripe_equal(&previous, &state->stripe))
@@ -201,7 +227,7 @@ static void send_fragment(struct cn_core *core, const struct cn_work *work)
     if (slot == NULL)
         return;
     slot->hand_back->due_us = core->now_us + RESEND_US;
-    if (work->err == ERR_CORRUPT || work->err == ERR_NOT_FOUND || work->err == ERR_IO)
+    if (work->err == ERR_CORRUPT || work->err == ERR_NOT_FOUND)
         skip_stripe(core, slot);
     if (work->err != ERR_OK)
         return;

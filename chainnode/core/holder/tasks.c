@@ -119,7 +119,7 @@ static bool has_attempt(const struct cn_core *core, const struct cn_slot *slot,
     const struct cn_fragment_name name = {*stripe, slot->name.slot};
     struct kv_scan scan = cn_slot_scan(core, &name, CN_SCOPE_ATTEMPT, (struct cn_fragment_key){0});
     bool is_there = cn_slot_scan_next(&scan);
-    (void)kv_scan_end(&scan);
+    kv_scan_abandon(&scan);
     return is_there;
 }
 
@@ -321,7 +321,7 @@ static void start_marked(struct cn_core *core, struct cn_slot *slot, struct cn_m
     } else {
         end_round(core, slot, marks);
     }
-    (void)kv_scan_end(&scan);
+    kv_scan_abandon(&scan);
 }
 
 /* Slots of equal margin share the window, so that their siblings share the reads. */

@@ -80,7 +80,7 @@ struct cn_findings *cn_findings_new(const struct kv *kv, uint32_t chain)
     while (kv_scan_next(&listed))
         if (cn_bad_key_decode(listed.key, &name))
             add(findings, name.upload, name.index, false);
-    (void)kv_scan_end(&listed); /* an entry that cannot be read stays without an owner */
+    kv_scan_abandon(&listed); /* an entry that cannot be read stays without an owner */
     return findings;
 }
 
@@ -198,7 +198,7 @@ static void add_missing(struct cn_findings *findings, const struct upload *uploa
             add(findings, upload->id, next, true);
         next = present.index + 1;
     }
-    (void)kv_scan_end(&chunks); /* the core reads each chunk again before it acts */
+    kv_scan_abandon(&chunks); /* the core reads each chunk again before it acts */
 }
 
 static int compare_chunks(const void *left, const void *right)

@@ -81,7 +81,7 @@ static bool next_row(struct cn_core *core, unsigned family, struct kv_iterator *
                      struct slice *ret_key, struct slice *ret_value)
 {
     if (family != CN_FAMILY_CHUNKS || !cn_repair_is_on(core))
-        return core->kv.ops->iterator_next(rows, ret_key, ret_value);
+        return kv_iterator_next(&core->kv, rows, ret_key, ret_value);
     struct kv_scan scan = {.kv = &core->kv, .iterator = rows};
     bool has_row = cn_bad_scan_next(core, &scan);
     *ret_key = scan.key;

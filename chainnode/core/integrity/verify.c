@@ -52,7 +52,7 @@ struct cn_verifier {
     bool is_done;
     bool is_loss_accepted; /* then records may lack their counterparts */
     bool has_swept; /* the store has left out values, because the sweep has verified them (D83) */
-    enum err err;   /* of reading the chain's state */
+    enum err err;   /* of reading the chain's state, or the first failure of any read */
     struct cn_ranges ranges;
     uint64_t range_rows; /* what a range covers at most */
     uint64_t range_bytes;
@@ -330,7 +330,8 @@ static bool take_lost_value(struct cn_verifier *verifier, struct slice key)
     struct buf *head;
     struct kv_rest rest;
     struct content_sum sum;
-    (void)kv_get_head(&verifier->kv, CN_FAMILY_OBJECTS, key, &head, &rest);
+    if (kv_get_head(&verifier->kv, CN_FAMILY_OBJECTS, key, &head, &rest) != ERR_OK)
+        return false;
     verifier->unread_bytes = rest.bytes;
     bool is_counted =
         head != NULL && count(verifier, CN_FAMILY_OBJECTS, key, buf_slice(head), &sum);
@@ -387,7 +388,7 @@ enum err cn_verifier_step(struct cn_verifier *verifier, uint32_t rows_max, bool 
         unsigned family = verifier->order[verifier->step];
         struct slice key;
         struct slice value;
-        if (verifier->kv.ops->iterator_next(verifier->rows, &key, &value))
+        if (kv_iterator_next(&verifier->kv, verifier->rows, &key, &value))
             take_row(verifier, family, key, value);
         else if (kv_iterator_pass_damaged(&verifier->kv, verifier->rows, &key))
             take_unreadable(verifier, family, key);
@@ -395,6 +396,7 @@ enum err cn_verifier_step(struct cn_verifier *verifier, uint32_t rows_max, bool 
             err = pass_gap(verifier, family);
         else if (err == ERR_OK)
             end_family(verifier);
+        err = err == ERR_OK ? verifier->err : err;
     }
     if (err == ERR_OK)
         *ret_done = verifier->is_done;
@@ -434,6 +436,7 @@ struct cn_verifier *cn_verifier_new(const struct kv *kv, const struct uuid *clus
     bool with_values = depth == CN_DEPTH_ALL;
     struct cn_verifier *verifier = mem_calloc(1, sizeof *verifier);
     verifier->kv = *kv;
+    verifier->kv.failure = &verifier->err;
     verifier->depth = depth;
     verifier->seed = content_sum_seed(cluster);
     verifier->order = with_values ? values_order : names_order;
@@ -448,7 +451,7 @@ struct cn_verifier *cn_verifier_new(const struct kv *kv, const struct uuid *clus
         damaged(verifier, CN_FAMILY_META, slice_of(NULL, 0), slice_of(NULL, 0), false);
         verifier->err = ERR_OK;
     }
-    verifier->findings = cn_findings_new(kv, chain);
+    verifier->findings = cn_findings_new(&verifier->kv, chain);
     return verifier;
 }
 

@@ -26,7 +26,7 @@ static enum err read_row(struct cn_core *core, const struct cn_update *update,
     struct slice key;
     struct slice value;
     enum err err = ERR_NOT_FOUND;
-    while (err != ERR_CORRUPT && core->kv.ops->iterator_next(rows, &key, &value))
+    while (err != ERR_CORRUPT && kv_iterator_next(&core->kv, rows, &key, &value))
         err = cn_token_row_decode(value, ret_row) ? ERR_OK : ERR_CORRUPT; /* the newest */
     if (kv_iterator_err(&core->kv, rows) != ERR_OK)
         err = kv_iterator_err(&core->kv, rows);
@@ -85,7 +85,7 @@ void cn_token_stamp(struct cn_core *core, struct cn_chain *chain, struct cn_upda
     struct slice value;
     for (unsigned i = 0; i < FORGOTTEN_AT_ONCE; i++) {
         struct cn_token_age age;
-        if (!core->kv.ops->iterator_next(rows, &key, &value) ||
+        if (!kv_iterator_next(&core->kv, rows, &key, &value) ||
             !cn_token_age_decode(key, value, &age))
             break;
         bool is_old = age.ms + keep_ms < core->wall_ms;

@@ -111,7 +111,7 @@ static bool next_upload(struct cn_merge *merge, struct source *source)
 {
     struct cn_multi_key *upload = source->upload;
     struct slice key;
-    while (merge->kv->ops->iterator_next(source->rows, &key, &source->value)) {
+    while (kv_iterator_next(merge->kv, source->rows, &key, &source->value)) {
         if (!cn_multi_key_decode(key, upload)) {
             source->err = ERR_CORRUPT;
             return false;
@@ -130,7 +130,7 @@ static bool next_upload(struct cn_merge *merge, struct source *source)
 static bool next_object(struct cn_merge *merge, struct source *source)
 {
     struct slice key;
-    while (merge->kv->ops->iterator_next(source->rows, &key, &source->value)) {
+    while (kv_iterator_next(merge->kv, source->rows, &key, &source->value)) {
         source->name = slice_of(key.data + NAME_OFFSET, key.length - NAME_OFFSET);
         source->found[CN_LIST_OBJECTS]++;
         if (is_here(merge, source))

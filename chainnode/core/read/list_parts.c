@@ -44,7 +44,7 @@ void cn_parts_scan(struct cn_list_task *task, const struct kv *kv)
     enum err err = read_upload(task, kv);
     struct slice key;
     struct slice value;
-    while (err == ERR_OK && kv->ops->iterator_next(rows, &key, &value)) {
+    while (err == ERR_OK && kv_iterator_next(kv, rows, &key, &value)) {
         struct cn_part part;
         if (!cn_part_row_decode(value, &part)) {
             err = ERR_CORRUPT;

@@ -163,8 +163,8 @@ static enum err explain_missing_cut(struct cn_core *core, const struct cn_list_t
 
 void cn_list_plan_conclude(struct cn_core *core, struct cn_list_task *task)
 {
-    if (task->has_io_error)
-        cn_disk_failed(core, ERR_IO);
+    if (task->read_failure != ERR_OK)
+        cn_disk_failed(core, task->read_failure);
     for (uint32_t i = 0; i < task->chains_count && !core->is_dead; i++) {
         const struct cn_list_chain *plan = &task->chains[i];
         struct cn_chain *chain = chain_of(core, plan);

@@ -258,7 +258,7 @@ static bool scan_list(struct cn_list_task *task, const struct kv *kv)
     if (task->progress == NULL) {
         task->progress = mem_calloc(1, sizeof *task->progress);
         task->progress->kv = *kv;
-        task->progress->kv.has_io_error = &task->has_io_error;
+        task->progress->kv.failure = &task->read_failure;
         task->items = mem_alloc(task->limit * sizeof *task->items);
         begin_merge(task);
     }

@@ -58,7 +58,7 @@ struct cn_list_task {
     /* The results. Items point into `strings`. */
     bool is_done;
     enum err err;
-    bool has_io_error;                       /* even if the scan could do without that read */
+    enum err read_failure;                   /* even if the scan could do without that read */
     const struct cn_list_chain *without_cut; /* not NULL: the snapshot cannot be read there */
     struct wire_list_item *items;
     struct wire_part_item *part_items;

@@ -41,7 +41,7 @@ static void advance(struct cn_version_walk *walk, struct range *range)
 {
     struct slice key;
     range->has_row =
-        walk->err == ERR_OK && walk->kv->ops->iterator_next(range->rows, &key, &range->row);
+        walk->err == ERR_OK && kv_iterator_next(walk->kv, range->rows, &key, &range->row);
     if (range->has_row) {
         range->found++;
         range->has_row = cn_object_key_decode(key, &range->key) &&

@@ -39,7 +39,7 @@ struct load {
     struct poll *poll; /* NULL: it has ended meanwhile. The other thread does not use it */
     struct wire_message message; /* copy */
     uint32_t first_cursor;
-    bool has_io_error;
+    enum err read_failure;
 };
 
 struct answer {
@@ -263,8 +263,7 @@ static void run_load(void *context, const struct kv *store)
 {
     struct load *load = context;
     const struct wire_changes *request = &load->message.u.changes;
-    struct kv kv = {
-        .ops = store->ops, .context = store->context, .has_io_error = &load->has_io_error};
+    struct kv kv = {.ops = store->ops, .context = store->context, .failure = &load->read_failure};
     uint32_t left = request->prefix.length == 0 ? limit_of(request) : READ_MAX;
     for (uint32_t step = 0; step < request->cursors_count; step++) {
         const struct wire_cursor *cursor =
@@ -286,8 +285,8 @@ static void load_done(struct cn_core *core, const struct cn_work *work)
 {
     struct load *load = work->scan.context;
     core->polls_loading--;
-    if (load->has_io_error) {
-        cn_disk_failed(core, ERR_IO);
+    if (load->read_failure != ERR_OK) {
+        cn_disk_failed(core, load->read_failure);
     } else if (load->poll != NULL) {
         load->poll->is_loaded = true;
         (void)try_poll(core, load->poll);

@@ -165,8 +165,8 @@ static enum err error_of(struct kv_iterator *iterator)
 static void free_iterator(struct kv_iterator *iterator)
 {
     struct iterator *it = (struct iterator *)iterator;
-    (void)kv_scan_end(&it->current);
-    (void)kv_scan_end(&it->kept);
+    kv_scan_abandon(&it->current);
+    kv_scan_abandon(&it->kept);
     mem_free(it);
 }
 

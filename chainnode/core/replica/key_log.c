@@ -194,8 +194,8 @@ struct buf *cn_key_log_read(const struct cn_core *core, const struct cn_chain *c
 {
     uint8_t key[KEY_BYTES];
     struct buf *record;
-    (void)kv_get(&core->kv, CN_FAMILY_META, record_key(chain->id, lsn, key), &record);
-    if (cn_logged_decode(lsn, buf_slice(record), ret_logged))
+    if (kv_get(&core->kv, CN_FAMILY_META, record_key(chain->id, lsn, key), &record) == ERR_OK &&
+        cn_logged_decode(lsn, buf_slice(record), ret_logged))
         return record;
     buf_unref(record);
     return NULL;

@@ -543,10 +543,12 @@ static bool add(struct page *page, struct slice key, struct slice value)
                               : add_node(page, bytes_get_u32(id), value);
 }
 
-enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
+enum err cn_core_tell_map(const struct kv *store, const struct uuid *cluster,
                           void (*tell)(void *context, const struct wire_message *page),
                           void *context)
 {
+    enum err failure = ERR_OK;
+    const struct kv *kv = &(struct kv){store->ops, store->context, &failure};
     struct buf *version = NULL;
     enum err err = read_row(kv, 'v', VERSION_BYTES, &version);
     if (err != ERR_OK)
@@ -575,7 +577,9 @@ enum err cn_core_tell_map(const struct kv *kv, const struct uuid *cluster,
         add_trust(page, kv);
         struct kv_scan rows =
             kv_scan_begin(kv, CN_FAMILY_META, slice_of_text("m/"), slice_of_text("m0"));
-        rows.err = cn_stored_gaps_read(kv, page->snapshot_gaps, &config->snapshot_gaps_count);
+        rows.err = failure != ERR_OK
+                       ? failure
+                       : cn_stored_gaps_read(kv, page->snapshot_gaps, &config->snapshot_gaps_count);
         while (kv_scan_next(&rows)) {
             if (!add(page, rows.key, rows.value))
                 rows.err = ERR_CORRUPT;

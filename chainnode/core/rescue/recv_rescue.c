@@ -210,7 +210,7 @@ static void read_next(struct cn_core *core, const struct cn_event *event,
     struct cn_walk walk = {
         .family = CN_FAMILY_OBJECTS, .cursor = &from, .take = take_first, .context = &found};
     if (cn_walk_readable(core, ask->number, &walk) != ERR_OK) {
-        core->has_io_error = false; /* the operator is told, and may rescue the rest */
+        core->read_failure = ERR_OK; /* the operator is told, and may rescue the rest */
         buf_unref(found.payload);
         refuse(core, event, ERR_CORRUPT, "a record of the set-aside copy cannot be read");
         return;
@@ -248,7 +248,7 @@ static void read_chunk(struct cn_core *core, const struct cn_event *event)
     struct buf *bytes;
     uint64_t checksum;
     if (cn_chunk_read_bytes(&core->kv, name, &bytes, &checksum) != ERR_OK) {
-        core->has_io_error = false; /* the operator is told, and may rescue the rest */
+        core->read_failure = ERR_OK; /* the operator is told, and may rescue the rest */
         refuse(core, event, ERR_CORRUPT, "a chunk of the object is missing or corrupt");
         return;
     }

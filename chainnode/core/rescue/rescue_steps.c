@@ -106,7 +106,7 @@ static enum err walk_to_gap(struct cn_core *core, struct cn_walk *walk, struct k
     struct slice key;
     struct slice value;
     while (!walk->is_stopped) {
-        bool is_read = core->kv.ops->iterator_next(rows, &key, &value);
+        bool is_read = kv_iterator_next(&core->kv, rows, &key, &value);
         if (!is_read && !kv_iterator_pass_damaged(&core->kv, rows, &key))
             break;
         if (!is_read || key.length > sizeof walk->cursor->bytes) {

@@ -238,7 +238,7 @@ static bool was_sent(const struct cn_core *core, struct cn_catch_up *run, unsign
 static bool add_release(struct cn_core *core, struct cn_chain *chain, struct slice chunk_key)
 {
     struct cn_chunk_name name;
-    if (!cn_chunk_name_of(chunk_key, &name) || !cn_is_released(core, chain->id, name.upload))
+    if (!cn_chunk_name_of(chunk_key, &name) || !cn_may_be_released(core, chain->id, name.upload))
         return true;
     struct cn_key key = cn_key_upload(chain->id, name.upload);
     return was_sent(core, chain->source.catch_up, CN_FAMILY_PURGE, cn_key_slice(&key)) ||

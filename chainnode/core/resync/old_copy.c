@@ -112,7 +112,7 @@ enum err cn_rows_delete_some(struct cn_core *core, uint32_t chain, unsigned fami
     unsigned count = 0;
     struct slice key;
     struct slice value;
-    while (count < ROWS_AT_ONCE && (core->kv.ops->iterator_next(rows, &key, &value) ||
+    while (count < ROWS_AT_ONCE && (kv_iterator_next(&core->kv, rows, &key, &value) ||
                                     kv_iterator_pass_damaged(&core->kv, rows, &key))) {
         kv_batch_delete(batch, family, key);
         count++;

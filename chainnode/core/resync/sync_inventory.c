@@ -69,7 +69,7 @@ struct buf *cn_inventory_make(const struct cn_core *core, const struct cn_chain 
         bytes_put_u64(all->data + used, fingerprint(core, &scan));
         used += FINGERPRINT_BYTES;
     }
-    (void)kv_scan_end(&scan); /* what is not listed is sent */
+    kv_scan_abandon(&scan); /* what is not listed is sent */
     struct buf *list = buf_view(all, 0, used);
     buf_unref(all);
     return list;

@@ -189,7 +189,7 @@ static bool has_rows(const struct cn_core *core, uint32_t chain)
             kv_iterate_keys(&core->kv, families[i], cn_key_slice(&from), cn_key_slice(&to));
         struct slice key;
         struct slice value;
-        is_found = core->kv.ops->iterator_next(rows, &key, &value);
+        is_found = kv_iterator_next(&core->kv, rows, &key, &value);
         core->kv.ops->iterator_free(rows);
     }
     return is_found;

@@ -54,7 +54,7 @@ static void next_local(struct writer *writer)
 {
     const struct kv *kv = &writer->core->kv;
     writer->has_local =
-        kv->ops->iterator_next(writer->local, &writer->local_key, &writer->local_value);
+        kv_iterator_next(kv, writer->local, &writer->local_key, &writer->local_value);
     writer->is_damaged =
         !writer->has_local && kv_iterator_pass_damaged(kv, writer->local, &writer->local_key);
     if (writer->has_local || writer->is_damaged)

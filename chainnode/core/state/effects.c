@@ -177,9 +177,13 @@ void cn_disk_failed(struct cn_core *core, enum err err)
         struct cn_effect *halt = &core->effects->items[core->effects->count - 1];
         halt->is_corrupt = true;
         halt->chain = core->updated_chain;
+    } else if (err == ERR_ACCESS || core->read_failure == ERR_ACCESS) {
+        cn_halt(core, ERR_DISK_LOST,
+                "the node may not read its files: correct their owner and permissions, and start "
+                "it again");
     } else {
         cn_halt(core, ERR_DISK_LOST,
-                "reading the disk failed: replace it, and start again with an empty directory (the "
-                "cluster resyncs the data)");
+                "the disk cannot be read: check the device, and start the node again. If you "
+                "replace the disk, keep it until catena status --check passes");
     }
 }

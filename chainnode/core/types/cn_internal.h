@@ -170,7 +170,7 @@ struct cn_core {
     struct cn_options options;
     uint8_t *strings; /* copies of address and zone */
     struct kv kv;
-    bool has_io_error;      /* a read of `kv` has failed: the node halts at the end of the step */
+    enum err read_failure;  /* of a read of `kv`: the node halts at the end of the step (R132) */
     const bool *has_missed; /* not NULL while a GET is tried: `kv` then answers only from memory */
     struct kv whole_kv;     /* the store itself, meanwhile */
     uint64_t content_seed;

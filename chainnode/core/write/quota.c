@@ -191,7 +191,7 @@ static uint64_t largest_part(struct cn_core *core, const struct cn_update *updat
             cn_part_row_decode(rows.value, &part) && part.part.size > largest)
             largest = part.part.size;
     }
-    (void)kv_scan_end(&rows); /* the upload's next update deals with damage */
+    kv_scan_abandon(&rows); /* the upload's next update deals with damage */
     return largest;
 }
 

@@ -404,6 +404,29 @@ START_TEST(a_former_holder_keeps_a_live_stripe_until_its_successor_has_it)
 }
 END_TEST
 
+START_TEST(a_former_holder_hands_back_what_lies_behind_a_corrupt_block)
+{
+    group_begin(GROUP_STRIPES);
+    for (unsigned slot = 1; slot < GROUP_WIDTH; slot++)
+        group_lose(GROUP_STRIPES - 1, (uint8_t)slot);
+    replace_first_holder();
+    group_wait(1);
+    group_complete(0);
+    struct kv_memory *store = group.world->nodes[1].store;
+    const struct kv kv = kv_memory_interface(store);
+    struct kv_scan first =
+        kv_scan_begin(&kv, CN_FAMILY_CHUNKS, slice_of(NULL, 0), slice_of(NULL, 0));
+    ck_assert(kv_scan_next(&first) && kv_scan_next(&first));
+    kv_memory_cut(store, CN_FAMILY_CHUNKS, first.key, ERR_CORRUPT);
+    kv_scan_abandon(&first);
+    group_start(1);
+    group_wait(3);
+    ck_assert_uint_eq(group_intact(GROUP_SPARE, 0), GROUP_STRIPES);
+    kv_memory_mend(store);
+    group_end();
+}
+END_TEST
+
 START_TEST(a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it)
 {
     group_begin(GROUP_RUN + 1);
@@ -473,6 +496,7 @@ END_TEST
 
 SUITE_MAIN("chain_fragment_rebuild",
            a_lost_fragment_is_found_on_a_former_holder_that_has_another_slot,
+           a_former_holder_hands_back_what_lies_behind_a_corrupt_block,
            a_stripe_of_a_lost_history_is_handed_back_even_if_no_holder_has_it,
            a_removed_holder_hands_back_a_stripe_that_the_rebuild_skipped,
            a_former_holder_keeps_a_live_stripe_until_its_successor_has_it,

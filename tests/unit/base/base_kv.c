@@ -97,6 +97,50 @@ START_TEST(after_a_failed_read_there_is_nothing_to_release)
 }
 END_TEST
 
-SUITE_MAIN("base_kv", new_batch_is_empty, operations_keep_their_order_and_bytes,
-           key_and_value_are_copied, payload_is_referenced_and_counted,
-           earlier_slices_survive_growth, after_a_failed_read_there_is_nothing_to_release)
+static enum err injected;
+
+static enum err get_injected(void *context, unsigned family, struct slice key,
+                             struct buf **ret_value)
+{
+    (void)get_fails(context, family, key, ret_value);
+    return injected;
+}
+
+static bool next_fails(struct kv_iterator *iterator, struct slice *ret_key, struct slice *ret_value)
+{
+    (void)iterator;
+    (void)ret_key;
+    (void)ret_value;
+    return false;
+}
+
+static enum err walk_injected(struct kv_iterator *iterator)
+{
+    (void)iterator;
+    return injected;
+}
+
+START_TEST(every_error_but_corruption_is_noted_even_if_nobody_asks_for_it)
+{
+    static const struct kv_ops ops = {
+        .get = get_injected, .iterator_next = next_fails, .iterator_err = walk_injected};
+    for (injected = ERR_OK + 1; injected < ERR_COUNT; injected++) {
+        enum err expected =
+            injected == ERR_CORRUPT || injected == ERR_NOT_READY ? ERR_OK : injected;
+        enum err failure = ERR_OK;
+        const struct kv kv = {.ops = &ops, .failure = &failure};
+        struct buf *value = NULL;
+        struct slice key = slice_of_text("a");
+        ck_assert_int_eq(kv_get(&kv, 0, key, &value), injected == ERR_ACCESS ? ERR_IO : injected);
+        ck_assert_int_eq(failure, expected);
+        failure = ERR_OK;
+        ck_assert(!kv_iterator_next(&kv, NULL, &key, &key));
+        ck_assert_int_eq(failure, expected);
+    }
+}
+END_TEST
+
+SUITE_MAIN("base_kv", every_error_but_corruption_is_noted_even_if_nobody_asks_for_it,
+           new_batch_is_empty, operations_keep_their_order_and_bytes, key_and_value_are_copied,
+           payload_is_referenced_and_counted, earlier_slices_survive_growth,
+           after_a_failed_read_there_is_nothing_to_release)

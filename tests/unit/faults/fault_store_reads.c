@@ -10,7 +10,7 @@
 
 enum { READS_MAX = 100000 };
 
-static const enum err disk_errors[] = {ERR_IO, ERR_CORRUPT};
+static const enum err disk_errors[] = {ERR_IO, ERR_CORRUPT, ERR_SHORTAGE};
 
 /* ---- masters ---- */
 
@@ -192,13 +192,14 @@ START_TEST(a_node_whose_store_cannot_be_read_halts_and_has_promised_nothing_wron
         struct world_node *node = &world->nodes[1];
         struct kv_failing failing = {.inner = node->kv, .fail_at = n, .err = told};
         node->core->kv = kv_failing_interface(&failing);
+        node->core->kv.failure = &node->core->read_failure;
         unsigned answered = live(world);
         is_through = !failing.has_failed;
         if (failing.has_failed && told == ERR_CORRUPT && node->halted == ERR_OK) {
             /* It has refused the update, and verifies its records (R60). */
             ck_assert_ptr_nonnull(strstr(text_cstr(&world->alarms), "ROTTEN"));
         } else if (failing.has_failed) {
-            ck_assert_int_eq(node->halted, ERR_DISK_LOST);
+            ck_assert_int_eq(node->halted, told == ERR_SHORTAGE ? told : ERR_DISK_LOST);
             halted++;
         }
         /* The disk was only unreadable for a while: everything that was promised is there. */
