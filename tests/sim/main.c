@@ -334,6 +334,8 @@ static struct sim_options options_of(uint64_t seed, uint64_t ticks)
     if (wanted.clients > 0)
         options.clients = wanted.clients;
     options.narrow = wanted.narrow || (seed % 59 >= 10 && seed % 59 < 17 && !is_regression(seed));
+    options.bad_reads =
+        wanted.bad_reads || (seed % 79 >= 43 && seed % 79 < 56 && !is_regression(seed));
     options.overload = wanted.overload;
     if (options.overload) { /* their operators stop nodes, or move replicas */
         options.events = 0;
@@ -558,6 +560,7 @@ static int usage(void)
         "     --drains: nodes are drained and come again in every world\n"
         "     --hosts: nodes share hosts and have unequal disks in every world\n"
         "     --narrow: links are narrow now and then in every world\n"
+        "     --bad-reads: nodes have unreadable sectors and failing reads in every world\n"
         "     --overload: links are always narrow, there is no other fault, and no replica may go\n"
         "     --versions: a bucket keeps versions in every world\n"
         "     --snapshots: buckets get snapshots in every world\n"
@@ -647,6 +650,8 @@ int main(int argc, char **argv)
             wanted.hosts = true;
         else if (strcmp(argv[i], "--narrow") == 0)
             wanted.narrow = true;
+        else if (strcmp(argv[i], "--bad-reads") == 0)
+            wanted.bad_reads = true;
         else if (strcmp(argv[i], "--overload") == 0)
             wanted.overload = true;
         else if (strcmp(argv[i], "--stops") == 0)

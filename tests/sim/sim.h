@@ -80,6 +80,7 @@ struct sim_options {
     bool hosts;            /* R71, R72: nodes share hosts and have unequal disks (hosts.h) */
     bool narrow;           /* links are narrow now and then (bandwidth.c) */
     bool overload;         /* they always are, and there is no other fault */
+    bool bad_reads;        /* R131, R132: reads of nodes fail (fault_reads.h) */
     uint32_t check_every;  /* the cores' deep checks: every so many steps; 0 = 1 */
 
     const struct topic *topic; /* NULL: none (topic.h) */

@@ -15,6 +15,7 @@
 #include "chainnode/core/read/fragment_answer.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/fault/fault_reads.h"
 #include "tests/sim/fault/faults.h"
 #include "tests/sim/hosts.h"
 #include "tests/sim/ledger.h"
@@ -38,6 +39,7 @@ struct walk {
 struct sim_node {
     struct sim_process *process;
     struct sim_disk *disk;
+    struct fault_reader reader;
     struct kv kv;
     struct uuid disk_uuid;
     struct uuid boot_uuid;
@@ -159,7 +161,8 @@ static uint64_t count_failed_reads(struct sim_node *node)
 {
     const struct kv_memory *store = disk_store(node->disk);
     bool counts_damage = node->process->world->options.corrupt_records;
-    return kv_memory_cuts_met(store) + (counts_damage ? kv_memory_damage_met(store) : 0);
+    return kv_memory_cuts_met(store) + fault_reads_sector_count(node->process) +
+           (counts_damage ? kv_memory_damage_met(store) : 0);
 }
 
 static void take_snapshot(struct sim_node *node, struct walk *walk)
@@ -242,7 +245,10 @@ static void run_effect(struct sim_node *node, struct cn_effect *effect)
         process_doom(process, false);
         return;
     case CN_EFFECT_HALT:
-        if (node->expects_halt || fault_accept_late_removal(process, effect->text) ||
+        if (node->expects_halt ||
+            ((effect->err == ERR_DISK_LOST || effect->err == ERR_SHORTAGE) && !effect->is_corrupt &&
+             fault_reads_take_failure(process)) ||
+            fault_accept_late_removal(process, effect->text) ||
             (effect->is_corrupt && process->world->options.corrupt_records &&
              corruption_is_on(process->world, process->id)) ||
             (effect->err == ERR_DISK_LOST && count_failed_reads(node) > node->failed_reads)) {
@@ -291,7 +297,8 @@ static bool end_walk(struct sim_node *node, struct walk *running)
     if (walk.rows == NULL || walk.due_us > node->process->local_us)
         return false;
     *running = (struct walk){0};
-    struct kv kv = kv_memory_interface_lazy(walk.rows);
+    struct fault_reader reader;
+    struct kv kv = fault_reader_init(&reader, node->process, walk.rows);
     struct cn_verifier *verifier =
         cn_verifier_new(&kv, &node->process->world->cluster, walk.chain, walk.depth);
     struct cn_event event = {.kind = CN_EVENT_VERIFIED, .chain = walk.chain, .token = walk.token};
@@ -399,9 +406,13 @@ static void node_start(struct sim_process *process)
         .on_resync = {.call = ledger_resync, .context = world},
     };
     node->has_met_corruption = false;
-    node->kv = kv_memory_interface_lazy(disk_store(node->disk));
+    node->kv = fault_reader_init(&node->reader, process, disk_store(node->disk));
     enum err err = cn_core_new(&options, world_draw(world, 0, UINT64_MAX), process->local_us,
                                &node->kv, &node->core);
+    if (err != ERR_OK && fault_reads_take_failure(process)) {
+        process_doom(process, false);
+        return;
+    }
     if (err != ERR_OK) {
         world_fail(world, "%s does not start: %s", process->name, err_name(err));
         return;

@@ -5,6 +5,7 @@
 #include "base/features.h"
 #include "tests/sim/coding/coding.h"
 #include "tests/sim/event/events.h"
+#include "tests/sim/fault/fault_reads.h"
 
 struct faults faults;
 
@@ -112,6 +113,7 @@ void faults_begin(struct world *world)
     fault_readers_begin(world);
     fault_repair_rate_begin(world);
     fault_quotas_begin(world);
+    fault_reads_begin(world);
     fault_alone_begin(world);
     coding_operator_begin(world);
     coding_faults_begin(world);
@@ -125,6 +127,7 @@ void faults_end(struct world *world)
     fault_network_heals(world);
     world->link_bytes_per_s = 0;
     fault_disks_heal(world);
+    fault_reads_end();
     fault_chores_end(world);
     fault_stops_end(world);
     upgrade_finish(world);

@@ -1,0 +1,24 @@
+/* Reads of nodes that fail (R131, R132). They are injected between a node and its disk, so the
+ * oracles still see what the disk holds. */
+#ifndef CATENA_TESTS_SIM_FAULT_READS_H
+#define CATENA_TESTS_SIM_FAULT_READS_H
+
+#include "tests/lib/kv_memory.h"
+#include "tests/sim/sim.h"
+
+struct fault_reader {
+    const struct sim_process *node;
+    struct kv inner;
+};
+
+void fault_reads_begin(struct world *world);
+void fault_reads_end(void);
+/* How the node reads that store. Valid as long as *reader and the store. */
+struct kv fault_reader_init(struct fault_reader *reader, const struct sim_process *node,
+                            struct kv_memory *store);
+/* Reads of the node that have met an unreadable sector. */
+uint64_t fault_reads_sector_count(const struct sim_process *node);
+/* True once after a read of the node has failed in another way: then it may stop. */
+bool fault_reads_take_failure(const struct sim_process *node);
+
+#endif
