@@ -160,7 +160,7 @@ enum wire_scrub_state {
     WIRE_SCRUB_UNKNOWN, /* software without one */
     WIRE_SCRUB_IDLE,
     WIRE_SCRUB_RUNNING,
-    WIRE_SCRUB_WAITING, /* a pass is under way and stands still: the disk is full */
+    WIRE_SCRUB_WAITING, /* older nodes: a pass stands still, for the disk is full */
 };
 
 #endif

@@ -155,10 +155,14 @@ enum wire_damaged_kind {
 
 /* How damage that a node reports is being repaired. */
 enum wire_repair {
-    WIRE_REPAIR_RESYNC,    /* the replica is replaced as a whole */
-    WIRE_REPAIR_IN_PLACE,  /* corrupt chunks are fetched from other nodes */
-    WIRE_REPAIR_LOST,      /* no running node has an intact copy */
-    WIRE_REPAIR_SET_ASIDE, /* none: the damage is in a set-aside copy of the chain (R62) */
+    WIRE_REPAIR_RESYNC,     /* the replica is replaced as a whole */
+    WIRE_REPAIR_IN_PLACE,   /* corrupt chunks are fetched from other nodes */
+    WIRE_REPAIR_LOST,       /* no running node has an intact copy */
+    WIRE_REPAIR_SET_ASIDE,  /* none: the damage is in a set-aside copy of the chain (R62) */
+    WIRE_REPAIR_UNVERIFIED, /* no damage: the scrub could not read something, and tries again */
 };
+
+/* In place of a chain: a file of the node. Its repair is IN_PLACE, or LOST if none is under way. */
+#define WIRE_DAMAGE_NO_CHAIN UINT32_MAX
 
 #endif

@@ -280,6 +280,7 @@ struct cn_chain_view {
     bool is_giving_up;   /* an operator has given up its lost records; not verified since (R64) */
     bool is_restorable;  /* other nodes have the records that a rewrite of the store drops (R60) */
     bool is_tainted; /* an update has replaced a corrupt record, so the sum can verify no repair */
+    bool is_alone;   /* it serves the chain, and no other node does */
     bool is_blocked; /* corruption or a full disk keeps the stale copy from being set aside */
 };
 

@@ -58,6 +58,7 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
         .is_giving_up = chain->content.is_loss_accepted,
         .is_restorable = chain->lost.is_restorable,
         .is_tainted = chain->lost.is_tainted,
+        .is_alone = cn_is_serving(chain) && chain->row.members_count == 1,
         .is_blocked = chain->is_blocked,
     };
     return true;

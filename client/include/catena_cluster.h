@@ -41,12 +41,15 @@ struct catena_master {
     bool is_reachable;
     uint32_t pid;
 };
+/* In place of a chain: the entry is about a file of the node, or is_unverified. */
+#define CATENA_NO_CHAIN UINT32_MAX
 /* Damage that a node found in its copy of a chain. Times are milliseconds since 1970. */
 struct catena_damage {
     uint32_t chain;
-    bool is_fetching;  /* the node fetches the corrupt pieces from other nodes */
-    bool is_lost;      /* no running node has an intact copy: see catena_damaged_get */
-    bool is_set_aside; /* it is in a set-aside copy of the chain, which is not repaired */
+    bool is_fetching;   /* the node fetches the corrupt pieces from other nodes */
+    bool is_lost;       /* no running node has an intact copy: see catena_damaged_get */
+    bool is_set_aside;  /* it is in a set-aside copy of the chain, which is not repaired */
+    bool is_unverified; /* no damage: the scrub could not read this, and tries again */
     uint64_t found_ms;
     uint64_t repaired_ms; /* the copy was read whole again; 0: not yet */
     const char *text;     /* what cannot be read */
@@ -65,7 +68,7 @@ struct catena_scrub {
     uint64_t last_begun_ms; /* of the last complete pass; 0: there was none */
     uint64_t last_ended_ms;
     uint64_t last_bytes;
-    uint32_t damaged;              /* chains with damage that is not repaired */
+    uint32_t damaged;              /* chains with unrepaired damage; files count as one */
     struct catena_damage *damages; /* the newest ones */
     size_t damage_count;
 };

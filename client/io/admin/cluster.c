@@ -44,6 +44,7 @@ static void take_damages(struct box *box, const struct wire_scrub *from, struct 
             .is_fetching = from->damages[i].repair == WIRE_REPAIR_IN_PLACE,
             .is_lost = from->damages[i].repair == WIRE_REPAIR_LOST,
             .is_set_aside = from->damages[i].repair == WIRE_REPAIR_SET_ASIDE,
+            .is_unverified = from->damages[i].repair == WIRE_REPAIR_UNVERIFIED,
             .found_ms = from->damages[i].found_ms,
             .repaired_ms = from->damages[i].repaired_ms,
             .text = keep_text(box, from->damages[i].text),
