@@ -159,6 +159,21 @@ uint32_t identity_peek_id(const char *directory)
     return fields_load(directory, &fields, NULL) == ERR_OK ? (uint32_t)fields.id : 0;
 }
 
+enum err identity_peek(const char *directory, const char *role, struct identity *ret_identity)
+{
+    struct fields fields;
+    *ret_identity = (struct identity){0};
+    enum err err = fields_load(directory, &fields, NULL);
+    if (err != ERR_OK || strcmp(fields.role, role) != 0)
+        return err != ERR_OK ? err : ERR_NOT_OURS;
+    *ret_identity = (struct identity){.role = role,
+                                      .id = (uint32_t)fields.id,
+                                      .cluster = fields.cluster,
+                                      .disk = fields.disk,
+                                      .incarnation = fields.incarnation};
+    return ERR_OK;
+}
+
 static enum err fields_check(const struct identity *identity, const struct fields *fields,
                              const struct uuid *asked, char *ret_text, size_t text_size)
 {

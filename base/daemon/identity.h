@@ -47,6 +47,9 @@ enum err identity_open(const char *directory, const char *role, uint32_t id,
                        size_t text_size);
 /* The id that a directory belongs to, without locking it; 0: it has no intact identity. */
 uint32_t identity_peek_id(const char *directory);
+/* The same for all of it. The result owns nothing, and is all zero after an error: ERR_NOT_OURS for
+ * another role, or one of small_file_load. */
+enum err identity_peek(const char *directory, const char *role, struct identity *ret_identity);
 /* The cluster that the masters named. Legal only while it is unknown. */
 void identity_adopt(struct identity *identity, const struct uuid *cluster);
 /* Takes the next incarnation and makes it durable. The cluster must be known. */

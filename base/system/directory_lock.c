@@ -49,11 +49,11 @@ static enum err refuse(int fd, const char *directory, char *ret_text, size_t tex
     return ERR_BUSY;
 }
 
-static enum err lock_file(int fd, const char *directory, char *ret_text, size_t text_size)
+static enum err lock_file(int fd, int mode, const char *directory, char *ret_text, size_t text_size)
 {
     uint64_t deadline_us = clock_monotonic_us() + DIRECTORY_LOCK_DYING_MS * UINT64_C(1000);
     int looks_alive = 0;
-    while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    while (flock(fd, mode | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK) {
             text_format(ret_text, text_size, "cannot lock %s/%s: %s", directory, lock_name,
                         err_text(ERR_IO));
@@ -86,7 +86,7 @@ enum err directory_lock_take(const char *directory, struct directory_lock **ret_
                     path, err_text(err));
         return err;
     }
-    enum err err = lock_file(fd, directory, ret_text, text_size);
+    enum err err = lock_file(fd, LOCK_EX, directory, ret_text, text_size);
     if (err != ERR_OK) {
         close(fd);
         return err;
@@ -99,6 +99,23 @@ enum err directory_lock_take(const char *directory, struct directory_lock **ret_
     struct directory_lock *lock = mem_alloc(sizeof *lock);
     lock->fd = fd;
     *ret_lock = lock;
+    return ERR_OK;
+}
+
+enum err directory_lock_share(const char *directory, struct directory_lock **ret_lock)
+{
+    char text[PATH_BYTES];
+    int fd =
+        open(text_format(text, sizeof text, "%s/%s", directory, lock_name), O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return err_of_errno(errno);
+    enum err err = lock_file(fd, LOCK_SH, directory, text, sizeof text);
+    if (err != ERR_OK) {
+        close(fd);
+        return err;
+    }
+    *ret_lock = mem_alloc(sizeof **ret_lock);
+    (*ret_lock)->fd = fd;
     return ERR_OK;
 }
 

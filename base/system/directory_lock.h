@@ -17,6 +17,9 @@ struct directory_lock;
  * DIRECTORY_LOCK_DYING_MS; one that lives is refused at once. */
 enum err directory_lock_take(const char *directory, struct directory_lock **ret_lock,
                              char *ret_text, size_t text_size);
+/* For readers: keeps owners out, and writes nothing. ERR_BUSY as above; ERR_NOT_FOUND: no process
+ * has ever owned the directory. */
+enum err directory_lock_share(const char *directory, struct directory_lock **ret_lock);
 void directory_lock_free(struct directory_lock *lock);
 
 #endif

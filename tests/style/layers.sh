@@ -21,7 +21,7 @@ BEGIN {
     split(pure_list, list, " ")
     for (i in list)
         pure_header[list[i]] = 1
-    split("wire placement raft cm_plan cm_core cm_server cn_core cl_core api history", list, " ")
+    split("wire placement raft cm_plan cm_core cm_server cn_core cn_salvage cl_core api history", list, " ")
     for (i in list)
         pure[list[i]] = 1
     only["nng/"] = "wire_transport"

@@ -17,7 +17,7 @@ static const struct cli_command *const commands[] = {
     &command_admin,     &command_version, &command_cert,    &command_versioning, &command_restore,
     &command_retention, &command_hold,    &command_lock,    &command_append,     &command_tail,
     &command_watch,     &command_mirror,  &command_import,  &command_mount,      &command_snapshot,
-    &command_txn,
+    &command_txn,       &command_salvage,
 };
 
 enum { COMMAND_COUNT = sizeof commands / sizeof commands[0] };

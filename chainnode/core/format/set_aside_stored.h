@@ -8,6 +8,9 @@
 /* The first copy with a number of at least `from` that is neither being moved nor being discarded.
  * ERR_NOT_FOUND: there is none. Other errors are those of the store. */
 enum err cn_set_aside_stored_next(const struct kv *kv, uint32_t from, struct wire_copy *ret_copy);
+/* The same for the copies that no operator has recovered or discarded, also while they are moved.
+ */
+enum err cn_set_aside_needed_next(const struct kv *kv, uint32_t from, struct wire_copy *ret_copy);
 /* The same for the copies that are being discarded. */
 enum err cn_set_aside_discarded_next(const struct kv *kv, uint32_t from,
                                      struct wire_copy *ret_copy);

@@ -20,19 +20,24 @@ static struct cn_key key_of(uint32_t chain)
 }
 
 /* A record that cannot be decoded counts as missing: then more is kept, not less. */
-enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain)
+enum err cn_lineage_read(const struct kv *kv, uint32_t chain, struct cn_lineage *ret_lineage)
 {
-    struct cn_key key = key_of(chain->id);
+    struct cn_key key = key_of(chain);
     struct buf *value;
-    enum err err = kv_get(&core->kv, CN_FAMILY_META, cn_key_slice(&key), &value);
-    chain->lineage = (struct cn_lineage){0};
+    enum err err = kv_get(kv, CN_FAMILY_META, cn_key_slice(&key), &value);
+    *ret_lineage = (struct cn_lineage){0};
     if (value != NULL && value->length == RECORD_BYTES && value->data[0] == FORMAT &&
         bytes_get_u32(value->data + 9) <= CN_SPLITS_MAX)
-        chain->lineage = (struct cn_lineage){.is_known = true,
-                                             .restart_epoch = bytes_get_u64(value->data + 1),
-                                             .splits = bytes_get_u32(value->data + 9)};
+        *ret_lineage = (struct cn_lineage){.is_known = true,
+                                           .restart_epoch = bytes_get_u64(value->data + 1),
+                                           .splits = bytes_get_u32(value->data + 9)};
     buf_unref(value);
     return err;
+}
+
+enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain)
+{
+    return cn_lineage_read(&core->kv, chain->id, &chain->lineage);
 }
 
 void cn_lineage_put(struct cn_chain *chain, uint64_t restart_epoch, uint32_t splits,

@@ -9,6 +9,7 @@
 
 #include "chainnode/core/types/cn_internal.h"
 
+enum err cn_lineage_read(const struct kv *kv, uint32_t chain, struct cn_lineage *ret_lineage);
 enum err cn_lineage_load(struct cn_core *core, struct cn_chain *chain);
 /* The chain was neither split nor restarted by an operator since this copy was written. */
 bool cn_lineage_is_current(const struct cn_chain *chain);

@@ -97,6 +97,11 @@ enum err cn_set_aside_stored_next(const struct kv *kv, uint32_t from, struct wir
     return stored_next(kv, from, 1u << WIRE_COPY_SET_ASIDE | 1u << WIRE_COPY_RECOVERED, ret_copy);
 }
 
+enum err cn_set_aside_needed_next(const struct kv *kv, uint32_t from, struct wire_copy *ret_copy)
+{
+    return stored_next(kv, from, 1u << WIRE_COPY_MOVING | 1u << WIRE_COPY_SET_ASIDE, ret_copy);
+}
+
 enum err cn_set_aside_discarded_next(const struct kv *kv, uint32_t from, struct wire_copy *ret_copy)
 {
     return stored_next(kv, from, 1u << WIRE_COPY_DISCARDING, ret_copy);

@@ -15,7 +15,7 @@ size=$(podman inspect --format '{{.Size}}' $image)
 root=$(podman image mount $image) || die "cannot mount the image"
 ! find "$root" -perm /6002 ! -type l | grep . || complain "these files are world-writable, set-user-ID or set-group-ID"
 
-for program in catena catena-master catena-node catena-gateway; do
+for program in catena catena-master catena-node catena-gateway catena-salvage; do
     podman run --rm --pull never --network none --arch "$architecture" --env LD_BIND_NOW=1 --entrypoint /qemu \
         --volume "/usr/bin/${emulator[$architecture]}:/qemu:ro" $image "/usr/bin/$program" --version ||
         complain "$program does not start"

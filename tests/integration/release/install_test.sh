@@ -12,7 +12,7 @@ prefix="$work/prefix"
 cmake --install "$build" --prefix "$prefix" >"$work/install.log" 2>&1 || die "cmake --install: $(tail "$work/install.log")"
 version=$(CATENA_MASTERS='' "$prefix/bin/catena" version --json | jq -r .release)
 [ "$("$prefix/bin/catena-gateway" --version)" = "catena-gateway $version" ] || complain "catena-gateway --version"
-for program in catena catena-master catena-node catena-bench catena-chaos catena-mount; do
+for program in catena catena-master catena-node catena-bench catena-chaos catena-mount catena-salvage; do
     [ -x "$prefix/bin/$program" ] || complain "bin/$program is not installed"
     [ "$("$prefix/bin/$program" --version)" = "$program $version" ] || complain "$program --version"
     "$prefix/bin/$program" --help >/dev/null || complain "$program --help"

@@ -1,11 +1,10 @@
 /* mount: becomes catena-mount, which is a program of its own so that this one needs no libfuse. */
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "tools/catena/common/commands.h"
+#include "tools/catena/common/sibling.h"
 
 #define PROGRAM "catena-mount"
 
@@ -34,17 +33,6 @@ enum { OPTION_COUNT = sizeof options / sizeof options[0] };
 _Static_assert((int)OPTION_COUNT <= (int)CLI_OPTIONS_MAX,
                "struct cli has no room for their values");
 
-/* The one beside this program is of the same release. Returns only if there is none at all. */
-static void execute(char **words)
-{
-    char path[PATH_MAX] = "";
-    if (readlink("/proc/self/exe", path, sizeof path - 1) > 0) {
-        *strrchr(path, '/') = '\0';
-        (void)execv(cli_format("%s/" PROGRAM, path), words);
-    }
-    (void)execvp(PROGRAM, words);
-}
-
 static enum cli_exit run(struct cli *cli)
 {
     char *words[OPTION_COUNT + 8] = {PROGRAM};
@@ -69,7 +57,7 @@ static enum cli_exit run(struct cli *cli)
     words[count++] = "--";
     words[count++] = cli->operands[0];
     words[count] = cli->operands[1];
-    execute(words);
+    sibling_execute(words);
     return cli_error(cli, CLI_FAILED, "cannot run " PROGRAM ": %s; install the package " PROGRAM,
                      strerror(errno));
 }

@@ -40,6 +40,7 @@ extern const struct cli_command command_import;
 extern const struct cli_command command_mount;
 extern const struct cli_command command_snapshot;
 extern const struct cli_command command_txn;
+extern const struct cli_command command_salvage;
 
 /* Prints this program's release: `catena --version`. */
 void version_print_own(void);

@@ -52,28 +52,33 @@ static bool find_key(const struct key_ring *ring, struct slice meta, const struc
     return false;
 }
 
-/* How the parts lie, where the metadata does not tell. NULL: it cannot be found out. */
-static struct seal_run *runs_of_parts(struct cli *cli, const char *bucket, struct slice key,
-                                      const struct catena_info *info, size_t *ret_count)
+/* How the parts lie, where the metadata does not tell. NULL: they are not encrypted parts. */
+static struct seal_run *runs_of_parts(const struct catena_parts *parts)
 {
-    struct catena_parts parts = {0};
-    struct catena_info found = {0};
-    bool is_good = catena_object_parts(cli->client, bucket, key.data, key.length, &parts, &found) ==
-                       CATENA_OK &&
-                   found.version.epoch == info->version.epoch &&
-                   found.version.lsn == info->version.lsn;
-    struct seal_run *runs = cli_alloc((parts.count + 1) * sizeof *runs);
-    for (size_t i = 0; i < parts.count && is_good; i++) {
+    struct seal_run *runs = cli_alloc((parts->count + 1) * sizeof *runs);
+    bool is_good = parts->count > 0;
+    for (size_t i = 0; i < parts->count && is_good; i++) {
         runs[i].count = 1;
-        is_good = seal_plain_bytes(parts.items[i].size, &runs[i].bytes);
+        is_good = seal_plain_bytes(parts->items[i].size, &runs[i].bytes);
     }
-    *ret_count = parts.count;
-    catena_parts_release(&parts);
-    catena_info_release(&found);
     if (is_good)
         return runs;
     free(runs);
     return NULL;
+}
+
+/* They stay empty if they cannot be found out. */
+static void look_up_parts(struct cli *cli, const char *bucket, struct slice key,
+                          const struct catena_info *info, struct catena_parts *parts)
+{
+    struct catena_info found = {0};
+    if (catena_object_parts(cli->client, bucket, key.data, key.length, parts, &found) !=
+            CATENA_OK ||
+        found.version.epoch != info->version.epoch || found.version.lsn != info->version.lsn) {
+        catena_parts_release(parts);
+        *parts = (struct catena_parts){0};
+    }
+    catena_info_release(&found);
 }
 
 static const char *why_not(const struct unseal *unseal, struct slice meta,
@@ -100,24 +105,25 @@ static struct seal_range cut(struct seal_range wanted, uint64_t size)
     return wanted;
 }
 
-char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *bucket,
-                  struct slice key, const struct catena_info *info, struct seal_range wanted,
-                  struct seal_reader **ret_reader, struct seal_range *ret_stored,
-                  uint64_t *ret_size)
+static const char *open_range(const struct unseal *unseal, struct slice meta, uint64_t stored_bytes,
+                              const struct catena_parts *parts, struct seal_range wanted,
+                              struct seal_reader **ret_reader, struct seal_range *ret_stored,
+                              uint64_t *ret_size)
 {
     struct sealed sealed;
     uint8_t data_key[SEAL_KEY_BYTES];
     struct seal_run *found = NULL;
     const struct seal_run *runs = sealed.runs;
     const char *why = "its metadata does not say how it is encrypted: it is corrupt";
-    if (sealed_find(slice_of(info->meta, info->meta_length), &sealed))
-        why = why_not(unseal, slice_of(info->meta, info->meta_length), &sealed, data_key);
+    if (sealed_find(meta, &sealed))
+        why = why_not(unseal, meta, &sealed, data_key);
     if (why == NULL && sealed.run_count == 0) {
-        found = runs_of_parts(cli, bucket, key, info, &sealed.run_count);
+        found = runs_of_parts(parts);
         runs = found;
+        sealed.run_count = parts->count;
         why = found == NULL ? "its parts cannot be looked up; try again" : NULL;
     }
-    if (why == NULL && !seal_runs_fit(runs, sealed.run_count, sealed.size, info->size))
+    if (why == NULL && !seal_runs_fit(runs, sealed.run_count, sealed.size, stored_bytes))
         why = "it is not as long as its metadata says: it is corrupt";
     if (why == NULL) {
         *ret_reader =
@@ -126,6 +132,30 @@ char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *buck
     }
     free(found);
     explicit_bzero(data_key, sizeof data_key);
+    return why;
+}
+
+const char *unseal_open_whole(const struct unseal *unseal, struct slice meta, uint64_t stored_bytes,
+                              const struct catena_parts *parts, struct seal_reader **ret_reader,
+                              uint64_t *ret_size)
+{
+    struct seal_range stored;
+    return open_range(unseal, meta, stored_bytes, parts, (struct seal_range){.length = UINT64_MAX},
+                      ret_reader, &stored, ret_size);
+}
+
+char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *bucket,
+                  struct slice key, const struct catena_info *info, struct seal_range wanted,
+                  struct seal_reader **ret_reader, struct seal_range *ret_stored,
+                  uint64_t *ret_size)
+{
+    struct slice meta = slice_of(info->meta, info->meta_length);
+    struct catena_parts parts = {0};
+    if (unseal_problem(meta) != NULL)
+        look_up_parts(cli, bucket, key, info, &parts);
+    const char *why =
+        open_range(unseal, meta, info->size, &parts, wanted, ret_reader, ret_stored, ret_size);
+    catena_parts_release(&parts);
     return why == NULL ? NULL
                        : cli_format("cannot fetch %s/%.*s: %s", bucket, (int)key.length,
                                     (const char *)key.data, why);

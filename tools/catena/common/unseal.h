@@ -33,6 +33,11 @@ char *unseal_open(struct cli *cli, const struct unseal *unseal, const char *buck
                   struct slice key, const struct catena_info *info, struct seal_range wanted,
                   struct seal_reader **ret_reader, struct seal_range *ret_stored,
                   uint64_t *ret_size);
+/* The same for the whole value, without a cluster. Of `parts` only the sizes count. Returns a
+ * constant. */
+const char *unseal_open_whole(const struct unseal *unseal, struct slice meta, uint64_t stored_bytes,
+                              const struct catena_parts *parts, struct seal_reader **ret_reader,
+                              uint64_t *ret_size);
 /* Why the stored form of an object is of no use elsewhere, or NULL. */
 const char *unseal_problem(struct slice meta);
 /* A whole value, in place of the stored one. Returns as above. */

@@ -1,0 +1,5 @@
+add_library(catena_chain_salvaged STATIC salvaged.c)
+target_link_libraries(catena_chain_salvaged PUBLIC catena_cn_salvage catena_chain_snapshots)
+catena_unit_test(salvage_replicas LIBS catena_chain_salvaged catena_chain_set_aside)
+catena_unit_test(salvage_transactions LIBS catena_chain_salvaged catena_chain_transactions)
+catena_unit_test(salvage_coding LIBS catena_chain_salvaged catena_chain_coding)

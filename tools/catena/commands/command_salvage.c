@@ -1,0 +1,67 @@
+/* salvage: becomes catena-salvage, a program of its own so that this one needs no RocksDB. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/catena/common/commands.h"
+#include "tools/catena/common/sibling.h"
+#include "tools/catena/common/unseal.h"
+
+#define PROGRAM "catena-salvage"
+
+enum { OPTION_TO };
+static const struct cli_option options[] = {
+    {"to", 0, "DIRECTORY", "where the files go; required"},
+    {"versions", 0, NULL, "also write older versions, as _versions/BUCKET/KEY/ID"},
+    {"snapshots", 0, NULL, "also write snapshots, as BUCKET@NAME/KEY"},
+    UNSEAL_KEY_FILE,
+    UNSEAL_CIPHERTEXT,
+};
+enum { OPTION_COUNT = sizeof options / sizeof options[0], OTHER_WORDS = 5 };
+
+static enum cli_exit run(struct cli *cli)
+{
+    if (cli->values[OPTION_TO] == NULL || cli->values[OPTION_TO][0] == '\0')
+        return cli_error(cli, CLI_USAGE, "salvage needs --to DIRECTORY, where the files go");
+    char **words = (char **)cli_alloc(((size_t)cli->operand_count + OPTION_COUNT + OTHER_WORDS) *
+                                      sizeof *words);
+    size_t count = 0;
+    words[count++] = cli_format(PROGRAM);
+    if (cli->is_json)
+        words[count++] = cli_format("--json");
+    if (cli->is_quiet)
+        words[count++] = cli_format("--quiet");
+    for (size_t i = 0; i < OPTION_COUNT; i++)
+        if (cli->values[i] != NULL)
+            words[count++] = cli_format("--%s=%s", options[i].name, cli->values[i]);
+    words[count++] = cli_format("--");
+    for (int i = 0; i < cli->operand_count; i++)
+        words[count++] = cli_format("%s", cli->operands[i]);
+    words[count] = NULL;
+    sibling_execute(words);
+    enum cli_exit exit =
+        cli_error(cli, CLI_FAILED, "cannot run " PROGRAM ": %s; install the package catena-server",
+                  strerror(errno));
+    while (count > 0)
+        free(words[--count]);
+    free((void *)words);
+    return exit;
+}
+
+const struct cli_command command_salvage = {
+    .name = "salvage",
+    .operands = "--to DIRECTORY DIR...",
+    .summary = "Export the objects from the directories of stopped nodes or hosts",
+    .details = "Needs no masters and no cluster, and never writes to a DIR. Give all that are left "
+               "in one\n"
+               "command: each piece comes from whichever has it intact. Objects become\n"
+               "DIRECTORY/BUCKET/KEY, as with cp -r. A second run skips the files that are there.\n"
+               "It prints a line for everything that is missing or may be outdated.\n"
+               "Exit status 0: everything came out; 8: something is missing or may be outdated;\n"
+               "7: DIRECTORY is full; 1: an object could not be decrypted or written.\n",
+    .operands_min = 1,
+    .operands_max = -1,
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .run = run,
+};

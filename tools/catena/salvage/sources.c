@@ -1,0 +1,336 @@
+#include "tools/catena/salvage/sources.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/backup.h"
+#include "base/system/directory_lock.h"
+#include "base/system/file.h"
+
+enum {
+    DEPTH_MAX = 2, /* DIR/node, and DIR/disk/node */
+    LABEL_BYTES_MAX = 2 * PATH_MAX,
+    BACKUP_BYTES_MAX = 1 << 30,
+};
+
+static bool is_same(const struct stat *a, const struct stat *b)
+{
+    return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+static bool has_entry(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    return lstat(text_format(path, sizeof path, "%s/%s", directory, name), &status) == 0;
+}
+
+/* ---- what a directory is ---- */
+
+static bool take_owner(void *context, struct slice label)
+{
+    const char *end = memmem(label.data, label.length, " starts=", strlen(" starts="));
+    if (end != NULL)
+        *(char **)context =
+            cli_format("%.*s", (int)(end - (const char *)label.data), (const char *)label.data);
+    return end != NULL;
+}
+
+/* Whose values a label of chainnode/io/values_dir.h names; NULL: there is none. Free it. */
+static char *owner_in(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+    char *owner = NULL;
+    (void)small_file_load(text_format(path, sizeof path, "%s/%s", directory, name), LABEL_BYTES_MAX,
+                          take_owner, (void *)&owner, NULL);
+    return owner;
+}
+
+static struct buf *read_backup(const char *path)
+{
+    struct buf *file = NULL;
+    struct backup backup;
+    if (file_read(path, BACKUP_BYTES_MAX, &file) != ERR_OK)
+        return NULL;
+    buf_keep_secret(file);
+    if (backup_open(buf_slice(file), &backup) == ERR_OK)
+        return file;
+    buf_unref(file);
+    return NULL;
+}
+
+/* A directory whose identity is lost may be a master's: its store will tell. */
+static bool examine(struct source *source)
+{
+    char path[PATH_MAX];
+    enum err err = identity_peek(source->path, "node", &source->identity);
+    source->is_node = err == ERR_OK || (err != ERR_NOT_OURS && has_entry(source->path, "store"));
+    source->owner = owner_in(source->path, "owner");
+    source->backup = read_backup(text_format(path, sizeof path, "%s/master.backup", source->path));
+    return !source->is_node && err != ERR_NOT_OURS && source->owner == NULL;
+}
+
+/* ---- the search ---- */
+
+/* NULL: it is known already. */
+static struct source *add(struct sources *sources, const char *path, const struct stat *status)
+{
+    for (size_t i = 0; i < sources->count; i++)
+        if (is_same(&sources->items[i].status, status))
+            return NULL;
+    sources->items = cli_realloc(sources->items, (sources->count + 1) * sizeof *sources->items);
+    sources->items[sources->count] =
+        (struct source){.path = cli_format("%s", path), .status = *status};
+    return &sources->items[sources->count++];
+}
+
+static int is_visible(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.' && strcmp(entry->d_name, "lost+found") != 0;
+}
+
+static bool is_of_use(const struct source *source)
+{
+    return source->is_node || source->owner != NULL || source->backup != NULL;
+}
+
+/* Adds the directory if it, or one below it, is of use. *ret_is_found is set if so. */
+// NOLINTNEXTLINE(misc-no-recursion): to DEPTH_MAX
+static enum cli_exit search(const struct cli *cli, struct sources *sources, const char *path,
+                            unsigned depth, bool *ret_is_found)
+{
+    struct stat status;
+    if (stat(path, &status) != 0 || !S_ISDIR(status.st_mode))
+        return CLI_OK;
+    if (access(path, R_OK | X_OK) != 0 && errno == EACCES)
+        return cli_error(cli, CLI_FAILED,
+                         "cannot read %s: permission denied; run as its owner or as root", path);
+    struct source *source = add(sources, path, &status);
+    if (source == NULL) {
+        *ret_is_found = true;
+        return CLI_OK;
+    }
+    struct dirent **entries = NULL;
+    int count =
+        examine(source) && depth < DEPTH_MAX ? scandir(path, &entries, is_visible, alphasort) : 0;
+    bool is_found = is_of_use(source);
+    enum cli_exit exit = CLI_OK;
+    for (int i = 0; i < count; i++) {
+        char *below = cli_format("%s/%s", path, entries[i]->d_name);
+        if (exit == CLI_OK)
+            exit = search(cli, sources, below, depth + 1, &is_found);
+        free(below);
+        free(entries[i]);
+    }
+    free((void *)entries);
+    if (!is_found && exit == CLI_OK) /* nothing was added after it */
+        free(sources->items[--sources->count].path);
+    *ret_is_found = *ret_is_found || is_found;
+    return exit;
+}
+
+static enum cli_exit take_operand(const struct cli *cli, struct sources *sources, const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) != 0)
+        return cli_error(cli, errno == ENOENT ? CLI_NOT_FOUND : CLI_FAILED,
+                         "cannot read %s: %s; name the directories of stopped nodes or hosts", path,
+                         strerror(errno));
+    bool is_found = false;
+    enum cli_exit exit = search(cli, sources, path, 0, &is_found);
+    struct buf *backup = S_ISREG(status.st_mode) ? read_backup(path) : NULL;
+    struct source *source = backup != NULL ? add(sources, path, &status) : NULL;
+    if (source != NULL)
+        source->backup = buf_ref(backup);
+    if (exit == CLI_OK && !is_found && backup == NULL)
+        cli_warn(cli, "%s has no data of a node, and is left out; is its disk mounted?", path);
+    buf_unref(backup);
+    return exit;
+}
+
+/* ---- values on another disk ---- */
+
+static const struct source *named_values(const struct sources *sources, const struct source *node)
+{
+    char disk[UUID_TEXT_SIZE];
+    char *owner = node->identity.id == 0 ? owner_in(node->path, "values-dir")
+                                         : cli_format("node=%u disk=%s", node->identity.id,
+                                                      uuid_format(&node->identity.disk, disk));
+    const struct source *found = NULL;
+    for (size_t i = 0; i < sources->count && owner != NULL && found == NULL; i++)
+        if (sources->items[i].owner != NULL && strcmp(sources->items[i].owner, owner) == 0)
+            found = &sources->items[i];
+    free(owner);
+    return found;
+}
+
+const char *sources_values_of(const struct sources *sources, const struct source *node)
+{
+    const struct source *values = named_values(sources, node);
+    return values != NULL ? values->path : NULL;
+}
+
+/* Values that no operand has are still found through the node's link, if that leads anywhere. */
+static void follow_link(const struct cli *cli, struct sources *sources, size_t index)
+{
+    const struct source *node = &sources->items[index];
+    char link[PATH_MAX];
+    struct stat status;
+    (void)text_format(link, sizeof link, "%s/store/values", node->path);
+    if (!node->is_node || lstat(link, &status) != 0 || !S_ISLNK(status.st_mode) ||
+        named_values(sources, node) != NULL)
+        return;
+    if (stat(link, &status) != 0) {
+        cli_warn(cli,
+                 "the values of %s are on another disk (--values-dir), and were not found; add "
+                 "that directory to the command",
+                 node->path);
+        return;
+    }
+    struct source *values = add(sources, link, &status);
+    if (values != NULL)
+        values->owner = owner_in(link, "owner");
+}
+
+/* ---- checks ---- */
+
+static enum cli_exit lock(const struct cli *cli, struct source *source)
+{
+    if (!S_ISDIR(source->status.st_mode) ||
+        directory_lock_share(source->path, &source->lock) != ERR_BUSY)
+        return CLI_OK;
+    return cli_error(cli, CLI_FAILED,
+                     "%s is in use by a running server; stop it first, or fetch its objects with "
+                     "catena cp -r",
+                     source->path);
+}
+
+static struct uuid cluster_of(const struct source *source)
+{
+    struct backup backup;
+    if (source->backup != NULL && backup_open(buf_slice(source->backup), &backup) == ERR_OK)
+        return backup.cluster;
+    return source->identity.cluster;
+}
+
+static enum cli_exit check_cluster(const struct cli *cli, struct sources *sources)
+{
+    const struct source *first = NULL;
+    for (size_t i = 0; i < sources->count; i++) {
+        const struct source *source = &sources->items[i];
+        struct uuid cluster = cluster_of(source);
+        char texts[2][UUID_TEXT_SIZE];
+        if (uuid_is_zero(&cluster))
+            continue;
+        if (first == NULL) {
+            first = source;
+            sources->cluster = cluster;
+        } else if (!uuid_equal(&cluster, &sources->cluster)) {
+            return cli_error(cli, CLI_USAGE,
+                             "%s belongs to cluster %s, but %s to cluster %s; salvage each cluster "
+                             "by itself, into a directory of its own",
+                             first->path, uuid_format(&sources->cluster, texts[0]), source->path,
+                             uuid_format(&cluster, texts[1]));
+        }
+    }
+    return CLI_OK;
+}
+
+enum cli_exit sources_refuse_none(const struct cli *cli)
+{
+    return cli_error(cli, CLI_NOT_FOUND,
+                     "found no store of a node; name the directories that were given to catena "
+                     "server, catena up --dir or catena-node --dir");
+}
+
+enum cli_exit sources_find(struct cli *cli, struct sources *ret_sources)
+{
+    enum cli_exit exit = CLI_OK;
+    *ret_sources = (struct sources){0};
+    for (int i = 0; i < cli->operand_count && exit == CLI_OK; i++)
+        exit = take_operand(cli, ret_sources, cli->operands[i]);
+    for (size_t i = 0; i < ret_sources->count && exit == CLI_OK; i++) {
+        follow_link(cli, ret_sources, i);
+        exit = lock(cli, &ret_sources->items[i]);
+        ret_sources->node_count += ret_sources->items[i].is_node;
+    }
+    if (exit == CLI_OK && ret_sources->node_count == 0)
+        return sources_refuse_none(cli);
+    return exit == CLI_OK ? check_cluster(cli, ret_sources) : exit;
+}
+
+/* By device and inode, so that links and bind mounts make no difference. */
+static bool is_inside(const char *path, const struct stat *outer)
+{
+    char *real = realpath(path, NULL);
+    bool is_found = false;
+    for (char *end = real; end != NULL && !is_found;) {
+        struct stat status;
+        is_found = stat(real[0] == '\0' ? "/" : real, &status) == 0 && is_same(&status, outer);
+        end = strrchr(real, '/');
+        if (end != NULL)
+            *end = '\0';
+    }
+    free(real);
+    return is_found;
+}
+
+/* The longest beginning of the path that exists. Free it. NULL: the rest leads up again. */
+static char *existing_part(const char *path)
+{
+    char *part = cli_format("%s%s", path[0] == '/' ? "/." : "./", path);
+    struct stat status;
+    char *slash;
+    while (stat(part, &status) != 0 && (slash = strrchr(part, '/')) != NULL) {
+        if (strcmp(slash, "/..") == 0) {
+            free(part);
+            return NULL;
+        }
+        *slash = '\0';
+    }
+    return part;
+}
+
+enum cli_exit sources_check_target(const struct cli *cli, const struct sources *sources,
+                                   const char *target)
+{
+    struct stat status;
+    bool exists = stat(target, &status) == 0;
+    char *part = existing_part(target);
+    if (part == NULL)
+        return cli_error(cli, CLI_USAGE,
+                         "--to %s leads through a missing directory; leave out \"..\"", target);
+    enum cli_exit exit = CLI_OK;
+    for (size_t i = 0; i < sources->count && exit == CLI_OK; i++) {
+        const struct source *source = &sources->items[i];
+        if (!S_ISDIR(source->status.st_mode))
+            continue;
+        if (is_inside(part, &source->status))
+            exit = cli_error(cli, CLI_USAGE,
+                             "--to %s is inside %s, which salvage never writes to; choose a "
+                             "directory on another disk",
+                             target, source->path);
+        else if (exists && is_inside(source->path, &status))
+            exit = cli_error(cli, CLI_USAGE,
+                             "--to %s contains %s, which salvage never writes to; choose an empty "
+                             "directory",
+                             target, source->path);
+    }
+    free(part);
+    return exit;
+}
+
+void sources_release(struct sources *sources)
+{
+    for (size_t i = 0; i < sources->count; i++) {
+        directory_lock_free(sources->items[i].lock);
+        buf_unref(sources->items[i].backup);
+        free(sources->items[i].owner);
+        free(sources->items[i].path);
+    }
+    free(sources->items);
+}
