@@ -141,6 +141,14 @@ enum {
     WIRE_TLS_IS_TOLD = 8, /* older releases say nothing */
 };
 
+/* What a master says of its own directory (R139): flags. */
+enum {
+    WIRE_STORE_SCRUBBED = 1, /* it has scrubbed it since its start; older releases never do */
+    WIRE_STORE_DAMAGED = 2,  /* its last scrub could not verify or repair something */
+    WIRE_STORE_REPAIRED = 4, /* it has repaired something within the last day */
+    WIRE_STORE_REPLACED = 8, /* it has replaced a corrupt master within the last day */
+};
+
 /* The kinds of servers that have a certificate. */
 enum wire_server { WIRE_SERVER_MASTER, WIRE_SERVER_NODE, WIRE_SERVER_GATEWAY };
 

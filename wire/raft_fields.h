@@ -26,7 +26,8 @@
     F(U64, commit, 0)                                                                              \
     F(U64, round, 0) /* of leadership confirmation, echoed: read index and leases (R31) */         \
     F(ARRAY, entries, raft_entry, 4096)                                                            \
-    F(UUID, witness, 0) /* another master's disk, as the sender's log records it (D11) */
+    F(UUID, witness, 0)    /* another master's disk, as the sender's log records it (D11) */       \
+    F(U32, scrub_order, 0) /* a new value makes the receiver scrub its directory; 0: no order */
 
 #define WIRE_FIELDS_raft_appended(F)                                                               \
     F(U64, term, 0)                                                                                \
@@ -39,7 +40,9 @@
     F(U64, certificate_end_s, 0) /* of the sender, since 1970; 0: it has none */                   \
     F(U8, tls, 0)                /* WIRE_TLS_* of the sender */                                    \
     F(U64, wall_ms, 0)           /* the sender's clock (R55) */                                    \
-    F(UUID, certificate, 0)      /* the sender's serial number; not ID128: Raft bounds every U64 */
+    F(UUID, certificate, 0) /* the sender's serial number; not ID128: Raft bounds every U64 */     \
+    F(U8, store, 0)         /* WIRE_STORE_* of the sender */                                       \
+    F(U32, scrub_order, 0)  /* the last one that the sender has carried out */
 
 #define WIRE_FIELDS_raft_snapshot(F)                                                               \
     F(U64, term, 0)                                                                                \

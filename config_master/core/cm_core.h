@@ -63,6 +63,12 @@ enum cm_event_kind {
     CM_EVENT_REJECTED,     /* rejection: a server was refused because of its certificate */
 };
 
+/* What a master reports of its own directory. Zeros: nothing yet. */
+struct cm_master_store {
+    uint8_t flags;        /* WIRE_STORE_* */
+    uint32_t scrub_order; /* the last one that it has carried out */
+};
+
 /* Where the median of the masters' wall clocks lies (R55), since 1970: a majority of them shows at
  * least `low_ms`, and a majority at most `high_ms`. The two differ when some are not heard, so that
  * one wrong clock of two decides nothing. Zeros: no majority is heard. */
@@ -98,6 +104,7 @@ struct cm_event {
     uint64_t id;
     enum err err;
     const struct wire_master_info *masters;
+    const struct cm_master_store *stores; /* one for each of `masters`, or NULL */
     uint32_t masters_count;
     const struct cm_rejection *rejection;
 };
@@ -142,6 +149,8 @@ void cm_core_free(struct cm_core *core);
 void cm_core_step(struct cm_core *core, const struct cm_event *event, struct cm_effects *effects);
 uint64_t cm_core_deadline_us(const struct cm_core *core);
 void cm_core_check(const struct cm_core *core);
+/* Changes whenever the masters are to scrub their directories; 0: they were never asked. */
+uint32_t cm_core_scrub_order(const struct cm_core *core);
 /* For status, tests and the simulator's oracles: the replicated state, read-only. */
 const struct cm_state *cm_core_state(const struct cm_core *core);
 /* For the simulator's oracles: the running time (R128); of a follower, the committed time. */

@@ -6,6 +6,7 @@
 #include "config_master/core/admin/bucket/op_bucket_delete.h"
 #include "config_master/core/admin/context.h"
 #include "config_master/core/admin/op_masters.h"
+#include "config_master/core/admin/op_scrub.h"
 #include "config_master/core/admin/request.h"
 #include "config_master/core/beat.h"
 #include "config_master/core/coding/coding.h"
@@ -124,6 +125,11 @@ void cm_core_free(struct cm_core *core)
     mem_free(core->swap_plan);
     cm_state_free(core->state);
     mem_free(core);
+}
+
+uint32_t cm_core_scrub_order(const struct cm_core *core)
+{
+    return core->masters_scrub_order;
 }
 
 const struct cm_state *cm_core_state(const struct cm_core *core)
@@ -514,9 +520,12 @@ static void on_masters(struct cm_core *core, const struct cm_event *event)
             memmove(core->master_addresses[i], address.data, address.length);
         core->masters[i] = event->masters[i];
         core->masters[i].address = slice_of(core->master_addresses[i], address.length);
+        core->master_stores[i] =
+            event->stores == NULL ? (struct cm_master_store){0} : event->stores[i];
     }
     if (have_moved)
         cm_publish_masters(core);
+    cm_scrub_answer(core);
 }
 
 static void on_snapshot_wanted(struct cm_core *core, const struct cm_event *event)

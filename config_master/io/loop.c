@@ -68,6 +68,7 @@ static void batch(struct master *master, struct transport_event *events, uint32_
     struct server_event tick = {.kind = SERVER_EVENT_TICK};
     if (server_deadline_us(master->server) <= master->now_us)
         master_step(master, &tick);
+    master_scrub_look(master);
     master_figures_look(master->figures);
     if (master->is_halted)
         return;

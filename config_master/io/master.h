@@ -14,11 +14,11 @@
 #include "base/daemon/identity.h"
 #include "base/map.h"
 #include "base/store/store_writer.h"
+#include "config_master/io/scrub.h"
 #include "config_master/io/settings.h"
+#include "config_master/io/store_pair.h"
 #include "config_master/server/server.h"
 #include "wire/transport/links.h"
-
-struct kv_store;
 
 enum { MASTER_TAG_MASTERS = 1, MASTER_TAG_PROBES = 2 };
 
@@ -26,8 +26,8 @@ struct master {
     const struct master_settings *settings;
     char address[BOUND_ADDRESS_BYTES + 1]; /* advertised */
     struct identity *identity;
-    struct kv_store *store;
-    struct kv kv;
+    struct store_pair *store; /* the writer's, once that runs */
+    struct master_scrub scrub;
     struct transport *transport;
     struct links *links; /* to the other masters */
     struct map grants;   /* conn -> struct buf: what the certificates of clients grant, if any */

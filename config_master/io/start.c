@@ -13,7 +13,6 @@
 #include "base/daemon/ready.h"
 #include "base/daemon/tls_only.h"
 #include "base/features.h"
-#include "base/store/kv_store.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/host.h"
@@ -25,12 +24,13 @@
 #include "wire/transport/thread_room.h"
 
 enum {
-    TEXT_BYTES = 1024,
+    TEXT_BYTES = 2048,
     QUEUE_BYTES_MAX = 64 << 20,
     FILES_KEPT = 1024, /* for the store */
     GROUP_BYTES_MAX = 8 << 20,
     GROUP_BATCHES_MAX = 256,
     PATH_BYTES = 3200,
+    STORE_IDLE_US = 1000,
 };
 
 struct process {
@@ -50,13 +50,22 @@ static enum err store_write(void *context, const struct kv_batch *const *batches
     struct process *process = context;
     char text[TEXT_BYTES / 2] = "";
     char quoted[TEXT_BYTES];
-    enum err err =
-        kv_store_write_many(process->master.store, batches, count, sync, text, sizeof text);
+    PRE(sync);
+    enum err err = store_pair_write(process->master.store, batches, count, text, sizeof text);
     if (err == ERR_OK)
         return ERR_OK;
     process->is_write_failed = true;
     log_error("store_write_failed", "err=%s text=%s", err_name(err),
               log_quote(slice_of_text(text), quoted, sizeof quoted));
+    return err;
+}
+
+static enum err store_idle(void *context, bool *ret_more)
+{
+    struct process *process = context;
+    *ret_more = false;
+    enum err err = master_scrub_run(&process->master);
+    process->is_write_failed = err != ERR_OK;
     return err;
 }
 
@@ -118,9 +127,49 @@ static void raft_trace(void *context, const char *line)
 static const char FOUNDED[] = "this master's store has been founded\n";
 static const char RESTORED[] = "this master's store has been founded from a backup\n";
 
-static char *founded_path(const struct process *process, char path[PATH_BYTES])
+static char *path_of(const struct process *process, const char *name, char path[PATH_BYTES])
 {
-    return text_format(path, PATH_BYTES, "%s/founded", process->master.settings->own.directory);
+    return text_format(path, PATH_BYTES, "%s/%s", process->master.settings->own.directory, name);
+}
+
+static bool parse_mark(void *ret_is_restored, struct slice contents)
+{
+    *(bool *)ret_is_restored = slice_equal(contents, slice_of_text(RESTORED));
+    return *(bool *)ret_is_restored || slice_equal(contents, slice_of_text(FOUNDED));
+}
+
+/* ERR_NOT_FOUND: the store has not been founded. Any other result says that it has. */
+static enum err load_mark(const struct process *process, bool *ret_is_restored)
+{
+    char path[PATH_BYTES];
+    *ret_is_restored = false;
+    return small_file_load(path_of(process, "founded", path), 4096, parse_mark, ret_is_restored,
+                           NULL);
+}
+
+static enum err store_mark(const struct process *process, bool is_restored)
+{
+    char path[PATH_BYTES];
+    return small_file_store(path_of(process, "founded", path),
+                            slice_of_text(is_restored ? RESTORED : FOUNDED), SMALL_FILE_TWICE);
+}
+
+/* R139. The file `corrupt` tells `catena server` that another start will not help. */
+static enum err give_up(struct process *process, const char *why)
+{
+    const struct service *own = &process->master.settings->own;
+    char path[PATH_BYTES];
+    text_format(
+        process->text, TEXT_BYTES,
+        "cannot open the store in %.200s: %.400s. This master may have forgotten votes or log "
+        "entries, so it does not start. Unless catena server runs it, move its directory to "
+        "%.200s.damaged, and keep it. If the "
+        "other masters have a quorum, run catena admin master-remove %u, start this one with "
+        "--join, and add it again. If not, start it with --restore BACKUP: the objects are kept, "
+        "but changes to keys, buckets and settings after that backup may be lost",
+        own->directory, why, own->directory, own->id);
+    (void)file_write(path_of(process, "corrupt", path), slice_of_text(process->text));
+    return ERR_CORRUPT;
 }
 
 /* Like --bootstrap, --restore means the first start only: the option may stay where it is. A
@@ -128,28 +177,23 @@ static char *founded_path(const struct process *process, char path[PATH_BYTES])
 static enum err read_backup(struct process *process)
 {
     const struct master_settings *settings = process->master.settings;
-    char path[PATH_BYTES];
-    struct buf *mark = NULL;
+    bool is_restored;
     if (settings->restore[0] == '\0')
         return ERR_OK;
-    enum err err = file_read(founded_path(process, path), 4096, &mark);
+    enum err err = load_mark(process, &is_restored);
     if (err == ERR_NOT_FOUND)
         return restore_read(settings, &process->backup_file, &process->backup, process->text,
                             TEXT_BYTES);
-    if (err == ERR_OK && !slice_equal(buf_slice(mark), slice_of_text(RESTORED))) {
-        err = ERR_EXISTS;
-        text_format(process->text, TEXT_BYTES,
-                    "%.200s already holds a master: --restore needs an empty directory. Keep the "
-                    "old directory until the cluster works again",
-                    settings->own.directory);
-    } else if (err != ERR_OK) {
-        text_format(process->text, TEXT_BYTES, "%.200s cannot be read: %s", path, err_text(err));
-    }
-    buf_unref(mark);
-    return err;
+    if (is_restored)
+        return ERR_OK;
+    text_format(process->text, TEXT_BYTES,
+                "%.200s already holds a master: --restore needs an empty directory. Move the old "
+                "one aside, and keep it until the cluster works again",
+                settings->own.directory);
+    return ERR_EXISTS;
 }
 
-static enum err start_identity(struct process *process)
+static enum err open_identity(struct process *process)
 {
     struct master *master = &process->master;
     const struct master_settings *settings = master->settings;
@@ -157,6 +201,8 @@ static enum err start_identity(struct process *process)
         process->backup_file == NULL ? &settings->own.cluster : &process->backup.cluster;
     enum err err = identity_open(settings->own.directory, "master", settings->own.id, cluster,
                                  &master->identity, process->text, TEXT_BYTES);
+    if (err == ERR_CORRUPT)
+        return give_up(process, "its identity is missing or corrupt in both copies");
     if (err != ERR_OK)
         return err;
     ready_clear(settings->own.directory);
@@ -172,39 +218,34 @@ static enum err start_identity(struct process *process)
     }
     if (uuid_is_zero(&master->identity->cluster))
         identity_adopt(master->identity, cluster);
-    return identity_start(master->identity, clock_wall_ms(), process->text, TEXT_BYTES);
+    return ERR_OK;
 }
 
+static enum err start_identity(struct process *process)
+{
+    return identity_start(process->master.identity, clock_wall_ms(), process->text, TEXT_BYTES);
+}
+
+/* A new directory gets its identity first. Any other keeps the one that it has until both stores
+ * are current, because that tells whether an older release ran last. */
 static enum err open_store(struct process *process)
 {
     struct master *master = &process->master;
-    static const struct kv_store_family families[] = {
-        [RAFT_FAMILY_LOG] = {.name = "log", .write_buffer_bytes = 4 << 20},
-        [RAFT_FAMILY_META] = {.name = "meta", .write_buffer_bytes = 4 << 20},
-    };
-    char path[PATH_BYTES];
-    char text[TEXT_BYTES / 2] = "";
-    const struct kv_store_options options = {
-        .directory = text_format(path, sizeof path, "%s/store", master->settings->own.directory),
-        .families = families,
-        .family_count = ARRAY_COUNT(families),
-        .create = true,
-        .cache_bytes = 8 << 20,
-        .wal_bytes_max = 32 << 20,
-        .has_witness = true, /* a master that forgets a vote or an entry breaks Raft for all */
-    };
-    enum err err = kv_store_open(&options, &master->store, text, sizeof text);
+    const char *directory = master->settings->own.directory;
+    char text[TEXT_BYTES / 4] = "";
+    bool is_new = uuid_is_zero(&master->identity->disk);
+    enum err err = is_new ? start_identity(process) : ERR_OK;
+    if (err != ERR_OK)
+        return err;
+    err = store_pair_open(directory, master->identity->source, &master->store, text, sizeof text);
+    if (err == ERR_CORRUPT)
+        return give_up(process, text);
     if (err != ERR_OK) {
-        const char *advice = err != ERR_CORRUPT
-                                 ? ""
-                                 : "; if the other masters serve, remove it there (catena admin "
-                                   "master-remove) and add it again with an empty directory";
-        text_format(process->text, TEXT_BYTES, "cannot open the store in %.200s: %s (%.300s)%s",
-                    master->settings->own.directory, err_text(err), text, advice);
+        text_format(process->text, TEXT_BYTES, "cannot open the store in %.200s: %s (%s)",
+                    directory, err_text(err), text);
         return err;
     }
-    master->kv = kv_store_interface(master->store);
-    return ERR_OK;
+    return is_new ? ERR_OK : start_identity(process);
 }
 
 /* What is told to people; the others dial what --masters or master-add says. */
@@ -229,8 +270,7 @@ static struct raft_configuration only_self(const struct master_settings *setting
 }
 
 /* `state`: of a restore, at that index; else NULL. */
-static enum err write_founding(struct process *process, const char *marker, struct buf *state,
-                               uint64_t index)
+static enum err write_founding(struct process *process, struct buf *state, uint64_t index)
 {
     struct master *master = &process->master;
     const struct master_settings *settings = master->settings;
@@ -242,11 +282,12 @@ static enum err write_founding(struct process *process, const char *marker, stru
     else
         server_bootstrap(batch, settings->bootstrap ? &settings->founders : &nobody);
     char text[TEXT_BYTES / 2] = "";
-    enum err err = kv_store_write(master->store, batch, true, text, sizeof text);
+    const struct kv_batch *const batches[] = {batch};
+    enum err err = store_pair_write(master->store, batches, 1, text, sizeof text);
     kv_batch_free(batch);
     process->is_write_failed = err != ERR_OK;
     if (err == ERR_OK)
-        err = file_write(marker, slice_of_text(state != NULL ? RESTORED : FOUNDED));
+        err = store_mark(process, state != NULL);
     if (err != ERR_OK)
         text_format(process->text, TEXT_BYTES, "cannot write to %.200s: %s (%.300s)",
                     settings->own.directory, err_text(err), text);
@@ -259,7 +300,7 @@ static enum err write_founding(struct process *process, const char *marker, stru
     return err;
 }
 
-static enum err restore_store(struct process *process, const char *marker)
+static enum err restore_store(struct process *process)
 {
     struct master *master = &process->master;
     struct buf *state = NULL;
@@ -267,7 +308,7 @@ static enum err restore_store(struct process *process, const char *marker)
     enum err err = restore_run(master->settings, master->identity, &process->backup,
                                &master->stop_asked, &state, &index, process->text, TEXT_BYTES);
     if (err == ERR_OK)
-        err = write_founding(process, marker, state, index);
+        err = write_founding(process, state, index);
     buf_unref(state);
     return err;
 }
@@ -279,39 +320,33 @@ static enum err found_store(struct process *process)
 {
     struct master *master = &process->master;
     const struct master_settings *settings = master->settings;
-    char marker[PATH_BYTES];
-    founded_path(process, marker);
+    const struct kv kv = store_pair_interface(master->store);
     enum err err = ERR_OK;
-    bool is_empty = server_store_is_empty(&master->kv, &err);
+    bool is_empty = server_store_is_empty(&kv, &err);
     if (err != ERR_OK) {
         text_format(process->text, TEXT_BYTES, "the store in %.200s cannot be read: %s",
                     settings->own.directory, err_text(err));
         return err;
     }
-    struct buf *mark = NULL;
-    enum err marked = file_read(marker, 4096, &mark);
-    buf_unref(mark);
-    if (!is_empty)
-        return marked == ERR_NOT_FOUND
-                   ? file_write(marker,
-                                slice_of_text(process->backup_file != NULL ? RESTORED : FOUNDED))
-                   : ERR_OK;
-    if (marked != ERR_NOT_FOUND) {
-        text_format(process->text, TEXT_BYTES,
-                    "the store in %.200s is lost: remove this master from the cluster, empty the "
-                    "directory, start it with --join and add it again",
-                    settings->own.directory);
-        return ERR_DISK_LOST;
+    bool is_restored;
+    bool is_marked = load_mark(process, &is_restored) != ERR_NOT_FOUND;
+    if (!is_empty) {
+        err = store_mark(process, is_restored || process->backup_file != NULL);
+        text_format(process->text, TEXT_BYTES, "cannot write %.200s/founded: %s",
+                    settings->own.directory, err_text(err));
+        return err;
     }
+    if (is_marked)
+        return give_up(process, "it is lost, with its copy");
     if (process->backup_file != NULL)
-        return restore_store(process, marker);
+        return restore_store(process);
     if (!settings->bootstrap && !settings->join) {
         text_format(process->text, TEXT_BYTES,
                     "the store in %.200s was never initialized: start with --bootstrap or --join",
                     settings->own.directory);
         return ERR_INVALID;
     }
-    return write_founding(process, marker, NULL, 0);
+    return write_founding(process, NULL, 0);
 }
 
 static enum err start_server(struct process *process)
@@ -328,13 +363,16 @@ static enum err start_server(struct process *process)
     if (log_is_on(LOG_LEVEL_DEBUG))
         options.raft.trace.emit = raft_trace;
     master->now_us = clock_boot_us();
-    enum err err =
-        server_new(&options, random_seed(), master->now_us, &master->kv, &master->server);
+    char path[PATH_BYTES];
+    const struct kv kv = store_pair_interface(master->store);
+    enum err err = server_new(&options, random_seed(), master->now_us, &kv, &master->server);
+    if (err == ERR_CORRUPT)
+        return give_up(process, "its records contradict each other");
     if (err != ERR_OK)
-        text_format(process->text, TEXT_BYTES,
-                    "the store in %.200s cannot be used: %s; remove this master from the cluster, "
-                    "empty the directory, start it with --join and add it again",
+        text_format(process->text, TEXT_BYTES, "the store in %.200s cannot be used: %s",
                     master->settings->own.directory, err_text(err));
+    else
+        (void)unlink(path_of(process, "corrupt", path));
     return err;
 }
 
@@ -408,6 +446,8 @@ static void start_writer(struct process *process)
 {
     const struct store_writer_options writer = {
         .write = store_write,
+        .idle = store_idle,
+        .idle_us = STORE_IDLE_US,
         .wake = store_wake,
         .context = process,
         .group_bytes_max = GROUP_BYTES_MAX,
@@ -439,7 +479,7 @@ static enum err start(struct process *process)
     if (err == ERR_OK)
         err = read_backup(process);
     if (err == ERR_OK)
-        err = start_identity(process);
+        err = open_identity(process);
     if (err == ERR_OK)
         err = open_store(process);
     if (err == ERR_OK)
@@ -477,8 +517,7 @@ static void stop(struct process *process)
     if (master->transport != NULL)
         transport_free(master->transport);
     master_inbound_release(master);
-    if (master->store != NULL)
-        kv_store_close(master->store);
+    store_pair_close(master->store);
     identity_close(master->identity);
 }
 

@@ -56,6 +56,7 @@ struct server_peer {
     struct id128 certificate;   /* the serial number of that certificate */
     uint64_t wall_ms;           /* its clock, 0: not told, ... */
     uint64_t wall_heard_us;     /* ... as we heard then */
+    struct cm_master_store store; /* as it said last */
     uint64_t log_term;    /* the newest term of ours in which it has acknowledged entries, or 0, */
     struct uuid log_disk; /* ... and the disk that it named on that connection */
     struct uuid admitted_disk; /* from which its last message was admitted, and so is answered */
@@ -89,6 +90,7 @@ struct server {
     struct raft_configuration found;                    /* where masters were reached last */
     struct wire_master_info masters[BOUND_MASTERS + 1]; /* last told to the cluster core */
     struct raft_configuration masters_addresses;        /* owns their addresses */
+    struct cm_master_store stores[BOUND_MASTERS];       /* last told, one for each of `masters` */
     uint32_t masters_count;
     bool masters_told;
     uint8_t tls;                    /* WIRE_TLS_* of this master */
@@ -97,8 +99,10 @@ struct server {
     uint64_t refused_disks;
     struct server_identity refused_told; /* each is traced once, not with every attempt */
     uint64_t refused_messages;
-    uint64_t certificate_end_s; /* of ours */
-    struct id128 certificate;   /* the serial number of ours */
+    uint64_t certificate_end_s;   /* of ours */
+    struct id128 certificate;     /* the serial number of ours */
+    struct cm_master_store store; /* of this master */
+    uint32_t scrub_order;         /* the last one that a leader has sent us */
     uint64_t now_us;
     uint64_t wall_ms;
     bool halted;

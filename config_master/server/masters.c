@@ -213,7 +213,11 @@ void server_master_receive(struct server *server, struct server_peer *peer, bool
         peer->tls = message->u.raft_appended.tls;
         peer->wall_ms = message->u.raft_appended.wall_ms;
         peer->wall_heard_us = server->now_us;
+        peer->store = (struct cm_master_store){.flags = message->u.raft_appended.store,
+                                               .scrub_order = message->u.raft_appended.scrub_order};
     }
+    if (message->type == WIRE_RAFT_APPEND && message->u.raft_append.scrub_order != 0)
+        server->scrub_order = message->u.raft_append.scrub_order;
     struct raft_event event = {.kind = RAFT_EVENT_RECEIVE, .message = message};
     server_step_raft(server, &event);
 }
@@ -245,10 +249,13 @@ void server_master_send(struct server *server, uint32_t to, struct wire_message 
         id128_put(effect->message.u.raft_appended.certificate.bytes, server->certificate);
         effect->message.u.raft_appended.tls = server->tls;
         effect->message.u.raft_appended.wall_ms = server->wall_ms;
+        effect->message.u.raft_appended.store = server->store.flags;
+        effect->message.u.raft_appended.scrub_order = server->store.scrub_order;
     } else if (message->type == WIRE_RAFT_VOTE) {
         effect->message.u.raft_vote.witness = server_identity_witness(server, to);
     } else if (message->type == WIRE_RAFT_APPEND) {
         effect->message.u.raft_append.witness = server_identity_witness(server, to);
+        effect->message.u.raft_append.scrub_order = cm_core_scrub_order(server->core);
     } else if (message->type == WIRE_RAFT_SNAPSHOT) {
         effect->message.u.raft_snapshot.witness = server_identity_witness(server, to);
     }
@@ -264,6 +271,17 @@ void server_set_certificate(struct server *server, struct id128 serial, uint64_t
 void server_set_tls(struct server *server, uint8_t tls)
 {
     server->tls = tls;
+}
+
+void server_set_store(struct server *server, struct cm_master_store store)
+{
+    server->store = store;
+}
+
+uint32_t server_scrub_order(const struct server *server)
+{
+    return raft_role(server->raft) == RAFT_LEADER ? cm_core_scrub_order(server->core)
+                                                  : server->scrub_order;
 }
 
 void server_change_masters(struct server *server, uint64_t id, uint32_t target, bool add,
@@ -399,6 +417,24 @@ static bool same_master(const struct wire_master_info *a, const struct wire_mast
            id128_equal(a->certificate, b->certificate);
 }
 
+/* True if one has changed. */
+static bool update_stores(struct server *server, const struct wire_master_info *masters,
+                          uint32_t count)
+{
+    bool has_changed = false;
+    for (uint32_t i = 0; i < count; i++) {
+        struct cm_master_store store = server->store;
+        if (masters[i].master != server->options.raft.id) {
+            const struct server_peer *peer = server_peer_find(server, masters[i].master);
+            store = peer == NULL ? (struct cm_master_store){0} : peer->store;
+        }
+        has_changed = has_changed || store.flags != server->stores[i].flags ||
+                      store.scrub_order != server->stores[i].scrub_order;
+        server->stores[i] = store;
+    }
+    return has_changed;
+}
+
 void server_masters_update(struct server *server, bool always)
 {
     if (server->halted)
@@ -407,7 +443,8 @@ void server_masters_update(struct server *server, bool always)
     struct raft_configuration addresses;
     struct wire_master_info masters[BOUND_MASTERS];
     uint32_t count = server_masters_fill(server, &addresses, masters);
-    bool same = server->masters_told && count == server->masters_count;
+    bool same = !update_stores(server, masters, count) && server->masters_told &&
+                count == server->masters_count;
     for (uint32_t i = 0; same && i < count; i++)
         same = same_master(&masters[i], &server->masters[i]);
     if (same && !always)
@@ -417,6 +454,7 @@ void server_masters_update(struct server *server, bool always)
         server_masters_fill(server, &server->masters_addresses, server->masters);
     struct cm_event event = {.kind = CM_EVENT_MASTERS,
                              .masters = server->masters,
+                             .stores = server->stores,
                              .masters_count = server->masters_count};
     server_step_cm(server, &event);
 }

@@ -136,6 +136,10 @@ void server_found_at(struct server *server, uint32_t master, const char *address
 void server_set_certificate(struct server *server, struct id128 serial, uint64_t end_s);
 /* WIRE_TLS_* of this master, now. */
 void server_set_tls(struct server *server, uint8_t tls);
+/* The state of this master's directory: told to the leader and to status, from the next step on. */
+void server_set_store(struct server *server, struct cm_master_store store);
+/* When this changes, the driver scrubs the directory, and then reports it with server_set_store. */
+uint32_t server_scrub_order(const struct server *server);
 void server_step(struct server *server, const struct server_event *event,
                  struct server_effects *effects);
 uint64_t server_deadline_us(const struct server *server);

@@ -382,8 +382,7 @@ void cm_admin_tick(struct cm_core *core)
                 core, request, ERR_OK, 0, 0, "%s",
                 "some nodes have not received the change yet; it applies there as soon as they do");
         else if (request->phase == CM_PHASE_TELLING)
-            cm_request_reply(core, request, ERR_TIMEOUT, 0, 0,
-                             "not every node has answered; `catena status` shows which scrubs run");
+            cm_scrub_expired(core, request);
         else
             cm_request_reply(core, request, ERR_TIMEOUT, request->bucket, request->marked_version,
                              "not every chain head has acknowledged the new map yet; a chain may "

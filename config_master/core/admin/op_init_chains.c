@@ -75,8 +75,8 @@ static bool refuse_old_data(struct cm_core *core, struct cm_request *request)
         cm_request_reply(
             core, request, ERR_EXISTS, 0, 0,
             "node %u holds data of this cluster, whose masters were lost: restore them "
-            "from a backup (catena-master --restore FILE). To give the data up, start "
-            "the nodes with empty directories",
+            "from a backup (catena-master --restore FILE). To begin without that data, "
+            "move the nodes' directories aside",
             core->state->nodes[i]->id);
         return true;
     }

@@ -6,6 +6,7 @@
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/effects.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/status/master_stores.h"
 
 enum { TOLD_WITHIN_US = 5000000 };
 
@@ -18,6 +19,11 @@ static bool is_wanted(const struct cm_core *core, const struct cm_request *reque
                       const struct cm_live *live)
 {
     return (request->a == 0 || request->a == live->node) && cm_is_alive(core, live->node);
+}
+
+static bool is_for_masters(const struct cm_request *request)
+{
+    return request->a == 0 && cm_request_name(request).length == 0;
 }
 
 /* NULL, or why the request cannot be done. */
@@ -68,6 +74,8 @@ void cm_op_scrub(struct cm_core *core, struct cm_request *request)
         live->scrub_rate = request->b;
         live->scrub_stop = cm_request_name(request).length > 0;
     }
+    if (is_for_masters(request))
+        core->masters_scrub_order = (uint32_t)(request->nonce ^ request->nonce >> 32) | 1u << 31;
     request->phase = CM_PHASE_TELLING;
     request->deadline_us = core->now_us + TOLD_WITHIN_US;
 }
@@ -79,20 +87,56 @@ void cm_scrub_order(const struct cm_live *live, struct wire_beat_reply *reply)
     reply->scrub_stop = live->scrub_stop;
 }
 
-/* A request is done when no node is left that has to hear of it. A node that dies meanwhile is not
- * waited for: status shows what runs. */
-static void answer_told(struct cm_core *core)
+/* A node that dies meanwhile is not waited for: status shows what runs. */
+static bool waits_for_nodes(const struct cm_core *core, const struct cm_request *request)
+{
+    size_t cursor = 0;
+    const struct cm_live *live;
+    while ((live = map_next(&core->lives, &cursor, NULL)) != NULL)
+        if (is_waited_for(core, live, request->nonce))
+            return true;
+    return false;
+}
+
+static bool waits_for_masters(const struct cm_core *core, const struct cm_request *request)
+{
+    for (uint32_t i = 0; is_for_masters(request) && i < core->masters_count; i++)
+        if (core->masters[i].reachable && core->master_stores[i].flags != 0 &&
+            core->master_stores[i].scrub_order != core->masters_scrub_order)
+            return true;
+    return false;
+}
+
+static void answer(struct cm_core *core, struct cm_request *request)
+{
+    struct text damage;
+    text_init(&damage);
+    if (is_for_masters(request))
+        cm_master_stores_print(core, &damage);
+    cm_request_reply(core, request, damage.length > 0 ? ERR_CORRUPT : ERR_OK, 0, 0, "%s%s",
+                     text_cstr(&damage),
+                     damage.length > 0 ? "The nodes have begun their scrubs" : "");
+    text_release(&damage);
+}
+
+void cm_scrub_answer(struct cm_core *core)
 {
     LIST_FOREACH_SAFE (link, &core->admin->requests) {
         struct cm_request *request = CONTAINER_OF(link, struct cm_request, link);
-        bool is_done = request->phase == CM_PHASE_TELLING;
-        size_t cursor = 0;
-        const struct cm_live *live;
-        while (is_done && (live = map_next(&core->lives, &cursor, NULL)) != NULL)
-            is_done = !is_waited_for(core, live, request->nonce);
-        if (is_done)
-            cm_request_reply(core, request, ERR_OK, 0, 0, "%s", "");
+        if (request->phase == CM_PHASE_TELLING && !waits_for_nodes(core, request) &&
+            !waits_for_masters(core, request))
+            answer(core, request);
     }
+}
+
+/* A slow master does not fail the request: status shows its result later. */
+void cm_scrub_expired(struct cm_core *core, struct cm_request *request)
+{
+    if (waits_for_nodes(core, request))
+        cm_request_reply(core, request, ERR_TIMEOUT, 0, 0,
+                         "not every node has answered; `catena status` shows which scrubs run");
+    else
+        answer(core, request);
 }
 
 void cm_scrub_told(struct cm_core *core, struct cm_live *live, const struct wire_scrub *scrub)
@@ -111,7 +155,7 @@ void cm_scrub_told(struct cm_core *core, struct cm_live *live, const struct wire
     if (live->scrub_order == 0 || scrub->order != live->scrub_order)
         return;
     live->scrub_order = 0; /* not again after a restart of the node */
-    answer_told(core);
+    cm_scrub_answer(core);
 }
 
 void cm_scrub_status(const struct cm_core *core, struct wire_message *message)

@@ -19,6 +19,7 @@
 #include "config_master/core/status/cut_links.h"
 #include "config_master/core/status/durability.h"
 #include "config_master/core/status/layout.h"
+#include "config_master/core/status/master_stores.h"
 #include "config_master/core/status/outlook.h"
 
 void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *admin)
@@ -45,6 +46,7 @@ void cm_op_status(struct cm_core *core, uint64_t conn, const struct wire_admin *
         cm_cut_links_status(core, message);
         cm_quotas_status(core, message);
         cm_start_status(core, message);
+        cm_master_stores_status(core, message);
         cm_layout_status(core, message);
         cm_durability_status(core, message);
         reply->time_ms = core->time.running_ms;

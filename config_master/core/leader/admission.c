@@ -131,7 +131,8 @@ static enum admission decide(struct cm_core *core, const struct wire_heartbeat *
     if (beat->incarnation < known->incarnation) {
         *ret_err = same_disk ? ERR_DUPLICATE_ID : ERR_WRONG_DISK;
         *ret_why = same_disk ? "a newer process of this node has registered; if this disk was "
-                               "restored from an older copy, start again with an empty directory"
+                               "restored from an older copy, move its directory aside, start "
+                               "again, and keep it until catena status --check passes"
                              : "the cluster knows this id with another disk and a higher "
                                "incarnation; remove the node first, or use another id";
         return ADMISSION_REFUSE;
@@ -140,7 +141,8 @@ static enum admission decide(struct cm_core *core, const struct wire_heartbeat *
         bool same_process =
             same_disk && uuid_equal(&known->boot, &beat->boot) && known->pid == beat->pid;
         *ret_why = "another process with the same id and incarnation has registered; if the "
-                   "directory was copied, give one of them another id and an empty directory";
+                   "directory was copied, stop using the copy, and give that process another id "
+                   "and a new directory";
         return same_process ? ADMISSION_ACCEPT : ADMISSION_REFUSE;
     }
     if (!known_may_be_alive(core, known, live))

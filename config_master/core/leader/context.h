@@ -177,9 +177,11 @@ struct cm_core {
     uint64_t next_id;    /* of proposals and reads: never reused */
     struct wire_master_info masters[BOUND_MASTERS];
     char master_addresses[BOUND_MASTERS][BOUND_ADDRESS_BYTES + 1];
+    struct cm_master_store master_stores[BOUND_MASTERS];
     uint32_t masters_count;
-    struct cm_joining joining; /* set by MASTER_ADD */
-    struct map conns;          /* conn -> struct cm_conn; kept across terms */
+    uint32_t masters_scrub_order; /* set by SCRUB */
+    struct cm_joining joining;    /* set by MASTER_ADD */
+    struct map conns;             /* conn -> struct cm_conn; kept across terms */
 
     /* Nodes (live.c, detector.c, rescue.c). */
     struct map lives;        /* node id -> struct cm_live; see cm_detector_reset() */

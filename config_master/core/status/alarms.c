@@ -16,6 +16,7 @@
 #include "config_master/core/status/coding_status.h"
 #include "config_master/core/status/jobs.h"
 #include "config_master/core/status/layout.h"
+#include "config_master/core/status/master_stores.h"
 
 enum {
     ALARM_BYTES_MAX = 900, /* of a status reply's text */
@@ -127,6 +128,7 @@ struct source {
 /* Most urgent first: alarms that do not fit into the reply are only counted. */
 static const struct source sources[] = {
     {.of_cluster = print_joining},
+    {.of_cluster = cm_master_stores_print},
     {.of_cluster = cm_time_print},
     {.of_cluster = cm_certificates_print},
     {.of_cluster = cm_coding_print_margins},

@@ -447,6 +447,48 @@ case_master_lost() {
     serve former a b c && await replicated && check_files && stop server
 }
 
+flip() { # FILE...: changes a bit in the middle of each
+    local file at
+    for file in "$@"; do
+        at=$(($(stat -c %s "$file") / 2))
+        printf '%b' "\\$(printf %03o $(($(od -An -tu1 -j "$at" -N1 "$file") ^ 1)))" |
+            dd of="$file" bs=1 seek="$at" conv=notrunc status=none
+    done
+}
+
+# R138, R139.
+case_damaged_files() {
+    local small=(d/{volume,host/state,node/identity,master/identity,master/founded}) before command
+    serve d && store_files && stop server
+    before=$(cat d/volume d/host/state && grep -h disk= d/{node,master}/identity)
+    say "a flipped bit in each small file, and in the only master's log"
+    flip "${small[@]}" d/host/*.pem d/master/store/*.log
+    serve d && check_files
+    until_true 10 "status has a notice" status_is '.notices | test("Master 101 repaired")'
+    say "damage to both stores while the master runs"
+    flip d/master/store{,.copy}/MANIFEST-*
+    must catena admin scrub
+    is 3 "$(grep -c event=store_rewritten log)"
+    say "damage that cannot be repaired is an alarm, until it can"
+    mkdir d/master/founded.new && flip d/master/founded
+    refused 8 'master 101 cannot verify or repair' catena admin scrub
+    must status_is '.is_healthy | not'
+    rmdir d/master/founded.new
+    must catena admin scrub
+    healthy && stop server
+    say "missing files"
+    rm -r "${small[@]}" d/master/store
+    serve d && check_files && stop server
+    is "$before" "$(cat d/volume d/host/state && grep -h disk= d/{node,master}/identity)"
+    say "both stores are damaged: one command"
+    flip d/master/store{,.copy}/*.log
+    refused 1 'may be lost. Start once with: catena server --restore' catena server d
+    read -ra command <<<"$(sed -n 's/.*Start once with: //p' "$work/stderr" | tail -n 1)"
+    launch "${command[@]}"
+    await ready && check_files && stop server
+    must test -e d/master.damaged/store/CURRENT
+}
+
 metric() { curl -s "127.0.0.1:$1/metrics" "${@:3}" | grep -xE -- "$2"; } # PORT LINE CURL_OPTION...
 
 case_backups() {

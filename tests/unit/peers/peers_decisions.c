@@ -175,6 +175,13 @@ START_TEST(a_master_that_lost_its_disk_is_removed_and_comes_back_under_a_new_id)
     uint32_t id = 0;
     survey.list.count = 0;
     state = (struct host_state){.number = 1, .last_master_id = 101};
+    struct membership_facts corrupt = facts;
+    corrupt.master_id = 101;
+    corrupt.is_master_corrupt = true;
+    ck_assert(membership_master_change(&corrupt, &id) == MEMBERSHIP_SET_MASTER_ASIDE);
+    masters[0].is_leader = false;
+    ck_assert(membership_master_change(&corrupt, &id) == MEMBERSHIP_NOTHING);
+    masters[0].is_leader = true;
     ck_assert(membership_master_change(&facts, &id) == MEMBERSHIP_REMOVE_MASTER && id == 101);
     view.master_count = 2;
     ck_assert(membership_master_change(&facts, &id) == MEMBERSHIP_START_MASTER && id == 102);

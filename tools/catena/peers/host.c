@@ -34,6 +34,8 @@ struct greeting host_greeting(const struct peers *peers)
                                 .process = peers->process,
                                 .master_id = peers->master_id,
                                 .disk_count = (uint32_t)peers->options->disk_count};
+    if (peers->is_master_corrupt) /* it must not hold up a restore */
+        greeting.master_id = 0;
     memcpy(greeting.peers, peers->survey.list.text, sizeof greeting.peers);
     return greeting;
 }

@@ -1,11 +1,14 @@
 #include "tools/catena/peers/host_files.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/daemon/identity.h"
 #include "base/daemon/log.h"
 #include "base/daemon/small_file.h"
+#include "base/system/directory_lock.h"
 #include "base/system/file.h"
 #include "base/tls/issue.h"
 
@@ -79,14 +82,16 @@ bool host_state_load(const struct peers_options *options, struct host_state *ret
     return false;
 }
 
-static bool has_copy(const char *directory, const struct text *encoded)
+static bool is_same(void *encoded, struct slice contents)
+{
+    return slice_equal(contents, slice_of_text(text_cstr(encoded)));
+}
+
+static bool has_copy(const char *directory, struct text *encoded)
 {
     char path[PATH_MAX];
-    struct buf *bytes = NULL;
-    bool is_same = file_read(state_path(directory, path), HOST_TEXT_SIZE, &bytes) == ERR_OK &&
-                   slice_equal(buf_slice(bytes), slice_of_text(text_cstr(encoded)));
-    buf_unref(bytes);
-    return is_same;
+    return small_file_load(state_path(directory, path), HOST_TEXT_SIZE, is_same, encoded, NULL) ==
+           ERR_OK;
 }
 
 bool host_state_store(const struct peers_options *options, struct host_state *state,
@@ -127,10 +132,69 @@ uint32_t host_master_id(const char *home)
     return identity_peek_id(text_format(path, sizeof path, "%s/master", home));
 }
 
-bool host_master_is_initialized(const char *home)
+static bool master_has(const char *home, const char *name)
 {
     char path[PATH_MAX];
-    return access(text_format(path, sizeof path, "%s/master/founded", home), F_OK) == 0;
+    return access(text_format(path, sizeof path, "%s/master/%s", home, name), F_OK) == 0;
+}
+
+bool host_master_is_initialized(const char *home)
+{
+    return master_has(home, "founded") || master_has(home, "founded" SMALL_FILE_COPY_SUFFIX);
+}
+
+bool host_master_is_corrupt(const char *home)
+{
+    return master_has(home, "corrupt");
+}
+
+void host_master_advise(const struct peers_options *options, struct text *text)
+{
+    text_append(text,
+                "%s/master is corrupt beyond repair. If the cluster has other masters, start "
+                "them: once they have a quorum, this one is replaced automatically. Otherwise "
+                "restore it from its last backup. The objects are kept, but changes to keys, "
+                "buckets and settings after that backup may be lost. Start once with: catena "
+                "server --restore %s/master.backup",
+                options->home, options->home);
+    for (size_t i = 0; i < options->disk_count; i++)
+        text_append(text, " %s", options->disks[i].directory);
+}
+
+static enum err rename_durably(const char *from, const char *to)
+{
+    return rename(from, to) == 0 ? file_sync_directory_of(to) : err_of_errno(errno);
+}
+
+/* The new master looks for master.damaged, so an earlier one makes way. */
+static enum err move_aside(const char *master, char aside[PATH_MAX])
+{
+    char older[PATH_MAX];
+    enum err err = ERR_OK;
+    text_format(aside, PATH_MAX, "%s.damaged", master);
+    for (unsigned n = 1; err == ERR_OK && access(aside, F_OK) == 0; n++)
+        if (access(text_format(older, sizeof older, "%s.%u", aside, n), F_OK) != 0)
+            err = rename_durably(aside, older);
+    return err == ERR_OK ? rename_durably(master, aside) : err;
+}
+
+bool host_master_set_aside(const char *home, struct text *why)
+{
+    char master[PATH_MAX];
+    char aside[PATH_MAX];
+    char text[PATH_MAX];
+    struct directory_lock *lock = NULL;
+    text_format(master, sizeof master, "%s/master", home);
+    enum err err = directory_lock_take(master, &lock, text, sizeof text);
+    if (err == ERR_OK)
+        err = move_aside(master, aside);
+    directory_lock_free(lock);
+    if (err == ERR_OK)
+        log_warning("master_set_aside", "directory=%s",
+                    log_quote(slice_of_text(aside), text, sizeof text));
+    else
+        text_append(why, "cannot move the corrupt %s aside: %s", master, err_text(err));
+    return err == ERR_OK;
 }
 
 const char *host_certificate_path(const char *directory, enum certificate_role role,

@@ -24,6 +24,13 @@ uint32_t host_master_id(const char *home);
 /* True once the master has created its Raft log. */
 bool host_master_is_initialized(const char *home);
 
+/* True if the master's last start found that it may have lost part of its log (R139). */
+bool host_master_is_corrupt(const char *home);
+/* For such a master while no other has a quorum: appends what is at stake, and the command. */
+void host_master_advise(const struct peers_options *options, struct text *text);
+/* Renames master/ to master.damaged/, unless a process has it. Deletes nothing. */
+bool host_master_set_aside(const char *home, struct text *why);
+
 const char *host_certificate_path(const char *directory, enum certificate_role role,
                                   char out[PATH_MAX]);
 

@@ -146,6 +146,8 @@ enum membership_change membership_master_change(const struct membership_facts *f
     const struct catena_cluster *view = facts->view;
     if (leader_of(view) == 0 || count_usable_nodes(view, facts->state->number) == 0)
         return MEMBERSHIP_NOTHING;
+    if (facts->is_master_corrupt && !leads(facts))
+        return MEMBERSHIP_SET_MASTER_ASIDE;
     for (size_t i = 0; i < view->master_count; i++) {
         const struct catena_master *master = &view->masters[i];
         bool was_here = master->master / HOST_IDS == facts->state->number ||

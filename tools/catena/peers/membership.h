@@ -27,14 +27,16 @@ struct membership_facts {
     uint32_t master_id;       /* of the master whose directory is on this host; 0: none */
     const uint32_t *node_ids; /* in the order of the disks */
     size_t disk_count;
-    uint32_t chains;   /* --chains; 0: not given */
-    uint32_t replicas; /* --replicas; 0: not given */
+    bool is_master_corrupt; /* that master cannot start again (R139) */
+    uint32_t chains;        /* --chains; 0: not given */
+    uint32_t replicas;      /* --replicas; 0: not given */
 };
 
 enum membership_change {
     MEMBERSHIP_NOTHING,
-    MEMBERSHIP_REMOVE_MASTER, /* this host ran it, and has lost its directory */
-    MEMBERSHIP_START_MASTER,  /* on an empty directory, without a vote */
+    MEMBERSHIP_SET_MASTER_ASIDE, /* it is corrupt, and the others have a quorum */
+    MEMBERSHIP_REMOVE_MASTER,    /* this host ran it, and has lost its directory */
+    MEMBERSHIP_START_MASTER,     /* on an empty directory, without a vote */
     MEMBERSHIP_ADD_MASTER,
 };
 

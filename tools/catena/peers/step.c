@@ -83,7 +83,7 @@ static void detect_second_cluster(struct peers *peers)
     text_append(&peers->warning,
                 "this host has created a second cluster, and has stopped serving S3: %s knows it "
                 "as a member of cluster %s. Copy out any new objects, then restart it with all "
-                "hosts in --peers, on its original disks or empty ones (see docs/cluster.md)",
+                "hosts in --peers, on its original disks or new ones (see docs/cluster.md)",
                 other->name, uuid_format(&other->cluster, cluster));
     log_error("second_cluster", "text=%s",
               log_quote(slice_of_text(text_cstr(&peers->warning)), quoted, sizeof quoted));
@@ -146,6 +146,30 @@ static void start_master(struct peers *peers, uint32_t id)
         peers->master_id = 0;
 }
 
+static void watch_master(struct peers *peers)
+{
+    bool was_corrupt = peers->is_master_corrupt;
+    peers->is_master_corrupt = host_master_is_corrupt(peers->options->home);
+    if (peers->greeter == NULL || was_corrupt == peers->is_master_corrupt)
+        return;
+    const struct greeting greeting = host_greeting(peers);
+    greeter_set_greeting(peers->greeter, &greeting);
+}
+
+/* From here on the host is one that has lost its master's directory (R70). */
+static void set_master_aside(struct peers *peers)
+{
+    struct text why;
+    text_init(&why);
+    if (host_master_set_aside(peers->options->home, &why)) {
+        peers->master_id = 0;
+        peers->is_master_initialized = false;
+        peers->has_replaced_master = true;
+    }
+    host_warn(peers, TOPIC_MASTER, "master_not_set_aside", text_cstr(&why));
+    text_release(&why);
+}
+
 static void change_masters(struct peers *peers, struct catena_client *client,
                            const struct membership_facts *facts)
 {
@@ -153,6 +177,9 @@ static void change_masters(struct peers *peers, struct catena_client *client,
     uint32_t id = 0;
     switch (membership_master_change(facts, &id)) {
     case MEMBERSHIP_NOTHING:
+        break;
+    case MEMBERSHIP_SET_MASTER_ASIDE:
+        set_master_aside(peers);
         break;
     case MEMBERSHIP_REMOVE_MASTER:
         if (succeeded(peers, TOPIC_MASTER, catena_admin_master_remove(client, id)))
@@ -256,6 +283,7 @@ static enum peers_outcome reconcile(struct peers *peers, struct catena_client *c
         .master_id = peers->master_id,
         .node_ids = peers->node_ids,
         .disk_count = peers->options->disk_count,
+        .is_master_corrupt = peers->is_master_corrupt,
         .chains = peers->options->chains,
         .replicas = peers->options->replicas,
     };
@@ -290,6 +318,7 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
                               struct text *why)
 {
     enum peers_outcome outcome = PEERS_WAITING;
+    watch_master(peers);
     if (peers->greeter != NULL) {
         greeter_get_survey(peers->greeter, &peers->survey);
         warn_about_hosts(peers);
@@ -305,6 +334,10 @@ enum peers_outcome peers_step(struct peers *peers, struct catena_client *client,
                          "--restore if most masters are lost");
     else
         text_append(why, "the masters");
+    if (view == NULL && peers->is_master_corrupt) {
+        text_append(why, ". ");
+        host_master_advise(peers->options, why);
+    }
     if (clock_boot_us() >= peers->certificates_due_us) {
         struct text logged;
         text_init(&logged);

@@ -9,6 +9,7 @@
 #include "base/system/condition.h"
 #include "tools/catena/admin/stop.h"
 #include "tools/catena/common/progress.h"
+#include "tools/catena/peers/host_files.h"
 #include "tools/catena/server/backups.h"
 #include "tools/catena/server/first_start.h"
 #include "tools/catena/server/launch.h"
@@ -98,6 +99,7 @@ static bool is_hopeless(const struct control *control, const struct child *child
 static bool observe_children(struct control *control)
 {
     struct server *server = control->server;
+    bool is_master_corrupt = host_master_is_corrupt(control->options.home);
     server_lock(server);
     if (control->changes != server->changes)
         control->changed_ms = clock_ms();
@@ -113,10 +115,16 @@ static bool observe_children(struct control *control)
             control->are_nodes_starting = true;
         if (!is_hopeless(control, child))
             continue;
-        char *why = cli_format("%s cannot start (exit status %d): %s", child->name,
-                               child->exit_status, text_cstr(&child->error));
-        server_stop(server, child->exit_status == ARGS_EXIT_USAGE ? CLI_USAGE : CLI_FAILED, why);
-        free(why);
+        struct text why;
+        text_init(&why);
+        text_append(&why, "%s cannot start (exit status %d): ", child->name, child->exit_status);
+        if (child->role == LOCAL_MASTER && is_master_corrupt)
+            host_master_advise(&control->options, &why);
+        else
+            text_append(&why, "%s", text_cstr(&child->error));
+        server_stop(server, child->exit_status == ARGS_EXIT_USAGE ? CLI_USAGE : CLI_FAILED,
+                    text_cstr(&why));
+        text_release(&why);
     }
     bool is_running = server->stop_deadline_ms == 0;
     server_unlock(server);
@@ -408,6 +416,17 @@ static void describe_host(const struct server *server, struct peers_options *opt
                                                 .node_id = volumes->items[i].record.node};
 }
 
+static bool prepare_restore(const struct control *control, struct text *why)
+{
+    const struct peers_options *options = &control->options;
+    if (options->restore == NULL)
+        return true;
+    if (host_master_is_corrupt(options->home) && !host_master_set_aside(options->home, why))
+        return false;
+    backups_before_restore(&control->server->volumes, options->restore);
+    return true;
+}
+
 /* Rounds slow down as the last change of a process recedes. */
 static void pause_between_rounds(const struct control *control)
 {
@@ -434,9 +453,8 @@ void *control_run(void *context)
     text_init(&why);
     text_init(&control.logged_wait);
     describe_host(server, &control.options);
-    if (control.options.restore != NULL)
-        backups_before_restore(&server->volumes, control.options.restore);
-    control.peers = peers_open(&control.options, &why);
+    if (prepare_restore(&control, &why))
+        control.peers = peers_open(&control.options, &why);
     if (control.peers == NULL)
         (void)fail(&control, &why);
     while (observe_children(&control)) {

@@ -30,7 +30,9 @@ enum err __wrap_kv_store_write_many(struct kv_store *store, const struct kv_batc
 {
     if (is_refused)
         _exit(EXIT_TOUCHED);
-    if (refusal == ERR_OK)
+    char mark[sizeof directory + 16];
+    if (!is_founding_refused &&
+        access(text_format(mark, sizeof mark, "%s/founded", directory), F_OK) != 0)
         return __real_kv_store_write_many(store, batches, count, sync, ret_text, text_size);
     is_refused = true;
     return refusal;
@@ -41,20 +43,6 @@ void __wrap_kv_store_close(struct kv_store *store)
     if (is_refused)
         _exit(EXIT_TOUCHED);
     __real_kv_store_close(store);
-}
-
-enum err __real_kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
-                               char *ret_text, size_t text_size);
-enum err __wrap_kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
-                               char *ret_text, size_t text_size);
-
-/* The founding rows. */
-enum err __wrap_kv_store_write(struct kv_store *store, const struct kv_batch *batch, bool sync,
-                               char *ret_text, size_t text_size)
-{
-    if (!is_founding_refused)
-        return __real_kv_store_write(store, batch, sync, ret_text, text_size);
-    return __wrap_kv_store_write_many(store, &batch, 1, sync, ret_text, text_size);
 }
 
 static void setup(void)
