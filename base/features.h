@@ -141,6 +141,9 @@
 
 /* An append sends and logs only the end of its manifest (R127, D143). */
 #define FEATURES_SHARED_PREFIX 10u
+/* A chain records its lost ranges, and is replicated in spite of them (R144). A resync sends a
+ * placeholder for a lost value (R145). The key log marks the records that an entry puts (R143). */
+#define FEATURES_LOSSES 10u
 
 /* What this build can do. */
 #define FEATURES_KNOWN 10u

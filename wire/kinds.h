@@ -30,6 +30,7 @@ enum wire_entry_kind {
     WIRE_ENTRY_AMEND,     /* an older version gets other metadata */
     WIRE_ENTRY_DROP_KEPT, /* a kept record that no snapshot needs is deleted (R92) */
     WIRE_ENTRY_DECODED,   /* the payload replaces the stub of a coded chunk (R102) */
+    WIRE_ENTRY_LOSS,      /* records are declared lost, restored or given up (R144) */
 };
 
 /* What a PUT does (D18). */
@@ -143,6 +144,9 @@ enum {
     WIRE_REPORT_CORRUPT = 512u,  /* the sender has corrupt chunks that are not repaired yet (R59) */
     WIRE_REPORT_LOST = 1024u,    /* no running node has some of the sender's corrupt pieces */
     WIRE_REPORT_BLOCKED = 2048u, /* the sender cannot join until an operator acts (R62) */
+    WIRE_REPORT_SEEKS = 4096u,   /* the sender lacks records that a stale replica may have (R144) */
+    WIRE_REPORT_SPARE =
+        8192u, /* the sender's stale replica has none of those that the head lacks */
 };
 
 /* What an item of DAMAGE_LISTED is. */

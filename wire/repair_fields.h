@@ -19,14 +19,25 @@
 
 /* node -> any node: asks for the records of a chain with keys in [from, to). */
 #define WIRE_FIELDS_records_fetch(F)                                                               \
-    F(U32, chain, 0) F(U8, family, 0) F(BYTES, from, 2048) F(BYTES, to, 2048)
+    F(U32, chain, 0)                                                                               \
+    F(U8, family, 0)                                                                               \
+    F(BYTES, from, 2048)                                                                           \
+    F(BYTES, to, 2048)                                                                             \
+    F(BOOL, is_head, 0)  /* the sender is the chain's head */                                      \
+    F(ORIGIN, since, 0)  /* a committed entry: a stale replica applies its log up to it first */   \
+    F(BOOL, is_spare, 0) /* no question: the receiver has nothing that the sender needs (R144) */
 
 /* The answer. The payload packs the records as a resync does. */
 #define WIRE_FIELDS_records_fetched(F)                                                             \
     F(U32, chain, 0)                                                                               \
     F(U8, family, 0)                                                                               \
-    F(BYTES, from, 2048) /* as in the request */                                                   \
-    F(BYTES, next, 2048) /* where the next request begins; empty: the sender has no more */
+    F(BYTES, from, 2048)     /* as in the request */                                               \
+    F(BYTES, next, 2048)     /* where the next request begins; empty: the sender has no more */    \
+    F(BOOL, has_position, 0) /* they are of a complete replica, as of `position` or later */       \
+    F(ORIGIN, position, 0)                                                                         \
+    F(U64, restart_epoch, 0) /* the lineage of that replica (R62) */                               \
+    F(U32, splits, 0)                                                                              \
+    F(BOOL, is_corrupt, 0) /* the sender knows that its replica lacks records */
 
 /* client -> node: lists the corruption that the node knows of in the chains that it serves, from a
  * position on. The first request has zeros there. */

@@ -52,9 +52,11 @@ enum wire_rescue_step {
     WIRE_RESCUE_CHUNK,     /* upload, index */
     WIRE_RESCUE_RECOVERED, /* every object of the copy exists elsewhere */
     WIRE_RESCUE_DISCARD,   /* `locked` versions were found to exist elsewhere, or have expired */
+    WIRE_RESCUE_GIVE_UP,   /* to the head of `chain`: give up its open losses (R144) */
 };
 
-/* operator -> node. Except for COPIES, number, chain and restart_epoch name one set-aside copy. */
+/* operator -> node. Except for COPIES and GIVE_UP, number, chain and restart_epoch name one
+ * set-aside copy. */
 #define WIRE_FIELDS_rescue(F)                                                                      \
     F(U64, request, 0)                                                                             \
     F(U8, step, 0) /* enum wire_rescue_step */                                                     \

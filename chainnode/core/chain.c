@@ -2,6 +2,7 @@
 
 #include "base/features.h"
 #include "chainnode/core/coding/job.h"
+#include "chainnode/core/format/loss_record.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/lost_records.h"
@@ -20,11 +21,13 @@
 #include "chainnode/core/split/twin.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/transaction/load.h"
 #include "chainnode/core/types/ranges.h"
 #include "chainnode/core/write/claim_lease.h"
+#include "chainnode/core/write/lost_ranges.h"
 
 void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
 {
@@ -38,6 +41,8 @@ void cn_chain_free(struct cn_core *core, struct cn_chain *chain)
     cn_proof_drop(core, chain);
     cn_counts_drop(chain, 0);
     cn_lost_records_free(chain);
+    cn_lost_ranges_end_epoch(chain);
+    cn_losses_release(&chain->losses);
     mem_free(chain->twin);
     mem_free(chain->sweep);
     map_release(&chain->sessions);
@@ -70,8 +75,8 @@ static void set_role(struct cn_core *core, struct cn_chain *chain, enum cn_role 
         return;
     list_append(&core->active, &chain->active);
     core->are_peers_stale = true; /* the role may come long after its row */
-    if (chain->lost.has_deficit)
-        core->repair.records_due_us = core->now_us; /* its repair rested without a role */
+    if (chain->lost.has_deficit || chain->lost.has_bad_table || cn_losses_are_open(chain))
+        core->repair.records_due_us = core->now_us; /* its repair rested without this role */
     cn_old_copy_joins(core, chain);
     cn_lineage_enter(chain);
 }
@@ -85,6 +90,7 @@ static void end_epoch(struct cn_core *core, struct cn_chain *chain)
     cn_claim_leases_drop(core, chain);
     cn_cuts_end_epoch(chain);
     cn_coding_end_epoch(core, chain);
+    cn_lost_ranges_end_epoch(chain);
     chain->sweep_us = 0;
     mem_free(chain->sweep);
     chain->sweep = NULL;
@@ -189,12 +195,17 @@ static bool has_stale_resync_state(const struct cn_core *core, const struct cn_c
 static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_role role)
 {
     bool was_head = cn_is_head(chain);
+    bool was_serving = cn_is_serving(chain);
     if (!take_log(core, chain)) {
         become_nothing(core, chain);
         return;
     }
-    if (chain->role == CN_ROLE_JOINER && chain->proof.needs_values)
-        cn_proof_want(core, chain); /* a scrub found corruption during the resync */
+    if (chain->role == CN_ROLE_JOINER &&
+        (chain->proof.needs_values || chain->lost.has_placeholders))
+        cn_proof_want(core, chain); /* the resync has met corruption */
+    if (!was_serving)
+        cn_losses_load(core, chain);
+    chain->donor = (struct cn_stale_donor){0};
     cn_target_end(core, chain);
     chain->is_log_kept = false;
     set_role(core, chain, role);
@@ -208,7 +219,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
     chain->is_syncing = false;
     if (was_head && !cn_is_head(chain))
         cn_waiters_refuse(core, chain);
-    if (role == CN_ROLE_SINGLE && cn_is_restarted_now(chain) && chain->proof.is_rotten)
+    bool gives_up = role == CN_ROLE_SINGLE && cn_is_restarted_now(chain) && cn_lacks_records(chain);
+    if (gives_up)
         cn_lost_records_accept(core, chain);
     if (chain->txns.state != CN_TXNS_COMPLETE)
         cn_txns_load(core, chain);
@@ -220,6 +232,8 @@ static void become_member(struct cn_core *core, struct cn_chain *chain, enum cn_
         cn_sessions_end(chain);
     if (err != ERR_OK)
         cn_disk_failed(core, err);
+    else if (gives_up)
+        cn_lost_ranges_restart(core, chain, was_serving);
     cn_entries_trim(core, chain);
     chain->mark_due = true; /* both unasked: R9 */
     chain->ack_due = true;

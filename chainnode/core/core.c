@@ -51,6 +51,7 @@
 #include "chainnode/core/transaction/recv_txn.h"
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/spaces.h"
+#include "chainnode/core/write/lost_ranges.h"
 #include "chainnode/core/write/quota_again.h"
 #include "chainnode/core/write/recv_delete.h"
 #include "chainnode/core/write/recv_lock.h"
@@ -96,6 +97,7 @@ enum err cn_core_new(const struct cn_options *options, uint64_t seed, uint64_t n
     list_init(&core->purges);
     list_init(&core->coding.held_purges);
     core->coding.due_us = UINT64_MAX;
+    core->repair.losses_due_us = UINT64_MAX;
     list_init(&core->snapshots.held);
     list_init(&core->repair.chains);
     list_init(&core->quotas.stale);
@@ -254,6 +256,8 @@ static void receive_client(struct cn_core *core, const struct cn_event *event)
         cn_recv_lock(core, event);
     else if (type == WIRE_CHANGES)
         cn_recv_changes(core, event);
+    else if (type == WIRE_RESCUE && event->message->u.rescue.step == WIRE_RESCUE_GIVE_UP)
+        cn_recv_give_up(core, event);
     else if (type == WIRE_RESCUE)
         cn_recv_rescue(core, event);
     else if (type == WIRE_CHUNK_GET)

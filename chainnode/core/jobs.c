@@ -18,6 +18,7 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/transaction/finish.h"
+#include "chainnode/core/write/lost_ranges.h"
 #include "chainnode/core/write/upload.h"
 
 /* Every function but `due_us` may be NULL. `tick`, `step` and `write` are also called when the job
@@ -58,6 +59,7 @@ static const struct job jobs[] = {
      .write = cn_record_repair_write,
      .has_writes = cn_record_repair_has_writes,
      .pauses = cn_record_repair_holds},
+    {.due_us = cn_lost_ranges_due_us, .step = cn_lost_ranges_step},
     {.due_us = cn_old_copy_due_us, .write = cn_old_copy_write, .progress = cn_old_copy_progress},
     {.due_us = cn_twin_due_us,
      .tick = cn_twin_tick,

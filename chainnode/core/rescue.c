@@ -3,6 +3,7 @@
 #include "chainnode/core/chain.h"
 #include "chainnode/core/objects/load.h"
 #include "chainnode/core/replica/commit.h"
+#include "chainnode/core/replica/key_log.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/rescue/set_aside.h"
 #include "chainnode/core/rescue/stale_split.h"
@@ -39,11 +40,32 @@ static void begin_replay(struct cn_core *core, struct cn_chain *chain)
     core->rescue.is_look_due = true;
 }
 
+/* R143: only as far as the chain's head knows the entries to be committed. A replay keeps the
+ * chunks that its entries code (R101), so a catch-up cannot follow it. */
+static void replay_for_head(struct cn_core *core, struct cn_chain *chain)
+{
+    struct origin last = chain->donor.replay_to;
+    chain->donor.wants_replay = false;
+    enum err err = cn_load_log(core, chain);
+    if (err != ERR_OK && err != ERR_CORRUPT) {
+        cn_disk_failed(core, err);
+        return;
+    }
+    chain->durable = chain->written = chain->applied.lsn;
+    chain->is_replaying = chain->is_log_kept = true;
+    core->rescue.is_look_due = true;
+    const struct cn_entry *entry = cn_entry_at(chain, last.lsn);
+    if (entry == NULL || origin_compare(entry->update.origin, last) != 0)
+        return;
+    chain->trust.is_unverified = cn_catch_up_is_on(core);
+    cn_commit_to(core, chain, last.lsn);
+}
+
 /* A new row may have dropped the log meanwhile: then what is left of it is replayed later. */
 static void end_replay(struct cn_core *core, struct cn_chain *chain)
 {
     if (chain->stores_in_flight > 0 ||
-        (chain->is_log_kept && chain->settled.lsn < chain->applied.lsn))
+        (chain->is_log_kept && chain->settled.lsn < chain->committed))
         return;
     if (!chain->is_log_kept)
         chain->is_log_broken = false;
@@ -144,6 +166,9 @@ static void look_at(struct cn_core *core, struct cn_chain *chain)
     struct wire_restart restart;
     if (chain->is_replaying)
         end_replay(core, chain);
+    if (chain->donor.wants_replay && is_at_rest(chain) && chain->is_complete)
+        replay_for_head(core, chain);
+    chain->donor.wants_replay = false;
     if (rescue->job.kind == CN_JOB_NONE)
         try_split(core, chain);
     if (rescue->job.kind == CN_JOB_NONE)

@@ -9,6 +9,7 @@
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/jobs.h"
 #include "chainnode/core/objects/apply.h"
+#include "chainnode/core/objects/apply_loss.h"
 #include "chainnode/core/objects/kept.h"
 #include "chainnode/core/read/list.h"
 #include "chainnode/core/read/poll.h"
@@ -122,7 +123,7 @@ static void apply(struct cn_core *core, struct cn_chain *chain, struct cn_entry 
     core->repair.may_skip = cn_repair_is_on(core) && (is_last_try || chain->is_replaying);
     cn_apply(core, chain, entry, batch);
     core->repair.may_skip = false;
-    cn_lost_records_apply(core, chain, &entry->update, batch, from);
+    cn_lost_records_apply(core, chain, &entry->update, batch);
     if (core->repair.has_skipped && cn_is_serving(chain))
         cn_unreadable(core, chain, true, ERR_CORRUPT);
     else if (core->repair.has_skipped)
@@ -151,7 +152,8 @@ static bool write_chain(struct cn_core *core, struct cn_chain *chain, struct kv_
     is_sync = is_sync || (is_applying && chain->row.frozen); /* R49 */
     while (chain->apply_emitted < limit && !core->is_dead) {
         struct cn_entry *entry = cn_entry_at(chain, chain->apply_emitted + 1);
-        if (cn_drop_kept_must_wait(chain, &entry->update))
+        if (cn_drop_kept_must_wait(chain, &entry->update) ||
+            cn_loss_must_wait(chain, &entry->update))
             break;
         chain->apply_emitted++;
         apply(core, chain, entry, batch);
@@ -268,8 +270,11 @@ static void settle(struct cn_core *core, struct cn_chain *chain, uint64_t lsn)
         return;
     const struct cn_entry *entry = cn_entry_at(chain, lsn);
     INVARIANT(entry != NULL);
+    bool has_loss_entry = chain->loss_lsns.applied > chain->settled.lsn;
     chain->settled = entry->update.origin;
     chain->settled_digest = entry->digest;
+    if (has_loss_entry && chain->loss_lsns.applied <= lsn && cn_is_serving(chain))
+        cn_losses_stored(core, chain);
     cn_entries_trim(core, chain);
 }
 

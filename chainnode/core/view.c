@@ -1,8 +1,10 @@
 /* Looking at a core without changing it: views for oracles, and every invariant in one place. */
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/replica/lease.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/state/entry.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/cn_internal.h"
@@ -30,6 +32,15 @@ static bool is_others(const struct cn_core *core, const struct cn_chain *chain)
     return row->members_count > 0 && cn_lease_is_valid(core);
 }
 
+static bool is_repairing_records(const struct cn_chain *chain)
+{
+    const struct cn_lost_records *lost = &chain->lost;
+    bool awaits_verification = cn_is_serving(chain) && chain->proof.is_rotten &&
+                               cn_lost_records_are_located(chain) &&
+                               (chain->proof.is_outdated || chain->proof.is_running);
+    return (lost->has_deficit || lost->has_bad_table || awaits_verification) && !lost->is_lost;
+}
+
 bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view *ret_view)
 {
     const struct cn_chain *chain = cn_chain_get(core, id);
@@ -48,14 +59,13 @@ bool cn_core_view(const struct cn_core *core, uint32_t id, struct cn_chain_view 
         .pending_count = (uint32_t)(chain->applied.lsn - chain->committed),
         .is_halted = chain->is_halted,
         .is_syncing = chain->is_syncing,
-        .is_damaged = chain->proof.is_rotten,
+        .is_damaged = chain->proof.is_rotten || cn_lacks_records(chain) || chain->lost.was_given_up,
         .is_others = is_others(core, chain),
         .has_bad_chunks = chain->bad.count > 0 || chain->bad.is_overflowed,
-        .is_repairing =
-            chain->bad.count > chain->bad.lost ||
-            ((chain->lost.has_deficit || chain->lost.is_outdated) && !chain->lost.is_lost),
-        .has_lost = chain->bad.lost > 0 || chain->lost.is_lost,
-        .is_giving_up = chain->content.is_loss_accepted,
+        .is_repairing = chain->bad.count > chain->bad.lost || is_repairing_records(chain),
+        .has_lost = chain->bad.lost > 0 || chain->lost.is_lost ||
+                    (cn_is_serving(chain) && cn_losses_are_open(chain)),
+        .is_giving_up = chain->content.is_loss_accepted || chain->lost.was_given_up,
         .is_restorable = chain->lost.is_restorable,
         .is_tainted = chain->lost.is_tainted,
         .is_alone = cn_is_serving(chain) && chain->row.members_count == 1,

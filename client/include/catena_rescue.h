@@ -95,6 +95,12 @@ CATENA_API enum catena_status catena_admin_discard(struct catena_client *client,
                                                    const struct catena_copy *copy,
                                                    const char *suffix, bool is_forced);
 
+/* Gives up the lost records of a chain, which catena_damaged_get lists: their keys no longer exist,
+ * and can be listed and written again. Nothing else changes. CATENA_BUSY: the chain was still being
+ * repaired at the deadline. CATENA_UNSUPPORTED: the cluster is below feature level 10, or only
+ * catena_admin_chain_restart_from can give up this loss, because its bounds are not known. */
+CATENA_API enum catena_status catena_admin_give_up(struct catena_client *client, uint32_t chain);
+
 #ifdef __cplusplus
 }
 #endif

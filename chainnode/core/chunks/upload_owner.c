@@ -6,6 +6,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/losses.h"
 
 /* Of one kind and key. It bounds the time of a step. Versions are scanned newest first. */
 enum { RECORDS_MAX = 32768 };
@@ -93,6 +94,7 @@ bool cn_upload_may_have_owner(struct cn_core *core, const struct cn_chain *chain
 {
     struct cn_owner owner;
     unsigned work = 0;
-    return cn_upload_find_owner(core, chain, bucket, key, (struct cn_reference){upload, 0}, &owner,
+    return cn_losses_meet_name(chain, bucket, key) || cn_losses_bar_name(chain, bucket, key) ||
+           cn_upload_find_owner(core, chain, bucket, key, (struct cn_reference){upload, 0}, &owner,
                                 &work);
 }

@@ -4,6 +4,7 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
 #include "chainnode/core/state/link.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/write/admission.h"
 
@@ -13,6 +14,7 @@ enum { RESEND_PERIODS = 3, RETRY_FIRST_PERIODS = 5, RETRY_LAST_PERIODS = 160, RE
 bool cn_coder_may_read(const struct cn_core *core, const struct cn_chain *chain)
 {
     return cn_is_head(chain) && !chain->is_halted && !chain->proof.is_lossy && !core->is_dead &&
+           !cn_losses_meet_buckets(chain, cn_coding_bucket(0), CN_CODING_PASS_BUCKET, CN_PRESENT) &&
            (!chain->proof.is_disputed || chain->proof.is_proven) &&
            core->map_version >= chain->row.version && chain->settled.lsn >= chain->inherited;
 }

@@ -8,6 +8,7 @@
 #include "chainnode/core/repair/lost_stripes.h"
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
 #include "placement/placement.h"
 
@@ -51,7 +52,7 @@ static enum wire_fate_kind fate_without_record(const struct cn_core *core,
     if (err == ERR_OK)
         return cn_may_be_released(core, chain->id, stripe->upload) ? WIRE_FATE_PENDING
                                                                    : WIRE_FATE_LIVE;
-    if (err != ERR_NOT_FOUND || chain->proof.is_rotten)
+    if (err != ERR_NOT_FOUND || chain->proof.is_rotten || cn_losses_are_open(chain))
         return WIRE_FATE_PENDING;
     if (cn_is_restarted_since(chain, stripe->attempt))
         return WIRE_FATE_UNKNOWN;

@@ -1,5 +1,6 @@
 #include "chainnode/core/format/gaps.h"
 
+#include "base/bytes.h"
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_multi.h"
@@ -14,6 +15,24 @@ void cn_gaps_add(struct cn_gaps *gaps, unsigned family, struct slice from, struc
     gaps->items = mem_realloc(gaps->items, (gaps->count + 1u) * sizeof *gaps->items);
     gaps->items[gaps->count++] = (struct cn_gap){
         .family = family, .from = buf_copy(from), .to = buf_copy(to), .is_table = is_table};
+}
+
+void cn_gaps_add_key(struct cn_gaps *gaps, unsigned family, struct slice key)
+{
+    struct buf *after = buf_new(key.length + 1);
+    memcpy(after->data, key.data, key.length);
+    after->data[key.length] = 0;
+    cn_gaps_add(gaps, family, key, buf_slice(after), true);
+    buf_unref(after);
+}
+
+void cn_gaps_add_all(struct cn_gaps *gaps, const struct cn_gap *others, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cn_gap *gap = &others[i];
+        cn_gaps_add(gaps, gap->family, buf_slice(gap->from), buf_slice(gap->to), gap->is_table);
+        gaps->items[gaps->count - 1].is_value = gap->is_value;
+    }
 }
 
 void cn_gaps_release(struct cn_gaps *gaps)
@@ -41,6 +60,23 @@ const struct cn_gap *cn_gaps_find(const struct cn_gaps *gaps, unsigned family, s
     return NULL;
 }
 
+bool cn_gaps_meet(const struct cn_gaps *gaps, unsigned family, struct slice from, struct slice to)
+{
+    for (uint32_t i = 0; i < gaps->count; i++) {
+        const struct cn_gap *gap = &gaps->items[i];
+        if (gap->family == family && slice_compare(to, buf_slice(gap->from)) > 0 &&
+            slice_compare(from, buf_slice(gap->to)) < 0)
+            return true;
+    }
+    return false;
+}
+
+struct cn_key cn_key_bucket_end(uint32_t chain, uint64_t bucket)
+{
+    return bucket == UINT64_MAX ? cn_key_chain(chain + 1)
+                                : cn_key_object(chain, bucket + 1, slice_of(NULL, 0));
+}
+
 static bool hides(const struct cn_gaps *gaps, bool is_table, unsigned family, struct cn_key first,
                   struct cn_key last)
 {
@@ -58,12 +94,9 @@ static bool concern(const struct cn_gaps *gaps, bool is_table, uint32_t chain, u
         return false;
     const struct id128 highest = {UINT64_MAX, UINT64_MAX};
     struct cn_key object = cn_key_object(chain, bucket, key);
-    /* Any update may read or write the locks, fences and history of its bucket. */
-    struct cn_key spaces = cn_key_object(chain, cn_in_space(CN_SPACE_LOCKS, 0), slice_of(NULL, 0));
-    struct cn_key spaces_end =
-        cn_key_object(chain, cn_in_space(CN_SPACE_CHANGES, bucket) + 1, slice_of(NULL, 0));
+    if (cn_space_of(bucket) != CN_SPACE_OBJECTS)
+        return hides(gaps, is_table, CN_FAMILY_OBJECTS, object, object);
     return hides(gaps, is_table, CN_FAMILY_OBJECTS, object, object) ||
-           hides(gaps, is_table, CN_FAMILY_OBJECTS, spaces, spaces_end) ||
            hides(gaps, is_table, CN_FAMILY_OBJECTS, cn_key_versions(chain, bucket, key),
                  cn_key_versions_end(chain, bucket, key)) ||
            hides(gaps, is_table, CN_FAMILY_MULTI, cn_key_multi_name(chain, bucket, key),
@@ -85,17 +118,79 @@ static bool hides_kept(const struct cn_gaps *gaps, struct cn_key first, struct c
 bool cn_gaps_hide_kept(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket,
                        struct slice key)
 {
-    if (gaps->count == 0 || key.length == 0 || key.length > BOUND_KEY_BYTES)
+    if (gaps->count == 0 || key.length == 0 || key.length > BOUND_KEY_BYTES ||
+        cn_space_of(bucket) != CN_SPACE_OBJECTS)
         return false;
     struct cn_key object = cn_key_object(chain, bucket, key);
     return hides_kept(gaps, object, object) || hides_kept(gaps, cn_key_versions(chain, bucket, key),
                                                           cn_key_versions_end(chain, bucket, key));
 }
 
-bool cn_gaps_may_close(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket,
-                       struct slice key)
+static struct cn_key numbered(uint32_t chain, uint64_t bucket, uint64_t number)
 {
-    return concern(gaps, false, chain, bucket, key);
+    uint8_t name[sizeof number];
+    bytes_put_u64(name, number);
+    return cn_key_object(chain, bucket, slice_of(name, sizeof name));
+}
+
+/* The feed's ledger, and its changes with numbers in [first, last]. */
+static bool concern_feed(const struct cn_gaps *gaps, bool is_table, uint32_t chain, uint64_t bucket,
+                         uint64_t first, uint64_t last)
+{
+    struct cn_key ledger = numbered(chain, cn_in_space(CN_SPACE_LEDGERS, 0), bucket);
+    uint64_t changes = cn_in_space(CN_SPACE_CHANGES, bucket);
+    return hides(gaps, is_table, CN_FAMILY_OBJECTS, ledger, ledger) ||
+           (first <= last &&
+            hides(gaps, is_table, CN_FAMILY_OBJECTS, numbered(chain, changes, first),
+                  numbered(chain, changes, last)));
+}
+
+/* A gap ends at a record that exists, so one that has the next change has all later ones too. */
+bool cn_gaps_hide_feed(const struct cn_gaps *gaps, uint32_t chain, uint64_t bucket)
+{
+    return concern_feed(gaps, true, chain, bucket, UINT64_MAX, UINT64_MAX);
+}
+
+static bool writes_its_name(const struct cn_update *update)
+{
+    return update->outcome == ERR_OK && update->kind != WIRE_ENTRY_NOTE &&
+           update->kind != WIRE_ENTRY_STAGE && update->kind != WIRE_ENTRY_ABORT &&
+           update->kind != WIRE_ENTRY_DECODED;
+}
+
+static bool concern_update(const struct cn_gaps *gaps, bool is_table,
+                           const struct cn_update *update)
+{
+    const struct cn_feed_step *feed = &update->feed;
+    uint32_t chain = update->chain;
+    if (gaps->count == 0)
+        return false;
+    if (feed->first != 0 &&
+        (concern_feed(gaps, is_table, chain, update->bucket, feed->first - feed->dropped,
+                      feed->first - 1) ||
+         (feed->change != WIRE_CHANGE_NONE &&
+          concern_feed(gaps, is_table, chain, update->bucket, feed->next - 1, feed->next - 1))))
+        return true;
+    /* An ephemeral object ends with its lock (R57). */
+    bool is_lock = cn_space_of(update->bucket) == CN_SPACE_LOCKS;
+    return writes_its_name(update) &&
+           (concern(gaps, is_table, chain, update->bucket, update->key) ||
+            (is_lock &&
+             concern(gaps, is_table, chain, cn_without_space(update->bucket), update->key)));
+}
+
+bool cn_gaps_hide_update(const struct cn_gaps *gaps, const struct cn_update *update)
+{
+    bool changes_kept = !origin_is_none(update->cut) || update->kind == WIRE_ENTRY_DROP_KEPT;
+    return concern_update(gaps, true, update) ||
+           (changes_kept && writes_its_name(update) &&
+            cn_gaps_hide_kept(gaps, update->chain, update->bucket, update->key));
+}
+
+bool cn_gaps_may_close(const struct cn_gaps *gaps, const struct cn_update *update)
+{
+    return concern_update(gaps, false, update) ||
+           (gaps->count > 0 && update->kind == WIRE_ENTRY_DROP_KEPT);
 }
 
 /* ---- the durable record ---- */

@@ -83,7 +83,8 @@ bool cn_key_list_next(struct cn_key_reader *reader)
         return false;
     memcpy(reader->key.bytes + shared, item + HEADER_BYTES, own);
     reader->key.length = shared + own;
-    reader->family = item[0];
+    reader->family = item[0] & (CN_KEY_IS_PUT - 1U);
+    reader->is_put = (item[0] & CN_KEY_IS_PUT) != 0;
     reader->end = slice_of(item + HEADER_BYTES + own, end);
     if (!cn_key_is_listable(reader->chain, reader->family, cn_key_slice(&reader->key), reader->end))
         return false;

@@ -10,6 +10,9 @@
 
 enum { CN_KEY_LIST_BYTES_MAX = 524288 }; /* a list has to fit in one message */
 
+/* Added to the family from feature level 10 on: the entry has put this record (R143). */
+enum { CN_KEY_IS_PUT = 0x80 };
+
 /* Starts as all zero. The caller frees `bytes` with mem_free. */
 struct cn_key_list {
     uint8_t *bytes;
@@ -30,6 +33,7 @@ struct cn_key_reader {
     struct slice rest;
     uint32_t chain;
     unsigned family;
+    bool is_put;
 };
 
 /* False at the end, and at a malformed item, which leaves `rest` not empty. */

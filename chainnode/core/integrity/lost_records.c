@@ -1,23 +1,35 @@
 #include "chainnode/core/integrity/lost_records.h"
 
+#include "chainnode/core/format/gap_log.h"
 #include "chainnode/core/format/gaps.h"
-#include "chainnode/core/format/key_list.h"
+#include "chainnode/core/format/loss_record.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/counts.h"
 #include "chainnode/core/integrity/proof.h"
+#include "chainnode/core/integrity/shortfall.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
 
 /* With other replicas around, one of them is usually verified by then and replaces this one. */
 enum { WITH_OTHERS_US = 2000000 };
-enum { WRITTEN_BYTES_MAX = 32768 }; /* of cn_lost_records.written, which then starts over */
 
-static void delete_record(struct cn_core *core, struct slice key)
+static struct kv_batch *unsaved(struct cn_core *core)
 {
     if (core->repair.unsaved == NULL)
         core->repair.unsaved = kv_batch_new();
-    kv_batch_delete(core->repair.unsaved, CN_FAMILY_META, key);
+    return core->repair.unsaved;
+}
+
+static void put_gaps(const struct cn_chain *chain, struct kv_batch *batch)
+{
+    struct cn_key key = cn_key_gaps(chain->id);
+    struct buf *record = cn_gaps_encode(&chain->lost.salvaged, chain->lost.is_tainted);
+    kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), buf_slice(record), NULL);
+    buf_unref(record);
 }
 
 enum err cn_lost_records_load(struct cn_core *core)
@@ -31,11 +43,12 @@ enum err cn_lost_records_load(struct cn_core *core)
                                      ? NULL
                                      : cn_chain_get(core, bytes_get_u32(records.key.data + 2));
         if (chain == NULL || !chain->is_on_disk) {
-            delete_record(core, records.key);
+            kv_batch_delete(unsaved(core), CN_FAMILY_META, records.key);
             continue;
         }
         if (!cn_gaps_decode(records.value, &chain->lost.salvaged, &chain->lost.is_tainted))
             records.err = ERR_CORRUPT;
+        chain->lost.frozen = chain->settled;
         chain->proof.is_rotten = true;
         chain->proof.is_lossy = true;
         chain->coding.has_unqueued = true;
@@ -43,17 +56,11 @@ enum err cn_lost_records_load(struct cn_core *core)
     return kv_scan_end(&records);
 }
 
-static void forget_written(struct cn_lost_records *lost)
-{
-    if (lost->written != NULL)
-        mem_free(lost->written->bytes);
-    mem_free(lost->written);
-    lost->written = NULL;
-}
-
 void cn_lost_records_free(struct cn_chain *chain)
 {
-    forget_written(&chain->lost);
+    cn_gap_log_release(&chain->lost.log);
+    cn_gaps_release(&chain->lost.ranges);
+    cn_gaps_release(&chain->lost.names);
     cn_gaps_release(&chain->lost.salvaged);
     cn_gaps_release(&chain->lost.found);
     chain->lost = (struct cn_lost_records){0};
@@ -63,16 +70,9 @@ void cn_lost_records_forget(struct cn_core *core, struct cn_chain *chain)
 {
     if (chain->lost.salvaged.count > 0 || chain->lost.is_tainted) {
         struct cn_key key = cn_key_gaps(chain->id);
-        delete_record(core, cn_key_slice(&key));
+        kv_batch_delete(unsaved(core), CN_FAMILY_META, cn_key_slice(&key));
     }
     cn_lost_records_free(chain);
-}
-
-static bool is_within(const struct cn_gaps *gaps, const struct cn_gap *gap)
-{
-    const struct cn_gap *known = cn_gaps_find(gaps, gap->family, buf_slice(gap->from));
-    return known != NULL && known->is_table &&
-           slice_compare(buf_slice(gap->to), buf_slice(known->to)) <= 0;
 }
 
 /* The sum keeps its value, so a verification that is under way still yields the right one. */
@@ -95,20 +95,64 @@ static void give_up(struct cn_core *core, struct cn_chain *chain,
 {
     struct cn_lost_records *lost = &chain->lost;
     cn_lost_records_forget(core, chain);
-    for (uint32_t i = 0; i < verified->gaps_count; i++) {
-        const struct cn_gap *gap = &verified->gaps[i];
-        cn_gaps_add(&lost->found, gap->family, buf_slice(gap->from), buf_slice(gap->to),
-                    gap->is_table);
-    }
+    cn_gaps_add_all(&lost->found, verified->gaps, verified->gaps_count);
     lost->is_restorable = verified->has_bad_table;
     lost->has_deficit = lost->found.count > 0;
     core->repair.records_due_us = core->now_us;
+}
+
+/* Fewer keys are barred from now on, also after a restart. */
+static void narrow_salvaged(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    cn_gaps_release(&lost->salvaged);
+    cn_gaps_add_all(&lost->salvaged, lost->ranges.items, lost->ranges.count);
+    put_gaps(chain, unsaved(core));
+}
+
+void cn_lost_records_narrow_to_names(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    cn_gaps_release(&lost->ranges);
+    lost->ranges = lost->names;
+    lost->names = (struct cn_gaps){0};
+    narrow_salvaged(core, chain);
+}
+
+/* A record that is there and corrupt may have had another key, so it bounds nothing. */
+static void find_bounds(struct cn_core *core, struct cn_chain *chain,
+                        const struct cn_verified *verified)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    struct cn_gaps gaps = {0};
+    bool has_corrupt_record = false;
+    cn_gaps_release(&lost->ranges);
+    cn_gaps_add_all(&gaps, lost->salvaged.items, lost->salvaged.count);
+    for (uint32_t i = 0; i < lost->found.count; i++) {
+        const struct cn_gap *gap = &lost->found.items[i];
+        has_corrupt_record = has_corrupt_record || (!gap->is_table && !gap->is_value);
+        if (gap->is_table && cn_is_summed(gap->family))
+            cn_gaps_add_all(&gaps, gap, 1);
+    }
+    lost->is_bounded = verified->has_kept && !verified->is_kept_relative;
+    if (lost->is_bounded && !content_sum_equal(&verified->kept, &verified->computed))
+        lost->is_bounded = !has_corrupt_record && !verified->has_more_gaps &&
+                           cn_shortfall_narrow(verified, &gaps, &lost->ranges) &&
+                           lost->ranges.count > 0;
+    cn_gaps_release(&gaps);
+    if (lost->is_bounded && !lost->has_bad_table && lost->salvaged.count > 0)
+        narrow_salvaged(core, chain);
 }
 
 void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
                            const struct cn_verified *verified)
 {
     struct cn_lost_records *lost = &chain->lost;
+    if (chain->losses.is_unreadable || chain->proof.is_rotten)
+        cn_losses_load(core, chain);
+    lost->was_given_up = false;
+    if (lost->found.count + verified->gaps_count > 0)
+        cn_chain_changed(chain);
     if (chain->content.is_loss_accepted) {
         give_up(core, chain, verified);
         return;
@@ -120,29 +164,27 @@ void cn_lost_records_found(struct cn_core *core, struct cn_chain *chain,
     }
     /* Only the sum can tell which records belong into a gap. */
     bool is_summed = verified->has_kept && !verified->is_kept_relative && !verified->has_more_gaps;
-    struct cn_gaps before = lost->found;
-    lost->found = (struct cn_gaps){0};
     for (uint32_t i = 0; i < verified->gaps_count; i++) {
         const struct cn_gap *gap = &verified->gaps[i];
-        if (gap->is_table && !is_within(&before, gap))
-            lost->barred_lsn = chain->applied.lsn;
-        if (!gap->is_table && cn_gaps_find(&before, gap->family, buf_slice(gap->from)) == NULL)
-            lost->is_lost = false; /* no node has been asked for this record yet */
-        cn_gaps_add(&lost->found, gap->family, buf_slice(gap->from), buf_slice(gap->to),
-                    gap->is_table);
+        if (cn_gaps_find(&lost->found, gap->family, buf_slice(gap->from)) == NULL)
+            lost->is_lost = false; /* no node has been asked for this yet */
         is_summed = is_summed && cn_is_summed(gap->family);
     }
-    cn_gaps_release(&before);
+    chain->is_state_dirty =
+        chain->is_state_dirty || (lost->found.count == 0 && verified->lost_values > 0);
+    cn_gaps_release(&lost->found);
+    cn_gaps_add_all(&lost->found, verified->gaps, verified->gaps_count);
+    lost->has_bad_table = verified->has_bad_table;
+    lost->is_restorable = lost->is_restorable && lost->has_bad_table;
+    find_bounds(core, chain, verified);
     lost->deficit = verified->kept;
     content_sum_subtract(&lost->deficit, &verified->intact);
-    /* A record that was written into a gap after the snapshot is in no sum here yet, and a rewrite
-     * of the store would drop it. The head admits none from now on, so one more look is enough. */
-    lost->is_outdated = is_summed && verified->position.lsn < lost->barred_lsn;
-    lost->has_deficit = is_summed && !lost->is_outdated;
+    lost->has_deficit = is_summed;
     lost->verified_lsn = verified->position.lsn;
     lost->was_head = cn_is_head(chain);
-    lost->is_restorable = false;
-    lost->is_lost = lost->is_lost || (!is_summed && chain->row.members_count == 1);
+    lost->hopeless_epoch = 0;
+    lost->is_lost =
+        lost->is_lost || (!is_summed && !lost->has_bad_table && chain->row.members_count == 1);
     lost->due_us = core->now_us + (chain->row.members_count > 1 ? WITH_OTHERS_US : 0);
     core->repair.records_due_us = core->now_us;
 }
@@ -152,67 +194,95 @@ bool cn_lost_records_are_located(const struct cn_chain *chain)
     return chain->lost.found.count + chain->lost.salvaged.count > 0;
 }
 
-bool cn_lost_records_hide(const struct cn_chain *chain, uint64_t bucket, struct slice key)
+bool cn_lacks_records(const struct cn_chain *chain)
 {
-    return cn_gaps_hide(&chain->lost.salvaged, chain->id, bucket, key) ||
-           cn_gaps_hide(&chain->lost.found, chain->id, bucket, key);
-}
-
-bool cn_lost_records_hide_kept(const struct cn_chain *chain, uint64_t bucket, struct slice key)
-{
-    return cn_gaps_hide_kept(&chain->lost.salvaged, chain->id, bucket, key) ||
-           cn_gaps_hide_kept(&chain->lost.found, chain->id, bucket, key);
-}
-
-static bool touches(const struct cn_gaps *gaps, const struct cn_update *update)
-{
-    if (gaps->count == 0)
-        return false;
-    bool changes_kept = !origin_is_none(update->cut) || update->kind == WIRE_ENTRY_DROP_KEPT;
-    return cn_gaps_hide(gaps, update->chain, update->bucket, update->key) ||
-           (changes_kept && cn_gaps_hide_kept(gaps, update->chain, update->bucket, update->key));
-}
-
-struct cn_key_reader cn_lost_records_written(const struct cn_chain *chain)
-{
-    const struct cn_key_list *list = chain->lost.written;
-    return (struct cn_key_reader){.chain = chain->id,
-                                  .rest = list == NULL ? slice_of(NULL, 0)
-                                                       : slice_of(list->bytes, list->length)};
-}
-
-static void note_written(struct cn_chain *chain, const struct kv_op *op)
-{
-    struct cn_lost_records *lost = &chain->lost;
-    const struct cn_gap *gap = cn_gaps_find(&lost->found, op->family, op->key);
-    if (op->kind != KV_OP_PUT || gap == NULL || !gap->is_table || !cn_is_summed(op->family))
-        return;
-    struct cn_key_reader known = cn_lost_records_written(chain);
-    while (cn_key_list_next(&known))
-        if (known.family == op->family && slice_equal(cn_key_slice(&known.key), op->key))
-            return;
-    if (lost->written != NULL && lost->written->length >= WRITTEN_BYTES_MAX)
-        forget_written(lost);
-    if (lost->written == NULL)
-        lost->written = mem_calloc(1, sizeof *lost->written);
-    cn_key_list_add(lost->written, op->family, op->key, slice_of(NULL, 0));
+    return cn_is_serving(chain) &&
+           (chain->proof.is_rotten || chain->lost.found.count > 0 || cn_losses_are_open(chain));
 }
 
 void cn_lost_records_apply(struct cn_core *core, struct cn_chain *chain,
-                           const struct cn_update *update, struct kv_batch *batch, size_t from)
+                           const struct cn_update *update, struct kv_batch *batch)
 {
     struct cn_lost_records *lost = &chain->lost;
-    for (size_t i = from; lost->found.count > 0 && i < batch->count; i++)
-        note_written(chain, &batch->ops[i]);
-    bool has_skipped = core->repair.has_skipped;
-    if (cn_is_serving(chain) &&
-        cn_gaps_may_close(&lost->found, chain->id, update->bucket, update->key))
+    if (lost->found.count + lost->salvaged.count == 0 && !core->repair.has_skipped)
+        return;
+    if (cn_is_serving(chain) && cn_gaps_may_close(&lost->found, update))
         cn_proof_want_now(core, chain);
-    if (lost->is_tainted || !(has_skipped || touches(&lost->salvaged, update)))
+    if (core->repair.has_skipped)
+        lost->is_bounded = false;
+    if (lost->is_tainted ||
+        !(core->repair.has_skipped || cn_gaps_hide_update(&lost->salvaged, update)))
         return;
     lost->is_tainted = true;
-    struct cn_key key = cn_key_gaps(chain->id);
-    struct buf *record = cn_gaps_encode(&lost->salvaged, true);
-    kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), buf_slice(record), NULL);
+    /* After any older copy of the record that waits for this batch. */
+    put_gaps(chain, core->repair.unsaved != NULL ? core->repair.unsaved : batch);
+}
+
+/* ---- the losses of the chain ---- */
+
+static bool decode_losses(struct cn_chain *chain, struct slice record)
+{
+    struct cn_object_row row;
+    return cn_record_is_intact(CN_FAMILY_OBJECTS, slice_of(NULL, 0), record) &&
+           cn_object_row_decode(record, &row) &&
+           cn_losses_decode(
+               chain->id,
+               slice_of(record.data + row.value_offset, record.length - row.value_offset),
+               &chain->losses);
+}
+
+/* The record itself may lie in a gap. Then only its count tells whether there is one. */
+static bool may_have_lost_record(struct cn_core *core, const struct cn_chain *chain, enum err err)
+{
+    struct cn_count_row count;
+    if (err == ERR_OK && !chain->proof.is_rotten)
+        return false;
+    if (chain->counts.id != 0 && cn_counts_newest(core, chain, CN_LOSS_BUCKET, &count) == ERR_OK)
+        return count.rows > 0;
+    return err != ERR_OK;
+}
+
+void cn_losses_load(struct cn_core *core, struct cn_chain *chain)
+{
+    cn_losses_release(&chain->losses);
+    if (chain->content.sum.rows == 0 && !chain->content.is_relative)
+        return;
+    struct cn_key key = cn_key_losses(chain->id);
+    struct buf *record;
+    enum err err = kv_get(&core->kv, CN_FAMILY_OBJECTS, cn_key_slice(&key), &record);
+    if (record != NULL ? !decode_losses(chain, buf_slice(record))
+                       : may_have_lost_record(core, chain, err)) {
+        cn_losses_release(&chain->losses);
+        chain->losses.is_unreadable = true;
+        if (!chain->proof.is_rotten)
+            cn_proof_want(core, chain);
+    }
     buf_unref(record);
+    if (cn_losses_are_open(chain))
+        core->repair.records_due_us = core->now_us;
+}
+
+static struct origin last_given_up(const struct cn_losses *losses)
+{
+    struct origin last = {0};
+    for (uint32_t i = 0; i < losses->count; i++)
+        if (origin_compare(losses->items[i].given_up, last) > 0)
+            last = losses->items[i].given_up;
+    return last;
+}
+
+/* A verification shows whether the replica now matches its checksum, and has the chunks of the
+ * records that have returned. */
+void cn_losses_stored(struct cn_core *core, struct cn_chain *chain)
+{
+    bool was_open = cn_losses_are_open(chain);
+    cn_losses_load(core, chain);
+    chain->lost.was_given_up = last_given_up(&chain->losses).lsn == chain->loss_lsns.applied;
+    if (chain->proof.is_rotten || (was_open && !cn_losses_are_open(chain)))
+        cn_proof_want_now(core, chain);
+    if (was_open && !cn_losses_are_open(chain))
+        chain->coding.has_unqueued = true;
+    cn_chain_changed(chain);
+    core->is_beat_wanted = true;
+    core->repair.losses_due_us = core->now_us;
 }

@@ -63,7 +63,8 @@ static bool reads_values(const struct cn_core *core, const struct cn_chain *chai
 
 bool cn_proof_is_in_doubt(const struct cn_chain *chain)
 {
-    return cn_is_serving(chain) && (chain->proof.is_rotten || chain->proof.is_disputed);
+    return cn_is_serving(chain) &&
+           (chain->proof.is_rotten || chain->proof.is_disputed || chain->lost.found.count > 0);
 }
 
 static enum cn_depth depth_of(const struct cn_core *core, const struct cn_chain *chain)

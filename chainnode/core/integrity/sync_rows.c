@@ -1,12 +1,17 @@
 #include "chainnode/core/integrity/sync_rows.h"
 
 #include "base/bytes.h"
+#include "base/features.h"
+#include "base/kv_gap.h"
 #include "base/text.h"
 #include "chainnode/core/format/chunk_record.h"
+#include "chainnode/core/format/key_list.h"
 #include "chainnode/core/format/rows_codec.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/integrity/bad_chunks.h"
+#include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/state.h"
 
 /* The order matters. Chunks come last: an update that the joiner applies meanwhile finds the object
  * or the part that it replaces already there, so it knows which chunks to purge. */
@@ -77,6 +82,19 @@ static void end_behind(struct slice key, struct cn_key *ret_next)
     ret_next->length = key.length + 1;
 }
 
+struct buf *cn_sync_placeholder(const struct cn_core *core, unsigned family, struct slice key)
+{
+    const struct cn_chain *chain = cn_chain_get(core, bytes_get_u32(key.data));
+    struct buf *head = NULL;
+    if (family != CN_FAMILY_OBJECTS || chain == NULL || !chain->lost.is_lost ||
+        core->features < FEATURES_LOSSES || cn_object_head_get(&core->kv, key, &head) != ERR_OK)
+        return NULL;
+    if (cn_record_is_placeholder(family, buf_slice(head)))
+        return head;
+    buf_unref(head);
+    return NULL;
+}
+
 static bool next_row(struct cn_core *core, unsigned family, struct kv_iterator *rows,
                      struct slice *ret_key, struct slice *ret_value)
 {
@@ -87,6 +105,27 @@ static bool next_row(struct cn_core *core, unsigned family, struct kv_iterator *
     *ret_key = scan.key;
     *ret_value = scan.value;
     return has_row;
+}
+
+/* The walk that packed `rows` has ended at a corrupt block. The next one begins behind it. */
+static enum err pass_block(struct cn_core *core, unsigned family, struct slice rows,
+                           struct slice from, struct slice to, struct cn_key *ret_next)
+{
+    struct cn_sync_cursor cursor = {.rest = rows};
+    struct kv_gap_key start;
+    struct kv_gap_key end;
+    struct slice key;
+    struct slice value;
+    while (cn_sync_next(&cursor, &key, &value)) {
+        kv_gap_key_after(key, &start);
+        from = kv_gap_key_slice(&start);
+    }
+    if (to.length > sizeof end.bytes || slice_compare(from, to) >= 0)
+        return ERR_OK;
+    enum err err = kv_gap_end(&core->kv, family, from, to, &end);
+    if (err == ERR_OK && end.length <= sizeof ret_next->bytes)
+        cn_key_set(ret_next, kv_gap_key_slice(&end));
+    return err;
 }
 
 static enum err pack(struct cn_core *core, unsigned family, struct slice from, struct slice to,
@@ -104,7 +143,17 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
                        (PLANTED(R12_CHUNKS_NOT_COPIED) && family == CN_FAMILY_CHUNKS) ||
                        (PLANTED(D18_NOT_COPIED) && family == CN_FAMILY_MULTI) ||
                        (PLANTED(D19_NOT_COPIED) && family == CN_FAMILY_TOKENS);
-    while (!is_left_out && next_row(core, family, rows, &key, &value)) {
+    struct buf *placeholder = NULL;
+    while (!is_left_out) {
+        if (!next_row(core, family, rows, &key, &value)) {
+            is_damaged = kv_iterator_pass_damaged(&core->kv, rows, &key);
+            buf_unref(placeholder);
+            placeholder = is_damaged && !is_lenient ? cn_sync_placeholder(core, family, key) : NULL;
+            if (placeholder == NULL)
+                break;
+            is_damaged = false;
+            value = buf_slice(placeholder);
+        }
         if (key.length > CN_KEY_BYTES_MAX ||
             8 + key.length + value.length > BOUND_FRAME_PAYLOAD_BYTES) {
             err = ERR_CORRUPT;
@@ -122,9 +171,8 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
             break;
         }
     }
+    buf_unref(placeholder);
     /* A range may end before a row that cannot be read, never go over it. */
-    if (err == ERR_OK && ret_next->length == 0)
-        is_damaged = kv_iterator_pass_damaged(&core->kv, rows, &key);
     if (is_damaged && key.length <= CN_KEY_BYTES_MAX) {
         memcpy(ret_next->bytes, key.data, key.length);
         ret_next->length = key.length;
@@ -135,9 +183,11 @@ static enum err pack(struct cn_core *core, unsigned family, struct slice from, s
         err = kv_iterator_err(&core->kv, rows);
     if (is_lenient && is_damaged && key.length < CN_KEY_BYTES_MAX)
         end_behind(key, ret_next);
-    if (is_lenient && err == ERR_CORRUPT)
-        err = ERR_OK;
     core->kv.ops->iterator_free(rows);
+    if (is_lenient && err == ERR_CORRUPT)
+        err = is_damaged
+                  ? ERR_OK
+                  : pass_block(core, family, slice_of(packed->data, used), from, to, ret_next);
     if (err != ERR_OK) {
         buf_unref(packed);
         return err;

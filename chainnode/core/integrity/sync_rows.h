@@ -28,9 +28,13 @@ unsigned cn_sync_family(unsigned step); /* CN_FAMILY_COUNT after the last */
  * the level of repair in place on, a corrupt chunk is packed as a placeholder instead (R59). */
 enum err cn_sync_pack(struct cn_core *core, unsigned family, struct slice from, struct slice to,
                       struct buf **ret_rows, struct cn_key *ret_next);
-/* For a repair: the same, but a record that cannot be read ends the packing without an error. */
+/* For a repair: the same, but what cannot be read ends the packing without an error, and the next
+ * packing begins behind it. */
 enum err cn_sync_pack_readable(struct cn_core *core, unsigned family, struct slice from,
                                struct slice to, struct buf **ret_rows, struct cn_key *ret_next);
+/* For a record whose value cannot be read: a reference to its head, which a resync sends in its
+ * place (R145). NULL while other nodes may have the value. */
+struct buf *cn_sync_placeholder(const struct cn_core *core, unsigned family, struct slice key);
 bool cn_sync_next(struct cn_sync_cursor *cursor, struct slice *ret_key, struct slice *ret_value);
 bool cn_sync_is_valid(const struct wire_sync_items *items, struct slice rows);
 void cn_sync_message_release(struct cn_sync_message *message);

@@ -13,6 +13,7 @@
 #include "chainnode/core/integrity/census.h"
 #include "chainnode/core/integrity/findings.h"
 #include "chainnode/core/integrity/record_links.h"
+#include "chainnode/core/integrity/shortfall.h"
 #include "chainnode/core/types/ranges.h"
 
 _Static_assert((int)CN_VERIFIED_KEY_BYTES >= (int)CN_KEY_BYTES_MAX, "a result can name every row");
@@ -49,6 +50,8 @@ struct cn_verifier {
     enum walk walk;
     struct cn_findings *findings;
     struct cn_gaps gaps;
+    struct cn_shortfall *shortfall;
+    uint64_t counts; /* the id of the stored counts; 0: there are none */
     bool is_done;
     bool is_loss_accepted; /* then records may lack their counterparts */
     bool has_swept; /* the store has left out values, because the sweep has verified them (D83) */
@@ -107,6 +110,13 @@ bool cn_record_is_intact(unsigned family, struct slice key, struct slice value)
     struct content_sum sum;
     return family == CN_FAMILY_OBJECTS ? is_object_intact(value)
                                        : cn_row_sum(0, family, key, value, &facts, &sum);
+}
+
+bool cn_record_is_placeholder(unsigned family, struct slice value)
+{
+    struct cn_object_row row;
+    return family == CN_FAMILY_OBJECTS && cn_object_row_decode(value, &row) &&
+           cn_object_row_lacks_value(&row, value.length);
 }
 
 bool cn_swept_value_is_intact(unsigned family, struct slice value)
@@ -283,12 +293,30 @@ static void end_family(struct cn_verifier *verifier)
     result->ranges_count = verifier->ranges.count;
     result->gaps = verifier->gaps.items;
     result->gaps_count = verifier->gaps.count;
+    if (verifier->counts != 0 && !result->is_kept_relative &&
+        !content_sum_equal(&result->kept, &result->computed))
+        cn_shortfall_end(verifier->shortfall, &verifier->kv, verifier->counts, result);
     /* The sweep may be days old, so it must not overrule a reader that has met corruption since. */
     if (verifier->has_swept && cn_verified_is_whole(result)) {
         result->has_values = false;
         result->has_skipped_values = true;
     }
     verifier->is_done = true;
+}
+
+/* An object whose value is lost still counts in the replica checksum. One lost segment can hold
+ * more values than a result has gaps: the listed ones are repaired first (R60). */
+static void note_lost_value(struct cn_verifier *verifier, struct slice key,
+                            const struct content_sum *sum)
+{
+    verifier->result.lost_values++;
+    content_sum_add(&verifier->result.intact, sum);
+    if (verifier->gaps.count >= CN_VALUE_GAPS_MAX) {
+        note_damage(verifier, CN_FAMILY_OBJECTS, key);
+        return;
+    }
+    damaged(verifier, CN_FAMILY_OBJECTS, key, kv_gap_key_slice(&verifier->next), false);
+    verifier->gaps.items[verifier->gaps.count - 1].is_value = true;
 }
 
 static void take_row(struct cn_verifier *verifier, unsigned family, struct slice key,
@@ -313,18 +341,21 @@ static void take_row(struct cn_verifier *verifier, unsigned family, struct slice
     }
     verifier->result.rows++;
     verifier->result.bytes += key.length + value.length;
-    if ((!cn_is_summed(family) || count(verifier, family, key, value, &sum)) &&
-        look(verifier, family, key, value) &&
+    cn_shortfall_found(verifier->shortfall, family, key);
+    bool is_counted = !cn_is_summed(family) || count(verifier, family, key, value, &sum);
+    if (is_counted && look(verifier, family, key, value) &&
         !(verifier->is_loss_accepted &&
-          cn_record_link_mend(&verifier->kv, family, key, value, NULL)))
+          cn_record_link_mend(&verifier->kv, family, key, value, NULL))) {
         content_sum_add(&verifier->result.intact, &sum);
-    else
+    } else if (verifier->unread_bytes == 0 && cn_record_is_placeholder(family, value)) {
+        verifier->result.placeholders++;
+        note_lost_value(verifier, key, &sum);
+    } else {
         damaged(verifier, family, key, kv_gap_key_slice(&verifier->next), false);
+    }
 }
 
-/* An object whose value is lost still counts in the replica checksum. One lost segment can hold
- * more values than a result has gaps. The others stay out of the deficit, so that the listed ones
- * can be repaired first (R60). False: the record cannot be read either. */
+/* False: the record cannot be read either. */
 static bool take_lost_value(struct cn_verifier *verifier, struct slice key)
 {
     struct buf *head;
@@ -339,12 +370,7 @@ static bool take_lost_value(struct cn_verifier *verifier, struct slice key)
     if (!is_counted)
         return false;
     verifier->result.rows++;
-    if (verifier->gaps.count < CN_VALUE_GAPS_MAX) {
-        damaged(verifier, CN_FAMILY_OBJECTS, key, kv_gap_key_slice(&verifier->next), false);
-    } else {
-        note_damage(verifier, CN_FAMILY_OBJECTS, key);
-        content_sum_add(&verifier->result.intact, &sum);
-    }
+    note_lost_value(verifier, key, &sum);
     return true;
 }
 
@@ -352,6 +378,8 @@ static bool take_lost_value(struct cn_verifier *verifier, struct slice key)
 static void take_unreadable(struct cn_verifier *verifier, unsigned family, struct slice key)
 {
     kv_gap_key_after(key, &verifier->next);
+    if (verifier->walk == WALK_FIRST)
+        cn_shortfall_found(verifier->shortfall, family, key);
     if (family == CN_FAMILY_OBJECTS && verifier->walk == WALK_FIRST &&
         take_lost_value(verifier, key))
         return;
@@ -426,6 +454,7 @@ static enum err read_state(struct cn_verifier *verifier)
     result->has_kept = true;
     result->is_kept_relative = sum.is_relative;
     result->kept = sum.sum;
+    verifier->counts = sum.counts;
     verifier->is_loss_accepted = sum.is_loss_accepted;
     return ERR_OK;
 }
@@ -446,6 +475,7 @@ struct cn_verifier *cn_verifier_new(const struct kv *kv, const struct uuid *clus
     verifier->result.chain = chain;
     verifier->result.has_values = with_values;
     verifier->census = cn_census_new();
+    verifier->shortfall = cn_shortfall_new();
     verifier->err = read_state(verifier);
     if (verifier->err == ERR_CORRUPT) {
         damaged(verifier, CN_FAMILY_META, slice_of(NULL, 0), slice_of(NULL, 0), false);
@@ -475,6 +505,7 @@ void cn_verifier_free(struct cn_verifier *verifier)
     if (verifier->rows != NULL)
         verifier->kv.ops->iterator_free(verifier->rows);
     cn_census_free(verifier->census);
+    cn_shortfall_free(verifier->shortfall);
     cn_findings_free(verifier->findings);
     cn_gaps_release(&verifier->gaps);
     cn_ranges_release(&verifier->ranges);

@@ -36,6 +36,8 @@ void cn_verifier_free(struct cn_verifier *verifier); /* NULL is allowed */
 bool cn_verified_has_records(const struct cn_verified *verified);
 /* A record of OBJECTS or MULTI can be decoded, and an inline value matches its checksum. */
 bool cn_record_is_intact(unsigned family, struct slice key, struct slice value);
+/* It is the record of an object that was stored without its value (R145). */
+bool cn_record_is_placeholder(unsigned family, struct slice value);
 /* The writer's checksum, for values that a sweep reads instead of a verifier (D83). A chunk carries
  * it, and is checked by the sweep. An object's record has it, and is compared with the checksum of
  * the rest of its value. */

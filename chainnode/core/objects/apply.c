@@ -8,6 +8,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_version.h"
 #include "chainnode/core/integrity/content.h"
+#include "chainnode/core/objects/apply_loss.h"
 #include "chainnode/core/objects/apply_version.h"
 #include "chainnode/core/objects/history.h"
 #include "chainnode/core/objects/kept.h"

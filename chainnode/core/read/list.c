@@ -1,5 +1,6 @@
 #include "chainnode/core/read/list.h"
 
+#include "chainnode/core/read/list_losses.h"
 #include "chainnode/core/read/list_queue.h"
 #include "chainnode/core/read/snapshot_read.h"
 #include "chainnode/core/replica/lease.h"
@@ -15,6 +16,7 @@
 enum { STEP_WORK = 2048 };
 
 #define OVERLOAD_TEXT "this node has too many listings to scan; try again later"
+#define LOSS_TEXT "records in this range of keys are corrupt or lost; see `catena admin damaged`"
 
 void cn_lists_free(struct cn_core *core)
 {
@@ -35,14 +37,15 @@ static void refuse(struct cn_core *core, const struct cn_list *list, enum err er
 {
     bool is_row_news = err == ERR_WRONG_EPOCH || err == ERR_WRONG_ROLE;
     cn_refuse(core, list->conn, wire_message_request(&list->message), err,
-              is_row_news ? chain : NULL, NULL);
+              is_row_news ? chain : NULL, err == ERR_CORRUPT ? LOSS_TEXT : NULL);
 }
 
-static enum err chain_authority(const struct cn_core *core, const struct cn_chain *chain,
-                                uint64_t epoch)
+static enum err chain_authority(const struct cn_core *core, const struct cn_list *list,
+                                const struct cn_chain *chain, uint64_t epoch)
 {
     enum err err = cn_read_authority(core, chain, epoch);
-    if (err == ERR_OK && chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
+    if (err == ERR_OK && cn_list_meets_loss(chain, &list->message) &&
+        !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
         return ERR_CORRUPT; /* never a shorter answer (R42) */
     return err;
 }
@@ -53,7 +56,7 @@ static enum err authority(const struct cn_core *core, const struct cn_list *list
 {
     for (uint32_t i = 0; i < list->chains_count; i++) {
         struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
-        enum err err = chain_authority(core, chain, list->chains[i].epoch);
+        enum err err = chain_authority(core, list, chain, list->chains[i].epoch);
         if (err != ERR_OK) {
             *ret_chain = chain;
             return err;
@@ -84,7 +87,7 @@ static bool must_wait(const struct cn_core *core, struct cn_list *list)
         uint32_t i = list->settled_count;
         const struct cn_chain *chain = cn_chain_get(core, list->chains[i].chain);
         if (chain == NULL || chain->settled.lsn < list->targets[i] || meets_intent(list, chain, i))
-            return chain_authority(core, chain, list->chains[i].epoch) == ERR_OK;
+            return chain_authority(core, list, chain, list->chains[i].epoch) == ERR_OK;
     }
     return false;
 }

@@ -8,8 +8,10 @@
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
+#include "chainnode/core/types/spaces.h"
 
 enum {
     READ_MAX = 2048, /* changes looked at for one answer: a prefix may match none of millions */
@@ -103,7 +105,9 @@ static enum err check_chains(const struct cn_core *core, const struct wire_chang
         /* Who went on here without knowing of a split would start too late in the other half. */
         if (!cn_is_split_so(core, chain, request->chain_count))
             return ERR_WRONG_EPOCH;
-        if (chain->proof.is_lossy)
+        uint64_t changes = cn_in_space(CN_SPACE_CHANGES, request->bucket);
+        if (cn_losses_meet_buckets(chain, changes, changes, CN_PRESENT) ||
+            cn_losses_bar_feed(chain, request->bucket))
             return ERR_CORRUPT; /* never a shorter answer (R42) */
         *ret_undecided = *ret_undecided || chain->committed < chain->inherited;
     }

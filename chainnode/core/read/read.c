@@ -22,6 +22,7 @@
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
@@ -168,9 +169,9 @@ static void answer_from_memory(struct cn_core *core, const struct cn_chain *chai
 static void answer_without(struct cn_core *core, const struct cn_chain *chain, uint64_t conn,
                            const struct wire_get *get)
 {
-    if (chain->proof.is_lossy && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
+    if (cn_losses_meet_name(chain, row_bucket(get), get->key) && !PLANTED(R42_ABSENT_THOUGH_ROTTEN))
         cn_refuse(core, conn, get->request, ERR_CORRUPT, NULL,
-                  "records of this chain's only replica are lost, possibly including this one");
+                  "records are lost, possibly including this one; see `catena admin damaged`");
     else
         answer_absent(core, chain, conn, get);
 }
@@ -198,7 +199,8 @@ static void answer_lost_value(struct cn_core *core, struct cn_chain *chain, uint
     const struct cn_lost_records *lost = &chain->lost;
     bool is_new = lost->found.count < CN_VALUE_GAPS_MAX &&
                   cn_gaps_find(&lost->found, CN_FAMILY_OBJECTS, cn_key_slice(&key)) == NULL;
-    cn_rotten(core, chain, false, "a requested value cannot be read");
+    if (is_new || core->features < FEATURES_LOSSES)
+        cn_rotten(core, chain, false, "a requested value cannot be read");
     if (is_new && !chain->proof.is_running)
         cn_proof_want_now(core, chain);
     bool may_heal = chain->row.members_count > 1 && (is_new || !lost->is_lost);

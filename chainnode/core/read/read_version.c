@@ -5,6 +5,7 @@
 #include "chainnode/core/objects/versions.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "wire/version_id.h"
 
@@ -73,7 +74,7 @@ bool cn_read_marker_below(struct cn_core *core, const struct cn_chain *chain,
                           struct cn_object_state *ret_marker)
 {
     *ret_marker = (struct cn_object_state){0};
-    if (!is_told(get) || chain->proof.is_lossy ||
+    if (!is_told(get) || cn_losses_meet_name(chain, get->bucket, get->key) ||
         cn_bucket_versioning(core, get->bucket) == WIRE_VERSIONING_OFF)
         return false;
     static const struct origin above_all = {UINT64_MAX, UINT64_MAX};

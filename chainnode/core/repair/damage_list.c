@@ -7,6 +7,7 @@
 #include "chainnode/core/repair/lost_stripes.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
@@ -36,16 +37,17 @@ static bool name_record(struct cn_core *core, struct slice record_key, struct sl
 
 /* The key of a corrupt record is known. Those in a corrupt block are not: the item has the last key
  * that was read before it, and the key at which reading goes on. */
-static void describe_gap(struct cn_core *core, const struct cn_gap *gap, struct wire_damaged *item)
+static void describe_gap(struct cn_core *core, const struct cn_lost_range *gap,
+                         struct wire_damaged *item)
 {
-    struct slice from = buf_slice(gap->from);
+    struct slice from = gap->from;
     struct origin id = {0};
     if (gap->family != CN_FAMILY_OBJECTS)
         return;
-    if (gap->is_table) {
+    if (!gap->is_key) {
         from.length -= from.length > 0 ? 1 : 0;
         name_record(core, from, &item->bucket, &item->key, &id);
-        name_record(core, buf_slice(gap->to), &item->end_bucket, &item->end_key, &id);
+        name_record(core, gap->to, &item->end_bucket, &item->end_key, &id);
         return;
     }
     item->is_kept = name_record(core, from, &item->bucket, &item->key, &item->id);
@@ -59,36 +61,45 @@ static void describe_gap(struct cn_core *core, const struct cn_gap *gap, struct 
     buf_unref(record);
 }
 
-static const struct cn_gaps *gaps_of(const struct cn_chain *chain)
+static bool next_gap(const struct cn_chain *chain, uint32_t *cursor, struct cn_lost_range *ret_gap)
 {
-    return chain->lost.found.count > 0 ? &chain->lost.found : &chain->lost.salvaged;
+    while (cn_losses_next(chain, cursor, ret_gap))
+        if (origin_is_none(ret_gap->given_up))
+            return true;
+    return false;
 }
 
 /* A replica that does not know where its records are missing has one item too. */
 static uint32_t gap_items_count(const struct cn_chain *chain)
 {
-    uint32_t count = gaps_of(chain)->count;
-    if (!chain->proof.is_rotten)
-        return 0;
-    return count == 0 ? 1 : count < BOUND_DAMAGED_RANGES ? count : BOUND_DAMAGED_RANGES;
+    struct cn_lost_range gap;
+    uint32_t cursor = 0;
+    uint32_t count = 0;
+    while (count < BOUND_DAMAGED_RANGES && next_gap(chain, &cursor, &gap))
+        count++;
+    return count == 0 && chain->proof.is_rotten ? 1 : count;
 }
 
 static void list_gaps(struct cn_core *core, const struct cn_chain *chain,
                       struct wire_damaged *items, struct wire_damage_listed *listed)
 {
     const struct cn_lost_records *lost = &chain->lost;
-    const struct cn_gaps *gaps = gaps_of(chain);
-    bool is_counted = gaps->count <= 1 && lost->has_deficit && lost->deficit.rows <= INT64_MAX;
-    for (uint32_t i = 0; i < gap_items_count(chain); i++) {
+    bool is_counted = lost->has_deficit && lost->deficit.rows <= INT64_MAX;
+    struct cn_lost_range gap;
+    uint32_t cursor = 0;
+    for (uint32_t i = gap_items_count(chain); i > 0; i--) {
         struct wire_damaged *item = &items[listed->items_count++];
         *item = (struct wire_damaged){.chain = chain->id,
                                       .kind = WIRE_DAMAGED_RECORDS,
                                       .pieces = is_counted ? lost->deficit.rows : 0,
                                       .lost = lost->is_lost};
-        if (i < gaps->count)
-            describe_gap(core, &gaps->items[i], item);
+        if (!next_gap(chain, &cursor, &gap))
+            continue;
+        item->pieces = gap.records;
+        item->lost = gap.is_lost;
+        describe_gap(core, &gap, item);
     }
-    listed->incomplete = listed->incomplete || gaps->count > BOUND_DAMAGED_RANGES;
+    listed->incomplete = listed->incomplete || next_gap(chain, &cursor, &gap);
 }
 
 /* The entries of one upload, from *place on. False: since a split its key is another chain's. */

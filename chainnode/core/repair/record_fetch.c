@@ -72,6 +72,41 @@ static enum err pack_from_ancestor(struct cn_core *core, const struct wire_recor
     return ERR_OK;
 }
 
+/* True: the answer waits until rescue.c has applied the pending entries that the asker's key log
+ * lacks (R143). The asker repeats its request meanwhile. */
+static bool awaits_replay(struct cn_core *core, struct cn_chain *chain, struct origin since)
+{
+    struct cn_stale_donor *donor = &chain->donor;
+    if (chain->role == CN_ROLE_NONE && chain->is_complete && !chain->is_log_kept &&
+        chain->committed < since.lsn && since.lsn <= chain->applied.lsn &&
+        origin_compare(donor->replay_to, since) != 0) {
+        donor->replay_to = since;
+        donor->wants_replay = true;
+        core->rescue.is_look_due = true;
+    }
+    return chain->role == CN_ROLE_NONE && (donor->wants_replay || chain->is_replaying);
+}
+
+static void note_spare(struct cn_core *core, struct cn_chain *chain, bool is_spare)
+{
+    if (chain->donor.is_spare == is_spare)
+        return;
+    chain->donor.is_spare = is_spare;
+    cn_chain_changed(chain);
+    core->is_beat_wanted = true;
+}
+
+static void describe_replica(const struct cn_chain *chain, struct wire_records_fetched *fetched)
+{
+    fetched->has_position = chain->is_on_disk && chain->is_complete && !chain->is_syncing &&
+                            !chain->is_half && !chain->is_halted && !chain->lost.is_tainted &&
+                            !chain->content.is_loss_accepted;
+    fetched->position = chain->settled;
+    fetched->restart_epoch = chain->lineage.restart_epoch;
+    fetched->splits = chain->lineage.splits;
+    fetched->is_corrupt = chain->proof.is_rotten;
+}
+
 void cn_recv_records_fetch(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_records_fetch *fetch = &event->message->u.records_fetch;
@@ -82,11 +117,19 @@ void cn_recv_records_fetch(struct cn_core *core, const struct cn_event *event)
         core->dropped++;
         return;
     }
+    struct cn_chain *chain = cn_chain_get(core, fetch->chain);
+    if (chain != NULL && fetch->is_spare)
+        note_spare(core, chain, true);
+    if (fetch->is_spare || (chain != NULL && awaits_replay(core, chain, fetch->since)))
+        return;
     struct buf *records = NULL;
     struct cn_key next;
     enum err err =
         cn_sync_pack_readable(core, fetch->family, fetch->from, fetch->to, &records, &next);
-    if (err == ERR_OK && buf_slice(records).length == 0) {
+    bool has_own = err == ERR_OK && (buf_slice(records).length > 0 || next.length > 0);
+    if (has_own && fetch->is_head && chain != NULL)
+        note_spare(core, chain, false);
+    if (err == ERR_OK && !has_own) {
         buf_unref(records);
         records = NULL;
         err = pack_from_ancestor(core, fetch, &records, &next);
@@ -99,5 +142,7 @@ void cn_recv_records_fetch(struct cn_core *core, const struct cn_event *event)
         .from = cn_arena_keep(core, fetch->from),
         .next = cn_arena_keep(core, err == ERR_OK ? cn_key_slice(&next) : slice_of(NULL, 0)),
     };
+    if (chain != NULL && (has_own || buf_slice(records).length == 0))
+        describe_replica(chain, &reply->u.records_fetched);
     reply->payload = records;
 }

@@ -1,8 +1,8 @@
 #include "chainnode/core/repair/record_repair.h"
 
-#include <stdlib.h>
-
+#include "base/features.h"
 #include "base/text.h"
+#include "chainnode/core/format/gap_log.h"
 #include "chainnode/core/format/gaps.h"
 #include "chainnode/core/format/kept_key.h"
 #include "chainnode/core/format/rows_codec.h"
@@ -12,57 +12,46 @@
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/record_links.h"
-#include "chainnode/core/integrity/record_match.h"
 #include "chainnode/core/integrity/sync_rows.h"
 #include "chainnode/core/integrity/verify.h"
+#include "chainnode/core/repair/gap_history.h"
 #include "chainnode/core/state/effects.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
 
-enum { LOOK_AGAIN_US = 1000000 };
+/* A chain that lacks a replica asks again after a pause, because a stale one may wait to rejoin. */
+enum { LOOK_AGAIN_US = 1000000, ASK_AGAIN_US = 10000000 };
 
-/* A record that another node has, and this replica has not. */
-struct offer {
-    unsigned family;
-    struct buf *key;
-    struct buf *value;
-    struct origin version;
-    struct content_sum sum;
-    bool is_exact; /* when it came, it restored the sum by itself, or a value (restores_value) */
-};
+#define OWN_GAPS UINT32_MAX
+
+enum phase { PHASE_HISTORY, PHASE_ASKING, PHASE_CHOSEN };
 
 struct cn_record_repair {
     struct cn_chain *chain;
+    uint64_t epoch;
+    uint32_t loss; /* the index of the chain's loss that is to be filled, or OWN_GAPS */
+    enum phase phase;
+    uint64_t history_cursor;
     struct cn_gaps gaps;
-    bool needs_rewrite; /* a gap is a corrupt block that is still in the store */
     struct cn_donor donor;
-    bool was_unanswered; /* a node that the map calls alive did not answer */
-    uint32_t gap;        /* the gap that the donor is asked for */
-    struct buf *cursor;  /* the first key that it is asked for */
+    bool is_donor_needed;     /* it has offered a record that this replica lacks */
+    bool is_donor_corrupt;    /* it says that its own replica is */
+    uint32_t corrupt_members; /* other replicas of the chain that have said so */
+    bool was_unanswered;      /* a node that the map calls alive did not answer */
+    uint32_t gap;             /* the gap that the donor is asked for */
+    struct buf *cursor;       /* the first key that it is asked for */
     /* Not empty: the gap is a kept record, and the donor is asked for the key that it had before.
      * This is the end of that range. */
     struct cn_key former_end;
-    struct offer *offers;
-    uint32_t count;
-    uint32_t capacity;
-    size_t bytes;
-    bool is_matched;      /* the offers restore the sum: the next batch stores them */
-    bool has_only_values; /* ... or they do not, and are values for records that are here */
+    struct cn_offers offers;
 };
-
-static void offer_release(struct offer *offer)
-{
-    buf_unref(offer->key);
-    buf_unref(offer->value);
-}
 
 void cn_record_repair_free(struct cn_core *core)
 {
     struct cn_record_repair *repair = core->repair.records;
     if (repair == NULL)
         return;
-    for (uint32_t i = 0; i < repair->count; i++)
-        offer_release(&repair->offers[i]);
-    mem_free(repair->offers);
+    cn_offers_release(&repair->offers);
     buf_unref(repair->cursor);
     cn_gaps_release(&repair->gaps);
     mem_free(repair);
@@ -70,175 +59,57 @@ void cn_record_repair_free(struct cn_core *core)
     core->repair.records_due_us = core->now_us;
 }
 
-/* ---- offers ---- */
-
-/* What the record of this key adds to the sum of the intact records here. A record behind a corrupt
- * block adds nothing even if it can be read by its key, because no verification has seen it. */
-static struct content_sum local_sum(struct cn_core *core, const struct cn_chain *chain,
-                                    unsigned family, struct slice key)
+bool cn_losses_are_settled(const struct cn_chain *chain)
 {
-    struct content_sum sum = {0};
-    struct cn_row_facts facts;
-    struct buf *value = NULL;
-    const struct cn_gap *gap = cn_gaps_find(&chain->lost.found, family, key);
-    if (gap == NULL || !gap->is_table)
-        (void)kv_get(&core->kv, family, key, &value);
-    if (value != NULL && cn_record_is_intact(family, key, buf_slice(value)))
-        (void)cn_row_sum(core->content_seed, family, key, buf_slice(value), &facts, &sum);
-    buf_unref(value);
-    return sum;
+    return cn_is_head(chain) && !chain->is_halted && chain->settled.lsn >= chain->inherited &&
+           chain->settled.lsn >= chain->loss_lsns.ordered && !chain->losses.is_unreadable;
 }
 
-/* The record is here, in the offer's version and with its checksum, and only its value is corrupt.
- * Such an offer is right whatever else is lost, and changes no sum. */
-static bool restores_value(struct cn_core *core, const struct cn_chain *chain,
-                           const struct offer *offer)
+/* A replica that has silently lacked a record may have missed its deletion. Beside others it is
+ * left to them, whose sums would contradict it. */
+static bool may_repair(const struct cn_chain *chain)
 {
-    struct slice key = buf_slice(offer->key);
-    const struct cn_gap *gap = cn_gaps_find(&chain->lost.found, offer->family, key);
-    if (offer->family != CN_FAMILY_OBJECTS || gap == NULL || gap->is_table)
-        return false;
-    struct buf *head;
-    struct cn_row_facts facts;
-    struct content_sum sum;
-    bool is_same =
-        cn_object_head_get(&core->kv, key, &head) == ERR_OK && head != NULL &&
-        cn_row_sum(core->content_seed, offer->family, key, buf_slice(head), &facts, &sum) &&
-        content_sum_equal(&sum, &offer->sum);
-    buf_unref(head);
-    return is_same;
+    const struct cn_lost_records *lost = &chain->lost;
+    return lost->has_deficit && !lost->has_bad_table && !lost->is_restorable &&
+           cn_is_serving(chain) && !chain->is_halted &&
+           chain->settled.lsn >= chain->loss_lsns.ordered &&
+           (cn_lost_records_are_located(chain) || chain->row.members_count == 1);
 }
 
-static void take_offer(struct cn_core *core, struct cn_record_repair *repair, unsigned family,
-                       struct slice key, struct slice value)
+static bool may_fill(const struct cn_chain *chain)
 {
-    struct content_sum sum;
-    struct cn_row_facts facts;
-    if (repair->bytes + key.length + value.length > BOUND_REPAIR_RECORD_BYTES ||
-        !cn_record_is_intact(family, key, value) ||
-        !cn_row_sum(core->content_seed, family, key, value, &facts, &sum))
-        return;
-    struct content_sum local = local_sum(core, repair->chain, family, key);
-    if (content_sum_equal(&local, &sum))
-        return;
-    if (repair->count == repair->capacity) {
-        repair->capacity = repair->capacity == 0 ? 16 : repair->capacity * 2;
-        repair->offers = mem_realloc(repair->offers, repair->capacity * sizeof *repair->offers);
-    }
-    struct offer *offer = &repair->offers[repair->count++];
-    *offer = (struct offer){family, buf_copy(key), buf_copy(value), facts.version, sum, false};
-    content_sum_subtract(&sum, &local);
-    offer->is_exact = content_sum_equal(&sum, &repair->chain->lost.deficit) ||
-                      restores_value(core, repair->chain, offer);
-    repair->bytes += key.length + value.length;
+    return cn_is_head(chain) && !chain->is_halted && !chain->proof.is_rotten &&
+           !chain->content.is_loss_accepted && !chain->loss_work.is_giving_up;
 }
 
-/* A corrupt block also hides the records that newer tables have in its range. They can be read by
- * key and survive the rewrite of the store, so no donor needs to have them. False: the key has no
- * such record. */
-static bool take_own(struct cn_core *core, struct cn_record_repair *repair, unsigned family,
-                     struct slice key)
+/* An open loss keeps its index while one head serves and nothing is given up. */
+static bool may_go_on(const struct cn_record_repair *repair)
 {
-    struct buf *own = NULL;
-    const struct cn_gap *gap = cn_gaps_find(&repair->chain->lost.found, family, key);
-    if (gap != NULL && gap->is_table)
-        (void)kv_get(&core->kv, family, key, &own);
-    bool has_own = own != NULL && cn_record_is_intact(family, key, buf_slice(own));
-    if (has_own)
-        take_offer(core, repair, family, key, buf_slice(own));
-    buf_unref(own);
-    return has_own;
+    const struct cn_chain *chain = repair->chain;
+    if (repair->loss == OWN_GAPS)
+        return may_repair(chain);
+    return may_fill(chain) && chain->epoch == repair->epoch && repair->loss < chain->losses.count &&
+           origin_is_none(chain->losses.items[repair->loss].given_up);
 }
 
-/* A donor that missed the entry which kept a record (R89) still has it as a current one. Only the
- * value is taken, because the rest of the record changes when it is kept. */
-static void take_former_value(struct cn_core *core, struct cn_record_repair *repair,
-                              struct slice former)
+static bool is_tainted(const struct cn_record_repair *repair)
 {
-    struct slice key = buf_slice(repair->gaps.items[repair->gap].from);
-    struct buf *head = NULL;
-    struct cn_object_row kept;
-    struct cn_object_row offered;
-    if (cn_object_head_get(&core->kv, key, &head) == ERR_OK && head != NULL &&
-        cn_object_row_decode(buf_slice(head), &kept) && cn_object_row_decode(former, &offered) &&
-        origin_compare(kept.version, offered.version) == 0) {
-        size_t value_bytes = former.length - offered.value_offset;
-        struct buf *record = buf_new(kept.value_offset + value_bytes);
-        memcpy(record->data, head->data, kept.value_offset);
-        memcpy(record->data + kept.value_offset, former.data + offered.value_offset, value_bytes);
-        take_offer(core, repair, CN_FAMILY_OBJECTS, key, buf_slice(record));
-        buf_unref(record);
-    }
-    buf_unref(head);
+    return repair->loss == OWN_GAPS ? repair->chain->lost.is_tainted
+                                    : repair->chain->losses.items[repair->loss].is_tainted;
 }
 
-/* By key, and of one key an exact one first, then the newest. After a split the sibling chain can
- * have a newer change feed record or list of cuts under the same key. */
-static int compare_offers(const void *left, const void *right)
+static const struct cn_gap_log *log_of(const struct cn_record_repair *repair)
 {
-    const struct offer *a = left;
-    const struct offer *b = right;
-    if (a->family != b->family)
-        return a->family < b->family ? -1 : 1;
-    int order = slice_compare(buf_slice(a->key), buf_slice(b->key));
-    if (order == 0)
-        order = (int)b->is_exact - (int)a->is_exact;
-    return order != 0 ? order : origin_compare(b->version, a->version);
+    return repair->loss == OWN_GAPS ? &repair->chain->lost.log
+                                    : &repair->chain->losses.items[repair->loss].log;
 }
 
-/* Keeps the offers that are chosen, or without a choice the first of each key. */
-static void thin_out(struct cn_record_repair *repair, const bool *is_chosen)
+static bool is_member(const struct cn_chain *chain, uint32_t node)
 {
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < repair->count; i++) {
-        struct offer *offer = &repair->offers[i];
-        const struct offer *last = kept == 0 ? NULL : &repair->offers[kept - 1];
-        bool is_older = last != NULL && last->family == offer->family &&
-                        slice_equal(buf_slice(last->key), buf_slice(offer->key));
-        if (is_chosen != NULL ? is_chosen[i] : !is_older) {
-            repair->offers[kept++] = *offer;
-        } else {
-            repair->bytes -= offer->key->length + offer->value->length;
-            offer_release(offer);
-        }
-    }
-    repair->count = kept;
-}
-
-/* If some of the offers restore the sum, only those stay. */
-static bool match(struct cn_core *core, struct cn_record_repair *repair)
-{
-    const struct content_sum *deficit = &repair->chain->lost.deficit;
-    if (repair->count == 0)
-        return content_sum_equal(deficit, &(struct content_sum){0});
-    qsort(repair->offers, repair->count, sizeof *repair->offers, compare_offers);
-    thin_out(repair, NULL);
-    struct content_sum *changes = mem_alloc(repair->count * sizeof *changes);
-    bool *is_chosen = mem_alloc(repair->count * sizeof *is_chosen);
-    for (uint32_t i = 0; i < repair->count; i++) {
-        const struct offer *offer = &repair->offers[i];
-        struct content_sum local =
-            local_sum(core, repair->chain, offer->family, buf_slice(offer->key));
-        changes[i] = offer->sum;
-        content_sum_subtract(&changes[i], &local);
-    }
-    bool is_matched = cn_record_match(changes, repair->count, deficit, is_chosen);
-    if (is_matched)
-        thin_out(repair, is_chosen);
-    mem_free(changes);
-    mem_free(is_chosen);
-    return is_matched || PLANTED(R60_SUM_NOT_COMPARED);
-}
-
-/* Only the offers that restore a value stay. False: there is none. */
-static bool match_values(struct cn_core *core, struct cn_record_repair *repair)
-{
-    bool *is_chosen = mem_calloc((size_t)repair->count + 1, sizeof *is_chosen);
-    for (uint32_t i = 0; i < repair->count; i++)
-        is_chosen[i] = restores_value(core, repair->chain, &repair->offers[i]);
-    thin_out(repair, is_chosen);
-    mem_free(is_chosen);
-    return repair->count > 0;
+    for (uint32_t i = 0; i < chain->row.members_count; i++)
+        if (chain->row.members[i].node == node)
+            return true;
+    return false;
 }
 
 /* ---- asking ---- */
@@ -277,47 +148,149 @@ static struct slice asked_end(const struct cn_record_repair *repair)
                                          : buf_slice(repair->gaps.items[repair->gap].to);
 }
 
+static void send_fetch(struct cn_core *core, const struct cn_record_repair *repair, bool is_spare)
+{
+    cn_send_node(core, repair->donor.node, WIRE_RECORDS_FETCH)->u.records_fetch =
+        (struct wire_records_fetch){.chain = repair->chain->id,
+                                    .family = (uint8_t)repair->gaps.items[repair->gap].family,
+                                    .from = cn_arena_keep(core, buf_slice(repair->cursor)),
+                                    .to = cn_arena_keep(core, asked_end(repair)),
+                                    .is_head = cn_is_head(repair->chain),
+                                    .since = cn_gap_log_start(log_of(repair)),
+                                    .is_spare = is_spare};
+}
+
+static void end_in_vain(struct cn_core *core, struct cn_record_repair *repair)
+{
+    struct cn_chain *chain = repair->chain;
+    struct cn_lost_records *lost = &chain->lost;
+    if (repair->was_unanswered) {
+        /* The node may be back before the masters miss it, so that no new map comes. */
+        lost->due_us = core->now_us + LOOK_AGAIN_US;
+        return;
+    }
+    if (!lost->was_head && chain->applied.lsn != lost->verified_lsn) {
+        /* Another head may have replaced records in the gaps: the deficit is out of date. */
+        lost->has_deficit = false;
+        cn_proof_want_now(core, chain);
+        return;
+    }
+    if (!lost->is_lost) {
+        cn_alarm(core, chain, "LOST",
+                 "records are corrupt here, and the running nodes do not have all of them; see "
+                 "`catena admin damaged`");
+        if (lost->deficit.rows == 0 && chain->proof.is_rotten && core->features >= FEATURES_LOSSES)
+            cn_proof_want_now(core, chain); /* lost values alone stop no resync (R145) */
+    }
+    lost->is_lost = true;
+    if (repair->corrupt_members + 1 == chain->row.members_count && repair->epoch == chain->epoch)
+        lost->hopeless_epoch = chain->epoch;
+    else if (lost->ranges.count > 0)
+        lost->due_us = core->now_us + LOOK_AGAIN_US;
+    cn_gap_history_name_missing(core, chain);
+    if (lost->is_bounded && !lost->is_tainted && lost->names.count > 0 &&
+        lost->names.count == lost->deficit.rows)
+        cn_lost_records_narrow_to_names(core, chain);
+    core->repair.losses_due_us = core->now_us;
+}
+
 static void ask_next(struct cn_core *core, struct cn_record_repair *repair)
 {
     struct cn_chain *chain = repair->chain;
+    repair->is_donor_needed = repair->is_donor_corrupt = false;
     cn_chain_changed(chain);
-    if (match(core, repair)) {
-        chain->lost.is_lost = false;
-        chain->lost.is_restorable = repair->needs_rewrite;
-        repair->is_matched = true;
-        if (repair->needs_rewrite)
-            cn_record_repair_free(core);
-    } else if (cn_donor_next(core, chain, NULL, &repair->donor)) {
+    if ((is_tainted(repair) || !cn_offers_suffice(core, &repair->offers)) &&
+        cn_donor_next(core, chain, NULL, &repair->donor)) {
         move_to(core, repair, 0, buf_slice(repair->gaps.items[0].from));
-    } else if (match_values(core, repair)) {
-        chain->lost.is_lost = false; /* the next round finds out what is */
-        repair->is_matched = repair->has_only_values = true;
-    } else if (repair->was_unanswered) {
-        /* The node may be back before the masters miss it, so that no new map comes. */
-        chain->lost.due_us = core->now_us + LOOK_AGAIN_US;
-        cn_record_repair_free(core);
-    } else if (!chain->lost.was_head && chain->applied.lsn != chain->lost.verified_lsn) {
-        /* Another head may have replaced records in the gaps: the deficit is out of date. */
-        chain->lost.has_deficit = false;
-        chain->lost.is_outdated = true;
-        cn_proof_want_now(core, chain);
-        cn_record_repair_free(core);
-    } else {
-        if (!chain->lost.is_lost)
-            cn_alarm(core, chain, "LOST",
-                     "records are corrupt here, and the running nodes do not have all of them; see "
-                     "`catena admin damaged`");
-        chain->lost.is_lost = true;
-        cn_record_repair_free(core);
+        return;
     }
+    cn_offers_choose(core, &repair->offers, is_tainted(repair));
+    if (repair->offers.count > 0) {
+        repair->phase = PHASE_CHOSEN;
+        core->repair.losses_due_us = core->now_us;
+        if (repair->loss == OWN_GAPS)
+            chain->lost.is_lost = false; /* the next round finds out what is */
+        return;
+    }
+    if (repair->loss == OWN_GAPS)
+        end_in_vain(core, repair);
+    else if (repair->was_unanswered)
+        chain->loss_work.due_us = core->now_us + LOOK_AGAIN_US;
+    cn_record_repair_free(core);
+}
+
+/* With several things missing, only a round for the last of them could release a donor. */
+static bool seeks_nothing_else(const struct cn_record_repair *repair)
+{
+    const struct cn_chain *chain = repair->chain;
+    return repair->loss != OWN_GAPS ? chain->loss_work.next >= chain->losses.count
+                                    : !cn_losses_are_open(chain);
+}
+
+static void end_donor(struct cn_core *core, struct cn_record_repair *repair)
+{
+    struct cn_chain *chain = repair->chain;
+    uint32_t node = repair->donor.node;
+    if (is_member(chain, node) && repair->is_donor_corrupt)
+        repair->corrupt_members++;
+    if (repair->is_donor_needed && repair->loss != OWN_GAPS)
+        (void)map_put(&chain->loss_work.needed, node, chain);
+    if (!repair->is_donor_needed && map_get(&chain->loss_work.needed, node) == NULL &&
+        cn_is_head(chain) && seeks_nothing_else(repair) && core->features >= FEATURES_LOSSES)
+        send_fetch(core, repair, true);
+    ask_next(core, repair);
+}
+
+/* Whether the log knows all that has happened in the gaps since the donor's records were current.
+ * The other replicas of the chain have the same history, whichever epochs the log knows. */
+static bool log_reaches(const struct cn_record_repair *repair,
+                        const struct wire_records_fetched *fetched)
+{
+    const struct cn_gap_log *log = log_of(repair);
+    return cn_gap_log_reaches(log, fetched->position) ||
+           (log->epochs_count > 0 && is_member(repair->chain, repair->donor.node) &&
+            fetched->position.lsn >= cn_gap_log_start(log).lsn);
+}
+
+/* Whether the log covers this key. A donor's record in a later loss belongs to that one. */
+static bool is_logged(const struct cn_record_repair *repair, unsigned family, struct slice key)
+{
+    const struct cn_chain *chain = repair->chain;
+    if (repair->loss == OWN_GAPS)
+        return cn_gaps_find(&chain->lost.salvaged, family, key) != NULL;
+    for (uint32_t i = repair->loss + 1; i < chain->losses.count; i++)
+        if (cn_gaps_find(&chain->losses.items[i].ranges, family, key) != NULL)
+            return false;
+    return true;
+}
+
+/* R143. */
+static bool take_record(struct cn_core *core, struct cn_record_repair *repair,
+                        const struct wire_records_fetched *fetched, struct slice key,
+                        struct slice value)
+{
+    const struct cn_chain *chain = repair->chain;
+    if (repair->former_end.length > 0)
+        return cn_offers_add_former(core, &repair->offers,
+                                    buf_slice(repair->gaps.items[repair->gap].from), value);
+    bool is_related = fetched->has_position &&
+                      fetched->restart_epoch == chain->lineage.restart_epoch &&
+                      fetched->splits == chain->lineage.splits;
+    if (is_related && !PLANTED(R143_LOG_IGNORED) &&
+        cn_gaps_find(&chain->lost.found, fetched->family, key) == NULL &&
+        cn_gap_log_has_change(log_of(repair), fetched->family, key, fetched->position.lsn))
+        return false;
+    bool is_current =
+        is_related && log_reaches(repair, fetched) && is_logged(repair, fetched->family, key);
+    return cn_offers_add(core, &repair->offers, fetched->family, key, value, is_current);
 }
 
 void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
 {
     const struct wire_records_fetched *fetched = &event->message->u.records_fetched;
     struct cn_record_repair *repair = core->repair.records;
-    if (repair == NULL || repair->is_matched || event->node != repair->donor.node ||
-        fetched->chain != repair->chain->id ||
+    if (repair == NULL || repair->phase != PHASE_ASKING || !may_go_on(repair) ||
+        event->node != repair->donor.node || fetched->chain != repair->chain->id ||
         fetched->family != repair->gaps.items[repair->gap].family ||
         !slice_equal(fetched->from, buf_slice(repair->cursor)))
         return;
@@ -332,12 +305,10 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
         core->dropped++;
         return;
     }
-    while (cn_sync_next(&records, &key, &value)) {
-        if (repair->former_end.length > 0)
-            take_former_value(core, repair, value);
-        else if (!take_own(core, repair, fetched->family, key))
-            take_offer(core, repair, fetched->family, key, value);
-    }
+    repair->is_donor_corrupt = fetched->is_corrupt;
+    while (cn_sync_next(&records, &key, &value))
+        if (take_record(core, repair, fetched, key, value))
+            repair->is_donor_needed = true;
     if (slice_compare(fetched->next, range.from) > 0 && slice_compare(fetched->next, range.to) < 0)
         move_to(core, repair, repair->gap, fetched->next);
     else if (move_to_former_key(core, repair))
@@ -345,46 +316,62 @@ void cn_recv_records_fetched(struct cn_core *core, const struct cn_event *event)
     else if (repair->gap + 1 < repair->gaps.count)
         move_to(core, repair, repair->gap + 1, buf_slice(repair->gaps.items[repair->gap + 1].from));
     else
-        ask_next(core, repair);
+        end_donor(core, repair);
 }
 
 static void pursue(struct cn_core *core, struct cn_record_repair *repair)
 {
-    if (repair->is_matched)
+    if (repair->phase == PHASE_HISTORY) {
+        core->repair.records_due_us = core->now_us;
+        if (!cn_gap_history_read(core, repair->chain, &repair->history_cursor))
+            return;
+        repair->phase = PHASE_ASKING;
+    }
+    if (repair->phase != PHASE_ASKING)
         return;
+    if (repair->cursor == NULL) {
+        ask_next(core, repair);
+        return;
+    }
     if (cn_donor_is_due(core, &repair->donor)) {
         if (!cn_donor_try(core, &repair->donor)) {
             repair->was_unanswered = true;
             ask_next(core, repair);
             return;
         }
-        const struct cn_gap *gap = &repair->gaps.items[repair->gap];
-        cn_send_node(core, repair->donor.node, WIRE_RECORDS_FETCH)->u.records_fetch =
-            (struct wire_records_fetch){.chain = repair->chain->id,
-                                        .family = (uint8_t)gap->family,
-                                        .from = cn_arena_keep(core, buf_slice(repair->cursor)),
-                                        .to = cn_arena_keep(core, asked_end(repair))};
+        send_fetch(core, repair, false);
     }
     core->repair.records_due_us = repair->donor.due_us;
 }
 
 /* ---- beginning ---- */
 
-static void add_gaps(struct cn_record_repair *repair, const struct cn_gaps *gaps)
-{
-    for (uint32_t i = 0; i < gaps->count; i++)
-        cn_gaps_add(&repair->gaps, gaps->items[i].family, buf_slice(gaps->items[i].from),
-                    buf_slice(gaps->items[i].to), gaps->items[i].is_table);
-}
-
-static void begin(struct cn_core *core, struct cn_chain *chain)
+static struct cn_record_repair *begin(struct cn_core *core, struct cn_chain *chain, uint32_t loss,
+                                      struct content_sum missing)
 {
     struct cn_record_repair *repair = mem_calloc(1, sizeof *repair);
     repair->chain = chain;
-    add_gaps(repair, &chain->lost.found);
-    for (uint32_t i = 0; i < repair->gaps.count; i++)
-        repair->needs_rewrite = repair->needs_rewrite || repair->gaps.items[i].is_table;
-    add_gaps(repair, &chain->lost.salvaged);
+    repair->epoch = chain->epoch;
+    repair->loss = loss;
+    repair->phase = PHASE_ASKING;
+    repair->offers = (struct cn_offers){.chain = chain, .missing = missing};
+    core->repair.records = repair;
+    return repair;
+}
+
+static uint64_t next_round_us(const struct cn_core *core, const struct cn_chain *chain)
+{
+    return chain->row.members_count < chain->row.replicas ? core->now_us + ASK_AGAIN_US
+                                                          : UINT64_MAX;
+}
+
+/* Only a head knows that no entry is on its way that changes the gaps. */
+static void begin_own(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    struct cn_record_repair *repair = begin(core, chain, OWN_GAPS, lost->deficit);
+    cn_gaps_add_all(&repair->gaps, lost->found.items, lost->found.count);
+    cn_gaps_add_all(&repair->gaps, lost->salvaged.items, lost->salvaged.count);
     if (repair->gaps.count == 0) { /* the store does not say where records are missing */
         struct cn_key from = cn_key_chain(chain->id);
         struct cn_key to = cn_key_chain(chain->id + 1);
@@ -392,47 +379,78 @@ static void begin(struct cn_core *core, struct cn_chain *chain)
                     false);
         cn_gaps_add(&repair->gaps, CN_FAMILY_MULTI, cn_key_slice(&from), cn_key_slice(&to), false);
     }
-    chain->lost.due_us = UINT64_MAX; /* until the next verification, or the next map */
-    chain->lost.round_map = core->map_version;
-    core->repair.records = repair;
-    struct cn_key_reader written = cn_lost_records_written(chain);
-    while (cn_key_list_next(&written))
-        (void)take_own(core, repair, written.family, cn_key_slice(&written.key));
-    if (chain->content.is_loss_accepted)
-        repair->is_matched = true; /* nobody is asked */
-    else
-        ask_next(core, repair);
+    lost->due_us = next_round_us(core, chain);
+    lost->round_map = core->map_version;
+    cn_gap_log_release(&lost->log);
+    if (chain->content.is_loss_accepted) {
+        repair->phase = PHASE_CHOSEN; /* nobody is asked */
+    } else if (lost->is_bounded && lost->salvaged.count > 0 && !lost->is_tainted &&
+               cn_losses_are_settled(chain)) {
+        repair->phase = PHASE_HISTORY;
+        repair->history_cursor = cn_gap_history_begin(chain);
+    }
 }
 
-/* A replica that has silently lacked a record may have missed its deletion. Beside others it is
- * left to them, whose sums would contradict it. */
-static bool may_repair(const struct cn_chain *chain)
+static uint32_t next_open(const struct cn_losses *losses, uint32_t index)
 {
-    const struct cn_lost_records *lost = &chain->lost;
-    return lost->has_deficit && !lost->is_restorable && cn_is_serving(chain) && !chain->is_halted &&
-           (cn_lost_records_are_located(chain) || chain->row.members_count == 1);
+    while (index < losses->count && !origin_is_none(losses->items[index].given_up))
+        index++;
+    return index;
+}
+
+/* The open losses take turns, and then all of them rest. */
+static void look_at_losses(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_loss_work *work = &chain->loss_work;
+    if (core->repair.records != NULL || !may_fill(chain) || !cn_losses_are_settled(chain))
+        return;
+    if (next_open(&chain->losses, work->next) >= chain->losses.count) {
+        if (work->due_us > core->now_us && work->round_map == core->map_version)
+            return;
+        work->next = 0;
+        work->due_us = next_round_us(core, chain);
+        work->round_map = core->map_version;
+        map_release(&work->needed);
+    }
+    uint32_t index = next_open(&chain->losses, work->next);
+    const struct cn_loss *loss = &chain->losses.items[index];
+    struct cn_record_repair *repair = begin(core, chain, index, loss->missing);
+    cn_gaps_add_all(&repair->gaps, loss->ranges.items, loss->ranges.count);
+    work->next = next_open(&chain->losses, index + 1);
+    if (repair->gaps.count == 0)
+        cn_record_repair_free(core);
+}
+
+static void look_at_own(struct cn_core *core, struct cn_chain *chain)
+{
+    struct cn_lost_records *lost = &chain->lost;
+    bool is_due =
+        lost->due_us <= core->now_us || (lost->is_lost && lost->round_map != core->map_version);
+    if (lost->has_bad_table && cn_is_serving(chain) && is_due)
+        lost->is_restorable = true;
+    if (core->repair.records == NULL && is_due && may_repair(chain))
+        begin_own(core, chain);
 }
 
 void cn_record_repair_tick(struct cn_core *core)
 {
     if (cn_record_repair_due_us(core) > core->now_us)
         return;
-    core->repair.records_due_us = UINT64_MAX;
-    if (core->repair.records != NULL && !may_repair(core->repair.records->chain))
+    if (core->repair.records != NULL && !may_go_on(core->repair.records))
         cn_record_repair_free(core);
+    bool has_work = false;
     LIST_FOREACH (link, &core->active) {
         struct cn_chain *chain = CONTAINER_OF(link, struct cn_chain, active);
-        struct cn_lost_records *lost = &chain->lost;
-        if (!lost->has_deficit)
-            continue;
-        core->repair.records_due_us = core->now_us + LOOK_AGAIN_US;
-        bool has_new_map = lost->due_us == UINT64_MAX && lost->round_map != core->map_version;
-        if (lost->is_tainted)
-            lost->is_lost = true;
-        else if (core->repair.records == NULL && may_repair(chain) &&
-                 (lost->due_us <= core->now_us || has_new_map))
-            begin(core, chain);
+        if (chain->lost.has_deficit || chain->lost.has_bad_table) {
+            has_work = true;
+            look_at_own(core, chain);
+        }
+        if (cn_is_head(chain) && cn_losses_are_open(chain)) {
+            has_work = true;
+            look_at_losses(core, chain);
+        }
     }
+    core->repair.records_due_us = has_work ? core->now_us + LOOK_AGAIN_US : UINT64_MAX;
     if (core->repair.records != NULL)
         pursue(core, core->repair.records);
 }
@@ -444,17 +462,29 @@ uint64_t cn_record_repair_due_us(const struct cn_core *core)
 
 /* ---- writing ---- */
 
+struct cn_offers *cn_record_repair_fill(const struct cn_core *core, const struct cn_chain *chain,
+                                        uint32_t *ret_loss)
+{
+    struct cn_record_repair *repair = core->repair.records;
+    if (repair == NULL || repair->chain != chain || repair->loss == OWN_GAPS ||
+        repair->phase != PHASE_CHOSEN || !may_go_on(repair))
+        return NULL;
+    *ret_loss = repair->loss;
+    return &repair->offers;
+}
+
 bool cn_record_repair_holds(const struct cn_core *core, const struct cn_chain *chain)
 {
     const struct cn_record_repair *repair = core->repair.records;
-    return repair != NULL && repair->is_matched && repair->chain == chain;
+    return repair != NULL && repair->phase == PHASE_CHOSEN && repair->loss == OWN_GAPS &&
+           repair->chain == chain;
 }
 
 /* With no batch of the chain in flight, the store shows all that was applied. */
 bool cn_record_repair_has_writes(const struct cn_core *core)
 {
     const struct cn_record_repair *repair = core->repair.records;
-    return repair != NULL && repair->is_matched &&
+    return repair != NULL && cn_record_repair_holds(core, repair->chain) &&
            repair->chain->apply_emitted <= repair->chain->settled.lsn;
 }
 
@@ -462,12 +492,11 @@ bool cn_record_repair_has_writes(const struct cn_core *core)
  * and its offer would still match. */
 static bool would_undo_a_deletion(struct cn_core *core, const struct cn_record_repair *repair)
 {
-    for (uint32_t i = 0; i < repair->count; i++) {
-        const struct offer *offer = &repair->offers[i];
+    for (uint32_t i = 0; i < repair->offers.count; i++) {
+        const struct cn_offer *offer = &repair->offers.items[i];
         struct slice key = buf_slice(offer->key);
-        const struct cn_gap *gap = cn_gaps_find(&repair->chain->lost.found, offer->family, key);
         struct buf *value = NULL;
-        if (gap != NULL && !gap->is_table &&
+        if (cn_gaps_find(&repair->chain->lost.found, offer->family, key) != NULL &&
             kv_get(&core->kv, offer->family, key, &value) == ERR_OK && value == NULL)
             return true;
         buf_unref(value);
@@ -487,12 +516,13 @@ static bool confirm_deficit(struct cn_chain *chain)
     return is_confirmed;
 }
 
-static bool still_matches(struct cn_core *core, struct cn_record_repair *repair)
+/* Entries were applied and verifications may have ended while the nodes were asked. */
+static bool choose_again(struct cn_core *core, struct cn_record_repair *repair)
 {
-    if (repair->has_only_values)
-        return match_values(core, repair);
-    return !repair->chain->lost.is_tainted && match(core, repair) &&
-           !would_undo_a_deletion(core, repair) && confirm_deficit(repair->chain);
+    repair->offers.missing = repair->chain->lost.deficit;
+    cn_offers_choose(core, &repair->offers, is_tainted(repair));
+    return repair->offers.count > 0 && !would_undo_a_deletion(core, repair) &&
+           confirm_deficit(repair->chain);
 }
 
 /* R64. A record may have been replaced since the verification. False: nothing is written. */
@@ -517,27 +547,31 @@ static bool give_up_records(struct cn_core *core, const struct cn_gaps *gaps,
     return batch->count > before;
 }
 
+static void restore(struct cn_core *core, struct cn_chain *chain, const struct cn_offers *offers,
+                    struct kv_batch *batch)
+{
+    char text[100];
+    for (uint32_t i = 0; i < offers->count; i++)
+        kv_batch_put(batch, offers->items[i].family, buf_slice(offers->items[i].key),
+                     slice_of(NULL, 0), offers->items[i].value);
+    core->repair.records_repaired += offers->count;
+    text_format(text, sizeof text, "%u lost records are restored from other nodes", offers->count);
+    cn_alarm(core, chain, "REPAIRED", text);
+    cn_gaps_release(&chain->lost.names);
+}
+
 void cn_record_repair_write(struct cn_core *core, struct cn_job_batch *out)
 {
     if (!cn_record_repair_has_writes(core))
         return;
     out->needs_sync = true;
-    struct kv_batch *batch = out->batch;
     struct cn_record_repair *repair = core->repair.records;
     struct cn_chain *chain = repair->chain;
     bool has_progress = true;
-    if (chain->content.is_loss_accepted) {
-        has_progress = may_repair(chain) && give_up_records(core, &chain->lost.found, batch);
-    } else if (may_repair(chain) && still_matches(core, repair)) {
-        char text[100];
-        for (uint32_t i = 0; i < repair->count; i++)
-            kv_batch_put(batch, repair->offers[i].family, buf_slice(repair->offers[i].key),
-                         slice_of(NULL, 0), repair->offers[i].value);
-        core->repair.records_repaired += repair->count;
-        text_format(text, sizeof text, "%u lost records are restored from other nodes",
-                    repair->count);
-        cn_alarm(core, chain, "REPAIRED", text);
-    }
+    if (chain->content.is_loss_accepted)
+        has_progress = may_repair(chain) && give_up_records(core, &chain->lost.found, out->batch);
+    else if (may_repair(chain) && choose_again(core, repair))
+        restore(core, chain, &repair->offers, out->batch);
     chain->lost.has_deficit = false; /* the next verification says how it stands */
     if (has_progress)
         cn_proof_want_now(core, chain);

@@ -59,24 +59,89 @@ struct cn_gaps {
     uint32_t count;
 };
 
+/* The last entry that changed a record in a gap. */
+struct cn_gap_change {
+    unsigned family;
+    struct buf *key;
+    uint64_t lsn;
+    uint32_t order; /* in which the changes were added */
+    bool is_put;    /* the record exists for certain; not kept in a loss record */
+};
+
+/* format/gap_log.h. Without epochs it knows nothing. */
+struct cn_gap_log {
+    struct origin *epochs; /* its start, and the first entry of each later epoch */
+    uint32_t epochs_count;
+    struct cn_gap_change *changes;
+    uint32_t changes_count;
+    uint32_t changes_capacity;
+};
+
+/* Records that no running node had when they were looked for (R144). */
+struct cn_loss {
+    struct cn_gaps ranges;
+    struct cn_gaps names;       /* single keys in them that are known to be missing */
+    struct content_sum missing; /* of the records that would fill the ranges */
+    struct cn_gap_log log;
+    bool is_tainted;        /* an update has touched the ranges, so no donor may fill them */
+    struct origin given_up; /* the position of the operator's entry; none: the loss is open */
+    uint64_t restart_epoch; /* of the chain restart that gave up nothing else; otherwise 0 */
+};
+
+/* The chain's loss record, as of `settled`. It is current only while the replica serves. */
+struct cn_losses {
+    struct cn_loss *items; /* oldest first */
+    uint32_t count;
+    bool is_unreadable; /* the record may exist, and cannot be read */
+};
+
+/* The newest LOSS entry that this replica has ordered as the head, and that it has applied. */
+struct cn_loss_lsns {
+    uint64_t ordered;
+    uint64_t applied;
+};
+
+/* What this replica lacks, and the others may have. */
 struct cn_lost_records {
     struct cn_gaps salvaged; /* left out when the store was rewritten; durable */
     struct cn_gaps found;    /* met by the last verification */
-    /* The latest keys that entries have put into corrupt blocks of `found`; NULL: none. A replica
-     * that leaves before it applies those entries cannot name them. */
-    struct cn_key_list *written;
-    uint64_t verified_lsn;      /* the position of the last verification */
-    bool was_head;              /* then: so it has admitted no update in the gaps since */
-    uint64_t barred_lsn;        /* no update after this entry has touched `found` */
-    bool is_tainted;            /* an update has touched a gap: old records must not return */
-    bool is_outdated;           /* the last verification was of a snapshot before `barred_lsn` */
-    bool has_deficit;           /* the last verification missed records that a repair may restore */
+    struct cn_gaps ranges;   /* the parts of both in which records are missing, if `is_bounded` */
+    struct cn_gaps names;    /* single keys in those that the key log shows to be missing */
+    struct cn_gap_log log;   /* of `salvaged`, from the last repair */
+    struct origin frozen;    /* unless `is_tainted`, no later entry has touched `salvaged` */
+    uint64_t verified_lsn;   /* the position of the last verification */
+    bool was_head;           /* then: so it has admitted no update in the gaps since */
+    bool is_bounded;         /* no record is missing outside of `ranges` */
+    bool is_tainted;         /* an update has touched a gap: old records must not return */
+    bool has_deficit;        /* the last verification missed something that a repair may restore */
     struct content_sum deficit; /* the kept sum less that of the intact records */
     struct content_sum matched; /* an earlier deficit that offers for absent keys have matched */
-    bool is_restorable;         /* other nodes have all that a rewrite of the store would drop */
+    bool has_bad_table;         /* `found` has a corrupt block */
+    bool is_restorable;         /* the driver may rewrite the store without it */
     bool is_lost;               /* every running node was asked in vain */
-    uint64_t due_us;            /* no repair begins before */
-    uint64_t round_map;         /* the map version when the last repair began */
+    uint64_t hopeless_epoch; /* in this epoch all other replicas then said that they are corrupt */
+    bool has_placeholders;   /* a resync has brought records without values (R145) */
+    bool was_given_up;       /* a loss was, and no verification has ended since */
+    uint64_t due_us;         /* no repair begins before */
+    uint64_t round_map;      /* the map version when the last repair began */
+};
+
+/* A head works on the chain's open losses. */
+struct cn_loss_work {
+    uint32_t next;      /* the index of the loss for which nodes are asked next */
+    uint64_t due_us;    /* they are not asked before, unless the map changes */
+    uint64_t round_map; /* the map version when they were asked for the first one */
+    struct map needed;  /* the nodes that have offered records since then */
+    bool is_giving_up;  /* an operator has ordered it, and the scan for lone records runs */
+    unsigned family;    /* where that scan goes on */
+    struct buf *cursor;
+};
+
+/* A stale replica, as a donor for the chain's head. */
+struct cn_stale_donor {
+    struct origin replay_to; /* the head has asked for the records as of this entry */
+    bool wants_replay;       /* the pending entries up to it have yet to be applied */
+    bool is_spare;           /* the head has found nothing here that it may still need */
 };
 
 struct cn_fetch {
@@ -97,6 +162,7 @@ struct cn_repair {
     uint64_t due_us;                  /* when chunk repair has work again */
     struct cn_record_repair *records; /* the one repair of records that runs, or NULL */
     uint64_t records_due_us;          /* when record repair has work again */
+    uint64_t losses_due_us;           /* when a head may have a LOSS entry to order */
     uint64_t chunks_repaired;
     uint64_t records_repaired;
 };

@@ -34,7 +34,8 @@ bool cn_key_log_is_wanted(const struct cn_core *core, const struct cn_chain *cha
 {
     return chain->row.members_count < chain->row.replicas && cn_catch_up_is_on(core) &&
            !core->is_full && !chain->is_replaying && !chain->trust.is_unverified &&
-           !chain->proof.is_rotten && (!chain->is_syncing || chain->trust.is_resumable);
+           !chain->lost.is_tainted && !chain->content.is_loss_accepted &&
+           (!chain->is_syncing || chain->trust.is_resumable);
 }
 
 enum err cn_key_log_load(struct cn_core *core, struct cn_chain *chain)
@@ -119,7 +120,7 @@ void cn_key_log_append(struct cn_core *core, struct cn_chain *chain, const struc
 
 /* A decoded chunk is logged as a range. So its stub goes even if the source has lost it (R101). */
 static void list_op(struct cn_key_list *list, const struct cn_update *update,
-                    const struct kv_op *op)
+                    const struct kv_op *op, bool marks_puts)
 {
     struct slice end = op->kind == KV_OP_DELETE_RANGE ? op->value : slice_of(NULL, 0);
     uint8_t next[CN_CHUNK_KEY_BYTES];
@@ -127,7 +128,8 @@ static void list_op(struct cn_key_list *list, const struct cn_update *update,
         cn_chunk_key(update->chain, update->stage.upload, update->stage.index + 1, next);
         end = slice_of(next, sizeof next);
     }
-    cn_key_list_add(list, op->family, op->key, end);
+    cn_key_list_add(list, op->family | (marks_puts && op->kind == KV_OP_PUT ? CN_KEY_IS_PUT : 0U),
+                    op->key, end);
 }
 
 void cn_key_log_applied(struct cn_core *core, struct cn_chain *chain, const struct cn_entry *entry,
@@ -151,7 +153,7 @@ void cn_key_log_applied(struct cn_core *core, struct cn_chain *chain, const stru
         for (size_t i = first_op; i < batch->count; i++) {
             const struct kv_op *op = &batch->ops[i];
             if (op->family == family)
-                list_op(&list, &entry->update, op);
+                list_op(&list, &entry->update, op, core->features >= FEATURES_LOSSES);
         }
     }
     struct cn_logged logged = {entry->update.origin, entry->digest,

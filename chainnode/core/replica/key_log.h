@@ -2,7 +2,8 @@
  *
  * The keys are taken from the batch that applies the entry, so a new kind of entry or family needs
  * no code here. A log has no gaps and ends at the chain's stored position; whatever would break
- * that deletes it. It is only an optimization: without it, a resync compares all records.
+ * that deletes it. Without it, a resync compares all records, and a repair has only the replica
+ * checksum to tell which records are current (R143).
  *
  * Records in META:
  *   "j/" chain        the first and last LSN, and the log's size

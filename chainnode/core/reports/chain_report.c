@@ -1,7 +1,9 @@
 #include "chainnode/core/reports/chain_report.h"
 
+#include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/split/twin.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/state.h"
 
 bool cn_chain_has_report(const struct cn_chain *chain)
@@ -15,6 +17,16 @@ bool cn_chain_has_report(const struct cn_chain *chain)
 static bool may_lack_values(const struct cn_core *core, const struct cn_chain *chain)
 {
     return core->options.has_lost_values && chain->role == CN_ROLE_NONE && !chain->has_served;
+}
+
+/* What a replica lacks although it is not corrupt is reported like its corrupt chunks (R59). */
+static uint32_t loss_flags(const struct cn_chain *chain)
+{
+    bool is_open = cn_losses_are_open(chain);
+    uint32_t flags = is_open || chain->lost.is_lost ? WIRE_REPORT_LOST | WIRE_REPORT_SEEKS : 0U;
+    return !chain->proof.is_rotten && (is_open || chain->lost.found.count > 0)
+               ? flags | WIRE_REPORT_CORRUPT
+               : flags;
 }
 
 static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *chain)
@@ -40,6 +52,10 @@ static uint32_t report_flags(const struct cn_core *core, const struct cn_chain *
         flags |= WIRE_REPORT_CORRUPT;
     if (cn_is_serving(chain) && (chain->bad.lost > 0 || chain->lost.is_lost))
         flags |= WIRE_REPORT_LOST;
+    if (cn_is_serving(chain) && core->features >= FEATURES_LOSSES)
+        flags |= loss_flags(chain);
+    if (!cn_is_serving(chain) && chain->donor.is_spare)
+        flags |= WIRE_REPORT_SPARE;
     if (chain->role == CN_ROLE_NONE && chain->is_complete && !chain->is_syncing &&
         chain->is_on_disk && !chain->is_halted)
         flags |= WIRE_REPORT_HOLDS;

@@ -8,6 +8,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/intents.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/membership.h"
 #include "chainnode/core/state/state.h"
@@ -84,7 +85,8 @@ static enum err look_for_versions(const struct cn_core *core, const struct cn_ch
 {
     uint64_t shadow = bucket | CN_SHADOW_BIT;
     struct cn_count_row counted = {0};
-    if (!cn_is_head(chain) || chain->proof.is_lossy ||
+    if (!cn_is_head(chain) || cn_losses_meet_buckets(chain, bucket, bucket, CN_PRESENT) ||
+        cn_losses_meet_buckets(chain, shadow, shadow, CN_PRESENT) ||
         cn_intents_hide_prefix(chain, bucket, slice_of(NULL, 0), UINT64_MAX))
         return ERR_BUCKET_NOT_EMPTY; /* for all that is known here */
     enum err err = chain->counts.id == 0 ? ERR_OK : cn_counts_newest(core, chain, shadow, &counted);

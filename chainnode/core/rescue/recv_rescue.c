@@ -7,6 +7,7 @@
 #include "chainnode/core/format/rows_multi.h"
 #include "chainnode/core/format/rows_sum.h"
 #include "chainnode/core/format/rows_version.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/read/stub_answer.h"
 #include "chainnode/core/replica/lineage.h"
 #include "chainnode/core/replica/refuse.h"
@@ -89,7 +90,7 @@ static void subtract_shares(const struct cn_core *core, const struct cn_chain *c
 static bool describe_stale(const struct cn_core *core, const struct cn_chain *chain,
                            struct wire_copy *ret_copy)
 {
-    if (chain == NULL || (cn_is_serving(chain) && !chain->proof.is_rotten) || chain->is_half ||
+    if (chain == NULL || (cn_is_serving(chain) && !cn_lacks_records(chain)) || chain->is_half ||
         cn_set_aside_moving(core, chain->id) != NULL)
         return false;
     const struct cn_rescue_job *job = &core->rescue.job;
@@ -100,7 +101,8 @@ static bool describe_stale(const struct cn_core *core, const struct cn_chain *ch
         return false;
     else if (cn_is_ahead_of_restart(core, chain, &copy.restart))
         copy.state = WIRE_COPY_WAITING;
-    if (chain->is_syncing || !chain->is_complete || chain->proof.is_rotten)
+    if (chain->is_syncing || !chain->is_complete || chain->proof.is_rotten ||
+        cn_lacks_records(chain))
         copy.flags |= WIRE_COPY_INCOMPLETE;
     if (core->is_full && copy.state != WIRE_COPY_STALE)
         copy.flags |= WIRE_COPY_NO_SPACE;

@@ -57,7 +57,8 @@ void cn_trust_write(const struct cn_core *core, struct cn_chain *chain, struct k
     bool is_serving = cn_is_serving(chain);
     trust->is_resumable = target->is_catching_up && chain->is_syncing;
     if (is_serving) {
-        trust->is_damaged = chain->proof.is_rotten && cn_catch_up_is_on(core);
+        trust->is_damaged =
+            (chain->proof.is_rotten || chain->lost.found.count > 0) && cn_catch_up_is_on(core);
         if (chain->apply_emitted >= chain->content.copied_lsn)
             trust->is_unverified = false;
     }

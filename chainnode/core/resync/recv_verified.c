@@ -1,5 +1,6 @@
 #include "chainnode/core/resync/recv_verified.h"
 
+#include "base/features.h"
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
@@ -69,6 +70,15 @@ static bool has_too_many_bad(const struct cn_core *core, const struct cn_chain *
     return chain->bad.is_overflowed && chain->bad.lost == 0 && chain->row.members_count > 1;
 }
 
+/* R145: a resync would not bring back these values, so they are no reason for one. */
+static uint64_t tolerated_values(const struct cn_core *core, const struct cn_chain *chain,
+                                 const struct cn_verified *verified)
+{
+    if (core->features < FEATURES_LOSSES || chain->content.is_loss_accepted)
+        return 0;
+    return chain->lost.is_lost ? verified->lost_values : verified->placeholders;
+}
+
 static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_verified *verified)
 {
     bool is_relative = chain->content.is_relative;
@@ -76,8 +86,8 @@ static void judge(struct cn_core *core, struct cn_chain *chain, const struct cn_
                    content_sum_equal(&verified->kept, &verified->computed);
     if (verified->has_values)
         chain->proof.needs_values = has_too_many_bad(core, chain, verified);
-    if (verified->damaged > verified->damaged_chunks || verified->chunks_missing > 0 ||
-        chain->proof.needs_values) {
+    if (verified->damaged > verified->damaged_chunks + tolerated_values(core, chain, verified) ||
+        verified->chunks_missing > 0 || chain->proof.needs_values) {
         cn_rotten(core, chain, !is_same, fault_of(verified));
         return;
     }
@@ -119,6 +129,14 @@ static void keep_ranges(struct cn_core *core, struct cn_chain *chain,
     cn_proof_want(core, chain);
 }
 
+/* A doubt has come up during the verification, or a LOSS entry has changed the checksum. */
+static bool is_outdated(const struct cn_chain *chain, const struct cn_verified *verified)
+{
+    return (verified->has_skipped_values && cn_proof_is_in_doubt(chain)) ||
+           (cn_is_serving(chain) && (verified->position.lsn < chain->loss_lsns.applied ||
+                                     verified->position.lsn < chain->loss_lsns.ordered));
+}
+
 void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
 {
     struct cn_chain *chain = cn_chain_get(core, event->chain);
@@ -133,8 +151,8 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
     bool is_heard = event->err == ERR_OK && !chain->is_halted;
     if (is_heard && is_asked && chain->role == CN_ROLE_JOINER) {
         cn_target_judge(core, chain, event->verified);
-    } else if (is_heard && event->verified->has_skipped_values && cn_proof_is_in_doubt(chain)) {
-        cn_proof_want_now(core, chain); /* the doubt has come up during the verification */
+    } else if (is_heard && is_outdated(chain, event->verified)) {
+        cn_proof_want_now(core, chain);
     } else if (is_heard && cn_is_serving(chain) && !event->verified->is_syncing &&
                event->verified->has_chain) {
         if (cn_repair_is_on(core)) {
@@ -157,8 +175,7 @@ void cn_recv_verified(struct cn_core *core, const struct cn_event *event)
     if (chain->role == CN_ROLE_NONE || chain->is_halted)
         return;
     /* A repair may wait for the next walk, or have made this one out of date. */
-    bool is_awaited = chain->lost.is_outdated || chain->proof.is_outdated;
-    if (event->err == ERR_OK && chain->proof.is_rotten && !is_awaited)
+    if (event->err == ERR_OK && chain->proof.is_rotten && !chain->proof.is_outdated)
         cn_rotten_again(core, chain);
     /* The snapshot may be older than the first record of a chain that was restarted empty. */
     bool is_too_early = event->err == ERR_OK && cn_is_serving(chain) &&

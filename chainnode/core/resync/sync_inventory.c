@@ -206,6 +206,12 @@ static enum err add_stub(struct packer *packer, uint64_t print)
 static enum err add_corrupt(struct packer *packer)
 {
     struct cn_chunk_name name;
+    struct buf *head = cn_sync_placeholder(packer->core, packer->family, packer->scan.key);
+    if (head != NULL) {
+        enum err err = add_row(packer, buf_slice(head), false);
+        buf_unref(head);
+        return err;
+    }
     if (packer->family != CN_FAMILY_CHUNKS || !cn_chunk_name_of(packer->scan.key, &name))
         return ERR_CORRUPT;
     if (packer->inventory != NULL)

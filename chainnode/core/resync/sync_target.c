@@ -206,6 +206,7 @@ static void accept_begin(struct cn_core *core, struct cn_chain *chain,
     cn_bad_chunks_reset(core, chain);
     chain->is_state_dirty = true;
     chain->hollow_lsn = 0;
+    chain->donor = (struct cn_stale_donor){0};
     target->state = CN_TARGET_COPYING;
     target->sync = begin->sync;
     target->as_of = begin->base.lsn;
@@ -586,7 +587,10 @@ void cn_target_judge(struct cn_core *core, struct cn_chain *chain,
     struct cn_target *target = &chain->target;
     if (!target->is_same || target->is_proven)
         return;
-    target->is_proven = verified->has_kept && cn_verified_is_whole(verified);
+    struct cn_verified rest = *verified;
+    rest.damaged -= verified->placeholders; /* the source has no more than that (R145) */
+    chain->lost.has_placeholders = verified->placeholders > 0;
+    target->is_proven = verified->has_kept && cn_verified_is_whole(&rest);
     target->is_different = !target->is_proven;
     chain->ack_due = true;
     cn_chain_touch(core, chain);

@@ -5,6 +5,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/sync_rows.h"
+#include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/resync/sync_inventory.h"
 #include "chainnode/core/state/effects.h"
 #include "chainnode/core/state/state.h"
@@ -124,6 +125,13 @@ static bool is_coded_here(const struct writer *writer, struct cn_chunk_name chun
            !PLANTED(R101_OWN_STUB_KEPT);
 }
 
+/* R145: the value here may be the only intact one. */
+static bool has_value_of(const struct writer *writer, struct slice value)
+{
+    return cn_record_is_placeholder(writer->range->items.family, value) && !writer->is_damaged &&
+           slice_starts_with(writer->local_value, value) && !PLANTED(R145_VALUE_REPLACED);
+}
+
 static void check_stub(struct writer *writer, struct slice stub, bool is_here)
 {
     struct cn_target *target = &writer->chain->target;
@@ -156,8 +164,9 @@ static void write_rows(struct writer *writer)
                  !is_coded_here(writer, chunk))
             (void)cn_bad_add(writer->core, writer->chain, chunk.upload, chunk.index);
         else if (!is_here || writer->is_damaged ||
-                 (!is_same && (!slice_equal(writer->local_value, value) ||
-                               kv_iterator_rest(&writer->core->kv, writer->local).bytes > 0)))
+                 (!is_same && !has_value_of(writer, value) &&
+                  (!slice_equal(writer->local_value, value) ||
+                   kv_iterator_rest(&writer->core->kv, writer->local).bytes > 0)))
             put_row(writer, key, value);
         if (is_here)
             next_local(writer);

@@ -11,6 +11,7 @@
 #include "chainnode/core/integrity/bad_chunks.h"
 #include "chainnode/core/integrity/content.h"
 #include "chainnode/core/integrity/counts.h"
+#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/integrity/verify.h"
 #include "chainnode/core/objects/load.h"
@@ -46,7 +47,7 @@ static struct cn_chain *wanted(const struct cn_core *core)
     uint32_t founded = cn_chains_founded(core);
     struct cn_chain *chain = cn_chain_get(core, pl_split_parent(founded, core->chain_count));
     const struct cn_chain *half = cn_chain_get(core, core->chain_count);
-    if (chain == NULL || !cn_is_serving(chain) || chain->is_halted || chain->proof.is_rotten ||
+    if (chain == NULL || !cn_is_serving(chain) || chain->is_halted || cn_lacks_records(chain) ||
         chain->content.is_relative ||
         (half != NULL && (half->row.epoch != 0 || half->is_undeletable)) ||
         chain->row.splits != pl_splits(founded, core->chain_count, chain->id))

@@ -192,6 +192,7 @@ void cn_entries_reset(struct cn_core *core, struct cn_chain *chain, struct origi
     chain->digest = digest;
     chain->settled_digest = digest;
     chain->predecessor_stable = 0;
+    chain->loss_lsns = (struct cn_loss_lsns){0};
     chain->uncommitted_bytes = 0;
     cn_sessions_clear(chain);
     cn_intents_drop(core, chain);

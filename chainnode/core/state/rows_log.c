@@ -319,9 +319,10 @@ void cn_pending_row_put(struct kv_batch *batch, const struct cn_entry *entry)
     write_bytes(&writer, f->spill);
     write_bytes(&writer, f->source_id);
     struct cn_key key = cn_key_pending(f->chain, f->origin.lsn);
-    kv_batch_put(
-        batch, CN_FAMILY_PENDING, cn_key_slice(&key), slice_of(value, (size_t)(writer.at - value)),
-        entry->refs.value != NULL || f->kind == WIRE_ENTRY_DECODED ? entry->payload : NULL);
+    bool has_payload =
+        entry->refs.value != NULL || f->kind == WIRE_ENTRY_DECODED || f->kind == WIRE_ENTRY_LOSS;
+    kv_batch_put(batch, CN_FAMILY_PENDING, cn_key_slice(&key),
+                 slice_of(value, (size_t)(writer.at - value)), has_payload ? entry->payload : NULL);
     if (has_heir(&entry->update, entry->refs.value))
         name_heir(batch, &entry->update);
     if (entry->shared_bytes > 0)

@@ -2,7 +2,6 @@
 
 #include "base/hash.h"
 #include "chainnode/core/format/txn_record.h"
-#include "chainnode/core/integrity/lost_records.h"
 #include "chainnode/core/integrity/proof.h"
 #include "chainnode/core/objects/object.h"
 #include "chainnode/core/objects/versions.h"
@@ -203,7 +202,7 @@ static bool resolve_part(struct cn_core *core, const struct cn_txn *txn,
 {
     if (part->action == WIRE_ACTION_CHECK || !cn_has_key(core, txn->chain, part->bucket, part->key))
         return true;
-    if (cn_lost_records_hide(txn->chain, part->bucket, part->key))
+    if (cn_admit_is_barred(core, txn->chain, part->bucket, part->key))
         return false;
     struct write write = {
         .core = core,

@@ -92,6 +92,10 @@ struct cn_chain {
     struct cn_proof proof;
     struct cn_bad_chunks bad;
     struct cn_lost_records lost;
+    struct cn_losses losses;
+    struct cn_loss_lsns loss_lsns;
+    struct cn_loss_work loss_work;
+    struct cn_stale_donor donor;
     uint64_t hollow_lsn; /* entries up to here may lack their corrupt chunk: none is forwarded */
     uint64_t inherited;
     uint64_t predecessor_stable; /* learnt in this epoch (R7) */

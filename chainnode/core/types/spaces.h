@@ -10,6 +10,7 @@
  *   CUTS     its own "cuts"         where its snapshots lie in the log (format/cut_list.h)
  *
  * TRANSACTIONS has the transaction records (format/txn_record.h), under bucket 0 and their ids.
+ * CHANGES also has the chain's loss record (format/loss_record.h), under bucket 0.
  * CODING has the coding records (format/coding_record.h), with their kind in place of a bucket.
  * The shadow of CUTS, which is the highest range of all, has the kept records (format/kept_key.h).
  */
@@ -36,6 +37,7 @@ enum cn_space {
 enum { CN_SPACE_SHIFT = 60, CN_SPACE_MASK = 7 }; /* below CN_SHADOW_BIT */
 
 #define CN_TXN_BUCKET ((uint64_t)CN_SPACE_TRANSACTIONS << CN_SPACE_SHIFT)
+#define CN_LOSS_BUCKET ((uint64_t)CN_SPACE_CHANGES << CN_SPACE_SHIFT)
 enum { CN_TXN_KEY_BYTES = 16, CN_TXN_RECORD_BYTES_MAX = BOUND_CHUNK_BYTES };
 
 /* The only kind of coding record that belongs to no key. */

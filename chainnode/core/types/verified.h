@@ -32,6 +32,7 @@ struct cn_gap {
     struct buf *from;
     struct buf *to;
     bool is_table; /* a block of a table is corrupt; false: a single record is */
+    bool is_value; /* of that record only the value is lost, which no replica checksum covers */
 };
 
 /* What names a chunk. In a buffer, followed by the bytes of the object's key. */
@@ -71,6 +72,8 @@ struct cn_verified {
     /* Rows that cannot be read or decoded, or whose value has another checksum. */
     uint64_t damaged;
     uint64_t damaged_chunks; /* how many of them are chunks whose bytes alone are corrupt */
+    uint64_t lost_values;    /* how many are intact records of objects without their values */
+    uint64_t placeholders;   /* how many of these were stored without a value (R145) */
     bool has_bad_table;      /* a block of a table is corrupt: see chainnode/io/rebuild.h */
     unsigned damaged_family; /* of the first */
     size_t damaged_key_length;
@@ -88,6 +91,13 @@ struct cn_verified {
     const struct cn_gap *gaps; /* where the damaged rows are that are not chunks */
     uint32_t gaps_count;
     bool has_more_gaps;
+
+    /* If records are missing and the replica has counts (integrity/shortfall.h). */
+    bool has_shortfall;
+    const uint64_t *short_buckets; /* ascending; they have fewer records than were counted */
+    uint32_t short_buckets_count;
+    bool lacks_multi; /* so has the family MULTI */
+    bool has_surplus; /* a bucket or that family has more */
 };
 
 #endif

@@ -218,6 +218,8 @@ bool cn_update_fits_payload(const struct cn_update *update, struct slice payload
 {
     if (is_payload_a_chunk(update))
         return payload.length > 0 && payload.length <= BOUND_CHUNK_BYTES;
+    if (update->kind == WIRE_ENTRY_LOSS)
+        return payload.length > 0;
     const struct cn_value *value = cn_update_refs_of(update).value;
     if (value != NULL && value->part_count != 0)
         return wire_manifest_check(payload, value->part_count, value->size) == ERR_OK &&
@@ -245,6 +247,8 @@ bool cn_update_is_intact(const struct cn_update *update, struct slice payload)
     if (is_payload_a_chunk(update))
         return checksum_bytes(payload) == update->stage.checksum &&
                is_block_table_intact(&update->stage, payload.length);
+    if (update->kind == WIRE_ENTRY_LOSS)
+        return checksum_bytes(payload) == update->loss.checksum;
     if (refs.chunks.bytes.length > 0 && checksum_bytes(refs.chunks.bytes) != refs.chunks.checksum)
         return false;
     return refs.value == NULL || !id128_is_none(refs.value->upload) ||

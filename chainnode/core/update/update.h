@@ -125,6 +125,11 @@ struct cn_drop_kept_body {
  * STAGE, without the upload's sizes. The payload lies in the pending record until the entry is
  * applied. */
 
+/* LOSS: the entry's payload changes the chain's loss record (format/loss_record.h). */
+struct cn_loss_body {
+    uint64_t checksum; /* of the payload */
+};
+
 /* ---- the header ---- */
 
 enum cn_answer_kind {
@@ -209,6 +214,7 @@ struct cn_update {
         struct cn_uncover_body uncover;
         struct cn_amend_body amend;
         struct cn_drop_kept_body drop_kept;
+        struct cn_loss_body loss;
     };
 };
 
@@ -276,7 +282,8 @@ struct cn_update_refs {
                                                              | CN_REMOVES_VERSION)                 \
     X(AMEND,          check_amend,   amend_refs,   cn_apply_version, CN_VERSIONED) \
     X(DROP_KEPT,      check_drop,    no_refs,      cn_apply_drop_kept, 0) \
-    X(DECODED,        check_stage,   no_refs,      cn_apply_decoded, 0)
+    X(DECODED,        check_stage,   no_refs,      cn_apply_decoded, 0) \
+    X(LOSS,           check_nothing, no_refs,      cn_apply_loss,    0)
 /* clang-format on */
 
 /* Whether the table has a row for this number. */

@@ -102,6 +102,9 @@ static void encode_body(const struct cn_update *update, struct wire_forward *fla
         flat->checksum = update->drop_kept.ended.epoch;
         flat->size = update->drop_kept.ended.lsn;
         break;
+    case WIRE_ENTRY_LOSS:
+        flat->checksum = update->loss.checksum;
+        break;
     case WIRE_ENTRY_DELETE:
     case WIRE_ENTRY_REMOVE:
         break;
@@ -166,6 +169,9 @@ static void decode_body(const struct wire_forward *flat, struct cn_update *updat
     case WIRE_ENTRY_DROP_KEPT:
         update->drop_kept = (struct cn_drop_kept_body){.id = {flat->multi.high, flat->multi.low},
                                                        .ended = {flat->checksum, flat->size}};
+        break;
+    case WIRE_ENTRY_LOSS:
+        update->loss.checksum = flat->checksum;
         break;
     case WIRE_ENTRY_DELETE:
     case WIRE_ENTRY_REMOVE:

@@ -22,6 +22,7 @@
 #include "chainnode/core/state/entry.h"
 #include "chainnode/core/state/index.h"
 #include "chainnode/core/state/keys.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/state/write_window.h"
@@ -37,8 +38,9 @@ static void refuse(struct cn_core *core, const struct cn_admission *admission, e
 static void refuse_as_corrupt(struct cn_core *core, const struct cn_chain *chain,
                               const struct cn_admission *admission)
 {
-    refuse(core, admission, chain->lost.is_lost ? ERR_CORRUPT : ERR_NOT_READY, NULL,
-           "the records of this key are corrupt on the head; see `catena admin damaged`");
+    bool is_lost = chain->lost.is_lost || (!chain->proof.is_rotten && cn_losses_are_open(chain));
+    refuse(core, admission, is_lost ? ERR_CORRUPT : ERR_NOT_READY, NULL,
+           "records that this write needs are corrupt or lost; see `catena admin damaged`");
 }
 
 bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission)
@@ -84,8 +86,8 @@ static bool relies_on_absence(const struct cn_core *core, const struct cn_chain 
                               const struct cn_admission *admission)
 {
     const struct cn_update *update = &admission->update;
-    return admission->depends_on_object && chain->proof.is_lossy &&
-           !cn_lost_records_are_located(chain) &&
+    return admission->depends_on_object && cn_losses_are_unbounded(chain) &&
+           (!cn_lost_records_are_located(chain) || chain->losses.is_unreadable) &&
            cn_index_key(core, chain, update->bucket, update->key, UINT64_MAX) == NULL;
 }
 
@@ -98,9 +100,6 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
     if ((chain->role != CN_ROLE_SINGLE && !chain->proof.is_rotten) || !cn_repair_is_on(core) ||
         update->key.length == 0 || update->key.length > BOUND_KEY_BYTES)
         return false;
-    if (cn_bucket_has_snapshots(core, update->bucket) &&
-        cn_lost_records_hide_kept(chain, update->bucket, update->key))
-        return true;
     struct cn_key key = cn_key_object(chain->id, update->bucket, update->key);
     struct buf *record = NULL;
     enum err err = cn_object_head_get(&core->kv, cn_key_slice(&key), &record);
@@ -109,6 +108,29 @@ static bool meets_corrupt_record(struct cn_core *core, struct cn_chain *chain,
     if (err != ERR_OK && (err != ERR_CORRUPT || !chain->proof.is_lossy))
         cn_unreadable(core, chain, true, err);
     return err != ERR_OK || (is_absent && relies_on_absence(core, chain, admission));
+}
+
+bool cn_admit_is_barred(const struct cn_core *core, const struct cn_chain *chain, uint64_t bucket,
+                        struct slice key)
+{
+    if (cn_losses_bar_name(chain, bucket, key))
+        return true;
+    if (!cn_losses_bar_feed(chain, bucket))
+        return false;
+    const struct cn_bucket *known = cn_bucket(core, bucket);
+    return known != NULL && known->history != 0;
+}
+
+static bool needs_lost_records(const struct cn_core *core, const struct cn_chain *chain,
+                               const struct cn_admission *admission)
+{
+    uint64_t bucket = cn_without_space(admission->update.bucket);
+    struct slice lock = admission->is_lock_request ? admission->update.key : admission->lock;
+    return chain->txns.state == CN_TXNS_INCOMPLETE ||
+           cn_admit_is_barred(core, chain, admission->update.bucket, admission->update.key) ||
+           (lock.length > 0 &&
+            (cn_losses_bar_name(chain, cn_in_space(CN_SPACE_LOCKS, bucket), lock) ||
+             cn_losses_bar_name(chain, cn_in_space(CN_SPACE_FENCES, bucket), lock)));
 }
 
 struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission *admission)
@@ -141,8 +163,7 @@ struct cn_chain *cn_admit_chain(struct cn_core *core, const struct cn_admission 
         return NULL;
     }
     core->updated_chain = chain->id;
-    if (chain->txns.state == CN_TXNS_INCOMPLETE ||
-        cn_lost_records_hide(chain, admission->update.bucket, admission->update.key) ||
+    if (needs_lost_records(core, chain, admission) ||
         meets_corrupt_record(core, chain, admission)) {
         refuse_as_corrupt(core, chain, admission);
         return NULL;
@@ -297,7 +318,7 @@ bool cn_admit_value(struct cn_core *core, struct cn_chain *chain,
 {
     if (!admission->has_corrupt_value)
         return true;
-    if (!chain->proof.is_rotten)
+    if (!chain->proof.is_rotten && chain->lost.found.count == 0)
         cn_unreadable(core, chain, false, ERR_CORRUPT);
     if (admission->conn != 0)
         refuse_as_corrupt(core, chain, admission);
@@ -328,6 +349,12 @@ static void order(struct cn_core *core, struct cn_chain *chain, struct cn_admiss
         cn_history_stamp(core, chain, update, admission->change, admission->cause);
     if (core->is_dead) /* a read failed: the others must not get a change that no history has */
         return;
+    /* R144. Clients were refused before; this stops what a head orders by itself. */
+    if (update->bucket != CN_TXN_BUCKET && cn_losses_bar_update(chain, update)) {
+        if (admission->conn != 0)
+            refuse_as_corrupt(core, chain, admission);
+        return;
+    }
     struct cn_entry *entry = entry_of(admission);
     entry->adds = update->outcome == ERR_OK ? admission->adds : (struct cn_amount){0};
     if (admission->conn != 0)
@@ -368,8 +395,8 @@ void cn_admit_queued(struct cn_core *core, struct cn_chain *chain, struct cn_que
     struct cn_key key;
     struct buf *value;
     while ((value = cn_queueing_next(queueing, chain->id, &key)) != NULL) {
-        if (cn_lost_records_hide(chain, cn_coding_bucket(CN_CODING_QUEUED),
-                                 cn_coding_key_name(cn_key_slice(&key)))) {
+        if (cn_losses_bar_name(chain, cn_coding_bucket(CN_CODING_QUEUED),
+                               cn_coding_key_name(cn_key_slice(&key)))) {
             buf_unref(value); /* R60 forbids the write */
             chain->coding.has_unqueued = true;
         } else {

@@ -255,6 +255,7 @@ void cn_recv_lock(struct cn_core *core, const struct cn_event *event)
         .epoch = request->epoch,
         .map_version = request->map_version,
         .session_owner = request->session_owner,
+        .is_lock_request = true,
         .update = {.chain = request->chain,
                    .kind = WIRE_ENTRY_NOTE,
                    .answer.kind = CN_ANSWER_LOCK_TOKEN,

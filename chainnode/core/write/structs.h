@@ -23,6 +23,7 @@ struct cn_admission {
     uint8_t condition;
     struct origin match;
     bool depends_on_object;             /* its outcome differs if the key has no object */
+    bool is_lock_request;               /* its key is the name of a lock */
     struct origin seen;                 /* of the version `match`: its `version`; none: any */
     bool if_older;                      /* only while `match` is not the newest version */
     uint64_t mtime_ms;                  /* 0: now */

@@ -6,6 +6,7 @@
 #include "chainnode/core/objects/history.h"
 #include "chainnode/core/replica/rotten.h"
 #include "chainnode/core/state/index.h"
+#include "chainnode/core/state/losses.h"
 #include "chainnode/core/state/map.h"
 #include "chainnode/core/state/state.h"
 #include "chainnode/core/types/spaces.h"
@@ -92,6 +93,14 @@ static enum err trim(struct round *round, uint64_t bucket, uint64_t bytes_max,
     return err == ERR_OK ? ERR_BUSY : err;
 }
 
+/* R144: such a feed is not trimmed until its lost changes are restored or given up. */
+static bool is_feed_damaged(const struct cn_chain *chain, uint64_t bucket)
+{
+    uint64_t changes = cn_in_space(CN_SPACE_CHANGES, bucket);
+    return !cn_losses_are_unbounded(chain) &&
+           cn_losses_meet_buckets(chain, changes, changes, CN_PRESENT);
+}
+
 /* A ledger stays as long as its bucket: with numbers that began anew a cursor would be ambiguous.
  */
 static enum err sweep_history(struct round *round, uint64_t bucket)
@@ -99,6 +108,8 @@ static enum err sweep_history(struct round *round, uint64_t bucket)
     const struct cn_bucket *known = cn_bucket(round->core, bucket);
     struct cn_sweep *sweep = round->chain->sweep;
     struct cn_ledger ledger;
+    if (is_feed_damaged(round->chain, bucket))
+        return ERR_OK;
     enum err err =
         trim(round, bucket, known != NULL && known->history != 0 ? UINT64_MAX : 0, &ledger);
     if (err != ERR_OK)

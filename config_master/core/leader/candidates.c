@@ -3,6 +3,7 @@
 #include "base/contract.h"
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/disks.h"
 #include "config_master/core/leader/links.h"
 #include "config_master/core/leader/live.h"
@@ -66,8 +67,9 @@ static bool may_join(const struct cm_core *core, const struct cm_node *node,
     return live != NULL && live->was_alive && live->beat_us != 0 && live->is_reported &&
            live->incarnation == node->incarnation && core->now_us >= live->readmit_us &&
            !node->is_draining && !cm_disk_is_bad(core, live) &&
-           !cm_rescue_blocks(core, node->id, row->chain) && !cm_link_is_cut(core, tail, node->id) &&
-           !cm_link_is_remembered(core, tail, node->id);
+           !cm_rescue_blocks(core, node->id, row->chain) &&
+           !cm_corruption_spares(core, row->chain, node->id) &&
+           !cm_link_is_cut(core, tail, node->id) && !cm_link_is_remembered(core, tail, node->id);
 }
 
 bool cm_candidates_may_move(struct cm_core *core, const struct plan_row *row, uint32_t to,

@@ -4,6 +4,7 @@
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/context.h"
 #include "config_master/core/leader/live.h"
+#include "config_master/core/leader/rescue.h"
 
 /* Replicas ask a node that has returned for their lost chunks within this time. */
 enum { ASKED_US = 5000000 };
@@ -52,6 +53,8 @@ bool cm_corruption_needs_node(const struct cm_core *core, uint32_t node)
 
 bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain)
 {
+    if (reporter(core, chain, WIRE_REPORT_SEEKS) != 0)
+        return true;
     if (reporter(core, chain, WIRE_REPORT_CORRUPT) == 0)
         return false;
     for (uint32_t i = 0; i < core->state->node_count; i++)
@@ -60,13 +63,35 @@ bool cm_corruption_holds_split(const struct cm_core *core, uint32_t chain)
     return reporter(core, chain, WIRE_REPORT_LOST) == 0;
 }
 
-bool cm_corruption_lacks_records(const struct cm_core *core, uint32_t chain,
-                                 struct wire_member member)
+static bool has_reported(const struct cm_core *core, uint32_t chain, struct wire_member member,
+                         uint32_t flags)
 {
     for (uint32_t i = 0; i < CM_SEEN; i++)
         if (cm_member_equal(core->books[chain].seen[i].member, member))
-            return (core->books[chain].seen[i].flags & WIRE_REPORT_ROTTEN) != 0;
+            return (core->books[chain].seen[i].flags & flags) != 0;
     return false;
+}
+
+bool cm_corruption_lacks_records(const struct cm_core *core, uint32_t chain,
+                                 struct wire_member member)
+{
+    return has_reported(core, chain, member, WIRE_REPORT_ROTTEN | WIRE_REPORT_SEEKS);
+}
+
+static bool head_reports(const struct cm_core *core, uint32_t chain, uint32_t flag)
+{
+    return has_reported(core, chain, core->state->chains[chain].active.members[0], flag);
+}
+
+bool cm_corruption_spares(const struct cm_core *core, uint32_t chain, uint32_t node)
+{
+    return head_reports(core, chain, WIRE_REPORT_SEEKS) && cm_rescue_may_donate(core, node, chain);
+}
+
+bool cm_corruption_cancels_joiner(const struct cm_core *core, uint32_t chain)
+{
+    return head_reports(core, chain, WIRE_REPORT_SEEKS) &&
+           head_reports(core, chain, WIRE_REPORT_ROTTEN);
 }
 
 void cm_corruption_print(const struct cm_core *core, uint32_t chain, struct text *text)

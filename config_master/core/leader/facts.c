@@ -5,6 +5,7 @@
 #include "config_master/core/leader/books.h"
 #include "config_master/core/leader/candidates.h"
 #include "config_master/core/leader/context.h"
+#include "config_master/core/leader/corruption.h"
 #include "config_master/core/leader/disks.h"
 #include "config_master/core/leader/lease.h"
 #include "config_master/core/leader/links.h"
@@ -221,8 +222,9 @@ void cm_facts_gather(struct cm_core *core, uint32_t number, struct cm_facts *fac
     add_report(core, number, row->members[0], WIRE_REPORT_DRAINED, &input->drained);
     input->order = cm_swap_order(core, number, &input->order_count);
     add_move(core, chain, facts);
-    if (row->joiner.node != 0 && (cm_rescue_blocks(core, row->joiner.node, number) ||
-                                  cm_candidates_replace_joiner(core, row)))
+    if (row->joiner.node != 0 &&
+        (cm_rescue_blocks(core, row->joiner.node, number) ||
+         cm_corruption_cancels_joiner(core, number) || cm_candidates_replace_joiner(core, row)))
         input->cancel_joiner = true;
     input->any_replica = cm_state_setting(core->state, "any-replica", 0) != 0;
     input->write_floor = cm_write_floor_of_chain(core->state, row);

@@ -58,8 +58,9 @@ static void drop(uint32_t node, unsigned first, unsigned end)
     store(node, batch);
 }
 
-/* What the driver's rewrite of the store leaves of a corrupt block, and the restart after it. */
-static void salvage(uint32_t node, unsigned first, unsigned end)
+/* What the driver's rewrite of the store leaves of a corrupt block, and the restart after it. The
+ * records after `last_lost` are those of newer tables, and survive. */
+static void salvage_around(uint32_t node, unsigned first, unsigned end, unsigned last_lost)
 {
     struct cn_key from = record_key(first);
     struct cn_key to = record_key(end);
@@ -68,7 +69,7 @@ static void salvage(uint32_t node, unsigned first, unsigned end)
     struct kv_batch *batch = kv_batch_new();
     world_crash(world, node, SIZE_MAX);
     kv_memory_mend(world->nodes[node].store);
-    drop(node, first, end);
+    drop(node, first, last_lost + 1);
     cn_gaps_add(&gaps, CN_FAMILY_OBJECTS, cn_key_slice(&from), cn_key_slice(&to), true);
     struct buf *record = cn_gaps_encode(&gaps, false);
     kv_batch_put(batch, CN_FAMILY_META, cn_key_slice(&key), buf_slice(record), NULL);
@@ -76,6 +77,11 @@ static void salvage(uint32_t node, unsigned first, unsigned end)
     buf_unref(record);
     cn_gaps_release(&gaps);
     world_restart(world, node);
+}
+
+static void salvage(uint32_t node, unsigned first, unsigned end)
+{
+    salvage_around(node, first, end, end - 1);
 }
 
 static void scrub(uint32_t node)
@@ -215,7 +221,7 @@ START_TEST(an_older_version_is_not_taken_for_the_lost_one)
 }
 END_TEST
 
-START_TEST(a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere)
+START_TEST(a_corrupt_block_is_dropped_and_its_records_return_with_a_donor)
 {
     struct cn_key block = record_key(5);
     world->tells_deaths = true;
@@ -224,15 +230,16 @@ START_TEST(a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere)
     kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&block), ERR_CORRUPT);
     scrub(1);
     world_advance(world, 4000000);
-    ck_assert(!world_view(world, 1, 0).is_restorable);
-    assert_refused(world, world_delete(world, 0, key_of(5)), ERR_CORRUPT);
-    expect(world_put(world, 0, key_of(18), "second"), ERR_OK);
-    world_restart(world, 2);
-    push_map();
-    world_advance(world, 4000000);
     ck_assert(world_view(world, 1, 0).is_restorable);
+    assert_refused(world, world_delete(world, 0, key_of(5)), ERR_NOT_READY);
+    expect(world_put(world, 0, key_of(18), "second"), ERR_OK);
     salvage(1, 5, 6);
     reconfigure("1");
+    world_advance(world, 4000000);
+    assert_get(5, ERR_CORRUPT);
+    assert_refused(world, world_delete(world, 0, key_of(5)), ERR_CORRUPT);
+    world_restart(world, 2);
+    push_map();
     world_advance(world, 2000000);
     ck_assert_uint_eq(flags(1), 0);
     assert_get(5, ERR_OK);
@@ -244,48 +251,30 @@ START_TEST(a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere)
 }
 END_TEST
 
-/* Node 2 has an older version of a record in the gap. Returns whether node 1 may drop its block. */
-static bool is_restorable_with_stale_donor(bool is_readable_by_key)
-{
-    struct cn_key block = record_key(5);
-    reconfigure("1");
-    expect(world_put(world, 0, key_of(5), "second"), ERR_OK);
-    kv_memory_cut(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&block), ERR_CORRUPT);
-    if (!is_readable_by_key)
-        damage(1, 5);
-    scrub(1);
-    world_advance(world, 4000000);
-    return world_view(world, 1, 0).is_restorable;
-}
-
 START_TEST(a_record_of_a_newer_table_behind_a_corrupt_block_need_not_be_elsewhere)
 {
-    ck_assert(is_restorable_with_stale_donor(true));
+    reconfigure("1");
+    expect(world_put(world, 0, key_of(6), "second"), ERR_OK);
+    expect(world_put(world, 0, "key-06-new", "second"), ERR_OK);
+    salvage_around(1, 5, 8, 5);
+    reconfigure("1");
+    world_advance(world, 4000000);
+    ck_assert_uint_eq(flags(1), 0);
+    assert_get(5, ERR_OK);
+    assert_value(world, world_get(world, 0, key_of(6)), "second");
     ck_assert_ptr_null(strstr(text_cstr(&world->alarms), "LOST"));
 }
 END_TEST
 
-/* The head has the entry only as a pending one when it leaves, so no donor knows the key. */
-START_TEST(a_record_that_is_created_in_the_tails_gap_need_not_be_elsewhere)
+START_TEST(an_older_version_does_not_return_in_place_of_a_record_of_a_corrupt_block)
 {
-    struct cn_key created = cn_key_object(0, WORLD_BUCKET, slice_of_text("key-05-new"));
-    kv_memory_cut(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&created), ERR_CORRUPT);
-    world_scrub(world, 2, 0);
-    world_advance(world, 500000);
-    expect(world_put(world, 0, "key-05-new", "first"), ERR_OK);
-    reconfigure("2");
-    ck_assert(kv_memory_lose(world->nodes[1].store, CN_FAMILY_OBJECTS, cn_key_slice(&created)));
-    scrub(2);
-    world_advance(world, 8000000);
-    ck_assert(world_view(world, 2, 0).is_restorable);
-    ck_assert_ptr_null(strstr(text_cstr(&world->alarms), "LOST"));
-}
-END_TEST
-
-START_TEST(a_corrupt_block_stays_if_only_an_older_version_of_its_record_is_elsewhere)
-{
-    ck_assert(!is_restorable_with_stale_donor(false));
-    ck_assert_uint_eq(flags(1), WIRE_REPORT_ROTTEN | WIRE_REPORT_LOST);
+    reconfigure("1");
+    expect(world_put(world, 0, key_of(5), "second"), ERR_OK);
+    salvage(1, 5, 6);
+    reconfigure("1");
+    world_advance(world, 4000000);
+    ck_assert_uint_ne(flags(1) & WIRE_REPORT_LOST, 0);
+    assert_get(5, ERR_CORRUPT);
 }
 END_TEST
 
@@ -423,7 +412,7 @@ START_TEST(a_corrupt_block_that_is_given_up_stays_so_through_the_rewrite_of_the_
     scrub(1);
     world_advance(world, 4000000);
     const struct wire_damaged *item = &list_damage(1)->items[0];
-    ck_assert(item->kind == WIRE_DAMAGED_RECORDS && item->lost);
+    ck_assert(item->kind == WIRE_DAMAGED_RECORDS && !item->lost);
     ck_assert(slice_equal(item->key, slice_of_text(key_of(4))));
     ck_assert_int_gt(slice_compare(item->end_key, slice_of_text(key_of(5))), 0);
     restart_from_node_1();
@@ -572,10 +561,9 @@ int main(void)
         records_that_vanished_return_although_the_chain_keeps_changing,
         no_outcome_says_that_a_vanished_record_is_absent,
         an_older_version_is_not_taken_for_the_lost_one,
-        a_corrupt_block_is_given_up_only_when_its_records_are_elsewhere,
+        a_corrupt_block_is_dropped_and_its_records_return_with_a_donor,
         a_record_of_a_newer_table_behind_a_corrupt_block_need_not_be_elsewhere,
-        a_record_that_is_created_in_the_tails_gap_need_not_be_elsewhere,
-        a_corrupt_block_stays_if_only_an_older_version_of_its_record_is_elsewhere,
+        an_older_version_does_not_return_in_place_of_a_record_of_a_corrupt_block,
         a_record_that_the_head_replaces_in_the_tails_gap_does_not_stall_the_repair,
         a_node_that_did_not_answer_is_asked_again,
         a_replica_with_gaps_never_calls_their_records_absent,

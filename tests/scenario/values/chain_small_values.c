@@ -44,6 +44,11 @@ static bool is_corrupt(uint32_t node)
     return (world->nodes[node].flags[0] & WIRE_REPORT_ROTTEN) != 0;
 }
 
+static bool has_lost_value(uint32_t node)
+{
+    return (world->nodes[node].flags[0] & WIRE_REPORT_CORRUPT) != 0;
+}
+
 START_TEST(listings_stats_conditions_overwrites_and_deletions_read_no_value)
 {
     for (uint32_t node = 1; node <= 2; node++) {
@@ -228,12 +233,71 @@ START_TEST(a_lost_value_of_a_pending_entry_costs_only_its_object)
     world_restart(world, 1);
     reconfigure("1");
     settle();
-    ck_assert(is_corrupt(1));
+    ck_assert(has_lost_value(1));
     assert_refused(world, world_get(world, 0, "c"), ERR_CORRUPT);
     assert_value(world, world_get(world, 0, "d"), large);
     expect(world_delete(world, 0, "c"), ERR_OK);
     settle();
-    ck_assert(!is_corrupt(1));
+    ck_assert(!is_corrupt(1) && !has_lost_value(1));
+}
+END_TEST
+
+/* Node 2 has left, and node 1 has lost the only value of "a". */
+static void lose_the_last_a(void)
+{
+    world->tells_deaths = true;
+    world_crash(world, 2, SIZE_MAX);
+    reconfigure("1");
+    lose_value(1, "a");
+    world_scrub(world, 1, 0);
+    settle();
+    ck_assert(has_lost_value(1) && !is_corrupt(1));
+}
+
+static void resync(uint32_t node, const char *members)
+{
+    world_row_push(world, 0, "1", node);
+    settle();
+    ck_assert(world->rows[0].is_synced);
+    reconfigure(members);
+    settle();
+}
+
+START_TEST(a_lost_value_stops_no_resync_and_returns_with_a_donor)
+{
+    lose_the_last_a();
+    resync(3, "13");
+    ck_assert(has_lost_value(3) && !is_corrupt(3));
+    assert_refused(world, world_get(world, 0, "a"), ERR_CORRUPT);
+    assert_value(world, world_get(world, 0, "b"), small);
+    ck_assert(!is_corrupt(3));
+    world_restart(world, 2);
+    push_map();
+    settle();
+    ck_assert(!has_lost_value(1) && !has_lost_value(3) && world_same_rows(world, 0, 1, 3));
+    assert_value(world, world_get(world, 0, "a"), small);
+}
+END_TEST
+
+static bool loses_fetches(struct world *of, const struct world_message *message, void *context)
+{
+    (void)of;
+    (void)context;
+    return message->message.type != WIRE_RECORDS_FETCH;
+}
+
+START_TEST(a_placeholder_does_not_replace_the_value_of_the_joining_replica)
+{
+    lose_the_last_a();
+    world->filter = loses_fetches;
+    world->are_resyncs_full = true;
+    struct cn_key key = cn_key_object(0, WORLD_BUCKET, slice_of_text("b"));
+    ck_assert(kv_memory_damage(world->nodes[2].store, CN_FAMILY_OBJECTS, cn_key_slice(&key)));
+    world_restart(world, 2);
+    push_map();
+    world_scrub(world, 2, 0); /* it is corrupt, so the resync compares whole values */
+    resync(2, "12");
+    assert_value(world, world_get(world, 0, "a"), small);
 }
 END_TEST
 
@@ -250,6 +314,8 @@ int main(void)
         more_lost_values_than_gaps_are_repaired_in_rounds,
         a_replica_that_was_removed_for_a_lost_value_gets_it_back,
         a_lost_value_of_a_pending_entry_costs_only_its_object,
+        a_lost_value_stops_no_resync_and_returns_with_a_donor,
+        a_placeholder_does_not_replace_the_value_of_the_joining_replica,
     };
     return fixture_run("chain_small_values", tests, ARRAY_COUNT(tests), set_up);
 }

@@ -12,6 +12,7 @@
 
 /* A node looks up the names of lost chunks in the background. */
 enum { NAMES_WAIT_MS = 5000, POLL_MS = 100 };
+enum { LEVEL_GIVE_UP = 10 };
 
 static bool has_unnamed(const struct catena_damaged_list *list)
 {
@@ -116,7 +117,10 @@ static void print_subject(const struct catena_damaged *item)
         return;
     case CATENA_DAMAGED_OBJECT:
         print_name(item);
-        (void)printf("  version %s", catena_version_format(item->version, version));
+        if (admin_damaged_is_record(item))
+            (void)printf("  (its record)");
+        else
+            (void)printf("  version %s", catena_version_format(item->version, version));
         if (has_id(item))
             (void)printf("  id %s", catena_id_format(item->id, id));
         return;
@@ -161,21 +165,39 @@ static void print_item(const struct catena_damaged *item, struct catena_damaged_
     }
 }
 
+void admin_damaged_print(const struct catena_damaged_list *list, size_t index)
+{
+    print_item(&list->items[index], list->snapshots[index]);
+}
+
+/* A record that is gone has no version. */
+bool admin_damaged_is_record(const struct catena_damaged *item)
+{
+    return item->kind == CATENA_DAMAGED_RECORDS ||
+           (item->kind == CATENA_DAMAGED_OBJECT && item->version.lsn == 0);
+}
+
 /* What to do about the first item with lost records, or about lost objects. */
-static const char *advice_for(const struct catena_damaged *records, char *text, size_t size)
+static const char *advice_for(const struct catena_damaged *records, uint32_t features, char *text,
+                              size_t size)
 {
     if (records == NULL)
         return "store these objects again or delete them";
-    (void)snprintf(text, size,
-                   "give the records up: catena admin chain-restart-from %" PRIu32 " %" PRIu32
-                   " (see \"Lost records\" in docs/troubleshooting.md)",
-                   records->chain, records->nodes[0]);
+    if (features >= LEVEL_GIVE_UP)
+        (void)snprintf(text, size, "give the records up: catena admin give-up %" PRIu32 " --yes",
+                       records->chain);
+    else
+        (void)snprintf(text, size,
+                       "give the records up: catena admin chain-restart-from %" PRIu32 " %" PRIu32
+                       " (see \"Lost records\" in docs/troubleshooting.md)",
+                       records->chain, records->nodes[0]);
     return text;
 }
 
 static enum cli_exit report(const struct cli *cli, const struct catena_damaged_list *list,
-                            size_t out_of_service)
+                            const struct catena_cluster *cluster)
 {
+    size_t out_of_service = count_out_of_service(cluster);
     size_t lost = 0;
     size_t coded = 0;
     const struct catena_damaged *records = NULL;
@@ -185,8 +207,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
     for (size_t i = 0; i < list->count; i++) {
         lost += list->items[i].is_lost;
         coded += list->items[i].is_lost && list->items[i].is_coded;
-        if (records == NULL && list->items[i].is_lost &&
-            list->items[i].kind == CATENA_DAMAGED_RECORDS)
+        if (records == NULL && list->items[i].is_lost && admin_damaged_is_record(&list->items[i]))
             records = &list->items[i];
         if (!cli->is_json)
             print_item(&list->items[i], list->snapshots[i]);
@@ -210,7 +231,7 @@ static enum cli_exit report(const struct cli *cli, const struct catena_damaged_l
         return cli_error(cli, CLI_CORRUPT,
                          "%zu lost: no running node has an intact copy. Start any node that is "
                          "down; if that does not help, %s",
-                         lost, advice_for(records, advice, sizeof advice));
+                         lost, advice_for(records, cluster->features, advice, sizeof advice));
     if (list->count > 0 || !list->is_complete || out_of_service > 0)
         return CLI_DEGRADED;
     if (!cli->is_json && !cli->is_quiet)
@@ -235,7 +256,7 @@ enum cli_exit admin_damaged_run(struct cli *cli)
         return cli_status_error(cli, status, NULL, "admin damaged");
     struct catena_cluster *cluster = NULL;
     status = catena_cluster_get(cli->client, &cluster);
-    exit = status == CATENA_OK ? report(cli, list, count_out_of_service(cluster))
+    exit = status == CATENA_OK ? report(cli, list, cluster)
                                : cli_status_error(cli, status, NULL, "admin damaged");
     catena_cluster_free(cluster);
     catena_damaged_free(list);

@@ -46,7 +46,8 @@ static const struct cli_option options[] = {
     {"chains", 0, "NUMBER", "init: number of chains (default 64)"},
     {"replicas", 0, "NUMBER", "init: replicas per chain (default 3)"},
     {"yes", 'y', NULL,
-     "confirm chain-restart-from and discard (writes may be lost), set tls-only on (plaintext "
+     "confirm chain-restart-from, give-up and discard (writes may be lost), set tls-only on "
+     "(plaintext "
      "clients are cut off), rekey, restore-confirm and restore-discard"},
     {"grant", 0, "BUCKET:RIGHT", "key: grant read, write, owner or none; may be repeated"},
     {"secret-stdin", 0, NULL, "key create: read the secret from the first line of standard input"},
@@ -58,7 +59,8 @@ static const struct cli_option options[] = {
     {"stop", 0, NULL, "scrub: stop the running scrub"},
     {"rate", 0, "BYTES", "scrub: rate limit per node, in bytes per second, such as 50MiB"},
     {"dry-run", 'n', NULL,
-     "node-drain, chain-restart-from, recover, discard, rekey, bucket-coding: only show what would "
+     "node-drain, chain-restart-from, give-up, recover, discard, rekey, bucket-coding: only show "
+     "what would "
      "be done"},
     {"objects", 0, "NUMBER",
      "bucket-quota, key quota: maximum number of objects; 0 or none: no limit"},
@@ -532,6 +534,7 @@ static const struct {
     {"set", 3, run_set},
     {"scrub", 2, run_scrub},
     {"damaged", 1, admin_damaged_run},
+    {"give-up", 2, admin_give_up_run},
     {"rekey", 2, admin_rekey_run},
     {"key", ADMIN_KEY_OPERANDS_MAX, run_key},
     {"bucket-public", 3, admin_bucket_public_run},
@@ -581,8 +584,8 @@ const struct cli_command command_admin = {
         "  chain-restart-from CHAIN NODE      all replicas are lost: show each live node's copy,\n"
         "                                     and with --yes restart the chain from NODE's.\n"
         "                                     CHAIN: a number, several (0,4,17), or all: every\n"
-        "                                     chain with no live replica. Also gives up records\n"
-        "                                     that admin damaged lists as lost\n"
+        "                                     chain with no live replica. Also gives up lost\n"
+        "                                     records that give-up cannot\n"
         "  set-aside [CHAIN [NODE]]           list what returning replicas have set aside\n"
         "  recover [CHAIN [NODE]]             write those objects to BUCKET-recovered\n"
         "  discard CHAIN [NODE] --yes         delete set-aside copies that were recovered\n"
@@ -590,6 +593,7 @@ const struct cli_command command_admin = {
         "more nodes\n"
         "  scrub [NODE] [--wait]              verify all data on the nodes, and repair corruption\n"
         "  damaged                            list corrupt objects by bucket, key and version\n"
+        "  give-up CHAIN --yes                give up the records that damaged lists as lost\n"
         "  rekey [BUCKET] --key-file FILE     --yes: re-wrap all data keys with the first key;\n"
         "                                     --dry-run: only count what needs each key\n"
         "  set NAME NUMBER                    change a setting: replicas (1 to 7), write-floor (1 "

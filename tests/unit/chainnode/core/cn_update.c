@@ -136,6 +136,10 @@ static struct sample sample_of(enum wire_entry_kind kind)
         set_chunks(flat);
         sample.payload = slice_of_text("chunk");
         break;
+    case WIRE_ENTRY_LOSS:
+        update->loss.checksum = flat->checksum = 31;
+        sample.payload = slice_of_text("losses");
+        break;
     case WIRE_ENTRY_ABORT:
         update->abort.upload = flat->upload = upload;
         break;

@@ -1,0 +1,5 @@
+add_library(catena_chain_losses STATIC losses.c)
+target_link_libraries(catena_chain_losses PUBLIC catena_chain_fixture)
+catena_unit_test(chain_key_log_repair LIBS catena_chain_losses)
+catena_unit_test(chain_lost_ranges LIBS catena_chain_losses)
+catena_unit_test(chain_lost_random LIBS catena_chain_losses)
