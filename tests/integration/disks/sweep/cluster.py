@@ -6,11 +6,11 @@ import time
 
 import network
 from content import PLAIN, ROOT_KEY, ROOT_SECRET, S3, VERSIONED
-from system import Failure, insist, require
+from system import Failure, insist, require, slowdown
 
 SETTINGS = {
     "CATENA_ROOT_KEY": ROOT_KEY, "CATENA_ROOT_SECRET": ROOT_SECRET, "CATENA_CHAINS": "2",
-    "CATENA_ADMIN_LISTEN": "off", "CATENA_HEALTH_LISTEN": "off", "CATENA_STOP_TIMEOUT": "10s",
+    "CATENA_ADMIN_LISTEN": "off", "CATENA_HEALTH_LISTEN": "off",
     "CATENA_MASTER_OPTIONS": "readmit-min=100ms readmit-max=1s",
     "CATENA_NODE_OPTIONS": "purge-grace=1s scrub-rate=0",
 }
@@ -31,6 +31,9 @@ class Host:
     def recent_log(self):
         """Since the last planned start."""
         return self.log.read_bytes()[self.log_start:].decode(errors="replace")
+
+    def has_been_ready(self):
+        return "event=server_ready" in self.recent_log()
 
     def last_complaint(self):
         lines = self.recent_log().splitlines()
@@ -64,7 +67,7 @@ class Cluster:
         with host.log.open("a") as log:
             host.server = subprocess.Popen([*host.prefix, self.catena, "server", host.directory], env=self.environment | settings,
                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        host.restart_at = time.monotonic() + 2 ** host.restarts
+        host.restart_at = time.monotonic() + 2 ** host.restarts * slowdown()
 
     def start(self):
         self.say("start")
@@ -89,7 +92,7 @@ class Cluster:
             host.server.terminate()
         for host in self.hosts:
             try:
-                host.server.wait(self.patience + 10)
+                host.server.wait((self.patience + 10) * slowdown())
             except subprocess.TimeoutExpired as error:
                 raise Failure("a server does not stop", host.last_complaint()) from error
 
@@ -110,7 +113,7 @@ class Cluster:
     def finish(self, process):
         """Returns the exit status and the output."""
         try:
-            output = process.communicate(timeout=self.patience + 10)[0]
+            output = process.communicate(timeout=(self.patience + 10) * slowdown())[0]
         except subprocess.TimeoutExpired:
             process.kill()
             output = process.communicate()[0]
@@ -126,13 +129,15 @@ class Cluster:
         return output
 
     def require_health(self, check):
+        for host in self.hosts:  # which is cheaper than a command
+            require(host.has_been_ready(), "a host is not ready", f"host {host.number}: {host.last_complaint()}")
         for host in self.hosts:
             status, output = self.command("health", check, host=host)
             require(status == 0, f"a host is not {check}", f"host {host.number}: {output} {host.last_complaint()}")
 
     def await_health(self):
         def is_healthy():
-            require(all("event=server_ready" in host.recent_log() for host in self.hosts), "the undamaged cluster does not start")
+            require(all(host.has_been_ready() for host in self.hosts), "the undamaged cluster does not start")
             self.must("status", "--check")
 
         insist(is_healthy, 60)

@@ -4,10 +4,11 @@ Wrong ends a cell immediately. A Failure is a state that the cluster may still l
 """
 
 import re
+import subprocess
 import time
 
 from content import PLAIN, SNAPSHOT, VERSIONED
-from system import Failure, insist, require
+from system import Failure, insist, require, slowdown
 
 OFFER = re.compile(r"catena admin (give-up|chain-restart-from)(?: (\d+))?")
 OFFER_SECONDS = 2  # an operator does not follow advice that a start shows in passing
@@ -38,6 +39,7 @@ class Oracle:
         self.is_redundant = len(cluster.hosts) > 1
         self.commands = {}  # what the operator has run, by chain
         self.offered_at = None
+        self.has_read = False
         self.unread = set()
         self.lost = set()
         self.scrub = None
@@ -126,7 +128,7 @@ class Oracle:
         node = re.search(r"^ +(\d+) .* alive ", status, re.MULTILINE)
         offers = self.offers(status) if node else {}
         self.offered_at = (self.offered_at or time.monotonic()) if offers else None
-        if not offers or time.monotonic() < self.offered_at + OFFER_SECONDS:
+        if not offers or time.monotonic() < self.offered_at + OFFER_SECONDS * slowdown():
             return
         self.look_for_wrong_answers()
         if set(offers.values()) == {"give-up"}:
@@ -150,7 +152,10 @@ class Oracle:
         """It runs in the background, because it may have to wait for the operator."""
         if self.scrub_status not in SCRUB_ENDED:
             self.scrub = self.scrub or self.cluster.spawn("admin", "scrub", "--wait")
-            require(self.scrub.poll() is not None, "the scrub does not end")
+            try:
+                self.scrub.wait(2 * slowdown())
+            except subprocess.TimeoutExpired as error:
+                raise Failure("the scrub does not end") from error
             self.scrub_status, output = self.cluster.finish(self.scrub)
             self.scrub = None
             require(self.scrub_status in SCRUB_ENDED, "the scrub fails", output)
@@ -165,7 +170,10 @@ class Oracle:
 
     def require_settled(self):
         self.cluster.restart_ended()
-        if not self.is_redundant:
+        if not self.has_read and self.cluster.hosts[0].has_been_ready():  # before a scrub has found anything
+            self.look_for_wrong_answers()
+            self.has_read = True
+        if not self.is_redundant and "event=ready" in self.cluster.hosts[0].recent_log():  # its node has registered
             check, status = self.cluster.command("status", "--check")
             if check != 0:
                 self.follow_advice(status)
@@ -201,17 +209,12 @@ class Oracle:
     def settle(self, reads_first):
         """Until the cluster has healed, or has confined and reported its loss."""
         self.begin_anew()
-        deadline = time.monotonic() + self.cluster.patience
-        while reads_first and time.monotonic() < deadline - self.cluster.patience * 0.7:
-            if "event=server_ready" in self.cluster.hosts[0].recent_log():
-                self.look_for_wrong_answers()
-                break
-            time.sleep(0.05)
+        self.has_read = not reads_first
         commands = len(self.commands)
         try:
-            insist(self.require_settled, deadline - time.monotonic())
+            insist(self.require_settled, self.cluster.patience)
         except Failure:
-            if len(self.commands) == commands and self.offered_at is None:
+            if len(self.commands) == commands:
                 raise
             insist(self.require_settled, self.cluster.patience)  # the operator's command starts the time again
 

@@ -23,7 +23,7 @@ from disks import MKFS
 HERE = Path(__file__).resolve().parent
 # When the first process of the namespaces ends, the kernel ends all others, and frees the mounts and loop devices.
 UNSHARE = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-TASK_SECONDS = 600
+TASK_SECONDS = 1200
 
 
 def parse():
@@ -41,7 +41,7 @@ def parse():
     parser.add_argument("--work", type=absolute, metavar="DIR", help="keep images, results and logs here, and resume from them")
     parser.add_argument("--again", choices=("failed", "all"), help="also run these cells that have a result, and keep their logs")
     parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)), metavar="N", help="cells at a time")
-    parser.add_argument("--patience", type=float, default=40, metavar="SECONDS", help="how long a cluster may take to heal")
+    parser.add_argument("--patience", type=float, default=30, metavar="SECONDS", help="how long a cluster may take to heal")
     options = parser.parse_args()
     options.bad_disk = options.bad_disk or options.programs.parent / "tests/bad_disk"
     for program in (options.programs / "catena", options.bad_disk):

@@ -1,9 +1,12 @@
 """Commands and waiting."""
 
 import contextlib
+import os
 import subprocess
 import time
 from pathlib import Path
+
+SLOWDOWN_MAX = 5
 
 
 class Failure(Exception):
@@ -32,17 +35,35 @@ def daemons_run():
     return False
 
 
+class Deadline:
+    """Its time passes more slowly while more threads want to run than there are CPUs, so that load fails no cell."""
+
+    def __init__(self, seconds):
+        self.left = seconds
+        self.looked_at = time.monotonic()
+
+    def has_passed(self):
+        now = time.monotonic()
+        self.left -= (now - self.looked_at) / slowdown()
+        self.looked_at = now
+        return self.left < 0
+
+
+def slowdown():
+    return min(max(os.getloadavg()[0] / (2 * os.cpu_count()), 1), SLOWDOWN_MAX)
+
+
 def insist(step, seconds, pause=0.05):
     """Repeats the step until it raises no Failure, with ever longer pauses."""
-    deadline = time.monotonic() + seconds
+    deadline = Deadline(seconds)
     while True:
         try:
             return step()
         except Failure:
-            if time.monotonic() > deadline:
+            if deadline.has_passed():
                 raise
         time.sleep(pause)
-        pause = min(pause * 1.3, 0.7)
+        pause = min(pause * 1.3, 0.5 * slowdown())
 
 
 def require(condition, reason, detail=""):

@@ -73,9 +73,9 @@ class Task:
     def salvage(self, first_damage, oracle):
         for disk in self.disks:
             disk.forget_cache()
-        destroyed = oracle.at_risk if oracle.commands or oracle.is_redundant else first_damage.held
+        destroyed = set() if oracle.is_redundant else first_damage.held
         try:
-            salvage.check(self.cluster, self.content, destroyed, self.live / "salvaged")
+            salvage.check(oracle, destroyed, self.live / "salvaged")
             self.result["salvage"] = None
         except Failure as failure:
             self.result["salvage"] = [failure.reason, failure.detail]
