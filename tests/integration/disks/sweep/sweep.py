@@ -34,6 +34,7 @@ def parse():
     parser.add_argument("programs", type=absolute, help="directory of catena and its daemons")
     parser.add_argument("--bad-disk", type=absolute, help="the program bad_disk; default: in PROGRAMS/../tests")
     parser.add_argument("--file-system", choices=MKFS, default="ext4")
+    parser.add_argument("--placement", choices=PLACEMENTS, help="run only its cells, and prepare only its hosts")
     parser.add_argument("--only", type=re.compile, default="", metavar="REGEX", help="run the cells whose name contains a match")
     parser.add_argument("--sample", type=int, metavar="N", help="run N of them, spread over the kinds of files and the placements")
     parser.add_argument("--seed", type=int, default=1)
@@ -118,9 +119,10 @@ class Sweep:
         return json.loads(survey.read_text())
 
     def cells(self):
-        sizes = sorted(set(PLACEMENTS.values()))
+        placements = {name: hosts for name, hosts in PLACEMENTS.items() if self.options.placement in (None, name)}
+        sizes = sorted(set(placements.values()))
         surveys = dict(zip(sizes, self.pool.map(self.prepare, sizes), strict=True))
-        names = [f"{damage}/{placement}/{moment}" for placement, hosts in PLACEMENTS.items() for moment in MOMENTS
+        names = [f"{damage}/{placement}/{moment}" for placement, hosts in placements.items() for moment in MOMENTS
                  for damage in surveys[hosts][moment]]
         return sample(filter(self.options.only.search, names), self.options.sample, self.options.seed)
 
