@@ -127,8 +127,9 @@ struct kv_store_view *kv_store_view_open(struct kv_store *store, bool has_values
 /* Valid until the view is closed. */
 struct kv kv_store_view_interface(struct kv_store_view *view);
 /* From now on the view's iterators return only the heads (base/kv.h) of the values that the sweep
- * covers and that `matches` accepts, given the checksum of their rest. They are then for the
- * sweep's thread alone, and the sweep outlives them. */
+ * covers and that `matches` accepts, given the checksum of their rest; NULL accepts none. Values
+ * that it does not cover are confirmed on the device (value_sweep_confirm). The iterators are then
+ * for the sweep's thread alone, and the sweep outlives them. */
 typedef bool kv_store_matches_fn(unsigned family, struct slice head, uint64_t checksum);
 void kv_store_view_skip(struct kv_store_view *view, struct value_sweep *sweep,
                         kv_store_matches_fn *matches);

@@ -146,10 +146,25 @@ static bool is_swept(const struct kv_iterator *iterator, struct slice key, struc
 {
     struct kv_values_record record;
     unsigned family = iterator->walk.family;
-    return iterator->sweep != NULL &&
+    return iterator->sweep != NULL && iterator->matches != NULL &&
            kv_values_points(iterator->values, family, key, row, &record) &&
            iterator->matches(family, record.head, record.pointer.checksum) &&
            value_sweep_covers(iterator->sweep, &record.pointer, record.log_key_length);
+}
+
+static enum err read_value(struct kv_iterator *iterator, struct slice key, struct slice *value)
+{
+    struct kv_values_record record;
+    unsigned family = iterator->walk.family;
+    struct slice row = *value;
+    enum err err = kv_values_resolve(&iterator->reader, family, key, row, value);
+    if (err != ERR_OK || iterator->sweep == NULL ||
+        !kv_values_points(iterator->values, family, key, row, &record) || record.has_heir ||
+        value_sweep_covers(iterator->sweep, &record.pointer, key.length) ||
+        value_sweep_confirm(iterator->sweep, family, key, &record.pointer,
+                            value->data + record.head.length))
+        return err;
+    return kv_values_resolve(&iterator->reader, family, key, row, value);
 }
 
 static bool store_ops_next(struct kv_iterator *iterator, struct slice *ret_key,
@@ -163,8 +178,7 @@ static bool store_ops_next(struct kv_iterator *iterator, struct slice *ret_key,
     iterator->key = *ret_key;
     iterator->rest = (struct kv_rest){0};
     if (iterator->has_reader && !is_swept(iterator, *ret_key, *ret_value))
-        iterator->err =
-            kv_values_resolve(&iterator->reader, family, *ret_key, *ret_value, ret_value);
+        iterator->err = read_value(iterator, *ret_key, ret_value);
     else if (iterator->has_reader || iterator->has_heads)
         iterator->err =
             kv_values_head(iterator->values, family, *ret_value, ret_value, &iterator->rest);

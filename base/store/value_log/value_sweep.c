@@ -12,6 +12,8 @@
 #include "base/contract.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/clock.h"
+#include "base/system/device_read.h"
+#include "base/system/disk_read.h"
 
 /* Bounds the buffer if a length is corrupt. A larger record is left to the walk. */
 enum { RECORD_BYTES_MAX = 16 << 20 };
@@ -28,6 +30,7 @@ struct value_sweep {
     size_t held;
     size_t capacity;
 
+    bool has_mended;
     struct map covered; /* segment -> uint64_t: the values that end by this offset are covered */
 };
 
@@ -112,26 +115,18 @@ const struct value_sweep_state *value_sweep_state(const struct value_sweep *swee
 static ssize_t read_more(struct value_sweep *sweep, uint64_t id, size_t bytes)
 {
     char path[SEGMENT_PATH_BYTES];
-    int fd = open(segment_path(sweep->log, id, path), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        sweep->held = 0;
-        return errno == ENOENT ? 0 : -1;
-    }
     if (sweep->held + bytes > sweep->capacity) {
         sweep->capacity = sweep->held + bytes;
         sweep->buffer = mem_realloc(sweep->buffer, sweep->capacity);
     }
-    off_t at = (off_t)(sweep->offset + sweep->held);
-    if (at == 0) /* a cached page would hide that it is corrupt on the disk */
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     uint64_t begun_us = clock_monotonic_us();
-    ssize_t got = pread(fd, sweep->buffer + sweep->held, bytes, at);
-    if (got > 0) {
-        disk_meter_add(&sweep->log->meter, begun_us, clock_monotonic_us(), (uint64_t)got);
-        sweep->held += (size_t)got;
-    }
-    (void)close(fd);
-    return got;
+    size_t got = 0;
+    enum err err = device_read(segment_path(sweep->log, id, path), sweep->offset + sweep->held,
+                               bytes, sweep->buffer + sweep->held, &got);
+    sweep->held = err == ERR_NOT_FOUND ? 0 : sweep->held + got;
+    if (got > 0)
+        disk_meter_add(&sweep->log->meter, begun_us, clock_monotonic_us(), got);
+    return got > 0 || err == ERR_OK || err == ERR_NOT_FOUND ? (ssize_t)got : -1;
 }
 
 /* Consumes the complete records in the buffer. False: the one at `offset` is not intact. */
@@ -215,4 +210,58 @@ bool value_sweep_covers(struct value_sweep *sweep, const struct value_pointer *p
         (void)map_put(&sweep->covered, pointer->segment, end);
     }
     return pointer->offset + value_log_record_bytes(key_length, pointer->length) <= *end;
+}
+
+/* ---- what it does not cover ---- */
+
+static bool is_on_device(const char *path, uint64_t offset, struct slice record)
+{
+    uint8_t *stored = mem_alloc(record.length);
+    size_t got = 0;
+    bool is_equal = device_read(path, offset, record.length, stored, &got) == ERR_OK &&
+                    slice_equal(slice_of(stored, got), record);
+    mem_free(stored);
+    return is_equal;
+}
+
+/* In place: these are the bytes that were written there, so no crash and no reader is harmed. */
+static bool write_back(const char *path, uint64_t offset, struct slice record)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool is_intact =
+        pwrite(fd, record.data, record.length, (off_t)offset) == (ssize_t)record.length &&
+        fdatasync(fd) == 0 && is_on_device(path, offset, record);
+    if (!is_intact)
+        disk_read_forget(fd, offset, record.length);
+    close(fd);
+    return is_intact;
+}
+
+bool value_sweep_confirm(struct value_sweep *sweep, unsigned family, struct slice key,
+                         const struct value_pointer *pointer, const uint8_t *value)
+{
+    char path[SEGMENT_PATH_BYTES];
+    struct buf *record = buf_new(value_log_record_bytes(key.length, pointer->length));
+    const struct record_header header = {.family = family,
+                                         .key_length = (uint32_t)key.length,
+                                         .value_length = pointer->length,
+                                         .segment = pointer->segment,
+                                         .offset = pointer->offset,
+                                         .checksum = pointer->checksum};
+    record_header_encode(&header, key, record->data);
+    memcpy(record->data + RECORD_HEADER_BYTES, key.data, key.length);
+    memcpy(record->data + RECORD_HEADER_BYTES + key.length, value, pointer->length);
+    bool was_intact = is_on_device(segment_path(sweep->log, pointer->segment, path),
+                                   pointer->offset, buf_slice(record));
+    bool is_mended = !was_intact && write_back(path, pointer->offset, buf_slice(record));
+    sweep->has_mended = sweep->has_mended || is_mended;
+    buf_unref(record);
+    return was_intact || is_mended;
+}
+
+bool value_sweep_has_mended(const struct value_sweep *sweep)
+{
+    return sweep->has_mended;
 }

@@ -1,4 +1,4 @@
-/* The sweep: verifies the value log by reading its segment files from start to end (D83).
+/* The sweep: verifies the value log by reading its segment files from the device (D83).
  *
  * It reports no damage, because it does not know which values are live. It only remembers what it
  * could not verify. A later walk over the records skips the values that the sweep covers and reads
@@ -50,5 +50,12 @@ const struct value_sweep_state *value_sweep_state(const struct value_sweep *swee
  * is a reader of the log, as for value_log_read. */
 bool value_sweep_covers(struct value_sweep *sweep, const struct value_pointer *pointer,
                         size_t key_length);
+/* For a value that it does not cover, and that was read intact, perhaps from the page cache: makes
+ * sure that the device has it and its header, and writes them again if not. False: that has failed,
+ * and the next read comes from the device. */
+bool value_sweep_confirm(struct value_sweep *sweep, unsigned family, struct slice key,
+                         const struct value_pointer *pointer, const uint8_t *value);
+/* It has written a record again. */
+bool value_sweep_has_mended(const struct value_sweep *sweep);
 
 #endif

@@ -138,6 +138,16 @@ START_TEST(corrupt_values_are_found_also_behind_a_corrupt_header)
 }
 END_TEST
 
+START_TEST(a_corrupt_header_of_a_live_value_is_rewritten)
+{
+    fill(1);
+    overwrite(2 * record_bytes + 20);
+    ck_assert_uint_eq(walk(swept((struct value_sweep_state){0})).read, PER_SEGMENT - 2);
+    ck_assert_uint_eq(walk(swept((struct value_sweep_state){0})).read, 0);
+    finish();
+}
+END_TEST
+
 START_TEST(a_truncated_segment_is_found)
 {
     fill(1);
@@ -194,7 +204,7 @@ START_TEST(segments_may_go_during_a_sweep)
 }
 END_TEST
 
-SUITE_MAIN("value_sweep", intact_values_are_not_read_again,
-           corrupt_values_are_found_also_behind_a_corrupt_header, a_truncated_segment_is_found,
-           a_missing_segment_and_one_of_another_store_are_found,
+SUITE_MAIN("value_sweep", a_corrupt_header_of_a_live_value_is_rewritten,
+           intact_values_are_not_read_again, corrupt_values_are_found_also_behind_a_corrupt_header,
+           a_truncated_segment_is_found, a_missing_segment_and_one_of_another_store_are_found,
            after_too_many_suspects_the_walk_reads_the_rest, segments_may_go_during_a_sweep)

@@ -71,12 +71,25 @@ static bool add_fault(const char *path, off_t offset, int number)
 
 /* ---- the store and its files ---- */
 
+/* Small write buffers make small segments of the journal. */
+static void open_store(void)
+{
+    static struct kv_store_family small[COUNTS + 1];
+    struct kv_store_options options = options_with(families);
+    for (unsigned i = 0; i < options.family_count; i++) {
+        small[i] = options.families[i];
+        small[i].write_buffer_bytes = 256 << 10;
+    }
+    options.families = small;
+    ck_assert_int_eq(kv_store_open(&options, &store, NULL, 0), ERR_OK);
+}
+
 /* With or without a journal. It has SST files, and newer records in its log. */
 static void fill(bool has_journal)
 {
     stores_counts = has_journal;
     new_directory();
-    store = must_open();
+    open_store();
     struct kv_batch *batch = kv_batch_new();
     for (unsigned i = 0; i < SMALL; i++)
         batch_put(batch, i, 1, SMALL_BYTES);
@@ -95,7 +108,7 @@ static void finish(void)
 static void expect_all_after_restart(void)
 {
     kv_store_close(store);
-    store = must_open();
+    open_store();
     for (unsigned i = 0; i < ALL; i++)
         expect(store, i, 1);
 }
