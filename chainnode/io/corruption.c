@@ -73,6 +73,14 @@ void corruption_note_given_up(struct node *node, uint32_t chain)
         verifier_damage_given_up(node->verifier, chain);
 }
 
+static bool is_on_disk(const struct node *node, uint32_t chain)
+{
+    uint32_t next = 0;
+    bool is_found = false;
+    return cn_disk_chain_next(node->kv, chain, &next, &is_found) != ERR_OK ||
+           (is_found && next == chain);
+}
+
 static struct scrub_replica replica_of(const struct node *node, uint32_t chain, bool is_in_place)
 {
     if (chain >= CN_SET_ASIDE_FIRST)
@@ -81,6 +89,7 @@ static struct scrub_replica replica_of(const struct node *node, uint32_t chain, 
     return (struct scrub_replica){
         .is_serving = view.role != CN_ROLE_NONE && view.role != CN_ROLE_JOINER,
         .is_joining = view.role == CN_ROLE_JOINER,
+        .is_deleted = view.role == CN_ROLE_NONE && !is_on_disk(node, chain),
         .is_whole = is_in_place && !view.is_damaged && !view.has_bad_chunks,
         .repair = view.is_repairing ? WIRE_REPAIR_IN_PLACE
                   : view.has_lost   ? WIRE_REPAIR_LOST

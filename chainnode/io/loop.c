@@ -153,6 +153,26 @@ static void node_look_for_bad_tables(struct node *node)
               "an SST file of the store is corrupt: the node restarts to repair it");
 }
 
+static bool has_only_replica(const struct node *node)
+{
+    struct cn_chain_view view;
+    for (uint32_t chain = 0; chain < node->chain_count; chain++)
+        if (cn_core_view(node->core, chain, &view) && view.is_alone)
+            return true;
+    return node->chain_count == 0;
+}
+
+/* A pass has found corrupt blocks that no chain's walk meets. If they may hold what a start needs,
+ * the only replica of a chain keeps running, so that its objects can still be copied. */
+static void step_unreadable_tables(struct node *node)
+{
+    uint32_t families = verifier_take_unreadable(node->verifier);
+    uint32_t for_start = UINT32_C(1) << CN_FAMILY_META | UINT32_C(1) << CN_FAMILY_COUNT;
+    if (families != 0 && node->can_rebuild && !node->is_halted &&
+        ((families & for_start) == 0 || !has_only_replica(node)))
+        node_look_for_bad_tables(node);
+}
+
 static void step_verified(struct node *node)
 {
     struct verifier_done done;
@@ -182,6 +202,7 @@ static void step_verified(struct node *node)
     }
     if (node->has_damage) /* at once: a copy to the bad table would fail */
         node_rebuild(node);
+    step_unreadable_tables(node);
 }
 
 static void step_link(void *context, struct cn_event *event)

@@ -10,6 +10,8 @@
 #define FORECAST_WINDOW_US 3600000000ull
 enum {
     LOOK_AGAIN_MS = 60000,
+    SCRUB_RETRY_MS = 10000,
+    SCRUB_RETRY_MS_MAX = 3600000,
     SHARE_MIN = 4,   /* a quarter of the budget is the scrub's whatever clients do */
     BURST_PARTS = 4, /* credit for a quarter of a second is kept */
     SAMPLE_US = 1000000,
@@ -19,6 +21,8 @@ enum {
 void scrub_init(struct scrub *scrub, const struct scrub_options *options, uint64_t wall_ms)
 {
     *scrub = (struct scrub){.options = *options, .begun_ms = wall_ms};
+    if (options->retry_ms == 0)
+        scrub->options.retry_ms = SCRUB_RETRY_MS;
 }
 
 /* ---- passes ---- */
@@ -37,9 +41,40 @@ static void begin(struct scrub *scrub, uint64_t rate, uint64_t wall_ms)
     scrub->bytes_swept = 0;
     scrub->stored_bytes = 0;
     scrub->has_fixed_rate = false;
+    scrub->has_checked_files = false;
+    scrub->unverified.is_pass_incomplete = false;
     scrub->sweep = (struct value_sweep_state){0};
     scrub->window_us = 0;
     scrub->lasting_rate = 0;
+}
+
+bool scrub_has_unverified(const struct scrub *scrub)
+{
+    const struct scrub_unverified *unverified = &scrub->unverified;
+    return unverified->chain_count > 0 || unverified->needs_pass ||
+           unverified->files_text[0] != '\0';
+}
+
+static void plan_retry(struct scrub *scrub, uint64_t wall_ms)
+{
+    if (scrub->unverified.retry_ms == 0)
+        scrub->unverified.retry_ms = wall_ms + scrub->unverified.wait_ms;
+}
+
+void scrub_retry(struct scrub *scrub, uint64_t wall_ms)
+{
+    struct scrub_unverified *unverified = &scrub->unverified;
+    if (unverified->retry_ms == 0 || wall_ms < unverified->retry_ms)
+        return;
+    unverified->retry_ms = 0;
+    unverified->wait_ms =
+        2 * unverified->wait_ms < SCRUB_RETRY_MS_MAX ? 2 * unverified->wait_ms : SCRUB_RETRY_MS_MAX;
+    for (uint32_t i = 0; i < unverified->chain_count; i++)
+        scrub_ask(scrub, unverified->chains[i]);
+    if (unverified->chain_count > 0)
+        plan_retry(scrub, wall_ms); /* they may not all have found room */
+    if (unverified->needs_pass && !scrub->is_running)
+        begin(scrub, scrub->rate != 0 ? scrub->rate : scrub->options.asked_rate, wall_ms);
 }
 
 /* A new node has its first pass after an hour. */
@@ -51,10 +86,8 @@ static uint64_t due_ms(const struct scrub *scrub)
 
 struct scrub_next scrub_next(struct scrub *scrub, uint64_t wall_ms)
 {
-    if (scrub->asked_count > 0) /* on a full disk too: a repair waits for it */
+    if (scrub->asked_count > 0)
         return (struct scrub_next){.is_due = true, .is_asked = true, .chain = scrub->asked[0]};
-    if (scrub->is_full)
-        return (struct scrub_next){.wait_ms = LOOK_AGAIN_MS};
     if (scrub->begun_ms > wall_ms)
         scrub->begun_ms = wall_ms; /* the clock was set back */
     if (!scrub->is_running && scrub->options.rate > 0 && wall_ms >= due_ms(scrub))
@@ -64,6 +97,9 @@ struct scrub_next scrub_next(struct scrub *scrub, uint64_t wall_ms)
     if (scrub->is_running)
         return (struct scrub_next){.is_due = true, .chain = scrub->next, .pass = scrub->pass};
     uint64_t left_ms = scrub->options.rate == 0 ? LOOK_AGAIN_MS : due_ms(scrub) - wall_ms;
+    uint64_t retry_ms = scrub->unverified.retry_ms;
+    if (retry_ms != 0 && retry_ms < wall_ms + left_ms)
+        left_ms = retry_ms > wall_ms ? retry_ms - wall_ms : 1;
     return (struct scrub_next){.wait_ms = left_ms < LOOK_AGAIN_MS ? left_ms : LOOK_AGAIN_MS};
 }
 
@@ -78,14 +114,28 @@ static bool is_under_way(const struct scrub *scrub, const struct scrub_next *fro
     return scrub->is_running && !from->is_asked && from->pass == scrub->pass;
 }
 
+/* What was read so far is not read again after a restart, and belongs to no chain. */
+static void count_as_swept(struct scrub *scrub)
+{
+    scrub->bytes_swept += scrub->bytes - scrub->bytes_whole;
+    scrub->bytes_whole = scrub->bytes;
+}
+
+void scrub_files_passed(struct scrub *scrub, const struct scrub_next *from)
+{
+    if (!is_under_way(scrub, from))
+        return;
+    scrub->has_checked_files = true;
+    count_as_swept(scrub);
+}
+
 void scrub_swept(struct scrub *scrub, const struct scrub_next *from,
                  const struct value_sweep_state *state)
 {
     if (!is_under_way(scrub, from))
         return;
     scrub->sweep = *state;
-    scrub->bytes_swept += scrub->bytes - scrub->bytes_whole;
-    scrub->bytes_whole = scrub->bytes;
+    count_as_swept(scrub);
 }
 
 static void forget(struct scrub *scrub, uint32_t index)
@@ -112,7 +162,11 @@ bool scrub_end(struct scrub *scrub, const struct scrub_next *from, uint64_t wall
     scrub->last_begun_ms = scrub->begun_ms;
     scrub->last_ended_ms = wall_ms;
     scrub->last_bytes = scrub->bytes;
-    for (uint32_t i = scrub->damage_count; i-- > 0;) {
+    struct scrub_unverified *unverified = &scrub->unverified;
+    unverified->needs_pass = unverified->is_pass_incomplete;
+    if (unverified->needs_pass)
+        plan_retry(scrub, wall_ms);
+    for (uint32_t i = scrub->damage_count; i-- > 0 && !unverified->needs_pass;) {
         const struct scrub_damage *damage = &scrub->damages[i];
         uint64_t last_ms = damage->is_gone ? damage->found_ms : damage->seen_ms;
         if (damage->repaired_ms != 0)
@@ -129,6 +183,8 @@ void scrub_order(struct scrub *scrub, uint64_t order, uint64_t rate, bool is_sto
         return;
     scrub->order = order;
     scrub->is_running = false;
+    if (is_stop && scrub->unverified.chain_count == 0)
+        scrub->unverified.retry_ms = 0;
     if (!is_stop)
         begin(scrub, rate == 0 ? scrub->options.asked_rate : rate, wall_ms);
     scrub->has_fixed_rate = rate != 0;
@@ -255,25 +311,78 @@ static void make_room(struct scrub *scrub)
     forget(scrub, 0);
 }
 
-void scrub_passed(struct scrub *scrub, const struct scrub_next *from, uint32_t chain,
-                  uint64_t wall_ms)
+/* Returns `count` if the list lacks the chain. */
+static uint32_t index_of(const uint32_t *chains, uint32_t count, uint32_t chain)
+{
+    uint32_t i = 0;
+    while (i < count && chains[i] != chain)
+        i++;
+    return i;
+}
+
+static void remove_chain(uint32_t *chains, uint32_t *count, uint32_t chain)
+{
+    uint32_t i = index_of(chains, *count, chain);
+    if (i < *count)
+        memmove(&chains[i], &chains[i + 1], (--*count - i) * sizeof *chains);
+}
+
+static void move_on(struct scrub *scrub, const struct scrub_next *from, uint32_t chain,
+                    uint64_t wall_ms)
 {
     if (is_under_way(scrub, from)) {
         scrub->next = chain + 1;
-        scrub->done++;
         scrub->bytes_whole = scrub->bytes;
     }
-    for (uint32_t i = 0; i < scrub->asked_count; i++) {
-        if (scrub->asked[i] != chain)
-            continue;
-        scrub->asked_count--;
-        memmove(&scrub->asked[i], &scrub->asked[i + 1],
-                (scrub->asked_count - i) * sizeof scrub->asked[0]);
-        break;
-    }
+    remove_chain(scrub->asked, &scrub->asked_count, chain);
     struct scrub_damage *known = open_damage(scrub, chain);
     if (known != NULL)
         known->seen_ms = wall_ms;
+}
+
+void scrub_passed(struct scrub *scrub, const struct scrub_next *from, uint32_t chain,
+                  uint64_t wall_ms)
+{
+    scrub->done += is_under_way(scrub, from) ? 1 : 0;
+    move_on(scrub, from, chain, wall_ms);
+    remove_chain(scrub->unverified.chains, &scrub->unverified.chain_count, chain);
+}
+
+/* Before something is added to what is unverified. */
+static void begin_unverified(struct scrub *scrub, uint64_t wall_ms)
+{
+    if (!scrub_has_unverified(scrub))
+        scrub->unverified =
+            (struct scrub_unverified){.since_ms = wall_ms, .wait_ms = scrub->options.retry_ms};
+}
+
+void scrub_left_out(struct scrub *scrub, const char *what, enum err err, uint64_t wall_ms)
+{
+    struct scrub_unverified *unverified = &scrub->unverified;
+    begin_unverified(scrub, wall_ms);
+    unverified->needs_pass = unverified->is_pass_incomplete = true;
+    text_format(unverified->text, sizeof unverified->text, "%s: %s", what, err_text(err));
+}
+
+bool scrub_is_unverified(const struct scrub *scrub, uint32_t chain)
+{
+    const struct scrub_unverified *unverified = &scrub->unverified;
+    return index_of(unverified->chains, unverified->chain_count, chain) < unverified->chain_count;
+}
+
+void scrub_skipped(struct scrub *scrub, const struct scrub_next *from, uint32_t chain, enum err err,
+                   uint64_t wall_ms)
+{
+    struct scrub_unverified *unverified = &scrub->unverified;
+    move_on(scrub, from, chain, wall_ms);
+    begin_unverified(scrub, wall_ms);
+    remove_chain(unverified->chains, &unverified->chain_count, chain);
+    if (unverified->chain_count < SCRUB_ASKED)
+        unverified->chains[unverified->chain_count++] = chain;
+    else
+        unverified->needs_pass = unverified->is_pass_incomplete = true;
+    text_format(unverified->text, sizeof unverified->text, "chain %u: %s", chain, err_text(err));
+    plan_retry(scrub, wall_ms);
 }
 
 void scrub_judged(struct scrub *scrub, uint32_t chain, const char *damage, bool is_table,
@@ -328,9 +437,8 @@ void scrub_damage_given_up(struct scrub *scrub, uint32_t chain)
 
 void scrub_ask(struct scrub *scrub, uint32_t chain)
 {
-    for (uint32_t i = 0; i < scrub->asked_count; i++)
-        if (scrub->asked[i] == chain)
-            return;
+    if (index_of(scrub->asked, scrub->asked_count, chain) < scrub->asked_count)
+        return;
     if (scrub->asked_count < SCRUB_ASKED) /* else the next pass finds it */
         scrub->asked[scrub->asked_count++] = chain;
 }
@@ -346,8 +454,9 @@ void scrub_replica(struct scrub *scrub, uint32_t chain, const struct scrub_repli
             forget(scrub, (uint32_t)(damage - scrub->damages));
         return;
     }
-    if (replica->is_serving && damage->is_out)
+    if ((replica->is_serving && damage->is_out) || (replica->is_deleted && !damage->is_deleted))
         scrub_ask(scrub, chain);
+    damage->is_deleted = replica->is_deleted;
     damage->is_out = !replica->is_serving;
     damage->is_gone = !replica->is_serving && !replica->is_joining;
     damage->is_known = damage->is_known && replica->is_serving;
@@ -356,12 +465,89 @@ void scrub_replica(struct scrub *scrub, uint32_t chain, const struct scrub_repli
         damage->repaired_ms = wall_ms;
 }
 
+void scrub_restarted(struct scrub *scrub, bool has_new_tables, uint64_t wall_ms)
+{
+    for (uint32_t i = 0; i < scrub->damage_count; i++) {
+        struct scrub_damage *damage = &scrub->damages[i];
+        damage->is_table = damage->is_table && !has_new_tables;
+        damage->is_out = true;
+    }
+    struct scrub_unverified *unverified = &scrub->unverified;
+    if (!unverified->needs_pass)
+        return;
+    unverified->is_pass_incomplete = true;
+    unverified->wait_ms = scrub->options.retry_ms;
+    text_format(unverified->text, sizeof unverified->text,
+                "a part of the store, before the node restarted");
+    plan_retry(scrub, wall_ms);
+}
+
+/* ---- the store's files ---- */
+
+void scrub_file_rewritten(struct scrub *scrub, const char *text, uint64_t wall_ms)
+{
+    make_room(scrub);
+    struct scrub_damage *damage = &scrub->damages[scrub->damage_count++];
+    *damage = (struct scrub_damage){
+        .chain = WIRE_DAMAGE_NO_CHAIN, .found_ms = wall_ms, .repaired_ms = wall_ms};
+    text_format(damage->text, sizeof damage->text, "%s", text);
+}
+
+void scrub_files_judged(struct scrub *scrub, const struct scrub_files *files, uint64_t wall_ms)
+{
+    if (files->unverified != NULL)
+        begin_unverified(scrub, wall_ms);
+    text_format(scrub->unverified.files_text, sizeof scrub->unverified.files_text, "%s",
+                files->unverified != NULL ? files->unverified : "");
+    bool had_unreadable = scrub->unreadable_families != 0;
+    scrub->unreadable_families = files->unreadable_families;
+    /* The damage of chains may have gone with those files. */
+    for (uint32_t i = 0; i < scrub->damage_count; i++)
+        if (had_unreadable && files->unreadable_families == 0 &&
+            scrub_is_open_in_chain(&scrub->damages[i]))
+            scrub_ask(scrub, scrub->damages[i].chain);
+    if (files->damaged != NULL || files->unverified == NULL)
+        scrub_judged(scrub, WIRE_DAMAGE_NO_CHAIN, files->damaged, false, wall_ms);
+    struct scrub_damage *damage = open_damage(scrub, WIRE_DAMAGE_NO_CHAIN);
+    if (damage == NULL)
+        return;
+    damage->seen_ms = wall_ms;
+    /* The end of a pass has the store rewritten. */
+    damage->repair = files->unreadable_families != 0 && scrub->is_running ? WIRE_REPAIR_IN_PLACE
+                                                                          : WIRE_REPAIR_LOST;
+    if (files->damaged == NULL)
+        return;
+    damage->is_table = files->unreadable_families != 0;
+    text_format(damage->text, sizeof damage->text, "%s", files->damaged);
+}
+
+bool scrub_has_bad_files(const struct scrub *scrub)
+{
+    for (uint32_t i = 0; i < scrub->damage_count; i++)
+        if (scrub->damages[i].chain == WIRE_DAMAGE_NO_CHAIN && scrub->damages[i].repaired_ms == 0)
+            return true;
+    return scrub->unverified.files_text[0] != '\0';
+}
+
+static bool has_chain_with_bad_table(const struct scrub *scrub)
+{
+    for (uint32_t i = 0; i < scrub->damage_count; i++)
+        if (scrub->damages[i].is_table && scrub_is_open_in_chain(&scrub->damages[i]))
+            return true;
+    return false;
+}
+
+uint32_t scrub_unexplained_families(const struct scrub *scrub)
+{
+    return has_chain_with_bad_table(scrub) ? 0 : scrub->unreadable_families;
+}
+
 /* ---- telling ---- */
 
 /* By how much the pass will overrun its period; 0 if it will not, or if it is too early to say. */
 static uint64_t late_ms(const struct scrub *scrub)
 {
-    if (scrub->lasting_rate == 0 || scrub->options.rate == 0 || scrub->is_full)
+    if (scrub->lasting_rate == 0 || scrub->options.rate == 0)
         return 0;
     uint64_t needed_ms = bytes_left(scrub) * 1000 / scrub->lasting_rate;
     return needed_ms > scrub->left_ms ? needed_ms - scrub->left_ms : 0;
@@ -381,8 +567,7 @@ void scrub_tell(const struct scrub *scrub, struct wire_scrub *ret_told,
                 struct wire_damage damages[BOUND_DAMAGES])
 {
     *ret_told = (struct wire_scrub){
-        .state = !scrub->is_running ? WIRE_SCRUB_IDLE
-                                    : (scrub->is_full ? WIRE_SCRUB_WAITING : WIRE_SCRUB_RUNNING),
+        .state = scrub->is_running ? WIRE_SCRUB_RUNNING : WIRE_SCRUB_IDLE,
         .order = scrub->order,
         .last_begun_ms = scrub->last_begun_ms,
         .last_ended_ms = scrub->last_ended_ms,
@@ -399,12 +584,22 @@ void scrub_tell(const struct scrub *scrub, struct wire_scrub *ret_told,
         ret_told->bytes_per_second = scrub->own_rate;
         ret_told->late_ms = late_ms(scrub);
     }
+    const struct scrub_unverified *unverified = &scrub->unverified;
+    if (scrub_has_unverified(scrub))
+        damages[ret_told->damages_count++] = (struct wire_damage){
+            .chain = WIRE_DAMAGE_NO_CHAIN,
+            .found_ms = unverified->since_ms,
+            .repair = WIRE_REPAIR_UNVERIFIED,
+            .text = slice_of_text(unverified->files_text[0] != '\0' ? unverified->files_text
+                                                                    : unverified->text)};
     /* What is not repaired first, the newest first. */
     for (unsigned round = 0; round < 2; round++) {
         for (uint32_t i = scrub->damage_count; i-- > 0;) {
             const struct scrub_damage *damage = &scrub->damages[i];
             bool is_open = damage->repaired_ms == 0;
-            if (is_open != (round == 0))
+            bool is_told_as_chain = is_open && damage->chain == WIRE_DAMAGE_NO_CHAIN &&
+                                    damage->is_table && has_chain_with_bad_table(scrub);
+            if (is_open != (round == 0) || is_told_as_chain)
                 continue;
             bool is_set_aside = damage->repair == WIRE_REPAIR_SET_ASIDE;
             ret_told->damaged += is_open;

@@ -9,7 +9,7 @@
 #include "base/daemon/small_file.h"
 #include "chainnode/io/scrub.h"
 
-enum { LINE_BYTES_MAX = BOUND_DAMAGE_BYTES + 128, NUMBERS = 15 };
+enum { LINE_BYTES_MAX = BOUND_DAMAGE_BYTES + 128, NUMBERS = 17 };
 
 struct number {
     const char *name;
@@ -34,6 +34,8 @@ static void numbers_of(const struct scrub *scrub, struct number numbers[NUMBERS]
         {"sweep-next", scrub->sweep.next},
         {"sweep-end", scrub->sweep.end},
         {"sweep-bytes", scrub->bytes_swept},
+        {"files-checked", scrub->has_checked_files},
+        {"unverified-ms", scrub_has_unverified(scrub) ? scrub->unverified.since_ms : 0},
     };
     memcpy(numbers, all, sizeof all);
 }
@@ -48,6 +50,8 @@ void scrub_encode(const struct scrub *scrub, struct text *text)
         const struct scrub_damage *damage = &scrub->damages[i];
         if (damage->repair == WIRE_REPAIR_SET_ASIDE)
             text_append(text, "set-aside %" PRIu32 " %" PRIu32, damage->chain, damage->copy_of);
+        else if (damage->chain == WIRE_DAMAGE_NO_CHAIN)
+            text_append(text, "files 0");
         else
             text_append(text, "damage %" PRIu32, damage->chain);
         text_append(text, " %" PRIu64 " %" PRIu64 " %d %s\n", damage->found_ms, damage->repaired_ms,
@@ -108,6 +112,16 @@ static bool decode_set_aside(struct scrub *scrub, char *rest)
     return true;
 }
 
+static bool decode_files(struct scrub *scrub, char *rest)
+{
+    if (!decode_damage(scrub, rest))
+        return false;
+    struct scrub_damage *damage = &scrub->damages[scrub->damage_count - 1];
+    damage->chain = WIRE_DAMAGE_NO_CHAIN;
+    damage->repair = WIRE_REPAIR_IN_PLACE; /* until they are checked again */
+    return true;
+}
+
 static bool decode_suspect(struct value_sweep_state *sweep, char *rest)
 {
     if (sweep->suspect_count == VALUE_SWEEP_SUSPECTS)
@@ -124,6 +138,8 @@ static bool decode_line(struct scrub *scrub, struct number numbers[NUMBERS], cha
         return false;
     if (strcmp(name, "damage") == 0)
         return decode_damage(scrub, line);
+    if (strcmp(name, "files") == 0)
+        return decode_files(scrub, line);
     if (strcmp(name, "suspect") == 0)
         return decode_suspect(&scrub->sweep, line);
     if (strcmp(name, "set-aside") == 0)
@@ -183,6 +199,9 @@ bool scrub_decode(struct scrub *scrub, struct slice text)
     read.sweep.next = numbers[12].value;
     read.sweep.end = numbers[13].value;
     read.bytes_swept = numbers[14].value;
+    read.has_checked_files = numbers[15].value != 0;
+    read.unverified.since_ms = numbers[16].value;
+    read.unverified.needs_pass = numbers[16].value != 0;
     *scrub = read;
     return true;
 }

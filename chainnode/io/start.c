@@ -245,9 +245,9 @@ static struct value_sweep *sweep_open(void *context, const struct value_sweep_st
     return value_sweep_new(kv_store_value_log(worker->store), state, cn_swept_value_is_intact);
 }
 
-static void view_skip_swept(void *view, struct value_sweep *sweep)
+static void view_skip_swept(void *view, struct value_sweep *sweep, bool reads_all)
 {
-    kv_store_view_skip(view, sweep, cn_swept_value_matches);
+    kv_store_view_skip(view, sweep, reads_all ? NULL : cn_swept_value_matches);
 }
 
 static uint64_t stored_bytes(void *context)
@@ -561,6 +561,7 @@ static void start_threads(struct worker *worker)
                   .asked_rate = ASKED_SCRUB_RATE,
                   .is_paced = node->settings->is_scrub_paced,
                   .every_ms = node->settings->scrub_every_us / 1000},
+        .store = worker->store,
         .open = view_open,
         .close = view_close,
         .drop_cache = drop_cache,

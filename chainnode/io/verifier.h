@@ -2,12 +2,14 @@
  *
  * A proof (CN_EFFECT_VERIFY) comes first and has no limit of speed: a copy or a removal waits for
  * it. It reads a view of the store that is opened when everything that the core emitted before it
- * is stored. The scrub has the time that is left, at its pace (scrub.h), one chain after the other;
- * its results go to the core too, as unasked ones (token 0), and what is damaged is kept for
- * status. How far it is stands in the file "scrub" of the data directory.
+ * is stored. The scrub has the time that is left, at its pace (scrub.h): the store's files, the
+ * value log, then one chain after the other. Its results go to the core too, as unasked ones (token
+ * 0), and what is damaged is kept for status. How far it is stands in the file "scrub" of the data
+ * directory.
  *
  * Memory: one result and one view at a time, whatever the store's size. Descriptors: those of the
- * store. Shutdown waits for one step, of at most 4 MiB or some hundred rows.
+ * store. Shutdown waits for one step, of at most 4 MiB, some hundred rows, one log of the store, or
+ * the rewrite of a damaged file.
  *
  * Threads: everything from the loop, but verifier_ask from any. `open`, `close`, `users_bytes` and
  * `wake` are called on the verifier's own thread. */
@@ -18,6 +20,7 @@
 #include "chainnode/io/coding/scrub_fragments.h"
 #include "chainnode/io/scrub.h"
 
+struct kv_store;
 struct verifier;
 
 struct verifier_options {
@@ -25,6 +28,8 @@ struct verifier_options {
     const char *directory; /* of the node */
     bool has_new_tables;   /* the store was written anew (rebuild.h) */
     struct scrub_options scrub;
+    /* A pass begins with its self-check (kv_check.h) and the small files, unless this is NULL. */
+    struct kv_store *store;
     /* A pass ends with the fragments, unless this is all zero. */
     struct fragment_findings fragments;
     bool has_lost_values; /* files of the value log are missing: their fragments are looked for */
@@ -36,7 +41,7 @@ struct verifier_options {
     /* As value_sweep_new, kv_store_view_skip and kv_store_bytes. All three may be NULL: a pass then
      * reads every value through its record. */
     struct value_sweep *(*sweep)(void *context, const struct value_sweep_state *state);
-    void (*skip_swept)(void *view, struct value_sweep *sweep);
+    void (*skip_swept)(void *view, struct value_sweep *sweep, bool reads_all);
     uint64_t (*stored_bytes)(void *context);
     /* Bytes that clients have written and read since the start. */
     uint64_t (*users_bytes)(void *context);
@@ -85,6 +90,9 @@ void verifier_set_corrupt_copy(struct verifier *verifier, bool has_corrupt_copy)
 uint32_t verifier_damaged(struct verifier *verifier, uint32_t chains[SCRUB_DAMAGES]);
 /* The same where a table of the store is bad; none while the extent is not known. */
 uint32_t verifier_bad_tables(struct verifier *verifier, uint32_t chains[SCRUB_DAMAGES]);
+/* Once after a pass that has found damaged SST files which the store cannot rewrite, and which no
+ * chain's damage explains: their families, as in kv_check_result. Else 0. */
+uint32_t verifier_take_unreadable(struct verifier *verifier);
 /* See scrub_damage_given_up. */
 void verifier_damage_given_up(struct verifier *verifier, uint32_t chain);
 /* The core knows of damage in that chain. */

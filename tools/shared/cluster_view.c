@@ -175,6 +175,8 @@ enum view_repair view_repair(const struct catena_cluster *cluster, uint32_t node
 {
     if (damage->repaired_ms != 0)
         return VIEW_REPAIRED;
+    if (damage->is_unverified)
+        return VIEW_UNVERIFIED;
     if (damage->is_set_aside)
         return VIEW_SET_ASIDE;
     if (damage->is_fetching || damage->is_lost)

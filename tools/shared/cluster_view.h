@@ -36,13 +36,14 @@ uint64_t view_moves_seconds_left(const struct catena_moves *moves);
 uint64_t view_split_seconds_left(const struct catena_cluster *cluster);
 
 enum view_repair {
-    VIEW_REPAIRED,  /* the copy was read whole again */
-    VIEW_COPYING,   /* the node is out of the chain and gets a copy */
-    VIEW_WAITING,   /* it is still a member: another one has to show first that it is whole */
-    VIEW_ALONE,     /* no other member has the chain: a person is needed */
-    VIEW_FETCHING,  /* the node fetches the corrupt pieces from other nodes */
-    VIEW_LOST,      /* no running node has an intact copy: a person is needed */
-    VIEW_SET_ASIDE, /* it is in a set-aside copy, and stays until that is discarded */
+    VIEW_REPAIRED,   /* the copy was read whole again */
+    VIEW_COPYING,    /* the node is out of the chain and gets a copy */
+    VIEW_WAITING,    /* it is still a member: another one has to show first that it is whole */
+    VIEW_ALONE,      /* no other member has the chain: a person is needed */
+    VIEW_FETCHING,   /* the node fetches the corrupt pieces from other nodes */
+    VIEW_LOST,       /* no running node has an intact copy: a person is needed */
+    VIEW_SET_ASIDE,  /* it is in a set-aside copy, and stays until that is discarded */
+    VIEW_UNVERIFIED, /* no damage is known: the scrub could not read it */
 };
 enum view_repair view_repair(const struct catena_cluster *cluster, uint32_t node,
                              const struct catena_damage *damage);

@@ -238,9 +238,19 @@ static void add_disks(struct causes *causes)
     for (size_t i = 0; i < cluster->node_count; i++) {
         const struct catena_node *node = &cluster->nodes[i];
         const struct catena_scrub *scrub = view_scrub(cluster, node->node);
-        if (scrub != NULL && scrub->damaged > 0)
+        uint32_t replicas = scrub != NULL ? scrub->damaged : 0;
+        for (size_t k = 0; replicas > 0 && k < scrub->damage_count; k++) {
+            const struct catena_damage *damage = &scrub->damages[k];
+            if (damage->chain != CATENA_NO_CHAIN || damage->repaired_ms != 0 ||
+                damage->is_unverified)
+                continue;
+            add(causes, SEVERITY_WARNING, "check its disk; it may not start again as it is",
+                "node %u has a damaged file: %s", node->node, damage->text);
+            replicas--;
+        }
+        if (replicas > 0)
             add(causes, SEVERITY_WARNING, "check its disk; catena admin damaged lists the objects",
-                "node %u has %u corrupt replica(s)", node->node, scrub->damaged);
+                "node %u has %u corrupt replica(s)", node->node, replicas);
         if (!view_node_is_alive(node) || node->space_total <= node->space_free)
             continue;
         uint64_t percent = (node->space_total - node->space_free) * 100 / node->space_total;

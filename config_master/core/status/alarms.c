@@ -144,6 +144,7 @@ static const struct source sources[] = {
     {.of_cluster = cm_jobs_print_stuck},
     {.of_cluster = cm_coding_print_jobs},
     {.of_node = cm_jobs_print_overdue},
+    {.of_node = cm_jobs_print_unverified},
     {.of_chain = cm_corruption_print},
     {.of_cluster = cm_scheduler_print},
     /* Clocks put no data at risk. */

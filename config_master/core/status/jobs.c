@@ -449,11 +449,24 @@ void cm_jobs_print_overdue(const struct cm_core *core, const struct cm_live *liv
     if (!is_overdue(core, live))
         return;
     text_append(text, "the scrub of node %u is overdue: ", live->node);
-    if (live->is_full)
+    if (live->is_full && live->scrub.state != WIRE_SCRUB_RUNNING)
         text_append(text, "it waits for free space on that disk. ");
     else if (live->scrub.state == WIRE_SCRUB_RUNNING)
         text_append(text, "wait for the running pass; if this recurs, raise --scrub-rate or "
                           "--scrub-every. ");
     else
         text_append(text, "run catena admin scrub %u. ", live->node);
+}
+
+void cm_jobs_print_unverified(const struct cm_core *core, const struct cm_live *live,
+                              struct text *text)
+{
+    for (uint32_t i = 0; i < live->scrub.damages_count && cm_is_alive(core, live->node); i++) {
+        const struct wire_damage *damage = &live->damages[i];
+        if (damage->repair == WIRE_REPAIR_UNVERIFIED)
+            text_append(text,
+                        "the scrub of node %u could not verify %.*s. It tries again; check that "
+                        "node's log and disk. ",
+                        live->node, (int)damage->text.length, live->damage_texts[i]);
+    }
 }

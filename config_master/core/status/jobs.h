@@ -36,5 +36,7 @@ void cm_jobs_tick(struct cm_core *core);
 void cm_jobs_print_stuck(const struct cm_core *core, struct text *text);
 void cm_jobs_print_overdue(const struct cm_core *core, const struct cm_live *live,
                            struct text *text);
+void cm_jobs_print_unverified(const struct cm_core *core, const struct cm_live *live,
+                              struct text *text);
 
 #endif

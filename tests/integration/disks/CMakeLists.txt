@@ -12,6 +12,7 @@ integration_script(full_disk_corrupt full_disk_corrupt.sh 600 long ${bin} 7)
 integration_script(full_disk_corrupt_tables full_disk_corrupt.sh 600 long ${bin} 6)
 
 integration_script(scrub scrub.sh 300 ${bin})
+integration_script(scrub_files scrub_files.sh 300 ${bin})
 integration_script(corruption_chunks corruption.sh 300 ${bin} chunks)
 foreach(case values records lost compaction full advice scrub_full)
   integration_script(corruption_${case} corruption.sh 300 long ${bin} ${case})

@@ -383,7 +383,7 @@ advice() {
     exits 0 admin damaged
 }
 
-# A scrub waits while the disk is full. The command says so and ends, and the scrub goes on once there is space.
+# A scrub finds corruption on a full disk too.
 scrub_full() {
     local disk=$work/node-2
     store_in_records 100 6000
@@ -394,8 +394,8 @@ scrub_full() {
     while [ -e "$disk/foreign" ]; do cat /dev/zero 2>/dev/null || sleep 0.02; done >"$disk/foreign" &
     local filler=$!
     until_true 60 "node 2 is full" status_says 'node 2 has reached the reserve'
-    exits 7 admin scrub --wait
-    says 'the disk of node 2 is full'
+    exits 0 admin scrub 2
+    until_true 60 "the scrub finds it" grep -q damage_found "$work/node-2.log"
     rm "$disk/foreign"
     wait "$filler"
     until_true 120 "the store is rewritten" was_rewritten 1 2

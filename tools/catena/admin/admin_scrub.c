@@ -41,8 +41,9 @@ struct waiting {
     size_t found;                   /* damages of these passes, repaired or not */
     size_t open;
     uint64_t open_fragments;
-    uint32_t full_node;      /* one whose full disk holds up its pass; 0: none */
-    bool is_hopeful;         /* others have those chains */
+    uint32_t unverified_node; /* one that could not verify everything; 0: none */
+    uint32_t full_node;       /* one whose full disk holds up its pass; 0: none */
+    bool is_hopeful;          /* others have those chains */
     uint64_t stuck_since_ms; /* nothing but damage whose repair has not begun is left; 0: more is */
 };
 
@@ -119,6 +120,10 @@ static void count_damages(struct waiting *waiting, const struct catena_scrub *sc
     size_t open = 0;
     for (size_t i = 0; i < scrub->damage_count; i++) {
         enum view_repair repair = view_repair(waiting->cluster, scrub->node, &scrub->damages[i]);
+        if (repair == VIEW_UNVERIFIED) {
+            waiting->unverified_node = scrub->node;
+            continue;
+        }
         waiting->found += scrub->damages[i].found_ms >= scrub->last_begun_ms || repair > 0;
         open += repair != VIEW_REPAIRED;
         *is_moving = *is_moving || (repair == VIEW_COPYING &&
@@ -167,6 +172,7 @@ static enum cli_exit look(struct waiting *waiting, struct progress *progress, bo
     waiting->open_fragments = 0;
     waiting->is_hopeful = false;
     waiting->full_node = 0;
+    waiting->unverified_node = 0;
     for (size_t i = 0; i < waiting->pass_count; i++) {
         struct pass *pass = &waiting->passes[i];
         const struct catena_scrub *scrub = view_scrub(waiting->cluster, pass->node);
@@ -224,8 +230,8 @@ static enum cli_exit report(const struct waiting *waiting)
     bool is_damaged = waiting->open > 0 || waiting->open_fragments > 0;
     enum cli_exit exit = is_damaged ? CLI_CORRUPT : (waiting->found > 0 ? CLI_DEGRADED : CLI_OK);
     const char *result = exit == CLI_OK ? "whole" : (exit == CLI_DEGRADED ? "repaired" : "damaged");
-    if (waiting->full_node != 0 && exit != CLI_CORRUPT) {
-        exit = CLI_NO_SPACE;
+    if ((waiting->full_node != 0 || waiting->unverified_node != 0) && exit != CLI_CORRUPT) {
+        exit = waiting->full_node != 0 ? CLI_NO_SPACE : CLI_FAILED;
         result = "incomplete";
     }
     if (waiting->cli->is_json) {
@@ -246,6 +252,11 @@ static enum cli_exit report(const struct waiting *waiting)
                          " is full, so its scrub waits. Delete objects or free space there, and it "
                          "resumes automatically",
                          waiting->full_node);
+    if (exit == CLI_FAILED)
+        return cli_error(waiting->cli, exit,
+                         "admin scrub: node %" PRIu32
+                         " could not verify everything: see above, and check its log and disk",
+                         waiting->unverified_node);
     if (exit == CLI_CORRUPT && waiting->open == 0)
         return cli_error(
             waiting->cli, exit,

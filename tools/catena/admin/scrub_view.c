@@ -22,8 +22,15 @@ static const char *view_repair_text(enum view_repair repair, const struct catena
     case VIEW_WAITING:
         return "not repaired yet: another replica has to be verified first";
     case VIEW_FETCHING:
+        if (damage->chain == CATENA_NO_CHAIN)
+            return "the node rewrites its store when the pass ends";
         return "being repaired in place from other nodes";
+    case VIEW_UNVERIFIED:
+        return "the node tries again";
     case VIEW_LOST:
+        if (damage->chain == CATENA_NO_CHAIN)
+            return "NOT REPAIRED: free space if the disk is full; else, before this node restarts, "
+                   "drain it or copy the objects that only it has (catena cp -r)";
         return "NOT REPAIRED: no running node has an intact copy; see catena admin damaged";
     case VIEW_SET_ASIDE:
         return "NOT REPAIRED: run catena admin recover, which also uses the other nodes' copies, "
@@ -66,9 +73,15 @@ static void print_one(const struct catena_cluster *cluster, const struct catena_
                      show_bytes(scrub->last_bytes, bytes));
     for (size_t i = 0; i < scrub->damage_count; i++) {
         const struct catena_damage *damage = &scrub->damages[i];
-        (void)printf("         %s chain %" PRIu32 ", found %s: %s -- %s\n",
-                     damage->repaired_ms == 0 ? "DAMAGE in" : "damage in", damage->chain,
-                     show_time(damage->found_ms, time), damage->text,
+        if (damage->is_unverified)
+            (void)printf("         NOT VERIFIED since");
+        else if (damage->chain == CATENA_NO_CHAIN)
+            (void)printf("         %s in its files, found",
+                         damage->repaired_ms == 0 ? "DAMAGE" : "damage");
+        else
+            (void)printf("         %s in chain %" PRIu32 ", found",
+                         damage->repaired_ms == 0 ? "DAMAGE" : "damage", damage->chain);
+        (void)printf(" %s: %s -- %s\n", show_time(damage->found_ms, time), damage->text,
                      view_repair_text(view_repair(cluster, scrub->node, damage), damage));
     }
     if (scrub->damaged > scrub->damage_count)

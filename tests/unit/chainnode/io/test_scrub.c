@@ -99,23 +99,90 @@ START_TEST(a_clock_set_back_does_not_stop_it_for_ever)
 }
 END_TEST
 
-START_TEST(a_full_disk_waits)
+START_TEST(a_full_disk_is_scrubbed)
 {
     start();
     scrub_order(&scrub, 1, 0, false, 2000000);
     scrub.is_full = true;
-    ck_assert(!scrub_next(&scrub, 2000000).is_due);
+    ck_assert_uint_eq(read_all(2000000), 3);
+}
+END_TEST
+
+static struct wire_damage entries[BOUND_DAMAGES];
+
+static struct wire_scrub tell(void)
+{
     struct wire_scrub told;
-    struct wire_damage damages[BOUND_DAMAGES];
-    scrub_tell(&scrub, &told, damages);
-    ck_assert_uint_eq(told.state, WIRE_SCRUB_WAITING);
-    scrub_ask(&scrub, 7); /* but not a chain in which a read has met corruption */
-    struct scrub_next asked = scrub_next(&scrub, 2000000);
-    ck_assert(asked.is_due && asked.is_asked && asked.chain == 7);
-    scrub_passed(&scrub, &asked, 7, 2000000);
-    ck_assert(!scrub_next(&scrub, 2000000).is_due);
-    scrub.is_full = false;
-    ck_assert(scrub_next(&scrub, 2000000).is_due);
+    scrub_tell(&scrub, &told, entries);
+    return told;
+}
+
+static void restart(uint64_t wall_ms)
+{
+    struct text saved;
+    text_init(&saved);
+    scrub_encode(&scrub, &saved);
+    start();
+    ck_assert(scrub_decode(&scrub, slice_of(saved.data, saved.length)));
+    scrub_restarted(&scrub, false, wall_ms);
+    text_release(&saved);
+}
+
+START_TEST(what_is_unverified_stays_so_after_a_restart_until_a_pass_has_read_it)
+{
+    start();
+    scrub_order(&scrub, 1, 0, false, 2000000);
+    struct scrub_next next = scrub_next(&scrub, 2000000);
+    scrub_skipped(&scrub, &next, 0, ERR_SHORTAGE, 2000000);
+    restart(2000001);
+    ck_assert_uint_eq(read_all(2000002), 2);
+    ck_assert(tell().damages_count == 1 && entries[0].repair == WIRE_REPAIR_UNVERIFIED);
+    uint64_t wall_ms = 2000002 + scrub_next(&scrub, 2000002).wait_ms;
+    scrub_retry(&scrub, wall_ms);
+    ck_assert_uint_eq(read_all(wall_ms), 3);
+    ck_assert_uint_eq(tell().damages_count, 0);
+}
+END_TEST
+
+START_TEST(an_incomplete_pass_forgets_no_damage)
+{
+    start();
+    verified(9, "a record", true, 1500000);
+    scrub_order(&scrub, 1, 0, false, 2000000);
+    scrub_left_out(&scrub, "the list of its chains", ERR_IO, 2000000);
+    read_all(2000000);
+    ck_assert_uint_eq(tell().damaged, 1);
+}
+END_TEST
+
+START_TEST(a_damaged_file_is_told_once_and_until_it_is_gone)
+{
+    start();
+    scrub_files_judged(&scrub, &(struct scrub_files){.damaged = "x", .unreadable_families = 2}, 5);
+    ck_assert_uint_eq(scrub_unexplained_families(&scrub), 2);
+    restart(6);
+    ck_assert(tell().damaged == 1 && entries[0].chain == WIRE_DAMAGE_NO_CHAIN);
+    scrub_files_judged(&scrub, &(struct scrub_files){.damaged = "x", .unreadable_families = 2}, 7);
+    scrub_judged(&scrub, 4, "its records", true, 8);
+    ck_assert(tell().damaged == 1 && entries[0].chain == 4);
+    ck_assert_uint_eq(scrub_unexplained_families(&scrub), 0);
+    scrub_files_judged(&scrub, &(struct scrub_files){0}, 9);
+    ck_assert(!scrub_has_bad_files(&scrub));
+    ck_assert(scrub.asked_count == 1 && scrub.asked[0] == 4);
+}
+END_TEST
+
+START_TEST(a_damaged_replica_is_read_again_after_a_restart_and_when_it_is_deleted)
+{
+    start();
+    verified(2, "a chunk", true, 5);
+    restart(6);
+    const struct scrub_replica changes[] = {{.is_serving = true}, {.is_deleted = true}};
+    for (unsigned i = 0; i < 4; i++) {
+        scrub_replica(&scrub, 2, &changes[i / 2], 7);
+        ck_assert_uint_eq(scrub.asked_count, i % 2 == 0 ? 1 : 0);
+        verified(2, "a chunk", true, 8);
+    }
 }
 END_TEST
 
@@ -439,7 +506,11 @@ SUITE_MAIN("scrub", the_default_pass_ends_in_its_period_at_any_size,
            a_pass_is_overdue_one_period_after_it_was_due,
            passes_come_after_their_time_and_read_every_chain, rate_0_begins_none_but_an_order_does,
            an_order_begins_anew_and_can_be_stopped, a_clock_set_back_does_not_stop_it_for_ever,
-           a_full_disk_waits, the_rate_is_kept_and_users_come_first, a_pause_is_not_made_up_for,
+           a_full_disk_is_scrubbed,
+           what_is_unverified_stays_so_after_a_restart_until_a_pass_has_read_it,
+           an_incomplete_pass_forgets_no_damage, a_damaged_file_is_told_once_and_until_it_is_gone,
+           a_damaged_replica_is_read_again_after_a_restart_and_when_it_is_deleted,
+           the_rate_is_kept_and_users_come_first, a_pause_is_not_made_up_for,
            damage_is_told_until_the_new_copy_was_read, damage_goes_with_its_chain,
            records_that_were_given_up_are_marked_once, many_damages_keep_what_is_not_repaired,
            damage_in_a_set_aside_copy_stays_until_the_copy_is_gone, a_pass_goes_on_after_a_restart,

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "chainnode/core/cn_core.h"
+#include "chainnode/core/format/rows_codec.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/lib/temp_directory.h"
 #include "tests/scenario/chain/lib/world_multi.h"
@@ -290,6 +291,53 @@ START_TEST(a_scan_that_skips_swept_values_clears_no_damage)
 }
 END_TEST
 
+static atomic_bool is_failing;
+static const struct kv_ops *real_ops;
+
+static enum err failing_get(void *context, unsigned family, struct slice key,
+                            struct buf **ret_value)
+{
+    struct cn_key state = cn_key_state(1);
+    *ret_value = NULL;
+    return atomic_load(&is_failing) && slice_equal(key, cn_key_slice(&state))
+               ? ERR_IO
+               : real_ops->get(context, family, key, ret_value);
+}
+
+static void *failing_open(void *context, bool has_values, struct kv *ret_kv)
+{
+    return atomic_load(&is_failing) ? NULL : open_view(context, has_values, ret_kv);
+}
+
+/* One chain fails, or the list of chains. */
+START_TEST(what_cannot_be_read_is_unverified_until_it_can)
+{
+    static struct kv_ops ops;
+    verifier_free(verifier);
+    real_ops = world->nodes[1].kv.ops;
+    ops = *real_ops;
+    ops.get = failing_get;
+    world->nodes[1].kv.ops = &ops;
+    options.open = _i == 0 ? open_view : failing_open;
+    options.scrub.retry_ms = 1;
+    atomic_store(&is_failing, true);
+    verifier = verifier_new(&options);
+    order(5, 0);
+    finish_pass();
+    struct wire_scrub scrub = told();
+    ck_assert_uint_eq(scrub.damaged, 0);
+    ck_assert_uint_eq(scrub.damages_count, 1);
+    ck_assert_uint_eq(scrub.damages[0].repair, WIRE_REPAIR_UNVERIFIED);
+    atomic_store(&is_failing, false);
+    while (told().damages_count > 0) {
+        struct verifier_done done;
+        if (verifier_take(verifier, &done))
+            verifier_done_release(&done);
+        (void)sched_yield();
+    }
+}
+END_TEST
+
 /* At a byte per second the pass would take minutes. */
 START_TEST(it_stops_at_once_and_goes_on_after_a_restart)
 {
@@ -326,6 +374,7 @@ int main(void)
     tcase_add_test(tcase, it_stops_at_once_and_goes_on_after_a_restart);
     tcase_add_loop_test(tcase, no_replica_is_verified_from_the_cache, 0, 2);
     tcase_add_test(tcase, a_scan_that_skips_swept_values_clears_no_damage);
+    tcase_add_loop_test(tcase, what_cannot_be_read_is_unverified_until_it_can, 0, 2);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -254,9 +254,27 @@ START_TEST(a_scrub_that_is_too_slow_raises_an_alarm)
 }
 END_TEST
 
-SUITE_MAIN("cm_jobs", a_scrub_that_is_too_slow_raises_an_alarm,
-           a_split_is_stuck_only_while_it_stands_still, a_job_may_start_over_but_not_forever,
-           a_split_that_waits_for_an_absent_node_is_not_stuck,
+START_TEST(what_a_scrub_could_not_verify_raises_an_alarm)
+{
+    start(3);
+    struct world_node *node = world_node(&world, 2);
+    struct wire_damage entry = {.chain = WIRE_DAMAGE_NO_CHAIN,
+                                .repair = WIRE_REPAIR_UNVERIFIED,
+                                .text = slice_of_text("chain 4")};
+    node->scrub =
+        (struct wire_scrub){.state = WIRE_SCRUB_IDLE, .damages = &entry, .damages_count = 1};
+    run_s(1);
+    expect(alarms(), "the scrub of node 2 could not verify chain 4.");
+    node->scrub.damages_count = 0;
+    run_s(1);
+    ck_assert_str_eq(alarms(), "");
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_jobs", what_a_scrub_could_not_verify_raises_an_alarm,
+           a_scrub_that_is_too_slow_raises_an_alarm, a_split_is_stuck_only_while_it_stands_still,
+           a_job_may_start_over_but_not_forever, a_split_that_waits_for_an_absent_node_is_not_stuck,
            an_older_node_reports_no_progress_and_raises_no_alarm,
            a_resync_advances_by_its_position_or_by_its_verification,
            a_move_that_stands_still_is_stuck, a_drain_with_nowhere_to_go_is_stuck,

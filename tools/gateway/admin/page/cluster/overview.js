@@ -29,8 +29,10 @@ function* activities({degraded, moves, split, scrubs, coding}) {
   for (const scrub of scrubs) {
     const progress = `${scrub.chains_done} of ${count(scrub.chains, 'chain')}${timeLeft(scrub)}`;
     if (scrub.is_running) yield `Node ${scrub.node} is scrubbing: ${progress}.`;
-    for (const {repair, chain, what} of scrub.damages)
-      if (repair !== 'repaired') yield `Corruption on node ${scrub.node} in chain ${chain}: ${what}`;
+    for (const {repair, chain, what} of scrub.damages) {
+      const place = chain === 0xffffffff ? 'its files' : `chain ${chain}`;
+      if (repair !== 'repaired' && repair !== 'unverified') yield `Corruption on node ${scrub.node} in ${place}: ${what}`;
+    }
   }
 }
 
