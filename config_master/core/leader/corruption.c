@@ -85,7 +85,9 @@ static bool head_reports(const struct cm_core *core, uint32_t chain, uint32_t fl
 
 bool cm_corruption_spares(const struct cm_core *core, uint32_t chain, uint32_t node)
 {
-    return head_reports(core, chain, WIRE_REPORT_SEEKS) && cm_rescue_may_donate(core, node, chain);
+    return head_reports(core, chain, WIRE_REPORT_SEEKS) &&
+           (head_reports(core, chain, WIRE_REPORT_ROTTEN) ||
+            cm_rescue_may_donate(core, node, chain));
 }
 
 bool cm_corruption_cancels_joiner(const struct cm_core *core, uint32_t chain)

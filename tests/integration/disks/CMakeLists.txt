@@ -13,7 +13,9 @@ integration_script(full_disk_corrupt_tables full_disk_corrupt.sh 600 long ${bin}
 
 integration_script(scrub scrub.sh 300 ${bin})
 integration_script(scrub_files scrub_files.sh 300 ${bin})
-integration_script(corruption_chunks corruption.sh 300 ${bin} chunks)
+foreach(case chunks give_up late_donor)
+  integration_script(corruption_${case} corruption.sh 300 ${bin} ${case})
+endforeach()
 foreach(case values records lost compaction full advice scrub_full)
   integration_script(corruption_${case} corruption.sh 300 long ${bin} ${case})
 endforeach()

@@ -2,7 +2,7 @@
 # Promise 7 on real stores: every replica is corrupt in another place, or the only serving replica is corrupt and the
 # others are stale. Every object stays readable and the chain heals. What is really lost is listed (R59, R60).
 #
-#   corruption.sh BIN chunks|values|records|lost|compaction|full|advice|scrub_full
+#   corruption.sh BIN chunks|values|records|give_up|late_donor|lost|compaction|full|advice|scrub_full
 #
 # The parts "full" and "scrub_full" mount a tmpfs, so they need root; otherwise they are skipped (status 77).
 set -uo pipefail
@@ -132,6 +132,13 @@ corrupt_everywhere() { # OBJECT
     start_all
 }
 
+# The other two do not learn of their corrupt blocks, so they still have them when they return.
+corrupt_everywhere_and_find_on_node_1() { # OBJECT
+    corrupt_everywhere "$1"
+    leave_node_1_alone
+    exits 0 admin scrub 1
+}
+
 was_rewritten() { # TIMES NODE...
     local times=$1 id
     shift
@@ -211,7 +218,7 @@ restart_from_node_1() {
     until_true 120 "the records are lost" lists_lost_records
     exits 9 status --check
     exits 8 admin damaged
-    grep -q "chain-restart-from 0 " "$work/stderr" || complain "no way out is named: $(cat "$work/stderr")"
+    grep -q "admin give-up 0 --yes" "$work/stderr" || complain "no way out is named: $(cat "$work/stderr")"
     exits 0 admin chain-restart-from 0 1 --yes
 }
 lists_lost_records() {
@@ -258,10 +265,10 @@ lost() {
     say "the only running replica has lost records: restarted, replicated, recovered from the others"
 
     restart_all
-    corrupt_everywhere 120
-    exits 0 admin scrub
+    corrupt_everywhere_and_find_on_node_1 120
     restart_from_node_1
     until_true 120 "the chain lists its objects again" lists
+    for id in 2 3; do start_small "$id"; done
     until_true 60 "the other replicas are set aside" has_unreadable_copies
     timeout 120 "$catena" admin recover >/dev/null 2>&1 # it reports the records that it cannot read
     exits 0 admin discard all --yes --force
@@ -276,6 +283,61 @@ lost() {
     say "a block is corrupt on every replica: restarted and replicated without it"
 }
 has_unreadable_copies() { "$catena" admin set-aside --json | jq -e '[.copies[] | select(.corrupt)] | length == 2'; }
+
+only_near() { # OBJECT: it is missing, and at most its neighbours with it
+    missing >"$work/missing"
+    if ! grep -x "$1" "$work/missing" >/dev/null || [ "$(wc -l <"$work/missing")" -gt 4 ]; then
+        complain "other objects than those of the corrupt block are missing: $(xargs <"$work/missing")"
+    fi
+}
+
+# The same block is corrupt on every replica. It costs its own keys and nothing else (R144).
+give_up() {
+    store_in_records 40 6000
+    "$catena" mb other >/dev/null || die "mb"
+    restart_all
+    corrupt_everywhere 120
+    exits 8 admin scrub --wait
+    until_true 120 "the records are lost" lists_lost_records
+    until_true 60 "the chain has its replicas again" has_three_replicas
+    stop node-3
+    rm -r "$work/node-3"
+    start_small 3
+    until_true 60 "a new disk gets the chain with its lost range" has_three_replicas
+    exits 8 get data/in/120 "$work/lost"
+    exits 8 put "$work/in/120" data/in/120
+    exits 8 ls -r data
+    exits 0 ls data/in/10
+    exits 3 get data/in/absent "$work/lost"
+    exits 0 put "$work/in/120" other/120
+    exits 0 ls other
+    exits 9 status --check
+    exits 3 admin give-up 1 --yes
+    exits 2 admin give-up 0
+    says 'LOST .* after data/in/11'
+    exits 0 admin give-up all --yes
+    healthy 60
+    only_near 120
+    exits 0 put "$work/in/120" data/in/120
+    exits 0 admin scrub --wait
+    "$catena" admin set-aside --json | jq -e '.copies == []' >/dev/null || complain "a replica was set aside"
+}
+
+# The key log says which records of a returning node are current, also after the loss was declared (R143).
+late_donor() {
+    store_in_records 40 6000
+    restart_all
+    leave_node_1_alone
+    for i in 117 119 121 123; do
+        exits 0 rm "data/in/$i"
+        rm "$work/in/$i"
+    done
+    corrupt 1 120 sst
+    exits 8 admin scrub 1 --wait
+    until_true 120 "the records are lost" lists_lost_records
+    exits 0 ls data/in/10
+    return_and_heal "a lost range of the only serving replica"
+}
 
 # RocksDB compacts when level 0 has four tables, and writes nothing more once that has met a corrupt block.
 compaction() {
@@ -350,10 +412,8 @@ advice() {
     exits 6 admin chain-restart-from 0 1 --yes
     says 'needs no restart; no chain was restarted'
 
-    corrupt_everywhere 120
-    exits 0 admin scrub
-    until_true 120 "the records are lost on every replica" \
-        status_is '[.scrubs[].damages[] | select(.repair == "lost")] | length == 3'
+    corrupt_everywhere_and_find_on_node_1 120
+    until_true 120 "the records are lost" status_is '[.scrubs[].damages[] | select(.repair == "lost")] | length == 1'
     exits 8 admin damaged
     ! grep -F '\x00' "$work/stdout" || complain "a range ends with a key that no user has written"
     exits 8 ls -r data
@@ -365,6 +425,7 @@ advice() {
     says 'Next run catena admin recover'
 
     until_true 120 "the chain lists its objects again" lists
+    for id in 2 3; do start_small "$id"; done
     until_true 60 "the other replicas are set aside" has_unreadable_copies
     exits 8 admin recover --dry-run
     exits 8 admin recover

@@ -197,7 +197,8 @@ START_TEST(a_drained_node_that_is_down_is_not_removed_while_it_may_have_a_lost_c
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_DRAIN, 2, WIRE_DRAIN_BEGIN, ""), ERR_OK);
     run_whole(30000000);
     world_kill(&world, 2);
-    world_node(&world, world_row(&world, 0)->members[0].node)->has_lost_chunks[0] = true;
+    world_node(&world, world_row(&world, 0)->members[0].node)->losses[0] =
+        WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST;
     run_whole(3000000);
     ck_assert_int_eq(admin(WIRE_ADMIN_NODE_REMOVE, 2, 0, ""), ERR_BUSY);
     expect_reply("node-undrain 2");

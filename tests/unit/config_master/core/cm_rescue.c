@@ -148,7 +148,51 @@ START_TEST(a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner)
 }
 END_TEST
 
-SUITE_MAIN("cm_rescue", a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
+enum { OPEN_LOSS = WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST | WIRE_REPORT_SEEKS };
+
+/* The head of a chain of three nodes lacks records, and the tail has come back. Returns the tail.
+ */
+static uint32_t return_to_a_loss(void)
+{
+    world_init(&world);
+    world_start(&world, 3, 1);
+    uint32_t tail = world_row(&world, 0)->members[2].node;
+    world_node(&world, world_row(&world, 0)->members[0].node)->losses[0] = OPEN_LOSS;
+    world.is_copying[0] = true;
+    world_kill(&world, tail);
+    world_run(&world, 3000000);
+    world_restart(&world, tail);
+    world_run(&world, 10000000);
+    return tail;
+}
+
+START_TEST(a_stale_replica_joins_a_chain_with_lost_records_only_when_the_head_does_not_need_it)
+{
+    uint32_t stale = return_to_a_loss();
+    ck_assert(world_row(&world, 0)->members_count == 2 && world_row(&world, 0)->joiner.node == 0);
+    world_node(&world, stale)->losses[0] = WIRE_REPORT_SPARE;
+    world_run(&world, 1000000);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, stale);
+    world_release(&world);
+}
+END_TEST
+
+START_TEST(a_joiner_makes_way_for_the_declaration_of_a_loss)
+{
+    world_node(&world, return_to_a_loss())->losses[0] = WIRE_REPORT_SPARE;
+    world_run(&world, 1000000);
+    for (uint32_t i = 0; i < 2; i++)
+        world_node(&world, world_row(&world, 0)->members[i].node)->is_rotten[0] = true;
+    world_run(&world, 1000000);
+    ck_assert_uint_eq(world_row(&world, 0)->joiner.node, 0);
+    world_release(&world);
+}
+END_TEST
+
+SUITE_MAIN("cm_rescue",
+           a_stale_replica_joins_a_chain_with_lost_records_only_when_the_head_does_not_need_it,
+           a_joiner_makes_way_for_the_declaration_of_a_loss,
+           a_node_that_cannot_set_its_copy_aside_makes_way_for_another_joiner,
            later_rows_a_snapshot_and_a_new_leader_keep_the_position_of_the_restart,
            a_restart_waits_until_the_node_has_reported_its_position,
            a_corrupt_copy_vouches_for_no_position,

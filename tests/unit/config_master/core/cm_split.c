@@ -184,7 +184,8 @@ START_TEST(a_chain_with_lost_chunks_is_split_only_when_every_node_was_asked)
         world_node(&world, id)->syncs = true;
     uint32_t away = world_row(&world, 0)->members[1].node;
     world_kill(&world, away);
-    world_node(&world, world_row(&world, 0)->members[0].node)->has_lost_chunks[0] = true;
+    world_node(&world, world_row(&world, 0)->members[0].node)->losses[0] =
+        WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST;
     ck_assert_int_eq(ask(WIRE_ADMIN_SETTING_SET, 0, "replace-after"), ERR_OK);
     world_run(&world, 8000000);
     order_split();

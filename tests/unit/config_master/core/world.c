@@ -541,8 +541,7 @@ void world_beat(struct world *world, struct world_node *node)
         }
         if (node->is_damaged[i])
             flags |= WIRE_REPORT_DAMAGED;
-        if (node->has_lost_chunks[i])
-            flags |= WIRE_REPORT_CORRUPT | WIRE_REPORT_LOST;
+        flags |= node->losses[i];
         if (node->is_rotten[i])
             flags |= WIRE_REPORT_ROTTEN;
         else if (node->in_chain[i] && (node->proves || node->proven[i] == node->epochs[i]))

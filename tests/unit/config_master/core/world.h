@@ -47,12 +47,12 @@ struct world_node {
     uint64_t committed[WORLD_CHAINS];
     uint64_t digests[WORLD_CHAINS];
     bool is_halted[WORLD_CHAINS];
-    bool is_damaged[WORLD_CHAINS];      /* it cannot read a row that it has to copy */
-    bool has_lost_chunks[WORLD_CHAINS]; /* no running node has them (R59) */
-    bool is_blocked[WORLD_CHAINS];      /* its stale copy cannot be set aside (R62) */
-    bool is_rotten[WORLD_CHAINS];       /* it has found damage in its rows (R39) */
-    bool proves;                        /* in each epoch, that its other rows are whole */
-    uint64_t proven[WORLD_CHAINS];      /* or: in this epoch only */
+    bool is_damaged[WORLD_CHAINS]; /* it cannot read a row that it has to copy */
+    uint32_t losses[WORLD_CHAINS]; /* its WIRE_REPORT_* about lost chunks and records */
+    bool is_blocked[WORLD_CHAINS]; /* its stale copy cannot be set aside (R62) */
+    bool is_rotten[WORLD_CHAINS];  /* it has found damage in its rows (R39) */
+    bool proves;                   /* in each epoch, that its other rows are whole */
+    uint64_t proven[WORLD_CHAINS]; /* or: in this epoch only */
     bool has_no_space;
     uint64_t space_total; /* 0: it does not say */
     uint64_t space_free;
