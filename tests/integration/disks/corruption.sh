@@ -432,13 +432,13 @@ advice() {
     says 'discard CHAIN --yes --force'
     until_true 60 "node 1 has given up the records" status_says ': given up: .* -- lost; the replica is intact'
     ! status_says ' -- repaired$' || complain "records that were given up are called repaired"
+    exits 8 admin scrub 2 --wait
     exits 9 admin damaged
     says 'out of service'
     until_true 20 "status names the way out" status_says 'NOT REPAIRED.*catena admin discard'
     exits 9 status --check
     says 'then catena admin discard --force'
     ! grep 'has the only replica' "$work/stdout" || complain "a joiner is said to have the only copy"
-    exits 8 admin scrub 2 --wait
     exits 0 admin discard all --yes --force
     healthy 120
     exits 0 admin damaged

@@ -84,12 +84,27 @@ static void try_to_join(void)
     join(node, members);
 }
 
-static void lose_some(void)
+/* Every replica loses a block, and the head starts the chain alone (R33). A write that it has not
+ * heard to be committed takes effect then. */
+static void lose_some(unsigned step)
 {
-    if (strlen(members) > 1)
-        return;
-    unsigned first = draw(OBJECTS);
-    lose_block(world_head(world, 0), record_key(first), record_key(first + 1 + draw(15)));
+    uint32_t head = world_head(world, 0);
+    unsigned pending = draw(OBJECTS);
+    if (strlen(members) > 1 && draw(2) == 0 && read_one(pending)) {
+        uint64_t before = world_view(world, head, 0).applied.lsn;
+        char value[VALUE_BYTES];
+        world->is_link_cut[members[1] - '0'][head] = true;
+        world_put(world, 0, key_of(pending), text_format(value, sizeof value, "value-%u", step));
+        world_run(world);
+        if (world_view(world, head, 0).applied.lsn > before)
+            memcpy(values[pending], value, sizeof value);
+    }
+    for (const char *node = members; *node != '\0'; node++) {
+        unsigned first = draw(OBJECTS);
+        lose_block((uint32_t)(*node - '0'), record_key(first), record_key(first + 1 + draw(15)));
+    }
+    memset(world->is_link_cut, 0, sizeof world->is_link_cut);
+    memset(members + 1, 0, sizeof members - 1);
     reconfigure(members);
     settle();
 }
@@ -163,7 +178,7 @@ START_TEST(no_read_is_wrong_and_what_a_disk_has_returns)
         else if (choice == 2)
             try_to_join();
         else if (choice == 3)
-            lose_some();
+            lose_some(step);
         else
             write_one(step);
         for (unsigned i = 0; i < 4; i++)
