@@ -313,6 +313,7 @@
     X(R114_UNKNOWN_IS_RETIRED, "R114", "chain", "a coding group that the map lacks counts as retired") \
     X(R131_UNREADABLE_IS_ABSENT, "R131", "chain", "the records of a block that cannot be read count as absent") \
     X(R132_SHORTAGE_NOT_NOTED, "R132", "chain", "a step goes on after a read has failed for lack of descriptors") \
+    X(R142_SUCCESSOR_IGNORED, "R142", "chain", "a deletion copies a value onto a successor without space") \
     X(RAFT_OLD_TERM_COMMIT, "Raft 5.4.2", "raft", "an entry of an older term is committed by counting")
 /* clang-format on */
 

@@ -494,8 +494,9 @@ static inline bool origin_is_none(struct origin a)
     F(U8, proof, 0)     /* WIRE_PROOF_* (R41) */                                                   \
     F(U64, sum_next, 0) /* not 0: the sender's content sum before this entry */                    \
     WIRE_CONTENT_SUM(F)                                                                            \
-    F(U32, full_node, 0) /* with `full`: the nearest such node; 0: an older release does not say   \
-                          */
+    F(U32, full_node,                                                                              \
+      0)            /* with `full`: the nearest such node; 0: an older release does not say */     \
+    F(U8, spare, 0) /* with `full`: enum wire_spare */
 
 /* Any process -> one with an older row: active rows only (R5, R28). */
 #define WIRE_FIELDS_rows(F) F(ARRAY, rows, row, BOUND_ROWS_PER_MESSAGE)

@@ -24,6 +24,7 @@
 #include "base/kv.h"
 #include "base/trace.h"
 #include "wire/messages.h"
+#include "wire/spare.h"
 #include "wire/sync_form.h"
 
 struct cn_core;
@@ -150,6 +151,7 @@ struct cn_event {
     uint64_t space_free;
     uint64_t data_bytes; /* SPACE: of all chains, about */
     bool is_full;
+    enum wire_spare spare; /* with is_full */
     uint32_t chain;
     union {                                 /* borrowed for the step */
         const struct cn_verified *verified; /* of one snapshot */

@@ -323,12 +323,16 @@ static void space(struct cn_core *core, const struct cn_event *event)
     core->space_total = event->space_total;
     core->space_free = event->space_free;
     core->data_bytes = event->data_bytes;
-    if (core->is_full == event->is_full)
+    uint8_t spare = event->is_full ? (uint8_t)event->spare : 0;
+    if (core->is_full == event->is_full && core->spare == spare)
         return;
-    core->is_full = event->is_full;
-    core->is_beat_wanted = true;
-    core->rescue.is_look_due = true;
-    TRACE(&core->options.trace, "disk reserve %s", core->is_full ? "reached" : "free again");
+    core->spare = spare;
+    if (core->is_full != event->is_full) {
+        core->is_full = event->is_full;
+        core->is_beat_wanted = true;
+        core->rescue.is_look_due = true;
+        TRACE(&core->options.trace, "disk reserve %s", core->is_full ? "reached" : "free again");
+    }
     LIST_FOREACH (node, &core->active) {
         cn_chain_touch(core, CONTAINER_OF(node, struct cn_chain, active));
     }

@@ -344,7 +344,8 @@ static void tell_space(struct sim_node *node)
     struct cn_event space = {.kind = CN_EVENT_SPACE,
                              .space_total = 1ull << 40,
                              .space_free = node->is_full ? 1ull << 20 : 1ull << 39,
-                             .is_full = node->is_full};
+                             .is_full = node->is_full,
+                             .spare = node->identity % 3 == 0 ? WIRE_SPARE_NONE : WIRE_SPARE_SOME};
     step(node, &space);
 }
 

@@ -68,6 +68,7 @@ static void ack_from_successor(struct cn_core *core, struct cn_chain *chain,
         return;
     if (is_new) {
         successor->is_full = ack->full;
+        successor->spare = ack->spare;
         successor->full_node = ack->full ? ack->full_node : 0;
         if (!was_known) {
             successor->is_known = true;

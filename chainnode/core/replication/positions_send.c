@@ -91,8 +91,10 @@ static void send_ack(struct cn_core *core, struct cn_chain *chain)
     struct cn_predecessor *predecessor = &chain->predecessor;
     bool is_full = core->is_full || chain->successor.is_full;
     uint32_t full_node = cn_full_node(core, chain);
+    uint8_t spare = is_full ? (uint8_t)cn_chain_spare(core, chain) : 0;
     bool is_due = chain->ack_due || chain->committed > predecessor->acked_committed ||
-                  is_full != predecessor->acked_full || full_node != predecessor->acked_full_node;
+                  is_full != predecessor->acked_full || full_node != predecessor->acked_full_node ||
+                  spare != predecessor->acked_spare;
     if (chain->role == CN_ROLE_JOINER)
         is_due = is_due || chain->durable > predecessor->acked_durable;
     if (above == NULL || !is_due)
@@ -107,6 +109,7 @@ static void send_ack(struct cn_core *core, struct cn_chain *chain)
     ack->resend = chain->resend_due;
     ack->full = is_full;
     ack->full_node = full_node;
+    ack->spare = spare;
     ack->sync = chain->role == CN_ROLE_JOINER ? chain->target.sync : 0;
     ack->proof = proof_above(chain);
     tell_sum(chain, ack);
@@ -114,6 +117,7 @@ static void send_ack(struct cn_core *core, struct cn_chain *chain)
     predecessor->acked_durable = chain->durable;
     predecessor->acked_full = is_full;
     predecessor->acked_full_node = full_node;
+    predecessor->acked_spare = spare;
     chain->ack_due = false;
     chain->resend_due = false;
 }

@@ -24,6 +24,7 @@ struct cn_successor {
     uint64_t heard_us;
     uint64_t progress_us; /* acked advanced, or nothing was owed */
     bool is_full;
+    uint8_t spare;      /* with is_full: enum wire_spare */
     uint32_t full_node; /* with is_full: the node whose disk it is; 0 if that was not reported */
     uint64_t sum_next;  /* 0, or its rows had `sum` before this entry */
     struct content_sum sum;
@@ -38,6 +39,7 @@ struct cn_predecessor {
     uint64_t acked_committed;
     uint64_t acked_durable; /* joiner only */
     bool acked_full;
+    uint8_t acked_spare;
     uint32_t acked_full_node;
     uint64_t resend_lsn;
     uint64_t resend_us;

@@ -260,6 +260,7 @@ struct cn_core {
     uint64_t upload_round;
 
     bool is_full;
+    uint8_t spare; /* with is_full: enum wire_spare */
     uint64_t space_total;
     uint64_t space_free;
     uint64_t data_bytes;

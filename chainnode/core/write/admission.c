@@ -214,6 +214,15 @@ uint32_t cn_full_node(const struct cn_core *core, const struct cn_chain *chain)
     return core->is_full ? core->options.node : chain->successor.full_node;
 }
 
+enum wire_spare cn_chain_spare(const struct cn_core *core, const struct cn_chain *chain)
+{
+    unsigned spare = core->is_full ? core->spare : WIRE_SPARE_SOME;
+    if (chain->successor.is_full && chain->successor.spare < spare &&
+        !PLANTED(R142_SUCCESSOR_IGNORED))
+        spare = chain->successor.spare;
+    return (enum wire_spare)spare;
+}
+
 static void refuse_for_space(struct cn_core *core, const struct cn_chain *chain,
                              const struct cn_admission *admission)
 {
@@ -241,14 +250,13 @@ static void refuse_below_floor(struct cn_core *core, const struct cn_chain *chai
     refuse(core, admission, ERR_WRITE_FLOOR, NULL, (const char *)kept.data);
 }
 
-/* Keeping a record writes its inline value again (R89). Such a deletion frees nothing, and many of
- * them would use up the reserve of a full disk before the old values are reclaimed. */
-static bool would_copy_value(struct cn_core *core, struct cn_chain *chain,
+/* Keeping a record writes its inline value again (R89). Returns its size, or 0. */
+static uint64_t copied_bytes(struct cn_core *core, struct cn_chain *chain,
                              const struct cn_admission *admission)
 {
     const struct cn_update *update = &admission->update;
     if (update->kind != WIRE_ENTRY_DELETE || !cn_bucket_has_snapshots(core, update->bucket))
-        return false;
+        return 0;
     struct cn_object_state state = {0};
     bool is_by_id = admission->condition == WIRE_CONDITION_THAT;
     /* The deletion reads the same records, and deals with errors. */
@@ -261,23 +269,43 @@ static bool would_copy_value(struct cn_core *core, struct cn_chain *chain,
         state.size >= CN_OUTSIDE_BYTES_MIN && state.part_count == 0 &&
         id128_is_none(state.upload) &&
         origin_compare(state.version, cn_cut_in_force(core, chain, update->bucket)) < 0;
+    uint64_t bytes = is_copied ? state.size : 0;
     cn_object_state_release(&state);
-    return is_copied;
+    return bytes;
+}
+
+/* R142. False: it was refused. */
+static bool admit_copy(struct cn_core *core, struct cn_chain *chain,
+                       const struct cn_admission *admission)
+{
+    /* The replicas report their space only after they have written, and an entry does not count the
+     * value that it copies. */
+    enum { PENDING_COPY_BYTES_MAX = 256 << 10 };
+    uint64_t bytes =
+        core->is_full || chain->successor.is_full ? copied_bytes(core, chain, admission) : 0;
+    if (bytes == 0)
+        return true;
+    enum wire_spare spare = cn_chain_spare(core, chain);
+    if (spare == WIRE_SPARE_NONE) {
+        refuse(core, admission, ERR_NO_SPACE, NULL,
+               "a disk is full, and a snapshot keeps this object, which takes space for a moment: "
+               "delete other objects or the snapshot first");
+        return false;
+    }
+    if (spare == WIRE_SPARE_SOON ||
+        (chain->applied.lsn - chain->committed) * bytes >= PENDING_COPY_BYTES_MAX) {
+        refuse(core, admission, ERR_BUSY, NULL, NULL);
+        return false;
+    }
+    return true;
 }
 
 bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
                    const struct cn_admission *admission, bool is_growing)
 {
     enum err err = room(core, chain, admission, is_growing);
-    if (err == ERR_OK && (core->is_full || chain->successor.is_full) &&
-        would_copy_value(core, chain, admission)) {
-        refuse(core, admission, ERR_NO_SPACE, NULL,
-               "a disk is full, and a snapshot keeps this object, so deleting it would free "
-               "nothing: delete the snapshot first");
-        return false;
-    }
     if (err == ERR_OK)
-        return true;
+        return admit_copy(core, chain, admission);
     if (err == ERR_NO_SPACE) {
         refuse_for_space(core, chain, admission);
         return false;

@@ -4,6 +4,7 @@
 
 #include "chainnode/core/types/cn_internal.h"
 #include "chainnode/core/types/spaces.h"
+#include "wire/spare.h"
 
 bool cn_admit_key(struct cn_core *core, const struct cn_admission *admission);
 /* Has the cluster that feature level (base/features.h)? Else it was refused. */
@@ -21,6 +22,8 @@ bool cn_admit_room(struct cn_core *core, struct cn_chain *chain,
 /* The first node with a full disk from this replica to the tail; 0 if there is none, or if an older
  * release in between does not report which it is. */
 uint32_t cn_full_node(const struct cn_core *core, const struct cn_chain *chain);
+/* The least that a replica from this one to the tail has to spare (R142). */
+enum wire_spare cn_chain_spare(const struct cn_core *core, const struct cn_chain *chain);
 /* May a head order something of its own now, that no client asked for? */
 bool cn_may_admit_own(const struct cn_chain *chain);
 /* False: it was refused, because its entry would replace intact copies by a corrupt value. */

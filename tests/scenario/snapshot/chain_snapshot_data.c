@@ -307,6 +307,46 @@ START_TEST(a_full_disk_takes_snapshots_and_gets_their_space_back)
 }
 END_TEST
 
+static void set_spare(uint32_t node, enum wire_spare spare)
+{
+    world_event(world, node,
+                &(struct cn_event){.kind = CN_EVENT_SPACE, .is_full = true, .spare = spare});
+    world_run(world);
+}
+
+START_TEST(a_deletion_copies_a_value_only_if_every_replica_has_spare_space)
+{
+    static const uint8_t small[CN_OUTSIDE_BYTES_MIN];
+    expect(send_put("small", slice_of(small, sizeof small), (struct wire_put){0}), ERR_OK);
+    uint64_t id = take_snapshot();
+    set_spare(1, WIRE_SPARE_SOME);
+    set_spare(2, WIRE_SPARE_NONE);
+    assert_refused(world, world_delete(world, 0, "small"), ERR_NO_SPACE);
+    set_spare(2, WIRE_SPARE_SOON);
+    assert_refused(world, world_delete(world, 0, "small"), ERR_BUSY);
+    set_spare(2, WIRE_SPARE_SOME);
+    expect(world_delete(world, 0, "small"), ERR_OK);
+    (void)expect_reply(send_get("small", (struct wire_get){.snapshot = id}), WIRE_OBJECT);
+}
+END_TEST
+
+START_TEST(few_copies_are_in_flight_to_a_full_disk)
+{
+    static const uint8_t value[BOUND_INLINE_BYTES];
+    const char *keys[] = {"a", "b", "c", "d", "e"};
+    uint64_t requests[ARRAY_COUNT(keys)];
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
+        expect(send_put(keys[i], slice_of(value, sizeof value), (struct wire_put){0}), ERR_OK);
+    (void)take_snapshot();
+    set_spare(2, WIRE_SPARE_SOME);
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
+        requests[i] = world_delete(world, 0, keys[i]);
+    expect(requests[3], ERR_OK);
+    assert_refused(world, requests[4], ERR_BUSY);
+    expect(world_delete(world, 0, "e"), ERR_OK);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -320,6 +360,8 @@ int main(void)
         a_listing_passes_many_newer_keys_in_several_steps,
         a_new_head_finishes_a_collection,
         a_full_disk_takes_snapshots_and_gets_their_space_back,
+        a_deletion_copies_a_value_only_if_every_replica_has_spare_space,
+        few_copies_are_in_flight_to_a_full_disk,
     };
     return fixture_run("chain_snapshot_data", tests, ARRAY_COUNT(tests), snapshots_set_up);
 }
