@@ -191,6 +191,11 @@ void kv_store_compact(struct kv_store *store, unsigned family, struct slice from
 /* The free space below which the owner has to refuse new data, so that the store can still flush,
  * compact and take deletions. It changes with the store's files. For any thread; never waits. */
 uint64_t kv_store_reserve_bytes(const struct kv_store *store);
+/* What writes that replace as much as they add may take, beyond the free space, until the replaced
+ * data is reclaimed: half a headroom if the ballast is whole. Below 0, so much of the free space is
+ * not for them. `of_values`: on the file system of kv_store_values_disk. Any thread; never waits.
+ */
+int64_t kv_store_spare_bytes(const struct kv_store *store, bool of_values);
 /* An SST file is rewritten once 1/share of it is garbage. The owner raises the share as the disk
  * fills up; above the default it also applies to the segments of the value log. For any thread. */
 enum { KV_STORE_RECLAIM_SHARE = 4 }; /* the default, and the smallest */

@@ -85,6 +85,12 @@ uint64_t kv_store_reserve_bytes(const struct kv_store *store)
     return kv_headroom_reserve_bytes(store->headroom);
 }
 
+int64_t kv_store_spare_bytes(const struct kv_store *store, bool of_values)
+{
+    return of_values ? kv_values_disk_spare_bytes(kv_values_own_disk(store->values))
+                     : kv_headroom_spare_bytes(store->headroom);
+}
+
 void kv_store_set_reclaim_share(struct kv_store *store, unsigned share)
 {
     kv_reclaim_set_share(store->reclaim, share);

@@ -7,6 +7,7 @@
 #include "base/store/kv_store_internal.h"
 #include "base/store/reclaim/kv_reclaim.h"
 #include "base/store/space/kv_headroom.h"
+#include "base/store/space/kv_space.h"
 #include "base/store/space/kv_values_disk.h"
 #include "base/store/value_layer/kv_values.h"
 #include "base/system/clock.h"
@@ -107,6 +108,7 @@ static enum err write_group(struct kv_store *store, const struct kv_batch *const
         err = kv_journal_checkpoint_if_due(store->journal, ret_text, text_size);
     if (err == ERR_OK && store->values != NULL)
         err = kv_values_collect_after(store->values, appended, ret_text, text_size);
+    kv_space_changed(false);
     return err;
 }
 

@@ -135,8 +135,8 @@ enum err file_write(const char *path, struct slice contents)
     if (fd < 0)
         return err_of_errno(errno);
     enum err err = write_all(fd, contents);
-    if (close(fd) != 0 && err == ERR_OK)
-        err = ERR_IO;
+    if (close(fd) != 0 && err == ERR_OK) /* NFS may report a quota only now */
+        err = err_of_errno(errno) == ERR_NO_SPACE ? ERR_NO_SPACE : ERR_IO;
     if (err == ERR_OK && rename(beside, path) != 0)
         err = err_of_errno(errno);
     if (err != ERR_OK) {

@@ -320,7 +320,7 @@ void cn_recv_stored(struct cn_core *core, const struct cn_event *event)
         }
         cn_halt(core, event->err == ERR_NO_SPACE ? ERR_NO_SPACE : ERR_DISK_LOST,
                 event->err == ERR_NO_SPACE
-                    ? "the disk is full in spite of its reserve: free space and start again"
+                    ? "the disk is full in spite of its reserve: the node restarts"
                     : "writing the disk failed: it is not used again");
         return;
     }

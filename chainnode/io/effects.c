@@ -32,6 +32,9 @@ static void on_halt(struct node *node, const struct cn_effect *effect)
                   "a record on disk cannot be read: the node restarts to repair it");
         return;
     }
+    /* A start releases the ballast, and finds out how much space there is (D165). */
+    if (effect->err == ERR_NO_SPACE && !atomic_load(&node->stop_asked))
+        node->wants_again = true;
     bool is_disk = effect->err == ERR_DISK_LOST || effect->err == ERR_NO_SPACE;
     if (is_disk)
         text_format(text, sizeof text, "%.300s: %s", node->settings->own.directory, effect->text);

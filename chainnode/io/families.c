@@ -4,6 +4,7 @@
 
 #include "base/contract.h"
 #include "base/store/space/kv_ballast.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/file.h"
 #include "base/text.h"
 #include "chainnode/core/cn_core.h"
@@ -93,6 +94,7 @@ enum err families_write_file(const char *directory, const char *path, struct sli
         return err;
     struct families families;
     families_layout(directory, 0, 0, &families);
+    kv_space_refused(directory);
     uint64_t held = kv_ballast_bytes(families.path);
     (void)kv_ballast_resize(families.path, held > SMALL_FILE_BYTES ? held - SMALL_FILE_BYTES : 0);
     return file_write(path, contents);

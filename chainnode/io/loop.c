@@ -2,8 +2,8 @@
 #include "base/daemon/log.h"
 #include "base/features.h"
 #include "base/store/kv_store.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
-#include "base/system/host.h"
 #include "chainnode/io/corrupt_restart.h"
 #include "chainnode/io/figures.h"
 #include "chainnode/io/node.h"
@@ -56,8 +56,9 @@ static void look_at_values_disk(struct node *node, uint64_t written_bytes)
     uint64_t total_bytes;
     uint64_t free_bytes;
     const char *directory = kv_store_values_disk(node->store, &space->store_needs_bytes);
-    if (directory == NULL || host_disk_space(directory, &total_bytes, &free_bytes) != ERR_OK)
+    if (directory == NULL || kv_space_get(directory, &total_bytes, &free_bytes) != ERR_OK)
         return;
+    space->store_spare_bytes = kv_store_spare_bytes(node->store, true);
     space->submitted_bytes = node->space.submitted_bytes;
     space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
     kv_store_set_values_share(node->store, space_reclaim_share(space));
@@ -73,11 +74,12 @@ static void step_space(struct node *node)
         return;
     /* Before the file system is asked: what is written in between counts twice, not never. */
     uint64_t written_bytes = store_writer_stats(node->writer).bytes;
-    if (host_disk_space(node->settings->own.directory, &total_bytes, &free_bytes) != ERR_OK) {
+    if (kv_space_get(node->settings->own.directory, &total_bytes, &free_bytes) != ERR_OK) {
         space_missed(space, node->now_us);
         return;
     }
     space->store_needs_bytes = kv_store_reserve_bytes(node->store);
+    space->store_spare_bytes = kv_store_spare_bytes(node->store, false);
     space_take(space, node->now_us, total_bytes, free_bytes, written_bytes);
     kv_store_set_reclaim_share(node->store, space_reclaim_share(space));
     look_at_values_disk(node, written_bytes);
@@ -102,6 +104,7 @@ static void step_space(struct node *node)
         .space_total = limiting->total_bytes,
         .space_free = limiting->free_bytes,
         .is_full = limiting->is_full,
+        .spare = space_spare(space, &node->values_space),
     };
     node_step(node, &event);
 }

@@ -54,6 +54,18 @@ void space_take(struct space *space, uint64_t now_us, uint64_t total_bytes, uint
     space->total_bytes = total_bytes;
     space->free_bytes = free_bytes > queued ? free_bytes - queued : 0;
     space->is_full = space->free_bytes < space_reserve_bytes(space);
+    if (!space->is_full || (int64_t)free_bytes + space->store_spare_bytes > (int64_t)queued) {
+        space->spare = WIRE_SPARE_SOME;
+        space->spare_until_us = now_us + SPACE_SPARE_WAIT_US;
+    } else {
+        space->spare = now_us < space->spare_until_us ? WIRE_SPARE_SOON : WIRE_SPARE_NONE;
+    }
+}
+
+enum wire_spare space_spare(const struct space *records, const struct space *values)
+{
+    return values->total_bytes != 0 && values->spare < records->spare ? values->spare
+                                                                      : records->spare;
 }
 
 const struct space *space_limiting(const struct space *records, const struct space *values)

@@ -17,6 +17,7 @@
 #include "base/store/kv_read_ahead.h"
 #include "base/store/kv_store.h"
 #include "base/store/rebuild/kv_rebuild.h"
+#include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log.h"
 #include "base/system/clock.h"
 #include "base/system/directory_lock.h"
@@ -304,6 +305,9 @@ static enum err start_identity(struct worker *worker)
         return err;
     ready_clear(settings->own.directory);
     own_disk_log_if_empty(node->identity);
+    kv_space_watch(settings->own.directory, settings->reserve_bytes);
+    if (settings->values_dir[0] != '\0')
+        kv_space_watch(settings->values_dir, settings->reserve_bytes);
     families_make_space(settings->own.directory);
     if (uuid_is_zero(&node->identity->cluster)) {
         struct uuid cluster;
@@ -339,8 +343,8 @@ static enum err start_rebuild(struct worker *worker)
     worker->node.can_rebuild = !result->has_failed || result->unread_count > 0;
     uint64_t total_bytes;
     worker->node.rebuild_lacked_space =
-        result->lacked_space && host_disk_space(settings->own.directory, &total_bytes,
-                                                &worker->node.rebuild_free_bytes) == ERR_OK;
+        result->lacked_space && kv_space_get(settings->own.directory, &total_bytes,
+                                             &worker->node.rebuild_free_bytes) == ERR_OK;
     return err;
 }
 
@@ -729,8 +733,11 @@ static int run_once(const struct node_settings *settings, int report_fd, uint32_
     daemon_stop_start(&worker->stop, &node->stop_asked);
     daemon_stop_reload(&worker->stop, reload, node);
     int status = 0;
-    if (start(worker) != ERR_OK) {
-        (void)fprintf(stderr, "catena-node: %s\n", worker->text);
+    enum err err = start(worker);
+    if (err != ERR_OK) {
+        (void)fprintf(stderr, "catena-node: %s%s\n", worker->text,
+                      err == ERR_NO_SPACE ? "; free disk space or raise the quota, and start again"
+                                          : "");
         status = atomic_load(&node->stop_asked) ? 0 : 1;
     } else {
         log_info("started", "id=%u incarnation=%llu pid=%u supervisor=%u address=%s dir=%s",

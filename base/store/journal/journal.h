@@ -88,7 +88,8 @@ void journal_on_full_disk(struct journal *journal,
 
 /* A new segment that begins with these rows; durable on return. Segments before `oldest` are not
  * needed any more (0: only the new one is). ERR_NO_SPACE, ERR_SHORTAGE: nothing has changed, and
- * the last segment may go on. ERR_DISK_LOST. *ret_place: where the body lies. */
+ * the last segment may go on, unless the error is latched. ERR_DISK_LOST. *ret_place: where the
+ * body lies. */
 enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,
                        uint64_t *ret_place);
 /* ERR_NO_SPACE, ERR_DISK_LOST. */

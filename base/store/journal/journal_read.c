@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/store/journal/journal_format.h"
 #include "base/system/disk_read.h"
+#include "base/system/file.h"
 #include "base/text.h"
 
 struct reading {
@@ -180,7 +181,9 @@ static enum err settle_file(const char *directory, uint64_t segment,
         enum err err = disk_read_err(directory, errno);
         return err == ERR_CORRUPT ? ERR_OK : err; /* journal_read reports it, if it is needed */
     }
-    enum err err = system->fdatasync(fd) == 0 ? ERR_OK : ERR_DISK_LOST;
+    enum err err = ERR_OK;
+    if (system->fdatasync(fd) != 0)
+        err = err_of_errno(errno) == ERR_NO_SPACE ? ERR_NO_SPACE : ERR_DISK_LOST;
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* it is read from the disk again */
     close(fd);
     return err;

@@ -11,8 +11,8 @@
 #include "base/contract.h"
 #include "base/hash.h"
 #include "base/store/journal/journal_format.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/file.h"
-#include "base/system/host.h"
 #include "base/text.h"
 
 /* Below this many segments of free space nothing is reserved: tables need what is left. */
@@ -215,10 +215,7 @@ static int open_spare(const struct journal *journal, const char *path)
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0 || fstat(fd, &status) != 0 || (uint64_t)status.st_size >= journal->segment_bytes)
         return fd;
-    uint64_t total = 0;
-    uint64_t available = 0;
-    if (host_disk_space(journal->directory, &total, &available) == ERR_OK &&
-        available >= RESERVE_FREE_TIMES * journal->segment_bytes &&
+    if (kv_space_has(journal->directory, RESERVE_FREE_TIMES * journal->segment_bytes) &&
         fallocate(fd, 0, 0, (off_t)journal->segment_bytes) != 0)
         (void)!ftruncate(fd, 0); /* what it got before it failed */
     return fd;
@@ -252,7 +249,7 @@ static uint64_t oldest_file(const struct journal *journal)
     return oldest;
 }
 
-static int put_in_place(const struct journal *journal, int directory, int fd, const char *spare,
+static int put_in_place(struct journal *journal, int directory, int fd, const char *spare,
                         uint64_t segment)
 {
     char path[JOURNAL_PATH_BYTES];
@@ -261,14 +258,18 @@ static int put_in_place(const struct journal *journal, int directory, int fd, co
                      ? errno
                      : 0;
     /* It may keep its name or not: the last one cannot go on. */
-    if (number == 0 && fsync(directory) != 0)
-        number = EIO;
+    if (number == 0 && fsync(directory) != 0) {
+        number = errno;
+        (void)latch(journal, number);
+    }
     return number;
 }
 
 /* What a full disk or a lack of descriptors has refused may be tried again: it is written anew. */
 static enum err begin_failed(struct journal *journal, int number)
 {
+    if (journal->latched != ERR_OK)
+        return journal->latched;
     enum err err = err_of_errno(number);
     return err == ERR_NO_SPACE || err == ERR_SHORTAGE ? err : latch(journal, number);
 }
@@ -331,7 +332,7 @@ static enum err begin_segment(struct journal *journal, int directory, uint64_t o
     drop_older(journal, header.oldest);
     /* The segment that a start finds gets no seal. If a power cut brought its name back and the new
      * file were lost, it would pass for a whole journal. */
-    return is_sealed || fsync(directory) == 0 ? ERR_OK : latch(journal, EIO);
+    return is_sealed || fsync(directory) == 0 ? ERR_OK : latch(journal, errno);
 }
 
 enum err journal_begin(struct journal *journal, uint64_t oldest, struct slice rows,

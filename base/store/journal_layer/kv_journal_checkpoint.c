@@ -2,7 +2,7 @@
 #include "base/contract.h"
 #include "base/store/journal_layer/kv_journal_internal.h"
 #include "base/store/space/kv_headroom.h"
-#include "base/system/host.h"
+#include "base/store/space/kv_space.h"
 #include "base/text.h"
 
 enum {
@@ -17,7 +17,7 @@ uint64_t kv_journal_segment_bytes(const struct kv_journal *journal)
     uint64_t total = 0;
     uint64_t available = 0;
     uint64_t bytes = kv_rocksdb_write_buffer_bytes(journal->db);
-    if (host_disk_space(kv_rocksdb_directory(journal->db), &total, &available) == ERR_OK &&
+    if (kv_space_get(kv_rocksdb_directory(journal->db), &total, &available) == ERR_OK &&
         bytes > total / SEGMENTS_PER_DISK)
         bytes = total / SEGMENTS_PER_DISK;
     return bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : bytes;

@@ -3,9 +3,9 @@
 #include "base/store/journal_layer/kv_journal_internal.h"
 #include "base/store/journal_layer/kv_walk.h"
 #include "base/store/space/kv_headroom.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
-#include "base/system/host.h"
 #include "base/text.h"
 
 enum {
@@ -164,7 +164,7 @@ static bool has_room(const struct kv_journal *journal)
 {
     uint64_t total = 0;
     uint64_t available = 0;
-    return host_disk_space(kv_rocksdb_directory(journal->db), &total, &available) != ERR_OK ||
+    return kv_space_get(kv_rocksdb_directory(journal->db), &total, &available) != ERR_OK ||
            available >= ROOM_SEGMENTS * kv_journal_segment_bytes(journal);
 }
 

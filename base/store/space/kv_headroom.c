@@ -9,8 +9,8 @@
 #include "base/store/rocksdb/kv_files.h"
 #include "base/store/rocksdb/kv_tables.h"
 #include "base/store/space/kv_ballast.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
-#include "base/system/host.h"
 
 enum {
     /* From a disk of 128 GiB on, these are RocksDB's defaults. */
@@ -82,6 +82,7 @@ struct kv_headroom {
     uint64_t falling_until_us;
 
     atomic_uint_fast64_t reserve_bytes; /* as kv_store_reserve_bytes */
+    _Atomic int64_t spare_bytes;        /* as kv_store_spare_bytes */
 };
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -102,7 +103,7 @@ static uint64_t less(uint64_t a, uint64_t b)
 /* A file system that does not tell its size counts as large and empty. */
 static void disk_space(const char *directory, uint64_t *ret_total, uint64_t *ret_free)
 {
-    if (host_disk_space(directory, ret_total, ret_free) != ERR_OK || *ret_total == 0)
+    if (kv_space_get(directory, ret_total, ret_free) != ERR_OK || *ret_total == 0)
         *ret_total = *ret_free = UINT64_MAX / 2;
 }
 
@@ -187,7 +188,10 @@ void kv_headroom_include(struct kv_headroom *headroom, uint64_t (*bytes)(void *c
 static void publish(struct kv_headroom *headroom)
 {
     uint64_t bytes = BALLAST_HEADROOMS * headroom->needed_bytes + headroom->margin_bytes;
-    atomic_store(&headroom->reserve_bytes, less(bytes, headroom->ballast_bytes));
+    uint64_t shared = kv_space_shared_bytes(kv_rocksdb_directory(headroom->db));
+    atomic_store(&headroom->reserve_bytes, less(bytes, headroom->ballast_bytes) + shared);
+    atomic_store(&headroom->spare_bytes,
+                 (int64_t)headroom->ballast_bytes - (int64_t)(bytes - headroom->needed_bytes / 2));
 }
 
 static void resize_ballast(struct kv_headroom *headroom, uint64_t bytes)
@@ -241,10 +245,14 @@ static void fit_ballast(struct kv_headroom *headroom)
     bool is_working = now_us < headroom->claimed_until_us;
     if (is_working || held <= wanted + wanted / 8)
         headroom->shrink_at_us = now_us + SHRINK_US;
-    if (now_us >= headroom->shrink_at_us) {
+    uint64_t shared = kv_space_shared_bytes(kv_rocksdb_directory(headroom->db));
+    uint64_t overdrawn = shared == 0 ? 0 : less(shared, free_bytes(headroom));
+    if (overdrawn > STEP_BYTES && held > needed) { /* or a master under the quota could not start */
+        resize_ballast(headroom, larger(needed, less(held, overdrawn)));
+    } else if (now_us >= headroom->shrink_at_us) {
         resize_ballast(headroom, wanted);
     } else if (held < wanted) {
-        uint64_t left_free = is_working ? needed : STEP_BYTES;
+        uint64_t left_free = larger(shared, is_working ? needed : STEP_BYTES);
         uint64_t growth = smaller(larger(wanted - held, STEP_BYTES),
                                   is_working ? BUSY_GROWTH_BYTES_MAX : GROWTH_BYTES_MAX);
         resize_ballast(headroom, held + smaller(growth, less(free_bytes(headroom), left_free)));
@@ -359,7 +367,10 @@ void kv_headroom_check(struct kv_headroom *headroom)
 
 void kv_headroom_tend(struct kv_headroom *headroom)
 {
+    kv_space_changed(false);
     lock(headroom);
+    if (!kv_rocksdb_is_busy(headroom->db))
+        kv_space_recheck(kv_rocksdb_directory(headroom->db));
     check(headroom, true);
     fit_ballast(headroom);
     unlock(headroom);
@@ -381,6 +392,11 @@ bool kv_headroom_claim_flush(struct kv_headroom *headroom, uint64_t added_bytes)
     uint64_t memory = kv_rocksdb_property_sum(headroom->db, "rocksdb.cur-size-all-mem-tables");
     uint64_t overhead =
         (uint64_t)headroom->family_count * TABLE_OVERHEAD_BYTES + MANIFEST_STEP_BYTES;
+    lock(headroom);
+    uint64_t ahead_bytes = memory + added_bytes + BALLAST_HEADROOMS * headroom->needed_bytes;
+    unlock(headroom);
+    /* RocksDB must not be the one that finds a quota. */
+    (void)kv_space_has(kv_rocksdb_directory(headroom->db), ahead_bytes);
     return kv_headroom_claim(headroom, memory + added_bytes + overhead);
 }
 
@@ -424,6 +440,7 @@ bool kv_headroom_release(void *context, uint64_t bytes)
 {
     struct kv_headroom *headroom = context;
     lock(headroom);
+    kv_space_refused(kv_rocksdb_directory(headroom->db));
     uint64_t before = headroom->ballast_bytes;
     resize_ballast(headroom, less(before, bytes + STEP_BYTES));
     headroom->claimed_until_us = clock_monotonic_us() + CLAIM_US;
@@ -435,6 +452,11 @@ bool kv_headroom_release(void *context, uint64_t bytes)
 uint64_t kv_headroom_reserve_bytes(const struct kv_headroom *headroom)
 {
     return atomic_load(&headroom->reserve_bytes);
+}
+
+int64_t kv_headroom_spare_bytes(const struct kv_headroom *headroom)
+{
+    return atomic_load(&headroom->spare_bytes);
 }
 
 /* ---- backpressure ---- */

@@ -64,7 +64,8 @@ bool kv_headroom_release(void *context, uint64_t bytes);
 
 /* Space is falling, and work would have to use the last headroom. */
 bool kv_headroom_is_draining(struct kv_headroom *headroom);
-/* As kv_store_reserve_bytes; never waits. */
+/* As kv_store_reserve_bytes and kv_store_spare_bytes; they never wait. */
 uint64_t kv_headroom_reserve_bytes(const struct kv_headroom *headroom);
+int64_t kv_headroom_spare_bytes(const struct kv_headroom *headroom);
 
 #endif

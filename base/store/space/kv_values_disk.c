@@ -7,8 +7,8 @@
 #include "base/buf.h"
 #include "base/contract.h"
 #include "base/store/space/kv_ballast.h"
+#include "base/store/space/kv_space.h"
 #include "base/system/clock.h"
-#include "base/system/host.h"
 #include "base/text.h"
 
 enum {
@@ -40,7 +40,7 @@ static uint64_t free_bytes(const struct kv_values_disk *disk)
 {
     uint64_t total = 0;
     uint64_t available = 0;
-    return host_disk_space(disk->directory, &total, &available) == ERR_OK && total > 0
+    return kv_space_get(disk->directory, &total, &available) == ERR_OK && total > 0
                ? available
                : UINT64_MAX / 2;
 }
@@ -77,6 +77,7 @@ void kv_values_disk_tend(struct kv_values_disk *disk, uint64_t collection_bytes)
     uint64_t wanted = 2 * (collection_bytes + MARGIN_BYTES);
     disk->wanted_bytes = wanted;
     (void)pthread_mutex_lock(&disk->mutex);
+    kv_space_recheck(disk->directory);
     if (clock_monotonic_us() >= disk->claimed_until_us) {
         uint64_t growth = smaller(less(free_bytes(disk), MARGIN_BYTES), GROWTH_BYTES_MAX);
         disk->ballast_bytes =
@@ -108,6 +109,7 @@ bool kv_values_disk_claim(struct kv_values_disk *disk, uint64_t bytes)
 bool kv_values_disk_release(struct kv_values_disk *disk, uint64_t bytes)
 {
     (void)pthread_mutex_lock(&disk->mutex);
+    kv_space_refused(disk->directory);
     bool has_released = shrink_ballast(disk, bytes + MARGIN_BYTES);
     (void)pthread_mutex_unlock(&disk->mutex);
     return has_released;
@@ -116,6 +118,11 @@ bool kv_values_disk_release(struct kv_values_disk *disk, uint64_t bytes)
 uint64_t kv_values_disk_reserve_bytes(const struct kv_values_disk *disk)
 {
     return less(disk->wanted_bytes, disk->ballast_bytes) + 2ull * MARGIN_BYTES;
+}
+
+int64_t kv_values_disk_spare_bytes(const struct kv_values_disk *disk)
+{
+    return (int64_t)disk->ballast_bytes - (int64_t)(disk->wanted_bytes / 4 * 3);
 }
 
 const char *kv_values_disk_directory(const struct kv_values_disk *disk)

@@ -20,6 +20,8 @@ bool kv_values_disk_claim(struct kv_values_disk *disk, uint64_t bytes);
 bool kv_values_disk_release(struct kv_values_disk *disk, uint64_t bytes);
 /* The free space below which new data has to be refused. Never waits. */
 uint64_t kv_values_disk_reserve_bytes(const struct kv_values_disk *disk);
+/* As kv_store_spare_bytes. Never waits. */
+int64_t kv_values_disk_spare_bytes(const struct kv_values_disk *disk);
 const char *kv_values_disk_directory(const struct kv_values_disk *disk);
 
 #endif

@@ -10,10 +10,10 @@
 
 #include "base/buf.h"
 #include "base/contract.h"
+#include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/disk_read.h"
 #include "base/system/file.h"
-#include "base/system/host.h"
 #include "base/text.h"
 
 enum {
@@ -119,7 +119,7 @@ static uint64_t segment_bytes_default(const char *directory)
 {
     uint64_t total = 0;
     uint64_t available = 0;
-    if (host_disk_space(directory, &total, &available) != ERR_OK)
+    if (kv_space_get(directory, &total, &available) != ERR_OK)
         return SEGMENT_BYTES_DEFAULT;
     uint64_t large = total / SEGMENTS_PER_LARGE_DISK;
     if (large > SEGMENT_BYTES_DEFAULT)

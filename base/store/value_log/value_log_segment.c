@@ -6,9 +6,9 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/contract.h"
+#include "base/store/space/kv_space.h"
 #include "base/store/value_log/value_log_internal.h"
 #include "base/system/file.h"
-#include "base/system/host.h"
 #include "base/text.h"
 
 /* Offsets in a header; big-endian. The checksum covers what is before it and the key. */
@@ -94,9 +94,7 @@ static void reserve(const struct value_log *log, int fd, uint64_t bytes)
 
 bool value_log_has_space(const struct value_log *log, uint64_t bytes)
 {
-    uint64_t total = 0;
-    uint64_t available = 0;
-    return host_disk_space(log->directory, &total, &available) == ERR_OK && available >= bytes;
+    return kv_space_has(log->directory, bytes);
 }
 
 enum err segment_create(struct value_log *log, uint64_t bytes, uint64_t id, int *ret_fd)

@@ -24,6 +24,7 @@ struct disk_control {
         is_uncached; /* byte 96: every read goes to it, as if it held far more than memory */
     atomic_uint is_holding_reads; /* byte 100: reads that go to it wait until this is 0 */
     atomic_uint held_reads;       /* byte 104: so many wait now */
+    atomic_uint is_out_of_space;  /* byte 108: syncs_to_fail fail with ENOSPC */
 };
 
 /* On each file: how far it was written, and its size, when it was last synced. */

@@ -119,7 +119,7 @@ static int sync_file(int fd, int (*real)(int))
            !atomic_compare_exchange_weak(&layer_control->syncs_to_fail, &left, left - 1))
         ;
     if (left > 0) {
-        errno = EIO;
+        errno = atomic_load(&layer_control->is_out_of_space) != 0 ? ENOSPC : EIO;
         return -1;
     }
     /* As of before the sync: what is written meanwhile may or may not be in it. A descriptor that

@@ -131,6 +131,28 @@ START_TEST(the_values_disk_is_reported_unless_the_other_is_closer_to_full)
 }
 END_TEST
 
+START_TEST(spare_space_is_waited_for_and_then_given_up)
+{
+    struct space records;
+    struct space values;
+    space_init(&records, 100);
+    space_init(&values, 100);
+    records.store_spare_bytes = 20;
+    space_take(&records, 0, 1000, 0, 0);
+    ck_assert_int_eq(space_spare(&records, &values), WIRE_SPARE_SOME);
+    space_submitted(&records, 20);
+    space_take(&records, SPACE_SPARE_WAIT_US - 1, 1000, 0, 0);
+    ck_assert_int_eq(space_spare(&records, &values), WIRE_SPARE_SOON);
+    records.store_spare_bytes = -30;
+    space_take(&records, SPACE_SPARE_WAIT_US, 1000, 30, 20);
+    ck_assert_int_eq(space_spare(&records, &values), WIRE_SPARE_NONE);
+    space_take(&records, SPACE_SPARE_WAIT_US, 1000, 31, 20);
+    ck_assert_int_eq(space_spare(&records, &values), WIRE_SPARE_SOME);
+    space_take(&values, SPACE_SPARE_WAIT_US, 1000, 0, 0);
+    ck_assert_int_eq(space_spare(&records, &values), WIRE_SPARE_NONE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("space");
@@ -144,6 +166,7 @@ int main(void)
     tcase_add_test(tcase, the_reserve_covers_what_the_store_needs);
     tcase_add_test(tcase, a_fuller_disk_reclaims_smaller_shares);
     tcase_add_test(tcase, the_values_disk_is_reported_unless_the_other_is_closer_to_full);
+    tcase_add_test(tcase, spare_space_is_waited_for_and_then_given_up);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

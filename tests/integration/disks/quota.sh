@@ -1,0 +1,117 @@
+#!/usr/bin/env bash
+# A node under a quota that statvfs does not show (a btrfs qgroup) behaves as on a full disk (D165). Needs root, a loop
+# device and btrfs; otherwise it is skipped (status 77).
+#
+#   quota.sh BIN node|values|server|snapshot OBJECT_BYTES
+#
+# "values": the quota is on --values-dir. "server": catena server, whose master shares it. "snapshot": a snapshot shows
+# the objects that are deleted (R142).
+set -uo pipefail
+if [ "$2" = server ] && [ "${INSIDE:-}" != yes ] && unshare -n true 2>/dev/null; then # for the default ports
+    INSIDE=yes exec unshare -n "$0" "$@"
+fi
+# shellcheck source=tests/integration/lib/daemons.sh
+. "$(dirname "$0")/../lib/daemons.sh"
+
+kind=$2 size=$3 quota_mib=64
+count=$((size > 4000 ? 3000000 / size : 750)) # of a batch
+disk=$work/disk/limited
+mkdir "$work/disk" "$work/batch"
+truncate -s 4G "$work/image"
+{ mkfs.btrfs -q "$work/image" && mount -o loop "$work/image" "$work/disk"; } >/dev/null 2>&1 || {
+    echo "SKIPPED: mounting btrfs needs root, a loop device and btrfs-progs"
+    exit 77
+}
+mounts+=("$work/disk")
+set_quota() { btrfs qgroup limit "$1M" "$disk" || die "btrfs qgroup limit"; }
+{ btrfs subvolume create "$disk" && btrfs quota enable "$work/disk" && btrfs quota rescan -w "$work/disk"; } >/dev/null ||
+    die "no qgroups"
+set_quota "$quota_mib"
+
+begin() {
+    case $kind in
+    server)
+        "$catena" server --chains 4 --s3-listen off "$disk/data" >>"$work/node-1.log" 2>&1 </dev/null &
+        pid_of[node-1]=$!
+        ;;
+    values) start_node 1 --purge-grace 100ms --values-dir "$disk" ;;
+    *) start_node 1 --purge-grace 100ms ;;
+    esac
+}
+if [ "$kind" = server ]; then
+    { [ "${INSIDE:-}" = yes ] && ip link set lo up; } || die "no network namespace"
+    export CATENA_SERVER=$disk/data
+    begin
+    until_true 60 "that the server is ready" "$catena" health ready
+else
+    [ "$kind" = values ] || ln -s "$disk" "$work/node-1"
+    found 1
+    begin
+    "$catena" admin init --chains 2 --replicas 1 >/dev/null || die "init"
+    healthy
+fi
+"$catena" mb full >/dev/null || die "mb"
+head -c $((size * count)) /dev/urandom | split -b "$size" -a 3 - "$work/batch/"
+
+batches=0
+put_batch() { "$catena" cp -q -r "$work/batch" "catena:full/$batches/" >/dev/null 2>"$work/err" && batches=$((batches + 1)); }
+says_full() { "$catena" status | grep -E 'node (1|101) has reached the reserve' >/dev/null; }
+# Puts are refused earlier, for a moment, while compactions are behind and until the quota is measured well.
+is_filled() { ! put_batch && says_full && [ $((batches * count * size)) -ge $(($1 << 20)) ]; }
+fill() { # LEAST_MIB
+    until_true 120 "that $1 MiB are stored and status says that the node is full" is_filled "$1"
+    grep -qE 'the disk of node (1|101) is full' "$work/err" || complain "a put was refused with: $(head -n 1 "$work/err")"
+    say "full with $((batches * count * size >> 20)) MiB of objects"
+}
+check_batches() { # BUCKET: the first and the last
+    local batch
+    for batch in 0 $((batches - 1)); do
+        rm -rf "$work/back"
+        { "$catena" cp -q -r "catena:$1/$batch/" "$work/back" && diff -r "$work/batch" "$work/back"; } >/dev/null ||
+            complain "batch $batch of $1 is not what was put"
+    done
+}
+remove_all() { "$catena" rm -q -r full/ >/dev/null || die "rm at the quota"; }
+stayed_up() { ! grep -E 'event=(halted|store_write_failed)|no space left for' "$work/node-1.log" || complain "a write failed"; }
+take_last_byte() { dd if=/dev/zero of="$disk/foreign" bs=16k oflag=append conv=notrunc status=none 2>/dev/null; }
+
+fill $((quota_mib / 4))
+stayed_up
+check_batches full
+
+if [ "$kind" = snapshot ]; then
+    "$catena" snapshot create full kept >/dev/null || die "snapshot create"
+    fill 0
+    remove_all
+    stayed_up
+    check_batches full@kept
+    "$catena" snapshot rm full kept >/dev/null || die "snapshot rm"
+    until_true 60 "that a put works after the snapshot is deleted" put_batch
+    say "ok: objects of a snapshot are deleted on a full disk"
+    exit
+fi
+
+say "the quota is raised"
+set_quota $((quota_mib + 16))
+until_true 30 "that a put works after the quota was raised" put_batch
+fill $((quota_mib / 4 + 4))
+stayed_up
+
+say "stopped and started at the quota"
+stop node-1
+[ "$kind" = server ] || take_last_byte # a master has no ballast file
+begin
+until_true 60 "that the node serves" "$catena" stat full/0/aaa
+check_batches full
+
+say "another program takes the last byte; deletions work, and free space"
+rm -f "$disk/foreign"
+fill 0
+take_last_byte
+remove_all
+batches=0
+until_true 120 "that a put works after all was deleted" put_batch
+check_batches full
+all_alive
+[ "$kind" != server ] || stop node-1
+[ "$failures" -eq 0 ] && say "ok: $kind under a quota"
