@@ -33,6 +33,11 @@ def is_chunked(key):
     return SIZES[key[-5:]] > 64 << 10
 
 
+def is_among(item, keys):
+    """A bucket's name stands for all its keys."""
+    return item[1] in keys or item[0] in keys
+
+
 def digest(data):
     return hashlib.sha1(data).hexdigest()
 

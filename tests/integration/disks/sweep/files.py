@@ -5,11 +5,12 @@ import re
 import struct
 from collections import defaultdict
 
-from content import KEY, is_chunked
+from content import KEY, SNAPSHOT, is_chunked
 from disks import SECTOR
 from tables import Table
 
 WAL_HEADER = struct.Struct(">4s4xQ32xQ16x")  # magic, segment, length of the body (base/store/journal/journal.h)
+CUT_LIST = b"cuts"  # the record without which a chain cannot tell what a snapshot shows
 VALUE_HEADER_BYTES = 1024  # at most, from the start of a record of the value log to the first key in it
 
 
@@ -70,8 +71,10 @@ def keys_in_table(path, table, start, end, content):
     low = blocks[hit[0] - 1][2][-1][0] if hit and hit[0] > 0 else b""
     high = blocks[hit[-1] + 1][2][0][0] if hit and hit[-1] + 1 < len(blocks) else b"\xff"
     others = (Table(other.read_bytes()) for other in path.parent.glob("*.sst"))
-    return keys_in(b" ".join(key + value for other in others if other.family == table.family
-                             for _, _, records in other.data_blocks() for key, value in records if low <= key <= high))
+    records = [(key, value) for other in others if other.family == table.family
+               for _, _, records in other.data_blocks() for key, value in records if low <= key <= high]
+    snapshot = {SNAPSHOT} if any(key.endswith(CUT_LIST) for key, _ in records) else set()
+    return keys_in(b" ".join(map(b"".join, records))) | snapshot
 
 
 def keys_in_wal(path, data, start, end):
@@ -84,7 +87,7 @@ def keys_in_wal(path, data, start, end):
 
 
 def keys_held(path, data, start, end, content):
-    """The keys of which these bytes of the file could hold a piece."""
+    """The keys of which these bytes of the file could hold a piece. SNAPSHOT stands for all of the snapshot."""
     if path.suffix == ".sst":
         return keys_in_table(path, Table(data), start, end, content)
     if path.suffix == ".journal":

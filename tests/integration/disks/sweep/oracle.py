@@ -7,10 +7,11 @@ import re
 import subprocess
 import time
 
-from content import PLAIN, SNAPSHOT, VERSIONED
+from content import PLAIN, SNAPSHOT, VERSIONED, is_among
 from system import Failure, insist, require, slowdown
 
-OFFER = re.compile(r"catena admin (give-up|chain-restart-from)(?: (\d+))?")
+OFFER = re.compile(r"catena admin (give-up|chain-restart-from)(?: (\d+|all))?")
+STANDING_ADVICE = re.compile(r"(as a last resort|if its disk is lost permanently): .*")  # of any chain that is down
 OFFER_SECONDS = 2  # an operator does not follow advice that a start shows in passing
 ERRORS_MAX = 12  # beyond the bound, after which a pass ends: each may take a timeout
 SCRUB_ENDED = (0, 8, 9)
@@ -49,7 +50,7 @@ class Oracle:
 
     def may_be(self, item, state):
         """Whether the operator has accepted this outcome for the item."""
-        if item[1] not in self.at_risk or not self.commands:
+        if not is_among(item, self.at_risk) or not self.commands:
             return False
         # Without its newest version, a key shows the one before.
         may_be_older = "chain-restart-from" in self.commands.values() or item[0] == VERSIONED
@@ -70,7 +71,7 @@ class Oracle:
         errors = {}
 
         def read_one(item):
-            if sum(key not in self.at_risk for _, key, _ in list(errors)) >= ERRORS_MAX:
+            if sum(not is_among(failed, self.at_risk) for failed in list(errors)) >= ERRORS_MAX:
                 errors[item] = "not tried"
                 return
             try:
@@ -93,7 +94,7 @@ class Oracle:
                 raise Wrong("a listing shows a deleted object", describe(item))
 
     def is_touched(self, bucket):
-        return any(home == bucket and key in self.at_risk for home, key, _ in self.content.histories)
+        return any(item[0] == bucket and is_among(item, self.at_risk) for item in self.content.histories)
 
     def look_for_wrong_answers(self):
         self.unread = set(self.read(self.content.items_to_read()))
@@ -108,15 +109,15 @@ class Oracle:
     def offers(self, status):
         """The command for each chain. The status counts before the log, which may be out of date."""
         damaged = self.cluster.command("admin", "damaged")[1]
-        found = OFFER.findall(status + damaged) or OFFER.findall(self.cluster.hosts[0].recent_log())
+        found = OFFER.findall(STANDING_ADVICE.sub("", status) + damaged) or OFFER.findall(self.cluster.hosts[0].recent_log())
         named = {chain: command for command, chain in found if chain}
         if found and not named:
             named = dict.fromkeys(re.findall(r"LOST +chain (\d+) .* records", damaged) or ["all"], found[0][0])
-        return {chain: command for chain, command in named.items() if chain not in self.commands}
+        return {chain: command for chain, command in named.items() if not {chain, "all"} & set(self.commands)}
 
     def require_local_damage(self):
         """While a range is lost. Keys that are in no table may lie in it without the bound showing that."""
-        certain = {item for item in self.content.items_to_read() if item[1] not in self.at_risk
+        certain = {item for item in self.content.items_to_read() if not is_among(item, self.at_risk)
                    and (self.content.written_in[item[1]] == 0 or not self.is_touched(item[0]))}
         errors = self.read(certain)
         require(not errors, "a lost range fails reads outside it", next(iter(errors.values()), ""))
@@ -183,7 +184,7 @@ class Oracle:
         require(check == 0 or not self.is_redundant, "it does not heal", headline(status))
         errors = self.read(self.unread)
         self.unread, self.lost = set(errors), set(errors)
-        beyond = [error for item, error in errors.items() if item[1] not in self.at_risk]
+        beyond = [error for item, error in errors.items() if not is_among(item, self.at_risk)]
         require(not errors or check != 0 or self.commands and {item[0] for item in errors} == {SNAPSHOT},
                 "status --check passes while reads fail", next(iter(errors.values()), ""))
         require(not beyond, "undamaged objects cannot be read", f"{len(beyond)}, {beyond[:1]} {headline(status)}")

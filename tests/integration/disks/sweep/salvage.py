@@ -3,7 +3,7 @@
 import shutil
 from collections import defaultdict
 
-from content import PLAIN, SNAPSHOT, VERSIONED, digest
+from content import PLAIN, SNAPSHOT, VERSIONED, digest, is_among
 from oracle import describe
 from system import require
 
@@ -41,6 +41,6 @@ def check(oracle, destroyed, target):
         state, name = found.get(item), describe(item)
         if state == content.expected(item) or oracle.may_be(item, state):
             continue
-        require(item[1] in destroyed, "salvage omits an intact object" if state is None else "salvage ignores an intact write", name)
+        require(is_among(item, destroyed), "salvage omits an intact object" if state is None else "salvage ignores an intact write", name)
         require(status != 0, "salvage reports no loss", name)
         require(state is None or item[1] in report, "salvage does not name an outdated object", name)
